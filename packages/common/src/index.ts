@@ -115,3 +115,5 @@ export { HELD_MS, ThreadWatch, nameOfWork, threadWatch } from './threads/thread-
 export type { HeldThread } from './threads/thread-watch.ts';
 export { timeOutside } from './threads/thread-time.ts';
 export { LONG_STATEMENT_BYTES, TURNS_OF_SHORT, isTurnOver, nextTurn } from './threads/next-turn.ts';
+export { systemResources } from './resources/resources.ts';
+export type { CpuTimes } from './resources/resources.ts';

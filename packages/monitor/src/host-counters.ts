@@ -3,7 +3,7 @@
  * what the difference of two readings means is `sample.ts`'s.
  */
 import { readFile, statfs } from 'node:fs/promises';
-import { cpus } from 'node:os';
+import { systemResources } from '@tdnode/common';
 
 /** One reading; bytes and clock ticks. */
 export interface HostCounters {
@@ -29,23 +29,23 @@ const KIB = 1024;
 
 /** Reads all counters. `dataDir` names the file system that counts. */
 export async function readHostCounters(dataDir: string): Promise<HostCounters> {
-  const [stat, processStat, processStatus, memory, network, io, disk] = await Promise.all([
+  const [stat, processStat, processStatus, network, io, disk] = await Promise.all([
     readFile('/proc/stat', 'utf8'),
     readFile('/proc/self/stat', 'utf8'),
     readFile('/proc/self/status', 'utf8'),
-    readFile('/proc/meminfo', 'utf8'),
     readFile('/proc/net/dev', 'utf8'),
     // A container may forbid it: then nothing is known of this process's reading and writing.
     readFile('/proc/self/io', 'utf8').catch(() => ''),
     statfs(dataDir),
   ]);
+  const memory = systemResources().memory();
   return {
     ...parseCpuTicks(stat),
     processTicks: parseProcessTicks(processStat),
-    cores: cpus().length,
+    cores: systemResources().cores(),
     processMemoryBytes: field(processStatus, 'VmRSS') * KIB,
-    memoryTotalBytes: field(memory, 'MemTotal') * KIB,
-    memoryAvailableBytes: field(memory, 'MemAvailable') * KIB,
+    memoryTotalBytes: memory.totalBytes,
+    memoryAvailableBytes: memory.availableBytes,
     diskTotalBytes: disk.blocks * disk.bsize,
     diskFreeBytes: disk.bavail * disk.bsize,
     networkBytes: parseNetworkBytes(network),

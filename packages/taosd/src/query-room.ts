@@ -1,5 +1,5 @@
 /** How much of the host queries may take. */
-import { parameters, type Config } from '@tdnode/common';
+import { parameters, systemResources, type Config } from '@tdnode/common';
 import { QueryRoom } from '@tdnode/taosc';
 
 const MIB = 1024 ** 2;
@@ -11,8 +11,15 @@ const MEMORY_BYTES = 512 * MIB;
 /** One query never leaves the others without. */
 const SHARE_OF_ONE = 1 / 2;
 
-function memoryBytes({ queryBufferSize }: Config): number {
-  return queryBufferSize < 0 ? MEMORY_BYTES : queryBufferSize * MIB;
+/** The most that the default takes of a cgroup memory limit; the rest is for write buffers and threads. */
+const SHARE_OF_LIMIT = 1 / 4;
+
+function memoryBytes(
+  { queryBufferSize }: Config,
+  limitBytes = systemResources().memoryLimitBytes(),
+): number {
+  if (queryBufferSize >= 0) return queryBufferSize * MIB;
+  return Math.min(MEMORY_BYTES, Math.floor((limitBytes * SHARE_OF_LIMIT) / MIB) * MIB);
 }
 
 /** What all queries of this dnode share. */
@@ -24,7 +31,7 @@ export function queryRoom(config: Config): QueryRoom {
   });
 }
 
-/** Bytes that one query may hold at the coordinator, and in each fragment. */
-export function queryMemoryBytes(config: Config): number {
-  return memoryBytes(config) * SHARE_OF_ONE;
+/** Bytes that one query may hold at the coordinator, and in each fragment. `limitBytes` replaces the cgroup memory limit. */
+export function queryMemoryBytes(config: Config, limitBytes?: number): number {
+  return memoryBytes(config, limitBytes) * SHARE_OF_ONE;
 }

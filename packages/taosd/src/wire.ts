@@ -1,6 +1,5 @@
 /** The only place that builds everything: from a configuration to running services. */
-import { availableParallelism } from 'node:os';
-import { nodeFileSystem, showVariables, systemClock } from '@tdnode/common';
+import { nodeFileSystem, showVariables, systemClock, systemResources } from '@tdnode/common';
 import type { Config, FileLogger } from '@tdnode/common';
 import { Dnode } from '@tdnode/dnode';
 import type { Monitor } from '@tdnode/monitor';
@@ -36,8 +35,9 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
   const monitor = newMonitor(config, file);
   const { logger } = monitor;
   watchThreads((piece) => monitor.held.note(piece));
-  const cores = availableParallelism();
+  const cores = systemResources().cores();
   const doors = doorCount(config, cores, logger);
+  logger.info('DND', resourcesLine(cores));
   const work = new AllWork(new RunningWork(systemClock, { first: 1, step: doors }));
   const setVariable: SetVariable = (name, value) => settings.change(name, value);
   const progress = new Map<number, StreamProgress>();
@@ -95,6 +95,11 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
     await dnode.close();
     throw error;
   }
+}
+
+function resourcesLine(cores: number): string {
+  const mebibytes = Math.round(systemResources().memory().totalBytes / 1024 ** 2);
+  return `usable resources: ${cores} cores, ${mebibytes} MiB of memory`;
 }
 
 async function join({ serverPort }: Config, dnode: Dnode, sql: Coordinator): Promise<void> {
