@@ -58,11 +58,14 @@ async function writeFrame(
 ): Promise<void> {
   if (response.destroyed) return;
   const header = frameHeader(kind, payload.length);
-  response.cork();
+  // The socket is corked, not the response: from Node.js 22 on, a corked response has a buffer of its own and can
+  // return false from write() although the socket never fills, so that no `drain` follows.
+  const { socket } = response;
+  socket?.cork();
   response.write(header);
   let hasRoom = response.write(payload);
   if (tags !== undefined) hasRoom = response.write(tags.next(header, payload));
-  response.uncork();
+  socket?.uncork();
   if (!hasRoom) await roomIn(response);
 }
 
