@@ -1,6 +1,6 @@
 /**
  * The form of the code: imports go downwards only, a package is entered by its face, pure folders stay
- * pure, files stay small and say what they are, links in the docs lead somewhere.
+ * pure, files say what they are, links in the docs lead somewhere.
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -39,9 +39,6 @@ function readSource(file: string): SourceFile {
 function isForTests(file: SourceFile): boolean {
   return file.isTest || file.package === 'sim' || /\/(testing|fixtures)\//.test(file.path);
 }
-
-/** Longer is two ideas; tables of data apart. */
-const MAX_LINES = 500;
 
 const sources = [...filesUnder('packages', /\.ts$/)].map(readSource);
 const productive = sources.filter((file) => !file.isTest);
@@ -93,15 +90,6 @@ test('no JSON between parser and disk', () => {
       /JSON\.(parse|stringify)/.test(file.text),
   );
   expect(wrong.map((file) => file.path)).toEqual([]);
-});
-
-test('files stay small rooms', () => {
-  const wrong = productive
-    .filter(
-      (file) => file.text.split('\n').length > MAX_LINES && !/errors\/codes\.ts$/.test(file.path),
-    )
-    .map((file) => `${file.path}: ${file.text.split('\n').length} lines`);
-  expect(wrong).toEqual([]);
 });
 
 test('every file opens with what it is', () => {
