@@ -1,80 +1,118 @@
 #!/usr/bin/env node
-// Part of `npm run build`: one file per program and per kind of thread from the compiled packages, into ./dist, and beside it what
-// V8 compiled of it.
+// Part of `npm run build`: writes ./dist, the files that the package, scripts/install.sh and the image all ship.
 //
-// A dnode has a main thread and an engine thread per core, each a module graph of its own: some 350 small files. A bundle halves the CPU
-// time of a start; its compiled code takes a third off what is left, and half off the first query. Libraries stay where npm
-// put them. scripts/program.mjs takes the bundle only while it is newer than all compiled packages.
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+//   dist/launcher.js            starts a program or a thread (packages/common/src/launch)
+//   dist/<program>.cjs          one bundle per program
+//   dist/threads/<thread>.cjs   one per kind of worker thread
+//   dist/lib/<library>.cjs      one per library, and the console; each is loaded when it is first needed
+//   dist/**/<name>.code         V8's code cache of a program or thread
+//   dist/THIRD-PARTY-NOTICES.txt
+//
+// Only native addons stay outside: they are the `dependencies` of the top package.json. Bundling halves the CPU time of a start; the
+// code cache takes a third off the rest, and half off the first query.
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { build } from 'esbuild';
+import { Bundles } from '../packages/common/dist/launch/bundles.js';
+import { sealCodeCache } from '../packages/common/dist/launch/code-cache.js';
+import { setRuntimeFlags } from '../packages/common/dist/launch/launcher.js';
+import { commitOf } from './commit.mjs';
 import { buildConsole } from './console.mjs';
-import { bundledScript } from './program.mjs';
+import { noticesFor } from './notices.mjs';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..');
 const compiled = (file) => path.join(root, 'packages', file);
 const folder = path.join(root, 'dist');
+const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
 
-/** Named by the code that starts the threads, relative to itself. */
-const threads = {
-  'engine-thread': compiled('vnode/dist/engine/engine-thread.js'),
-  'merge-thread': compiled('taosc/dist/merge/merge-thread.js'),
-  'door-thread': compiled('taosd/dist/door-threads/door-thread.js'),
+const entries = {
+  ...Object.fromEntries(
+    Object.keys(manifest.bin).map((name) => [name, compiled(`${name}/dist/main.js`)]),
+  ),
+  // Named like the modules that `threadEntry` is called with.
+  'threads/engine-thread': compiled('vnode/dist/engine/engine-thread.js'),
+  'threads/merge-thread': compiled('taosc/dist/merge/merge-thread.js'),
+  'threads/door-thread': compiled('taosd/dist/door-threads/door-thread.js'),
 };
-const programs = ['taosd', 'taos', 'taosdemo', 'taosdump', 'tarbitrator'];
 
-/** What a file is not made of: libraries, and the console's page, which only browsers ask for. */
-const left = {
-  name: 'what stays outside',
-  setup(resolving) {
-    resolving.onResolve({ filter: /^[^./]/ }, ({ path: name, kind }) => {
-      if (kind === 'entry-point') return undefined;
-      if (name === '@tdnode/console') return { path: './console.cjs', external: true };
-      return name.startsWith('@tdnode/') ? undefined : { external: true };
+const common = {
+  absWorkingDir: root,
+  outdir: folder,
+  write: false,
+  bundle: true,
+  metafile: true,
+  platform: 'node',
+  target: 'node20',
+  logLevel: 'warning',
+};
+// CommonJS, because V8's code cache can be kept only for scripts.
+const script = {
+  ...common,
+  format: 'cjs',
+  outExtension: { '.js': '.cjs' },
+  supported: { 'dynamic-import': false },
+};
+
+/** Bundle name → entry file, for each library that the programs and threads import. */
+const libraries = {};
+const separateLibraries = {
+  name: 'libraries are bundles of their own',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^[^./]/ }, async ({ path: id, resolveDir, pluginData }) => {
+      if (pluginData?.isResolving || isBuiltin(id)) return undefined;
+      if (id in manifest.dependencies) return { external: true };
+      if (id.startsWith('@tdnode/') && id !== '@tdnode/console') return undefined;
+      const options = { kind: 'import-statement', resolveDir, pluginData: { isResolving: true } };
+      const required = await bundler.resolve(id, { ...options, kind: 'require-call' });
+      const entry = required.errors.length === 0 ? required : await bundler.resolve(id, options);
+      if (entry.errors.length > 0) return { errors: entry.errors };
+      const name = `lib/${id.replace('@', '').replaceAll('/', '-')}`;
+      libraries[name] = entry.path;
+      return { path: `bundle:${name}`, external: true };
     });
   },
 };
 
-await buildConsole(root);
-const { outputFiles } = await build({
-  entryPoints: {
-    ...threads,
-    ...Object.fromEntries(programs.map((name) => [name, compiled(`${name}/dist/main.js`)])),
-    console: compiled('console/dist/site.js'),
+const consoleInputs = await buildConsole(root);
+const own = await build({
+  ...script,
+  entryPoints: entries,
+  define: {
+    'import.meta.url': 'importMetaUrl',
+    TDNODE_RELEASE: JSON.stringify({
+      version: manifest.version,
+      commit: commitOf(root),
+      builtAt: new Date().toISOString().slice(0, 19).replace('T', ' '),
+    }),
   },
-  outdir: folder,
-  outExtension: { '.js': '.cjs' },
-  write: false,
-  bundle: true,
-  // A script, since V8's code can be kept for nothing else; so modules are asked for by `require`.
-  format: 'cjs',
-  supported: { 'dynamic-import': false },
-  define: { 'import.meta.url': 'importMetaUrl' },
   banner: { js: "const importMetaUrl = require('node:url').pathToFileURL(__filename).href;" },
-  platform: 'node',
-  target: 'node20',
-  sourcemap: 'linked',
-  logLevel: 'warning',
-  plugins: [left],
+  plugins: [separateLibraries],
+});
+const foreign = await build({ ...script, entryPoints: libraries, minifyWhitespace: true });
+const launcher = await build({
+  ...common,
+  format: 'esm',
+  entryPoints: { launcher: compiled('common/dist/launch/launcher.js') },
 });
 
 rmSync(folder, { recursive: true, force: true });
-mkdirSync(folder);
 const escaped = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-for (const { path: file, text } of outputFiles) {
-  const isCode = file.endsWith('.cjs');
-  writeFileSync(file, isCode ? text.replaceAll(/[\u0080-\uffff]/g, escaped) : text);
-}
-for (const name of Object.keys(threads)) {
-  const start = `import { runBundle } from '../scripts/program.mjs';\n\nrunBundle('${name}');\n`;
-  writeFileSync(path.join(folder, `${name}.js`), start);
+for (const { path: file, text } of [own, foreign, launcher].flatMap((one) => one.outputFiles)) {
+  mkdirSync(path.dirname(file), { recursive: true });
+  writeFileSync(file, text.replaceAll(/[\u0080-\uffff]/g, escaped));
 }
 
-for (const name of [...Object.keys(threads), ...programs]) {
-  setFlagsFromString('--no-lazy'); // every function, not only those that run at once
-  const { script } = bundledScript(name, { isCodeUsed: false });
-  setFlagsFromString('--lazy'); // the code is good for the flags that were set when it was written
-  writeFileSync(path.join(folder, `${name}.code`), script.createCachedData());
+const inputs = [...consoleInputs, ...Object.keys(foreign.metafile.inputs)];
+writeFileSync(path.join(folder, 'THIRD-PARTY-NOTICES.txt'), noticesFor(root, inputs));
+
+setRuntimeFlags();
+for (const name of Object.keys(entries)) {
+  setFlagsFromString('--no-lazy'); // compile every function, not only those that run at once
+  const code = new Bundles(folder).compile(name);
+  setFlagsFromString('--lazy'); // the cache records the flags that are set when it is written
+  const source = readFileSync(path.join(folder, `${name}.cjs`));
+  writeFileSync(path.join(folder, `${name}.code`), sealCodeCache(source, code.createCachedData()));
 }

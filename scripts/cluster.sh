@@ -13,7 +13,7 @@ folder=${FOLDER:-$here/var/cluster}
 port=${PORT:-6030}
 password=${PASSWORD:-taosdata}
 host=localhost
-[ -e "$here/packages/taosd/dist/main.js" ] || { echo 'cluster.sh: run npm install first: it builds' >&2; exit 1; }
+[ -e "$here/dist/launcher.js" ] || { echo 'cluster.sh: run npm install first: it builds' >&2; exit 1; }
 
 port_of() { echo $((port + 100 * ($1 - 1))); }
 numbers() { find "$folder" -maxdepth 1 -name 'dnode*' 2>/dev/null | sed 's/.*dnode//' | sort -n; }

@@ -45,10 +45,12 @@ function named(name, content) {
   return `/console/${name.replace('.', `-${hash}.`)}`;
 }
 
-/** Builds the page; returns its compressed size in bytes. */
+/** Builds the page; returns the source files that it is made of. */
 export async function buildConsole(root) {
   const folder = path.join(root, 'packages/console');
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
+    absWorkingDir: root,
+    metafile: true,
     entryPoints: ['src/main.tsx', 'src/style/page.css'].map((file) => ({
       in: path.join(folder, file),
       out: 'app',
@@ -82,5 +84,5 @@ export async function buildConsole(root) {
     path.join(folder, 'dist/site.js'),
     `export const files = ${JSON.stringify(list)};\n`,
   );
-  return files.reduce((sum, { gzip }) => sum + gzip.length, 0);
+  return Object.keys(metafile.inputs);
 }

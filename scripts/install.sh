@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs TDnode from this checkout onto the host, where TDengine's users look for it:
+# Installs TDnode from this checkout or installed package onto the host, where TDengine's users look for it:
 #   /usr/local/taos        programs and libraries        /usr/bin/{taosd,taos,taosdemo,taosdump,tarbitrator,rmtaos}
 #   /etc/taos/taos.cfg     configuration (kept if there)  /var/lib/taos, /var/log/taos   data and logs (kept if there)
 #   /usr/local/lib/systemd/system   taosd.service, tarbitratord.service where systemd is
@@ -44,7 +44,7 @@ esac
 
 # --- programs and libraries -----------------------------------------------------------------------------------------
 cd "$here"
-if [ ! -e dist/taosd.cjs ] || [ ! -d node_modules ]; then
+if [ ! -e dist/launcher.js ]; then
   echo 'building …'
   npm install --no-audit --no-fund
 fi
@@ -52,36 +52,10 @@ target=$destdir/usr/local/taos
 fresh=$target.new
 rm -rf "$fresh"
 mkdir -p "$fresh/bin"
-# What the programs need at run time, links between packages as they are; sources, tests and tools of development stay here.
-members=()
-for program in $programs; do
-  [ -e "packages/$program/package.json" ] && members+=(-w "@tdnode/$program")
-done
-npm ls --omit=dev --all --parseable "${members[@]}" 2>/dev/null | sort -u | while read -r place; do
-  place=${place#"$here"}
-  [ -z "$place" ] || printf '%s\n' "${place#/}"
-done >"$fresh/.contents"
-[ -s "$fresh/.contents" ] || die 'npm ls found nothing to install'
-while read -r place; do
-  if [ -L "$place" ]; then # a package of ours: node_modules/@tdnode/x -> ../../packages/x
-    package=packages/$(basename "$(readlink "$place")")
-    mkdir -p "$fresh/$package" "$fresh/$(dirname "$place")"
-    cp -a "$place" "$fresh/$place"
-    cp -a "$package/package.json" "$package/dist" "$fresh/$package/"
-    [ ! -d "$package/bin" ] || cp -a "$package/bin" "$fresh/$package/"
-  else
-    mkdir -p "$fresh/$place"
-    cp -a "$place/." "$fresh/$place/"
-  fi
-done <"$fresh/.contents"
-rm "$fresh/.contents"
-cp -a package.json dist "$fresh/"
-mkdir -p "$fresh/scripts"
-cp -a scripts/program.mjs "$fresh/scripts/"
+"$node" scripts/copy-package.mjs "$fresh"
 install -m 755 scripts/taosd.sh scripts/remove.sh docker/entrypoint.sh "$fresh/bin/"
 for program in $programs; do
   entry=packages/$program/bin/$program
-  [ -e "$fresh/$entry.mjs" ] || continue
   # The runtime that was tried above, whatever PATH the service manager has; the folder may be moved or mounted elsewhere.
   start="exec $node" name=$entry.mjs
   [ ! -x "$fresh/$entry" ] || start="NODE=$node exec" name=$entry
@@ -96,7 +70,7 @@ mv "$fresh" "$target"
 rm -rf "$target.old"
 mkdir -p "$destdir/usr/bin"
 for program in $programs; do
-  [ ! -e "$target/bin/$program" ] || ln -sfn "../local/taos/bin/$program" "$destdir/usr/bin/$program"
+  ln -sfn "../local/taos/bin/$program" "$destdir/usr/bin/$program"
 done
 ln -sfn ../local/taos/bin/remove.sh "$destdir/usr/bin/rmtaos"
 

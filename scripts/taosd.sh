@@ -53,14 +53,8 @@ running() {
   pid=$(cat "$pid_file" 2>/dev/null) || return 1
   [ -n "$pid" ] && { tr '\0' ' ' <"/proc/$pid/cmdline"; } 2>/dev/null | grep -q taosd && echo "$pid"
 }
-# Asks taosd itself over REST, `healthy` (it runs) or `ready` (it answers statements); no other program is needed.
-answers() {
-  local line=''
-  { exec 3<>"/dev/tcp/$fqdn/$((port + 11))"; } 2>/dev/null || return 1
-  printf 'GET /-/%s HTTP/1.0\r\n\r\n' "$1" >&3 2>/dev/null && read -r -t 2 line <&3
-  exec 3<&- 3>&-
-  [[ $line == *' 200 '* ]]
-}
+# Whether the server is `healthy` (it runs) or `ready` (it answers statements).
+answers() { "$taosd" -c "$config" --probe "$1" 2>/dev/null; }
 not_running() {
   if answers healthy; then
     echo "a server that was started otherwise answers on $fqdn:$port: end it where it was started"
@@ -69,7 +63,7 @@ not_running() {
   fi
 }
 start() {
-  local pid i
+  local pid deadline=$((SECONDS + START_LIMIT_S))
   if pid=$(service_process || running); then echo "taosd runs already (process $pid, $fqdn:$port)"; return 0; fi
   if answers healthy; then
     echo "another server answers on $fqdn:$port already: stop it, or set another serverPort in $file" >&2
@@ -84,7 +78,8 @@ start() {
   setsid "$taosd" -c "$config" >>"$output" 2>&1 </dev/null &
   pid=$!
   echo $pid >"$pid_file"
-  for ((i = 0; i < START_LIMIT_S * 10; i++)); do
+  while ((SECONDS < deadline)); do
+    sleep 0.3
     if answers healthy; then echo "taosd started (process $pid, $fqdn:$port)"; return 0; fi
     if ! kill -0 $pid 2>/dev/null; then
       rm -f "$pid_file"
@@ -92,7 +87,6 @@ start() {
       tail -5 "$output" >&2
       return 1
     fi
-    sleep 0.1
   done
   echo "taosd (process $pid) runs but did not answer within $START_LIMIT_S s; see $log_dir/taosdlog.0" >&2
   return 1

@@ -117,3 +117,5 @@ export { timeOutside } from './threads/thread-time.ts';
 export { LONG_STATEMENT_BYTES, TURNS_OF_SHORT, isTurnOver, nextTurn } from './threads/next-turn.ts';
 export { systemResources } from './resources/resources.ts';
 export type { CpuTimes } from './resources/resources.ts';
+export { release, releaseName } from './launch/release.ts';
+export { threadEntry } from './launch/thread-entry.ts';

@@ -10,6 +10,7 @@ import {
   type Metric,
   type MetricValueWithName,
 } from 'prom-client';
+import { release } from '@tdnode/common';
 import type { VnodeStats } from '@tdnode/rpc';
 import { heldBounds, type HeldMeter } from './held-meter.ts';
 import { latencyBounds, type StatementMeter } from './statement-meter.ts';
@@ -132,6 +133,17 @@ function registerDnode(registry: Registry, sources: MetricsSources): void {
       collect() {
         this.reset();
         this.set({ version: sources.version, dnode: String(sources.dnodeId()) }, 1);
+      },
+    }),
+  );
+  registry.registerMetric(
+    new Gauge({
+      name: 'tdnode_build_info',
+      help: 'Always 1; the release and commit of TDnode',
+      labelNames: ['release', 'commit'],
+      registers,
+      collect() {
+        this.set({ release: release.version, commit: release.commit }, 1);
       },
     }),
   );

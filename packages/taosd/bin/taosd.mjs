@@ -1,5 +1,4 @@
 #!/usr/bin/env node
-import { loadProgram } from '../../../scripts/program.mjs';
+import { runProgram } from '../../../dist/launcher.js';
 
-const { main } = await loadProgram('taosd');
-process.exit(await main(process.argv.slice(2)));
+await runProgram('taosd');

@@ -1,4 +1,5 @@
 /** The command line: `taosd [-c dir|file] [-C] [-V]`, as 2.1.2 takes it, and `--check`, `--repair`, `--take-over`. */
+import type { ProbeKind } from './probe.ts';
 
 /** What the command line asks for. */
 export type Command =
@@ -15,6 +16,12 @@ export type Command =
       readonly gone: string;
       readonly isConfirmed: boolean;
     }
+  | {
+      readonly kind: 'probe';
+      readonly configPath: string;
+      readonly isExplicit: boolean;
+      readonly state: ProbeKind;
+    }
   | { readonly kind: 'version' }
   | { readonly kind: 'help' }
   | { readonly kind: 'wrong'; readonly text: string };
@@ -26,6 +33,8 @@ export const usage = `usage: taosd [-c <folder or file>] [-C] [-V] [--check | --
   -c  where taos.cfg is, or the file itself (default ${DEFAULT_CONFIG})
   -C  print the configuration and end
   -V  print the version and end
+  --probe healthy|ready
+            exit with 0 if the running server is up, or ready for statements; otherwise with 1
   --check   look at all files of dataDir without starting, say what is damaged, and end
   --take-over <dnode>[,<dnode>] [--yes]
             the host of that dnode is gone for good: serve without it (docs/operations/cluster.md)
@@ -38,6 +47,7 @@ export function parseArguments(words: readonly string[]): Command {
   let isExplicit = false;
   let kind: 'run' | 'dump' | 'check' | 'repair' = 'run';
   let gone: string | undefined;
+  let state: ProbeKind | undefined;
   let isConfirmed = false;
   for (let i = 0; i < words.length; i++) {
     const word = words[i]!;
@@ -45,6 +55,16 @@ export function parseArguments(words: readonly string[]): Command {
     if (word === '-h' || word === '--help') return { kind: 'help' };
     if (word === '-C' || word === '--check' || word === '--repair') {
       kind = word === '-C' ? 'dump' : word === '--check' ? 'check' : 'repair';
+      continue;
+    }
+    if (word === '--probe') {
+      const value = words[++i];
+      if (value !== 'healthy' && value !== 'ready')
+        return {
+          kind: 'wrong',
+          text: `option --probe takes healthy or ready, not ${value ?? 'nothing'}`,
+        };
+      state = value;
       continue;
     }
     if (word === '--yes') {
@@ -66,6 +86,7 @@ export function parseArguments(words: readonly string[]): Command {
     configPath = value;
     isExplicit = true;
   }
+  if (state !== undefined) return { kind: 'probe', configPath, isExplicit, state };
   if (gone !== undefined) return { kind: 'takeOver', configPath, isExplicit, gone, isConfirmed };
   return { kind, configPath, isExplicit };
 }

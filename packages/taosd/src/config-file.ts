@@ -4,11 +4,14 @@ import path from 'node:path';
 import { parseConfig, readHostDefaults } from '@tdnode/common';
 import type { Config, ConfigProblem } from '@tdnode/common';
 import { StartupError, errnoOf, reasonOf } from './startup-error.ts';
+import { withUserFolders } from './unconfigured.ts';
 
 /** A configuration and what was found wrong with its file. */
 export interface ConfigFile {
   readonly config: Config;
   readonly problems: readonly ConfigProblem[];
+  /** There is no file, and the defaults apply. */
+  readonly isMissing: boolean;
 }
 
 /**
@@ -18,15 +21,22 @@ export interface ConfigFile {
 export function readConfigFile(place: string, isExplicit: boolean): ConfigFile {
   const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;
   const file = isFile ? place : path.join(place, 'taos.cfg');
-  const { config, problems } = parseConfig(textOf(file, isExplicit), file, readHostDefaults());
-  return { config: { ...config, configDir: path.dirname(file) }, problems };
+  const text = textOf(file, isExplicit);
+  const isMissing = text === undefined;
+  const loaded = parseConfig(text ?? '', file, readHostDefaults());
+  const config = { ...loaded.config, configDir: path.dirname(file) };
+  return {
+    config: isMissing ? withUserFolders(config) : config,
+    problems: loaded.problems,
+    isMissing,
+  };
 }
 
-function textOf(file: string, isExplicit: boolean): string {
+function textOf(file: string, isExplicit: boolean): string | undefined {
   try {
     return fs.readFileSync(file, 'utf8');
   } catch (error) {
-    if (!isExplicit && errnoOf(error) === 'ENOENT') return '';
+    if (!isExplicit && errnoOf(error) === 'ENOENT') return undefined;
     const why = errnoOf(error) === 'ENOENT' ? 'it does not exist' : reasonOf(error);
     throw new StartupError(`the configuration file ${file} cannot be read: ${why}`);
   }

@@ -8,6 +8,7 @@ import {
   hasFlag,
   openFileLogger,
   parameterNames,
+  releaseName,
   systemClock,
   timeZone,
 } from '@tdnode/common';
@@ -20,6 +21,7 @@ import { tellServiceManager } from './service-manager.ts';
 import { onLogSignals, onStopSignal } from './signals.ts';
 import { checkFolder, checkFqdn, warnOfLimits } from './startup-checks.ts';
 import { StartupError, startupSentence } from './startup-error.ts';
+import { welcomeLines } from './unconfigured.ts';
 import type { Services } from './wire.ts';
 
 /** A stop that takes longer is cut off; what was acknowledged is in the log. */
@@ -58,6 +60,7 @@ export async function runDaemon(file: ConfigFile, say: (line: string) => void): 
     const { startServices } = await loadingServices;
     const services = await startServices(config, logger);
     logger.info('DND', 'TDengine is initialized successfully');
+    if (file.isMissing) for (const line of welcomeLines(config)) say(line);
     collectAtRest();
     tell('READY=1', logger);
     return await untilStopped(services, logger, say);
@@ -96,6 +99,7 @@ function obeyLogSignals(config: Config, logger: FileLogger): void {
 
 function logStart(config: Config, logger: FileLogger): void {
   logger.info('DND', 'start to initialize TDengine');
+  logger.info('DND', `${releaseName} on Node.js ${process.versions.node}`);
   logger.info('UTL', `localEp is: ${config.fqdn}:${config.serverPort}`);
   logger.info('UTL', '==================================');
   for (const name of parameterNames) {

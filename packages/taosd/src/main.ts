@@ -37,6 +37,12 @@ async function run(words: readonly string[]): Promise<number> {
   }
   const file = readConfigFile(command.configPath, command.isExplicit);
   if (command.kind === 'run') return runDaemon(file, complain);
+  if (command.kind === 'probe') {
+    const { probe } = await import('./probe.ts');
+    const reason = await probe(file.config, command.state);
+    if (reason !== undefined) complain(`taosd is not ${command.state}: ${reason}`);
+    return reason === undefined ? 0 : 1;
+  }
   if (command.kind === 'check' || command.kind === 'repair') {
     const { runIntegrity } = await import('./integrity/run.ts');
     becomeOwnerOf(file.config.dataDir);

@@ -1,4 +1,5 @@
-/** `taosd -V`, line for line as 2.1.2 prints it. */
+/** `taosd -V`: the four lines that TDengine 2.1.2 prints, then TDnode's own release. */
+import { releaseName } from '@tdnode/common';
 import type { Config } from '@tdnode/common';
 
 const COMPATIBLE_VERSION = '2.0.0.0';
@@ -10,5 +11,6 @@ export function versionLines(config: Config): string[] {
     `gitinfo: ${config.gitinfo}`,
     `gitinfoI: ${config.gitinfoOfInternal}`,
     `buildinfo: ${config.buildinfo}`,
+    releaseName,
   ];
 }

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import type { TestContext } from 'vitest';
 import { reservePorts, type PortBlock } from './ports.ts';
 
-const program = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd.mjs');
+const built = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd');
 
 export interface SqlAnswer {
   readonly status: 'succ' | 'error';
@@ -30,13 +30,15 @@ export class PortTakenError extends Error {
 
 export class Taosd {
   readonly dir = mkdtempSync(path.join(tmpdir(), 'tdnode-'));
+  readonly #program: string;
   #settings: Settings;
   #ports: PortBlock;
   #hasServed = false;
   #child: ChildProcess | undefined;
   #output = '';
 
-  constructor(settings: Settings, ports: PortBlock) {
+  constructor(settings: Settings, ports: PortBlock, program = built) {
+    this.#program = program;
     this.#settings = settings;
     this.#ports = ports;
     this.#configure();
@@ -88,8 +90,11 @@ export class Taosd {
 
   /** Starts the process. */
   launch(wrapper: readonly string[] = []): void {
-    const words = [...wrapper, process.execPath, program, '-c', path.join(this.dir, 'cfg')];
-    const child = spawn(words[0]!, words.slice(1), { stdio: ['ignore', 'pipe', 'pipe'] });
+    const words = [...wrapper, this.#program, '-c', path.join(this.dir, 'cfg')];
+    const child = spawn(words[0]!, words.slice(1), {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, NODE: process.execPath },
+    });
     this.#child = child;
     this.#output = '';
     child.stdout.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
@@ -192,9 +197,9 @@ function endedWith(status: number, output: string): Error {
     : new Error(text);
 }
 
-/** A taosd with `settings` over the test defaults, not started yet. */
-export async function newTaosd(settings: Settings = {}): Promise<Taosd> {
-  return new Taosd(settings, await reservePorts());
+/** A taosd with `settings` over the test defaults, not started yet. `program` replaces this checkout's build. */
+export async function newTaosd(settings: Settings = {}, program?: string): Promise<Taosd> {
+  return new Taosd(settings, await reservePorts(), program);
 }
 
 /** A started taosd. */

@@ -67,7 +67,13 @@ afterAll(() => {
 test('what is installed runs without the checkout, and has no tools of development', () => {
   expect(run(path.join(staged, 'usr/bin/taosd'), ['-V']).output).toContain('2.1.2.0');
   const modules = readdirSync(path.join(staged, 'usr/local/taos/node_modules'));
-  expect(modules).toContain('fastify');
+  expect(modules).toContain('koffi');
+  const notices = readFileSync(
+    path.join(staged, 'usr/local/taos/dist/THIRD-PARTY-NOTICES.txt'),
+    'utf8',
+  );
+  for (const library of ['fastify', 'undici', 'preact', '@fontsource-variable/host-grotesk'])
+    expect(notices).toContain(`\n${library} `);
   for (const tool of ['typescript', 'vitest', 'oxlint']) expect(modules).not.toContain(tool);
 });
 
@@ -81,7 +87,8 @@ test('the configuration names the cluster and this host, and a second install ke
   expect(readFileSync(file, 'utf8')).toBe(`${text}# mine\n`);
 });
 
-test.each(['taosd', 'tarbitratord'])('%s.service is a unit that systemd takes', (name) => {
+test.for(['taosd', 'tarbitratord'])('%s.service is a unit that systemd takes', (name, context) => {
+  skipUnless(context, has('systemd-analyze'), 'systemd is not installed');
   const unit = readFileSync(script(`service/${name}.service`), 'utf8');
   expect(unit).toMatch(/^ExecStart=\/usr\/local\/taos\/bin\//m);
   const file = path.join(dir, `${name}.service`);

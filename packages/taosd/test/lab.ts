@@ -13,7 +13,7 @@ import type { SqlAnswer } from './harness.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const netlab = path.resolve(here, '../../../scripts/netlab');
-const program = path.resolve(here, '../bin/taosd.mjs');
+const program = path.resolve(here, '../bin/taosd');
 const client = path.resolve(here, 'lab-client.mjs');
 
 /** Whether network namespaces can be made here. */
@@ -29,7 +29,7 @@ export class Lab {
 
   constructor(name: string, size: number, settings: Record<string, string | number> = {}) {
     this.name = `${name}${process.pid}`;
-    this.#env = { ...process.env, LAB: this.name };
+    this.#env = { ...process.env, LAB: this.name, NODE: process.execPath };
     this.run('up', String(size));
     this.hosts = Array.from({ length: size }, (_, i) => {
       const host = `hadoop${i + 1}`;
@@ -104,6 +104,7 @@ export class LabHost {
       monitor: 0,
       timezone: 'UTC',
       charset: 'UTF-8',
+      doorThreads: process.env['TDNODE_DOOR_THREADS'] ?? 0,
       ...settings,
     };
     const lines = Object.entries(all).map(([key, value]) => `${key} ${value}`);
@@ -183,7 +184,7 @@ export class LabHost {
 
   /** Starts a program of Node's on this host; it ends with the laboratory. */
   start(script: string, ...words: readonly string[]): ChildProcess {
-    const child = this.#spawn(script, ...words);
+    const child = this.#spawn(process.execPath, script, ...words);
     this.#clients.push(child);
     return child;
   }
@@ -200,8 +201,8 @@ export class LabHost {
   }
 
   /** netlab's `exec` becomes the program it runs: signals reach it. */
-  #spawn(script: string, ...words: readonly string[]): ChildProcess {
-    return spawn(netlab, ['exec', this.name, process.execPath, script, ...words], {
+  #spawn(...words: readonly string[]): ChildProcess {
+    return spawn(netlab, ['exec', this.name, ...words], {
       env: this.#env,
       stdio: ['pipe', 'pipe', 'pipe'],
     });

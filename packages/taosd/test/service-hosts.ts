@@ -26,11 +26,12 @@ export class ServiceHosts {
     await this.#machines.start(size);
     this.#names = Array.from({ length: size }, (_, i) => `hadoop${i + 1}`);
     const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}`);
+    const workers = `doorThreads ${process.env['TDNODE_DOOR_THREADS'] ?? 0}`;
     for (const host of this.#names) {
       const hosts = this.#names.map((name, i) => `192.168.169.${131 + i} ${name}\n`).join('');
       this.run(host, `printf '${hosts.replaceAll('\n', '\\n')}' >>/etc/hosts`);
       this.run(host, 'scripts/install.sh -y --first-ep hadoop1:6030');
-      const all = [`clusterSecret ${SECRET}`, 'monitor 0', ...lines];
+      const all = [`clusterSecret ${SECRET}`, 'monitor 0', workers, ...lines];
       this.configure(host, all);
       this.run(host, 'systemctl start taosd');
       if (host !== 'hadoop1') this.sql('hadoop1', `create dnode '${host}:6030'`);

@@ -1,7 +1,7 @@
 /** The program `taosdemo`. Exit status 0: all was done; 1: not, and why is on stderr; 130: stopped by Ctrl-C. */
 import { appendFileSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
-import { TaosError, timeZone } from '@tdnode/common';
+import { TaosError, timeZone, releaseName } from '@tdnode/common';
 import { parseArguments, type Command } from './arguments.ts';
 import { jobFile } from './config/job-file.ts';
 import type { Job } from './job.ts';
@@ -15,7 +15,7 @@ import { runQueryJob } from './run/query-job.ts';
 import { runScriptJob } from './run/script-job.ts';
 import { usage } from './usage.ts';
 
-const VERSION = 'version: 2.1.2.0, TDnode 0.1.0';
+const VERSION = `version: 2.1.2.0, ${releaseName}`;
 const INTERRUPTED = 130;
 
 /** Runs the program with the words behind its name; resolves with the exit status. */

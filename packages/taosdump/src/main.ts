@@ -2,7 +2,7 @@
  * The program `taosdump`. Exit status 0: as asked; 1: not, and why is on stderr; 2: `--check` or `--verify` found differences,
  * or a dump lacks what could not be reached.
  */
-import { TaosError } from '@tdnode/common';
+import { TaosError, releaseName } from '@tdnode/common';
 import {
   parseArguments,
   type Command,
@@ -18,7 +18,7 @@ import { appendResult, totalLines, type Totals } from './report/result-file.ts';
 import { usage } from './usage.ts';
 import { verify } from './verify.ts';
 
-const VERSION = 'version: 2.1.2.0, TDnode 0.1.0';
+const VERSION = `version: 2.1.2.0, ${releaseName}`;
 const DIFFERENT = 2;
 const DIFFERENCES_SHOWN = 20;
 

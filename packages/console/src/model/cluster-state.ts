@@ -38,6 +38,8 @@ export interface Vnode {
 export interface Here {
   readonly id: number;
   readonly version: string;
+  /** TDnode's release and commit. */
+  readonly release: string;
   readonly user: string;
   readonly privilege: 'super' | 'writable' | 'readable';
   /** Why the mnode does not answer; '': it does. */

@@ -96,6 +96,7 @@ export function Frame({ session, onLeave, ...choice }: Props) {
             <QueryPage live={live} session={session} />
           </div>
         </main>
+        {page !== 'query' && <footer class="release">{live.state?.here['dnode']?.release}</footer>}
         {action !== undefined && (
           <ActionDialog action={action} session={session} onClose={() => setAction(undefined)} />
         )}

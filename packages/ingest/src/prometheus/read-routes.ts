@@ -22,6 +22,7 @@ import {
   type ReadQuery,
   type SampleSeries,
 } from './read-request.ts';
+import { snappy } from './snappy.ts';
 import { DATABASE, unpacked } from './write-routes.ts';
 import { NAME, VALUE } from './write-request.ts';
 
@@ -67,7 +68,7 @@ async function read(request: WebRequest, services: ReadServices): Promise<WebAns
   const budget = { samples: MAX_SAMPLES };
   const results: SampleSeries[][] = [];
   for (const query of queries) results.push(await seriesOf(query, db, context, services, budget));
-  const { compress } = await import('snappy');
+  const { compress } = await snappy;
   return {
     status: 200,
     headers: { 'Content-Type': 'application/x-protobuf', 'Content-Encoding': 'snappy' },

@@ -3,6 +3,7 @@ import type { WebAnswer, WebRequest, WebRoute } from '@tdnode/taosc';
 import { databaseOf, enter } from '../door/login.ts';
 import { BadRequestError, plainFailure } from '../door/failure.ts';
 import type { PointStore } from '../store/point-store.ts';
+import { snappy } from './snappy.ts';
 import { readWriteRequest } from './write-request.ts';
 
 /** Bytes of an unpacked body; its first bytes say how many there will be, so that nothing is unpacked in vain. */
@@ -47,7 +48,7 @@ export async function unpacked(body: Uint8Array): Promise<Uint8Array> {
     throw new BadRequestError(
       `the body is larger than ${MAX_UNPACKED_BYTES} bytes when it is unpacked`,
     );
-  const { uncompress } = await import('snappy');
+  const { uncompress } = await snappy;
   try {
     const packed = Buffer.from(body.buffer, body.byteOffset, body.length);
     // Memory of its own, instead of the library's, costs half.

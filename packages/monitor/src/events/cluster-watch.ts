@@ -6,7 +6,7 @@
  * that `show databases` gives him, and hears nothing more when he is dropped or his password changed.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { ErrorCode, TaosError, sentenceOf, type Clock } from '@tdnode/common';
+import { ErrorCode, TaosError, sentenceOf, releaseName, type Clock } from '@tdnode/common';
 import type { MnodeService, Session, UserMeta } from '@tdnode/rpc';
 import type { StatementMeter } from '../statement-meter.ts';
 import {
@@ -150,7 +150,9 @@ export class ClusterWatch {
     const { name } = user;
     const privilege = highestRight(user);
     return {
-      here: entriesOf([['dnode', { id: dnodeId(), version, user: name, privilege, trouble }]]),
+      here: entriesOf([
+        ['dnode', { id: dnodeId(), version, release: releaseName, user: name, privilege, trouble }],
+      ]),
       dnodes,
       databases,
       vnodes: vnodeEntries(vnodes, databases),

@@ -1,5 +1,6 @@
 /** A merge thread as the main thread holds it. It runs the built code: a worker cannot load TypeScript. */
 import { Worker } from 'node:worker_threads';
+import { threadEntry } from '@tdnode/common';
 import type { FromMerge, ToMerge } from './protocol.ts';
 import type { QueryRoom } from './query-room.ts';
 
@@ -21,7 +22,7 @@ const YOUNG_GENERATION_MIB = 4;
 /** Starts a thread, which takes what it needs from `room`. */
 export function startMergeThread(room: QueryRoom): MergePort {
   const share = room.newShare();
-  const worker = new Worker(new URL('./merge-thread.js', import.meta.url), {
+  const worker = new Worker(threadEntry(new URL('./merge-thread.js', import.meta.url)), {
     workerData: share,
     execArgv: [],
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB },

@@ -7,7 +7,7 @@
  */
 import type { Socket } from 'node:net';
 import { Worker, type MessagePort } from 'node:worker_threads';
-import { sentenceOf, type Config } from '@tdnode/common';
+import { sentenceOf, threadEntry, type Config } from '@tdnode/common';
 import type { Dnode } from '@tdnode/dnode';
 import type { MetricsSource, ReadyProbe } from '@tdnode/http';
 import type { DoorCounts } from '@tdnode/ingest';
@@ -192,7 +192,7 @@ export class DoorThreads {
     const connections = this.#connections.cells;
     const { solitude } = dnode.visits;
     const workerData: DoorData = { config, index, doors, room: share, connections, solitude };
-    const worker = new Worker(new URL('./door-thread.js', import.meta.url), {
+    const worker = new Worker(threadEntry(new URL('./door-thread.js', import.meta.url)), {
       workerData,
       execArgv: [],
     });

@@ -1,5 +1,6 @@
 /** Starts the engine threads of a dnode. They run the built code: a worker cannot load TypeScript. */
 import { Worker } from 'node:worker_threads';
+import { threadEntry } from '@tdnode/common';
 import type { Logger, SharedPool, PoolPlace } from '@tdnode/common';
 import { EngineClient } from './engine-client.ts';
 import { nodeScheduler, type EnginePort, type StartEngine } from './port.ts';
@@ -85,7 +86,7 @@ const YOUNG_GENERATION_MIB = 4;
 /** `ended` is called when the thread is no more. */
 function threadPort(data: ThreadData, ended: () => void): EnginePort {
   // No flags of the parent's: a test runner's would have the thread load sources instead of the built code.
-  const worker = new Worker(new URL('./engine-thread.js', import.meta.url), {
+  const worker = new Worker(threadEntry(new URL('./engine-thread.js', import.meta.url)), {
     workerData: data,
     execArgv: [],
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MIB },

@@ -1,4 +1,5 @@
 /** The parameters of the log and the build, and at the end our own. */
+import { release } from '../../launch/release.ts';
 import { float, int32, int8, text } from './row.ts';
 
 /** Rows in the order of the dump. */
@@ -93,10 +94,10 @@ export const logParameters = {
     'server unused',
     'Core files are a matter of the service manager (LimitCORE).',
   ),
-  gitinfo: text('no git commit id', 128, 'client server fixed show', "The build's commit."),
+  gitinfo: text(release.commit, 128, 'client server fixed show', "The build's commit."),
   gitinfoOfInternal: text('', 128, 'client server fixed show', 'Always empty.'),
   buildinfo: text(
-    'Built at 2026-11-22 00:00:00',
+    `Built at ${release.builtAt}`,
     128,
     'client server fixed show',
     'When this was built.',

@@ -1,0 +1,77 @@
+/**
+ * Loads the CommonJS bundles that scripts/bundle.mjs writes to `dist`: programs at the top, `threads/` and `lib/` below.
+ * A bundle is named by its path without the ending, such as `taosd` or `lib/fastify`.
+ */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { Script } from 'node:vm';
+import { openCodeCache } from './code-cache.ts';
+
+const ENDING = '.cjs';
+/** Folders of the bundles that a running server may load at any time. */
+const LAZY_FOLDERS = ['threads', 'lib'];
+
+/** Sources by bundle name, in memory that all threads share. */
+export type PinnedSources = ReadonlyMap<string, SharedArrayBuffer>;
+
+/** Reads every thread and library bundle now, so that a later upgrade of the files cannot mix two releases in one process. */
+export function pinSources(folder: string): PinnedSources {
+  const sources = new Map<string, SharedArrayBuffer>();
+  for (const below of LAZY_FOLDERS) {
+    for (const file of readdirSync(path.join(folder, below))) {
+      if (!file.endsWith(ENDING)) continue;
+      const bytes = readFileSync(path.join(folder, below, file));
+      const shared = new SharedArrayBuffer(bytes.length);
+      new Uint8Array(shared).set(bytes);
+      sources.set(`${below}/${path.basename(file, ENDING)}`, shared);
+    }
+  }
+  return sources;
+}
+
+/** The bundles of one thread; each is evaluated once. */
+export class Bundles {
+  readonly #folder: string;
+  readonly #pinned: PinnedSources;
+  readonly #modules = new Map<string, { exports: unknown }>();
+
+  constructor(folder: string, pinned: PinnedSources = new Map()) {
+    this.#folder = folder;
+    this.#pinned = pinned;
+  }
+
+  /** Runs a bundle and returns its exports. */
+  load(name: string): unknown {
+    const loaded = this.#modules.get(name);
+    if (loaded !== undefined) return loaded.exports;
+    const filename = this.#fileOf(name);
+    const requireOutside = createRequire(filename);
+    const require = (id: string): unknown =>
+      id.startsWith('bundle:') ? this.load(id.slice('bundle:'.length)) : requireOutside(id);
+    const module = { exports: {} };
+    const run = this.compile(name).runInThisContext() as (...scope: unknown[]) => void;
+    run(module, module.exports, require, filename, path.dirname(filename));
+    this.#modules.set(name, module);
+    return module.exports;
+  }
+
+  /** Compiles a bundle, from its code cache if that is sound: `cachedDataRejected` is then false. */
+  compile(name: string): Script {
+    const filename = this.#fileOf(name);
+    const pinned = this.#pinned.get(name);
+    const source = pinned === undefined ? readFileSync(filename) : Buffer.from(pinned);
+    const cacheFile = path.join(this.#folder, `${name}.code`);
+    const cachedData = existsSync(cacheFile)
+      ? openCodeCache(source, readFileSync(cacheFile))
+      : undefined;
+    // Bundles are ASCII, so V8 keeps one byte per character.
+    const text = source.toString('latin1');
+    const wrapped = `(function (module, exports, require, __filename, __dirname) {${text}\n})`;
+    return new Script(wrapped, cachedData === undefined ? { filename } : { filename, cachedData });
+  }
+
+  #fileOf(name: string): string {
+    return path.join(this.#folder, name + ENDING);
+  }
+}

@@ -1,0 +1,44 @@
+/** `dist/launcher.js`: the entry of every program and every thread. It sets V8's flags and runs a bundle. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
+import { Bundles, pinSources } from './bundles.ts';
+import { shareLaunch, sharedLaunch } from './thread-entry.ts';
+
+interface Program {
+  main(words: readonly string[]): Promise<number>;
+}
+
+/** A code cache is valid only under the flags that it was written with, so the build calls this too. */
+export function setRuntimeFlags(): void {
+  // V8 11 (Node.js 20) has no mid-tier compiler and optimizes late. These collect type feedback from a function's second call
+  // instead of its eighth, and optimize after a seventh of the usual work.
+  if (process.versions.v8.startsWith('11.')) {
+    setFlagsFromString('--interrupt-budget-factor-for-feedback-allocation=2');
+    setFlagsFromString('--interrupt-budget=10000');
+  }
+  // Idle threads collect their garbage (threads/idle-garbage.ts).
+  setFlagsFromString('--expose-gc');
+}
+
+/** Runs the program `name` with this process's arguments, and exits with its status. */
+export async function runProgram(name: string): Promise<never> {
+  setRuntimeFlags();
+  const file = fileURLToPath(import.meta.url);
+  const folder = path.dirname(file);
+  if (name === 'taosd') {
+    const code = `${readFileSync(file, 'utf8')}\n//# sourceURL=launcher.js`;
+    const launcher = `data:text/javascript;base64,${Buffer.from(code).toString('base64')}`;
+    shareLaunch({ folder, sources: pinSources(folder), launcher });
+  }
+  const program = new Bundles(folder, sharedLaunch()?.sources).load(name) as Program;
+  process.exit(await program.main(process.argv.slice(2)));
+}
+
+/** Runs the bundle of a worker thread from the sources that the main thread pinned. */
+export function runThread(name: string): void {
+  const launch = sharedLaunch();
+  if (launch === undefined) throw new Error(`thread ${name} was not started by the launcher`);
+  new Bundles(launch.folder, launch.sources).load(`threads/${name}`);
+}

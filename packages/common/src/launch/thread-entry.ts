@@ -1,0 +1,33 @@
+/** Finds the code of a worker thread, whether the program runs from its bundles or from the compiled packages. */
+import path from 'node:path';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import type { PinnedSources } from './bundles.ts';
+
+const KEY = 'tdnode:launch';
+
+/** What the main thread read at its start. Every thread started later inherits it. */
+export interface Launch {
+  readonly folder: string;
+  readonly sources: PinnedSources;
+  /** The launcher module as a `data:` URL. */
+  readonly launcher: string;
+}
+
+/** Passes `launch` to all threads that are started from now on. */
+export function shareLaunch(launch: Launch): void {
+  setEnvironmentData(KEY, launch);
+}
+
+/** Undefined where the compiled packages run without the launcher, as in tests and benchmarks of one package. */
+export function sharedLaunch(): Launch | undefined {
+  return getEnvironmentData(KEY) as Launch | undefined;
+}
+
+/** What to pass to `new Worker` for the thread whose module is `module`. Under the launcher, no file has to exist for it. */
+export function threadEntry(module: URL): URL {
+  const launch = sharedLaunch();
+  if (launch === undefined) return module;
+  const name = path.basename(module.pathname, '.js');
+  const code = `import { runThread } from '${launch.launcher}';\nrunThread('${name}');\n//# sourceURL=${name}`;
+  return new URL(`data:text/javascript,${encodeURIComponent(code)}`);
+}
