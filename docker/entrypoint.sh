@@ -7,8 +7,14 @@
 #   TDNODE_JOIN=0                  do not send `create dnode`: the operator does
 #   TAOS_CFG_DIR                   folder of taos.cfg (default /etc/taos)
 #
+# Arguments: a program with its options (default taosd), or `probe healthy|ready` for health checks. A link to this file that is
+# named taos, taosdemo or taosdump runs that tool with the container's settings.
+#
 # The dnode's identity is in its data folder, not in the container: a container made anew on the same volume is the same dnode.
 set -euo pipefail
+# The programs are beside this file once it is installed; they must be found before the links to this file.
+PATH=$(dirname "$(readlink -f "$0")"):$PATH
+case ${0##*/} in taos | taosdemo | taosdump) set -- "${0##*/}" "$@" ;; esac
 config_dir=${TAOS_CFG_DIR:-/etc/taos}
 run_dir=$(mktemp -d)
 config=$run_dir/taos.cfg
@@ -38,7 +44,7 @@ first=$(setting firstEp)
 join() {
   local answer
   for _ in $(seq 300); do
-    if answer=$(taos -h "${first%:*}" -P "${first##*:}" -uroot "-p${TDNODE_ROOT_PASSWORD:-taosdata}" \
+    if answer=$(taos -c "$run_dir" -h "${first%:*}" -P "${first##*:}" -uroot "-p${TDNODE_ROOT_PASSWORD:-taosdata}" \
       -s "create dnode '$fqdn:$port';" 2>&1) && grep -qE 'Query OK|already exists' <<<"$answer"; then
       echo "joined the cluster of $first as $fqdn:$port"
       return 0
@@ -58,6 +64,10 @@ case $program in
       join &
     fi
     exec taosd -c "$run_dir" "$@"
+    ;;
+  probe)
+    trap 'rm -r "$run_dir"' EXIT
+    taosd -c "$run_dir" --probe "$@"
     ;;
   tarbitrator) exec tarbitrator -c "$run_dir" "$@" ;;
   taos | taosdemo | taosdump) exec "$program" -c "$run_dir" "$@" ;;

@@ -1,0 +1,152 @@
+# Three dnodes in Kubernetes. docs/operations/kubernetes.md has the steps.
+#
+# Needs the Secret `tdnode` with the key `cluster-secret`. Optional: its key `root-password`, the ConfigMap `tdnode-config` with
+# TAOS_* variables, and the Secret `tdnode-tls`.
+
+# Gives each pod its DNS name. A dnode must be reachable before it is ready, or it could never join.
+apiVersion: v1
+kind: Service
+metadata:
+  name: tdnode
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: tdnode
+  ports:
+    - { name: rpc, port: 6030 }
+    - { name: replication, port: 6040 }
+    - { name: rest, port: 6041 }
+---
+# For clients: only ready dnodes.
+apiVersion: v1
+kind: Service
+metadata:
+  name: tdnode-client
+spec:
+  selector:
+    app.kubernetes.io/name: tdnode
+  ports:
+    - { name: rpc, port: 6030 }
+    - { name: rest, port: 6041 }
+---
+# Three replicas keep their majority with one dnode away.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: tdnode
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: tdnode
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: tdnode
+spec:
+  serviceName: tdnode
+  replicas: 3
+  # After a full stop no dnode is ready until a majority of mnodes runs, so pods must not wait for each other.
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: tdnode
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: tdnode
+    spec:
+      terminationGracePeriodSeconds: 90
+      automountServiceAccountToken: false
+      # A Service named taos-… would otherwise add TAOS_* variables, which the entrypoint reads as parameters.
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 999
+        fsGroupChangePolicy: OnRootMismatch
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: tdnode
+      containers:
+        - name: taosd
+          image: tdnode
+          imagePullPolicy: IfNotPresent
+          envFrom:
+            - configMapRef: { name: tdnode-config, optional: true }
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: { fieldPath: metadata.namespace }
+            - name: DNODE_DOMAIN
+              value: tdnode.$(POD_NAMESPACE).svc.cluster.local
+            - name: TAOS_FQDN
+              value: $(POD_NAME).$(DNODE_DOMAIN)
+            - name: TAOS_FIRST_EP
+              value: tdnode-0.$(DNODE_DOMAIN):6030
+            - name: TAOS_SECOND_EP
+              value: tdnode-1.$(DNODE_DOMAIN):6030
+            - name: TAOS_CLUSTER_SECRET
+              valueFrom:
+                secretKeyRef: { name: tdnode, key: cluster-secret }
+            - name: TDNODE_ROOT_PASSWORD
+              valueFrom:
+                secretKeyRef: { name: tdnode, key: root-password, optional: true }
+          ports:
+            - { name: rpc, containerPort: 6030 }
+            - { name: replication, containerPort: 6040 }
+            - { name: rest, containerPort: 6041 }
+          # The probes are commands, so that they follow the TLS settings. Replaying a long WAL may take an hour.
+          startupProbe:
+            exec:
+              command: [/usr/local/taos/bin/entrypoint.sh, probe, healthy]
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 720
+          # Not `ready`: a restart does not help a dnode that has lost its majority.
+          livenessProbe:
+            exec:
+              command: [/usr/local/taos/bin/entrypoint.sh, probe, healthy]
+            periodSeconds: 20
+            timeoutSeconds: 10
+            failureThreshold: 6
+          readinessProbe:
+            exec:
+              command: [/usr/local/taos/bin/entrypoint.sh, probe, ready]
+            periodSeconds: 10
+            timeoutSeconds: 5
+          resources:
+            requests: { cpu: '1', memory: 2Gi }
+            limits: { cpu: '2', memory: 2Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/taos }
+            - { name: logs, mountPath: /var/log/taos }
+            - { name: tls, mountPath: /etc/taos/tls, readOnly: true }
+      volumes:
+        - name: logs
+          emptyDir: {}
+        - name: tls
+          secret: { secretName: tdnode-tls, optional: true, defaultMode: 288 } # 0440
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests:
+            storage: 20Gi
