@@ -1,4 +1,4 @@
-/** The examples of the user's reference of statements and of the page of differences, in order, on an empty server. */
+/** The examples of the pages under docs/sql, in order, on an empty server. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -38,7 +38,8 @@ beforeAll(async () => {
 });
 afterAll(() => taosd.dispose());
 
-const examples = ['statements.md', 'differences.md'].flatMap((page) =>
+const pages = ['statements.md', 'differences.md', 'data-model.md', 'database-options.md'];
+const examples = pages.flatMap((page) =>
   readExamples(readFileSync(path.join(folder, page), 'utf8')),
 );
 

@@ -69,7 +69,7 @@ export const apercentile: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: "apercentile(column, p), apercentile(column, p, 't-digest')",
-    says: 'Like `percentile`, also over stables and any number of rows: exact up to 65,536 values a group, beyond that the rank is right within 1 %. The same data give the same answer. The name of an algorithm is taken and says nothing.',
+    says: 'Approximate percentile, also on supertables. Exact up to 65,536 values per group; above that the rank is within 1 %. Deterministic. The algorithm name is ignored.',
     statistics: 'none',
     example: 'select apercentile(a, 50) from st',
   },

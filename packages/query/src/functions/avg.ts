@@ -79,7 +79,7 @@ export const avg: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'avg(column)',
-    says: 'The mean. NULL does not count; the result is a DOUBLE.',
+    says: 'Arithmetic mean, as DOUBLE.',
     statistics: 'block sums',
     example: 'select avg(a) from t1',
   },

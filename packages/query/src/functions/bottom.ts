@@ -12,7 +12,7 @@ export const bottom: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'bottom(column, k)',
-    says: 'The k least values, 1 ≤ k ≤ 100, a row each with its time. Stands alone; tags and `tbname` of those rows may stand beside it.',
+    says: 'The k smallest values, 1 ≤ k ≤ 100, with their timestamps. Only tags and `tbname` may accompany it.',
     statistics: 'skips blocks',
     example: 'select bottom(a, 2) from t1',
   },

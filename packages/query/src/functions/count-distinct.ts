@@ -81,7 +81,7 @@ export const countDistinct: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'count(distinct x)',
-    says: 'How many different values a column, tag, name or expression has; NULL does not count. Exact: it keeps every value once. `hyperloglog` needs no memory to speak of.',
+    says: 'Exact number of distinct values of a column, tag or expression. Holds each value in memory; `hyperloglog` does not.',
     statistics: 'none',
     example: 'select count(distinct s), count(distinct tbname) from st',
   },

@@ -60,7 +60,7 @@ export const count: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'count(*), count(column)',
-    says: 'Rows, or rows where the column is not NULL. Over nothing there is no row, not even a 0. `count(tbname)` counts tables.',
+    says: 'Number of rows, or of non-NULL values. `count(tbname)` counts tables.',
     statistics: 'row counts',
     example: 'select count(*), count(a) from st',
   },

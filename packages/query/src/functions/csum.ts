@@ -7,7 +7,7 @@ export const csum = seriesFunction({
   name: 'csum',
   doc: {
     usage: 'csum(column)',
-    says: 'The sum of the values up to and with each row; NULL is left out. BIGINT of integers (refused where 64 bits do not hold it), DOUBLE of floating-point columns.',
+    says: 'Cumulative sum. Types and overflow as for `sum`.',
     example: 'select ts, csum(a) from t1',
   },
   result(type) {

@@ -10,7 +10,7 @@ export const diff = seriesFunction({
   optional: 1,
   doc: {
     usage: 'diff(column), diff(column, 1)',
-    says: 'How much each value differs from the one before, with its time; NULL is left out, with 1 as second argument negative differences too. Signed integers and floating-point columns; of TINYINT and SMALLINT an INT. Refused where INT or BIGINT does not hold it.',
+    says: 'Difference between consecutive signed integer or floating-point values. A second argument of 1 omits negative results. TINYINT and SMALLINT give INT; integer overflow is an error.',
     example: 'select diff(a) from t1',
   },
   accepts: (type) => isNumeric(type) && !isUnsignedType(type),

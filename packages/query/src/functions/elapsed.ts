@@ -88,7 +88,7 @@ export const elapsed: FunctionDefinition = {
   onStables: 'by-name',
   doc: {
     usage: 'elapsed(ts), elapsed(ts, unit)',
-    says: 'The time from the first row to the last, in ticks or in units such as `1s`, a DOUBLE. With `interval` a window that has rows before and after it counts whole. Over stables by tbname only.',
+    says: 'Time from the first row to the last, as DOUBLE, in ticks or a unit such as `1s`. An `interval` window with rows before and after it counts in full.',
     statistics: 'first and last times',
     example: 'select elapsed(ts, 1s) from t1',
   },

@@ -11,7 +11,7 @@ export const first: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'first(column), first(*)',
-    says: 'The oldest value that is not NULL.',
+    says: 'Oldest non-NULL value.',
     statistics: 'skips blocks',
     example: 'select first(a), first(s) from st',
   },

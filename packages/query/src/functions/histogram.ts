@@ -144,7 +144,7 @@ export const histogram: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: "histogram(column, 'user_input', '[1, 3, 5]', 0)",
-    says: 'How many values are greater than one edge and not greater than the next, a row a bin as JSON; with 1 at the end their share of all that are counted. `linear_bin` takes `{"start": 0, "width": 5, "count": 3, "infinity": true}`, `log_bin` a `factor` instead of the width; `infinity` adds a bin at both ends. Stands alone.',
+    says: 'Count of values per bin (lower, upper], one JSON row per bin. A last argument of 1 returns fractions. `linear_bin` takes `{"start": 0, "width": 5, "count": 3, "infinity": true}`; `log_bin` takes `factor` instead of `width`; `infinity` adds a bin at each end. Must be selected alone.',
     statistics: 'none',
     example: "select histogram(a, 'user_input', '[0, 2, 10]', 0) from t1",
   },

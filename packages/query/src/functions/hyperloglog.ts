@@ -175,7 +175,7 @@ export const hyperloglog: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'hyperloglog(column)',
-    says: 'About how many different values there are, within 1 % mostly, in 16 KB a group however many they are. NULL does not count. `count(distinct x)` is exact.',
+    says: 'Approximate number of distinct values, usually within 1 %. Uses 16 KB per group.',
     statistics: 'none',
     example: 'select hyperloglog(a) from st',
   },

@@ -15,7 +15,7 @@ export const interp: FunctionDefinition = {
   needsTime: true,
   doc: {
     usage: 'interp(column), interp(*)',
-    says: 'The value at a point of time, `where ts = …`: of the row there or, between two rows, as `fill` says (nothing without it). With `interval` at the start of every window from the first row to the last; without `fill` of those that have a row just there. Over a stable, group by tbname: else the first table that has a value answers.',
+    says: 'Value at the time given by `where ts = …`. Between rows, `fill` decides; without it there is no result. With `interval`, evaluated at each window start from the first row to the last. On a supertable without `group by tbname`, the first table with a value is used.',
     statistics: 'none',
     example: 'select interp(a) from t1 where ts = 1609459206000 fill(linear)',
   },

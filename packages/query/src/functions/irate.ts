@@ -149,7 +149,7 @@ export const irate: FunctionDefinition = {
   needsTime: true,
   doc: {
     usage: 'irate(column)',
-    says: 'How fast a counter grew between its last two values, a second; if it fell, it began again at 0. Over a stable, group by tbname: else the last rows of all tables are mixed.',
+    says: 'Per-second increase of a counter between its last two values. A decrease counts as a reset to 0.',
     statistics: 'none',
     example: 'select irate(f) from t1',
   },

@@ -11,7 +11,7 @@ export const last: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'last(column), last(*)',
-    says: 'The newest value that is not NULL.',
+    says: 'Newest non-NULL value.',
     statistics: 'newest row',
     example: 'select last(a) from t1',
   },

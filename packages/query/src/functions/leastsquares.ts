@@ -123,7 +123,7 @@ export const leastsquares: FunctionDefinition = {
   onStables: 'no',
   doc: {
     usage: 'leastsquares(column, start, step)',
-    says: 'Slope and intercept, as a text, of the line that fits the values best when they stand at start, start + step, …; NULL takes no place. One table only.',
+    says: 'Slope and intercept of the least-squares line, as a string. The non-NULL values are placed at x = start, start + step, ….',
     statistics: 'none',
     example: 'select leastsquares(f, 1, 1) from t1',
   },

@@ -13,7 +13,7 @@ export const max: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'max(column)',
-    says: 'The greatest value, of times too. Alone it is a selector: the time, tags and `tbname` of its row may stand beside it.',
+    says: 'Largest value or timestamp. As the only function, it may be accompanied by the timestamp, tags and `tbname` of its row.',
     statistics: 'block maxima',
     example: 'select max(a), tbname from st',
   },

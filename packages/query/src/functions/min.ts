@@ -13,7 +13,7 @@ export const min: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'min(column)',
-    says: 'The least value, of times too. Alone it is a selector: the time, tags and `tbname` of its row may stand beside it.',
+    says: 'Smallest value or timestamp. A selector, like `max`.',
     statistics: 'block minima',
     example: 'select min(a), tbname from st',
   },

@@ -93,7 +93,7 @@ export const mode: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'mode(column)',
-    says: 'The value that occurs most often; of several that occur as often the least. NULL does not count.',
+    says: 'Most frequent value; the smallest one in a tie.',
     statistics: 'none',
     example: 'select mode(s) from st',
   },

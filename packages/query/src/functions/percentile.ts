@@ -92,7 +92,7 @@ export const percentile: FunctionDefinition = {
   onStables: 'no',
   doc: {
     usage: 'percentile(column, p)',
-    says: 'The value below which p percent of all values lie, 0 ≤ p ≤ 100; exact, interpolated between neighbours. One table only: it keeps all values (8 bytes each) until the end.',
+    says: 'Exact p-th percentile, 0 ≤ p ≤ 100, interpolated between neighbouring values. Holds 8 bytes per value in memory.',
     statistics: 'none',
     example: 'select percentile(a, 50), percentile(a, 75) from t1',
   },

@@ -120,7 +120,7 @@ export const rate: FunctionDefinition = {
   needsTime: true,
   doc: {
     usage: 'rate(column)',
-    says: 'How fast a counter grows, a second; where a value is less than the one before, the counter began again at 0. Over a stable, group by tbname: else its tables count as one series.',
+    says: 'Per-second increase of a counter. A decrease counts as a reset to 0.',
     statistics: 'none',
     example: 'select rate(f) from t1',
   },

@@ -56,32 +56,32 @@ const world: World = {
 const clauses: readonly (readonly [title: string, says: string, sql: string])[] = [
   [
     'interval',
-    'Windows of fixed width; those without any result have no row. Units b (ns) u a s m h d w n y; a second duration is the offset, `sliding(…)` the distance from window to window.',
+    'Fixed-width time windows; empty ones return no row. Units: b (ns), u, a (ms), s, m, h, d, w, n (month), y. A second duration is the offset; `sliding(…)` sets the step.',
     'select count(*), avg(f) from st interval(2s)',
   ],
   [
     'fill',
-    'A row for every window between the bounds of the time range, which must both be given. `none`, `null`, `value, …` (one for each column; the last one counts for the rest; columns of texts take texts only), `prev`, `next`, `linear`.',
+    'Returns a row for every window in the time range. The lower bound is required; without an upper bound, filling ends at the later of now and the last row. Modes: `none`, `null`, `prev`, `next`, `linear`, `value, …` (one per column, the last repeats; string columns need strings).',
     'select sum(a) from t1 where ts >= 1609459200000 and ts <= 1609459204000 interval(1s) fill(linear)',
   ],
   [
     'partition by',
-    'Groups by tags, `tbname`, columns or expressions, with every kind of window. The answer has the columns of the select list and no others; `group by` adds its tags behind them, and windows their start before them.',
+    'Groups by tags, `tbname`, columns or expressions, with any window type. The result has only the selected columns.',
     'select _wstart, tbname, count(*) from st partition by tbname interval(2s)',
   ],
   [
     '_wstart, _wend, _wduration',
-    'Start, end and length (in ticks) of the window. Sessions and states end with their last row. Where one of them is asked for, the answer has the columns of the select list and no others.',
+    'Start, end and length (in ticks) of the window. Session and state windows end at their last row. With any of these, the result has only the selected columns.',
     'select _wstart, _wend, _wduration, sum(a) from t1 interval(5s)',
   ],
   [
     'session',
-    'Windows of rows of one table of which none is later than the gap after the one before. Of a stable `partition by tbname` gives each table its own windows; else the rows of all tables come in order of time, in the memory of the query.',
+    'Starts a new window when the gap between rows exceeds the duration. On a supertable, `partition by tbname` gives each table its own windows; otherwise all rows are merged by time in memory.',
     'select count(*), sum(a) from t1 session(ts, 2s)',
   ],
   [
     'state_window',
-    'Windows of neighbouring rows of one table with the same value of an integer, BOOL or string column. Of stables as with `session`.',
+    'Windows of consecutive rows with the same value in an integer, BOOL or string column. Supertables as for `session`.',
     'select s, count(*), last(a) from t1 state_window(s)',
   ],
 ];
@@ -114,11 +114,11 @@ const STABLES: { readonly [kind in FunctionDefinition['onStables']]: string } = 
 async function page(): Promise<string> {
   const parts = [
     '# Functions and windows',
-    'Made from the tables of functions in `packages/query/src/functions/` and `packages/query/src/scalar/`; every example is run by the tests. The examples use',
+    'Generated from the function tables in `packages/query`. Tests run every example on this data:',
     exampleTables(),
-    '# Functions of many rows',
-    'They take a column or an expression (`sum(a * f)`), and their results may stand in one (`round(avg(f), 1)`). Functions of one column skip NULL. Over no rows at all there is no row in the answer. *Statistics* says what is answered from the statistics of whole blocks, without decoding them.',
-    '| function | over stables | statistics |\n|---|---|---|',
+    '# Aggregate, selector and time-series functions',
+    'Arguments may be expressions (`sum(a * f)`), and results may be used in expressions (`round(avg(f), 1)`). NULL is skipped unless stated otherwise. Empty input returns no row, even for `count`. A *tick* is one unit of the database precision. *Statistics* names the block statistics that spare decoding.',
+    '| function | on supertables | statistics |\n|---|---|---|',
   ];
   const rows = allFunctions.map(
     ({ name, doc, onStables }) =>
@@ -129,9 +129,9 @@ async function page(): Promise<string> {
     parts.push(`## ${name}`, `\`${doc.usage}\``, doc.says, ...(await example(doc.example)));
   }
   parts.push(
-    '# Functions of single values',
-    'They stand wherever a value may: in the select list, in `where`, `partition by` and `order by`, and within functions of many rows. Of NULL they make NULL. Operators are `+ - * / %`, `= <> < <= > >=`, `and or not`, `between`, `in`, `is null`, `like`, and `match` with a regular expression; a time plus or minus a duration is a time.',
-    "`now()`, `today()` and `timezone()` are the time at which the statement began, the midnight before it, and the name of the session's time zone.",
+    '# Scalar functions',
+    'Scalar functions are allowed in any expression. NULL input gives NULL. Operators: `+ - * / %`, `= <> < <= > >=`, `and or not`, `between`, `in`, `is null`, `like`, and `match` (regular expression). A time plus or minus a duration is a time.',
+    "`now()`, `today()` and `timezone()` return the statement's start time, the preceding midnight, and the session time zone.",
   );
   for (const { name, doc } of scalarFunctions) {
     if (doc !== undefined)

@@ -3,14 +3,14 @@ import type { TagValue } from '@tdnode/common';
 import { rowListFunction } from './row-list.ts';
 import { keyOf } from './value-key.ts';
 
-const ALONE = 'Stands alone; tags and `tbname` of those rows may stand beside it.';
+const ALONE = 'Only tags and `tbname` may accompany it.';
 
 export const unique = rowListFunction({
   name: 'unique',
   parameters: [],
   doc: {
     usage: 'unique(column)',
-    says: `Every value once, with the time at which it came first; NULL is left out. ${ALONE}`,
+    says: `Each distinct value with the timestamp of its first occurrence. ${ALONE}`,
     example: 'select unique(s) from t1',
   },
   rule: () => ({
@@ -28,7 +28,7 @@ export const tail = rowListFunction({
   optional: 1,
   doc: {
     usage: 'tail(column, k), tail(column, k, skipped)',
-    says: `The last k values, 1 ≤ k ≤ 100, or the k before the last so many; NULL among them. ${ALONE}`,
+    says: `The last k values including NULL, 1 ≤ k ≤ 100, after skipping the newest rows if asked. ${ALONE}`,
     example: 'select tail(a, 2, 1) from t1',
   },
   rule: ([count = 1, skipped = 0]) => ({
@@ -45,7 +45,7 @@ export const sample = rowListFunction({
   parameters: ['rows'],
   doc: {
     usage: 'sample(column, k)',
-    says: `k of the values, 1 ≤ k ≤ 1000, each as likely as the others; the same data give the same ones. NULL is left out. ${ALONE}`,
+    says: `A uniform, deterministic sample of k values, 1 ≤ k ≤ 1000. ${ALONE}`,
     example: 'select sample(a, 2) from t1',
   },
   rule: ([count = 1]) => ({

@@ -85,7 +85,7 @@ export const spread: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'spread(column)',
-    says: 'Greatest minus least value, in doubles; of the time column too.',
+    says: 'Largest minus smallest value or timestamp, as DOUBLE.',
     statistics: 'block minima and maxima',
     example: 'select spread(a), spread(ts) from t1',
   },

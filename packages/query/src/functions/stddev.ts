@@ -127,7 +127,7 @@ export const stddev: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'stddev(column)',
-    says: 'The standard deviation of the whole population, a DOUBLE. NULL does not count.',
+    says: 'Population standard deviation, as DOUBLE.',
     statistics: 'none',
     example: 'select stddev(a) from t1',
   },

@@ -193,7 +193,7 @@ export const sum: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'sum(column)',
-    says: 'The sum: BIGINT of integers (refused where 64 bits do not hold it), DOUBLE of floating-point columns.',
+    says: 'Sum: BIGINT for integers (overflow is an error), DOUBLE for floating-point values.',
     statistics: 'block sums',
     example: 'select sum(a) from st group by g',
   },

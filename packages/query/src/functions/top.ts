@@ -12,7 +12,7 @@ export const top: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'top(column, k)',
-    says: 'The k greatest values, 1 ≤ k ≤ 100, a row each with its time. Stands alone; tags and `tbname` of those rows may stand beside it.',
+    says: 'The k largest values, 1 ≤ k ≤ 100, with their timestamps. Only tags and `tbname` may accompany it.',
     statistics: 'skips blocks',
     example: 'select top(a, 2) from t1',
   },

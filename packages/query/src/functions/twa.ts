@@ -175,7 +175,7 @@ export const twa: FunctionDefinition = {
   needsTime: true,
   doc: {
     usage: 'twa(column)',
-    says: 'The mean weighted by time: the area under the lines between neighbouring values, divided by the time. Over stables only `group by tbname`. With `interval` the lines reach to the edges of the windows, except with `sliding`.',
+    says: 'Time-weighted average, with linear interpolation between values. With `interval` but no `sliding`, interpolation extends to the window boundaries.',
     statistics: 'none',
     example: 'select twa(f) from st group by tbname',
   },

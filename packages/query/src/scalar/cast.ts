@@ -52,7 +52,7 @@ export const cast: ScalarFunction = {
   name: 'cast',
   doc: {
     usage: 'cast(x as type)',
-    says: 'The value in another type: `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)`, …. What has no value there is NULL: a text that is no number, a number too large. Fractions are cut off whole numbers, texts at their length.',
+    says: 'Converts to `int`, `bigint unsigned`, `double`, `bool`, `timestamp`, `varchar(20)`, `nchar(20)` and so on. Unconvertible and out-of-range values become NULL. Fractions and overlong strings are truncated.',
     example: "select cast(f as int), cast('12' as bigint), cast(a as varchar(8)) from t1 limit 1",
   },
   arity: [1, 1],

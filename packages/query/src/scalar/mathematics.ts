@@ -53,7 +53,7 @@ const abs: ScalarFunction = {
   name: 'abs',
   doc: {
     usage: 'abs(x)',
-    says: 'The value without its sign, in the type that it has.',
+    says: 'Absolute value, in the input type.',
     example: 'select a, abs(a - 3) from t1',
   },
   arity: [1, 1],
@@ -92,7 +92,7 @@ const round: ScalarFunction = {
   name: 'round',
   doc: {
     usage: 'round(x), round(x, digits)',
-    says: 'The nearest whole number, or the nearest with so many digits behind the point; halves go away from 0.',
+    says: 'Rounds to an integer or to the given decimal places; halves round away from 0.',
     example: 'select round(f), round(f / 3, 2) from t1 limit 2',
   },
   arity: [1, 2],
@@ -116,7 +116,7 @@ const log: ScalarFunction = {
   name: 'log',
   doc: {
     usage: 'log(x), log(x, base)',
-    says: 'The natural logarithm, or that to another base.',
+    says: 'Natural logarithm, or logarithm to the given base.',
     example: 'select log(f), log(8, 2) from t1 limit 1',
   },
   arity: [1, 2],
@@ -148,16 +148,16 @@ const pow: ScalarFunction = {
 
 export const mathematics: readonly ScalarFunction[] = [
   abs,
-  ofOne('acos', 'The arc cosine, in radians.', Math.acos),
-  ofOne('asin', 'The arc sine, in radians.', Math.asin),
-  ofOne('atan', 'The arc tangent, in radians.', Math.atan),
-  toWhole('ceil', 'The next whole number upwards, in the type that it has.', Math.ceil),
-  ofOne('cos', 'The cosine of radians.', Math.cos),
-  toWhole('floor', 'The next whole number downwards, in the type that it has.', Math.floor),
+  ofOne('acos', 'Arc cosine, in radians.', Math.acos),
+  ofOne('asin', 'Arc sine, in radians.', Math.asin),
+  ofOne('atan', 'Arc tangent, in radians.', Math.atan),
+  toWhole('ceil', 'Rounds up, in the input type.', Math.ceil),
+  ofOne('cos', 'Cosine of x radians.', Math.cos),
+  toWhole('floor', 'Rounds down, in the input type.', Math.floor),
   log,
   pow,
   round,
-  ofOne('sin', 'The sine of radians.', Math.sin),
-  ofOne('sqrt', 'The square root.', Math.sqrt),
-  ofOne('tan', 'The tangent of radians.', Math.tan),
+  ofOne('sin', 'Sine of x radians.', Math.sin),
+  ofOne('sqrt', 'Square root.', Math.sqrt),
+  ofOne('tan', 'Tangent of x radians.', Math.tan),
 ];

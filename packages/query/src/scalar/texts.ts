@@ -31,7 +31,7 @@ const charLength: ScalarFunction = {
   name: 'char_length',
   doc: {
     usage: 'char_length(text)',
-    says: 'How many characters there are.',
+    says: 'Length in characters.',
     example: "select char_length('电表') from t1 limit 1",
   },
   arity: [1, 1],
@@ -43,7 +43,7 @@ const length: ScalarFunction = {
   name: 'length',
   doc: {
     usage: 'length(text)',
-    says: 'How many bytes: of BINARY those it has, of NCHAR four a character, as TDengine stores them.',
+    says: 'Length in bytes; NCHAR counts four per character, as in TDengine.',
     example: 'select s, length(s) from t1 limit 1',
   },
   arity: [1, 1],
@@ -127,7 +127,7 @@ const concat: ScalarFunction = {
   name: 'concat',
   doc: {
     usage: 'concat(text, text, …)',
-    says: 'The texts one after the other; NULL where one of them is NULL.',
+    says: 'Concatenates strings; NULL if any is NULL.',
     example: "select concat(s, '-', tbname) from t1 limit 1",
   },
   arity: [2, 64],
@@ -139,7 +139,7 @@ const concatWs: ScalarFunction = {
   name: 'concat_ws',
   doc: {
     usage: 'concat_ws(separator, text, text, …)',
-    says: 'The texts with the separator between them; NULL where one of them is NULL.',
+    says: 'Concatenates strings with a separator; NULL if any is NULL.',
     example: "select concat_ws('/', 'plant', tbname, s) from t1 limit 1",
   },
   arity: [3, 65],
@@ -154,7 +154,7 @@ const substr: ScalarFunction = {
   name: 'substr',
   doc: {
     usage: 'substr(text, position), substr(text, position, length)',
-    says: 'A part of the text, in characters: the first has position 1, the last -1.',
+    says: 'Substring, in characters. Position 1 is the first, -1 the last.',
     example: "select substr('current', 2, 3), substr('current', -3) from t1 limit 1",
   },
   arity: [2, 3],
@@ -204,9 +204,9 @@ export const texts: readonly ScalarFunction[] = [
   concat,
   concatWs,
   length,
-  changeCase('lower', 'The text in small letters.'),
-  trim('ltrim', 'The text without the blanks before it.'),
-  trim('rtrim', 'The text without the blanks behind it.'),
+  changeCase('lower', 'Converts to lower case.'),
+  trim('ltrim', 'Removes leading spaces.'),
+  trim('rtrim', 'Removes trailing spaces.'),
   substr,
-  changeCase('upper', 'The text in capital letters.'),
+  changeCase('upper', 'Converts to upper case.'),
 ];

@@ -87,7 +87,7 @@ const timediff: ScalarFunction = {
   name: 'timediff',
   doc: {
     usage: 'timediff(time, time), timediff(time, time, unit)',
-    says: 'How much later the first time is than the second, in ticks of the database or in whole units such as `1s`, `1m`, `1h`.',
+    says: 'First time minus the second, in ticks or whole units such as `1s`.',
     example: "select timediff(ts, '2021-01-01', 1s) from t1",
   },
   arity: [2, 3],
@@ -108,7 +108,7 @@ const timetruncate: ScalarFunction = {
   name: 'timetruncate',
   doc: {
     usage: 'timetruncate(time, unit), timetruncate(time, unit, 0)',
-    says: 'The start of the second, minute, hour, day (`1s`, `1m`, `1h`, `1d`) or other duration that holds the time, by the clock of the time zone; with 0 by that of UTC.',
+    says: 'Truncates a time to a unit (`1s`, `1m`, `1h`, `1d`, …) in the session time zone, or in UTC with a third argument of 0.',
     example: 'select ts, timetruncate(ts, 2s) from t1 limit 2',
   },
   arity: [2, 3],
@@ -154,7 +154,7 @@ const toIso8601: ScalarFunction = {
   name: 'to_iso8601',
   doc: {
     usage: "to_iso8601(time), to_iso8601(time, '+08:00')",
-    says: 'The time as a text with its zone: that of the session, or another one.',
+    says: 'Formats a time as ISO 8601, in the session time zone or the given one.',
     example: "select to_iso8601(ts), to_iso8601(ts, '+08:00') from t1 limit 1",
   },
   arity: [1, 2],
@@ -195,7 +195,7 @@ const toUnixTimestamp: ScalarFunction = {
   name: 'to_unixtimestamp',
   doc: {
     usage: 'to_unixtimestamp(text)',
-    says: 'Ticks since 1970 of a time in a text, in the precision of the database; NULL where it is no time.',
+    says: 'Parses a time string to ticks since 1970; NULL if it is invalid.',
     example:
       "select to_unixtimestamp('2021-01-01T00:00:00Z'), to_unixtimestamp('soon') from t1 limit 1",
   },
