@@ -1,4 +1,4 @@
-/** Clients that no registry has: what they were recorded to send, with the settings of their pages. */
+/** Clients that are not run: requests modelled on theirs, with the settings of their pages. None is captured traffic. */
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from '../test/harness.ts';
