@@ -119,3 +119,4 @@ export { systemResources } from './resources/resources.ts';
 export type { CpuTimes } from './resources/resources.ts';
 export { release, releaseName } from './launch/release.ts';
 export { threadEntry } from './launch/thread-entry.ts';
+export type { DataDirLine } from './config/load.ts';

@@ -17,3 +17,6 @@ export { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
 export { Sdb } from './sdb/sdb.ts';
 export { checkMnode, readVnodeConfigs, repairMnode } from './sdb/integrity.ts';
 export type { UsedIds } from './sdb/integrity.ts';
+export { hashPassword, readHash, writeHash } from './auth/password.ts';
+export type { PasswordHash } from './auth/password.ts';
+export { PASSWORD_BYTES_MAX } from './catalog/users.ts';

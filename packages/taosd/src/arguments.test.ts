@@ -23,6 +23,10 @@ test.each([
     '--take-over',
     { kind: 'wrong', text: 'option --take-over needs the name of the dnode that is gone' },
   ],
+  [
+    '--reset-root-password',
+    { kind: 'resetRootPassword', configPath: '/etc/taos', isExplicit: false },
+  ],
   ['-V', { kind: 'version' }],
   ['--help', { kind: 'help' }],
   ['-c', { kind: 'wrong', text: 'option -c needs a folder or a file' }],

@@ -1,10 +1,10 @@
-/** The command line: `taosd [-c dir|file] [-C] [-V]`, as 2.1.2 takes it, and `--check`, `--repair`, `--take-over`. */
+/** The command line: `taosd [-c dir|file] [-C] [-V]`, as 2.1.2 takes it, and `--check`, `--repair`, `--take-over`, `--reset-root-password`. */
 import type { ProbeKind } from './probe.ts';
 
 /** What the command line asks for. */
 export type Command =
   | {
-      readonly kind: 'run' | 'dump' | 'check' | 'repair';
+      readonly kind: 'run' | 'dump' | 'check' | 'repair' | 'resetRootPassword';
       readonly configPath: string;
       readonly isExplicit: boolean;
     }
@@ -29,7 +29,7 @@ export type Command =
 const DEFAULT_CONFIG = '/etc/taos';
 
 /** What `-h` and a wrong option print. */
-export const usage = `usage: taosd [-c <folder or file>] [-C] [-V] [--check | --repair | --take-over <dnode>]
+export const usage = `usage: taosd [-c <folder or file>] [-C] [-V] [--check | --repair | --take-over <dnode> | --reset-root-password]
   -c  where taos.cfg is, or the file itself (default ${DEFAULT_CONFIG})
   -C  print the configuration and end
   -V  print the version and end
@@ -39,13 +39,16 @@ export const usage = `usage: taosd [-c <folder or file>] [-C] [-V] [--check | --
   --take-over <dnode>[,<dnode>] [--yes]
             the host of that dnode is gone for good: serve without it (docs/operations/cluster.md)
   --repair  make damaged files serve again, say what is lost, and end (docs/recovery.md)
+  --reset-root-password
+            read a new password for root from standard input; the next start sets it and
+            drops root's tokens (docs/operations/security.md)
 `;
 
 /** Parses the words behind the program's name. */
 export function parseArguments(words: readonly string[]): Command {
   let configPath = DEFAULT_CONFIG;
   let isExplicit = false;
-  let kind: 'run' | 'dump' | 'check' | 'repair' = 'run';
+  let kind: 'run' | 'dump' | 'check' | 'repair' | 'resetRootPassword' = 'run';
   let gone: string | undefined;
   let state: ProbeKind | undefined;
   let isConfirmed = false;
@@ -65,6 +68,10 @@ export function parseArguments(words: readonly string[]): Command {
           text: `option --probe takes healthy or ready, not ${value ?? 'nothing'}`,
         };
       state = value;
+      continue;
+    }
+    if (word === '--reset-root-password') {
+      kind = 'resetRootPassword';
       continue;
     }
     if (word === '--yes') {

@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { parseConfig, readHostDefaults } from '@tdnode/common';
-import type { Config, ConfigProblem } from '@tdnode/common';
+import type { Config, ConfigProblem, DataDirLine } from '@tdnode/common';
 import { StartupError, errnoOf, reasonOf } from './startup-error.ts';
 import { withUserFolders } from './unconfigured.ts';
 
@@ -12,6 +12,7 @@ export interface ConfigFile {
   readonly problems: readonly ConfigProblem[];
   /** There is no file, and the defaults apply. */
   readonly isMissing: boolean;
+  readonly dataDirs: readonly DataDirLine[];
 }
 
 /**
@@ -28,6 +29,7 @@ export function readConfigFile(place: string, isExplicit: boolean): ConfigFile {
   return {
     config: isMissing ? withUserFolders(config) : config,
     problems: loaded.problems,
+    dataDirs: loaded.dataDirs,
     isMissing,
   };
 }

@@ -3,6 +3,7 @@ import { defaultConfig, dumpConfig, formatProblem, systemClock } from '@tdnode/c
 import { parseArguments, usage } from './arguments.ts';
 import { readConfigFile } from './config-file.ts';
 import { runDaemon } from './daemon.ts';
+import { chooseDataDir } from './data-dir.ts';
 import { becomeOwnerOf, keepFromOthers } from './owner.ts';
 import { startupSentence } from './startup-error.ts';
 import { versionLines } from './version.ts';
@@ -35,13 +36,20 @@ async function run(words: readonly string[]): Promise<number> {
     versionLines(defaultConfig()).forEach(print);
     return 0;
   }
-  const file = readConfigFile(command.configPath, command.isExplicit);
-  if (command.kind === 'run') return runDaemon(file, complain);
+  const loaded = readConfigFile(command.configPath, command.isExplicit);
   if (command.kind === 'probe') {
     const { probe } = await import('./probe.ts');
-    const reason = await probe(file.config, command.state);
+    const reason = await probe(loaded.config, command.state);
     if (reason !== undefined) complain(`taosd is not ${command.state}: ${reason}`);
     return reason === undefined ? 0 : 1;
+  }
+  const file = chooseDataDir(loaded);
+  if (command.kind === 'run') return runDaemon(file, complain);
+  if (command.kind !== 'dump') for (const line of file.ignored) complain(formatProblem(line));
+  if (command.kind === 'resetRootPassword') {
+    const { runPasswordReset } = await import('./password-reset/command.ts');
+    becomeOwnerOf(file.config.dataDir);
+    return runPasswordReset(file.config.dataDir, print);
   }
   if (command.kind === 'check' || command.kind === 'repair') {
     const { runIntegrity } = await import('./integrity/run.ts');

@@ -1,7 +1,7 @@
 /** The only place that builds everything: from a configuration to running services. */
 import { nodeFileSystem, showVariables, systemClock, systemResources } from '@tdnode/common';
 import type { Config, FileLogger } from '@tdnode/common';
-import { Dnode } from '@tdnode/dnode';
+import { Dnode, type DnodeOptions } from '@tdnode/dnode';
 import type { Monitor } from '@tdnode/monitor';
 import type { StreamProgress } from '@tdnode/rpc';
 import { Audit, Coordinator, MergeThreads, RunningWork, UseMemory } from '@tdnode/taosc';
@@ -12,6 +12,7 @@ import { AllWork } from './door-threads/all-work.ts';
 import { doorCount } from './door-threads/door-count.ts';
 import { newIngest, openPorts } from './doors.ts';
 import { newMonitor, partsBeside, startMonitor, watchThreads } from './monitoring.ts';
+import { PasswordReset } from './password-reset/submit.ts';
 import { queryRoom } from './query-room.ts';
 import { startRest } from './rest.ts';
 import { coordinatorSettings } from './serving.ts';
@@ -41,11 +42,8 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
   const work = new AllWork(new RunningWork(systemClock, { first: 1, step: doors }));
   const setVariable: SetVariable = (name, value) => settings.change(name, value);
   const progress = new Map<number, StreamProgress>();
-  let onDropped: (sentence: string) => void = () => {};
-  const dropped = new Promise<string>((resolve) => (onDropped = resolve));
-  let onLost: (error: Error) => void = () => {};
-  const lost = new Promise<never>((_resolve, reject) => (onLost = reject));
-  lost.catch(() => undefined); // awaited by whoever runs the services
+  const { dropped, lost, ...endCallbacks } = endNotices();
+  const passwordReset = new PasswordReset(nodeFileSystem, config.dataDir, logger);
   const room = queryRoom(config);
   const merges = MergeThreads.over(room, logger);
   const dnode = await Dnode.open({
@@ -59,8 +57,7 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
     setVariable,
     work,
     streamRuns: progress,
-    onDropped,
-    onLost,
+    ...endCallbacks,
   });
   let streams: StreamRunner | undefined;
   try {
@@ -68,6 +65,7 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
     const own = { work: work.own, use: new UseMemory(systemClock), setVariable, audit, merges };
     const service = coordinatorOf(config, dnode, monitor, own);
     await join(config, dnode, service);
+    await passwordReset.submit(dnode.mnode);
     const ingest = newIngest(config, dnode, service, logger);
     const console = newConsole(config, dnode, monitor);
     const parts = { config, doors, dnode, monitor, room, ingest, console, service };
@@ -82,6 +80,7 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
       dropped,
       lost,
       stop: async () => {
+        passwordReset.close();
         console.close();
         await rest?.close();
         await ingest.close();
@@ -92,9 +91,21 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
       },
     };
   } catch (error) {
+    passwordReset.close();
     await dnode.close();
     throw error;
   }
+}
+
+/** The promises by which a dnode ends the server, with the callbacks that settle them. */
+function endNotices(): Pick<Services, 'dropped' | 'lost'> &
+  Required<Pick<DnodeOptions, 'onDropped' | 'onLost'>> {
+  let onDropped: (sentence: string) => void = () => {};
+  const dropped = new Promise<string>((resolve) => (onDropped = resolve));
+  let onLost: (error: Error) => void = () => {};
+  const lost = new Promise<never>((_resolve, reject) => (onLost = reject));
+  lost.catch(() => undefined); // awaited by whoever runs the services
+  return { dropped, lost, onDropped, onLost };
 }
 
 function resourcesLine(cores: number): string {

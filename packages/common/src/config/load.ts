@@ -6,7 +6,7 @@
  *   - a name that nobody knows: a warning with the nearest name;
  *   - a number or a text out of range: a warning, the default stays (as in 2.1.2);
  *   - a value of the wrong type: an error, the server refuses to start.
- * The last of two lines with the same name counts.
+ * The last of two lines with the same name counts. All `dataDir` lines are returned too, because the server chooses among them.
  */
 import type { HostDefaults } from './host.ts';
 import { nearestName } from './nearest-name.ts';
@@ -25,12 +25,22 @@ export interface ConfigProblem {
   readonly text: string;
 }
 
+/** One line `dataDir <folder> [<level> [<primary>]]`. */
+export interface DataDirLine {
+  readonly file: string;
+  readonly line: number;
+  readonly folder: string;
+  /** Undefined if the line does not say. */
+  readonly isPrimary: boolean | undefined;
+}
+
 /** What a file comes to. */
 export interface LoadedConfig {
   readonly config: Config;
   readonly problems: readonly ConfigProblem[];
   /** Parameters that the file set validly. */
   readonly set: ReadonlySet<ParameterName>;
+  readonly dataDirs: readonly DataDirLine[];
 }
 
 type Values = { -readonly [N in ParameterName]: string | number };
@@ -42,6 +52,7 @@ export function parseConfig(text: string, fileName: string, host: HostDefaults):
   const values = tableDefaults();
   const problems: ConfigProblem[] = [];
   const set = new Set<ParameterName>();
+  const dataDirs: DataDirLine[] = [];
   for (const [index, content] of text.split('\n').entries()) {
     const tokens = tokensOf(content);
     const [name, ...rest] = tokens;
@@ -51,8 +62,13 @@ export function parseConfig(text: string, fileName: string, host: HostDefaults):
     const problem = known === undefined ? unknownName(name) : readValue(values, known, value);
     if (problem === undefined) set.add(known!);
     else problems.push({ file: fileName, line: index + 1, name, value, ...problem });
+    if (problem === undefined && known === 'dataDir') {
+      const isPrimary =
+        rest[2] === undefined ? undefined : rest[2] === '1' || rest[2] === 'primary';
+      dataDirs.push({ file: fileName, line: index + 1, folder: value, isPrimary });
+    }
   }
-  return { config: completed(values, host), problems, set };
+  return { config: completed(values, host), problems, set, dataDirs };
 }
 
 /** The configuration of an empty file with some values replaced: for tests and tools. */

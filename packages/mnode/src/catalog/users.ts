@@ -28,7 +28,8 @@ import type { UserState } from '../sdb/state.ts';
 import { done } from './databases.ts';
 
 const NAME_BYTES_MAX = 23;
-const PASSWORD_BYTES_MAX = 15;
+/** The longest password, as in TDengine 2.1. */
+export const PASSWORD_BYTES_MAX = 15;
 
 /** Users of the server itself: nobody logs in as them, nobody changes them. */
 const internalUsers: readonly string[] = ['_root', 'monitor'];
@@ -82,9 +83,11 @@ export async function alterUser(
 ): Promise<AdminResult> {
   const { name, password, privilege } = statement;
   if (password !== undefined) {
-    const text = checkedPassword(password);
+    // Only root may give a hash: the length of the password behind it cannot be checked.
+    const known = session.user === ROOT_USER ? readHash(password.text) : undefined;
+    const text = known === undefined ? checkedPassword(password) : '';
     requirePasswordRight(context, requireUser(context, name), session);
-    const hash = await hashPassword(text);
+    const hash = known ?? (await hashPassword(text));
     const user: UserState = { ...requireUser(context, name), ...hash };
     await commit(context, [{ kind: 'putUser', user }]);
   } else if (privilege !== undefined) {

@@ -1,0 +1,48 @@
+/** `taosd --reset-root-password`: the owner of a stopped dnode's data folder requests a new password for root. */
+import { statSync } from 'node:fs';
+import { nodeFileSystem } from '@tdnode/common';
+import { hashPassword, PASSWORD_BYTES_MAX } from '@tdnode/mnode';
+import { lockDataDir } from '../data-lock.ts';
+import { errnoOf, reasonOf, StartupError } from '../startup-error.ts';
+import { readNewPassword } from './read-password.ts';
+import { writeResetRequest } from './request.ts';
+
+/** Resolves with the exit status; throws StartupError while a server runs on the folder, and for an invalid password. */
+export async function runPasswordReset(
+  dataDir: string,
+  print: (line: string) => void,
+): Promise<number> {
+  requireOwnDnode(dataDir);
+  const lock = lockDataDir(dataDir);
+  try {
+    const password = await readNewPassword();
+    const bytes = Buffer.byteLength(password);
+    if (bytes === 0 || bytes > PASSWORD_BYTES_MAX)
+      throw new StartupError(
+        `a password has 1 to ${PASSWORD_BYTES_MAX} bytes, this one has ${bytes}; nothing was changed`,
+      );
+    const file = writeResetRequest(nodeFileSystem, dataDir, await hashPassword(password));
+    print(
+      "Start taosd. It sets the new password and drops root's tokens as soon as it reaches the mnode master.",
+    );
+    print(`To cancel before that, delete ${file}.`);
+    return 0;
+  } finally {
+    lock.release();
+  }
+}
+
+function requireOwnDnode(dataDir: string): void {
+  let owner: number;
+  try {
+    owner = statSync(dataDir).uid;
+    statSync(`${dataDir}/dnode/dnodeCfg.json`);
+  } catch (error) {
+    const cause = errnoOf(error) === 'ENOENT' ? 'it holds no dnode of a cluster' : reasonOf(error);
+    throw new StartupError(`cannot reset root's password in dataDir ${dataDir}: ${cause}`);
+  }
+  if ((process.getuid?.() ?? owner) !== owner)
+    throw new StartupError(
+      `only the owner of dataDir ${dataDir} (user id ${owner}) may reset root's password`,
+    );
+}
