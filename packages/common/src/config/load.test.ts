@@ -76,3 +76,14 @@ test.each(parameterNames.map((name) => [name]))('%s has a default within its ran
 
 test('overrides for tests', () =>
   expect(defaultConfig({ serverPort: 1 }).firstEp).toBe('localhost:1'));
+
+test('doorThreads is another name for httpWorkers, and the later line counts', () => {
+  const machine = { fqdn: 'h', timezone: 'UTC', locale: 'C' };
+  const loaded = ['doorThreads 3', 'DOORTHREADS 3\nhttpWorkers 4'].map((text) =>
+    parseConfig(text, 'f', machine),
+  );
+  expect(loaded.map(({ config, problems }) => [config.httpWorkers, problems])).toEqual([
+    [3, []],
+    [4, []],
+  ]);
+});

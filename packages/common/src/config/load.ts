@@ -46,6 +46,8 @@ export interface LoadedConfig {
 type Values = { -readonly [N in ParameterName]: string | number };
 
 const byLowerName = new Map(parameterNames.map((name) => [name.toLowerCase(), name]));
+// The former name keeps working.
+byLowerName.set('doorthreads', 'httpWorkers');
 
 /** Parses the text of taos.cfg; `fileName` goes into the problems. */
 export function parseConfig(text: string, fileName: string, host: HostDefaults): LoadedConfig {

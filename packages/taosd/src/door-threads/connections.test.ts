@@ -19,11 +19,11 @@ test('new clients spread evenly over the doors that serve, the main thread last'
 });
 
 test.each([
-  [{ doorThreads: 0, http: 1 }, 2, 1],
-  [{ doorThreads: 0, http: 1 }, 4, 2],
-  [{ doorThreads: 0, http: 1 }, 64, 8],
-  [{ doorThreads: 3, http: 1 }, 2, 3],
-  [{ doorThreads: 3, http: 0 }, 8, 1],
+  [{ httpWorkers: 0, http: 1 }, 2, 1],
+  [{ httpWorkers: 0, http: 1 }, 4, 2],
+  [{ httpWorkers: 0, http: 1 }, 64, 8],
+  [{ httpWorkers: 3, http: 1 }, 2, 3],
+  [{ httpWorkers: 3, http: 0 }, 8, 1],
 ])('%o on %i cores: %i', (config, cores, doors) => {
   expect(doorCount(config, cores, silentLogger)).toBe(doors);
 });

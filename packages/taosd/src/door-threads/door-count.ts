@@ -1,4 +1,4 @@
-/** How many threads serve REST clients (`doorThreads`). */
+/** How many threads serve REST clients (`httpWorkers`). */
 import type { Config, Logger } from '@tdnode/common';
 
 /** Fewer cores have enough to do with one door. */
@@ -8,14 +8,14 @@ const DOORS_MAX = 8;
 
 /** The number that taos.cfg names; 0: one below four cores, else one for two cores. */
 export function doorCount(
-  { doorThreads, http }: Pick<Config, 'doorThreads' | 'http'>,
+  { httpWorkers, http }: Pick<Config, 'httpWorkers' | 'http'>,
   cores: number,
   logger: Logger,
 ): number {
   if (http !== 1) return 1;
   const wanted =
-    doorThreads > 0 ? doorThreads : cores < CORES_MIN ? 1 : Math.min(DOORS_MAX, cores >> 1);
+    httpWorkers > 0 ? httpWorkers : cores < CORES_MIN ? 1 : Math.min(DOORS_MAX, cores >> 1);
   if (wanted === 1 || process.platform === 'linux') return wanted;
-  logger.warn('HTP', `doorThreads needs Linux: one thread serves REST`);
+  logger.warn('HTP', 'httpWorkers needs Linux: one thread serves REST');
   return 1;
 }

@@ -149,7 +149,7 @@ export const serviceParameters = {
     'server',
     '1: what line protocol and the other doors write to a database that is not there makes it.',
   ),
-  doorThreads: int32(
+  httpWorkers: int32(
     0,
     0,
     64,
