@@ -3,7 +3,6 @@
  * signed with a key of the cluster's secret; users' statements come with a name and a password (docs/protocol/rpc.md). Strangers
  * hear who this is, and why they are not in.
  */
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock, Config, FileSystem, Logger } from '@tdnode/common';
 import {
@@ -15,7 +14,6 @@ import {
   entrust,
   greet,
   knock,
-  loadTls,
   registerDnodeCommands,
   registerDnodeOperations,
   registerMnodeCalls,
@@ -45,6 +43,7 @@ export interface DoorOptions {
   readonly fs: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly tls: TlsOptions | undefined;
   /** Empty: no cluster yet. */
   readonly clusterId: () => string;
   /** 0: not joined yet. */
@@ -96,7 +95,7 @@ export class Door {
       preset: config.clusterSecret,
       isMember,
     });
-    this.tls = loadTls(config, (path) => readFileSync(path, 'utf8'));
+    this.tls = options.tls;
     const auth = new Authenticator(this.secret.rpc, { clusterId, endPoint: this.#endPoint }, clock);
     this.#auth = auth;
     this.#server = new RpcServer({ auth, clock, logger, tls: this.tls });

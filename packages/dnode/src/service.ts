@@ -32,6 +32,7 @@ import {
   type SqlBackend,
   type StreamDefinition,
   type StreamProgress,
+  type TlsOptions,
   type VnodeService,
   type VnodeStats,
 } from '@tdnode/rpc';
@@ -61,7 +62,8 @@ export interface DnodeOptions {
   readonly fs: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Cores of this machine. */
+  readonly tls: TlsOptions | undefined;
+  /** Cores that this process may use. */
   readonly cores: number;
   /** What `show variables` prints. */
   readonly variables: () => readonly (readonly [name: string, value: string])[];
@@ -342,16 +344,12 @@ export class Dnode {
   }
 
   #newDoor(isMember: boolean): Door {
-    const { config, fs, clock, logger } = this.#options;
     return new Door({
-      config,
-      fs,
-      clock,
-      logger,
+      ...this.#options,
       clusterId: () => this.#membership.clusterId,
       dnodeId: () => this.#membership.dnodeId,
       isMember,
-      doors: doorsOf(config),
+      doors: doorsOf(this.#options.config),
       onSecret: () => void this.#membership.beat(),
     });
   }

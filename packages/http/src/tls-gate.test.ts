@@ -32,7 +32,7 @@ afterEach(() => server?.close());
 afterAll(() => rmSync(dir, { recursive: true }));
 
 async function open(isRequired: boolean): Promise<number> {
-  server = new RestServer({ ...options, tls: { cert, key, isRequired } });
+  server = new RestServer({ ...options, tls: { certificate: { cert, key }, isRequired } });
   return server.listen();
 }
 
@@ -76,7 +76,11 @@ test('a WebSocket opens over TLS', async () => {
     path: '/ws',
     accept: (peer) => ({ message: (data) => peer.send(data), closed: () => {} }),
   };
-  server = new RestServer({ ...options, tls: { cert, key, isRequired: true }, sockets: [route] });
+  server = new RestServer({
+    ...options,
+    tls: { certificate: { cert, key }, isRequired: true },
+    sockets: [route],
+  });
   const client = new WebSocket(`wss://localhost:${await server.listen()}/ws`, { ca: cert });
   await once(client, 'open');
   client.send('hello');

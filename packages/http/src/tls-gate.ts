@@ -5,13 +5,12 @@
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
+import { followCertificate, secureContextOptions, type TlsOptions } from '@tdnode/rpc';
 import { standBefore } from './stand-before.ts';
 
 /** What makes a port speak TLS. */
 export interface RestTls {
-  /** PEM, with what is between it and its authority. */
-  readonly cert: string;
-  readonly key: string;
+  readonly certificate: TlsOptions;
   /** `restfulTls require`: plain requests are refused. */
   readonly isRequired: boolean;
 }
@@ -41,9 +40,14 @@ export class TlsGate {
   constructor(server: Server, options: TlsGateOptions) {
     this.#options = options;
     this.#serve = standBefore(server, (socket) => this.#meet(socket));
-    const { cert, key, timeoutMs } = options;
-    const how = { cert, key, handshakeTimeout: timeoutMs, ALPNProtocols: ['http/1.1'] };
+    const { certificate, timeoutMs } = options;
+    const how = {
+      ...secureContextOptions(certificate),
+      handshakeTimeout: timeoutMs,
+      ALPNProtocols: ['http/1.1'],
+    };
     this.#tls = createServer(how, (socket) => this.#secure(socket));
+    followCertificate(this.#tls, certificate);
     this.#tls.on('tlsClientError', (_error, socket) => socket.destroy());
   }
 
@@ -54,6 +58,7 @@ export class TlsGate {
 
   /** Ends who has asked for nothing yet. */
   end(): void {
+    this.#tls.close(); // it has no port of its own; this ends its subscription to the certificate
     for (const socket of this.#waiting.values()) socket.destroy();
   }
 

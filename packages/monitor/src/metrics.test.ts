@@ -38,6 +38,7 @@ function page(
     meter,
     held,
     dnodeId: () => 4,
+    certificates: () => [{ parameter: 'tlsCert', notBefore: 0, notAfter: 5000 }],
     refusedLogins: () => 7,
     doorConnections: () => [3, 2],
     doors: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13 }),
@@ -52,6 +53,7 @@ test('a vnode: role, versions, lag, sizes', async () => {
   for (const line of [
     'tdnode_info{version="2.1.2.0",dnode="4"} 1',
     'tdnode_connections 2',
+    'tdnode_tls_certificate_expiry_timestamp_seconds{parameter="tlsCert"} 5',
     'tdnode_logins_refused_total 7',
     'tdnode_vnode_role{vgroup="5",db="d",role="slave"} 1',
     'tdnode_vnode_lag_versions{vgroup="5",db="d"} 1',

@@ -11,7 +11,7 @@ import {
   type MetricValueWithName,
 } from 'prom-client';
 import { release } from '@tdnode/common';
-import type { VnodeStats } from '@tdnode/rpc';
+import type { CertificateValidity, VnodeStats } from '@tdnode/rpc';
 import { heldBounds, type HeldMeter } from './held-meter.ts';
 import { latencyBounds, type StatementMeter } from './statement-meter.ts';
 
@@ -29,6 +29,8 @@ export interface MetricsSources {
   dnodeId(): number;
   /** Those of databases that the user may know of; undefined: all. */
   vnodes(user: string | undefined): Promise<readonly VnodeGauges[]>;
+  /** The TLS certificates in use; empty without TLS. */
+  certificates(): readonly CertificateValidity[];
   /** Since the start. */
   refusedLogins(): number;
   /** What came by protocols other than SQL, since the start. */
@@ -102,6 +104,7 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   for (const name of MISNAMED) registry.removeSingleMetric(name);
   registerDnode(registry, sources);
   registerLogins(registry, sources);
+  registerCertificates(registry, sources);
   registerDoors(registry, sources);
   registerDoorThreads(registry, sources);
   registerStatements(registry, sources.meter);
@@ -182,11 +185,27 @@ function registerLogins(registry: Registry, sources: MetricsSources): void {
   );
 }
 
+function registerCertificates(registry: Registry, sources: MetricsSources): void {
+  registry.registerMetric(
+    new Gauge({
+      name: 'tdnode_tls_certificate_expiry_timestamp_seconds',
+      help: 'Unix time at which the certificate in use (tlsCert) or its issuer (tlsCa) expires',
+      labelNames: ['parameter'],
+      registers: [],
+      collect() {
+        this.reset();
+        for (const { parameter, notAfter } of sources.certificates())
+          this.set({ parameter }, notAfter / 1000);
+      },
+    }),
+  );
+}
+
 function registerDoorThreads(registry: Registry, sources: MetricsSources): void {
   registry.registerMetric(
     new Gauge({
       name: 'tdnode_door_connections',
-      help: 'Open REST connections by door thread (doorThreads)',
+      help: 'Open REST connections by door thread (httpWorkers)',
       labelNames: ['door'],
       registers: [],
       collect() {

@@ -18,7 +18,7 @@ import type { DataLock } from './data-lock.ts';
 import { lockDataDir } from './data-lock.ts';
 import type { ServiceState } from './service-manager.ts';
 import { tellServiceManager } from './service-manager.ts';
-import { onLogSignals, onStopSignal } from './signals.ts';
+import { onLogSignals, onReloadSignal, onStopSignal } from './signals.ts';
 import { checkFolder, checkFqdn, warnOfLimits } from './startup-checks.ts';
 import { StartupError, startupSentence } from './startup-error.ts';
 import { welcomeLines } from './unconfigured.ts';
@@ -39,6 +39,8 @@ export async function runDaemon(file: ConfigFile, say: (line: string) => void): 
   const loadingServices = import('./wire.ts'); // the slow part of a start: beside the checks
   loadingServices.catch(() => undefined); // awaited below
   for (const problem of problems) say(formatProblem(problem));
+  let services: Services | undefined;
+  onReloadSignal(() => services?.reloadCertificates()); // a change during the start is found by polling
   let logger: FileLogger | undefined;
   let lock: DataLock | undefined;
   try {
@@ -58,7 +60,7 @@ export async function runDaemon(file: ConfigFile, say: (line: string) => void): 
     const warning = await resolving;
     if (warning !== undefined) logger.warn('DND', warning);
     const { startServices } = await loadingServices;
-    const services = await startServices(config, logger);
+    services = await startServices(config, logger);
     logger.info('DND', 'TDengine is initialized successfully');
     if (file.isMissing) for (const line of welcomeLines(config)) say(line);
     collectAtRest();

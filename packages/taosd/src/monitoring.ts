@@ -6,6 +6,7 @@ import type { Dnode, Part } from '@tdnode/dnode';
 import type { MetricsSource } from '@tdnode/http';
 import type { Ingest } from '@tdnode/ingest';
 import { Monitor, readHostCounters, scraper } from '@tdnode/monitor';
+import type { CertificateFiles } from '@tdnode/rpc';
 import type { Audit, QueryRoom, SqlService, StreamRunner } from '@tdnode/taosc';
 import type { AllWork } from './door-threads/all-work.ts';
 import type { DoorThreads } from './door-threads/door-threads.ts';
@@ -72,6 +73,7 @@ export function metricsSource(
     readonly audit: Audit;
     readonly ingest: Ingest;
     readonly room: QueryRoom;
+    readonly certificates: CertificateFiles;
     /** Doors beside the main thread. */
     readonly doors: DoorThreads | undefined;
   },
@@ -92,6 +94,7 @@ export function metricsSource(
       };
     },
     doorConnections: () => doors?.connections ?? [],
+    certificates: () => parts.certificates.validities,
     dnodeId: () => dnode.dnodeId,
     vnodes: async (user) => {
       const all = await dnode.vnodeStats();

@@ -24,7 +24,7 @@ export async function startRest(
 ): Promise<{ readonly close: () => Promise<void> } | undefined> {
   const { config, monitor, service, ingest, console, isReady } = parts;
   if (config.http !== 1) return undefined;
-  const settings = restSettings(config, 1); // what is wrong with them is said before anything starts
+  const settings = restSettings(config, 1, parts.certificates.tls); // what is wrong with them is said before anything starts
   const doors = await startDoors({
     ...parts,
     metrics: () => metrics,

@@ -1,6 +1,7 @@
 /** How statements are taken and answered, as taos.cfg says: the same in every thread that serves clients. */
 import { systemClock, timeZone, type Config } from '@tdnode/common';
 import type { DialectChoice, RestOptions } from '@tdnode/http';
+import type { TlsOptions } from '@tdnode/rpc';
 import type { CoordinatorOptions } from '@tdnode/taosc';
 import { queryMemoryBytes } from './query-room.ts';
 import { restConnections } from './startup-checks.ts';
@@ -28,13 +29,14 @@ export function coordinatorSettings(
 export function restSettings(
   config: Config,
   doors: number,
+  tls: TlsOptions | undefined,
 ): Omit<RestOptions, 'service' | 'logger'> {
   return {
     port: config.serverPort + REST_OFFSET,
     zone: timeZone(config.timezone),
     rowLimit: config.restfulRowLimit,
     dialect: dialectOf(config),
-    tls: restTls(config),
+    tls: restTls(config, tls),
     maxSqlLength: config.maxSQLLength,
     recordSql: config.httpEnableRecordSql === 1,
     takesDefaultPassword: config.restDefaultPassword === 1,

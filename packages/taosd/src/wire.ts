@@ -3,7 +3,7 @@ import { nodeFileSystem, showVariables, systemClock, systemResources } from '@td
 import type { Config, FileLogger } from '@tdnode/common';
 import { Dnode, type DnodeOptions } from '@tdnode/dnode';
 import type { Monitor } from '@tdnode/monitor';
-import type { StreamProgress } from '@tdnode/rpc';
+import { CertificateFiles, type StreamProgress } from '@tdnode/rpc';
 import { Audit, Coordinator, MergeThreads, RunningWork, UseMemory } from '@tdnode/taosc';
 import type { CoordinatorOptions, StreamRunner } from '@tdnode/taosc';
 import { newConsole } from './console.ts';
@@ -26,6 +26,8 @@ export interface Services {
   readonly dropped: Promise<string>;
   /** Rejects when a part has ended that cannot be started anew: only a new process serves again. */
   readonly lost: Promise<never>;
+  /** Reads the certificate files now and logs the outcome. */
+  reloadCertificates(): void;
   /** Refuses new work, lets running work finish, flushes, closes. */
   stop(): Promise<void>;
 }
@@ -44,6 +46,7 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
   const progress = new Map<number, StreamProgress>();
   const { dropped, lost, ...endCallbacks } = endNotices();
   const passwordReset = new PasswordReset(nodeFileSystem, config.dataDir, logger);
+  const certificates = new CertificateFiles(config, systemClock, logger);
   const room = queryRoom(config);
   const merges = MergeThreads.over(room, logger);
   const dnode = await Dnode.open({
@@ -52,6 +55,7 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
     clock: systemClock,
     logger,
     cores,
+    tls: certificates.tls,
     queryPool: room.memory,
     variables: () => showVariables(settings.config, systemClock.now()),
     setVariable,
@@ -70,7 +74,7 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
     const console = newConsole(config, dnode, monitor);
     const parts = { config, doors, dnode, monitor, room, ingest, console, service };
     const isReady = (): Promise<void> => dnode.ready(partsBeside(monitor, streams));
-    const rest = await startRest({ ...own, ...parts, work, isReady });
+    const rest = await startRest({ ...own, ...parts, certificates, work, isReady });
     await openPorts(ingest, config);
     startMonitor(monitor, service, { dnode, settings });
     void warnOfDefaultPassword(dnode.mnode, logger);
@@ -79,7 +83,9 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
     return {
       dropped,
       lost,
+      reloadCertificates: () => certificates.reload(),
       stop: async () => {
+        certificates.close();
         passwordReset.close();
         console.close();
         await rest?.close();

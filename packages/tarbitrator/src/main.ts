@@ -12,7 +12,7 @@ import {
   type Config,
   type FileLogger,
 } from '@tdnode/common';
-import { ClusterSecret, loadTls } from '@tdnode/rpc';
+import { CertificateFiles, ClusterSecret } from '@tdnode/rpc';
 import { parseArguments, usage, type Command } from './arguments.ts';
 import { startArbitrator } from './service.ts';
 
@@ -62,6 +62,8 @@ type Run = Extract<Command, { readonly kind: 'run' }>;
 
 async function run(command: Run, config: Config, logger: FileLogger): Promise<void> {
   const { dataDir, port } = command;
+  const certificates = new CertificateFiles(config, systemClock, logger);
+  process.on('SIGHUP', () => certificates.reload());
   const arbitrator = await startArbitrator({
     fs: nodeFileSystem,
     dataDir,
@@ -74,16 +76,16 @@ async function run(command: Run, config: Config, logger: FileLogger): Promise<vo
       isMember: false,
     }),
     version: config.version,
-    tls: loadTls(config, (file) => fs.readFileSync(file, 'utf8')),
+    tls: certificates.tls,
     logger,
   });
   logger.info('SYN', `tarbitrator listens on port ${arbitrator.port}, its votes are in ${dataDir}`);
   const asked = new Promise<string>((resolve) => {
-    for (const name of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const)
-      process.once(name, () => resolve(name));
+    for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => resolve(name));
   });
   const signal = await Promise.race([asked, arbitrator.lost]);
   logger.info('SYN', `${signal} received, tarbitrator stops`);
+  certificates.close();
   await arbitrator.close();
 }
 

@@ -9,3 +9,5 @@ export { assertNothingOpen } from './leaks.ts';
 export { ManualClock } from './manual-clock.ts';
 export { isAsPrinted, parseTutorial } from './tutorial.ts';
 export type { Command, Section, Step } from './tutorial.ts';
+export { writeCertificate } from './certificate.ts';
+export type { CertificateSettings } from './certificate.ts';

@@ -8,13 +8,19 @@ import { ErrorCode, TaosError, type Config } from '@tdnode/common';
 /** What a client needs, as PEM. */
 export interface ClientTls {
   /** Who signs the certificates of dnodes; undefined: the authorities that Node knows. */
-  readonly ca?: string;
+  readonly ca?: string | undefined;
 }
 
-/** What a port needs, as PEM. */
-export interface TlsOptions extends ClientTls {
+/** The contents of tlsCert, tlsKey and tlsCa. */
+export interface TlsPem extends ClientTls {
   readonly cert: string;
   readonly key: string;
+}
+
+/** What a port needs. The fields may change, so they are read at each use. */
+export interface TlsOptions extends TlsPem {
+  /** Calls back after the fields have changed and returns a function that unsubscribes. Left out: they never change. */
+  onChange?(listener: () => void): () => void;
 }
 
 /** The parameters that name the files. */
@@ -39,7 +45,7 @@ export function loadClientTls(
 export function loadTls(
   { tlsCert, tlsKey, tlsCa }: TlsConfig,
   readFile: (path: string) => string,
-): TlsOptions | undefined {
+): TlsPem | undefined {
   if (tlsCert === '' && tlsKey === '') {
     if (tlsCa === '') return undefined;
     throw wrong('tlsCa alone is for clients: a server that speaks TLS needs tlsCert and tlsKey');

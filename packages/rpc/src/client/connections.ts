@@ -70,18 +70,23 @@ export class Connections {
         headersTimeout: 0,
         bodyTimeout: 0,
         maxHeaderSize: MAX_HEADER_BYTES,
-        connect: {
-          timeout: CONNECT_TIMEOUT_MS,
-          ...(this.#tls === undefined
-            ? {}
-            : {
-                minVersion: 'TLSv1.2' as const,
-                ...(this.#tls.ca === undefined ? {} : { ca: this.#tls.ca }),
-              }),
-        },
+        connect: this.#connector(undici),
       });
       this.#pools.set(key, pool);
     }
     return pool;
+  }
+
+  /** Opens sockets with the authorities that are current then: a pool outlives a reload of tlsCa. */
+  #connector(undici: typeof Undici): Undici.buildConnector.connector {
+    let ca: string | undefined;
+    let connect: Undici.buildConnector.connector | undefined;
+    return (options, callback) => {
+      if (connect === undefined || ca !== this.#tls?.ca) {
+        ca = this.#tls?.ca;
+        connect = undici.buildConnector({ timeout: CONNECT_TIMEOUT_MS, minVersion: 'TLSv1.2', ca });
+      }
+      return connect(options, callback);
+    };
   }
 }

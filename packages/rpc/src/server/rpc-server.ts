@@ -16,6 +16,7 @@ import {
   type Caller,
 } from '../auth/authenticator.ts';
 import { MessageTags } from '../auth/message-tags.ts';
+import { followCertificate, secureContextOptions } from '../auth/reloadable-tls.ts';
 import { watchTls } from '../auth/tls-mismatch.ts';
 import type { TlsOptions } from '../auth/tls.ts';
 import { decode, encode } from '../codec/encode.ts';
@@ -324,14 +325,12 @@ async function openServer(listener: RequestListener, tls: TlsOptions | undefined
     keepAliveTimeout: SERVER_IDLE_MS,
     noDelay: true,
   };
-  const server =
-    tls === undefined
-      ? (await import('node:http')).createServer(options, listener)
-      : (await import('node:https')).createServer(
-          { ...options, ...tls, minVersion: 'TLSv1.2' },
-          listener,
-        );
-  return server;
+  if (tls === undefined) return (await import('node:http')).createServer(options, listener);
+  const { createServer } = await import('node:https');
+  return followCertificate(
+    createServer({ ...options, ...secureContextOptions(tls) }, listener),
+    tls,
+  );
 }
 
 function checkRequest<E extends Pick<Entry, 'call'>>(

@@ -10,6 +10,8 @@ import {
   SocketShares,
   hostOf,
   socketsWithin,
+  followCertificate,
+  secureContextOptions,
   watchTls,
   type Authenticator,
   type Caller,
@@ -80,7 +82,10 @@ export class Acceptor {
     const server =
       tls === undefined
         ? (await import('node:http')).createServer(limits)
-        : (await import('node:https')).createServer({ ...limits, ...tls, minVersion: 'TLSv1.2' });
+        : followCertificate(
+            (await import('node:https')).createServer({ ...limits, ...secureContextOptions(tls) }),
+            tls,
+          );
     this.#server = server;
     watchTls(server, tls !== undefined, this.#options.onRefused);
     const shares = this.#shares();

@@ -13,6 +13,7 @@ import { RestServer } from '@tdnode/http';
 import type { Ingest } from '@tdnode/ingest';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
 import {
+  ReloadableTls,
   RemoteDnodeOperations,
   RemoteMnodeService,
   ThreadCalls,
@@ -129,8 +130,11 @@ async function* follow(user: string, signal: AbortSignal): AsyncGenerator<string
   for await (const line of lines) yield Buffer.from(line).toString();
 }
 
+const { pem } = workerData as DoorData;
+const tls = pem === undefined ? undefined : new ReloadableTls(pem);
+
 const rest = new RestServer({
-  ...restSettings(config, doors),
+  ...restSettings(config, doors, tls),
   service: sql,
   logger,
   isReady: () => ask(askReady, undefined),
@@ -143,6 +147,7 @@ const rest = new RestServer({
 function receive(message: ToDoor): void {
   if (message.kind === 'parcels') main.receive(message.parcels);
   else if (message.kind === 'connection') take(message.descriptor);
+  else if (message.kind === 'certificate') tls?.replace(message.pem);
   else engines.connect(message.engine, message.engines, engineAt(message.port));
 }
 

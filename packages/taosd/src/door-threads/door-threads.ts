@@ -1,5 +1,5 @@
 /**
- * The doors of a dnode beside its main thread (`doorThreads`): each reads requests, parses, merges and writes answers in a thread of
+ * The doors of a dnode beside its main thread (`httpWorkers`): each reads requests, parses, merges and writes answers in a thread of
  * its own, with a coordinator of its own. The main thread accepts connections and gives each to the door with the fewest; it keeps
  * what a dnode has once, and passes on what doors ask of the metadata and the vnodes, as bytes.
  *
@@ -18,8 +18,10 @@ import {
   registerDnodeOperations,
   registerMnodeCalls,
   registerVnodeCalls,
+  type CertificateFiles,
   type FragmentStream,
   type Parcel,
+  type TlsPem,
 } from '@tdnode/rpc';
 import type { QueryRoom, RoomShare, UseChoice, UseMemory } from '@tdnode/taosc';
 import type { AllWork } from './all-work.ts';
@@ -45,6 +47,7 @@ export interface DoorThreadsOptions {
   readonly config: Config;
   /** Doors, the main thread's counted. */
   readonly doors: number;
+  readonly certificates: CertificateFiles;
   readonly dnode: Dnode;
   readonly monitor: Monitor;
   readonly work: AllWork;
@@ -62,6 +65,8 @@ export interface DoorData {
   readonly config: Config;
   readonly index: number;
   readonly doors: number;
+  /** As the main thread has validated it; the files may be in the middle of a renewal. */
+  readonly pem: TlsPem | undefined;
   readonly room: RoomShare;
   readonly connections: SharedArrayBuffer;
   /** See `EngineVisits`. */
@@ -71,6 +76,7 @@ export interface DoorData {
 /** Main thread → door. */
 export type ToDoor =
   | { readonly kind: 'parcels'; readonly parcels: readonly Parcel[] }
+  | { readonly kind: 'certificate'; readonly pem: TlsPem }
   /** A descriptor that is the door's from now on. */
   | { readonly kind: 'connection'; readonly descriptor: number }
   /** A way to an engine, one of so many. */
@@ -101,7 +107,7 @@ export async function startDoors(options: DoorThreadsOptions): Promise<DoorThrea
   } catch (error) {
     options.monitor.logger.warn(
       'HTP',
-      `one thread serves REST instead of ${options.doors} (doorThreads): ${sentenceOf(error)}`,
+      `one thread serves REST instead of ${options.doors} (httpWorkers): ${sentenceOf(error)}`,
     );
     return undefined;
   }
@@ -124,6 +130,11 @@ export class DoorThreads {
     this.#copy = copy;
     this.#connections = new ConnectionCounts(options.doors);
     options.use.share((choice) => this.#tellChoice(choice, undefined));
+    const { tls } = options.certificates;
+    tls?.onChange(() => {
+      const message: ToDoor = { kind: 'certificate', pem: tls.pem };
+      for (const { worker } of this.#doors.values()) worker.postMessage(message);
+    });
     for (let index = 1; index < options.doors; index++) this.#start(index);
   }
 
@@ -191,7 +202,8 @@ export class DoorThreads {
     const share = room.newShare();
     const connections = this.#connections.cells;
     const { solitude } = dnode.visits;
-    const workerData: DoorData = { config, index, doors, room: share, connections, solitude };
+    const pem = this.#options.certificates.tls?.pem;
+    const workerData: DoorData = { config, index, doors, pem, room: share, connections, solitude };
     const worker = new Worker(threadEntry(new URL('./door-thread.js', import.meta.url)), {
       workerData,
       execArgv: [],
