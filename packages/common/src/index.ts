@@ -120,3 +120,4 @@ export type { CpuTimes } from './resources/resources.ts';
 export { release, releaseName } from './launch/release.ts';
 export { threadEntry } from './launch/thread-entry.ts';
 export type { DataDirLine } from './config/load.ts';
+export { electionTicksOf, masterSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';

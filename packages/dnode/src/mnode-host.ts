@@ -33,6 +33,7 @@ export interface MnodeHostOptions {
   /** `dataDir/mnode`. */
   readonly dir: string;
   readonly logger: Logger;
+  readonly electionTimeoutMs: number;
   readonly dnodeId: () => number;
   /** Dnodes with an mnode, as last heard. */
   readonly mnodes: () => readonly number[];
@@ -87,6 +88,7 @@ export class MnodeHost {
       replication: {
         random: this.#options.random ?? systemRandom,
         send,
+        electionTimeoutMs: this.#options.electionTimeoutMs,
         hasArbitrator: options.config.cluster.arbitrator !== '',
         ...(replicaId === undefined ? {} : { join: { replicaId, dnodeIds: mnodes() } }),
         onMaster: (isMaster) => onMaster(isMaster ? this.#mnode : undefined),

@@ -182,6 +182,7 @@ export class ReplicationWires {
       random: systemRandom,
       logger,
       tls: door.tls,
+      timing: sync.transportTiming(config.electionTimeout),
     });
     transport.onFrame((from, vgId, bytes) => {
       if (vgId === NO_VGROUP) this.#writes.receive(from, bytes);

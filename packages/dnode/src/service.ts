@@ -123,6 +123,7 @@ export class Dnode {
       reserveBytes: config.minimalDataDirGB * GIB,
       heard,
       logger,
+      electionTimeoutMs: config.electionTimeout,
       hasArbitrator: config.arbitrator !== '',
       debug: ((config.debugFlag || config.vDebugFlag) & 8) !== 0,
       ...(identity === undefined ? {} : { dnodeId: identity.dnodeId }),
@@ -180,6 +181,7 @@ export class Dnode {
       map,
       client,
       clock,
+      electionTimeoutMs: config.electionTimeout,
       slaveQuery: config.slaveQuery === 1,
     });
     this.#membership = this.#newMembership(files, identity);
@@ -413,6 +415,7 @@ export class Dnode {
       },
       clock: this.#options.clock,
       random: systemRandom,
+      electionTimeoutMs: this.#options.config.electionTimeout,
     };
   }
 
@@ -425,6 +428,7 @@ export class Dnode {
     return new MnodeHost({
       fs,
       dir: mnodeFolder(config),
+      electionTimeoutMs: config.electionTimeout,
       logger,
       dnodeId: () => this.#membership.dnodeId,
       mnodes: () => this.#map.mnodes.map(({ dnodeId }) => dnodeId),

@@ -8,6 +8,7 @@
  * they surely were not stored or may come twice. A place that turned out wrong is looked up again.
  */
 import {
+  masterSearchMs,
   ErrorCode,
   TaosError,
   sentenceOf,
@@ -57,6 +58,8 @@ export interface VnodeRouterOptions {
   readonly clock: Clock;
   /** Whether slaves answer reads. */
   readonly slaveQuery: boolean;
+  /** `electionTimeout` of taos.cfg; left out: its default. */
+  readonly electionTimeoutMs?: number | undefined;
 }
 
 /** How long a call looks for the vnode; a fail-over takes less. */
@@ -181,7 +184,7 @@ export class VnodeRouter implements VnodeService {
 
   /** Begins a search. */
   search(vgId: VgId, isIdempotent: boolean): Search {
-    const end = this.#options.clock.monotonic() + SEARCH_MS;
+    const end = this.#options.clock.monotonic() + this.#searchMs;
     const failed = new Set<number>();
     return { vgId, isIdempotent, end, pauseMs: FIRST_PAUSE_MS, failed, dnodeId: 0 };
   }
@@ -244,7 +247,7 @@ export class VnodeRouter implements VnodeService {
 
   /** What a search ends with: it names what cannot be reached, and where that should be. */
   #unfound(vgId: VgId, error: unknown): unknown {
-    if (error instanceof RedirectError) return noMaster(vgId);
+    if (error instanceof RedirectError) return noMaster(vgId, this.#searchMs);
     if (hasNoVnode(error)) return this.#lost(vgId) ?? error;
     if (!(error instanceof NetworkError)) return error;
     const { places, map } = this.#options;
@@ -334,6 +337,10 @@ export class VnodeRouter implements VnodeService {
     return remote;
   }
 
+  get #searchMs(): number {
+    return masterSearchMs(SEARCH_MS, this.#options.electionTimeoutMs);
+  }
+
   #idOf(where: readonly string[]): number | undefined {
     for (const endPoint of where) {
       const id = this.#options.map.idOf(endPoint);
@@ -344,9 +351,9 @@ export class VnodeRouter implements VnodeService {
 }
 
 /** What a search ends with when every replica that answers says that another one is the master. */
-function noMaster(vgId: number): TaosError {
+function noMaster(vgId: number, searchMs: number): TaosError {
   return new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
-    detail: `vgroup ${vgId} has no master for ${SEARCH_MS / 1000} s: too few of its replicas reach each other, see show vgroups`,
+    detail: `vgroup ${vgId} has no master for ${searchMs / 1000} s: too few of its replicas reach each other, see show vgroups`,
   });
 }
 

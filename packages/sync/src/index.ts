@@ -47,3 +47,4 @@ export { Transport } from './transport/transport.ts';
 export type { FrameListener, PeerEvent, TransportOptions } from './transport/transport.ts';
 export type { PeerAddress } from './transport/peer.ts';
 export type { SendLane } from './transport/send-queue.ts';
+export { transportTiming } from './transport/limits.ts';

@@ -23,7 +23,7 @@ export const usage = `usage: tarbitrator [-p <port>] [-g <log folder>] [-d <debu
   -g  folder of the log (default /var/log/taos)
   -d  debug flag, as in taos.cfg
   -D  folder of the votes (default /var/lib/taos/arbitrator)
-  -c  taos.cfg, for clusterSecret, fqdn and TLS (default /etc/taos)
+  -c  taos.cfg, for clusterSecret, fqdn, electionTimeout and TLS (default /etc/taos)
 `;
 
 /** Parses the words behind the program's name. */

@@ -76,6 +76,7 @@ async function run(command: Run, config: Config, logger: FileLogger): Promise<vo
       isMember: false,
     }),
     version: config.version,
+    electionTimeoutMs: config.electionTimeout,
     tls: certificates.tls,
     logger,
   });

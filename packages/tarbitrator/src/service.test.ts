@@ -56,6 +56,7 @@ async function bring(port: number): Promise<void> {
 /** An arbitrator on `fs`, whose folder is /votes. */
 function startOn(fs: MemoryFileSystem): ReturnType<typeof startArbitrator> {
   return startArbitrator({
+    electionTimeoutMs: 1000,
     fs,
     dataDir: '/votes',
     endPoint: 'h3:6042',

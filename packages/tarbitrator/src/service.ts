@@ -1,5 +1,6 @@
 /** The arbitrator behind its transport: dnodes dial it, it never dials. */
 import {
+  electionTicksOf,
   systemClock,
   systemRandom,
   type Clock,
@@ -7,7 +8,7 @@ import {
   type Logger,
 } from '@tdnode/common';
 import type { ClusterSecret, TlsOptions } from '@tdnode/rpc';
-import { ARBITRATOR, Arbitrator, Transport } from '@tdnode/sync';
+import { ARBITRATOR, Arbitrator, Transport, transportTiming } from '@tdnode/sync';
 import { OwnCluster } from './own-cluster.ts';
 import { openWaitingDoor } from './waiting-door.ts';
 
@@ -24,6 +25,7 @@ export interface ArbitratorOptions {
   /** Of the cluster; while it is missing, the first cluster that dials brings its own. */
   readonly secret: ClusterSecret;
   readonly version: string;
+  readonly electionTimeoutMs: number;
   readonly tls: TlsOptions | undefined;
   readonly logger: Logger;
   readonly clock?: Clock;
@@ -86,6 +88,7 @@ async function openVotes(
     random: systemRandom,
     logger,
     tls,
+    timing: transportTiming(options.electionTimeoutMs),
     refusalOfStranger: (caller) => cluster.refusal(caller),
     refusalOfUnproved: (claimed) => cluster.mismatch(claimed),
   });
@@ -93,6 +96,7 @@ async function openVotes(
     fs,
     logger,
     folder: dataDir,
+    electionTicks: electionTicksOf(TICK_MS, options.electionTimeoutMs),
     send: (to, parts) => void transport.send(to, vgroupOf(parts[0]!), parts, 'live'),
   });
   transport.onFrame((_from, _vgId, bytes) => arbitrator.receive(new Uint8Array(bytes)));

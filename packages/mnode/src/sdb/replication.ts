@@ -8,12 +8,6 @@ export const MNODE_VGID = 1;
 /** How often an mnode that is one of several has to be told that time passes: `Mnode.tickReplica`. */
 export const MNODE_TICK_MS = 50;
 
-/**
- * Ticks without a word after which a slave campaigns (and up to as many more), or a master steps down: 1 s, as vnodes have it.
- * The mnode shares its thread with clients' statements, which may hold it up for a good part of that on a busy host.
- */
-export const ELECTION_TICKS = 20;
-
 /** A master's heartbeat goes out every so many ticks. */
 export const HEARTBEAT_TICKS = 2;
 
@@ -37,6 +31,8 @@ export interface MnodeReplication {
   readonly join?: JoinMnodes;
   /** Whether taos.cfg names an arbitrator, which votes while there are two mnodes. */
   readonly hasArbitrator?: boolean;
+  /** `electionTimeout` of taos.cfg; left out: its default. */
+  readonly electionTimeoutMs?: number | undefined;
   /** Bounds checkpoints that go out, together with whatever else shares it. */
   readonly bandwidth?: Bandwidth;
   /** This mnode became master or ceased to be; not called for what `Mnode.isMaster` says when it is opened. */

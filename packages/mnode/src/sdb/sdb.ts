@@ -11,6 +11,7 @@
  * accepted any more until a restart, and an mnode that is one of several falls silent.
  */
 import {
+  electionTicksOf,
   CorruptionError,
   dnodeOf,
   systemRandom,
@@ -36,7 +37,6 @@ import { owedTo } from './owed.ts';
 import { decodeRecord, encodeRecord, type SdbRecord } from './records.ts';
 import { UndecidedError, deposed, notMaster, refused } from './refusals.ts';
 import {
-  ELECTION_TICKS,
   HEARTBEAT_TICKS,
   MNODE_TICK_MS,
   MNODE_VGID,
@@ -57,11 +57,11 @@ export interface SdbOptions extends Pick<MachineOptions, 'early'> {
   readonly replication?: MnodeReplication;
 }
 
-/** So many ticks a change waits for the next master to say what became of it: 5 s, several elections. */
-const FATE_TICKS = 5 * ELECTION_TICKS;
+/** So many election timeouts a change waits for the next master to say what became of it. */
+const FATE_TIMEOUTS = 5;
 
 /** So many ticks a planned end waits for an mnode that is there and still has to catch up: 15 s. */
-const HANDOVER_TICKS = 15 * ELECTION_TICKS;
+const HANDOVER_TICKS = 15_000 / MNODE_TICK_MS;
 
 export class Sdb {
   /** Called when this mnode became master, or ceased to be. */
@@ -79,12 +79,15 @@ export class Sdb {
   #isFlushDue = false;
   /** Ticks since the mastership ended that somebody waits for the fate of a change. */
   #fateTicks = 0;
+  readonly #fateTicksMax: number;
   #handover: { ticks: number; readonly end: () => void } | undefined;
 
   /** Reads the checkpoint, opens the log, and, where it is alone, replays it; throws CorruptionError. */
   constructor(options: SdbOptions) {
     const { fs, dir, logger } = options;
     this.#logger = logger;
+    this.#fateTicksMax =
+      FATE_TIMEOUTS * electionTicksOf(MNODE_TICK_MS, options.replication?.electionTimeoutMs);
     this.#soon = options.replication?.soon ?? setImmediate;
     makeFolders(options);
     this.#machine = new SdbMachine({
@@ -355,7 +358,7 @@ export class Sdb {
   #watchFates(): void {
     const isWaiting = !this.isMaster && !this.#machine.fates.isEmpty;
     this.#fateTicks = isWaiting ? this.#fateTicks + 1 : 0;
-    if (this.#fateTicks > FATE_TICKS) this.#machine.fates.reject(new UndecidedError());
+    if (this.#fateTicks > this.#fateTicksMax) this.#machine.fates.reject(new UndecidedError());
   }
 
   #onRole(role: Role): void {
@@ -461,7 +464,7 @@ function openReplica(options: SdbOptions, machine: SdbMachine, onSynced: () => v
       applyOn: 'persisted',
       durability: 'synced',
       tickMs: replication?.tickMs ?? MNODE_TICK_MS,
-      electionTicks: ELECTION_TICKS,
+      electionTicks: electionTicksOf(MNODE_TICK_MS, replication?.electionTimeoutMs),
       heartbeatTicks: HEARTBEAT_TICKS,
       hasArbitrator: replication?.hasArbitrator ?? false,
       ...(segmentBytes === undefined ? {} : { segmentBytes }),

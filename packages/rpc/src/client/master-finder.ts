@@ -3,7 +3,7 @@
  * when one does not answer the next is asked, until the deadline. What is not idempotent is sent again only if
  * it surely did not arrive.
  */
-import { ErrorCode, TaosError, type Clock, type Random } from '@tdnode/common';
+import { masterSearchMs, ErrorCode, TaosError, type Clock, type Random } from '@tdnode/common';
 import type { Call } from '../messages/call.ts';
 import type { CallClient, CallLimits } from '../messages/call-ends.ts';
 import { NetworkError, RedirectError } from '../messages/failure.ts';
@@ -21,8 +21,10 @@ export interface MasterFinderOptions {
   readonly mayAnswer?: (endPoint: string) => boolean;
   readonly clock: Clock;
   readonly random: Random;
-  /** How long a call may look for a master. Default 10 s. */
+  /** How long a call may look for a master. Default 10 s, more for a long election timeout. */
   readonly searchMs?: number;
+  /** `electionTimeout` of taos.cfg; left out: its default. */
+  readonly electionTimeoutMs?: number | undefined;
 }
 
 /** See the head of this file. */
@@ -41,7 +43,11 @@ export class MasterFinder {
 
   /** Asks the master. */
   async call<Q, R>(call: Call<Q, R>, request: Q, limits: CallLimits = {}): Promise<R> {
-    const { clock, searchMs = 10_000 } = this.#options;
+    const {
+      clock,
+      electionTimeoutMs,
+      searchMs = masterSearchMs(10_000, electionTimeoutMs),
+    } = this.#options;
     const begin = clock.monotonic();
     const end = begin + searchMs;
     let pauseMs = FIRST_PAUSE_MS;

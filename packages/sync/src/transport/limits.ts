@@ -1,6 +1,7 @@
 /**
  * The transport's limits and times, each with its reason. docs/protocol/transport.md lists them.
  */
+import { scaledTimeoutMs } from '@tdnode/common';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -59,3 +60,12 @@ export const STANDARD_TIMING: TransportTiming = {
   dialPauseMaxMs: 1000,
   standbyMs: 1500,
 };
+
+/** The timing for an election timeout. A broken connection starts an election at once, so silence must not break it earlier. */
+export function transportTiming(electionTimeoutMs: number): TransportTiming {
+  return {
+    ...STANDARD_TIMING,
+    silenceMs: scaledTimeoutMs(STANDARD_TIMING.silenceMs, electionTimeoutMs),
+    handshakeMs: scaledTimeoutMs(STANDARD_TIMING.handshakeMs, electionTimeoutMs),
+  };
+}

@@ -32,7 +32,7 @@ const DROPPED_LOOK_MS = 60_000;
 const port = parentPort;
 assert(port !== null, 'engine-thread is the entry of a worker thread');
 const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
-const { debug, dnodeId, hasArbitrator, memory } = workerData as ThreadData;
+const { debug, dnodeId, hasArbitrator, electionTimeoutMs, memory } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new SharedPool(memory);
 const heard = new Uint8Array((workerData as ThreadData).heard);
 
@@ -76,6 +76,7 @@ const engine = new Engine({
   index,
   count,
   hasArbitrator,
+  electionTimeoutMs,
   ...(dnodeId === undefined ? {} : { dnodeId }),
 });
 

@@ -69,6 +69,8 @@ export interface EngineServices {
   readonly dnodeId?: number;
   /** Whether taos.cfg names an arbitrator. */
   readonly hasArbitrator?: boolean;
+  /** `electionTimeout` of taos.cfg; left out: its default. */
+  readonly electionTimeoutMs?: number | undefined;
   /** See `VnodeServices`. */
   readonly othersAgree?: () => boolean;
   /** Bytes of one log segment; left out: the log's own default. */
@@ -109,6 +111,7 @@ export class Engine {
         post,
         random,
         hasArbitrator: services.hasArbitrator ?? false,
+        electionTimeoutMs: services.electionTimeoutMs,
         vnodes: () => this.#slots.vnodes(),
         find: (vgId) => this.#slots.find(vgId),
         abortReads: (vgId) =>

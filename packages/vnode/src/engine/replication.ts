@@ -46,6 +46,8 @@ export interface ReplicationHost {
   readonly post: PostFromEngine;
   /** Whether taos.cfg names an arbitrator. */
   readonly hasArbitrator: boolean;
+  /** `electionTimeout` of taos.cfg; left out: its default. */
+  readonly electionTimeoutMs?: number | undefined;
   vnodes(): Iterable<Vnode>;
   find(vgId: VgId): Vnode | undefined;
   /** Ends what reads the vnode: its memory is being made anew. */
@@ -110,6 +112,7 @@ export class EngineReplication {
       dnodeId: this.dnodeId,
       random: this.#host.random,
       hasArbitrator: this.#host.hasArbitrator,
+      electionTimeoutMs: this.#host.electionTimeoutMs,
       send: (vgId, to, parts, lane) => this.#outgoing.add(vgId as VgId, to, parts, lane),
       onRole: (vgId, role, term) => void this.#roles.push({ vgId: vgId as VgId, role, term }),
       onRebuilt: (vgId) => this.#host.abortReads(vgId as VgId),

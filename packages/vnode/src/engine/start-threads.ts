@@ -27,6 +27,8 @@ export interface EngineThreadsOptions {
   readonly dnodeId?: number;
   /** Whether taos.cfg names an arbitrator. */
   readonly hasArbitrator?: boolean;
+  /** `electionTimeout` of taos.cfg; left out: its default. */
+  readonly electionTimeoutMs?: number | undefined;
   /** See `EngineClientServices`. */
   readonly onLost?: (error: Error) => void;
   /** The memory that queries share; left out: each fragment has its own budget alone. */
@@ -44,6 +46,7 @@ export interface ThreadData {
   readonly debug: boolean;
   readonly dnodeId: number | undefined;
   readonly hasArbitrator: boolean;
+  readonly electionTimeoutMs: number | undefined;
   readonly memory: PoolPlace | undefined;
 }
 
@@ -65,6 +68,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         debug,
         dnodeId,
         hasArbitrator,
+        electionTimeoutMs: options.electionTimeoutMs,
         memory,
       };
       return threadPort(data, () => memory && queryPool?.forget(memory));

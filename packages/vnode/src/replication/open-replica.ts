@@ -1,5 +1,6 @@
 /** Opens the replica that a vnode stands on, with the vnode as its state machine. */
 import {
+  electionTicksOf,
   systemRandom,
   type Clock,
   type DbOptions,
@@ -19,8 +20,6 @@ import { VnodeMachine, type MachineHost } from './vnode-machine.ts';
 
 /** Length of one tick of a replica, ms. */
 export const REPLICA_TICK_MS = 100;
-/** Ticks without a word after which a slave campaigns (and up to as many more), or a master steps down. */
-const ELECTION_TICKS = 10;
 /** A master's heartbeat goes out every so many ticks. */
 const HEARTBEAT_TICKS = 2;
 
@@ -31,6 +30,8 @@ export interface ReplicationServices {
   readonly random: Random;
   /** Whether taos.cfg names an arbitrator. */
   readonly hasArbitrator: boolean;
+  /** `electionTimeout` of taos.cfg; left out: its default. */
+  readonly electionTimeoutMs?: number | undefined;
   /** Sends a frame; `parts` are copied before it returns. It may get lost. */
   readonly send: (
     vgId: number,
@@ -107,7 +108,7 @@ export function openReplica(
       quorum: options.quorum,
       applyOn: 'persisted',
       durability: durabilityOf(options),
-      electionTicks: ELECTION_TICKS,
+      electionTicks: electionTicksOf(REPLICA_TICK_MS, replication.electionTimeoutMs),
       heartbeatTicks: HEARTBEAT_TICKS,
       hasArbitrator: replication.hasArbitrator,
       leadsFirst: replicas[0]?.dnodeId === replication.dnodeId,

@@ -161,4 +161,12 @@ export const logParameters = {
     'server',
     "0: REST refuses root from other hosts while root's password is taosdata. 1: it takes it, as 2.1.2 does.",
   ),
+  electionTimeout: int32(
+    1000,
+    600,
+    10000,
+    'server',
+    'Raft election timeout of vnodes and mnodes. A slave starts an election after one to two timeouts without hearing its master; a master without a majority steps down after one. Raise it for slow networks or hosts that pause. Set the same value on all dnodes and the arbitrator; values may differ during a rolling restart.',
+    'ms',
+  ),
 } as const;
