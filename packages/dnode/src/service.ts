@@ -125,7 +125,6 @@ export class Dnode {
       logger,
       electionTimeoutMs: config.electionTimeout,
       hasArbitrator: config.arbitrator !== '',
-      debug: ((config.debugFlag || config.vDebugFlag) & 8) !== 0,
       ...(identity === undefined ? {} : { dnodeId: identity.dnodeId }),
       ...(onLost === undefined ? {} : { onLost }),
       ...(queryPool === undefined ? {} : { queryPool }),

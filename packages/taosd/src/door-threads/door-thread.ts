@@ -1,14 +1,7 @@
 /** Entry of a door thread: a REST server without a port, over a coordinator whose metadata and vnodes the main thread passes on. */
 import { Socket } from 'node:net';
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
-import {
-  assert,
-  collectAtRest,
-  systemClock,
-  systemRandom,
-  type Config,
-  type Logger,
-} from '@tdnode/common';
+import { assert, collectAtRest, systemClock, systemRandom, type Logger } from '@tdnode/common';
 import { RestServer } from '@tdnode/http';
 import type { Ingest } from '@tdnode/ingest';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
@@ -72,15 +65,9 @@ const logger: Logger = {
   error: (module, text) => tell(logLine, { level: 'error', module, text }),
   warn: (module, text) => tell(logLine, { level: 'warn', module, text }),
   info: (module, text) => tell(logLine, { level: 'info', module, text }),
-  debug: (module, text) => {
-    if (isDebugged(config)) tell(logLine, { level: 'debug', module, text: text() });
-  },
+  // The main thread filters: it has the current flags.
+  debug: (module, text) => tell(logLine, { level: 'debug', module, text: text() }),
 };
-
-/** Whether the log may want details of what a door does. */
-function isDebugged({ debugFlag, httpDebugFlag, qDebugFlag }: Config): boolean {
-  return ((debugFlag || httpDebugFlag | qDebugFlag) & 8) !== 0;
-}
 
 /** The beginning of a statement, for the log. */
 function beginningOf<T extends string | Uint8Array>(sql: T): T {

@@ -32,7 +32,7 @@ const DROPPED_LOOK_MS = 60_000;
 const port = parentPort;
 assert(port !== null, 'engine-thread is the entry of a worker thread');
 const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
-const { debug, dnodeId, hasArbitrator, electionTimeoutMs, memory } = workerData as ThreadData;
+const { dnodeId, hasArbitrator, electionTimeoutMs, memory } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new SharedPool(memory);
 const heard = new Uint8Array((workerData as ThreadData).heard);
 
@@ -44,9 +44,8 @@ const logger: Logger = {
   error: (module, text) => post({ kind: 'log', level: 'error', module, text }, []),
   warn: (module, text) => post({ kind: 'log', level: 'warn', module, text }, []),
   info: (module, text) => post({ kind: 'log', level: 'info', module, text }, []),
-  debug: (module, text) => {
-    if (debug) post({ kind: 'log', level: 'debug', module, text: text() }, []);
-  },
+  // The main thread filters: it has the current flags.
+  debug: (module, text) => post({ kind: 'log', level: 'debug', module, text: text() }, []),
 };
 
 threadWatch.listen((held) => post({ kind: 'held', held }, []), timeOutside());

@@ -21,8 +21,6 @@ export interface EngineThreadsOptions {
    */
   readonly heard?: SharedArrayBuffer;
   readonly logger: Logger;
-  /** Whether the engines send debug lines at all. */
-  readonly debug?: boolean;
   /** Which dnode this is; left out: not known yet (`EngineClient.identify`). */
   readonly dnodeId?: number;
   /** Whether taos.cfg names an arbitrator. */
@@ -43,7 +41,6 @@ export interface ThreadData {
   readonly heard: SharedArrayBuffer;
   readonly index: number;
   readonly count: number;
-  readonly debug: boolean;
   readonly dnodeId: number | undefined;
   readonly hasArbitrator: boolean;
   readonly electionTimeoutMs: number | undefined;
@@ -53,7 +50,7 @@ export interface ThreadData {
 /** Starts the threads; resolves when all vnodes on disk are open (or known not to be). */
 export function startEngineThreads(options: EngineThreadsOptions): Promise<EngineClient> {
   const { dataDir, keepDropped, engines: count, logger, onLost, queryPool } = options;
-  const { debug = false, hasArbitrator = false } = options;
+  const { hasArbitrator = false } = options;
   const { reserveBytes = 0, heard = new SharedArrayBuffer(1) } = options;
   const starts = Array.from({ length: count }, (_, index): StartEngine => {
     return (dnodeId = options.dnodeId) => {
@@ -65,7 +62,6 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         heard,
         index,
         count,
-        debug,
         dnodeId,
         hasArbitrator,
         electionTimeoutMs: options.electionTimeoutMs,
