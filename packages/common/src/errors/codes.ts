@@ -200,7 +200,7 @@ const table = {
   TDB_NO_AVAIL_DISK: [0x0613, 'No available disk', 400],
   TDB_MESSED_MSG: [0x0614, 'TSDB messed message', 400],
   TDB_IVLD_TAG_VAL: [0x0615, 'TSDB invalid tag value', 400],
-  TDB_NO_CACHE_LAST_ROW: [0x0616, '(none: tstrerror returns "")', 400],
+  TDB_NO_CACHE_LAST_ROW: [0x0616, '', 400],
   QRY_INVALID_QHANDLE: [0x0700, 'Invalid handle', 400],
   QRY_INVALID_MSG: [0x0701, 'Invalid message', 400],
   QRY_NO_DISKSPACE: [0x0702, 'No diskspace for query', 400],
@@ -365,7 +365,7 @@ const table = {
   FS_FILE_ALREADY_EXISTS: [0x2206, 'tfs file already exists', 400],
   FS_INVLD_LEVEL: [0x2207, 'tfs invalid level', 400],
   FS_NO_VALID_DISK: [0x2208, 'tfs no valid disk', 400],
-  MON_CONNECTION_INVALID: [0x2300, '(none: tstrerror returns "")', 400],
+  MON_CONNECTION_INVALID: [0x2300, '', 400],
 } as const satisfies Record<string, Row>;
 
 /** The symbol of an error code, as in TDengine's headers without `TSDB_CODE_`. */

@@ -10,25 +10,31 @@ export function configPage(): string {
   const unused = parameterNames.filter(isUnused).map(unusedRow);
   return `# Parameters of taos.cfg
 
-Lines are \`name value\`; \`#\` starts a comment; names may be written in any case; a value with blanks stands between
-\`@\` signs. An unknown name is a warning, a value out of range keeps the default with a warning, a value of the wrong type
-refuses to start. \`taosd -C\` prints what rules. A change counts from the next start. This page is made from the table in code by
-\`scripts/gen-docs.mjs\`.
+Each line is \`name value\`. Names are case-insensitive, \`#\` starts a comment, and a value with spaces goes between \`@\` signs.
+An unknown name causes a warning. A value out of range causes a warning and keeps the default. A value of the wrong type stops
+the server from starting. Changes take effect at the next start. \`taosd -C\` prints the effective configuration.
 
-Notes: *cluster* must be equal on all dnodes ([offline reasons](../operations/troubleshooting.md#show-dnodes-says-offline) name those that
-are compared); *alter* can also be changed while it runs, by
-\`alter dnode 1 debugFlag 135\`, until the next start; *show* is in \`show variables\`; *client* is read by clients too; *fixed*
-belongs to the build.
+| note | meaning |
+|---|---|
+| cluster | Must be equal on all dnodes. For most of these, a dnode that differs stays [offline](../operations/troubleshooting.md). |
+| alter | Can be changed until the next start, for example with \`alter dnode 1 debugFlag 135\`. |
+| show | Listed by \`show variables\`. |
+| client | Also read by clients. |
+| fixed | Set by the build. |
+
+\`scripts/gen-docs.mjs\` generates this page from the parameter table in the code.
+
+## Parameters
 
 | name | type | default | allowed | unit | meaning | notes |
 |---|---|---|---|---|---|---|
 ${rows.join('\n')}
 
-## Without effect
+## Ignored parameters
 
-TDengine's files may set these; their values are checked and shown, and nothing reads them.
+These parameters are accepted so that TDengine configuration files keep working. Their values are validated but have no effect.
 
-| name | default | why |
+| name | default | reason |
 |---|---|---|
 ${unused.join('\n')}
 `;
@@ -70,8 +76,9 @@ export function errorsPage(): string {
   );
   return `# Error codes
 
-\`code\` and \`desc\` of an error answer, as TDengine 2.1.2 has them, and the HTTP status that goes with them. What was wrong with
-which name or value stands in the header \`X-Taos-Detail\`. This page is made from the table in code by \`scripts/gen-docs.mjs\`.
+An error response has a \`code\` and a \`desc\`. Codes, texts and HTTP statuses are those of TDengine 2.1.2, including its spelling;
+many of them never occur in TDnode. The \`X-Taos-Detail\` response header explains the particular error and names the offending
+value. \`scripts/gen-docs.mjs\` generates this page from the error table in the code.
 
 | code | hex | symbol | text | HTTP |
 |---:|---|---|---|---:|
