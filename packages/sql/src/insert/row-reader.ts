@@ -160,7 +160,7 @@ export class RowReader {
 
   #error(group: RowGroup, column: ColumnBuffer, reason: string, pos: number): TaosError {
     const { token } = this;
-    const value = Buffer.from(token.text(), 'latin1').toString().slice(0, 40);
+    const value = token.text().slice(0, 40);
     const row = group.rows - group.rowFrom[group.segments - 1]! + 1;
     return syntaxError(
       `${reason}: value '${value}', column '${column.column.name}', row ${row}`,

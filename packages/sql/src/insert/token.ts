@@ -25,7 +25,7 @@ export const TokenKind = {
 /** The number of a kind. */
 export type TokenKind = (typeof TokenKind)[keyof typeof TokenKind];
 
-const latin1 = new TextDecoder('latin1');
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** The token read last; one object, reused. */
 export class TokenReader {
@@ -46,9 +46,9 @@ export class TokenReader {
     return next;
   }
 
-  /** The token's text byte by byte, for the rare conversions. */
+  /** The token's text, for error messages and the rare conversions. */
   text(): string {
-    return latin1.decode(this.bytes.subarray(this.from, this.to));
+    return utf8.decode(this.bytes.subarray(this.from, this.to));
   }
 
   #scan(sql: Uint8Array, pos: number, end: number): number {
