@@ -85,7 +85,7 @@ test('who waits gets the secret of the cluster that its taos.cfg names, once', a
     clusterId: 'c1',
   });
   await expect(master.admission.entrust(joiner.endPoint)).rejects.toMatchObject({
-    detail: `${joiner.endPoint} has a secret already, another one`,
+    detail: `${joiner.endPoint} already has a different secret`,
   });
 });
 
@@ -95,7 +95,7 @@ test('a stranger cannot put who waits into a cluster of his', async () => {
   thief.secret.found();
   const joiner = await node('', { doors: [master.endPoint] });
   await expect(thief.admission.entrust(joiner.endPoint)).rejects.toMatchObject({
-    detail: expect.stringContaining('knows that secret'),
+    detail: expect.stringContaining('has that secret'),
   });
   expect([joiner.secret.isMissing, joiner.taken()]).toEqual([true, 0]);
 });
@@ -108,7 +108,7 @@ test('a secret of taos.cfg is brought to nobody', async () => {
     master.admission.entrustArbitrator(joiner.endPoint),
   ])
     await expect(brought).rejects.toMatchObject({
-      detail: expect.stringContaining(`set clusterSecret in that of ${joiner.endPoint} too`),
+      detail: expect.stringContaining(`set clusterSecret on ${joiner.endPoint} too`),
     });
   expect(joiner.secret.isMissing).toBe(true);
 });

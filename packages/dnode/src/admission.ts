@@ -76,7 +76,8 @@ export class Admission {
   /** Takes the secret out of a letter; rejects with TaosError where none is wanted, or nobody of taos.cfg knows it. */
   async take({ endPoint: from, clusterId, ...letter }: Entrusting): Promise<void> {
     const { secret, endPoint, logger, onTaken } = this.#options;
-    if (!secret.isMissing || this.#isTaking) throw refusal(`${endPoint} waits for no secret`);
+    if (!secret.isMissing || this.#isTaking)
+      throw refusal(`${endPoint} is not waiting for a secret`);
     this.#isTaking = true;
     try {
       const box = this.#letterBox();
@@ -86,7 +87,7 @@ export class Admission {
       const print = fingerprintOf(box.address);
       logger.info(
         'DND',
-        `the secret of cluster ${clusterId} was brought by ${printable(from)}, sealed for this dnode's key ${print}`,
+        `received the secret of cluster ${clusterId} from ${printable(from)}, encrypted for this dnode's key ${print}`,
       );
     } finally {
       this.#isTaking = false;
@@ -113,7 +114,7 @@ export class Admission {
     }
     secret.take(text, 'only');
     if (wasPublic)
-      logger.info('DND', `cluster ${this.#options.clusterId()} has a secret of its own now`);
+      logger.info('DND', `cluster ${this.#options.clusterId()} now has its own secret`);
   }
 
   async #renewAt(to: string, text: string, stage: SecretStage): Promise<void> {
@@ -130,7 +131,7 @@ export class Admission {
   /** Takes a secret that replaces the public one. */
   renewed({ clusterId, stage, ...letter }: Renewal): void {
     const { secret, endPoint } = this.#options;
-    if (!secret.isPublic) throw refusal(`${endPoint} has a secret already`);
+    if (!secret.isPublic) throw refusal(`${endPoint} already has a secret`);
     secret.take(this.#letterBox().open(letter, letterPurpose(clusterId, endPoint)), stage);
   }
 
@@ -138,8 +139,8 @@ export class Admission {
   async entrust(to: string): Promise<void> {
     const there = await this.#ask(to);
     if (there.endPoint.toLowerCase() !== to.toLowerCase())
-      throw refusal(`${to} leads to a dnode that calls itself ${there.endPoint}`);
-    if (there.letterBox === '') throw refusal(`${to} has a secret already, another one`);
+      throw refusal(`${to} resolves to a dnode that calls itself ${there.endPoint}`);
+    if (there.letterBox === '') throw refusal(`${to} already has a different secret`);
     await this.#bring(to, there);
   }
 
@@ -160,7 +161,7 @@ export class Admission {
     // Whoever sets one trusts nobody at first sight.
     if (secret.isPreset)
       throw refusal(
-        `the secret of this cluster is in its taos.cfg: set clusterSecret in that of ${to} too`,
+        `this cluster's secret is configured in taos.cfg: set clusterSecret on ${to} too`,
       );
     const text = secret.forMembers;
     if (text === undefined)
@@ -168,14 +169,17 @@ export class Admission {
     const letter = sealLetter(text, there.letterBox, letterPurpose(clusterId, there.endPoint));
     await client.call(to, entrust, { endPoint, clusterId, ...letter });
     const print = fingerprintOf(there.letterBox);
-    logger.info('DND', `${to} got the cluster's secret, sealed for its key ${print}`);
+    logger.info('DND', `${to} received the cluster secret, encrypted for its key ${print}`);
   }
 
   #letterBox(): LetterBox {
     if (this.#box === undefined) {
       this.#box = new LetterBox();
       const print = fingerprintOf(this.#box.address);
-      this.#options.logger.info('DND', `this dnode can be given a secret; its key is ${print}`);
+      this.#options.logger.info(
+        'DND',
+        `this dnode is waiting for a cluster secret; its key is ${print}`,
+      );
     }
     return this.#box;
   }
@@ -199,7 +203,7 @@ export class Admission {
     } finally {
       await client.close();
     }
-    throw refusal(`nobody of its taos.cfg (${doors.join(', ')}) knows that secret: ${last}`);
+    throw refusal(`no seed node in its taos.cfg (${doors.join(', ')}) has that secret: ${last}`);
   }
 }
 

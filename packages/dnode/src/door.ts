@@ -181,7 +181,7 @@ export class Door {
     const [from, other] = [endPoint, clusterId].map((word) => word.replaceAll(/[^\w.:-]/g, '?'));
     this.#log.warn(
       'foreign',
-      `${from} of cluster ${other} asks for this dnode, which belongs to cluster ${own}: if it is to join that one, stop it, set firstEp to ${from}, and empty its dataDir`,
+      `${from} of cluster ${other} contacted this dnode, which belongs to cluster ${own}: to join that cluster, stop this dnode, set firstEp to ${from}, and empty its dataDir`,
     );
   }
 
@@ -189,7 +189,7 @@ export class Door {
     if (dialled.toLowerCase() !== this.#endPoint.toLowerCase())
       this.#log.warn(
         `dialled ${report.endPoint}`,
-        `${report.endPoint} dialled ${dialled} and reached ${this.#endPoint}: that name leads to this host`,
+        `${report.endPoint} tried to connect to ${dialled} but reached ${this.#endPoint}: that name resolves to this host`,
       );
     const mnode = house.mnodes.local;
     if (mnode === undefined) throw notHere('mnode');

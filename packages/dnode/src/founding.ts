@@ -38,7 +38,7 @@ export async function isFounded(founding: Founding): Promise<boolean> {
   );
   logger.warn(
     'DND',
-    `${from} of cluster ${clusterId} asks for ${endPoint}: this dnode founds no other cluster on that address; to join, set secondEp to ${from} and restart taosd`,
+    `${from} of cluster ${clusterId} expects a dnode at ${endPoint}: this dnode will not create a new cluster on that address; to join, set secondEp to ${from} and restart taosd`,
   );
   return true;
 }
@@ -54,7 +54,7 @@ async function isSecondMember({ config, endPoint, client, logger }: Founding): P
     if (clusterId === '') return false;
     logger.warn(
       'DND',
-      `${secondEp} is of cluster ${clusterId}: this dnode founds none and joins it`,
+      `${secondEp} belongs to cluster ${clusterId}: joining it instead of creating a new cluster`,
     );
     return true;
   } catch (error) {

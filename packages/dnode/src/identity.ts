@@ -34,7 +34,7 @@ export class IdentityFiles {
     if (value === undefined) return undefined;
     const { dnodeId, clusterId } = value;
     if (typeof dnodeId !== 'number' || typeof clusterId !== 'string') {
-      throw this.#malformed('dnodeCfg.json', 'dnodeId and clusterId wanted');
+      throw this.#malformed('dnodeCfg.json', 'expected dnodeId and clusterId');
     }
     return { dnodeId, clusterId };
   }
@@ -86,7 +86,7 @@ export class IdentityFiles {
     if (value === undefined) return [];
     const items: unknown = value[list];
     if (Array.isArray(items) && items.every(isEndPoint)) return items;
-    throw this.#malformed(name, `a list ${list} of dnodeId and endPoint wanted`);
+    throw this.#malformed(name, `expected a list ${list} of dnodeId and endPoint`);
   }
 
   #read(name: string): Record<string, unknown> | undefined {
@@ -98,7 +98,7 @@ export class IdentityFiles {
     } catch (cause) {
       throw this.#malformed(name, 'it is not JSON', cause);
     }
-    throw this.#malformed(name, 'an object wanted');
+    throw this.#malformed(name, 'expected an object');
   }
 
   #malformed(name: string, what: string, cause?: unknown): TaosError {

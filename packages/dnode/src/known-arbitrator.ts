@@ -33,7 +33,7 @@ export class KnownArbitrator {
     if (this.#files.readArbitrator() !== address) return true;
     this.#log.warn(
       address,
-      `no arbitrator is connected at ${address}, and none gets the secret there, since one had it: if its folder was emptied, remove dnode/arbitrator.json from this dnode's dataDir`,
+      `no arbitrator is connected at ${address}, and the secret is not sent to that address a second time: if its folder was emptied, remove dnode/arbitrator.json from this dnode's dataDir`,
     );
     return false;
   }

@@ -2,6 +2,10 @@ import { expect, test } from 'vitest';
 import { whyOutside } from './membership.ts';
 
 test('who waits says whom it asked, or what to write where there is nobody to ask', () => {
-  expect(whyOutside('h2:6030', ['h1:6030'], 'no')).toMatch(/nothing; it asked h1:6030: no$/u);
-  expect(whyOutside('h1:6030', [], 'no')).toContain('name a dnode of the cluster there');
+  expect(whyOutside('h2:6030', ['h1:6030'], 'no')).toMatch(
+    /not serving; it contacted h1:6030: no$/u,
+  );
+  expect(whyOutside('h1:6030', [], 'no')).toContain(
+    'set firstEp or secondEp to a dnode of the cluster',
+  );
 });

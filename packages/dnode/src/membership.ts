@@ -76,8 +76,8 @@ export interface MembershipOptions {
 /** What a dnode says that waits at `doors`, or at none: a cluster was there when it would have founded one. */
 export function whyOutside(endPoint: string, doors: readonly string[], reason: string): string {
   if (doors.length === 0)
-    return `${endPoint} belongs to no cluster and serves nothing: firstEp in its taos.cfg names itself; name a dnode of the cluster there, or as secondEp, and restart taosd`;
-  return `${endPoint} belongs to no cluster and serves nothing; it asked ${doors.join(', ')}: ${reason}`;
+    return `${endPoint} has not joined a cluster and is not serving: firstEp in its taos.cfg names itself; set firstEp or secondEp to a dnode of the cluster and restart taosd`;
+  return `${endPoint} has not joined a cluster and is not serving; it contacted ${doors.join(', ')}: ${reason}`;
 }
 
 /** See the head of this file. */
@@ -249,14 +249,14 @@ export class Membership {
     map.update(answer.dnodes, answer.mnodes);
     this.#options.onMnode(answer.mnodeId);
     if (!this.#isHeard && this.#said.text !== '')
-      logger.info('DND', `dnode ${dnodeId} is heard by its cluster`);
+      logger.info('DND', `dnode ${dnodeId} is online in its cluster`);
     if (answer.streams !== undefined) this.#streams = answer.streams;
     this.#setHeard(true);
     this.#said = { text: '', at: 0 };
     for (const command of answer.commands) {
       const vgId = command.kind === 'drop' ? command.vgId : command.config.vgId;
       this.#options.vnodes.obey(command).then(
-        () => logger.info('DND', `vgId:${vgId} ${command.kind} by the answer to a report`),
+        () => logger.info('DND', `vgId:${vgId} ${command.kind} requested by a status response`),
         (error: unknown) =>
           logger.error('DND', `vgId:${vgId} ${command.kind} failed: ${String(error)}`),
       );

@@ -211,15 +211,15 @@ export class MnodeHost {
     this.#failed = undefined;
     this.#options.logger.error(
       'MND',
-      `the mnode is out of service: ${String(error)}; the other mnodes fill a new one. Have they no master, stop taosd and try taosd --repair`,
+      `the mnode is out of service: ${String(error)}; it will be resynchronized from the other mnodes. If they have no master, stop taosd and try taosd --repair`,
     );
   }
 
   #reopen(mnode: Mnode): void {
     const { logger, onMaster, dnodeId } = this.#options;
-    logger.error('MND', `the mnode is opened anew: ${String(mnode.failure)}`);
+    logger.error('MND', `reopening the mnode: ${String(mnode.failure)}`);
     this.#failed = mnode.report();
-    this.#inTurn('is opened anew', async () => {
+    this.#inTurn('is reopened', async () => {
       this.#mnode = undefined;
       onMaster(undefined);
       await mnode.close().catch(() => undefined); // it has failed already
@@ -230,7 +230,7 @@ export class MnodeHost {
           return;
         } catch (error) {
           if (this.#isReplaceable(error)) return this.#noteDamage(error);
-          logger.error('MND', `the mnode does not open: ${String(error)}`);
+          logger.error('MND', `the mnode cannot be opened: ${String(error)}`);
           await new Promise((resolve) => setTimeout(resolve, REOPEN_MS));
         }
       }

@@ -137,14 +137,14 @@ export class ReplicationWires {
       const transport = await this.#open(port);
       if (this.#isClosed) return await transport.close();
       this.#transport = transport;
-      logger.info('SYN', `replicas are heard on port ${port}`);
+      logger.info('SYN', `replication server listening on port ${port}`);
       if (config.arbitrator !== '')
         this.#introducing = setInterval(() => void this.#introduce(transport), INTRODUCE_MS);
       this.follow();
     } catch (error) {
       const isTaken = (error as { readonly code?: unknown }).code === 'EADDRINUSE';
-      const what = isTaken ? 'is taken by another program' : `cannot be opened: ${String(error)}`;
-      const again = `it is tried again every ${RETRY_MS / 1000} s`;
+      const what = isTaken ? 'is in use by another program' : `cannot be opened: ${String(error)}`;
+      const again = `retrying every ${RETRY_MS / 1000} s`;
       logger.error('SYN', `port ${port} (replication) ${what}; ${again}`);
       this.#retry = setTimeout(() => this.follow(), RETRY_MS);
     } finally {
@@ -165,7 +165,7 @@ export class ReplicationWires {
     try {
       await door.admission.entrustArbitrator(address);
     } catch (error) {
-      logger.debug('SYN', () => `the arbitrator takes no secret: ${sentenceOf(error)}`);
+      logger.debug('SYN', () => `the arbitrator did not accept the secret: ${sentenceOf(error)}`);
     }
   }
 

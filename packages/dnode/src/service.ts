@@ -134,7 +134,7 @@ export class Dnode {
     for (const vnode of engines.opened) {
       if (vnode.error !== undefined) {
         const { code, text, detail } = vnode.error;
-        logger.error('DND', `vnode ${vnode.vgId} does not serve: ${detail ?? text} (${code})`);
+        logger.error('DND', `vnode ${vnode.vgId} is out of service: ${detail ?? text} (${code})`);
       }
     }
     const dnode = new Dnode(options, { files, identity, map, engines, heard, early });
@@ -265,7 +265,7 @@ export class Dnode {
       demandMaster: () => this.#demandMaster(),
       learn: (dnodes, mnodes) => this.#map.update(dnodes, mnodes),
     });
-    logger.info('DND', `dnodes are heard on port ${config.serverPort}`);
+    logger.info('DND', `RPC server listening on port ${config.serverPort}`);
     this.#wires.follow();
     this.#membership.start();
   }
@@ -293,7 +293,7 @@ export class Dnode {
     try {
       files.writeLostAt(dnodeId, clock.now());
     } catch (error) {
-      logger.warn('DND', `when dnode ${dnodeId} was lost is not noted: ${String(error)}`);
+      logger.warn('DND', `could not record when dnode ${dnodeId} went offline: ${String(error)}`);
     }
   }
 
@@ -339,7 +339,7 @@ export class Dnode {
     if (this.#map.idOf(firstEp) === undefined) {
       logger.warn(
         'DND',
-        `firstEp ${firstEp} is no dnode of cluster ${clusterId}, to which this dnode belongs by its data, and is not asked; to join the cluster of ${firstEp}, stop taosd and empty dataDir`,
+        `firstEp ${firstEp} is ignored: it is not a dnode of cluster ${clusterId}, to which this dnode's data belongs; to join the cluster of ${firstEp}, stop taosd and empty dataDir`,
       );
     }
   }
@@ -492,6 +492,6 @@ function hasMnode(
   const isOnlyOne = map.mnodes.every(({ dnodeId }) => dnodeId === identity.dnodeId);
   if (!isOnlyOne) return false;
   throw new TaosError(ErrorCode.COM_FILE_CORRUPTED, undefined, {
-    detail: `${mnodeFolder(config)} is gone, and with it all metadata of cluster ${identity.clusterId}: this dnode was the only one that had it`,
+    detail: `${mnodeFolder(config)} is missing, and with it all metadata of cluster ${identity.clusterId}: this dnode had the only copy`,
   });
 }

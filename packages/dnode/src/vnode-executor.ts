@@ -49,7 +49,7 @@ export class VnodeExecutor implements DnodeCommands {
       }
       await this.#engines.create(config, life);
       this.#known.set(vgId, { optionsHash: optionsHash(config.options, config.stableKeeps) });
-      const origin = life > 0 ? ', the other replicas fill it' : '';
+      const origin = life > 0 ? ', to be synchronized from the other replicas' : '';
       this.#logger.info('VND', `vgId:${vgId} is created here${origin}`);
     });
   }

@@ -353,7 +353,7 @@ export class VnodeRouter implements VnodeService {
 /** What a search ends with when every replica that answers says that another one is the master. */
 function noMaster(vgId: number, searchMs: number): TaosError {
   return new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
-    detail: `vgroup ${vgId} has no master for ${searchMs / 1000} s: too few of its replicas reach each other, see show vgroups`,
+    detail: `vgroup ${vgId} has had no master for ${searchMs / 1000} s: too few of its replicas reach each other, see show vgroups`,
   });
 }
 

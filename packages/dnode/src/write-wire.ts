@@ -142,7 +142,7 @@ export class WriteWire {
 }
 
 function notTaken(dnodeId: number): NetworkError {
-  const why = `the connection to dnode ${dnodeId} takes no more writes at the moment`;
+  const why = `the connection to dnode ${dnodeId} cannot accept more writes at the moment`;
   return new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, false, why);
 }
 
@@ -153,5 +153,7 @@ function tooSlow(dnodeId: number): NetworkError {
 
 /** Whoever gets this may ask again, elsewhere: nothing was carried out. */
 function stopping(): TaosError {
-  return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, { detail: 'this dnode stops' });
+  return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
+    detail: 'this dnode is stopping',
+  });
 }

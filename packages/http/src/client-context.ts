@@ -25,7 +25,7 @@ export class ClientContext implements RequestContext {
     const stop = new Stop();
     const response = this.#response;
     const gone = (): void => {
-      if (!response.writableFinished) stop.abort(new Error('the client has gone'));
+      if (!response.writableFinished) stop.abort(new Error('the client disconnected'));
     };
     if (response.destroyed) gone();
     else response.on('close', gone);

@@ -48,7 +48,10 @@ export async function commit(
   const reasons = await outbox.send(sdb.decide(records), deliveries);
   if (outcome !== undefined) outcome.isAgreed = true;
   for (const reason of reasons)
-    logger.warn('MND', `a vgroup will be told later what changed: ${sentenceOf(reason)}`);
+    logger.warn(
+      'MND',
+      `a vgroup could not be notified of a change, will retry: ${sentenceOf(reason)}`,
+    );
   return reasons;
 }
 
@@ -58,8 +61,9 @@ function requireReaders({ sdb, cluster }: Context, kind: number): void {
   for (const { id, endPoint } of sdb.state.dnodes.values()) {
     const { lastKind } = cluster.liveness.of(id);
     if (lastKind >= kind) continue;
-    if (cluster.isGathering) throw notReady('a new master has not heard all dnodes yet');
-    const why = lastKind === 0 ? 'has not said which version it runs' : 'runs an older version';
+    if (cluster.isGathering)
+      throw notReady('the new mnode master has not received status from all dnodes yet');
+    const why = lastKind === 0 ? 'has not reported its version' : 'runs an older version';
     throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
       detail: `dnode ${id} (${endPoint}) ${why}: this statement works when all dnodes are upgraded and online`,
     });
@@ -119,7 +123,7 @@ export function requireSuperRight(context: Context, session: Session): void {
 
 export function noRights(session: Session): TaosError {
   return new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
-    detail: `user ${session.user} may not do this`,
+    detail: `user ${session.user} does not have the required privilege`,
   });
 }
 

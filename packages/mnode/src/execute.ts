@@ -166,7 +166,7 @@ async function administer(
       return streams.createStream(context, statement, session, aids.sql);
     default:
       throw new TaosError(ErrorCode.MND_MSG_NOT_PROCESSED, undefined, {
-        detail: `${statement.kind} is not the mnode's`,
+        detail: `${statement.kind} is not an mnode statement`,
       });
   }
 }

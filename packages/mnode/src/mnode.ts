@@ -64,7 +64,7 @@ const TOO_FEW: ReadonlySet<number> = new Set([
   ErrorCode.MND_INVALID_DB_OPTION,
 ]);
 
-const GATHERING = 'a new master has not heard all dnodes yet';
+const GATHERING = 'the new mnode master has not received status from all dnodes yet';
 
 /** How often vgroups that could not be told are tried again. */
 const REPAIR_MS = 1000;
@@ -190,14 +190,17 @@ class LocalMnode implements Mnode {
 
   #onMaster(isMaster: boolean): void {
     const { logger, outbox } = this.#context;
-    logger.info('MND', isMaster ? 'this mnode is the master now' : 'another mnode becomes master');
+    logger.info(
+      'MND',
+      isMaster ? 'this mnode is the master now' : 'another mnode is becoming master',
+    );
     if (isMaster) {
       void this.#lead().catch((error: unknown) =>
-        logger.error('MND', `what the last master left undone waits: ${String(error)}`),
+        logger.error('MND', `pending work of the previous master is delayed: ${String(error)}`),
       );
     } else {
       this.#unrepaired = undefined;
-      outbox.abandon(notReady('another mnode becomes master'));
+      outbox.abandon(notReady('another mnode is becoming master'));
     }
     this.#replication?.onMaster?.(isMaster);
     this.#context.notify({ db: '', table: undefined });
@@ -230,7 +233,7 @@ class LocalMnode implements Mnode {
       { kind: 'putMnode', mnode: { dnodeId: dnode.id, created, life: 0 } },
       ...users.map((user) => ({ kind: 'putUser' as const, user })),
     ]);
-    logger.info('MND', `a new cluster, ${sdb.state.clusterId}`);
+    logger.info('MND', `created a new cluster, ${sdb.state.clusterId}`);
   }
 
   /** Vgroups on other dnodes may come later than the mnode: they are told as soon as they answer. */
@@ -425,7 +428,8 @@ class LocalMnode implements Mnode {
     const { sdb, outbox, logger, cluster } = this.#context;
     await cluster.close();
     if (this.isMaster) await outbox.retry();
-    if (!outbox.isIdle) logger.warn('MND', 'some vnodes are told at the next start what changed');
+    if (!outbox.isIdle)
+      logger.warn('MND', 'some vnodes will be notified of changes at the next start');
     if (sdb.isAlone) await this.#checkpoint();
     sdb.close();
   }
@@ -455,7 +459,7 @@ class LocalMnode implements Mnode {
       const untold = this.#unrepaired.map(({ vgId }) => vgId);
       await sdb.noteTold(new Set([...outbox.waiting, ...untold, ...outbox.touched]));
     } catch (error) {
-      logger.error('SDB', `no checkpoint is made: ${String(error)}`);
+      logger.error('SDB', `checkpoint failed: ${String(error)}`);
     }
   }
 }

@@ -285,7 +285,7 @@ export class Coordinator implements SqlService, SqlBackend {
     const startedAt = clock.monotonic();
     const query = this.#work.begin(clientOf(context), text);
     const { signal } = query;
-    const onGone = (): void => query.kill('the client has gone');
+    const onGone = (): void => query.kill('the client disconnected');
     context.signal?.addEventListener('abort', onGone);
     const onEnd = (): void => {
       context.signal?.removeEventListener('abort', onGone);

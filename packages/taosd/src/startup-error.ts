@@ -46,7 +46,7 @@ export function reasonOf(error: unknown): string {
 export function portError(port: number, purpose: string, error: unknown): StartupError {
   const code = errnoOf(error);
   if (code === 'EADDRINUSE') {
-    return new StartupError(`port ${port} (${purpose}) is taken by another program`);
+    return new StartupError(`port ${port} (${purpose}) is in use by another program`);
   }
   return new StartupError(`port ${port} (${purpose}) cannot be opened: ${reasonOf(error)}`);
 }

@@ -35,7 +35,7 @@ test('a dnode that nobody created knocks, says why, and serves nothing; created,
   const { first } = await clusterOf(1);
   const second = await cluster.add();
   second.launch();
-  const sentence = `nobody created dnode '${endPoint(second)}'`;
+  const sentence = `unknown dnode '${endPoint(second)}'`;
   await until(async () => second.logTail().includes(sentence));
   const refused = await second.sql('show databases');
   expect([refused.code, refused.desc]).toEqual([828, 'Cluster not ready']);

@@ -164,7 +164,7 @@ test('a folder that is not there: its vgroup is refused by name, never begun aga
   await taosd.stop('SIGKILL');
   renameSync(folder, path.join(taosd.dir, 'aside'));
   await taosd.start();
-  const way = `vgroup ${vgId} is not on localhost:${taosd.port}: put the folder vnode/vnode${vgId}`;
+  const way = `vgroup ${vgId} is not on localhost:${taosd.port}: restore the folder vnode/vnode${vgId}`;
   for (const statement of ['select * from bad.t', 'insert into bad.t values (1600000002000, 3)'])
     expect(await refusalOf(taosd, statement)).toContain(way);
   expect((await taosd.sql('show bad.vgroups')).data![0]).toContain('unsynced');

@@ -192,7 +192,7 @@ export class Taosd {
 
 function endedWith(status: number, output: string): Error {
   const text = `taosd ended with ${status}: ${output}`;
-  return output.includes('is taken by another program')
+  return output.includes('is in use by another program')
     ? new PortTakenError(text)
     : new Error(text);
 }

@@ -69,12 +69,12 @@ test('create dnode brings the secret to that name; both logs show the same finge
   const first = await cluster.join();
   const second = await cluster.add();
   second.launch();
-  await until(async () => second.logTail().includes(`nobody created dnode '${endPoint(second)}'`));
+  await until(async () => second.logTail().includes(`unknown dnode '${endPoint(second)}'`));
   expect((await second.sql('show databases')).code).toBe(828);
   await sql(first, `create dnode '${endPoint(second)}'`);
   await cluster.untilReady(second);
   expect(secretOf(second)).toEqual(secretOf(first));
-  const given = /got the cluster's secret, sealed for its key (SHA256:\S+)/u;
+  const given = /received the cluster secret, encrypted for its key (SHA256:\S+)/u;
   await until(async () => given.test(first.logTail(200))); // logs are written a moment later
   const [, fingerprint] = given.exec(first.logTail(200))!;
   const taken = `sealed for this dnode's key ${fingerprint}`;
@@ -90,7 +90,7 @@ test('a host that lost its disk waits until it is created again', async () => {
   rmSync(second.dataDir, { recursive: true });
   await until(async () => (await cluster.stateOf(second))?.status === 'offline');
   second.launch();
-  const sentence = `type create dnode '${endPoint(second)}' again`;
+  const sentence = `run create dnode '${endPoint(second)}' again`;
   await until(async () => second.logTail().includes(sentence));
   await sql(first, `create dnode '${endPoint(second)}'`);
   await cluster.untilReady(second);

@@ -38,7 +38,7 @@ test('firstEp where nothing listens', async () => {
   const lost = await cluster.add();
   lost.change({ firstEp: `localhost:${lost.port + 1}` });
   lost.launch();
-  const sentence = `localhost:${lost.port + 1} does not answer (ECONNREFUSED): nothing listens on that port`;
+  const sentence = `localhost:${lost.port + 1} does not answer (ECONNREFUSED): nothing is listening on that port`;
   await until(async () => lost.logTail().includes(sentence));
   expect((await lost.sql('show databases')).code).toBe(828);
 });
@@ -48,7 +48,9 @@ test('firstEp corrected after a start that founded a cluster', async () => {
   await dnode.stop();
   dnode.change({ firstEp: 'hadoop1:6030' });
   await dnode.start();
-  expect(dnode.logTail()).toContain('firstEp hadoop1:6030 is no dnode of cluster');
+  expect(dnode.logTail()).toContain(
+    'firstEp hadoop1:6030 is ignored: it is not a dnode of cluster',
+  );
 });
 
 test('firstEp with the port of REST instead of serverPort', async () => {
@@ -64,10 +66,10 @@ test('an fqdn spelled otherwise than in create dnode', async () => {
   const lost = await cluster.add({ fqdn: '127.0.0.1' });
   await sql(cluster.first, `create dnode '${endPoint(lost)}'`);
   lost.launch();
-  const sentence = `nobody created dnode '127.0.0.1:${lost.port}' in this cluster`;
+  const sentence = `unknown dnode '127.0.0.1:${lost.port}' in this cluster`;
   await until(async () => lost.logTail().includes(sentence));
   await until(async () => cluster.first.logTail().includes(sentence));
-  const known = `${endPoint(lost)} leads to a dnode that calls itself 127.0.0.1:${lost.port}`;
+  const known = `${endPoint(lost)} resolves to a dnode that calls itself 127.0.0.1:${lost.port}`;
   await until(async () => cluster.first.logTail().includes(known));
 });
 
@@ -88,7 +90,7 @@ test.each([
   const squatter = await squat(dnode.port + offset);
   dnode.launch();
   expect(await dnode.ended()).toBe(1);
-  const sentence = `port ${dnode.port + offset} (${purpose}) is taken by another program`;
+  const sentence = `port ${dnode.port + offset} (${purpose}) is in use by another program`;
   expect(dnode.output).toContain(sentence);
   squatter.close();
   await dnode.start();
@@ -100,10 +102,10 @@ test('the replication port is taken: said, and opened once it is free', async ()
   await cluster.join();
   const port = first.port + TRANSPORT_OFFSET;
   await until(async () =>
-    first.logTail().includes(`port ${port} (replication) is taken by another program`),
+    first.logTail().includes(`port ${port} (replication) is in use by another program`),
   );
   squatter.close();
-  await until(async () => first.logTail().includes(`replicas are heard on port ${port}`));
+  await until(async () => first.logTail().includes(`replication server listening on port ${port}`));
 });
 
 test('a clock that is wrong is refused, and both sides are told by how much', async () => {
@@ -117,7 +119,7 @@ test('a clock that is wrong is refused, and both sides are told by how much', as
   const { rpc } = deriveClusterKeys('of-this-test');
   const auth = new Authenticator(() => [rpc], identity, clock);
   const client = new RpcClient({ auth, clock });
-  const sentence = `the clock of ahead:6030 is 600 s ahead of the clock of ${endPoint(first)}: set both by NTP`;
+  const sentence = `the clock of ahead:6030 is 600 s ahead of the clock of ${endPoint(first)}: synchronize both with NTP`;
   await expect(client.call(endPoint(first), ping, undefined)).rejects.toMatchObject({
     detail: sentence,
   });

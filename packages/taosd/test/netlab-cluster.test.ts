@@ -88,7 +88,7 @@ test('a host joins, 10:0 becomes 5:5 under load; it leaves and is not let in aga
   const stopReader = first.load('read', 'd.s');
   second.launch();
   await until(async () => (await second.sql('show databases')).code === NOT_READY);
-  await until(async () => second.logTail().includes(`nobody created dnode '${name}'`));
+  await until(async () => second.logTail().includes(`unknown dnode '${name}'`));
   const begin = performance.now();
   await sql(first, `create dnode '${name}'`);
   expect([
@@ -125,7 +125,7 @@ test('a host joins, 10:0 becomes 5:5 under load; it leaves and is not let in aga
 
   second.launch();
   expect(await second.ended()).toBe(DROPPED_STATUS);
-  expect(second.output).toContain('may not come back with its old data: empty its dataDir');
+  expect(second.output).toContain('cannot rejoin with its old data: empty its dataDir');
   await sql(first, `create dnode '${name}'`);
   second.launch();
   expect(await second.ended()).toBe(DROPPED_STATUS);

@@ -56,7 +56,7 @@ describe('every port wants a proof', () => {
     cluster = new TestCluster();
     await cluster.join();
     await cluster.join();
-    await until(async () => cluster.first.logTail().includes('replicas are heard'));
+    await until(async () => cluster.first.logTail().includes('replication server listening'));
   });
   afterAll(() => cluster.dispose());
 
@@ -155,7 +155,7 @@ describe('who is not of this cluster', () => {
     const sentence = `${endPoint(stranger)} belongs to cluster ${foreign}, this one is ${own}`;
     await until(async () => cluster.first.logTail().includes(sentence));
     expect(cluster.first.logTail()).toContain('empty its dataDir');
-    await until(async () => stranger.logTail().includes(`cluster ${own} asks for this dnode`));
+    await until(async () => stranger.logTail().includes(`cluster ${own} contacted this dnode`));
     expect(await sql(stranger, 'show dnodes')).toHaveLength(1);
   });
 
@@ -220,9 +220,11 @@ describe('TLS', () => {
     const plain = await cluster.add({ tlsCert: '', tlsKey: '', tlsCa: '' });
     await sql(first, `create dnode '${endPoint(plain)}'`);
     plain.launch();
-    await until(async () => first.logTail().includes('it speaks no TLS: set tlsCert'));
-    await until(async () => plain.logTail().includes('belongs to no cluster and serves nothing'));
-    await until(async () => plain.logTail().includes('it speaks TLS, and this dnode does not'));
+    await until(async () => first.logTail().includes('it does not use TLS: set tlsCert'));
+    await until(async () =>
+      plain.logTail().includes('has not joined a cluster and is not serving'),
+    );
+    await until(async () => plain.logTail().includes('it uses TLS, and this dnode does not'));
     expect((await cluster.stateOf(plain))?.status).toBe('offline');
 
     const stranger = await cluster.add(certificate('b'));

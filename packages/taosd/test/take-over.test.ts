@@ -39,7 +39,7 @@ test('the slave takes over by order; the old master is filled anew when it is ba
   await first.stop('SIGKILL');
   expect((await second.sql('select * from d.t')).status).toBe('error');
   await second.stop('SIGTERM');
-  expect((await takeOver(second, second.name)).err).toContain('name the one that is gone');
+  expect((await takeOver(second, second.name)).err).toContain('name the lost one');
   const { status, out } = await takeOver(second, first.name);
   expect(out).toMatch(/^1 +\(metadata\) +\d+\n\d+ +[de] +\d+\nhadoop1:6030 was heard last: 20/m);
   expect(status).toBe(0);

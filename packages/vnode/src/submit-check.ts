@@ -79,7 +79,7 @@ export function checkTimes(group: SubmitGroup, bounds: TimeBounds): void {
     formatTimestamp(ticksOfStored(time), bounds.precision, UTC, 'rfc3339');
   const outside = group.tsMin < bounds.from ? group.tsMin : group.tsMax;
   throw new TaosError(ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE, undefined, {
-    detail: `a row of ${textOf(outside)}; by its keep and days this database takes ${textOf(bounds.from)} to ${textOf(bounds.to)} now`,
+    detail: `row timestamp ${textOf(outside)} is out of range; keep and days of this database currently allow ${textOf(bounds.from)} to ${textOf(bounds.to)}`,
   });
 }
 

@@ -47,7 +47,7 @@ test('any flipped bit of a record is noticed', () => {
 test('another format version is refused by its number', () => {
   const header = writeSegmentHeader(1, 0);
   header[8] = 9;
-  expect(readSegmentHeader(header)).toMatch(/log format 9/);
+  expect(readSegmentHeader(header)).toMatch(/WAL format 9/);
   expect(readSegmentHeader(header.subarray(0, SEGMENT_HEADER_BYTES - 1))).toMatch(/cut off/);
 });
 

@@ -124,11 +124,11 @@ export function readSegmentHeader(
   bytes: Uint8Array,
 ): { readonly firstVersion: number; readonly knownSynced: number } | string {
   if (bytes.length < SEGMENT_HEADER_BYTES) return 'segment header cut off';
-  if (SEGMENT_MAGIC.some((byte, i) => bytes[i] !== byte)) return 'not a log segment';
+  if (SEGMENT_MAGIC.some((byte, i) => bytes[i] !== byte)) return 'not a WAL segment';
   const view = new DataView(bytes.buffer, bytes.byteOffset, SEGMENT_HEADER_BYTES);
   const format = view.getUint32(8, true);
   if (format !== FORMAT_VERSION)
-    return `log format ${format}, this program knows ${FORMAT_VERSION}`;
+    return `WAL format ${format}, this build supports ${FORMAT_VERSION}`;
   if (view.getUint32(12, true) !== crc32(bytes.subarray(16, SEGMENT_HEADER_BYTES))) {
     return 'segment header checksum mismatch';
   }

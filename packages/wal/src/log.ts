@@ -476,7 +476,7 @@ export class Log {
   #refuse(cause: unknown): TaosError {
     if (!isDiskError(cause)) throw cause;
     const error = writeRefusal(this.#folder, cause);
-    this.#logger.error('WAL', `${error.detail}; writes are refused, next try in ${RETRY_MS} ms`);
+    this.#logger.error('WAL', `${error.detail}; writes are refused, retrying in ${RETRY_MS} ms`);
     try {
       this.#cutBack(error);
       this.#refusal = { error, until: this.#clock.monotonic() + RETRY_MS, needsCut: false };

@@ -63,7 +63,7 @@ export function recoverLog(
     const kept = cutTail(fs, folder, segments.slice(i), scan);
     logger.warn(
       'WAL',
-      `${segments[i]!.path}: ${scan.bad} at byte ${scan.goodBytes}, cut after version ${lastVersion}`,
+      `${segments[i]!.path}: ${scan.bad} at byte ${scan.goodBytes}, truncated after version ${lastVersion}`,
     );
     if (!kept) sound.pop();
     if (!kept && i > 0) lastBytes = fileBytes(fs, segments[i - 1]!.path);

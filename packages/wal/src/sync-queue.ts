@@ -116,7 +116,7 @@ export class SyncQueue {
   /** Nobody knows any more what the disk has: from here on this is the answer to everything. */
   fail(cause: unknown): TaosError {
     this.#failure ??= new TaosError(ErrorCode.WAL_APP_ERROR, undefined, {
-      detail: `the log could not be brought to the disk and must be opened anew: ${cause instanceof Error ? cause.message : String(cause)}`,
+      detail: `the WAL could not be synced and must be reopened: ${cause instanceof Error ? cause.message : String(cause)}`,
       cause,
     });
     return this.#failure;

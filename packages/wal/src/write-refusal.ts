@@ -10,7 +10,7 @@ export function isDiskError(cause: unknown): cause is Error & { readonly code: s
 export function writeRefusal(folder: string, cause: Error & { readonly code: string }): TaosError {
   const isFull = cause.code === 'ENOSPC' || cause.code === 'EDQUOT';
   return new TaosError(isFull ? ErrorCode.VND_NO_DISKSPACE : ErrorCode.WAL_APP_ERROR, undefined, {
-    detail: `the log in ${folder} cannot be written: ${cause.message}`,
+    detail: `the WAL in ${folder} cannot be written: ${cause.message}`,
     cause,
   });
 }

@@ -51,9 +51,9 @@ function findGone(name: string, dnodes: readonly DnodeEndPoint[], self: number):
   const others = dnodes.filter(({ dnodeId }) => dnodeId !== self);
   const list = others.map(({ endPoint }) => endPoint).join(', ');
   if (found === undefined || more.length > 0)
-    throw refused(`no single dnode is called '${name}'; the others are: ${list}`);
+    throw refused(`'${name}' does not identify exactly one dnode; the others are: ${list}`);
   if (found.dnodeId === self)
-    throw refused(`${found.endPoint} is this dnode; name the one that is gone: ${list}`);
+    throw refused(`${found.endPoint} is this dnode; name the lost one: ${list}`);
   return found;
 }
 

@@ -73,14 +73,14 @@ export class HashTurns {
   #dropLast(): void {
     this.#dropGone();
     if (this.#waiting.length <= this.#waitingMax) return;
-    this.#take((order) => order >= 0)?.refuse(tooMany('too many logins at once'));
+    this.#take((order) => order >= 0)?.refuse(tooMany('too many concurrent logins'));
   }
 
   #dropGone(): void {
     const gone = this.#waiting.filter(({ place }) => place.isGone());
     if (gone.length === 0) return;
     this.#waiting = this.#waiting.filter((one) => !gone.includes(one));
-    for (const { refuse } of gone) refuse(tooMany('the client has gone'));
+    for (const { refuse } of gone) refuse(tooMany('the client disconnected'));
   }
 
   /** Takes one: a later one instead of an earlier where `isWanted` says so of how their costs compare. */

@@ -82,7 +82,7 @@ test('nothing is hashed for clients that have gone', async () => {
   const { logins, hashed } = harness();
   const first = logins.isRight(root, 'right', from('a:1'));
   const gone = logins.isRight(root, 'wrong', from('b:1', true));
-  await expect(gone).rejects.toMatchObject({ code: 9, detail: 'the client has gone' });
+  await expect(gone).rejects.toMatchObject({ code: 9, detail: 'the client disconnected' });
   await first;
   expect(hashed).toEqual(['right']);
 });

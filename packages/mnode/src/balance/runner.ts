@@ -187,7 +187,7 @@ export class Runner {
       .then(() => void this.#retryAt.delete(vgId))
       .catch((error: unknown) => {
         this.#retryAt.set(vgId, this.#context.clock.monotonic() + RETRY_MS);
-        this.#putOff(`vgId:${vgId} does not move yet`, error);
+        this.#putOff(`vgId:${vgId} cannot move yet`, error);
       })
       .finally(() => this.#driving.delete(vgId));
     this.#driving.set(vgId, work);
@@ -306,7 +306,7 @@ export class Runner {
         continue;
       }
       await this.#propose([{ kind: 'dropDnode', id }]);
-      this.#log(`dnode ${id} (${endPoint}) is empty and dropped`);
+      this.#log(`dnode ${id} (${endPoint}) is drained and dropped`);
     }
   }
 
@@ -314,7 +314,7 @@ export class Runner {
   #sayObstacle(id: number, endPoint: string): void {
     const sentence = obstacleTo(this.#view, id)?.sentence;
     if (sentence !== undefined && this.#obstacles.get(id) !== sentence)
-      this.#context.logger.warn('MND', `dnode ${id} (${endPoint}) cannot be emptied: ${sentence}`);
+      this.#context.logger.warn('MND', `dnode ${id} (${endPoint}) cannot be drained: ${sentence}`);
     if (sentence === undefined) this.#obstacles.delete(id);
     else this.#obstacles.set(id, sentence);
   }
@@ -337,7 +337,7 @@ export class Runner {
       this.#log(`dnode ${change.dnodeId} gets an mnode`);
     } else if (change?.kind === 'remove' && memberOn(members, change.dnodeId) === undefined) {
       await this.#propose([{ kind: 'dropMnode', dnodeId: change.dnodeId }]);
-      this.#log(`dnode ${change.dnodeId} has no mnode any more`);
+      this.#log(`dnode ${change.dnodeId} no longer has an mnode`);
     }
     const leaving = change?.kind === 'remove' ? change.dnodeId : 0;
     await this.#fitMnodeMembers(members, leaving);
@@ -389,7 +389,7 @@ export class Runner {
     try {
       await commands.changeMembers(dnode.id, MNODE_VGID as VgId, change);
     } catch (error) {
-      this.#putOff(`mnodes do not change yet (${change.kind})`, error);
+      this.#putOff(`mnode membership cannot change yet (${change.kind})`, error);
     }
   }
 
@@ -417,7 +417,7 @@ export class Runner {
     const { commands } = this.#context;
     try {
       await commands.changeMembers(from, vgId as VgId, { kind: 'transfer', replicaId });
-      this.#log(`vgId:${vgId} dnode ${from} hands the mastership to dnode ${to}`);
+      this.#log(`vgId:${vgId} dnode ${from} transfers leadership to dnode ${to}`);
     } catch (error) {
       this.#putOff(`vgId:${vgId} keeps its master for now`, error);
     }

@@ -143,7 +143,7 @@ test.each<[string, Scene]>([
       move: [2, 1],
       voters: [1, two],
       vnodes: { 1: ['master', 9], 2: ['syncing', 9] },
-      step: { kind: 'wait', why: 'no slave can follow dnode 1' },
+      step: { kind: 'wait', why: 'no replica can take over from dnode 1' },
     },
   ],
   [

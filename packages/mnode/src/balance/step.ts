@@ -80,7 +80,8 @@ function removeSource(vgroup: MovingVgroup): Step {
   if (members.voters.includes(member) && members.voters.length === 1) return done;
   if (move.source !== master) return change('remove', member);
   const heir = heirOf(vgroup);
-  if (heir === undefined) return { kind: 'wait', why: `no slave can follow dnode ${move.source}` };
+  if (heir === undefined)
+    return { kind: 'wait', why: `no replica can take over from dnode ${move.source}` };
   return change('transfer', heir);
 }
 

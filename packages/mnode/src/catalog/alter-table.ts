@@ -94,7 +94,7 @@ function checkTarget(action: AlterTableAction, table: TableMeta): void {
       if (table.kind !== 'stable')
         throw invalidOperation(
           'table is not super table',
-          `keep of ${table.name} is its database's`,
+          `${table.name} inherits keep from its database`,
         );
       return;
     case 'setTag':
@@ -294,7 +294,7 @@ function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): Sc
     throw invalidOperation('invalid new tag name', newName);
   const index = schema.tags.findIndex((tag) => tag.name === name);
   if (index < 0)
-    throw new TaosError(ErrorCode.MND_TAG_NOT_EXIST, undefined, { detail: `${name} is no tag` });
+    throw new TaosError(ErrorCode.MND_TAG_NOT_EXIST, undefined, { detail: `${name} is not a tag` });
   const tags = schema.tags.with(index, { ...schema.tags[index]!, name: newName });
   return { ...unchanged(entry), tags, head: [plainHead(name), plainHead(newName)] };
 }

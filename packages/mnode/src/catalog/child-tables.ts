@@ -41,7 +41,7 @@ export async function createChildTables(
     const stable = requireDb(context, entry.stable.db, session).stables.get(entry.stable.name);
     if (stable === undefined) throw noSuchTable(entry.stable.name);
     if (db.schemaByUid.get(stable.uid) !== stable)
-      throw invalidOperation('a table and its stable belong to one database');
+      throw invalidOperation('a table and its supertable must be in the same database');
     let children = byDb.get(db);
     if (children === undefined) byDb.set(db, (children = []));
     children.push({ name: entry.table.name, stable, tags: tagsOf(entry, stable, sql) });
@@ -168,6 +168,6 @@ function unknownTag(entry: ChildTableEntry, name: string, sql: string): TaosErro
   return new TaosError(
     ErrorCode.TSC_INVALID_OPERATION,
     `invalid SQL: invalid operation: '${at < 0 ? name : sql.slice(at)}' (invalid tag name)`,
-    { detail: `stable ${entry.stable.name} has no tag ${name}` },
+    { detail: `supertable ${entry.stable.name} has no tag ${name}` },
   );
 }

@@ -109,7 +109,7 @@ export async function kill(
   const { what, id } = statement;
   const isPair = /^\d+:\d+$/.test(id);
   if (!isPair && (what !== 'connection' || !/^\d+$/.test(id)))
-    throw syntaxError(`${id} is no id of a ${what}`, statement.start);
+    throw syntaxError(`${id} is not a valid ${what} id`, statement.start);
   requireSuperRight(context, session);
   const [connectionId = 0, number] = id.split(':').map(Number);
   if (!(await context.work.kill(connectionId, what === 'query' ? number : undefined)))

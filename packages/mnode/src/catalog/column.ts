@@ -58,9 +58,9 @@ const INSTEAD: { readonly [type: string]: string | undefined } = {
 
 function unknownType({ name, type }: ColumnDefinition): string {
   const instead = Object.hasOwn(INSTEAD, type) ? INSTEAD[type] : undefined;
-  if (instead !== undefined) return `${name} ${type}: ${instead} is meant`;
+  if (instead !== undefined) return `${name} ${type}: use ${instead}`;
   if (type !== 'json') return `${name} ${type}`;
-  return `${name} json: there is no such type, give its fields columns or tags of their own, or keep the text as nchar`;
+  return `${name} json: the JSON type is not supported; use a column or tag per field, or store the text as nchar`;
 }
 
 /** The type a definition names, or undefined. */
@@ -114,7 +114,7 @@ export function defineColumns(definitions: readonly ColumnDefinition[]): Column[
     if (bytes <= 0 || (isStringType(type) && widthInRow(type, bytes) > STRING_BYTES_MAX)) {
       throw invalidOperation(
         'invalid binary/nchar column length',
-        `${definition.name}: binary(n) has up to ${STRING_BYTES_MAX - 2} bytes, nchar(n) a fourth of it in characters`,
+        `${definition.name}: binary(n) holds up to ${STRING_BYTES_MAX - 2} bytes, nchar(n) a quarter as many characters`,
       );
     }
     if (!isColumnName(definition)) throw invalidOperation('invalid column name', definition.name);

@@ -128,7 +128,7 @@ function int32(option: Option): number {
     literal.form !== 'integer' ||
     literal.text.startsWith('-')
   ) {
-    throw syntaxError(`${option.name} takes one whole number`, option.start);
+    throw syntaxError(`${option.name} takes one integer`, option.start);
   }
   return Number(BigInt.asIntN(32, BigInt(literal.text)));
 }
@@ -147,7 +147,7 @@ function checkKeep({ keep, days }: DbOptions): void {
   const [keep0, keep1, keep2] = keep;
   if (keep0 !== keep1 || keep1 !== keep2 || keep0 < days || keep0 > KEEP_MAX) {
     throw new TaosError(ErrorCode.MND_INVALID_DB_OPTION_KEEP, undefined, {
-      detail: `keep ${keep.join(',')} with days ${days}: one number from days to ${KEEP_MAX}`,
+      detail: `keep ${keep.join(',')} with days ${days}: expected one number between days and ${KEEP_MAX}`,
     });
   }
 }
@@ -155,7 +155,7 @@ function checkKeep({ keep, days }: DbOptions): void {
 function readPrecision(option: Option): Precision {
   const [literal] = option.values;
   if (literal === undefined || literal.form !== 'string')
-    throw syntaxError('precision takes a quoted word', option.start);
+    throw syntaxError('precision takes a quoted string', option.start);
   const precision = precisions.find((known) => known === literal.text);
   if (precision === undefined) throw invalidOperation('invalid time precision', literal.text);
   return precision;

@@ -57,7 +57,7 @@ export function demandReachable({ id, endPoint }: DnodeState, created: string): 
   const who = isLoopback(created) ? 'the new dnode' : `dnode ${id}`;
   throw refused(
     ErrorCode.TSC_INVALID_FQDN,
-    `${local} leads to ${remote} itself on that host: set fqdn in the taos.cfg of ${who} to a name that all hosts know, restart it, and create the new dnode then`,
+    `${local} resolves to ${remote} itself on that host: set fqdn in the taos.cfg of ${who} to a name that all hosts can resolve, restart it, then create the new dnode`,
   );
 }
 
@@ -89,7 +89,7 @@ export async function balanceByHand(
   if (context.config.cluster.balance === 1)
     throw new TaosError(ErrorCode.MND_BALANCE_ENABLED, undefined, {
       detail:
-        'vnodes move by themselves; set balance to 0 in taos.cfg of all dnodes to move them by hand',
+        'automatic balancing is on; set balance to 0 in taos.cfg of all dnodes to move vnodes manually',
     });
   const place = findVgroup(stateOf(context), vgId);
   if (place === undefined) throw refused(ErrorCode.MND_VGROUP_NOT_EXIST, `no vgroup ${vgId}`);
@@ -102,7 +102,7 @@ export async function balanceByHand(
   if (!roomyDnodes(context.cluster).some(({ id }) => id === target))
     throw refused(
       ErrorCode.MND_DNODE_NOT_FREE,
-      `dnode ${target} is offline, takes no vnodes, or has no room on its disk`,
+      `dnode ${target} is offline, takes no vnodes, or is out of disk space`,
     );
   if (move !== undefined)
     throw refused(ErrorCode.MND_ACTION_IN_PROGRESS, `vgroup ${vgId} is moving already`);

@@ -28,11 +28,12 @@ export async function dropDnode(
     await commit(context, [{ kind: 'dropDnode', id: dnode.id }]);
     return done;
   }
-  if (cluster.isGathering) throw notReady('a new master has not heard all dnodes yet');
+  if (cluster.isGathering)
+    throw notReady('the new mnode master has not received status from all dnodes yet');
   const obstacle = obstacleTo(cluster, dnode.id);
   if (obstacle !== undefined)
     throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-      detail: `dnode ${dnode.id} (${dnode.endPoint}) cannot be emptied: ${obstacle.sentence}`,
+      detail: `dnode ${dnode.id} (${dnode.endPoint}) cannot be drained: ${obstacle.sentence}`,
     });
   if (dnode.isDropping) return done;
   await commit(context, [{ kind: 'putDnode', dnode: { ...dnode, isDropping: true } }]);
@@ -46,7 +47,7 @@ function refuseFirstMaster(context: Context, { id, endPoint }: DnodeState): void
   if (id !== context.dnode.id || first !== id) return;
   const detail =
     others.length > 0
-      ? `dnode ${id} (${endPoint}) is the first of the mnodes and their master: restart its taosd, so that another one leads, and drop it then`
-      : `dnode ${id} (${endPoint}) is the only one that has the metadata: with numOfMnodes 2 or 3 another dnode gets it too`;
+      ? `dnode ${id} (${endPoint}) is the first mnode and the current master: restart its taosd so that another mnode takes over, then drop it`
+      : `dnode ${id} (${endPoint}) has the only copy of the metadata: set numOfMnodes to 2 or 3 to replicate it`;
   throw new TaosError(ErrorCode.MND_NO_REMOVE_MASTER, undefined, { detail });
 }

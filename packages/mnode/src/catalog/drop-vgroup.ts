@@ -21,7 +21,8 @@ export async function dropVgroup(
   const place = findVgroup(stateOf(context), vgId);
   if (place === undefined)
     throw new TaosError(ErrorCode.MND_VGROUP_NOT_EXIST, undefined, { detail: `no vgroup ${vgId}` });
-  if (cluster.isGathering) throw notReady('a new master has not heard all dnodes yet');
+  if (cluster.isGathering)
+    throw notReady('the new mnode master has not received status from all dnodes yet');
   const { db, vgroup } = place;
   for (const dnodeId of holdersOf(vgroup)) {
     const { isOnline, hasReported, vnodes } = cluster.liveness.of(dnodeId);
@@ -31,13 +32,13 @@ export async function dropVgroup(
     const what = copy?.damage === undefined ? 'a copy' : 'a damaged copy';
     const way =
       copy?.damage === undefined
-        ? 'only what has no copy left can be given up'
-        : 'taosd --repair may save it; stop that taosd to give it up nevertheless';
+        ? 'only a vgroup with no remaining copy can be dropped'
+        : 'taosd --repair may recover it; to drop it anyway, stop that taosd first';
     throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
       detail: `vgroup ${vgId} of ${db.name} has ${what} on dnode ${dnodeId} (${endPoint}), which is online: ${way}`,
     });
   }
-  context.logger.warn('MND', `vgId:${vgId} of ${db.name} is given up with ${vgroup.tables} tables`);
+  context.logger.warn('MND', `vgId:${vgId} of ${db.name} is dropped with ${vgroup.tables} tables`);
   await commit(
     context,
     [{ kind: 'dropVgroup', db: db.name, vgId }],

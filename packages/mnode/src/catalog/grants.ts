@@ -44,8 +44,8 @@ export async function revokeRights(
   const left = rights.find((right) => mayAccess({ ...user, grants: kept }, { db, right }));
   if (left !== undefined)
     throw invalidOperation(
-      'the right holds in all databases',
-      `${user.name} may ${left} *.*: revoke ${left} on *.* from ${user.name}, then grant him the databases that he keeps`,
+      'the privilege applies to all databases',
+      `${user.name} may ${left} *.*: revoke ${left} on *.* from ${user.name}, then grant access per database`,
     );
   return setGrants(context, user, kept);
 }

@@ -78,7 +78,7 @@ function placesOf(context: Context, db: DbState, vgroups: number): number[][] {
     if (places !== undefined) return places;
   }
   throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
-    detail: `${db.name} has replica ${replica}, and ${usable.length} dnodes are online that take vnodes`,
+    detail: `${db.name} has replica ${replica}, but only ${usable.length} online dnodes accept vnodes`,
   });
 }
 

@@ -27,7 +27,7 @@ export async function renameDnode(
   }
   if (context.cluster.liveness.isOnline(dnode.id))
     throw new TaosError(ErrorCode.MND_INVALID_DNODE_CFG_OPTION, undefined, {
-      detail: `dnode ${dnode.id} is online as ${dnode.endPoint}: set fqdn and serverPort in its taos.cfg and restart it, the cluster takes its new name from there`,
+      detail: `dnode ${dnode.id} is online as ${dnode.endPoint}: set fqdn and serverPort in its taos.cfg and restart it, the cluster then adopts the new name`,
     });
   await commit(context, [{ kind: 'putDnode', dnode: { ...dnode, endPoint } }]);
   context.cluster.doorkeeper.invite(dnode.id);

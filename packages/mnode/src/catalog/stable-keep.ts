@@ -13,7 +13,7 @@ export function checkStableKeep({ name, options }: DbState, days: number): void 
   if (days >= 1 && days <= most) return;
   throw invalidOperation(
     'invalid keep of a super table',
-    `keep ${days}: from 1 to the ${most} days of database ${name}`,
+    `keep ${days}: must be from 1 to ${most} days, the keep of database ${name}`,
   );
 }
 

@@ -93,7 +93,7 @@ export async function killStream(
   session: Session,
 ): Promise<AdminResult> {
   const { id } = statement;
-  if (!/^\d+:\d+$/.test(id)) throw syntaxError(`${id} is no id of a stream`, statement.start);
+  if (!/^\d+:\d+$/.test(id)) throw syntaxError(`${id} is not a valid stream id`, statement.start);
   requireSuperRight(context, session);
   const stream = streamDefinitions(stateOf(context)).find((one) => one.id === id);
   if (stream === undefined) throw noSuchStream(context, id);

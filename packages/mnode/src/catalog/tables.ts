@@ -158,7 +158,7 @@ export async function dropTable(
     } else {
       if (statement.stable) {
         throw new TaosError(ErrorCode.MND_INVALID_TABLE_TYPE, undefined, {
-          detail: `${name} is not a stable`,
+          detail: `${name} is not a supertable`,
         });
       }
       await dropOne(context, db, name);

@@ -116,6 +116,6 @@ function requireToken(context: Context, name: string): OwnedToken {
 /** 0 days: never. */
 function expiryOf(days: number, now: number): number {
   if (days < 0 || days > DAYS_MAX)
-    throw invalidOperation('invalid ttl', `${days}: 0 to ${DAYS_MAX} days, 0 is for ever`);
+    throw invalidOperation('invalid ttl', `${days}: 0 to ${DAYS_MAX} days, 0 never expires`);
   return days === 0 ? 0 : now + days * MS_PER_DAY;
 }

@@ -72,7 +72,10 @@ function checkedPassword(word: Word): string {
   if (!word.quoted) throw invalidOperation('password needs single quote marks enclosed');
   if (word.text === '') throw invalidOperation('password can not be empty');
   if (Buffer.byteLength(word.text) > PASSWORD_BYTES_MAX)
-    throw invalidOperation('name or password too long');
+    throw invalidOperation(
+      'name or password too long',
+      `a password has at most ${PASSWORD_BYTES_MAX} bytes`,
+    );
   return word.text;
 }
 
@@ -148,6 +151,6 @@ export async function dropUser(
 /** 768, as 2.1.2's community edition answers all statements on accounts. */
 export function refuseAccounts(): never {
   throw new TaosError(ErrorCode.MND_MSG_NOT_PROCESSED, undefined, {
-    detail: 'this edition has no accounts',
+    detail: 'accounts are not supported',
   });
 }

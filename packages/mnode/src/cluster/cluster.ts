@@ -201,7 +201,7 @@ export class Cluster implements ClusterView {
       // Who has not been heard yet looks like one that is away, and a move to it would be given up.
       if (!this.isGathering) await this.#runner.turn();
     } catch (error) {
-      logger.error('MND', `the cluster's work is tried again: ${String(error)}`);
+      logger.error('MND', `cluster maintenance failed, will retry: ${String(error)}`);
     }
   }
 
@@ -240,10 +240,16 @@ export class Cluster implements ClusterView {
       const obstacle = obstacleTo(this, id);
       if (obstacle !== undefined) {
         const { sentence } = obstacle;
-        this.#say(dnode.endPoint, `dnode ${id} is away for too long and not dropped: ${sentence}`);
+        this.#say(
+          dnode.endPoint,
+          `dnode ${id} exceeded offlineThreshold but cannot be dropped: ${sentence}`,
+        );
         continue;
       }
-      logger.warn('MND', `dnode ${id} (${dnode.endPoint}) was away for too long and is dropped`);
+      logger.warn(
+        'MND',
+        `dnode ${id} (${dnode.endPoint}) exceeded offlineThreshold and is dropped`,
+      );
       await sdb.propose([{ kind: 'putDnode', dnode: { ...dnode, isDropping: true } }]);
     }
   }
@@ -258,7 +264,7 @@ export class Cluster implements ClusterView {
     };
     const hasMoved = after.endPoint !== dnode.endPoint.toLowerCase();
     if (after.role === dnode.role && after.hasJoined === dnode.hasJoined && !hasMoved) return;
-    if (hasMoved) this.#say(dnode.endPoint, `dnode ${dnode.id} is ${after.endPoint} from now on`);
+    if (hasMoved) this.#say(dnode.endPoint, `dnode ${dnode.id} is renamed to ${after.endPoint}`);
     await this.#context.sdb.propose([{ kind: 'putDnode', dnode: after }]);
     this.#runner.wake();
   }

@@ -5,7 +5,7 @@ import { Doorkeeper } from './doorkeeper.ts';
 
 test('who waits at the door hears why the secret did not reach him', async () => {
   const dnode = { id: 2, endPoint: 'h2:6030', created: systemClock.now() };
-  const detail = 'h2:6030 speaks no TLS as this dnode does';
+  const detail = 'h2:6030 does not use TLS, but this dnode does';
   const doorkeeper = new Doorkeeper({
     sdb: { state: { clusterId: 'c', dnodes: new Map([[2, dnode]]) } } as unknown as Sdb,
     clock: systemClock,
@@ -19,7 +19,7 @@ test('who waits at the door hears why the secret did not reach him', async () =>
     },
   });
   const knock = (): string => doorkeeper.knock({ endPoint: 'h2:6030', clusterId: '' }).detail;
-  expect(knock()).toContain('is being dialled');
+  expect(knock()).toContain('is being contacted');
   await new Promise((resolve) => setImmediate(resolve));
   expect(knock()).toContain(detail);
 });

@@ -29,7 +29,7 @@ export interface DoorkeeperOptions {
   readonly courier: SecretCourier | undefined;
 }
 
-const PUBLIC = 'this cluster runs on a secret that everybody knows';
+const PUBLIC = 'this cluster uses the public default secret';
 
 /** A name that an end point can have: strangers' words go into the log. */
 const END_POINT = /^[\w.-]{1,127}:\d{1,5}$/;
@@ -56,20 +56,20 @@ export class Doorkeeper {
   knock({ endPoint }: Stranger): KnockAnswer {
     const { sdb, clock, liveness } = this.#options;
     const { clusterId } = sdb.state;
-    if (!END_POINT.test(endPoint)) return { clusterId, detail: 'that is no name of a dnode' };
+    if (!END_POINT.test(endPoint)) return { clusterId, detail: 'invalid dnode end point' };
     const { dnode, ...refused } = this.#invitations.judge(sdb.state, endPoint, {
       now: clock.now(),
       isOnline: (id) => liveness.isOnline(id),
     });
     if (dnode === undefined) {
       const { refusal } = refused as { readonly refusal: string };
-      this.#log.warn('refused', `${endPoint} is not let in: ${refusal}`);
+      this.#log.warn('refused', `${endPoint} is not admitted: ${refusal}`);
       return { clusterId, detail: refusal };
     }
     void this.#dial(dnode);
     const failure = this.#failures.get(dnode.id);
     if (failure !== undefined) return { clusterId, detail: failure };
-    return { clusterId, detail: `it is dnode ${dnode.id} and is being dialled` };
+    return { clusterId, detail: `it is dnode ${dnode.id} and is being contacted` };
   }
 
   /** `create dnode` names one that is there already; false: it needs no permission. */
@@ -124,7 +124,7 @@ export class Doorkeeper {
       await courier.entrust(endPoint);
       this.#failures.delete(id);
     } catch (error) {
-      const failure = `${endPoint} does not get the secret: ${sentenceOf(error)}`;
+      const failure = `cannot send the cluster secret to ${endPoint}: ${sentenceOf(error)}`;
       this.#failures.set(id, failure);
       this.#log.warn(endPoint, failure);
     } finally {

@@ -25,7 +25,7 @@ test('who was created may come in for a day; who was not, may not', () => {
   const state = stateWith({});
   expect(invitations.judge(state, 'H2:6030', at(2000)).dnode?.id).toBe(2);
   expect(invitations.judge(state, 'h3:6030', at(2000))).toMatchObject({
-    refusal: expect.stringContaining("nobody created dnode 'h3:6030'"),
+    refusal: expect.stringContaining("unknown dnode 'h3:6030'"),
   });
   expect(invitations.judge(stateWith({ isDropping: true }), 'h2:6030', at(2000)).dnode).toBe(
     undefined,
@@ -33,7 +33,7 @@ test('who was created may come in for a day; who was not, may not', () => {
   expect(invitations.renew(dnode, 2000)).toBe(false);
   const late = 1000 + INVITATION_MS;
   expect(invitations.judge(state, 'h2:6030', at(late))).toMatchObject({
-    refusal: "it was created more than a day ago: type create dnode 'h2:6030' again",
+    refusal: "it was created more than a day ago: run create dnode 'h2:6030' again",
   });
   expect(invitations.renew(dnode, late)).toBe(true);
 });
@@ -48,7 +48,7 @@ test('a member without its disk waits until it is created again, and then comes 
   });
   expect(invitations.renew(member, 5000)).toBe(false);
   expect(invitations.judge(state, 'h2:6030', at(5000))).toMatchObject({
-    refusal: expect.stringContaining("type create dnode 'h2:6030' again"),
+    refusal: expect.stringContaining("run create dnode 'h2:6030' again"),
   });
   expect(invitations.renew(member, 6000)).toBe(true);
   expect(invitations.judge(state, 'h2:6030', at(7000)).dnode?.id).toBe(2);

@@ -41,7 +41,7 @@ export class Invitations {
     const why = hasJoined
       ? `it is dnode ${id} of this cluster and has lost the cluster's secret with its dataDir`
       : 'it was created more than a day ago';
-    return { refusal: `${why}: type create dnode '${endPoint}' again` };
+    return { refusal: `${why}: run create dnode '${endPoint}' again` };
   }
 
   /** Whether `create dnode` means something for a dnode that is there already: from now on it may come in once more. */

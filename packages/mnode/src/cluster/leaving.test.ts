@@ -109,7 +109,7 @@ test('a drop says what it waits for, and create dnode takes it back', async () =
   expect(await stateOf(harness, 2)).toEqual(['dropping', `only copy of vgroup ${vgId}`]);
   expect(await refusal(harness, 'drop dnode 2')).toEqual([
     820,
-    expect.stringContaining('start it, or give up what it has'),
+    expect.stringContaining('start it, or discard its data'),
   ]);
   await harness.sql("create dnode 'h2:6030'");
   second.isUp = true;

@@ -303,7 +303,7 @@ export class Liveness {
       const what = lost.length === 1 ? first : `${lost.length} vgroups, ${first} among them`;
       return {
         reason: 'dnodeId not match',
-        detail: `${report.endPoint} is dnode ${dnode.id}, but its dataDir is empty, and it had the only copy of ${what}: restore it from a backup, or give up what is lost (drop ${first})`,
+        detail: `${report.endPoint} is dnode ${dnode.id}, but its dataDir is empty, and it had the only copy of ${what}: restore it from a backup, or discard the lost data (drop ${first})`,
       };
     }
     return (
@@ -327,12 +327,12 @@ function identify(state: SdbState, report: StatusReport): Identity {
   if (dnodeId !== 0 && clusterId === state.clusterId && mayBeLostDnode(state, dnodeId))
     return {
       kind: 'unknown',
-      detail: `dnode ${dnodeId} (${endPoint}) joined shortly before a take-over, and the metadata know nothing of it: save what is on it, empty its dataDir and create it again`,
+      detail: `dnode ${dnodeId} (${endPoint}) joined shortly before a takeover and is missing from the metadata: back up its data, empty its dataDir and create it again`,
     };
   if (dnodeId !== 0 && clusterId === state.clusterId)
     return {
       kind: 'dropped',
-      detail: `dnode ${dnodeId} (${endPoint}) was dropped from this cluster and may not come back with its old data: empty its dataDir and create it again`,
+      detail: `dnode ${dnodeId} (${endPoint}) was dropped from this cluster and cannot rejoin with its old data: empty its dataDir and create it again`,
     };
   for (const known of state.dnodes.values())
     if (sameEndPoint(known.endPoint, endPoint)) return { kind: 'known', dnode: known };
@@ -344,7 +344,7 @@ function identify(state: SdbState, report: StatusReport): Identity {
 
 /** What is said of a name that is not in `show dnodes`. */
 export function nobodyCreated(endPoint: string): string {
-  return `nobody created dnode '${endPoint}' in this cluster: create dnode '${endPoint}'; the fqdn and serverPort of its taos.cfg must be spelled so`;
+  return `unknown dnode '${endPoint}' in this cluster: run create dnode '${endPoint}'; the name must match fqdn and serverPort in its taos.cfg`;
 }
 
 /** Names of hosts know no case. */

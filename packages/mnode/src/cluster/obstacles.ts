@@ -29,7 +29,7 @@ export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undef
   const lost = places.filter((place) => isOnlyCopy(view, place, dnodeId));
   if (lost.length > 0) {
     const vgIds = idsOf(lost);
-    const sentence = `the only copy of ${vgroupsOf(lost)} is there, and it is offline: start it, or give up what it has (drop vgroup ${vgIds[0]}${vgIds.length > 1 ? ', …' : ''})`;
+    const sentence = `the only copy of ${vgroupsOf(lost)} is there, and it is offline: start it, or discard its data (drop vgroup ${vgIds[0]}${vgIds.length > 1 ? ', …' : ''})`;
     return { kind: 'onlyCopy', vgId: vgIds[0]!, sentence };
   }
   for (const place of places) {
@@ -40,7 +40,7 @@ export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undef
   if (stuck.length === 0) return undefined;
   const needed = Math.max(...stuck.map(({ db }) => db.options.replica));
   const left = roomyDnodes(view).filter(({ id }) => id !== dnodeId).length;
-  const sentence = `${vgroupsOf(stuck)} need ${needed} dnodes, and ${left} others are online whose disks have room: add one, or lower replica`;
+  const sentence = `${vgroupsOf(stuck)} need ${needed} dnodes, but only ${left} others are online with free disk space: add one, or lower replica`;
   return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, sentence };
 }
 
@@ -73,7 +73,7 @@ function noMaster(view: ClusterView, place: VgroupPlace, dnodeId: number): strin
   if (absence !== undefined) return sentenceOf(absence);
   if (view.liveness.isOnline(dnodeId) || masterOf(view, place.vgroup) !== undefined)
     return undefined;
-  return `vgroup ${place.vgroup.vgId} of ${place.db.name} has no master: too few of its replicas are there to elect one`;
+  return `vgroup ${place.vgroup.vgId} of ${place.db.name} has no master: too few of its replicas are online to elect one`;
 }
 
 function canLeave(view: ClusterView, { db, vgroup }: VgroupPlace, dnodeId: number): boolean {

@@ -63,7 +63,7 @@ export function parameterMismatch(
 export function foreignCluster(endPoint: string, clusterId: string, own: string): Mismatch {
   return {
     reason: 'clusterId not match',
-    detail: `${endPoint} belongs to cluster ${clusterId}, this one is ${own}: a dnode whose firstEp names itself founds a cluster of its own; set firstEp to a dnode of this one and empty its dataDir`,
+    detail: `${endPoint} belongs to cluster ${clusterId}, this one is ${own}: a dnode whose firstEp names itself creates its own cluster; set firstEp to a dnode of this one and empty its dataDir`,
   };
 }
 
@@ -90,6 +90,6 @@ export function unreadable(
   if (lastKind >= newest) return undefined;
   return {
     reason: 'version not match',
-    detail: `it runs ${version}, a build that does not read all metadata of this cluster any more: install the one that the others have`,
+    detail: `it runs ${version}, which cannot read all metadata of this cluster: install the same version as the other dnodes`,
   };
 }

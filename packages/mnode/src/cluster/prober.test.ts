@@ -24,7 +24,7 @@ test('who founded a cluster of its own is told apart from who merely asks elsewh
     expect(sentence).toContain('set firstEp');
   }
   const { sentence } = findingOf('h3:6030', 'own', { ...answer, clusterId: '' });
-  expect(sentence).toContain('h3:6030 leads to a dnode that calls itself h2:6030');
+  expect(sentence).toContain('h3:6030 resolves to a dnode that calls itself h2:6030');
 });
 
 test('a dnode is asked once at a time, and again after a while; what fails is a sentence', async () => {

@@ -70,10 +70,10 @@ export function findingOf(endPoint: string, clusterId: string, answer: PingAnswe
   }
   if (answer.endPoint.toLowerCase() !== endPoint.toLowerCase())
     return {
-      sentence: `${endPoint} leads to a dnode that calls itself ${answer.endPoint}: spell its fqdn and serverPort as in create dnode, or correct DNS or the hosts file of this host`,
+      sentence: `${endPoint} resolves to a dnode that calls itself ${answer.endPoint}: spell its fqdn and serverPort as in create dnode, or correct DNS or the hosts file of this host`,
     };
   return {
     isThere: true,
-    sentence: `${endPoint} runs and does not report to this cluster: set firstEp in its taos.cfg to a dnode of this cluster; its own log says whom it asks`,
+    sentence: `${endPoint} is running but does not report to this cluster: set firstEp in its taos.cfg to a dnode of this cluster; its log shows which dnodes it contacts`,
   };
 }

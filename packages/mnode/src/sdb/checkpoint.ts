@@ -44,12 +44,16 @@ export function readCheckpoint(fs: FileSystem, dir: string): Checkpoint {
   if (header.error !== undefined || magic !== MAGIC)
     throw new CorruptionError(path, 0, 'not a checkpoint of the metadata');
   if (format !== FORMAT)
-    throw new CorruptionError(path, 4, `checkpoint format ${format}, this version reads ${FORMAT}`);
-  if (reserved !== 0) throw new CorruptionError(path, 12, 'header is not as written');
+    throw new CorruptionError(
+      path,
+      4,
+      `checkpoint format ${format}, this build supports ${FORMAT}`,
+    );
+  if (reserved !== 0) throw new CorruptionError(path, 12, 'header is corrupt');
   // No Buffer, which a file system may give: parts of one, a name a table, cost three times as much.
   const body = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length).subarray(HEADER_BYTES);
   if (body.length !== length)
-    throw new CorruptionError(path, 24, `${body.length} bytes of body, ${length} promised`);
+    throw new CorruptionError(path, 24, `body has ${body.length} bytes, expected ${length}`);
   if (crc32(bytes.subarray(16)) !== crc)
     throw new CorruptionError(path, 8, 'checksum does not match');
   return { state: decodeState(body, path), version, bytes: bytes.length };

@@ -41,7 +41,7 @@ export function checkMnode(fs: FileSystem, dir: string): FileFinding[] {
   const checkpoint = checkpointOf(fs, dir);
   const findings: FileFinding[] = [];
   const state = damageOfState(fs, dir);
-  if (state !== undefined) findings.push(findingOf('replica', state, 'who the mnodes are'));
+  if (state !== undefined) findings.push(findingOf('replica', state, 'the mnode membership'));
   if (checkpoint instanceof CorruptionError)
     findings.push(findingOf('checkpoint', checkpoint, 'all metadata'));
   else if (fs.exists(path))
@@ -84,7 +84,7 @@ export function repairMnode(fs: FileSystem, dir: string, usedIds: () => UsedIds)
   const state = damageOfState(fs, dir);
   if (state !== undefined) {
     report.failed.push(
-      `${state.message}: start taosd if another dnode has an mnode, which fills this one; else restore ${dir} from a backup`,
+      `${state.message}: start taosd if another dnode has an mnode, which resynchronizes this one; otherwise restore ${dir} from a backup`,
     );
     return report;
   }
@@ -93,13 +93,13 @@ export function repairMnode(fs: FileSystem, dir: string, usedIds: () => UsedIds)
   if (checkpoint instanceof CorruptionError) {
     if (firstLogVersion(fs, wal) !== 1) {
       report.failed.push(
-        `${checkpoint.message}; the log does not reach back to version 1: restore ${dir} from a backup`,
+        `${checkpoint.message}; the WAL does not reach back to version 1: restore ${dir} from a backup`,
       );
       return report;
     }
     report.aside.push(setAside(fs, `${dir}/checkpoint`));
     fs.syncFolder(dir);
-    report.done.push(`${dir}: metadata made anew of the log, which begins with version 1`);
+    report.done.push(`${dir}: metadata rebuilt from the WAL, which begins with version 1`);
     checkpoint = readCheckpoint(fs, dir);
   }
   mendLog(fs, dir, checkpoint.version, report);
@@ -130,11 +130,11 @@ function mendLog(
   report.aside.push(...mended.aside);
   const { lost } = mended;
   if (lost === undefined)
-    report.done.push(`${wal}: damage in versions that are in the checkpoint already, taken out`);
+    report.done.push(`${wal}: removed damaged versions that were already in the checkpoint`);
   else {
     const range = versionsText(lost.firstVersion, lost.lastVersion);
     report.lost.push(
-      `${wal}: changes in ${range}: databases, tables and users made then are unknown`,
+      `${wal}: changes in ${range}: databases, tables and users created in that range are lost`,
     );
   }
 }
@@ -147,7 +147,7 @@ function keepIdsApart(fs: FileSystem, dir: string, used: UsedIds): void {
   const image = checkpointImage(state, version);
   const [mnode, ...others] = state.mnodes.values();
   if (others.length > 0)
-    throw new CorruptionError(dir, 0, 'other mnodes have what is lost here: move this folder away');
+    throw new CorruptionError(dir, 0, 'other mnodes have the lost data: move this folder away');
   const owner = mnode === undefined ? 1 : mnodeReplicaId(mnode);
   const config = { voters: [owner], learners: [], arbitrator: false };
   foundReplica(fs, dir, { owner, config, filesVersion: version });

@@ -55,7 +55,7 @@ export class MemberChanges {
   tick(): void {
     for (const pending of this.#pending.splice(0)) {
       if (++pending.ticks < PATIENCE_TICKS) this.#pending.push(pending);
-      else pending.reject(notReady('the mnodes have not agreed upon the change yet'));
+      else pending.reject(notReady('the mnodes have not committed the change yet'));
     }
   }
 

@@ -5,11 +5,11 @@ import type { Refusal, RefusalReason } from '@tdnode/sync';
 
 const SENTENCES: Readonly<Record<RefusalReason, string>> = {
   notMaster: 'the mnodes have no master at the moment',
-  noQuorum: 'too few mnodes answer: metadata cannot change until a majority of them is back',
-  flowControl: 'too many changes wait for the other mnodes',
+  noQuorum: 'too few mnodes are reachable: metadata cannot change until a majority of them is back',
+  flowControl: 'too many changes are waiting for the other mnodes',
   transferring: 'another mnode is about to become master',
-  changePending: 'the mnodes are changing already',
-  invalidChange: 'the change does not fit the mnodes',
+  changePending: 'another mnode membership change is in progress',
+  invalidChange: 'the change is not valid for the current mnode membership',
 };
 
 /** 828 with a reason. */
@@ -21,7 +21,7 @@ export function notReady(detail: string): TaosError {
 export function lostVgroup(vgId: number, hosts: readonly string[]): TaosError {
   const where = hosts.join(', ');
   return new TaosError(ErrorCode.VND_INVALID_VGROUP_ID, undefined, {
-    detail: `the data of vgroup ${vgId} is not on ${where}: put the folder vnode/vnode${vgId} of its dataDir back (is its disk mounted?) and restart taosd there, or give up what was in it: drop vgroup ${vgId}`,
+    detail: `the data of vgroup ${vgId} is not on ${where}: restore the folder vnode/vnode${vgId} in its dataDir (is its disk mounted?) and restart taosd there, or discard its data: drop vgroup ${vgId}`,
   });
 }
 
@@ -38,12 +38,12 @@ export function refused({ reason }: Refusal, where: string | undefined): TaosErr
 
 /** Whoever waited at an mnode whose mastership ended. */
 export function deposed(): TaosError {
-  return notReady('the mnode lost its mastership meanwhile');
+  return notReady('the mnode is no longer the master');
 }
 
 /** What was proposed, and what the next master's log does not have: it may be asked for again. */
 export function undone(): TaosError {
-  return notReady('another mnode became master before the change was agreed upon: nothing changed');
+  return notReady('another mnode became master before the change was committed: nothing changed');
 }
 
 /** 769: nobody here can learn what became of a change. It must not be asked for again unless twice is once. */
@@ -51,7 +51,7 @@ export class UndecidedError extends TaosError {
   constructor() {
     super(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
       detail:
-        'the mnode lost its mastership and hears nothing of the next one: the change may be made or not, look before you ask for it again',
+        'the mnode lost leadership and cannot reach the new master: the change may or may not have been applied, check before retrying',
     });
   }
 }

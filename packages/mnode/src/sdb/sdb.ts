@@ -477,7 +477,7 @@ export function lostLog(fs: FileSystem, dir: string, version: number): Corruptio
   const names = fs.list(`${dir}/wal`);
   if (version === 0 || names.some((name) => name.endsWith('.log') || name.endsWith('.log.cut')))
     return undefined;
-  return new CorruptionError(`${dir}/wal`, 0, `the log after version ${version} is missing`);
+  return new CorruptionError(`${dir}/wal`, 0, `the WAL after version ${version} is missing`);
 }
 
 /**

@@ -35,7 +35,7 @@ export async function showCreateTable(
   const table = requireTable(db, statement.table.name);
   if (statement.stable && table.kind !== 'stable') {
     throw new TaosError(ErrorCode.TSC_INVALID_VALUE, undefined, {
-      detail: `${table.name} is not a stable`,
+      detail: `${table.name} is not a supertable`,
     });
   }
   const sql =

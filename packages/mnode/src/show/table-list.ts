@@ -127,7 +127,10 @@ async function fillTids(context: Context, page: TablePage): Promise<void> {
       at.forEach((row, i) => (page.tids[row] = tids[i]!));
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
-      context.logger.warn('MND', `vgId:${vgId} tells no tids: ${error.detail ?? error.message}`);
+      context.logger.warn(
+        'MND',
+        `vgId:${vgId} did not return table ids: ${error.detail ?? error.message}`,
+      );
     }
   }
 }

@@ -93,7 +93,7 @@ export class Authenticator {
     if (key === undefined)
       throw refusal(
         ErrorCode.RPC_AUTH_REQUIRED,
-        `${this.#identity.endPoint} has no secret of a cluster yet`,
+        `${this.#identity.endPoint} has no cluster secret yet`,
       );
     const values = {
       to: request.to,
@@ -127,7 +127,7 @@ export class Authenticator {
       throw refusal(
         ErrorCode.RPC_AUTH_FAILURE,
         keys.length === 0
-          ? `${this.#identity.endPoint} is in no cluster yet and does nothing for ${printable(from!)}`
+          ? `${this.#identity.endPoint} has not joined a cluster yet and rejects requests from ${printable(from!)}`
           : this.#unproved(printable(from!), printable(clusterId!)),
       );
     }
@@ -167,7 +167,7 @@ export class Authenticator {
       const direction = skew > 0 ? 'ahead of' : 'behind';
       throw refusal(
         ErrorCode.RPC_INVALID_TIME_STAMP,
-        `the clock of ${from} is ${Math.round(Math.abs(skew) / 1000)} s ${direction} the clock of ${this.#identity.endPoint}: set both by NTP`,
+        `the clock of ${from} is ${Math.round(Math.abs(skew) / 1000)} s ${direction} the clock of ${this.#identity.endPoint}: synchronize both with NTP`,
       );
     }
     const isNumber = Number.isSafeInteger(sequence) && sequence > 0;
@@ -175,11 +175,11 @@ export class Authenticator {
       ? this.#guard.accept(signer, sequence, this.#clock.monotonic())
       : 'replayed';
     if (verdict === 'replayed')
-      throw refusal(ErrorCode.RPC_ALREADY_PROCESSED, `a request of ${from} came a second time`);
+      throw refusal(ErrorCode.RPC_ALREADY_PROCESSED, `a request from ${from} was replayed`);
     if (verdict === 'too many signers')
       throw refusal(
         ErrorCode.RPC_MAX_SESSIONS,
-        'too many programs sign requests; one may be restarting in a circle',
+        'too many processes are signing requests; one may be in a restart loop',
       );
   }
 
@@ -195,7 +195,7 @@ export class Authenticator {
     if (dialled.toLowerCase() !== this.#identity.endPoint.toLowerCase()) {
       throw refusal(
         ErrorCode.RPC_FQDN_ERROR,
-        `${from} dialled ${dialled} and reached ${this.#identity.endPoint}: that name leads to the wrong host`,
+        `${from} tried to connect to ${dialled} but reached ${this.#identity.endPoint}: that name resolves to the wrong host`,
       );
     }
   }

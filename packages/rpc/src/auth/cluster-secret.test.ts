@@ -29,7 +29,7 @@ test('a founder makes a random secret, which a restart finds again', () => {
   other.found();
   expect(believes(founder, other)).toBe(false);
   expect(() => other.take(founder.forMembers!)).toThrow(
-    expect.objectContaining({ detail: 'this program has another secret already' }),
+    expect.objectContaining({ detail: 'this process already has a different secret' }),
   );
 });
 

@@ -93,7 +93,7 @@ export class ClusterSecret {
   take(secret: string, stage: SecretStage = 'only'): void {
     const known = this.#stored;
     if (known !== undefined && known.secret !== secret && known.stage !== 'offered')
-      throw refusal('this program has another secret already');
+      throw refusal('this process already has a different secret');
     const isBehind = known?.secret === secret && rankOf(stage) <= rankOf(known.stage);
     if (isBehind) return;
     const text = `${JSON.stringify({ secret, stage })}\n`;

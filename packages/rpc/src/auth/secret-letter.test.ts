@@ -16,7 +16,7 @@ test('a secret arrives, and nothing of it can be seen on the way', () => {
 test('another key, another purpose, a changed byte and nonsense are refused', () => {
   const box = new LetterBox();
   const letter = sealLetter('plum-lantern', box.address, ABOUT);
-  const refused = /sealed for another key/u;
+  const refused = /encrypted for another key/u;
   expect(() => new LetterBox().open(letter, ABOUT)).toThrow(expect.objectContaining({ code: 3 }));
   for (const [wrong, about] of [
     [letter, 'c2 hadoop2:6030'],

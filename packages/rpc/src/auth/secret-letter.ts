@@ -57,7 +57,7 @@ export class LetterBox {
       return Buffer.concat([decipher.update(text), decipher.final()]).toString('utf8');
     } catch (cause) {
       throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {
-        detail: 'the secret that was sent cannot be opened: it is sealed for another key',
+        detail: 'the received secret cannot be decrypted: it was encrypted for another key',
         cause,
       });
     }

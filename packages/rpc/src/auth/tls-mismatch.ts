@@ -23,8 +23,8 @@ export function watchTls(
       const { code = error.message } = error;
       const sentence =
         code === NO_TLS
-          ? 'it speaks no TLS: set tlsCert, tlsKey and tlsCa on all dnodes'
-          : `it broke off while TLS began (${code}): its log says whether it accepts the certificate of this dnode`;
+          ? 'it does not use TLS: set tlsCert, tlsKey and tlsCa on all dnodes'
+          : `it closed the connection during the TLS handshake (${code}): its log says whether it accepts the certificate of this dnode`;
       onMismatch(hostOf(socket) || 'a host that has gone', sentence);
     });
     return;
@@ -33,7 +33,7 @@ export function watchTls(
     if (error.rawPacket?.[0] === TLS_HANDSHAKE)
       onMismatch(
         hostOf(socket),
-        'it speaks TLS, and this dnode does not: set tlsCert, tlsKey and tlsCa on all dnodes',
+        'it uses TLS, and this dnode does not: set tlsCert, tlsKey and tlsCa on all dnodes',
       );
     if (socket.writable) socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n');
     else socket.destroy();

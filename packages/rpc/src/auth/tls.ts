@@ -48,7 +48,7 @@ export function loadTls(
 ): TlsPem | undefined {
   if (tlsCert === '' && tlsKey === '') {
     if (tlsCa === '') return undefined;
-    throw wrong('tlsCa alone is for clients: a server that speaks TLS needs tlsCert and tlsKey');
+    throw wrong('tlsCa alone is for clients: a server that uses TLS needs tlsCert and tlsKey');
   }
   if (tlsCert === '' || tlsKey === '')
     throw wrong('tlsCert and tlsKey go together: set both or none');

@@ -42,15 +42,15 @@ function sentenceOf(endPoint: string, code: string): string {
   if (isNameError(code))
     return `the name in ${endPoint} cannot be resolved (${code}): check DNS or the hosts file`;
   if (code === 'ECONNREFUSED')
-    return `${endPoint} does not answer (${code}): nothing listens on that port of that host: is taosd started there?`;
+    return `${endPoint} does not answer (${code}): nothing is listening on that port; check that taosd is running there`;
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH' || /TIME(D)?OUT$/.test(code))
-    return `${endPoint} does not answer (${code}): the host is off, or a firewall or the network is between`;
+    return `${endPoint} does not answer (${code}): the host is down, or blocked by a firewall or a network failure`;
   if (code.startsWith('ERR_SSL'))
-    return `${endPoint} speaks no TLS as this dnode does (${code}): set tlsCert, tlsKey and tlsCa on all dnodes`;
+    return `${endPoint} does not use TLS, but this dnode does (${code}): set tlsCert, tlsKey and tlsCa on all dnodes`;
   if (code.includes('CERT') || code.includes('SIGNATURE'))
     return `the certificate of ${endPoint} is not accepted (${code}): it must name that host and be signed by tlsCa`;
   if (code === 'UND_ERR_SOCKET' || code === 'ECONNRESET')
-    return `${endPoint} closed the connection (${code}): it has stopped, or it speaks TLS, which tlsCa in taos.cfg switches on here`;
+    return `${endPoint} closed the connection (${code}): it has stopped, or it requires TLS (set tlsCa in the local taos.cfg)`;
   return `${endPoint} does not answer: ${code}`;
 }
 

@@ -68,5 +68,5 @@ export async function* framesOf(
       if (frame.kind === FrameKind.end) return;
     }
   }
-  throw new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, true, 'an answer broke off in the middle');
+  throw new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, true, 'the response was truncated');
 }

@@ -107,7 +107,11 @@ export class RpcClient implements CallClient {
 
   /** Breaks all sockets to a dnode that is known to be gone: calls that wait for it fail at once. */
   drop(endPoint: string): void {
-    const reason = new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, true, `${endPoint} went away`);
+    const reason = new NetworkError(
+      ErrorCode.RPC_NETWORK_UNAVAIL,
+      true,
+      `${endPoint} disconnected`,
+    );
     this.#gone.add(reason);
     this.#connections.drop(endPoint, reason);
   }
@@ -244,7 +248,7 @@ export class RpcClient implements CallClient {
       if (proof === undefined && isRefusal) return;
     }
     throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {
-      detail: `the answer of ${endPoint} is not signed with this cluster's secret: it is another program, or its clusterSecret differs`,
+      detail: `the response from ${endPoint} is not signed with this cluster's secret: it is another program, or its clusterSecret differs`,
     });
   }
 
@@ -262,7 +266,7 @@ export class RpcClient implements CallClient {
     throw new NetworkError(
       ErrorCode.RPC_MAX_SESSIONS,
       false,
-      `${MAX_CALLS_IN_FLIGHT} calls to ${endPoint} are waiting already`,
+      `${MAX_CALLS_IN_FLIGHT} calls to ${endPoint} are already pending`,
     );
   }
 
@@ -282,7 +286,7 @@ async function readAnswer(body: Body, maxBytes: number): Promise<Uint8Array> {
   let size = 0;
   for await (const piece of body as AsyncIterable<Buffer>) {
     size += piece.length;
-    if (size > maxBytes) throw malformed(`an answer above ${maxBytes} bytes`);
+    if (size > maxBytes) throw malformed(`response exceeds ${maxBytes} bytes`);
     pieces.push(piece);
   }
   const whole = new Uint8Array(size);

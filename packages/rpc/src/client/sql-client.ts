@@ -183,7 +183,7 @@ export class SqlClient {
       const frames = framesOf(body);
       const first = await frames.next();
       if (first.done === true || first.value.kind !== FrameKind.head)
-        throw malformed('an answer without a head');
+        throw malformed('response without a header');
       const head = decode(sqlHead, first.value.payload);
       if (head.kind === 'rows') return { ...head, batches: batchesOf(frames, ending) };
       await frames.next();

@@ -15,6 +15,6 @@ export function decode<T>(shape: Shape<T>, bytes: Uint8Array): T {
   const reader = new ByteReader(bytes);
   const value = shape.read(reader);
   if (reader.error !== undefined) throw malformed(reader.error);
-  if (reader.remaining > 0) throw malformed(`${reader.remaining} bytes too many`);
+  if (reader.remaining > 0) throw malformed(`${reader.remaining} trailing bytes`);
   return value;
 }

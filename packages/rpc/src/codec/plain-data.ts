@@ -52,7 +52,7 @@ function writePlain(writer: ByteWriter, value: unknown, depth: number): void {
       return writer.f64(value);
     case 'bigint':
       if (BigInt.asIntN(64, value) !== value && BigInt.asUintN(64, value) !== value)
-        throw malformed('a whole number beyond 64 bits');
+        throw malformed('integer exceeds 64 bits');
       writer.u8(BigInt.asIntN(64, value) === value ? Tag.bigint : Tag.unsigned);
       return writer.i64(BigInt.asIntN(64, value));
     case 'string':

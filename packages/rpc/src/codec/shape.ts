@@ -23,7 +23,7 @@ export type ShapeOf<S> = S extends Shape<infer T> ? T : never;
 /** Bytes that are not what the message's shape says. */
 export function malformed(what: string): TaosError {
   return new TaosError(ErrorCode.RPC_INVALID_VALUE, undefined, {
-    detail: `a message of another dnode is malformed: ${what}`,
+    detail: `malformed message from another dnode: ${what}`,
   });
 }
 
@@ -66,13 +66,13 @@ export function text(maxBytes: number): Shape<string> {
     describe: `text(${maxBytes})`,
     write(writer, value) {
       const bytes = encoder.encode(value);
-      if (bytes.length > maxBytes) throw malformed(`a text of ${bytes.length} bytes`);
+      if (bytes.length > maxBytes) throw malformed(`a string of ${bytes.length} bytes`);
       writer.varint(bytes.length);
       writer.bytes(bytes);
     },
     read(reader) {
       const value = reader.string();
-      if (value.length > maxBytes) throw malformed(`a text of ${value.length} characters`);
+      if (value.length > maxBytes) throw malformed(`a string of ${value.length} characters`);
       return value;
     },
   };

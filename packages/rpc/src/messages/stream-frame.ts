@@ -70,7 +70,7 @@ export class FrameReader {
       if (!this.#isFull()) continue;
       const payload = this.#payload!;
       if (this.#tags?.isNext(this.#tag, this.#header, payload) === false)
-        throw malformed('an answer was changed on the way');
+        throw malformed('a response was modified in transit');
       yield { kind: this.#header[4]!, payload };
       this.#payload = undefined;
       this.#headerUsed = 0;

@@ -10,15 +10,16 @@ export async function readBody(request: IncomingMessage, maxBytes: number): Prom
   const said = request.headers['content-length'];
   const length = said === undefined ? Number.NaN : Number(said);
   if (!Number.isSafeInteger(length) || length < 0)
-    throw refused('a request must say the length of its body');
-  if (length > maxBytes) throw refused(`a body of ${length} bytes, ${maxBytes} are allowed`);
+    throw refused('the request has no Content-Length');
+  if (length > maxBytes)
+    throw refused(`request body of ${length} bytes exceeds the limit of ${maxBytes}`);
   const body = new Uint8Array(length);
   let used = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     body.set(chunk, used);
     used += chunk.length;
   }
-  if (used < length) throw refused(`a body of ${used} bytes, ${length} were said`);
+  if (used < length) throw refused(`request body has ${used} bytes, ${length} were declared`);
   return body;
 }
 

@@ -144,7 +144,7 @@ test('a name that leads to the wrong host is said so', async () => {
   });
   const error = await refusalOf(client().client.call(endPoint, echo, { word: 'a' }));
   expect(error.detail).toBe(
-    `asker:6030 dialled ${endPoint} and reached h1:6030: that name leads to the wrong host`,
+    `asker:6030 tried to connect to ${endPoint} but reached h1:6030: that name resolves to the wrong host`,
   );
 });
 
@@ -306,7 +306,7 @@ test('strangers may make the calls that are meant for them, and no others', asyn
   const nobody = client({ key: undefined }).client;
   expect(await nobody.call(endPoint, open, { word: 'a' })).toEqual({ word: 'a' });
   expect(await refusalOf(nobody.call(endPoint, echo, { word: 'a' }))).toMatchObject({
-    detail: 'asker:6030 has no secret of a cluster yet',
+    detail: 'asker:6030 has no cluster secret yet',
   });
 });
 
@@ -334,7 +334,7 @@ test('another protocol, an unknown call and a body without or beyond its length 
   const error = await refusalOf(
     client().client.call(endPoint, small, { bytes: new Uint8Array(2000) }),
   );
-  expect(error.detail).toMatch(/a body of \d+ bytes, 1000 are allowed/);
+  expect(error.detail).toMatch(/request body of \d+ bytes exceeds the limit of 1000/);
   expect(
     await byHand(endPoint, () => {}, new Uint8Array([200, 1]) as Uint8Array<ArrayBuffer>),
   ).toContain('400');

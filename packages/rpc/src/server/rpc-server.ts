@@ -207,14 +207,14 @@ export class RpcServer {
         await readBody(request, entry.call.maxBytes); // its sender would take a closed socket for a failure
         response.setHeader('x-td-start', auth.start);
         throw new TaosError(ErrorCode.RPC_INVALID_SESSION_ID, undefined, {
-          detail: 'the request is meant for an earlier start of this dnode',
+          detail: 'the request is for an earlier incarnation of this dnode',
         });
       }
       auth.admit(caller, entry.call.cluster === 'any' ? 'any' : 'same');
       const body = await readBody(request, entry.call.maxBytes);
       if (!sameText(hashOf(body), String(request.headers['x-td-body']))) {
         throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {
-          detail: `the body of a request of ${caller.from} was changed on the way`,
+          detail: `the body of a request from ${caller.from} was modified in transit`,
         });
       }
       threadWatch.at(`(${path} for another dnode)`, this.#options.clock.monotonic());
@@ -261,7 +261,10 @@ export class RpcServer {
         `a request from ${address} is refused: ${reason}`,
       );
     } else if (failure.code === ErrorCode.RPC_APP_ERROR) {
-      this.#log.warn('bug', `a call failed by a bug: ${String((error as Error).stack ?? error)}`);
+      this.#log.warn(
+        'bug',
+        `internal error in an RPC call: ${String((error as Error).stack ?? error)}`,
+      );
     }
     if (!request.complete) {
       response.setHeader('connection', 'close');
@@ -342,10 +345,10 @@ function checkRequest<E extends Pick<Entry, 'call'>>(
     return;
   if (entry === undefined || request.method !== 'POST')
     throw new TaosError(ErrorCode.RPC_INVALID_MSG_TYPE, undefined, {
-      detail: 'there is no such call',
+      detail: 'unknown RPC method',
     });
   throw new TaosError(ErrorCode.RPC_INVALID_VERSION, undefined, {
-    detail: `the asking dnode speaks protocol ${String(version)}, this one ${PROTOCOL_VERSION}: run the same version on all dnodes`,
+    detail: `the calling dnode uses protocol ${String(version)}, this one ${PROTOCOL_VERSION}: run the same version on all dnodes`,
   });
 }
 

@@ -111,7 +111,7 @@ export class ThreadCalls implements CallClient, CallServer {
     const giveUp = (): void => {
       this.#waiting
         .take(id)
-        ?.reject(new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, true, 'the call was given up'));
+        ?.reject(new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, true, 'the call was cancelled'));
       this.#say({ kind: 'cancel', id });
     };
     signal.addEventListener('abort', giveUp);

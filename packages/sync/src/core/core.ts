@@ -200,7 +200,7 @@ export class ReplicaCore {
     assert(message.to === state.settings.id, 'a message reaches whom it is for');
     state.lostPeers.delete(message.from);
     if (epochOf(message.term) > epochOf(state.term) && state.log.lastVersion > 0) {
-      state.draft.superseded = `replica ${message.from} took the vgroup over while this one was away`;
+      state.draft.superseded = `replica ${message.from} took over the vgroup while this replica was offline`;
       return;
     }
     if (message.kind === 'vote') {

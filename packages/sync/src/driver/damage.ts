@@ -64,7 +64,7 @@ export class Damage {
     this.#needsFiles = false;
     if (damage === undefined) return;
     const { logger, vgId } = this.#options;
-    const next = 'a slave that has it takes over, or files take its place';
+    const next = 'a replica that has it takes over, or a snapshot replaces it';
     logger.error('SYN', `vgId:${vgId}, ${damage.message}; ${next}`);
   }
 }

@@ -61,7 +61,7 @@ export function openLog(options: OpenLog): OpenedLog {
     throw new CorruptionError(
       `${folder}/${STATE_FILE}`,
       0,
-      `nothing is known of version ${filesVersion}, where the files end`,
+      `no record of version ${filesVersion}, where the data files end`,
     );
   const anchor = noted ?? { ...last, version: filesVersion };
   const older = found.anchors.filter(({ version }) => version < filesVersion);

@@ -128,7 +128,7 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
     return new CorruptionError(
       path,
       at + 4,
-      `format ${format}, this program knows ${FLOOR_FORMAT_VERSION}`,
+      `format ${format}, this build supports ${FLOOR_FORMAT_VERSION}`,
     );
   const isOld = format === OLD_FORMAT_VERSION;
   if (crc !== crc32(bytes.subarray(isOld ? OLD_BODY_OFFSET : CHECKED_OFFSET)))
@@ -138,7 +138,7 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
   const anchors = Array.from({ length: reader.u8() }, () => readAnchor(reader));
   const voteFloor = format === FLOOR_FORMAT_VERSION ? reader.f64() : 0;
   if (reader.error !== undefined || anchors.length === 0)
-    return new CorruptionError(path, at + reader.offset, reader.error ?? 'no anchor');
+    return new CorruptionError(path, at + reader.offset, reader.error ?? 'no snapshot metadata');
   return { state: { owner, hardState, anchors, voteFloor }, sequence, at };
 }
 

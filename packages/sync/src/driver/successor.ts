@@ -23,7 +23,7 @@ export function endIfContradicted(
   anchor: Anchor,
 ): void {
   if (!core.isContradicted) return;
-  const why = `the vgroup went on without version ${core.commit}, which is committed here`;
+  const why = `the vgroup continued without version ${core.commit}, which is committed here`;
   const past = { hardState: old.hardState, anchor, voteFloor: core.term };
   throw new SupersededError(why, {
     first: { owner: old.id, config: anchor.config.config, past },

@@ -117,7 +117,8 @@ export class Acceptor {
     return new SocketShares({
       max: maxSockets,
       isWorking: (socket) => this.#proved.has(nameOf(socket)),
-      onFull: (address) => onRefused(address, `it has most of all ${maxSockets} connections`),
+      onFull: (address) =>
+        onRefused(address, `it holds the largest share of the ${maxSockets} connections`),
     });
   }
 
@@ -185,7 +186,7 @@ export class Acceptor {
     }
     if (to !== selfId)
       refuse(
-        `dnode ${from} (${caller.from}) dialled dnode ${to} at ${caller.dialled} and reached dnode ${selfId}`,
+        `dnode ${from} (${caller.from}) tried to connect to dnode ${to} at ${caller.dialled} but reached dnode ${selfId}`,
       );
     const known = {
       dnodeId: from,

@@ -12,8 +12,9 @@ export class BulkAssembly {
   add({ vgId, total, bytes }: BulkChunk): { vgId: number; bytes: Uint8Array } | undefined {
     if (total !== undefined) this.#begin(vgId, total);
     const frame = this.#frame;
-    if (frame === undefined || vgId !== this.#vgId) throw new WireError('a piece of no bulk frame');
-    if (this.#used + bytes.length > frame.length) throw new WireError('a bulk frame too long');
+    if (frame === undefined || vgId !== this.#vgId)
+      throw new WireError('bulk fragment outside a bulk frame');
+    if (this.#used + bytes.length > frame.length) throw new WireError('bulk frame too long');
     frame.set(bytes, this.#used);
     this.#used += bytes.length;
     if (this.#used < frame.length) return undefined;
@@ -22,7 +23,7 @@ export class BulkAssembly {
   }
 
   #begin(vgId: number, total: number): void {
-    if (this.#frame !== undefined) throw new WireError('a bulk frame inside another');
+    if (this.#frame !== undefined) throw new WireError('nested bulk frame');
     if (!Number.isInteger(total) || total < 0 || total > MAX_FRAME_BYTES)
       throw new WireError(`a bulk frame of ${total} bytes`);
     this.#vgId = vgId;

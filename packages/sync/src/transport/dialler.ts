@@ -64,7 +64,9 @@ export function dial(
       if (text.length < MAX_REFUSAL_BYTES) text += piece;
     });
     response.once('close', () => {
-      fail(`${place} refuses: ${text.slice(0, MAX_REFUSAL_BYTES) || response.statusCode}`);
+      fail(
+        `${place} refused the connection: ${text.slice(0, MAX_REFUSAL_BYTES) || response.statusCode}`,
+      );
       socket.terminate();
     });
   });

@@ -79,7 +79,7 @@ export function diallerHandshake(context: HandshakeContext, connectionId: string
       expectKind(message, WireKind.welcome);
       const [mac] = parseWords(message, 1) as [string];
       if (!sameText(mac, proofOf(context.key, 'accept', ...words)))
-        throw new WireError('the other end does not know the secret');
+        throw new WireError('the peer does not have the cluster secret');
       const session = words.join(' ');
       return { proved: { connectionId, peerInstance: words[4]!, seen: '', session } };
     },
@@ -113,14 +113,14 @@ export function acceptorHandshake(context: HandshakeContext): Handshake {
           connectionId,
         ]);
         if (!sameText(mac, proofOf(context.key, 'dial', ...words)))
-          throw new WireError('the other end does not know the secret');
+          throw new WireError('the peer does not have the cluster secret');
         dialled = { connectionId, peerInstance: instanceD };
         return { send: encodeWords(WireKind.welcome, [proofOf(context.key, 'accept', ...words)]) };
       }
       expectKind(message, WireKind.ready);
       const [seen, mac] = parseWords(message, 2) as [string, string];
       if (!sameText(mac, proofOf(context.key, 'ready', ...words, seen)))
-        throw new WireError('the last message of a handshake was changed on the way');
+        throw new WireError('the last handshake message was modified in transit');
       return { proved: { ...dialled, seen, session: words.join(' ') } };
     },
     ready: () => new Uint8Array(0), // only a dialler says so

@@ -79,7 +79,7 @@ export class Link {
     const { socket, handshake } = options;
     socket.on('message', (data) => this.#receive(data as Buffer));
     socket.on('close', (code, reason) =>
-      this.#end(`closed by the other end: ${code} ${reason.toString()}`),
+      this.#end(`closed by the peer: ${code} ${reason.toString()}`),
     );
     socket.on('error', (error) => this.#end(error.message));
     if (handshake.opening !== undefined) socket.send(handshake.opening);
@@ -133,7 +133,7 @@ export class Link {
   tick(now: number): void {
     const { timing, raw } = this.#options;
     if (this.#liveness === undefined) {
-      if (now - this.#beganAt > timing.handshakeMs) this.terminate('the handshake took too long');
+      if (now - this.#beganAt > timing.handshakeMs) this.terminate('handshake timed out');
       return;
     }
     const verdict = this.#liveness.tick(raw.bytesRead, now);
@@ -233,7 +233,7 @@ export class Link {
     if (this.#tags === undefined) return data;
     const message = data.subarray(0, -TAG_BYTES);
     if (this.#tags.in.isNext(data.subarray(-TAG_BYTES), message)) return message;
-    throw new WireError('a message was changed on the way');
+    throw new WireError('a message was modified in transit');
   }
 
   #dispatch(message: Uint8Array): void {

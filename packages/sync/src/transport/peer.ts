@@ -77,7 +77,7 @@ export class Peer {
       !this.#isClosed &&
       (current === undefined || (!link.isDialled && replaces(link.facts!, current.facts!, seen)));
     if (!isWanted) {
-      link.close(CloseCode.duplicate, 'another connection of this pair is up');
+      link.close(CloseCode.duplicate, 'another connection to this peer is open');
       return;
     }
     this.#link = undefined;

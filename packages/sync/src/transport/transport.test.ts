@@ -214,7 +214,7 @@ test('a wrong secret, a foreign cluster, a wrong host and a stranger are refused
   const foreign = await refusal({ clusterId: 'c2' });
   expect(foreign.far).toContain('belongs to cluster c2, this dnode to cluster c1');
   const misled = await refusal({}, 3);
-  expect(misled.far).toMatch(/dialled dnode 3 at 127\.0\.0\.1:\d+ and reached dnode 2/);
+  expect(misled.far).toMatch(/tried to connect to dnode 3 at 127\.0\.0\.1:\d+ but reached dnode 2/);
   const stranger = await refusal({ self: { dnodeId: 9, endPoint: 'h9:6030' } });
   expect(stranger.far).toContain('dnode 9 (h9:6030) is not in the list of dnodes here');
 });
@@ -283,7 +283,7 @@ test('a replayed opening, and one that stops half-way, bring no connection', asy
         resolve(answer.toString('utf8'));
       });
     });
-  expect(await answerTo(upgrade)).toContain('came a second time');
+  expect(await answerTo(upgrade)).toContain('was replayed');
   const half = connect(b.port, '127.0.0.1', () => half.write(upgrade.subarray(0, 50)));
   a.transport.send(2, 2, [bytesOf('x')], 'live');
   await b.until(() => b.frames.length === 1);

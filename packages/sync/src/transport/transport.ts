@@ -127,7 +127,7 @@ export class Transport {
     for (const [id, peer] of this.#peers) {
       if (wanted.has(id)) continue;
       this.#peers.delete(id);
-      peer.close('this dnode is not in the list any more');
+      peer.close('this dnode is no longer in the dnode list');
     }
     for (const [id, address] of wanted) this.#peer(id).setAddress(address);
   }
@@ -178,8 +178,8 @@ export class Transport {
     this.#isClosed = true;
     clearInterval(this.#ticker);
     clearTimeout(this.#lazyTimer);
-    for (const peer of this.#peers.values()) peer.close('this dnode stops');
-    for (const link of this.#links) link.terminate('this dnode stops');
+    for (const peer of this.#peers.values()) peer.close('this dnode is stopping');
+    for (const link of this.#links) link.terminate('this dnode is stopping');
     await this.#acceptor.close();
   }
 
@@ -269,7 +269,7 @@ export class Transport {
     return {
       abort: () => {
         if (link === undefined) dialling.abort();
-        else if (link.facts === undefined) link.terminate('given up');
+        else if (link.facts === undefined) link.terminate('connection attempt abandoned');
       },
     };
   }

@@ -54,7 +54,7 @@ export function parseWords(message: Uint8Array, count: number): string[] {
   const reader = new ByteReader(message);
   reader.skip(HEADER_BYTES);
   const words = Array.from({ length: count }, () => reader.string());
-  if (reader.remaining > 0) throw new WireError('bytes behind a handshake');
+  if (reader.remaining > 0) throw new WireError('unexpected bytes after the handshake');
   return checked(reader, words);
 }
 

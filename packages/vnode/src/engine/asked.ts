@@ -79,7 +79,7 @@ export class Asked {
 /** What a query gets whose engine ended: nobody may try it again elsewhere, since it may be the cause. */
 export function endedUnder(what: string, cause: Error): TaosError {
   return new TaosError(ErrorCode.VND_MSG_NOT_PROCESSED, undefined, {
-    detail: `${what}, while this query ran in it`,
+    detail: `${what}, while running this query`,
     cause,
   });
 }

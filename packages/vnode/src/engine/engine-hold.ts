@@ -138,19 +138,19 @@ export class EngineHold {
   #servesAgain(vnodes: number): void {
     const { clock, logger } = this.#services;
     const tookMs = Math.round(clock.monotonic() - this.#startedAt);
-    logger.warn('VND', `engine ${this.#index} serves again, ${vnodes} vnodes after ${tookMs} ms`);
+    logger.warn('VND', `engine ${this.#index} recovered, ${vnodes} vnodes after ${tookMs} ms`);
   }
 
   /** The engine ended by itself. */
   #ended(cause: Error): void {
     if (this.#isEnding) return;
     const { clock, logger, onLost } = this.#services;
-    const what = `engine ${this.#index} ended: ${cause.message}`;
+    const what = `engine ${this.#index} exited: ${cause.message}`;
     const isHopeless = !this.#isOpen;
     const pauseMs = isHopeless ? Infinity : this.#pause.next(clock.monotonic() - this.#startedAt);
     logger.error(
       'VND',
-      `${what}; ${intention(pauseMs)}, ${this.#asked.streams} queries and ${this.#asked.calls} calls that it was busy with fail`,
+      `${what}; ${intention(pauseMs)}, ${this.#asked.streams} queries and ${this.#asked.calls} calls in progress failed`,
     );
     const unanswered = new NetworkError(ErrorCode.VND_APP_ERROR, true, what, cause);
     if (pauseMs === 0) this.#startAnew(unanswered);
@@ -183,5 +183,5 @@ export class EngineHold {
 /** What becomes of an engine that ended, for its line in the log. */
 function intention(pauseMs: number): string {
   if (pauseMs === Infinity) return 'its vnodes were not open yet';
-  return pauseMs === 0 ? 'it is started anew' : `it is started anew in ${pauseMs / 1000} s`;
+  return pauseMs === 0 ? 'restarting it' : `restarting it in ${pauseMs / 1000} s`;
 }

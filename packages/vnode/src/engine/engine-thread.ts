@@ -59,7 +59,7 @@ function watched(work: string, task: () => void): void {
 
 const scheduler: Scheduler = {
   soon: (task) => nodeScheduler.soon(() => watched('(background work)', task)),
-  later: (ms, task) => nodeScheduler.later(ms, () => watched('(what was due)', task)),
+  later: (ms, task) => nodeScheduler.later(ms, () => watched('(timers)', task)),
 };
 
 const place = { fs: nodeFileSystem, dataDir, keepDropped, reserveBytes };

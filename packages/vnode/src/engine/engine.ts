@@ -200,7 +200,7 @@ export class Engine {
     try {
       vnode.close();
     } catch (error) {
-      logger.warn('VND', `vgId:${config.vgId}, not closed well: ${String(error)}`);
+      logger.warn('VND', `vgId:${config.vgId}, not closed cleanly: ${String(error)}`);
     }
     const { failure } = replica;
     const successor = failure instanceof SupersededError ? failure.successor : undefined;
@@ -216,9 +216,9 @@ export class Engine {
     const vgroup = `vgId:${config.vgId}`;
     try {
       replaceVnode(place, config, successor);
-      logger.warn('VND', `${vgroup}, begins anew from its master; the old copy is in vnode_bak/`);
+      logger.warn('VND', `${vgroup}, resyncing from its master; the old copy is in vnode_bak/`);
     } catch (error) {
-      logger.error('VND', `${vgroup}, does not begin anew yet: ${String(error)}`); // a full disk
+      logger.error('VND', `${vgroup}, cannot resynchronize yet: ${String(error)}`); // a full disk
     }
   }
 
@@ -281,7 +281,7 @@ export class Engine {
     }
     if (!vnode.isOverfull) return;
     throw new TaosError(ErrorCode.VND_IS_FULL, undefined, {
-      detail: `${vnode.store.memoryBytes} bytes wait to be written to files`,
+      detail: `${vnode.store.memoryBytes} bytes are waiting to be flushed`,
     });
   }
 

@@ -77,7 +77,7 @@ test('it waits for one that catches up, asks again when a handover came to nothi
   replica.begin().pass(1000).pass(4000);
   expect(replica).toMatchObject({ isOver: false, transferring: undefined });
   expect(replica.messages).toEqual([
-    'vgId:2, the stop waits for replica 2 (syncing, 6 versions behind) or replica 3 (offline, 1 versions behind)',
+    'vgId:2, shutdown is waiting for replica 2 (syncing, 6 versions behind) or replica 3 (offline, 1 versions behind)',
   ]);
   replica.peers = [peer(2, 'slave', 10), peer(3, 'offline', 9)];
   for (let i = 0; i < 2; i++) {
@@ -92,7 +92,7 @@ test('it gives up after a while, and names what only this replica has', () => {
   replica.peers = [peer(2, 'offline', 9)];
   expect(replica.begin().pass(14_900).isOver).toBe(false);
   expect(replica.pass(100).isOver).toBe(true);
-  expect(replica.messages.at(-1)).toContain('only it surely has versions 10 to 10');
+  expect(replica.messages.at(-1)).toContain('it may have the only copy of versions 10 to 10');
 });
 
 test('nobody is waited for where nobody answers and nothing is owed, nor by a slave', () => {

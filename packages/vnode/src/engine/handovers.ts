@@ -94,7 +94,10 @@ export class Handovers {
     if (leaving.isReported) return;
     leaving.isReported = true;
     const { vgId, replica } = leaving;
-    this.#services.logger.info('SYN', `vgId:${vgId}, the stop waits for ${waitedFor(replica)}`);
+    this.#services.logger.info(
+      'SYN',
+      `vgId:${vgId}, shutdown is waiting for ${waitedFor(replica)}`,
+    );
   }
 
   #giveUp({ vgId, replica }: Leaving): void {
@@ -105,7 +108,7 @@ export class Handovers {
     else
       logger.error(
         'SYN',
-        `${whom}: start this dnode again before others go, only it surely has versions ${replica.commit + 1} to ${owedVersion}`,
+        `${whom}: restart this dnode before stopping others, it may have the only copy of versions ${replica.commit + 1} to ${owedVersion}`,
       );
   }
 }

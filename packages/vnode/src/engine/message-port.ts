@@ -8,7 +8,7 @@ export function engineAt(port: MessagePort): EnginePort {
   return {
     post: (message, transfer) => port.postMessage(message, transfer as ArrayBuffer[]),
     listen: (receive) => void port.on('message', (message: FromEngine) => receive(message)),
-    onGone: (gone) => void port.on('close', () => gone(new Error('its thread is gone'))),
+    onGone: (gone) => void port.on('close', () => gone(new Error('its thread has exited'))),
     terminate: async () => port.close(),
   };
 }

@@ -33,7 +33,7 @@ const WAITING_BYTES_MAX = 128 * 1024 * 1024;
 
 function tooMuchWaits(bytes: number): TaosError {
   return new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, {
-    detail: `${bytes} bytes of writes wait for a vnode's engine, which is busy: write slower, or again in a moment`,
+    detail: `${bytes} bytes of writes are queued for a busy vnode engine: reduce the write rate or retry`,
   });
 }
 

@@ -97,7 +97,7 @@ export class EngineReplication {
   get dnodeId(): number {
     if (this.#dnodeId !== undefined) return this.#dnodeId;
     throw new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
-      detail: 'which dnode this is is not known yet',
+      detail: 'the dnode id is not known yet',
     });
   }
 

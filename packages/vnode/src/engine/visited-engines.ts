@@ -40,7 +40,7 @@ export class VisitedEngines {
     port.listen((message) => receive(visited, message));
     port.onGone((cause) => {
       if (this.#engines[engine] === visited) this.#engines[engine] = undefined;
-      const why = `engine ${engine} ended: ${cause.message}`;
+      const why = `engine ${engine} exited: ${cause.message}`;
       const error = new NetworkError(ErrorCode.VND_APP_ERROR, true, why, cause);
       visited.outbox.fail(error, new NetworkError(ErrorCode.VND_APP_ERROR, false, why, cause));
       visited.asked.fail(error, endedUnder(why, cause));

@@ -34,7 +34,7 @@ export function checkVnode(
     configFinding(fs, folder, config instanceof CorruptionError ? config : undefined),
   ];
   const state = damageOfState(fs, folder);
-  if (state !== undefined) findings.push(findingOf('replica', state, 'who has the other copies'));
+  if (state !== undefined) findings.push(findingOf('replica', state, 'the replica membership'));
   const missing = lostManifest(fs, folder);
   const store = fs.exists(`${folder}/tsdb`)
     ? checkStore(fs, `${folder}/tsdb`, onFile)
@@ -187,7 +187,7 @@ function metaFindings(
       findingOf(
         'meta',
         new CorruptionError(path, 0, what),
-        `tables made in ${meta.loader.version + 1} to ${committed}`,
+        `tables created in ${meta.loader.version + 1} to ${committed}`,
       ),
     );
   }

@@ -30,6 +30,6 @@ export function lostLog(
     !fs.exists(dir) ||
     !fs.list(dir).some((name) => name.endsWith('.log') || name.endsWith('.log.cut'));
   return isLost
-    ? new CorruptionError(dir, 0, `the log after version ${committedVersion} is missing`)
+    ? new CorruptionError(dir, 0, `the WAL after version ${committedVersion} is missing`)
     : undefined;
 }

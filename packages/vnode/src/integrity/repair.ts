@@ -89,7 +89,7 @@ function repairConfig(
   }
   if (fs.exists(`${folder}/${CONFIG}`)) report.aside.push(copyAside(fs, `${folder}/${CONFIG}`));
   writeConfigFile(fs, folder, configOfMnode);
-  report.done.push(`${folder}/${CONFIG} written anew as the mnode knows it`);
+  report.done.push(`${folder}/${CONFIG} rewritten from the mnode's metadata`);
   return configOfMnode;
 }
 
@@ -104,8 +104,8 @@ function mendStore({ fs, folder }: VnodeToRepair, config: VnodeConfig, report: R
   for (const damage of mended.lost)
     report.lost.push(`${damage.file}: ${storeLossText(damage, names)} (${damage.what})`);
   if (mended.isManifestNew)
-    report.done.push(`${folder}/tsdb/manifest made anew of the segment files`);
-  else report.done.push(`${folder}/tsdb: what can be read is in new segment files`);
+    report.done.push(`${folder}/tsdb/manifest rebuilt from the segment files`);
+  else report.done.push(`${folder}/tsdb: readable data copied to new segment files`);
 }
 
 /** What meta knows of deleted rows, by table. */
@@ -126,7 +126,7 @@ function mendMeta(
   const mended = repairLog(fs, path, firstInFolder(fs, path));
   if (mended !== undefined) {
     report.aside.push(...mended.aside);
-    report.done.push(`${path}: whole records before the bad place kept`);
+    report.done.push(`${path}: kept the complete records before the damage`);
   }
   if (readMeta(fs, folder).error !== undefined) {
     for (const name of fs.list(path))
@@ -142,19 +142,19 @@ function mendMeta(
       logFirst <= known + 1 ? replayChanges(fs, folder, metaStore, store.committedVersion) : known;
     if (reached >= store.committedVersion) {
       metaStore.save(store.committedVersion);
-      report.done.push(`${path}: changes after version ${known} taken from the log`);
+      report.done.push(`${path}: changes after version ${known} recovered from the WAL`);
       return;
     }
     if (metaStore.meta.tables.size === 0 && store.tidEnd > 1) {
       report.failed.push(
-        `${path}: no table is known any more, and the log begins at ${logFirst}: restore the vnode from a backup, or drop the database`,
+        `${path}: all table definitions are lost, and the WAL begins at ${logFirst}: restore the vnode from a backup, or drop the database`,
       );
       return;
     }
     metaStore.rebase(store.committedVersion, store.tidEnd);
     const range = versionsText(reached + 1, store.committedVersion);
     report.lost.push(
-      `${path}: changes in ${range}: tables made then answer "Invalid table ID" until they are dropped and made again; tags set then have their old values`,
+      `${path}: changes in ${range}: tables created in that range return "Invalid table ID" until they are dropped and recreated; tags set in that range keep their old values`,
     );
   } finally {
     metaStore.close();
@@ -184,6 +184,6 @@ function mendLog({ fs, folder }: VnodeToRepair, committedVersion: number, report
   report.aside.push(...mended.aside);
   const { lost } = mended;
   if (lost === undefined)
-    report.done.push(`${path}: damage in versions that are in files already, taken out`);
+    report.done.push(`${path}: removed damaged versions that were already flushed`);
   else report.lost.push(`${path}: ${versionsText(lost.firstVersion, lost.lastVersion)}`);
 }

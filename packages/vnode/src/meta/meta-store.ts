@@ -92,14 +92,14 @@ export class MetaStore {
     const log = this.#openLog();
     try {
       if (log.lastVersion < this.#sound)
-        throw new CorruptionError(folder, 0, 'changes of tables that were saved are gone');
+        throw new CorruptionError(folder, 0, 'saved table changes are missing');
       log.truncateAfter(this.#sound);
     } catch (error) {
       log.close();
       throw error;
     }
     this.#log = log;
-    this.#logger.warn('VND', `${folder}: written anew after the disk had failed`);
+    this.#logger.warn('VND', `${folder}: rewritten after a disk failure`);
   }
 
   #load(folder: string): MetaLoader {
@@ -146,7 +146,7 @@ export class MetaStore {
       this.#changesBytesMax = this.#changesBytes + this.#changesBytesMin;
       this.#logger.warn(
         'VND',
-        `no new checkpoint of tables and tags, later again: ${String(error)}`,
+        `checkpoint of tables and tags failed, will retry: ${String(error)}`,
       );
     }
   }

@@ -201,6 +201,6 @@ function typesByColId(schema: Schema): Uint8Array {
 /** Refusal of something about a table that this vnode does not have. */
 export function unknownTable(uid: number): TaosError {
   return new TaosError(ErrorCode.TDB_INVALID_TABLE_ID, undefined, {
-    detail: `this vnode has no table with uid ${uid}; it was dropped, or not made yet`,
+    detail: `this vnode has no table with uid ${uid}; it was dropped, or not created yet`,
   });
 }

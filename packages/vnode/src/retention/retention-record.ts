@@ -24,7 +24,7 @@ export function decodeRetention(payload: Uint8Array): RetentionRecord {
   const [believed, lead, leadUptime] = [reader.f64(), reader.f64(), reader.f64()];
   const count = reader.f64();
   if (reader.error !== undefined || payload.length !== 32 + count * 8)
-    throw new CorruptionError('retention record', 0, 'its length is not what it says');
+    throw new CorruptionError('retention record', 0, 'length mismatch');
   const partitions = Array.from({ length: count }, () => reader.f64());
   return { time: { believed, lead, leadUptime }, partitions };
 }

@@ -164,7 +164,7 @@ export class Retention {
     const day = new Date(time.believed).toISOString().slice(0, 10);
     logger.info(
       'VND',
-      `vgId:${config.vgId}, partitions ${partitions.join(', ')} are older than keep ${options.keep[2]} on ${day}: their files go to removed/`,
+      `vgId:${config.vgId}, partitions ${partitions.join(', ')} are older than keep ${options.keep[2]} on ${day}: moving their files to removed/`,
     );
   }
 }
