@@ -6,7 +6,7 @@
  */
 import { statfs } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
-import { availableParallelism, freemem, totalmem } from 'node:os';
+import { systemResources } from '@tdnode/common';
 import { afterEach, expect, test } from 'vitest';
 import { TestCluster, sql, until } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
@@ -16,7 +16,7 @@ const BATCH = 100;
 const BEGIN = 1_600_000_000_000;
 const FILLER = 'x'.repeat(500);
 /** What `maxVgroupsPerDb 0` means on one dnode here. */
-const DEFAULT_VGROUPS = Math.max(2, availableParallelism());
+const DEFAULT_VGROUPS = Math.max(2, systemResources().cores());
 
 let cluster = new TestCluster();
 afterEach(() => cluster.dispose());
@@ -136,7 +136,7 @@ test.each([
   {
     name: 'the defaults',
     settings: {},
-    rule: { min: 1000, step: 1000, max: 3 * availableParallelism() },
+    rule: { min: 1000, step: 1000, max: 3 * systemResources().cores() },
   },
   {
     name: 'six vgroups of 100, then steps of 100',
@@ -167,7 +167,8 @@ function points(percent: number): number {
 /** Memory and disk of this machine as points; cpu comes and goes. */
 async function lastingPoints({ dataDir }: Taosd): Promise<number> {
   const { blocks, bavail } = await statfs(dataDir);
-  return points(100 * (1 - freemem() / totalmem())) + points(100 * (1 - bavail / blocks));
+  const { availableBytes, totalBytes } = systemResources().memory();
+  return points(100 * (1 - availableBytes / totalBytes)) + points(100 * (1 - bavail / blocks));
 }
 
 /** Checks every value of `show scores` against dnodes, mnodes, vgroups, and this machine. */
@@ -183,7 +184,7 @@ async function checkScores(weight: number): Promise<void> {
   for (const [i, row] of scores.entries()) {
     const [id, system, custom, module, vnode, total, openVnodes, cores, state] = row;
     const held = vgroups.filter((vgroup) => vgroup[4] === id).length;
-    expect([openVnodes, cores, state]).toEqual([held, availableParallelism(), 'ready']);
+    expect([openVnodes, cores, state]).toEqual([held, systemResources().cores(), 'ready']);
     expect([dnodes[i]![2], dnodes[i]![3]]).toEqual([openVnodes, cores]);
     expect(custom).toBe(0);
     expect(module).toBeCloseTo(mnodes.includes(id) ? weight / Number(cores) : 0, 4);

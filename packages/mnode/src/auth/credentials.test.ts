@@ -1,6 +1,7 @@
 /** Logging in: right and wrong passwords, what is remembered and when it is forgotten. */
 import { expect, test } from 'vitest';
 import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
+import { hashPassword, writeHash } from './password.ts';
 
 test('root logs in, the internal users never do, and unknown users cannot be told from wrong passwords', async () => {
   const { mnode } = await openHarness();
@@ -66,4 +67,13 @@ test('users survive a restart', async () => {
   // `alter local` would switch everybody's log off.
   for (const sql of ['create database d', 'alter local resetlog', 'alter local debugFlag 1'])
     expect((await answerOf(again.mnode, sql, session)).code, sql).toBe(771);
+});
+
+test('only root may set a password by its hash', async () => {
+  const { mnode } = await openHarness();
+  await answerOf(mnode, "create user u pass 'one'");
+  const sql = `alter user u pass '${writeHash(await hashPassword('two'))}'`;
+  expect((await answerOf(mnode, sql, { ...rootSession, user: 'u' })).code).toBe(512);
+  await answerOf(mnode, sql);
+  expect(await mnode.authenticate('u', 'two')).toMatchObject({ name: 'u' });
 });
