@@ -4,7 +4,7 @@ import { CorruptionError, ErrorCode, TaosError, errorHttpStatus } from '@tdnode/
 import { isFromBrowser } from '@tdnode/taosc';
 import { JSON_TYPE, errorAnswer, errorAnswer3 } from './json/envelope.ts';
 
-/** Bytes of `X-Taos-Detail` at most. */
+/** Characters of a detail in `X-Taos-Detail` at most, before escaping. */
 const MAX_DETAIL = 512;
 
 /** Headers of every answer of this type, as name and value in turn. */
@@ -76,10 +76,27 @@ export function asTaosError(error: unknown): TaosError {
   return new TaosError(ErrorCode.RPC_APP_ERROR, undefined, options);
 }
 
-/** One line of UTF-8, bounded; control characters, which a statement may have, would end the header. */
+/**
+ * One bounded line of ASCII, since clients decode headers as Latin-1: other characters become `\uXXXX`, and control characters,
+ * which would end the header, `?`. The position is given once, at the end.
+ */
 function detailOf(error: TaosError): string {
   if (error.detail === undefined) return '';
   const place = error.position === undefined ? '' : ` (at ${error.position})`;
-  const line = `${error.detail.slice(0, MAX_DETAIL)}${place}`.replaceAll(/\p{Cc}|\p{Cs}/gu, '?');
-  return Buffer.from(line).toString('latin1');
+  const detail =
+    error.position === undefined
+      ? error.detail
+      : error.detail.replace(` at character ${error.position + 1}`, '');
+  return `${detail.slice(0, MAX_DETAIL)}${place}`
+    .replaceAll(/\p{Cc}|\p{Cs}/gu, '?')
+    .replaceAll('…', '...')
+    .replaceAll(/[^ -~]/gu, escaped);
+}
+
+/** A character as JSON escapes, one per UTF-16 code unit. */
+function escaped(character: string): string {
+  return character
+    .split('')
+    .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+    .join('');
 }

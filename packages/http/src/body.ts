@@ -66,18 +66,19 @@ export function discardBody(request: IncomingMessage): void {
 export function unpackBody(request: IncomingMessage, body: Buffer): Buffer | Promise<Buffer> {
   const encoding = request.headers['content-encoding'];
   if (encoding === undefined || encoding === 'identity') return body;
-  if (!/^(x-)?gzip$/iu.test(encoding)) throw unreadable(`Content-Encoding ${encoding} is unknown`);
+  if (!/^(x-)?gzip$/iu.test(encoding))
+    throw unreadable(`Content-Encoding ${encoding} is not supported`);
   return new Promise((resolve, reject) => {
     gunzip(body, { maxOutputLength: MAX_BODY_BYTES }, (error, unpacked) => {
       if (error === null) resolve(unpacked);
       else if ('code' in error && error.code === 'ERR_BUFFER_TOO_LARGE') reject(tooLarge());
-      else reject(unreadable('the gzip body is cut or damaged'));
+      else reject(unreadable('the gzip body is truncated or corrupt'));
     });
   });
 }
 
 function tooLarge(): TaosError {
-  const detail = `at most ${MAX_BODY_BYTES} bytes are taken, before and after unpacking`;
+  const detail = `the body is limited to ${MAX_BODY_BYTES} bytes, before and after decompression`;
   return new TaosError(ErrorCode.HTTP_REQUSET_TOO_BIG, undefined, { detail });
 }
 

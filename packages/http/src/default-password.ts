@@ -12,6 +12,6 @@ export function refuseDefaultPassword(
   if (user !== ROOT_USER || password !== DEFAULT_PASSWORD || isLocal(request)) return;
   throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {
     detail:
-      "root's password is the default one, which REST takes from this host only (restDefaultPassword 0): alter user root pass 'a better one'",
+      "root has the default password, which REST accepts only from this host (restDefaultPassword 0): alter user root pass 'a better one'",
   });
 }

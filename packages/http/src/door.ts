@@ -213,7 +213,7 @@ export class Door {
       await stream.send(result, format);
     } catch (error) {
       if (!stream.hasBegun) throw error;
-      this.#options.logger.error('HTP', `an answer broke in the middle: ${describe(error)}`);
+      this.#options.logger.error('HTP', `a response failed midway: ${describe(error)}`);
       response.destroy();
     }
   }
@@ -260,7 +260,7 @@ export class Door {
 }
 
 function foreignForm({ headers }: IncomingMessage): TaosError {
-  const detail = `a page of ${headers.origin ?? 'another site'} sends a password that it did not ask for`;
+  const detail = `cross-site request from ${headers.origin ?? 'another site'} with a password supplied by the browser`;
   return new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, { detail });
 }
 

@@ -10,7 +10,7 @@ const refusals: Readonly<Record<string, readonly [status: string, code: number, 
   ERR_HTTP_REQUEST_TIMEOUT: [
     '408 Request Timeout',
     ErrorCode.HTTP_PARSE_END_FAILED,
-    'the request did not arrive in time',
+    'the request timed out',
   ],
   HPE_HEADER_OVERFLOW: [
     '431 Request Header Fields Too Large',
@@ -20,14 +20,18 @@ const refusals: Readonly<Record<string, readonly [status: string, code: number, 
   HPE_INVALID_HEADER_TOKEN: [
     '400 Bad Request',
     ErrorCode.HTTP_PARSE_HEADER_KEY_FAILED,
-    'a header has a character that may not stand there, such as a blank before its colon',
+    'a header contains an invalid character, such as a space before its colon',
   ],
 };
 
 function refusalOf(error: NodeJS.ErrnoException): (typeof refusals)[string] {
   const known = refusals[error.code ?? ''];
   if (known !== undefined) return known;
-  return ['400 Bad Request', ErrorCode.HTTP_PARSE_ERROR_STATE, `this is no HTTP: ${error.message}`];
+  return [
+    '400 Bad Request',
+    ErrorCode.HTTP_PARSE_ERROR_STATE,
+    `invalid HTTP request: ${error.message}`,
+  ];
 }
 
 /** Answers what is not HTTP, or came too slowly, says so in the log, and closes. */
@@ -43,7 +47,7 @@ export function refuse(error: NodeJS.ErrnoException, socket: Socket, log: RareLo
 export function refusePlain(socket: Socket, log: RareLog): void {
   socket.on('error', () => socket.destroy());
   socket.resume();
-  const why = 'this port speaks TLS only (restfulTls require): say https instead of http';
+  const why = 'this port requires TLS (restfulTls require): use https instead of http';
   end(socket, ['426 Upgrade Required', ErrorCode.HTTP_PARSE_ERROR_STATE, why], log);
 }
 

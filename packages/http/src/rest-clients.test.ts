@@ -51,7 +51,7 @@ test('what Node takes for no HTTP is refused with a reason, and in the log', asy
   const [head, body] = (await until(socket, () => false)).split('\r\n\r\n');
   expect(head).toMatch(/^HTTP\/1\.1 400/u);
   expect(JSON.parse(body!)).toMatchObject({ status: 'error', code: 0x112e });
-  expect(warnings.at(-1)).toContain('a blank before its colon');
+  expect(warnings.at(-1)).toContain('a space before its colon');
 });
 
 test('no Host header, and an absolute URL, are taken', async () => {

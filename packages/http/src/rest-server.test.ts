@@ -85,8 +85,7 @@ test('an acknowledgement is one short answer with its length', async () => {
 test('what helps comes as a header, harmless', async () => {
   const { status, headers } = await ask('nonsense');
   expect(status).toBe(400);
-  const detail = Buffer.from(String(headers['x-taos-detail']), 'latin1').toString();
-  expect(detail).toBe('near "nonsense?" ü (at 7)');
+  expect(headers['x-taos-detail']).toBe('near "nonsense?" \\u00fc... (at 7)');
 });
 
 test('the connection outlives a refusal', async () => {

@@ -49,7 +49,7 @@ export class Sockets {
 
   /** Tells all clients that the server stops. */
   end(): void {
-    for (const client of this.#server.clients) client.close(GOING_AWAY, 'this dnode stops');
+    for (const client of this.#server.clients) client.close(GOING_AWAY, 'this dnode is stopping');
   }
 
   /** Cuts off who has not left. */

@@ -95,7 +95,7 @@ test('where TLS is required a plain request gets a sentence and is not looked at
   socket.write(post('insert into t values (now, 1)'));
   const answer = await until(socket, () => false);
   expect(answer).toMatch(/^HTTP\/1\.1 426 Upgrade Required/u);
-  expect(answer).toContain('say https instead of http');
+  expect(answer).toContain('use https instead of http');
   expect(await secure(port, 'insert into t values (now, 1)')).toContain('"status":"succ"');
 });
 

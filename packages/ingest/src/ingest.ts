@@ -90,7 +90,7 @@ export class Ingest {
       const listener = new StatsdListener({ ...shared, port: statsd, db: STATSD_DB, clock });
       logger.info(
         'HTP',
-        `StatsD is taken on ${host}:${await listener.listen()}, without a password`,
+        `StatsD listening on ${host}:${await listener.listen()}, without authentication`,
       );
       this.#listeners.push(listener);
     }
@@ -98,7 +98,7 @@ export class Ingest {
       const listener = new TelnetListener({ ...shared, port: telnet, db: TELNET_DB });
       logger.info(
         'HTP',
-        `OpenTSDB lines are taken on ${host}:${await listener.listen()}, without a password`,
+        `OpenTSDB telnet listening on ${host}:${await listener.listen()}, without authentication`,
       );
       this.#listeners.push(listener);
     }

@@ -46,9 +46,9 @@ export class HeldMeter {
       thread === 'main'
         ? 'the main thread'
         : thread === 'door'
-          ? 'a door thread'
+          ? 'an HTTP worker'
           : 'an engine thread';
-    this.#log.warn(thread, `${which} was held for ${Math.round(ms)} ms by ${what}`);
+    this.#log.warn(thread, `${which} was blocked for ${Math.round(ms)} ms by ${what}`);
   }
 
   /** The counts of both kinds of threads. */
@@ -63,7 +63,7 @@ export class HeldMeter {
 
 /** Statements may hold passwords; other work has a name of our own. */
 function wordsOf(by: HeldThread['by']): string {
-  if (by === '') return 'something between statements';
+  if (by === '') return 'work between statements';
   if (typeof by !== 'string') return recordedText(by, QUOTED_BYTES);
   return by.startsWith('(') ? by.slice(1, -1) : recordedText(Buffer.from(by), QUOTED_BYTES);
 }

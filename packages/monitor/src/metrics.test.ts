@@ -105,7 +105,7 @@ test('what held a thread is counted, and named without passwords', async () => {
   ])
     expect(text.split('\n')).toContain(line);
   expect(lines).toEqual([
-    'the main thread was held for 300 ms by create user (27 bytes, left out: it may hold a password)',
-    'an engine thread was held for 60 ms by background work',
+    'the main thread was blocked for 300 ms by create user (27 bytes, omitted: it may hold a password)',
+    'an engine thread was blocked for 60 ms by background work',
   ]);
 });

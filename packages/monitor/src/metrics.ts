@@ -109,13 +109,10 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   registerDoorThreads(registry, sources);
   registerStatements(registry, sources.meter);
   registry.registerMetric(
-    histogram(
-      'tdnode_thread_held_seconds',
-      'Pieces of work that held a thread for 25 ms or more',
-      () =>
-        sources.held
-          .counts()
-          .map((one) => ({ ...one, label: { thread: one.thread }, bounds: heldBounds })),
+    histogram('tdnode_thread_held_seconds', 'Tasks that blocked a thread for 25 ms or more', () =>
+      sources.held
+        .counts()
+        .map((one) => ({ ...one, label: { thread: one.thread }, bounds: heldBounds })),
     ),
   );
   const fillVnodes = registerVnodes(registry);
@@ -165,10 +162,10 @@ function registerDnode(registry: Registry, sources: MetricsSources): void {
 
 /** Name behind `tdnode_`, help, and which figure it is. */
 const workGauges = [
-  ['connections', 'Clients of this dnode that were heard of lately', 'connections'],
-  ['queries_running', 'Queries that this dnode coordinates now', 'queries'],
-  ['query_memory_bytes', 'Memory that queries hold, of queryBufferSize', 'memoryBytes'],
-  ['query_disk_bytes', 'Disk on which queries sort, of maxTmpDirGB', 'diskBytes'],
+  ['connections', 'Recently active clients of this dnode', 'connections'],
+  ['queries_running', 'Running queries coordinated by this dnode', 'queries'],
+  ['query_memory_bytes', 'Memory used by queries, limited by queryBufferSize', 'memoryBytes'],
+  ['query_disk_bytes', 'Disk space used by sorts that spill, limited by maxTmpDirGB', 'diskBytes'],
 ] as const;
 
 function registerLogins(registry: Registry, sources: MetricsSources): void {
@@ -205,7 +202,7 @@ function registerDoorThreads(registry: Registry, sources: MetricsSources): void 
   registry.registerMetric(
     new Gauge({
       name: 'tdnode_door_connections',
-      help: 'Open REST connections by door thread (httpWorkers)',
+      help: 'Open REST connections by HTTP worker (httpWorkers)',
       labelNames: ['door'],
       registers: [],
       collect() {
@@ -218,9 +215,9 @@ function registerDoorThreads(registry: Registry, sources: MetricsSources): void 
 
 /** Name behind `tdnode_`, help, and which count it is. */
 const doorCounters = [
-  ['points_total', 'Points stored by line protocol and the other doors', 'points'],
-  ['points_refused_total', 'Points that these doors refused', 'refusedPoints'],
-  ['series_refused_total', 'New series beyond smlMaxSeries', 'refusedSeries'],
+  ['points_total', 'Points stored by line protocol and the other schemaless protocols', 'points'],
+  ['points_refused_total', 'Points rejected by the schemaless protocols', 'refusedPoints'],
+  ['series_refused_total', 'New series rejected by smlMaxSeries', 'refusedSeries'],
 ] as const;
 
 function registerDoors(registry: Registry, sources: MetricsSources): void {
@@ -243,7 +240,7 @@ function registerStatements(registry: Registry, meter: StatementMeter): void {
   registry.registerMetric(
     histogram(
       'tdnode_statement_duration_seconds',
-      'Time from the coming of a statement to its last row, by kind',
+      'Time from the arrival of a statement to its last row, by kind',
       () =>
         meter.counts().map((one) => ({ ...one, label: { kind: one.kind }, bounds: latencyBounds })),
     ),
@@ -251,7 +248,7 @@ function registerStatements(registry: Registry, meter: StatementMeter): void {
   registry.registerMetric(
     new Counter({
       name: 'tdnode_statements_total',
-      help: 'Statements that are over, by kind and result',
+      help: 'Completed statements, by kind and result',
       labelNames: ['kind', 'result'],
       registers,
       collect() {
@@ -266,7 +263,7 @@ function registerStatements(registry: Registry, meter: StatementMeter): void {
   registry.registerMetric(
     new Counter({
       name: 'tdnode_statement_rows_total',
-      help: 'Rows written or answered, by kind of statement',
+      help: 'Rows written or returned, by kind of statement',
       labelNames: ['kind'],
       registers,
       collect() {
@@ -285,24 +282,24 @@ const vnodeGauges: readonly (readonly [
 ])[] = [
   ['tables', 'Tables', ({ tables }) => tables],
   ['rows', 'Rows in memory and files; rows in both count twice', ({ rows }) => rows],
-  ['memory_bytes', 'Rows that wait to be written to files', ({ memoryBytes }) => memoryBytes],
+  ['memory_bytes', 'Rows in the memtable, not yet flushed', ({ memoryBytes }) => memoryBytes],
   ['file_bytes', 'Segment files', ({ fileBytes }) => fileBytes],
-  ['log_records', 'Records that the log keeps', ({ logRecords }) => logRecords],
-  ['commits', 'Commits to files since the start', ({ commits }) => commits],
+  ['log_records', 'Records retained in the WAL', ({ logRecords }) => logRecords],
+  ['commits', 'Memtable flushes since startup', ({ commits }) => commits],
   [
     'last_commit_seconds',
-    'Time that the last commit took',
+    'Duration of the last flush',
     ({ lastCommitMs }) => seconds(lastCommitMs),
   ],
-  ['version', 'The last version that was applied', ({ version }) => version],
-  ['log_version', 'The last version in the log', ({ replication }) => replication.lastVersion],
+  ['version', 'Last applied version', ({ version }) => version],
+  ['log_version', 'Last version in the WAL', ({ replication }) => replication.lastVersion],
   [
     'commit_version',
-    "The last version that is the vgroup's for ever, as far as is known here",
+    'Last committed version known to this replica',
     ({ replication }) => replication.commit,
   ],
-  ['lag_versions', "Versions known to be the vgroup's that are not applied here yet", lagOf],
-  ['term', 'The election number', ({ replication }) => replication.term],
+  ['lag_versions', 'Committed versions not yet applied on this replica', lagOf],
+  ['term', 'Current Raft term', ({ replication }) => replication.term],
 ];
 
 function lagOf({ replication, version }: VnodeStats): number {

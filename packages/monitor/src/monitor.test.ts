@@ -127,7 +127,7 @@ test('events that are too many are counted, not kept', async () => {
   const [, events] = await bench.interval();
   expect(events).not.toContain("'VND event 49'");
   expect(events).toContain("'VND event 50'");
-  expect(events).toContain('MON 50 events were too many');
+  expect(events).toContain('MON 50 events exceeded the limit');
   await bench.monitor.close();
 });
 

@@ -159,7 +159,7 @@ export class Monitor {
   async #writeQueues(writer: Writer): Promise<void> {
     const events = this.#events.take();
     if (events.lost > 0) {
-      const text = `MON ${events.lost} events were too many and are in the log file only`;
+      const text = `MON ${events.lost} events exceeded the limit and are only in the log file`;
       events.items.push({ atMs: this.#options.clock.now(), level: 2, text });
     }
     if (events.items.length > 0) await this.#execute(eventStatement(writer, events.items));
@@ -189,10 +189,7 @@ export class Monitor {
     const { service } = this.#target!;
     this.#waitsSince = clock.monotonic();
     const complaint = setTimeout(() => {
-      logger.error(
-        'MON',
-        `the monitor hangs, nothing has come of: ${sql.slice(0, NAMED_CHARACTERS)}`,
-      );
+      logger.error('MON', `the monitor is stalled on: ${sql.slice(0, NAMED_CHARACTERS)}`);
     }, HANGS_MS).unref();
     try {
       await service.execute(Buffer.from(sql), {

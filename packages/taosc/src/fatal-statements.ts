@@ -52,7 +52,7 @@ export class FatalStatements {
     const leftMs = this.refusedMs(text);
     if (leftMs === 0) return;
     throw new TaosError(ErrorCode.VND_MSG_NOT_PROCESSED, undefined, {
-      detail: `a vnode's engine ended while this statement ran, so it is refused for another ${Math.ceil(leftMs / 1000)} s; one that differs only in numbers and strings counts as the same: group by less, or ask for fewer columns`,
+      detail: `a vnode engine crashed while running this statement, so it is refused for another ${Math.ceil(leftMs / 1000)} s, even with different literals: use fewer groups or columns`,
     });
   }
 

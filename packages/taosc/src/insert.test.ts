@@ -479,7 +479,7 @@ test('when a vgroup fails the error says what is stored', async () => {
   world.broken.add(3);
   const error = await insert(sql).catch((thrown: unknown) => thrown);
   expect(error).toMatchObject({ code: ErrorCode.VND_NO_WRITE_AUTH });
-  expect((error as TaosError).detail).toContain('8 of 10 rows are stored, not those of vgroup 3');
+  expect((error as TaosError).detail).toContain('8 of 10 rows are stored; those for vgroup 3');
 });
 
 test('a table that comes back with other columns is one table', async () => {

@@ -111,7 +111,7 @@ function failureOf(
   if (failed.length === 0) return undefined;
   const { error } = failed.find((one) => !isStale(one.error)) ?? failed[0]!;
   const vgroups = failed.map((one) => one.part.vgId).join(', ');
-  const count = `${stored} of ${result.affectedRows} rows are stored, not those of vgroup ${vgroups}`;
+  const count = `${stored} of ${result.affectedRows} rows are stored; those for vgroup ${vgroups} are not`;
   return new TaosError(error.code, error.message, {
     detail: error.detail === undefined ? count : `${count}: ${error.detail}`,
     cause: error,

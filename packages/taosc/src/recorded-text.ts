@@ -41,5 +41,5 @@ export function recordedText(sql: Uint8Array, maxBytes: number): string {
       .replaceAll(/\p{Cc}+/gu, ' ')
       .replace(ANOTHER, '; …');
   const what = kind === 'other' ? 'a statement' : `${kind} ${object === 'user' ? 'user' : '…'}`;
-  return `${what} (${sql.length} bytes, left out: it may hold a password)`;
+  return `${what} (${sql.length} bytes, omitted: it may hold a password)`;
 }

@@ -63,9 +63,9 @@ export function requirePassword(statement: Statement, password: string): void {
   const isAboutLogins = ABOUT_LOGINS.has(statement.kind);
   if (!isAboutLogins && !admitsHost(statement)) return;
   if (tokenOwner(password) === undefined) return;
-  const what = isAboutLogins ? 'users and tokens are changed' : 'dnodes are let in';
+  const what = isAboutLogins ? 'managing users and tokens' : 'adding dnodes';
   throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
-    detail: `${what} by who logs in with a password, not with a token`,
+    detail: `${what} requires a password login, not a token`,
   });
 }
 

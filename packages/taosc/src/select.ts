@@ -241,7 +241,7 @@ async function readMetadata(
   for (const { db = session.db, name } of tablesOf(statement)) {
     if (db === undefined)
       throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
-        detail: `no database is chosen for ${name}: say use, or write db.${name}`,
+        detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
       });
     const names = namesByDb.get(db);
     if (names === undefined) namesByDb.set(db, new Set([name]));
@@ -280,6 +280,6 @@ function precisionOf(databases: ReadonlyMap<string, DbMeta>): Precision {
   if (other === undefined) return precision;
   throw invalidOperation(
     'tables of different precision',
-    `${first!.name} counts in ${precision}, ${other.name} in ${other.options.precision}: ask each by itself`,
+    `${first!.name} has precision ${precision}, ${other.name} has ${other.options.precision}: query them separately`,
   );
 }

@@ -33,7 +33,7 @@ export class ByteReader {
   #take(count: number): number {
     if (this.#error !== undefined) return -1;
     if (count < 0 || count > this.remaining) {
-      this.#error = `${count} bytes wanted at ${this.#offset}, ${this.remaining} left`;
+      this.#error = `${count} bytes needed at ${this.#offset}, ${this.remaining} left`;
       return -1;
     }
     const start = this.#offset;

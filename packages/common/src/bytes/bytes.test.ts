@@ -33,7 +33,7 @@ test('an overrun sticks: later reads give nothing and move nothing', () => {
   const reader = new ByteReader(new Uint8Array([1, 2, 3]));
   expect(reader.u8()).toBe(1);
   expect(reader.u32()).toBe(0);
-  expect(reader.error).toBe('4 bytes wanted at 1, 2 left');
+  expect(reader.error).toBe('4 bytes needed at 1, 2 left');
   expect(reader.u8()).toBe(0);
   expect(reader.bytes(1)).toHaveLength(0);
   expect(reader.offset).toBe(1);

@@ -39,7 +39,7 @@ test.each([
 test('an unknown name is a warning with the nearest known one', () => {
   const { problems } = load('\nserverprot 6030');
   expect(problems.map(formatProblem)).toEqual([
-    'warning: taos.cfg:2: serverprot 6030: no such parameter, the line is ignored; the nearest is serverPort',
+    'warning: taos.cfg:2: serverprot 6030: unknown parameter, the line is ignored; did you mean serverPort?',
   ]);
 });
 

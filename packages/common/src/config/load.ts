@@ -106,8 +106,8 @@ type Finding = Pick<ConfigProblem, 'level' | 'text'>;
 
 function unknownName(name: string): Finding {
   const nearest = nearestName(name, parameterNames);
-  const hint = nearest === undefined ? '' : `; the nearest is ${nearest}`;
-  return { level: 'warning', text: `no such parameter, the line is ignored${hint}` };
+  const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`;
+  return { level: 'warning', text: `unknown parameter, the line is ignored${hint}` };
 }
 
 /** Stores the value, or says why not. */
@@ -116,7 +116,7 @@ function readValue(values: Values, name: ParameterName, value: string): Finding 
   if (hasFlag(name, 'fixed')) {
     return {
       level: 'warning',
-      text: 'belongs to the build and cannot be set, the line is ignored',
+      text: 'is fixed at build time and cannot be set, the line is ignored',
     };
   }
   if (value === '') return { level: 'warning', text: 'no value, the line is ignored' };
@@ -141,8 +141,8 @@ function readNumber(
   const pattern = row.type === 'float' ? /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/iu : /^[+-]?\d+$/u;
   const range = `${row.min} to ${row.max}`;
   if (!pattern.test(value)) {
-    const what = row.type === 'float' ? 'a number' : 'a whole number';
-    return { level: 'error', text: `${what} from ${range} is wanted` };
+    const what = row.type === 'float' ? 'a number' : 'an integer';
+    return { level: 'error', text: `expected ${what} from ${range}` };
   }
   const number = Number(value);
   if (number < row.min || number > row.max) {

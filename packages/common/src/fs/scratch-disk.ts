@@ -95,7 +95,7 @@ function makeRoom(disk: ScratchDiskOptions, size: number, more: number): void {
     );
   if (!pool.change(size, size + more))
     throw refusal(
-      `the queries of this dnode have ${pool.takenBytes} of ${pool.sizeBytes} bytes there (maxTmpDirGB)`,
+      `the queries of this dnode use ${pool.takenBytes} of ${pool.sizeBytes} bytes there (maxTmpDirGB)`,
     );
 }
 
@@ -103,11 +103,11 @@ function trying<T>(folder: string, action: () => T): T {
   try {
     return action();
   } catch (cause) {
-    throw refusal(`${folder} refuses: ${(cause as Error).message}`, cause);
+    throw refusal(`cannot write to ${folder}: ${(cause as Error).message}`, cause);
   }
 }
 
 function refusal(why: string, cause?: unknown): TaosError {
-  const detail = `rows that have no room in memory are sorted on disk, and ${why}; narrow the time range, or add a limit`;
+  const detail = `rows that do not fit in memory spill to disk, and ${why}; narrow the time range, or add a limit`;
   return new TaosError(ErrorCode.QRY_NO_DISKSPACE, undefined, { detail, cause });
 }

@@ -67,7 +67,7 @@ export class Trash {
     } catch (error) {
       if (!(error instanceof Error) || !('code' in error)) throw error;
       this.#lookedAt = now;
-      logger.warn('TDB', `${folder} is looked after again in a minute: ${error.message}`);
+      logger.warn('TDB', `cleanup of ${folder} failed, retrying in a minute: ${error.message}`);
     }
   }
 
@@ -79,7 +79,7 @@ export class Trash {
     for (const name of names) this.#ages.set(name, (this.#ages.get(name) ?? 0) + passed);
     const oldestFirst = [...this.#ages].sort(([, a], [, b]) => b - a);
     for (const [name, age] of oldestFirst) {
-      if (age >= keepMs) this.#remove(name, 'it was kept for long enough');
+      if (age >= keepMs) this.#remove(name, 'its retention period has expired');
       else if (this.#isShort(folder)) this.#remove(name, 'the disk needs the space');
     }
     if (this.#ages.size > 0 && now - this.#savedAt >= SAVE_MS) this.#save(now);

@@ -57,7 +57,7 @@ export function requireAccess(user: UserRights, accesses: readonly Access[]): vo
   const { db, right } = refused;
   const detail =
     grants === undefined
-      ? `user ${name} may read only: alter user ${name} privilege write`
+      ? `user ${name} is read-only: alter user ${name} privilege write`
       : `user ${name} may not ${right === 'write' ? 'write to' : 'read'} ${db === ALL_DATABASES ? 'all databases, which this takes' : `database ${db}`}: grant ${right === 'write' ? 'write' : 'read'} on ${db === ALL_DATABASES ? '*' : db}.* to ${name}`;
   throw new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, { detail });
 }

@@ -28,8 +28,10 @@ export function isLoginOver(error: unknown): boolean {
 /** Reads an answer whose status is not 200. */
 export async function refusalOf(answer: Response): Promise<Refusal> {
   const text = await answer.text();
-  const latin = answer.headers.get('X-Taos-Detail') ?? '';
-  const detail = new TextDecoder().decode(Uint8Array.from(latin, (c) => c.codePointAt(0)!));
+  const detail = (answer.headers.get('X-Taos-Detail') ?? '').replaceAll(
+    /\\u([\da-f]{4})/gu,
+    (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)),
+  );
   try {
     const { code, desc } = JSON.parse(text) as { code: number; desc: string };
     return new Refusal(code, desc, detail);

@@ -72,7 +72,7 @@ async function run(text: string): Promise<SqlResult> {
   if (text === 'bug') throw new Error('a bug');
   if (text.startsWith('slow')) await new Promise((resolve) => setImmediate(resolve));
   if (text.startsWith('insert') || text.startsWith('slow')) return { kind: 'affected', rows: 3 };
-  throw syntaxError(`near "${text}\n" ü`, 7);
+  throw syntaxError(`near "${text}\n" ü… at character 8`, 7);
 }
 
 /** Answers by the text of the statement. */

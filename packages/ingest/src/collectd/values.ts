@@ -10,7 +10,7 @@ export function pointOfValueList(value: unknown): Point | string {
     return 'a value list needs plugin and type';
   if (!Array.isArray(values) || !Array.isArray(dsnames) || values.length !== dsnames.length)
     return `${plugin}: as many dsnames as values are needed`;
-  if (typeof time !== 'number' || !Number.isFinite(time)) return `${plugin}: time is no number`;
+  if (typeof time !== 'number' || !Number.isFinite(time)) return `${plugin}: time is not a number`;
   const tags: [string, string][] = [];
   for (const name of ['host', 'plugin_instance', 'type_instance']) {
     const tag = list[name];

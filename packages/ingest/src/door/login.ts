@@ -73,7 +73,7 @@ function decoded(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    const detail = `${text} has a percent code that is none`;
+    const detail = `invalid percent-encoding in "${text}"`;
     throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, undefined, { detail });
   }
 }

@@ -59,7 +59,7 @@ async function query(request: WebRequest, services: QueryServices): Promise<WebA
   if (text === undefined) return influxError(400, 'missing required parameter "q"');
   const statements = parseInfluxQl(text);
   if (request.method === 'GET' && statements.some(takesAway))
-    return influxError(405, 'what drops something is sent by POST', {
+    return influxError(405, 'drop statements require POST', {
       headers: { Allow: 'POST' },
     });
   const context = {

@@ -326,7 +326,7 @@ class Evaluator {
     const length = Number((end - start) / window.every) + 1;
     if (length > maxWindows)
       throw new InfluxQueryError(
-        `more than ${maxWindows} windows: narrow the time, or use fill(none)`,
+        `more than ${maxWindows} windows: narrow the time range, or use fill(none)`,
       );
     const times = Array.from({ length }, (_, i) => start + BigInt(i) * window.every);
     const values: Value[] = times.map(() => null);

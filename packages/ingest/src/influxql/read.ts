@@ -19,7 +19,7 @@ export class TooManyPointsError extends Error {
   override readonly name = 'TooManyPointsError';
 
   constructor() {
-    super(`more than ${MAX_POINTS} points: narrow the time or use GROUP BY time`);
+    super(`more than ${MAX_POINTS} points: narrow the time range or use GROUP BY time`);
   }
 }
 

@@ -41,7 +41,7 @@ export async function runSelect(
   services: SelectServices,
   depth = 0,
 ): Promise<Answer> {
-  if (depth > MAX_DEPTH) throw new InfluxQueryError(`more than ${MAX_DEPTH} queries in each other`);
+  if (depth > MAX_DEPTH) throw new InfluxQueryError(`more than ${MAX_DEPTH} nested subqueries`);
   const { nowMs } = services;
   const tables: TableMeta[] = [];
   const inner: Answer[] = [];

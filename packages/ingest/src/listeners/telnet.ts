@@ -91,7 +91,8 @@ export class TelnetListener {
       const point = pointOfLine(line);
       if (typeof point === 'string') replies.push(point);
       else if (point !== undefined) points.push(point);
-      else if (line.trim() === 'version') replies.push('TDnode speaks the put command of OpenTSDB');
+      else if (line.trim() === 'version')
+        replies.push('TDnode supports the put command of OpenTSDB');
       if (points.length < WAITING_MAX) continue;
       replies.push(...(await this.#store(points)));
       points = [];

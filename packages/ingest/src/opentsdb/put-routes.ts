@@ -65,7 +65,7 @@ function arrayOf(body: Uint8Array): readonly unknown[] {
     return Array.isArray(value) ? value : [value];
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new BadRequestError(`the body is no JSON: ${reason}`, { cause: error });
+    throw new BadRequestError(`the body is not valid JSON: ${reason}`, { cause: error });
   }
 }
 

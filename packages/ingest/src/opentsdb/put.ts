@@ -13,10 +13,10 @@ export function pointOfJson(value: unknown): Point | string {
   if (typeof metric !== 'string' || metric === '') return 'a point needs a metric';
   const number = typeof given === 'string' && given.trim() !== '' ? Number(given) : given;
   if (typeof number !== 'number' || !Number.isFinite(number))
-    return `the value of ${metric} is no number`;
+    return `the value of ${metric} is not a number`;
   const time = timeOf(Number(timestamp));
   if (time === undefined)
-    return `the timestamp of ${metric} is no number of seconds or milliseconds`;
+    return `the timestamp of ${metric} is not a number of seconds or milliseconds`;
   const entries = Object.entries(tags ?? {}).map(([name, tag]): [string, string] => [
     name,
     String(tag),

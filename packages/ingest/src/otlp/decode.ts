@@ -72,12 +72,14 @@ export function decodeRequest(bytes: Uint8Array): unknown {
     return readMessage(new PbfReader(bytes), request, bytes.length);
   } catch (error) {
     if (error instanceof BadRequestError) throw error;
-    throw new BadRequestError('the body is no ExportMetricsServiceRequest', { cause: error });
+    throw new BadRequestError('the body is not a valid ExportMetricsServiceRequest', {
+      cause: error,
+    });
   }
 }
 
 function readMessage(reader: PbfReader, message: Message, end: number): Record<string, unknown> {
-  if (end > reader.buf.length) throw new BadRequestError('a message is cut');
+  if (end > reader.buf.length) throw new BadRequestError('a message is truncated');
   const value: Record<string, unknown> = {};
   for (let number = reader.nextField(end); number !== 0; number = reader.nextField(end)) {
     const field = message[number];
@@ -113,7 +115,7 @@ function readScalar(
   }
   const list = (into[name] ??= []) as unknown[];
   const end = reader.type === LENGTH_DELIMITED ? reader.readVarint() + reader.pos : reader.pos + 8;
-  if (end > reader.buf.length) throw new BadRequestError('a list is cut');
+  if (end > reader.buf.length) throw new BadRequestError('a list is truncated');
   while (reader.pos < end) list.push(scalar(reader, type));
 }
 

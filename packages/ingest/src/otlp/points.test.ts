@@ -76,7 +76,7 @@ test('gauges and sums are values, histograms and summaries what Prometheus makes
     point('latency_count', 3),
     point('size', 9, ['quantile', '0.5']),
     point('size_count', 2),
-    'odd: a metric of no known kind',
+    'odd: unknown metric type',
   ]);
 });
 

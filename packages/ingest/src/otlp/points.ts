@@ -26,7 +26,7 @@ function addMetric(metric: Members, shared: Tags, points: (Point | string)[]): v
   const name = typeof given === 'string' ? plainName(given) : '';
   const kind = kinds.find((one) => metric[one] !== undefined);
   if (name === '' || kind === undefined) {
-    points.push(name === '' ? 'a metric without a name' : `${name}: a metric of no known kind`);
+    points.push(name === '' ? 'a metric without a name' : `${name}: unknown metric type`);
     return;
   }
   for (const given of listOf(metric[kind], 'dataPoints')) {

@@ -55,7 +55,7 @@ function parsed(body: Uint8Array): unknown {
   try {
     return JSON.parse(Buffer.from(body).toString());
   } catch (error) {
-    throw new BadRequestError('the body is no JSON', { cause: error });
+    throw new BadRequestError('the body is not valid JSON', { cause: error });
   }
 }
 

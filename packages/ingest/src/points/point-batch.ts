@@ -77,7 +77,7 @@ export class PointBatch {
     to: number,
     readKey: typeof readSeriesKey = readSeriesKey,
   ): number | string {
-    if (to - from > KEY_MAX) return `a series is named by at most ${KEY_MAX} bytes`;
+    if (to - from > KEY_MAX) return `a series key is limited to ${KEY_MAX} bytes`;
     let series = this.series.find(bytes, from, to);
     if (series >= 0 && this.series.uids[series] !== 0) return series;
     const key = this.#keys.get(series) ?? readKey(bytes, from, to);

@@ -30,7 +30,7 @@ export function boundType(type: number): SqlType {
   if (numbers.has(type)) return type as SqlType;
   throw invalidOperation(
     'invalid type',
-    `values of type ${type} cannot be bound: there is no such type here`,
+    `values of type ${type} cannot be bound: the type is not supported`,
   );
 }
 

@@ -65,7 +65,7 @@ function setTimes(
   const nanoseconds = 1e9 / Number(perSecond);
   for (let row = 0; row < values.rows; row++) {
     if (values.nulls[row] === 1)
-      throw invalidOperation('invalid timestamp', `row ${row + 1} has no time`);
+      throw invalidOperation('invalid timestamp', `row ${row + 1} has no timestamp`);
     const ticks = numberAt(view, SqlType.TIMESTAMP, row);
     let seconds = Math.floor(ticks / Number(perSecond));
     let part = ticks - seconds * Number(perSecond);

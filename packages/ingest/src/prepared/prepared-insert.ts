@@ -145,7 +145,7 @@ export class PreparedInserter {
         const meta = metas[i];
         if (meta === undefined) missing.set(key, one);
         else if (meta.kind === 'stable')
-          throw invalidOperation('invalid table name', `${db}.${one.name} is a stable`);
+          throw invalidOperation('invalid table name', `${db}.${one.name} is a supertable`);
         else this.#tables.set(key, meta);
       });
     }

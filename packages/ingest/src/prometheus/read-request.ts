@@ -42,7 +42,7 @@ export function readReadRequest(bytes: Uint8Array): ReadQuery[] {
     }, queries);
     return queries;
   } catch (error) {
-    throw new BadRequestError('the body is no ReadRequest', { cause: error });
+    throw new BadRequestError('the body is not a valid ReadRequest', { cause: error });
   }
 }
 

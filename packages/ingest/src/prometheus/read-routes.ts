@@ -186,7 +186,7 @@ async function samplesOf(
   for await (const batch of answer.batches) {
     budget.samples -= batch.rows;
     if (budget.samples < 0)
-      throw new BadRequestError(`more than ${MAX_SAMPLES} samples: ask for less time`);
+      throw new BadRequestError(`more than ${MAX_SAMPLES} samples: narrow the time range`);
     for (let row = 0; row < batch.rows; row++) {
       const value = vectorValue(batch.columns[1]!, row);
       const labels: [string, string][] = [[NAME, metric]];

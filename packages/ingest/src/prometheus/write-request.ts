@@ -30,12 +30,12 @@ export function readWriteRequest(bytes: Uint8Array, batch: PointBatch): void {
         continue;
       }
       const end = reader.readVarint() + reader.pos;
-      if (end > bytes.length) throw new BadRequestError('a series is cut');
+      if (end > bytes.length) throw new BadRequestError('a series is truncated');
       readSeries(reader, end, ++number, batch);
     }
   } catch (error) {
     if (error instanceof BadRequestError) throw error;
-    throw new BadRequestError('the body is no WriteRequest', { cause: error });
+    throw new BadRequestError('the body is not a valid WriteRequest', { cause: error });
   }
 }
 
@@ -76,7 +76,7 @@ const sample = { value: 0, time: 0 };
 
 function readSample(reader: PbfReader, end: number): void {
   const sampleEnd = reader.readVarint() + reader.pos;
-  if (sampleEnd > end) throw new BadRequestError('a sample is cut');
+  if (sampleEnd > end) throw new BadRequestError('a sample is truncated');
   sample.value = 0;
   sample.time = 0;
   for (let part = reader.nextField(sampleEnd); part !== 0; part = reader.nextField(sampleEnd)) {

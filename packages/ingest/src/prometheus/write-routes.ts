@@ -46,7 +46,7 @@ async function write(request: WebRequest, store: PointStore, timezone: string): 
 export async function unpacked(body: Uint8Array): Promise<Uint8Array> {
   if (unpackedLength(body) > MAX_UNPACKED_BYTES)
     throw new BadRequestError(
-      `the body is larger than ${MAX_UNPACKED_BYTES} bytes when it is unpacked`,
+      `the body is larger than ${MAX_UNPACKED_BYTES} bytes after decompression`,
     );
   const { uncompress } = await snappy;
   try {
@@ -54,7 +54,7 @@ export async function unpacked(body: Uint8Array): Promise<Uint8Array> {
     // Memory of its own, instead of the library's, costs half.
     return (await uncompress(packed, { copyOutputData: true })) as Uint8Array;
   } catch (error) {
-    throw new BadRequestError('the body is not packed by snappy, or damaged', { cause: error });
+    throw new BadRequestError('the body is not snappy-compressed, or is corrupt', { cause: error });
   }
 }
 

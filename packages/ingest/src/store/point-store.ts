@@ -433,7 +433,7 @@ function keepStable({ known, stables, uids }: Database, name: string, table: Tab
   uids.set(name, table.uid);
   if (table.kind !== 'stable')
     throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, undefined, {
-      detail: `"${name}" is a table of its own and no stable: it takes no series`,
+      detail: `"${name}" is a normal table, not a supertable: it cannot hold series`,
     });
   known.learn(name, storedFields(table));
   stables.set(name, table);

@@ -20,7 +20,7 @@ export function rowsOutside(
     outside ??= new Map();
     if (time < from)
       outside.set(row, `points beyond retention policy: older than keep ${keep[2]} (days)`);
-    else outside.set(row, `a point lies more than ${days} days in the future`);
+    else outside.set(row, `a point is more than ${days} days in the future`);
   }
   return outside ?? NONE;
 }

@@ -82,7 +82,7 @@ export function schemaChanges(
     const column = known.get(field.name);
     if (field.kind === 'string') dropLongTexts(field, drop);
     if (column !== undefined && column === schema?.columns[0])
-      drop(`"${field.name}" is the time of "${rows.name}"`, (row) => field.has(row));
+      drop(`"${field.name}" is the timestamp column of "${rows.name}"`, (row) => field.has(row));
     else if (column !== undefined) {
       const change = field.kind === 'string' ? longerColumn(table, field, column) : undefined;
       if (change !== undefined) changes.push(change);

@@ -22,7 +22,7 @@ export function readBindMessage(body: Uint8Array): BoundTable[] {
     if (column !== ALL_COLUMNS) throw damaged('columns must be bound together');
     return readBlock(body.subarray(4));
   } catch (error) {
-    if (error instanceof RangeError) throw damaged('it is cut');
+    if (error instanceof RangeError) throw damaged('it is truncated');
     throw error;
   }
 }
@@ -33,7 +33,7 @@ function readBlock(block: Uint8Array): BoundTable[] {
     { length: HEAD_BYTES / 4 },
     (_, i) => view.getUint32(i * 4, true),
   ) as [number, number, number, number, number, number, number];
-  if (bytes !== block.length) throw damaged(`it has ${block.length} bytes and says ${bytes}`);
+  if (bytes !== block.length) throw damaged(`it has ${block.length} bytes but declares ${bytes}`);
   if (tables * 4 > bytes) throw damaged(`it is too short for ${tables} tables`);
   const names = namesAt === 0 ? [] : readNames(block, view, namesAt, tables);
   const tags = readSection(block, view, { at: tagsAt, tables, count: tagCount });
@@ -49,7 +49,8 @@ function readNames(block: Uint8Array, view: DataView, from: number, tables: numb
   let at = from + tables * 2;
   return Array.from({ length: tables }, (_, i) => {
     const end = at + view.getUint16(from + i * 2, true);
-    if (end > block.length || end <= at + 1) throw damaged('the name of a table is cut or empty');
+    if (end > block.length || end <= at + 1)
+      throw damaged('the name of a table is truncated or empty');
     const name = Buffer.from(block.buffer, block.byteOffset + at, end - 1 - at).toString();
     at = end;
     return name;
@@ -77,22 +78,22 @@ function readColumn(block: Uint8Array, view: DataView, at: number): BoundColumn 
   const end = at + view.getUint32(at, true);
   const type = boundType(view.getUint32(at + 4, true));
   const rows = view.getUint32(at + 8, true);
-  if (end > block.length || end < at + 17 + rows) throw damaged('a column is cut');
+  if (end > block.length || end < at + 17 + rows) throw damaged('a column is truncated');
   const nulls = block.subarray(at + 12, at + 12 + rows);
   const lengthsAt = at + 13 + rows;
   const hasLengths = view.getUint8(lengthsAt - 1) !== 0;
   const dataAt = lengthsAt + (hasLengths ? rows * 4 : 0) + 4;
   const data = block.subarray(dataAt, end);
   if (dataAt > end || view.getUint32(dataAt - 4, true) !== data.length)
-    throw damaged('the length of a column does not fit');
+    throw damaged('a column has the wrong length');
   if (!isStringType(type))
     return { type, rows, nulls, data: fixed(data, rows * typeWidth(type), nulls) };
-  if (!hasLengths && rows > 0) throw damaged('texts without lengths');
+  if (!hasLengths && rows > 0) throw damaged('strings without lengths');
   const ends = new Uint32Array(rows);
   let textEnd = 0;
   for (let row = 0; row < rows; row++) {
     if (nulls[row] !== 1) textEnd += view.getUint32(lengthsAt + row * 4, true);
-    if (textEnd > data.length) throw damaged('a text is cut');
+    if (textEnd > data.length) throw damaged('a string is truncated');
     ends[row] = textEnd;
   }
   return { type, rows, nulls, data, ends };
@@ -106,5 +107,5 @@ function fixed(data: Uint8Array, bytes: number, nulls: Uint8Array): Uint8Array {
 }
 
 function damaged(why: string): Error {
-  return invalidOperation('invalid parameters', `the message that binds values is damaged: ${why}`);
+  return invalidOperation('invalid parameters', `malformed bind message: ${why}`);
 }

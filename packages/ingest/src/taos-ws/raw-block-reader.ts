@@ -69,5 +69,5 @@ function utf8(bytes: Uint8Array): Uint8Array {
 }
 
 function damaged(): Error {
-  return invalidOperation('invalid parameters', 'the block that binds values is damaged');
+  return invalidOperation('invalid parameters', 'malformed bind block');
 }

@@ -193,7 +193,7 @@ export class TaosSession implements WebSocketListener {
   async #onBytes(data: Uint8Array): Promise<void> {
     const message = readBinary(data);
     if (message === undefined) {
-      this.#peer.close(1007, 'a binary message has a head of 26 bytes');
+      this.#peer.close(1007, 'a binary message needs a header of 26 bytes');
       return;
     }
     const { clock } = this.#services;

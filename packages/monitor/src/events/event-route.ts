@@ -28,5 +28,5 @@ export function eventRoute(watch: EventSource): WebRoute {
 
 /** Throws TaosError when too many look already. */
 export function demandRoom({ isFull }: Pick<EventSource, 'isFull'>): void {
-  if (isFull) throw new TaosError(ErrorCode.HTTP_SESSION_FULL, 'too many consoles look here');
+  if (isFull) throw new TaosError(ErrorCode.HTTP_SESSION_FULL, 'too many consoles are connected');
 }

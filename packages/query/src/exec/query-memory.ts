@@ -41,7 +41,7 @@ export class QueryMemory {
     if (this.#pool?.change(this.#bytes, held, share) === false) {
       const { takenBytes, sizeBytes } = this.#pool;
       return refused(
-        `the queries of this dnode hold ${takenBytes} of ${sizeBytes} bytes (queryBufferSize), and this one would hold ${held}: ask again when others have ended, or group by less`,
+        `the queries of this dnode hold ${takenBytes} of ${sizeBytes} bytes (queryBufferSize), and this one would hold ${held}: retry when others have finished, or use fewer groups`,
       );
     }
     this.#bytes = held;
@@ -57,11 +57,11 @@ export class QueryMemory {
   #check(held: number): TaosError | undefined {
     if (held > this.#budgetBytes)
       return refused(
-        `the query would hold ${held} bytes, its budget is ${this.#budgetBytes}: narrow the time range, add a limit, or group by less`,
+        `the query would hold ${held} bytes, its budget is ${this.#budgetBytes}: narrow the time range, add a limit, or use fewer groups`,
       );
     if (held > SHORT_BYTES && isHeapFull())
       return refused(
-        `the memory of this thread is nearly full, and the query would hold ${held} bytes: ask again when other queries have ended, or group by less`,
+        `the memory of this thread is nearly full, and the query would hold ${held} bytes: retry when other queries have finished, or use fewer groups`,
       );
     return undefined;
   }

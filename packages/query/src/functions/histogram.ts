@@ -107,14 +107,14 @@ function edgesOf(kind: string | number, description: string | number): number[] 
   try {
     read = JSON.parse(String(description));
   } catch {
-    return refuse(`the bins are JSON: ${description}`);
+    return refuse(`the bins must be JSON: ${description}`);
   }
   if (kind === 'user_input') return Array.isArray(read) ? read.map(Number) : refuse('[1, 3, 5]');
   const { start, width, factor, count, infinity } = (read ?? {}) as {
     readonly [name: string]: unknown;
   };
   const [first, bins] = [Number(start), Math.trunc(Number(count))];
-  if (!(bins >= 1 && bins <= MAX_BINS)) refuse(`count is from 1 to ${MAX_BINS}`);
+  if (!(bins >= 1 && bins <= MAX_BINS)) refuse(`count must be from 1 to ${MAX_BINS}`);
   const step = Number(kind === 'linear_bin' ? width : factor);
   if (kind !== 'linear_bin' && kind !== 'log_bin')
     refuse("'user_input', 'linear_bin' or 'log_bin'");
@@ -137,8 +137,8 @@ export const histogram: FunctionDefinition = {
     const edges = edgesOf(typeof kind === 'string' ? kind.toLowerCase() : kind, description);
     const isAscending = edges.every((edge, i) => i === 0 || edge > edges[i - 1]!);
     if (edges.length < 2 || edges.length > MAX_BINS + 3 || !isAscending)
-      refuse('edges ascend, and there are two at least');
-    if (normalized !== 0 && normalized !== 1) refuse('normalized is 0 or 1');
+      refuse('at least two edges are required, in ascending order');
+    if (normalized !== 0 && normalized !== 1) refuse('normalized must be 0 or 1');
     return [normalized, ...edges];
   },
   onStables: 'yes',

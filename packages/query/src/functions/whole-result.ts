@@ -14,6 +14,6 @@ export function wholeResult(name: string, value: bigint, type: keyof typeof RANG
   if (value >= least && value <= most) return value;
   throw invalidOperation(
     `${name} out of range`,
-    `${name}() is ${value} here, which no ${type} holds: ${name}(cast(… as double)) is a DOUBLE`,
+    `${name}() is ${value}, which overflows ${type}: use ${name}(cast(... as double))`,
   );
 }

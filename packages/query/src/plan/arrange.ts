@@ -150,7 +150,7 @@ export function planArranged(
   if (hidden.length > 0 && branch.distinct)
     throw invalidOperation(
       'invalid column name',
-      'distinct rows are ordered by what they consist of',
+      'with distinct, order by must use the selected columns',
     );
   const inner = hidden.length === 0 ? shown : plan({ ...bare, items: [...bare.items, ...hidden] });
   const columns = inner.columns.flatMap((column, i) => (isHidden(column) ? [] : [i]));
@@ -195,7 +195,7 @@ function columnOf(
   if (isOrdinal(item)) {
     const at = ordinalOf(item);
     if (columns[at] !== undefined) return at;
-    throw invalidOperation('invalid column name', `the answer has no column ${at + 1}`);
+    throw invalidOperation('invalid column name', `the result has no column ${at + 1}`);
   }
   const head = headOf(expression, items, columns);
   const at = columns.findIndex(({ name }) => name === head);

@@ -93,7 +93,7 @@ function bindStar(qualifier: string | undefined, scope: Scope): BoundItem[] {
   const star = scope.star(qualifier);
   if (star === undefined) throw invalidOperation('invalid column name');
   return star.map((resolved): BoundItem => {
-    if (resolved.kind === 'tbname') throw bareInvalid('* has no name of a table');
+    if (resolved.kind === 'tbname') throw bareInvalid('* cannot be qualified with a table name');
     const { kind, column } = resolved;
     const head = headOf(column);
     return kind === 'time' ? { kind, head } : { kind, column, head };
@@ -124,7 +124,7 @@ function bindColumn(item: SelectItem, { scope, grouping }: BindContext): BoundIt
   const part = windowPartOf(item.expression);
   if (part !== undefined && scope.find(item.expression) === undefined) {
     if (grouping?.hasWindows !== true)
-      throw invalidOperation('invalid column name', `there are no windows: ${item.text}`);
+      throw invalidOperation('invalid column name', `${item.text} requires a window clause`);
     const type = part === 'duration' ? SqlType.BIGINT : SqlType.TIMESTAMP;
     return { kind: 'window', part, head: { name: item.alias ?? item.text, type, bytes: 8 } };
   }
@@ -188,7 +188,7 @@ function bindTree(expression: Expression, into: TreeContext): Arithmetic {
     default:
       throw invalidOperation(
         ARITHMETIC_REASON,
-        into.context.scope.quotedName(expression) ?? 'arithmetic takes numbers',
+        into.context.scope.quotedName(expression) ?? 'arithmetic requires numbers',
       );
   }
 }
@@ -202,7 +202,7 @@ function bindTreeColumn(
     throw invalidOperation('tag columns can not be used in arithmetic expression');
   }
   if (resolved.kind === 'time' || !isCountable(resolved.column.type))
-    throw invalidOperation(ARITHMETIC_REASON, `${expression.name} is no number`);
+    throw invalidOperation(ARITHMETIC_REASON, `${expression.name} is not numeric`);
   return { kind: 'input', index: into.columns.push(resolved.column) - 1 };
 }
 
@@ -234,7 +234,7 @@ function bindTreeCall(expression: Call, into: TreeContext): Arithmetic {
   if (bound?.kind !== 'call' || more.length > 0 || !isOneValue || !isCountable(bound.head.type)) {
     throw invalidOperation(
       ARITHMETIC_REASON,
-      `${expression.name} gives no single number: compute with it in a select around this one`,
+      `${expression.name} does not return a single number: compute with it in an outer query`,
     );
   }
   return { kind: 'input', index: into.calls.push(bound.call) - 1 };
@@ -298,7 +298,7 @@ function bindExpression(item: SelectItem, context: BindContext): BoundItem {
   // What stands in a function is made row by row, whatever stands around it.
   if (expression.kind === 'call' && findFunction(expression.name) !== undefined) {
     const [bound, ...more] = bindCall(item, expression, context);
-    if (bound === undefined || more.length > 0) throw bareInvalid('one column is wanted');
+    if (bound === undefined || more.length > 0) throw bareInvalid('expected one column');
     return bound;
   }
   const name = item.alias ?? item.text;
@@ -324,7 +324,7 @@ function bindOverGroups(item: SelectItem, context: BindContext, { keys }: Groupi
     const part = { expression, alias: undefined, text: printExpression(expression), start, end };
     const [operand, ...more] =
       isKey && expression.kind !== 'column' ? [keyItem(part, context)] : bindItem(part, context);
-    if (operand === undefined || more.length > 0) throw bareInvalid('one column is wanted');
+    if (operand === undefined || more.length > 0) throw bareInvalid('expected one column');
     const { type, bytes } = operand.head;
     const colId = operands.push(operand) - 1;
     return { step: { kind: 'column', colId, type }, type, bytes };

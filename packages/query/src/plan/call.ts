@@ -25,7 +25,7 @@ export function bindCall(item: SelectItem, call: Call, context: BindContext): Bo
   const [argument, ...constants] = call.args;
   checkCount(definition, constants.length);
   if (argument === undefined)
-    throw invalidOperation('invalid parameters', `${definition.name} wants a column`);
+    throw invalidOperation('invalid parameters', `${definition.name} requires a column`);
   const { parameters: kinds, optional = 0 } = definition;
   if (argument.kind === 'star' && kinds.length > optional)
     throw syntaxError('* is not a column here', argument.start);
@@ -57,10 +57,10 @@ function functionHead(item: SelectItem): string {
 function bindCount(item: SelectItem, call: Call, context: CallContext): BoundItem {
   const [argument, ...more] = call.args;
   if (argument === undefined || more.length > 0)
-    throw invalidOperation('invalid parameters', 'count(*) and count(column) are meant');
+    throw invalidOperation('invalid parameters', 'use count(*) or count(column)');
   const name = functionHead(item);
   if (argument.kind === 'star' && context.scope.star(argument.table) === undefined)
-    throw invalidOperation('illegal column name', `${argument.table} is not after from`);
+    throw invalidOperation('illegal column name', `${argument.table} is not in the from clause`);
   if (argument.kind === 'star' || foldNumber(argument) !== undefined) {
     return callItem(name, context.definition, { kind: 'none' }, []);
   }
@@ -105,11 +105,11 @@ function checkType(
 /** An expression that is computed for each row. */
 function computedArgument(argument: Expression, context: CallContext): CallInput {
   if (isAggregate(argument))
-    throw invalidOperation('not support column types', 'aggregates do not nest');
+    throw invalidOperation('not support column types', 'aggregates cannot be nested');
   if (!mentionsColumns(argument) || argument.kind === 'star')
     throw invalidOperation(
       'invalid parameters',
-      context.scope.quotedName(argument) ?? `${context.definition.name} wants a column`,
+      context.scope.quotedName(argument) ?? `${context.definition.name} requires a column`,
     );
   const column = computedColumn(argument, context);
   checkType({ kind: 'column', column }, 'this expression', context);

@@ -35,7 +35,7 @@ export function comparisonTest(
 /** `a <> 'NULL'` of a number finds what is known, as in 2.1.2. `a = 'NULL'` found nothing there, whatever is NULL. */
 function knownTest(op: Comparison): Test {
   if (op === '<>') return { kind: 'null', negated: true };
-  throw invalidOperation('only support is [not] null', 'no number is compared with NULL');
+  throw invalidOperation('only support is [not] null', 'a number cannot be compared with NULL');
 }
 
 /** The test `value between low and high`. */
@@ -80,7 +80,7 @@ function textOf(literal: Expression): string {
     case 'unary':
       return (literal.op === '-' ? '-' : '') + textOf(literal.operand);
     default:
-      throw invalidOperation(UNSUPPORTED, 'a string is compared with a text');
+      throw invalidOperation(UNSUPPORTED, 'a string column must be compared with a string');
   }
 }
 

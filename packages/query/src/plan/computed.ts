@@ -45,7 +45,8 @@ export function computedCondition(
 ): Condition {
   const leaves = rowLeaves(context.scope, 'illegal column name');
   const { program, type } = programOf(expression, leaves, context.environment);
-  if (type !== SqlType.BOOL) throw invalidOperation('invalid expression', 'where wants conditions');
+  if (type !== SqlType.BOOL)
+    throw invalidOperation('invalid expression', 'where requires conditions');
   return isOfTable(program) ? { kind: 'table', program } : testOf(program, 1, 1, context);
 }
 

@@ -33,7 +33,7 @@ function planItem(item: SelectItem, environment: PlanEnvironment): ConstantRow {
     if (mentionsColumns(expression))
       throw invalidOperation(
         'invalid expression in select clause',
-        `columns are those of a table: select ${item.text} from …`,
+        `columns require a from clause: select ${item.text} from ...`,
       );
     return computedConstant(item, environment);
   }
@@ -61,7 +61,7 @@ function callConstant(name: string, item: SelectItem, environment: PlanEnvironme
     default:
       throw invalidOperation(
         'invalid function',
-        findFunction(name) === undefined ? noFunction(name) : `${name} wants rows: … from a table`,
+        findFunction(name) === undefined ? noFunction(name) : `${name} requires a from clause`,
       );
   }
 }

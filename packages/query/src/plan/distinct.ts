@@ -20,7 +20,7 @@ export function distinctPartitions(branch: SelectBranch): SelectBranch {
   if (!isOfRows || slimit !== undefined || items.some(({ expression }) => isAggregate(expression)))
     throw invalidOperation(
       'only support distinct one tag',
-      'distinct takes rows, not groups: select distinct … from (select …)',
+      'distinct cannot be combined with grouping: use select distinct ... from (select ...)',
     );
   const expressions = items.map(({ expression }) => expression);
   return { ...branch, partitionBy: expressions, slimit: limit, limit: undefined };

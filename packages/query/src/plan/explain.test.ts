@@ -33,7 +33,7 @@ test.each([
     'select count(*), max(a) from st where ts >= 5 and a > 3 and g = 1 interval(1s) group by g slimit 2 limit 3',
     [
       'partial states merged, slimit 2, limit 3',
-      '  vgroup 2: count(*), max($0) by tag 1 in windows of 1000 every 1000, the first 3, child tables of the stable, ' +
+      '  vgroup 2: count(*), max($0) by tag 1 in windows of 1000 every 1000, the first 3, child tables of the supertable, ' +
         'time 5.., filter ($0 in [4, Infinity] and tag 1 in [1, 1])',
     ],
   ],
@@ -56,9 +56,9 @@ test.each([
       '  coordinator: 1 columns of rows',
       '    merge join of 2 by equal times and 1 equal key',
       '      rows merged ascending',
-      '        vgroup 2: 4 columns of rows by time, child tables of the stable, time 6.., filter tag 1 in [1, 1]',
+      '        vgroup 2: 4 columns of rows by time, child tables of the supertable, time 6.., filter tag 1 in [1, 1]',
       '      rows merged ascending',
-      '        vgroup 2: 3 columns of rows by time, child tables of the stable, time 6.., filter (tag 1 in [1, 1] and $0 in [3, Infinity])',
+      '        vgroup 2: 3 columns of rows by time, child tables of the supertable, time 6.., filter (tag 1 in [1, 1] and $0 in [3, Infinity])',
     ],
   ],
   [
@@ -79,7 +79,7 @@ test.each([
     [
       'rows sorted by column 1 descending, 2, limit 2',
       '  rows as they come',
-      '    vgroup 2: 2 columns of rows, child tables of the stable, $0 = in(column 2, 7, 9), $1 = time, ' +
+      '    vgroup 2: 2 columns of rows, child tables of the supertable, $0 = in(column 2, 7, 9), $1 = time, ' +
         '$2 = abs(column 2), filter (($1 in [-Infinity, 4] or $0 in [1, 1]) and ((tag 1 + 1) > 1))',
     ],
   ],

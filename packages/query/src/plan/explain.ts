@@ -159,7 +159,7 @@ function windowText(window: Window): string {
 }
 
 function tablesText({ tables }: Fragment): string {
-  return tables.kind === 'one' ? 'one table' : 'child tables of the stable';
+  return tables.kind === 'one' ? 'one table' : 'child tables of the supertable';
 }
 
 function timesText(from: number, to: number): string {

@@ -41,10 +41,10 @@ export function fillModeOf(clause: FillClause | undefined): FillMode {
   if (!MODES.has(mode))
     throw invalidOperation(
       'invalid fill option',
-      'fill(none), fill(null), fill(prev), fill(next), fill(linear) and fill(value, 0) are meant',
+      'use fill(none), fill(null), fill(prev), fill(next), fill(linear) or fill(value, 0)',
     );
   if (mode === 'value' && clause.values.length === 0)
-    throw invalidOperation('value is expected', 'fill(value, 0) is meant');
+    throw invalidOperation('value is expected', 'use fill(value, 0)');
   if (mode !== 'value' && clause.values.length > 0)
     throw invalidOperation(`fill(${mode}) takes no values`);
   return mode as FillMode;

@@ -63,7 +63,7 @@ function bindCondition(expression: Expression, context: HavingContext): Conditio
     case 'isNull':
       return bindIsNull(expression, context);
     case 'call':
-      throw invalidOperation('invalid expression in having clause', 'a comparison is wanted');
+      throw invalidOperation('invalid expression in having clause', 'expected a comparison');
     default:
       throw invalidClause();
   }
@@ -125,5 +125,5 @@ function isLiteral(expression: Expression): boolean {
 }
 
 function invalidClause(): Error {
-  return invalidOperation('invalid having clause', 'a function is compared with a literal');
+  return invalidOperation('invalid having clause', 'compare a function with a literal');
 }

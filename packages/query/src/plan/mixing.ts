@@ -14,8 +14,8 @@ export function checkFamilies(branch: Branch, calls: readonly BoundCall[]): void
   const timed = calls.find(({ definition }) => definition.needsTime === true);
   if (timed !== undefined && !scope.hasTime)
     throw invalidOperation(
-      `${timed.definition.name} needs times, and the inner query gives none`,
-      'select a timestamp column in the inner query as well',
+      `${timed.definition.name} needs timestamps, and the subquery returns none`,
+      'also select a timestamp column in the subquery',
     );
   // Filtered, `last_row` is an aggregate like any other; alone it has a way of its own.
   const isFiltered = clauses.where !== undefined;
@@ -27,7 +27,7 @@ export function checkFamilies(branch: Branch, calls: readonly BoundCall[]): void
   if (families.size > 1) {
     const one = calls[0]!.definition;
     const other = calls.find(({ definition }) => definition.family !== one.family)!.definition;
-    throw invalidOperation(MIXED_UP, `${one.name} and ${other.name} want a select each`);
+    throw invalidOperation(MIXED_UP, `${one.name} and ${other.name} need separate queries`);
   }
   if (families.has('last_row') && clauses.window !== undefined)
     throw invalidOperation(MIXED_UP, 'windows take last, not last_row');
@@ -40,7 +40,7 @@ export function checkFamilies(branch: Branch, calls: readonly BoundCall[]): void
   if (isMixed || after.some((item) => item.kind === 'column'))
     throw invalidOperation(
       MIXED_UP,
-      `${calls[0]!.definition.name} gives rows of its own: tags and tbname may stand behind it, nothing else`,
+      `${calls[0]!.definition.name} returns its own rows: only tags and tbname may follow it`,
     );
 }
 
@@ -64,6 +64,6 @@ export function checkStable(
   const { window } = branch.clauses;
   const isOfRows = window?.kind === 'session' || window?.kind === 'state';
   if (isOfRows && !keys.some((key) => key.kind === 'tbname')) {
-    throw invalidOperation(NOT_FOR_STABLES, 'partition by tbname: each table has its own');
+    throw invalidOperation(NOT_FOR_STABLES, 'use partition by tbname to compute it per table');
   }
 }

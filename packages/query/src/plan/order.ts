@@ -60,6 +60,6 @@ export function bindLimit(clause: LimitClause | undefined): RowLimit {
 export function uncountedPartitions(): TaosError {
   return invalidOperation(
     'projection query on columns not allowed',
-    'rows are not counted a partition: first, last, top, tail and sample give some of each',
+    'limit with partition by is not supported for raw rows: use first, last, top, tail or sample',
   );
 }

@@ -34,7 +34,7 @@ const INSTEAD: ReadonlyMap<string, string> = new Map(
 /** The sentence for a name that no function of single values has. */
 export function noFunction(name: string): string {
   if (findFunction(name) !== undefined)
-    return `${name} puts rows together, which is not done yet here: having compares it, and so does a select around this one`;
+    return `${name} is an aggregate, which is not supported here yet: use it in having or in an outer query`;
   const instead = INSTEAD.get(name);
   return `there is no function ${name}${instead === undefined ? '' : `; ${instead} may do`}`;
 }

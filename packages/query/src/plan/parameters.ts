@@ -16,7 +16,7 @@ export function checkCount(
   count: number,
 ): void {
   if (count <= parameters.length && count >= parameters.length - optional) return;
-  throw invalidOperation('invalid parameters', `${doc.usage} is meant`);
+  throw invalidOperation('invalid parameters', `usage: ${doc.usage}`);
 }
 
 /** The arguments as numbers; those left out at the end are left out. */
@@ -32,7 +32,7 @@ export function bindParameters(
 function literalOf(argument: Expression, usage: string): string | number {
   if (argument.kind === 'string') return argument.value;
   const number = foldNumber(argument);
-  if (number === undefined) throw invalidOperation('invalid parameters', `${usage} is meant`);
+  if (number === undefined) throw invalidOperation('invalid parameters', `usage: ${usage}`);
   return Number(number.value);
 }
 

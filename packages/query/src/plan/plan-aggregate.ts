@@ -109,7 +109,7 @@ export function planAggregate(branch: Branch): QueryPlan {
     throw invalidOperation('top/bottom not support fill');
   if (fill !== undefined && having !== undefined)
     throw invalidOperation(
-      'fill would make the windows again that having leaves out: select from the filled answer, with where',
+      'fill would restore the windows that having removes: filter the filled result with where in an outer query',
     );
   const merge = mergeOf(branch, { shape, outputs, ordering, keys, having, fill });
   const fragment: AggregateFragment = {
@@ -327,7 +327,7 @@ function bindPlain(branch: Branch, item: PlainItem, context: OutputContext): Agg
   const name = resolved.kind === 'tbname' ? 'tbname' : resolved.column.name;
   if (item.kind === 'column') {
     throw bareInvalid(
-      `${name} has many values beside functions: group by ${name}, or ask for one, as last(${name}) does`,
+      `${name} is neither aggregated nor grouped: group by ${name}, or use an aggregate such as last(${name})`,
     );
   }
   if (item.kind === 'time' && branch.clauses.window?.kind === 'interval') {
@@ -353,11 +353,11 @@ function checkSelectors(calls: readonly BoundCall[], name: string): void {
   if (selectors.length === 0 || !isOneRow) {
     const why =
       selectors.length === 0
-        ? `${name} may differ between rows that are put together`
-        : `${selectors.map((call) => call.definition.name).join(' and ')} take rows of their own, and ${name} is of one row`;
+        ? `${name} may differ between the rows of a group`
+        : `${selectors.map((call) => call.definition.name).join(' and ')} select different rows, and ${name} must come from one row`;
     throw invalidOperation(
       'only one selectivity function allowed in presence of tags function',
-      `${why}: name it in group by, or ask for one of max, min, first, last alone`,
+      `${why}: add it to group by, or use only one of max, min, first, last`,
     );
   }
 }

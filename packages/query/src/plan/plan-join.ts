@@ -43,7 +43,7 @@ function checkKinds(members: readonly JoinMember[]): void {
     );
   }
   if (members.some((member) => member.time === undefined)) {
-    throw invalidOperation('timestamp join condition missing', 'an inner select gives no times');
+    throw invalidOperation('timestamp join condition missing', 'a subquery returns no timestamps');
   }
 }
 

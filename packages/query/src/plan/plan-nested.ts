@@ -103,7 +103,7 @@ export function derivedScope(members: readonly ScopeMember[], environment: PlanE
   const table = {
     uid: NO_TABLE,
     db: environment.db ?? '',
-    name: 'the inner select',
+    name: 'the subquery',
     kind: 'normal' as const,
     vgId: 0,
     schema: { version: 0, columns, tags: [] },

@@ -62,7 +62,7 @@ export function outputOfRow(item: BoundItem, branch: Branch): RowOutput {
     default:
       throw invalidOperation(
         'functions or others can not be mixed up',
-        `${item.head.name} is made of functions of neighbouring rows: an inner select gives these`,
+        `${item.head.name} is computed from functions of neighbouring rows: compute those in a subquery`,
       );
   }
 }

@@ -138,7 +138,7 @@ function planBranch(branch: Branch): QueryPlan {
   if (isGrouped || clauses.window !== undefined)
     throw invalidOperation(
       'projection query on columns not allowed',
-      'a group or window has one row, made by functions: last(*), avg(x)',
+      'a group or window returns one row and needs aggregates, such as last(*) or avg(x)',
     );
   if (clauses.slimit !== undefined)
     throw invalidOperation('slimit/soffset can not apply to projection query');

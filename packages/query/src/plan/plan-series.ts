@@ -71,7 +71,10 @@ function refuseClauses(branch: Branch): void {
     throw invalidOperation('functions/columns not allowed in group by query');
   const isByName = keys.length === 1 && keys[0] === 'tbname';
   if (scope.isStable ? !isByName : keys.some((kind) => kind !== 'tbname'))
-    throw invalidOperation(NOT_FOR_STABLES, 'partition by tbname: each table has its own series');
+    throw invalidOperation(
+      NOT_FOR_STABLES,
+      'use partition by tbname to compute a series per table',
+    );
   if (clauses.slimit !== undefined)
     throw invalidOperation('slimit/soffset can not apply to projection query');
 }

@@ -86,7 +86,7 @@ function onlyBranch({ branches }: SelectStatement): SelectBranch {
   if (branch.groupBy.length > 0)
     throw invalidOperation(
       'group by not allowed in continuous query',
-      'its table has one row a window: partition by tbname makes a stable with a table for each one',
+      'the target table has one row per window: partition by tbname creates a supertable with one table per source table',
     );
   const { orderBy, slimit, limit, having, distinct } = branch;
   const isPlain = orderBy.length === 0 && slimit === undefined && limit === undefined;
@@ -98,7 +98,10 @@ function onlyBranch({ branches }: SelectStatement): SelectBranch {
 function onlyTable({ from }: SelectBranch): Parameters<typeof tableScope>[0] {
   const [table, second] = from;
   if (table?.kind !== 'table' || second !== undefined)
-    throw invalidOperation('invalid table name', 'a continuous query reads one table or stable');
+    throw invalidOperation(
+      'invalid table name',
+      'a continuous query reads one table or supertable',
+    );
   return table;
 }
 
@@ -109,10 +112,13 @@ function tagsOfParts({ partitionBy, fill }: SelectBranch, scope: Scope): readonl
   if (!isByTable || !scope.isStable)
     throw invalidOperation(
       'group by not allowed in continuous query',
-      'partition by tbname, of a stable, is meant; for one group of tables: where … , in a query of its own',
+      'only partition by tbname of a supertable is supported; for a group of tables, use a separate query with where',
     );
   if (fill !== undefined)
-    throw invalidOperation('fill option not supported in stream computing', 'beside partition by');
+    throw invalidOperation(
+      'fill option not supported in stream computing',
+      'fill cannot be combined with partition by',
+    );
   return scope.table.schema.tags;
 }
 
@@ -152,7 +158,10 @@ function isFilledWithNull({ fill }: SelectBranch): boolean {
   if (fill === undefined) return false;
   const mode = fill.mode.toLowerCase();
   if (mode !== 'none' && mode !== 'null')
-    throw invalidOperation('fill option not supported in stream computing', 'none and null are');
+    throw invalidOperation(
+      'fill option not supported in stream computing',
+      'only fill(none) and fill(null) are supported',
+    );
   return mode === 'null';
 }
 
@@ -161,7 +170,7 @@ function namesOf(heads: readonly PlanColumn[]): PlanColumn[] {
   if (new Set(columns.map(({ name }) => name)).size < columns.length)
     throw invalidOperation(
       'duplicated column name in new table',
-      'name the results apart: select avg(a) as x',
+      'give the results distinct aliases: select avg(a) as x',
     );
   return columns;
 }

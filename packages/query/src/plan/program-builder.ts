@@ -128,7 +128,7 @@ class ProgramBuilder {
       case 'column':
         throw invalidOperation('invalid column name', `there is no column ${expression.name}`);
       case 'star':
-        throw bareInvalid('* is no value');
+        throw bareInvalid('* is not a value');
     }
   }
 
@@ -152,15 +152,18 @@ class ProgramBuilder {
       .slice(literalsFrom)
       .every(({ at }) => this.#steps[at]!.kind === 'constant');
     if (args.length < arity[0] || args.length > arity[1] || !isLiterals)
-      throw invalidOperation('invalid parameters', `${definition.doc?.usage ?? name} is meant`);
+      throw invalidOperation('invalid parameters', `usage: ${definition.doc?.usage ?? name}`);
     const result = wanted ?? definition.result(args);
     if (result === undefined)
-      throw invalidOperation('not support column types', `${name} does not take such values`);
+      throw invalidOperation(
+        'not support column types',
+        `${name} does not accept these argument types`,
+      );
     const { type, bytes } = result;
     if (isText(result) && bytes > MAX_TEXT_BYTES)
       throw invalidOperation(
         'invalid parameters',
-        `a text that ${name} makes may have ${bytes} bytes, at most ${MAX_TEXT_BYTES} are taken`,
+        `the result of ${name} can have ${bytes} bytes, the limit is ${MAX_TEXT_BYTES}`,
       );
     const step: Step = { kind: 'call', name, args: args.map(({ at }) => at), type, bytes };
     return { type, bytes, at: this.#step(step) };
@@ -196,7 +199,8 @@ class ProgramBuilder {
 
   /** The pattern is a literal, and no pattern is refused before anything runs. */
   #form(op: 'like' | 'match', left: Expression, right: Expression): Value {
-    if (right.kind !== 'string') throw invalidOperation('invalid parameters', `${op} wants a text`);
+    if (right.kind !== 'string')
+      throw invalidOperation('invalid parameters', `${op} requires a string`);
     return this.#call(op, [this.add(left), this.add(right)]);
   }
 
@@ -255,7 +259,7 @@ class ProgramBuilder {
     const value = this.add(operand);
     const wanted = castType(type, length, value);
     if (wanted === undefined)
-      throw invalidOperation('invalid parameters', `nothing is cast to ${type}`);
+      throw invalidOperation('invalid parameters', `cast to ${type} is not supported`);
     return this.#call('cast', [value], wanted);
   }
 

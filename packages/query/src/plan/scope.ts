@@ -90,7 +90,7 @@ export class Scope {
     const { value, start, end } = expression;
     for (const name of [value, value.toLowerCase()]) {
       if (this.find({ kind: 'column', table: undefined, name, start, end }) !== undefined)
-        return `'${value}' in quotes is a text; the column is written ${printName(name)}`;
+        return `'${value}' in quotes is a string; write the column as ${printName(name)}`;
     }
     return undefined;
   }

@@ -39,7 +39,7 @@ function refuseBareDate(expression: Expression): void {
   );
   const date = parts.join('-');
   if (op === '-' && /^[12]\d{3}-\d{1,2}-\d{1,2}$/.test(date))
-    throw invalidOperation('invalid timestamp', `a date wants quotes: '${date}'`);
+    throw invalidOperation('invalid timestamp', `a date needs quotes: '${date}'`);
 }
 
 function literalTicks(
@@ -54,7 +54,7 @@ function literalTicks(
     if (ticks === undefined)
       throw invalidOperation(
         'invalid timestamp',
-        `'${expression.value}' is not a time, '2026-03-29 08:00:00' is one`,
+        `'${expression.value}' is not a timestamp such as '2026-03-29 08:00:00'`,
       );
     return ticks;
   }

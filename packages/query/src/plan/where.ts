@@ -101,7 +101,7 @@ function bindPart(expression: Expression, context: WhereContext): Part {
     case 'bool':
       return computedPart(expression, context);
     default:
-      throw invalidOperation('invalid expression', 'where wants comparisons');
+      throw invalidOperation('invalid expression', 'where requires comparisons');
   }
 }
 

@@ -58,7 +58,7 @@ function bindInterval(
   if (isCalendarUnit(window.width.unit)) return bindCalendar(window, sliding, environment);
   const width = ticksOf(window.width, environment);
   if (window.offset !== undefined && isCalendarUnit(window.offset.unit))
-    throw invalidOperation(OFFSET_TOO_LONG, 'windows of fixed length have no offset of months');
+    throw invalidOperation(OFFSET_TOO_LONG, 'fixed-length windows cannot have an offset in months');
   const offset = window.offset === undefined ? 0 : ticksOf(window.offset, environment);
   if (width < MIN_TICKS) throw invalidOperation('interval cannot be less than 10 ms');
   if (offset >= width) throw invalidOperation(OFFSET_TOO_LONG);

@@ -69,13 +69,13 @@ class Compiler {
   constructor(text: string) {
     this.#text = Array.from(text);
     if (this.#text.length > MAX_LENGTH)
-      this.#refuse(`at most ${MAX_LENGTH} characters make a pattern`);
+      this.#refuse(`a pattern is limited to ${MAX_LENGTH} characters`);
   }
 
   /** Number of the first state. */
   compile(): number {
     const whole = this.#alternatives();
-    if (this.#at < this.#text.length) this.#refuse('a ) closes nothing');
+    if (this.#at < this.#text.length) this.#refuse('unmatched )');
     const match = this.#add({ kind: 'match' });
     for (const end of whole.ends) end(match);
     return whole.begin;
@@ -184,7 +184,7 @@ class Compiler {
     this.#at += found[0].length;
     const least = Number(found[1]);
     const most = found[2] === undefined ? least : Number(found[3] ?? Infinity);
-    if (most < least) this.#refuse('a range goes backwards');
+    if (most < least) this.#refuse('a range is in descending order');
     return [least, most];
   }
 
@@ -192,7 +192,7 @@ class Compiler {
     const character = this.#text[this.#at++]!;
     switch (character) {
       case '(': {
-        if (++this.#depth > 20) this.#refuse('too many parentheses inside each other');
+        if (++this.#depth > 20) this.#refuse('too many nested parentheses');
         const part = this.#alternatives();
         if (!this.#take(')')) this.#refuse('a ( is not closed');
         this.#depth--;
@@ -206,7 +206,7 @@ class Compiler {
       case '*':
       case '+':
       case '?':
-        return this.#refuse(`nothing stands before ${character}`);
+        return this.#refuse(`nothing to repeat before ${character}`);
       case '.':
         return this.#anyOf(() => true);
       case '[':
@@ -220,7 +220,7 @@ class Compiler {
 
   #escape(): Part {
     const letter = this.#text[this.#at++];
-    if (letter === undefined) return this.#refuse('a \\ stands at the end');
+    if (letter === undefined) return this.#refuse('trailing backslash');
     const set = ESCAPES[letter.toLowerCase()];
     if (set === undefined) return this.#literal(letter);
     const isIn = rangesOf(Array.from(set));
@@ -244,7 +244,7 @@ class Compiler {
     this.#at++;
     const isWide = items.some((character) => character.codePointAt(0)! >= 0x80);
     if (isWide && (negated || items.includes('-')))
-      this.#refuse('letters beyond ASCII stand in [ ] one by one only, and not behind ^');
+      this.#refuse('non-ASCII characters in [ ] must be listed singly, and not after ^');
     const isIn = rangesOf(items);
     return this.#anyOf(negated ? (code) => !isIn(code) : isIn);
   }

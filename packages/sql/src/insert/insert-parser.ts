@@ -128,7 +128,7 @@ export class InsertParser {
     let at = pos;
     while (at < this.#end && this.#sql[at] === SEMICOLON) at = this.#blanks(at + 1);
     if (at < this.#end && mayBeginStatement(this.#sql[at]!))
-      throw syntaxError('one statement a request: another one stands behind the ;', at);
+      throw syntaxError('only one statement per request is allowed: another follows the ;', at);
   }
 
   /** `insert into`, `import into` */
@@ -387,7 +387,7 @@ function placeOf(database: number, isNamed: boolean): number {
 /** A server opens no file that a client names: to a client there is none. */
 function noFile(position: number): TaosError {
   const detail =
-    'insert from a file is not supported yet: the server opens no files that a client names';
+    'insert from a file is not supported yet: the server does not open files named by clients';
   return new TaosError(NO_SUCH_FILE, 'No such file or directory', { detail, position });
 }
 

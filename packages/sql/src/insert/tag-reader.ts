@@ -53,8 +53,7 @@ export class TagReader {
       const { value } = converted;
       values[index] = value instanceof Uint8Array ? value.slice() : value;
     }
-    if (pos >= end || sql[pos] !== 41)
-      throw syntaxError('expected ) behind the values of the tags', pos);
+    if (pos >= end || sql[pos] !== 41) throw syntaxError('expected ) after the tag values', pos);
     this.next = pos + 1;
     return values;
   }

@@ -190,7 +190,7 @@ export function addDuration(
 ): Converted {
   const ticks = durationTicks(signed.amount, signed.unit, context.precision);
   if (ticks !== ticks)
-    return { reason: `'${signed.unit}' is no unit that a time in an insert may move by` };
+    return { reason: `'${signed.unit}' is not a valid unit for a timestamp offset in an insert` };
   if (!Number.isSafeInteger(ticks)) return { reason: 'duration too long' };
   if (typeof time === 'number' && Number.isSafeInteger(time + ticks))
     return { value: time + ticks };

@@ -153,7 +153,7 @@ export class Cursor {
 
   /** Notes the height of the tree just built, in operators; too high is refused. */
   setHeight(height: number): void {
-    if (height > this.maxHeight) this.fail(`at most ${this.maxHeight} operators inside each other`);
+    if (height > this.maxHeight) this.fail(`at most ${this.maxHeight} nested operators`);
     this.height = height;
   }
 
@@ -162,7 +162,7 @@ export class Cursor {
     const found =
       this.kind === TokenKind.END ? 'the end of the statement' : `"${shorten(this.text())}"`;
     const isForeign = this.kind === TokenKind.ILLEGAL && this.text().charCodeAt(0) > 127;
-    const hint = isForeign ? '; names with such letters stand in backquotes' : '';
+    const hint = isForeign ? '; names with such characters need backquotes' : '';
     throw syntaxError(
       `expected ${expected}, found ${found} at character ${this.start + 1}${hint}`,
       this.start,

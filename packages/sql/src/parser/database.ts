@@ -1,4 +1,5 @@
 /** Productions for databases and topics. */
+import { syntaxError } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import type { Literal, Option } from '../ast/name.ts';
 import { Keyword } from '../lexer/keyword.ts';
@@ -72,6 +73,9 @@ export function parseAlterDatabase(
 ): ast.AlterDatabase {
   const name = parseName(cursor, 'a database name');
   const options = parseOptions(cursor, topic ? alterTopicOptions : alterOptions);
+  const fixed = createOptions.get(cursor.kind);
+  if (fixed !== undefined)
+    throw syntaxError(`${fixed} cannot be changed after a database is created`, cursor.start);
   return { kind: 'alterDatabase', topic, name, options, start, end: cursor.previousEnd };
 }
 

@@ -76,7 +76,7 @@ function parseLogical(
     if (++cursor.conditions > MAX_CONDITIONS)
       throw invalidOperation(
         'too many conditions',
-        `at most ${MAX_CONDITIONS} joined by and, or; a list of values is written as in (…)`,
+        `at most ${MAX_CONDITIONS} joined by and, or; use in (...) for a list of values`,
       );
     const operand = parseOperand(cursor);
     collectOperands(operand, op, operands);
@@ -314,7 +314,7 @@ function parsePrimary(cursor: Cursor): Expression {
       if (cursor.optional(TokenKind.LEFT_PAREN)) cursor.expect(TokenKind.RIGHT_PAREN, ')');
       return { kind: 'now', start, end: cursor.previousEnd };
     case Keyword.select:
-      return cursor.fail('a value (an inner select stands behind from)');
+      return cursor.fail('a value (subqueries are supported only in from)');
     default:
       return parseReferenceOrCall(cursor);
   }

@@ -1,5 +1,5 @@
 /** Productions for names, words, literals, column lists: the leaves that statements share. */
-import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, syntaxError } from '@tdnode/common';
 import type { ColumnDefinition, Literal, TableName, Word } from '../ast/name.ts';
 import { isWord } from '../lexer/identifier.ts';
 import { isKeyword } from '../lexer/keyword.ts';
@@ -10,7 +10,7 @@ import type { Cursor } from './cursor.ts';
 /** name ::= ID | STRING | fallback keyword — lower-cased | QUOTED_NAME — as it is */
 export function parseName(cursor: Cursor, what = 'a name'): string {
   if (!cursor.atName())
-    cursor.fail(isKeyword(cursor.kind) ? `${what} (reserved words are names in backquotes)` : what);
+    cursor.fail(isKeyword(cursor.kind) ? `${what} (reserved words need backquotes)` : what);
   const { kind } = cursor;
   if (kind === TokenKind.QUOTED_NAME) return takeQuotedName(cursor);
   const text = cursor.text();
@@ -69,7 +69,7 @@ export function parseNewTableName(cursor: Cursor): TableName {
   if (cursor.atName() && cursor.start === table.end) cursor.fail('a table name'); // 1t
   const isExact = cursor.slice(table.end - 1, table.end) === '`';
   if (!isExact && !isWord(table.name))
-    throw invalidOperation('table name invalid', `only backquotes make ${table.name} a name`);
+    throw invalidOperation('table name invalid', `the name ${table.name} needs backquotes`);
   return table;
 }
 
@@ -80,7 +80,7 @@ export function parseAfterDot(cursor: Cursor): string {
   const blankBehind = cursor.start > cursor.previousEnd;
   const name = parseName(cursor, 'a table name');
   if (blankBefore) throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME);
-  if (blankBehind) throw invalidOperation('invalid table name', 'no blank may follow the dot');
+  if (blankBehind) throw invalidOperation('invalid table name', 'no space may follow the dot');
   return name;
 }
 
@@ -137,7 +137,7 @@ export function parseTag(cursor: Cursor): Literal {
   if (literal.form === 'string' || literal.form === 'null') return literal;
   // As it is written: a text keeps +49 and False.
   const written = cursor.slice(start, literal.end);
-  if (/^[+-]\s/.test(written)) cursor.failAt(start, 'a sign that touches its number');
+  if (/^[+-]\s/.test(written)) cursor.failAt(start, 'a number directly after the sign');
   return { ...literal, text: written };
 }
 
@@ -199,6 +199,8 @@ export function parseColumn(cursor: Cursor): ColumnDefinition {
   let length: number | undefined;
   if (cursor.optional(TokenKind.LEFT_PAREN)) {
     length = parseSigned(cursor);
+    if (cursor.kind === TokenKind.COMMA && (type === 'decimal' || type === 'numeric'))
+      throw syntaxError(`column ${name}: the type ${type} is not supported, use double`, start);
     cursor.expect(TokenKind.RIGHT_PAREN, ')');
   } else if (cursor.optionalKeyword('unsigned')) {
     type += ' unsigned';

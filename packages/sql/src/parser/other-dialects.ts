@@ -1,14 +1,14 @@
 /** First words of other databases' statements, and what takes their place, for people who write them from habit. */
 const INSTEAD: ReadonlyMap<string, string> = new Map([
-  ['begin', 'each statement stands for itself, there are no transactions'],
-  ['commit', 'each statement stands for itself, there are no transactions'],
-  ['rename', 'tables keep their names'],
-  ['replace', 'insert replaces a row under its time in a database with update 1'],
-  ['rollback', 'each statement stands for itself, there are no transactions'],
+  ['begin', 'transactions are not supported'],
+  ['commit', 'transactions are not supported'],
+  ['rename', 'tables cannot be renamed'],
+  ['replace', 'in a database with update 1, insert overwrites the row with the same timestamp'],
+  ['rollback', 'transactions are not supported'],
   ['set', 'alter dnode and alter local change settings'],
   ['truncate', 'delete from t where ts <= now removes rows'],
-  ['update', 'insert replaces a row under its time in a database with update 1'],
-  ['with', 'from (select …) reads the answer of a select'],
+  ['update', 'in a database with update 1, insert overwrites the row with the same timestamp'],
+  ['with', 'use a subquery: from (select ...)'],
 ]);
 
 /** What is expected where this word, in lower case, begins a text. */

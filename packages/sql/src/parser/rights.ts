@@ -43,8 +43,8 @@ function parseDatabases(cursor: Cursor): string {
   cursor.expect(TokenKind.DOT, '.');
   if (cursor.atName())
     throw invalidOperation(
-      'rights are given by database',
-      `${db}.${cursor.text()}: write ${db}.*, there are none of a single table`,
+      'privileges are granted per database',
+      `${db}.${cursor.text()}: write ${db}.*, table-level privileges are not supported`,
     );
   cursor.expect(TokenKind.STAR, '*');
   return db;

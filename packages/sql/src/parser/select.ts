@@ -168,7 +168,7 @@ function takeJoinKind(cursor: Cursor): boolean {
   const isInner = cursor.atWord('inner');
   cursor.next();
   if (!cursor.atKeyword('join') && !cursor.atWord('outer')) return false;
-  if (!isInner) cursor.failAt(start, 'an inner join: there are no others');
+  if (!isInner) cursor.failAt(start, 'an inner join (other joins are not supported)');
   return true;
 }
 
@@ -187,7 +187,7 @@ function parseSubquery(cursor: Cursor): ast.FromSelect {
   const start = cursor.start;
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   if (++cursor.selects > MAX_INNER)
-    throw invalidOperation('too many selects inside each other', `at most ${MAX_INNER}`);
+    throw invalidOperation('too many nested subqueries', `at most ${MAX_INNER}`);
   const select = cursor.nested(parseSelectStatement);
   cursor.selects--;
   cursor.expect(TokenKind.RIGHT_PAREN, ')');

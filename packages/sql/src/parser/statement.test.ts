@@ -33,22 +33,34 @@ test('a refusal says what was expected, what was found and where', () => {
   );
 });
 
+test('an option or type that is not supported is named', () => {
+  expect(refusal('alter database a keep 30 days 5')).toMatchObject({
+    code: 534,
+    detail: 'days cannot be changed after a database is created',
+    position: 25,
+  });
+  expect(refusal('create table t (ts timestamp, v decimal(10,2))')).toMatchObject({
+    code: 534,
+    detail: 'column v: the type decimal is not supported, use double',
+  });
+});
+
 test('only inner joins are there: a word before join is no alias, elsewhere it is', () => {
   const joined = parseStatement('select * from a inner join b x on a.ts = x.ts where v > 1');
   if (joined.kind !== 'select') throw new Error('a select is wanted');
   expect(printStatement(joined)).toBe('select * from a, b as x where a.ts = x.ts and v > 1');
   expect(refusal('select * from a left join b on a.ts = b.ts').detail).toBe(
-    'expected an inner join: there are no others, found "left" at character 17',
+    'expected an inner join (other joins are not supported), found "left" at character 17',
   );
   expect(refusal('select * from a x full outer join b on a.ts = b.ts').detail).toBe(
-    'expected an inner join: there are no others, found "full" at character 19',
+    'expected an inner join (other joins are not supported), found "full" at character 19',
   );
   const named = parseStatement('select * from a left, b right where left.ts = right.ts');
   if (named.kind !== 'select') throw new Error('a select is wanted');
   expect(printStatement(named)).toBe(
     'select * from a as left, b as right where left.ts = right.ts',
   );
-  expect(refusal('create table t (ts timestamp, state int)').detail).toMatch(/in backquotes/);
+  expect(refusal('create table t (ts timestamp, state int)').detail).toMatch(/need backquotes/);
 });
 
 test('a second statement is refused: it would not be carried out', () => {

@@ -37,7 +37,7 @@ export function parseStatement(sql: string, options?: ParseOptions): Statement {
   while (cursor.optional(TokenKind.SEMICOLON));
   if (!isEnded && cursor.kind !== TokenKind.END) cursor.fail('the end of the statement');
   if (mayBeginStatement(sql.charCodeAt(cursor.start)))
-    cursor.fail('one statement a request, none behind its ;');
+    cursor.fail('one statement per request, nothing after its ;');
   return statement;
 }
 

@@ -16,7 +16,7 @@ test.each([
     (n: number) => `select a from t where ${list(n, (i) => `abs(a)=${i}`, ' or ')}`,
   ],
   [
-    'selects inside each other',
+    'nested subqueries',
     16,
     (n: number) => `${'select a from ('.repeat(n)}select a from t${')'.repeat(n)}`,
   ],

@@ -25,7 +25,7 @@ export function fillPlaceholders(
   if (places.length !== values.length)
     throw invalidOperation(
       'invalid parameters',
-      `the statement has ${places.length} ?, and ${values.length} values are bound`,
+      `the statement has ${places.length} placeholders, but ${values.length} values are bound`,
     );
   let filled = '';
   let from = 0;

@@ -51,7 +51,7 @@ export function parsePreparedInsert(sql: string): PreparedInsert {
     if (!takePlaceholder(one)) one.fail('a ? for each value');
   }).length;
   cursor.optional(TokenKind.SEMICOLON);
-  if (cursor.kind !== TokenKind.END) cursor.fail('one row of ? and nothing behind it');
+  if (cursor.kind !== TokenKind.END) cursor.fail('one row of ? and nothing after it');
   return { table, using, columns, values };
 }
 

@@ -153,10 +153,10 @@ export class MergeThreads {
 
   #ended(cause: Error): TaosError {
     const isFull = 'code' in cause && cause.code === 'ERR_WORKER_OUT_OF_MEMORY';
-    this.#logger.error('QRY', `the merge of a query ended: ${cause.message}`);
+    this.#logger.error('QRY', `the merge thread of a query exited: ${cause.message}`);
     const code = isFull ? ErrorCode.QRY_NOT_ENOUGH_BUFFER : ErrorCode.QRY_APP_ERROR;
     return new TaosError(code, undefined, {
-      detail: `the merge of this query ended: ${cause.message}`,
+      detail: `the merge thread of this query exited: ${cause.message}`,
       cause,
     });
   }

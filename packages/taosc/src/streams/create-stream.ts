@@ -22,14 +22,14 @@ export async function completeStream(
   const { select, ifNotExists, table } = statement;
   const sql = text.slice(select.start, select.end);
   if (Buffer.byteLength(sql) > SQL_BYTES_MAX)
-    throw invalidOperation('sql too long', `at most ${SQL_BYTES_MAX} bytes are kept`);
+    throw invalidOperation('sql too long', `the limit is ${SQL_BYTES_MAX} bytes`);
   const planEnvironment = await planEnvironmentOf(select, session, environment);
   const { columns, tags } = planStream(select, planEnvironment);
   const db = await environment.mnode.database(table.db ?? session.db ?? '');
   if (db !== undefined && db.options.precision !== planEnvironment.precision)
     throw invalidOperation(
       'databases of a continuous query have one precision',
-      `${db.name} counts ${db.options.precision}, the table that is read ${planEnvironment.precision}`,
+      `${db.name} has precision ${db.options.precision}, the source table has ${planEnvironment.precision}`,
     );
   const definitions = (statement.columns ?? columns.map(definitionOf)).map((column, i) =>
     checked(column, columns[i]),
@@ -84,6 +84,6 @@ function checked(
 function differentColumns(): TaosError {
   return invalidOperation(
     'columns are not those of the results',
-    'the time, then one column a result, of the same type; tags as those of the stable that is read',
+    'expected the timestamp, then one column of the same type per result, and the tags of the source supertable',
   );
 }

@@ -48,7 +48,7 @@ export class ResultTable {
       const column = columnFor(results, at, meta.schema.columns);
       if (column?.type === result.type) return printName(column.name);
       throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, undefined, {
-        detail: `table ${db}.${table} has no column ${result.name} of the type that its continuous query gives`,
+        detail: `table ${db}.${table} has no column ${result.name} of the type that its continuous query returns`,
       });
     });
     return new ResultTable(meta, columns, host);

@@ -73,7 +73,7 @@ test('a run of which nothing comes is told to end; one that does not is known to
   tickAfter(500);
   runner.demandEnds();
   clock.advance(120_000);
-  expect(() => runner.demandEnds()).toThrow('does not end, 120 s after');
+  expect(() => runner.demandEnds()).toThrow('is still running 120 s after');
   fail(new Error('the connection broke'));
   await runner.idle();
   runner.demandEnds();

@@ -110,7 +110,7 @@ export class StreamRunner {
     this.#lead = lead;
     for (const run of this.#runs.keys())
       if (now - run.signAt >= SILENT_MS)
-        this.#end(run, new Error(`nothing has come of it for ${SILENT_MS / 1000} s`));
+        this.#end(run, new Error(`no progress for ${SILENT_MS / 1000} s`));
     for (const entry of this.#entries.values()) {
       if (this.#runs.size >= RUNS_MAX) return;
       const isDue = entry.notBefore <= now || entry.jumps !== this.#jumps;
@@ -128,7 +128,7 @@ export class StreamRunner {
     for (const { endedAt = Infinity } of this.#runs.keys())
       if (now - endedAt >= ENDS_WITHIN_MS)
         throw new Error(
-          `a continuous query does not end, ${Math.round((now - endedAt) / 1000)} s after it was told to`,
+          `a continuous query is still running ${Math.round((now - endedAt) / 1000)} s after it was cancelled`,
         );
   }
 
@@ -156,7 +156,8 @@ export class StreamRunner {
     const wanted = new Set(definitions.map(({ uid }) => uid));
     for (const [uid, entry] of this.#entries) {
       if (wanted.has(uid)) continue;
-      if (entry.run !== undefined) this.#end(entry.run, new Error('it is not run here any more'));
+      if (entry.run !== undefined)
+        this.#end(entry.run, new Error('it no longer runs on this dnode'));
       this.#entries.delete(uid);
       progress.delete(uid);
     }
@@ -230,7 +231,7 @@ export class StreamRunner {
     entry.failure = text;
     logger.warn(
       'QRY',
-      `stream ${definition.id} into ${definition.db}.${definition.table} failed and is tried again every ${waitMs} ms: ${text}`,
+      `stream ${definition.id} into ${definition.db}.${definition.table} failed and is retried every ${waitMs} ms: ${text}`,
     );
   }
 }

@@ -31,7 +31,7 @@ export function takeReturned(
     if (entry === undefined || isKnown) continue;
     fs.rename(`${folder}/${name}`, `${dir}/${name}`);
     returned.push(entry);
-    logger.warn('TDB', `${dir}/${name} was put back: ${entry.info.rows} rows`);
+    logger.warn('TDB', `${dir}/${name} was restored: ${entry.info.rows} rows`);
   }
   const segments = [...manifest.segments, ...returned].sort(byAge);
   const nextSeq = Math.max(manifest.nextSeq, ...returned.map(({ seq }) => seq + 1));

@@ -95,7 +95,11 @@ export class BlockFetcher {
     const position = this.#index.offset[block]! * 8 + from;
     const got = this.#file.read(this.#part.bytes.subarray(0, size), position);
     if (got < size)
-      throw new CorruptionError(this.#file.path, position + got, 'file ends in a block');
+      throw new CorruptionError(
+        this.#file.path,
+        position + got,
+        'file is truncated inside a block',
+      );
     this.#partBlock = block;
     this.#partFrom = from;
     return { source: this.#part, at: 0, end: size };
@@ -147,7 +151,11 @@ export class BlockFetcher {
     if (this.memory.capacity < size) this.memory = new AlignedBytes(Math.max(FIRST_RUN, size));
     const got = this.#file.read(this.memory.bytes.subarray(0, size), position);
     if (got < size)
-      throw new CorruptionError(this.#file.path, position + got, 'file ends in a block');
+      throw new CorruptionError(
+        this.#file.path,
+        position + got,
+        'file is truncated inside a block',
+      );
     this.#from = from;
     this.#to = to;
   }

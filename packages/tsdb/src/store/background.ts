@@ -198,6 +198,6 @@ export class Background {
     if (!isIoError(error) && !(error instanceof CorruptionError)) throw error;
     this.lastError = error.message;
     this.#retryAt = this.#host.clock.monotonic() + RETRY_MS;
-    this.#host.logger.error('TDB', `background work failed, will be tried again: ${error.message}`);
+    this.#host.logger.error('TDB', `background work failed, will retry: ${error.message}`);
   }
 }

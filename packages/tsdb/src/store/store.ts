@@ -459,8 +459,7 @@ export class Store {
       if (kept.has(file.entry.seq)) continue;
       const isExpired = kind === 'retention';
       file.markObsolete((path) => (isExpired ? this.#trash.put(path) : fs.unlink(path)));
-      if (isExpired)
-        logger.info('TDB', `${file.path} is older than the database keeps: in removed/`);
+      if (isExpired) logger.info('TDB', `${file.path} is older than keep: moved to removed/`);
     }
     this.#expired.forget(manifest.committedVersion);
     this.#show(manifest);
@@ -491,7 +490,7 @@ export class Store {
     for (const error of files.release()) {
       this.#options.logger.warn(
         'TDB',
-        `a superseded file could not be removed, will be at the next start: ${error.message}`,
+        `a superseded file could not be removed, will retry at the next start: ${error.message}`,
       );
     }
   }
