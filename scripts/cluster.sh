@@ -1,19 +1,22 @@
 #!/usr/bin/env bash
-# A cluster of processes on this machine, for trying things out: every dnode in a folder of its own, on loopback.
+# Runs a local test cluster on loopback, with one process and one folder per dnode.
 #
-#   scripts/cluster.sh up N [parameter=value …]   start N dnodes and join them; again: start what does not run
-#   scripts/cluster.sh status                     the table of addresses
-#   scripts/cluster.sh stop N | start N           one dnode, to see what the others do without it
-#   scripts/cluster.sh down [--purge]             stop all; --purge removes their data
+#   scripts/cluster.sh up N [parameter=value …]   start N dnodes as a cluster, or restart those that are stopped
+#   scripts/cluster.sh status                     list the dnodes and their addresses
+#   scripts/cluster.sh stop N | start N           stop or start dnode N
+#   scripts/cluster.sh down [--purge]             stop all dnodes; --purge also removes their data
 #
-# FOLDER (default ./var/cluster), PORT (default 6030: dnode i listens from PORT + 100 (i - 1)), PASSWORD of root.
+# Environment:
+#   FOLDER     folder of the cluster (default ./var/cluster)
+#   PORT       serverPort of dnode 1 (default 6030); each further dnode adds 100
+#   PASSWORD   password of root (default taosdata)
 set -euo pipefail
 here=$(cd "$(dirname "$0")/.." && pwd)
 folder=${FOLDER:-$here/var/cluster}
 port=${PORT:-6030}
 password=${PASSWORD:-taosdata}
 host=localhost
-[ -e "$here/dist/launcher.js" ] || { echo 'cluster.sh: run npm install first: it builds' >&2; exit 1; }
+[ -e "$here/dist/launcher.js" ] || { echo 'cluster.sh: TDnode is not built: run npm install first' >&2; exit 1; }
 
 port_of() { echo $((port + 100 * ($1 - 1))); }
 numbers() { find "$folder" -maxdepth 1 -name 'dnode*' 2>/dev/null | sed 's/.*dnode//' | sort -n; }
@@ -64,7 +67,7 @@ action=${1:-}
 case $action in
   up)
     count=${1:-3}
-    [[ $count =~ ^[1-9][0-9]?$ ]] || { echo "cluster.sh: '$count' is no number of dnodes" >&2; exit 2; }
+    [[ $count =~ ^[1-9][0-9]?$ ]] || { echo "cluster.sh: '$count' is not a valid number of dnodes (1 to 99)" >&2; exit 2; }
     [ $# -eq 0 ] || shift
     for ((i = 1; i <= count; i++)); do
       [ -e "$folder/dnode$i/taos.cfg" ] || configure "$i" "$@"
@@ -76,8 +79,8 @@ case $action in
     echo "Shell: node_modules/.bin/taos -h $host -P $(port_of 1)        Stop: scripts/cluster.sh down"
     ;;
   status) table ;;
-  start) known "${1:?which dnode}"; start "$1" ;;
-  stop) known "${1:?which dnode}"; stop "$1" ;;
+  start) known "${1:?dnode number required}"; start "$1" ;;
+  stop) known "${1:?dnode number required}"; stop "$1" ;;
   down)
     for i in $(numbers); do stop "$i"; done
     if [ "${1:-}" = --purge ]; then rm -rf "$folder"; echo "removed $folder"; fi

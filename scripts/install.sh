@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Installs TDnode from this checkout or installed package onto the host, where TDengine's users look for it:
+# Installs TDnode from this checkout or installed package into TDengine's standard locations:
 #   /usr/local/taos        programs and libraries        /usr/bin/{taosd,taos,taosdemo,taosdump,tarbitrator,rmtaos}
-#   /etc/taos/taos.cfg     configuration (kept if there)  /var/lib/taos, /var/log/taos   data and logs (kept if there)
-#   /usr/local/lib/systemd/system   taosd.service, tarbitratord.service where systemd is
-# Running it again upgrades the programs and these units and leaves configuration, data and logs alone, and your own changes to the
-# units, which belong to /etc/systemd/system (`systemctl edit taosd`). Nothing is started.
+#   /etc/taos/taos.cfg     configuration                  /var/lib/taos, /var/log/taos   data and logs
+#   /usr/local/lib/systemd/system   taosd.service, tarbitratord.service (on hosts with systemd)
+# Running it again upgrades the programs and units. It keeps existing configuration, data, logs and unit overrides
+# in /etc/systemd/system (`systemctl edit taosd`). It does not start the service.
 #
 #   scripts/install.sh [-y] [--first-ep host:port] [--fqdn name] [--destdir folder]
-#     -y                 ask nothing
-#     --first-ep ep      join the cluster that this end point belongs to (asked for on a terminal)
-#     --fqdn name        the name other hosts reach this one by (default: hostname -f)
-#     --destdir folder   install below this folder, for images and packages; no user, no service
+#     -y                 do not prompt
+#     --first-ep ep      join the cluster that this end point belongs to (prompted for on a terminal)
+#     --fqdn name        host name under which other hosts reach this one (default: hostname -f)
+#     --destdir folder   install under this folder, for images and packages; creates no user or service
 set -euo pipefail
 here=$(cd "$(dirname "$0")/.." && pwd)
 first_ep='' fqdn='' destdir='' ask=yes
@@ -39,7 +39,7 @@ node=$(readlink -f "$node")
   die "needs Node.js 20.19 or later, $node is $("$node" --version)"
 
 case $node in
-  /root/* | /home/*) [ -n "$destdir" ] || echo "install.sh: the service may not look into $node: install Node.js for all users" >&2 ;;
+  /root/* | /home/*) [ -n "$destdir" ] || echo "install.sh: the service cannot access $node: install Node.js for all users" >&2 ;;
 esac
 
 # --- programs and libraries -----------------------------------------------------------------------------------------
@@ -82,7 +82,7 @@ if [ -e "$config" ]; then
 else
   [ -n "$fqdn" ] || fqdn=$(hostname -f 2>/dev/null || hostname)
   if [ $ask = yes ] && [ -z "$first_ep" ]; then
-    echo 'End point (fqdn:port) of a dnode of the cluster that this host joins, or nothing to begin a cluster:'
+    echo 'End point (fqdn:port) of a dnode of the cluster to join, or Enter to create a new cluster:'
     read -r first_ep
   fi
   case $first_ep in '') first_ep=$fqdn:6030 ;; *:*) ;; *) first_ep=$first_ep:6030 ;; esac
@@ -102,7 +102,7 @@ install_units() {
     if [[ $SHIPPED_IN_ETC == *$(sha256sum <$own | cut -c1-16)* ]]; then
       rm $own
     else
-      echo "kept $own, your own, instead of $units/$unit.service: compare them, or remove yours" >&2
+      echo "kept $own, which overrides $units/$unit.service: compare them, or remove yours" >&2
     fi
   done
   mkdir -p $units
@@ -132,14 +132,14 @@ TDnode is installed.
   start       $begin
   status      $status
   shell       taos -h ${me:-localhost}
-  remove      rmtaos          (data stays unless you say --purge)
+  remove      rmtaos          (keeps the data unless --purge is given)
 TEXT
   getent hosts "${me:-localhost}" >/dev/null ||
-    echo "First of all: the name $me does not resolve here. Add '<address of this host> $me' to /etc/hosts, on all hosts the same."
+    echo "Warning: the name $me does not resolve here. Add '<address of this host> $me' to /etc/hosts on all hosts."
   case $first in
     "$me":* | '') ;;
-    *) echo "When taosd runs here, say on any dnode of the cluster:  taos> create dnode '$me:6030';" ;;
+    *) echo "After starting taosd here, run on any dnode of the cluster:  taos> create dnode '$me:6030';" ;;
   esac
 else
-  echo "installed below $destdir"
+  echo "installed under $destdir"
 fi

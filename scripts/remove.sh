@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Removes TDnode's programs and services from the host. Configuration, data and logs stay, and a later install finds them,
-# unless --purge is given, which asks once on a terminal and takes -y elsewhere.
+# Removes TDnode's programs and services from the host. Configuration, data and logs are kept for a later install.
 #
 #   scripts/remove.sh [--purge] [-y]
+#     --purge   also delete configuration, data and logs, after a confirmation
+#     -y        skip the confirmation; required for --purge without a terminal
 set -euo pipefail
 purge=no sure=no
 for word in "$@"; do
@@ -15,8 +16,8 @@ for word in "$@"; do
 done
 [ "$(id -u)" = 0 ] || { echo 'remove.sh: needs root' >&2; exit 1; }
 if [ $purge = yes ] && [ $sure = no ]; then
-  [ -t 0 ] || { echo 'remove.sh: --purge deletes all data: say -y as well' >&2; exit 1; }
-  echo 'All databases of this host (/var/lib/taos), logs and configuration will be deleted. Type yes to go on:'
+  [ -t 0 ] || { echo 'remove.sh: --purge deletes all data: add -y to confirm' >&2; exit 1; }
+  echo 'All databases of this host (/var/lib/taos), logs and configuration will be deleted. Type yes to continue:'
   read -r answer
   [ "$answer" = yes ] || { echo 'nothing removed'; exit 1; }
 fi

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Starts, stops and shows one taosd on a host without systemd (or in a folder of your own). Where systemd has the service taosd,
-# the server of /etc/taos is systemd's, and this script asks it.
+# Starts, stops or reports on one taosd, on a host without systemd or with a custom configuration folder.
+# If systemd has a taosd service, commands for /etc/taos are passed to systemd.
 #
 #   scripts/taosd.sh start|stop|restart|status [-c folder of taos.cfg]        (default /etc/taos)
 #
-# start waits until taosd answers and ends with 1, and the last lines of its output, if it does not.
-# stop sends TERM, waits up to a minute, then KILL: what was acknowledged is in the log either way.
-# status ends with 0 when it runs, with 3 when it does not.
+# start waits until taosd answers; on failure it prints the last lines of output and exits with status 1.
+# stop sends TERM, waits up to a minute, then sends KILL; acknowledged writes are in the WAL either way.
+# status exits with 0 if taosd is running, otherwise with 3.
 set -euo pipefail
 START_LIMIT_S=60
 STOP_LIMIT_S=65 # taosd cuts its own stop off after 60
@@ -57,16 +57,16 @@ running() {
 answers() { "$taosd" -c "$config" --probe "$1" 2>/dev/null; }
 not_running() {
   if answers healthy; then
-    echo "a server that was started otherwise answers on $fqdn:$port: end it where it was started"
+    echo "a server that this script did not start answers on $fqdn:$port: stop it where it was started"
   else
-    echo 'taosd does not run'
+    echo 'taosd is not running'
   fi
 }
 start() {
   local pid deadline=$((SECONDS + START_LIMIT_S))
-  if pid=$(service_process || running); then echo "taosd runs already (process $pid, $fqdn:$port)"; return 0; fi
+  if pid=$(service_process || running); then echo "taosd is already running (process $pid, $fqdn:$port)"; return 0; fi
   if answers healthy; then
-    echo "another server answers on $fqdn:$port already: stop it, or set another serverPort in $file" >&2
+    echo "another server already answers on $fqdn:$port: stop it, or set another serverPort in $file" >&2
     return 1
   fi
   if by_systemd; then # by hand its files would belong to another user than the service's
@@ -83,12 +83,12 @@ start() {
     if answers healthy; then echo "taosd started (process $pid, $fqdn:$port)"; return 0; fi
     if ! kill -0 $pid 2>/dev/null; then
       rm -f "$pid_file"
-      echo "taosd did not start; the end of $output:" >&2
+      echo "taosd did not start; last lines of $output:" >&2
       tail -5 "$output" >&2
       return 1
     fi
   done
-  echo "taosd (process $pid) runs but did not answer within $START_LIMIT_S s; see $log_dir/taosdlog.0" >&2
+  echo "taosd (process $pid) is running but did not answer within $START_LIMIT_S s; see $log_dir/taosdlog.0" >&2
   return 1
 }
 stop() {
@@ -112,17 +112,17 @@ status() {
   local pid
   if ! pid=$(service_process || running); then
     not_running
-    ! by_systemd || echo 'why: systemctl status taosd; journalctl -u taosd'
+    ! by_systemd || echo 'for details: systemctl status taosd; journalctl -u taosd'
     return 3
   fi
   if answers ready; then
     state=ready
   elif answers healthy; then
-    state='waits for its cluster' # a new dnode until somebody says `create dnode`
+    state='waiting for its cluster' # a new dnode until somebody says `create dnode`
   else
-    state='does not answer yet'
+    state='not answering yet'
   fi
-  echo "taosd runs: process $pid, $fqdn:$port, $state, since $(ps -o lstart= -p "$pid")"
+  echo "taosd is running: process $pid, $fqdn:$port, $state, since $(ps -o lstart= -p "$pid")"
 }
 case $action in
   start) start ;;

@@ -28,7 +28,7 @@ const HISTORY_FILE = '.taos_history';
 /** A built statement is at most this part of maxSQLLength. */
 const SQL_SHARE = 2;
 const DEFAULT_PASSWORD_NOTICE =
-  "Everybody knows this password of root: alter user root pass 'a better one';\n\n";
+  "root still has the default password; change it: alter user root pass 'a better one';\n\n";
 
 /** Runs the program with the words behind its name; resolves with the exit status. */
 export async function main(words: readonly string[]): Promise<number> {
@@ -110,7 +110,8 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
   async #askedPassword(isPiped: boolean): Promise<string> {
     const { password } = this.#given;
     if (typeof password === 'string') return password;
-    if (isPiped) throw new SettingsError('-p alone asks for a password: that needs a terminal');
+    if (isPiped)
+      throw new SettingsError('-p without a value prompts for a password, which needs a terminal');
     return askPassword(process.stdin, process.stdout);
   }
 

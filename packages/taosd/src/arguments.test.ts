@@ -19,10 +19,7 @@ test.each([
       isConfirmed: true,
     },
   ],
-  [
-    '--take-over',
-    { kind: 'wrong', text: 'option --take-over needs the name of the dnode that is gone' },
-  ],
+  ['--take-over', { kind: 'wrong', text: 'option --take-over needs the name of the lost dnode' }],
   [
     '--reset-root-password',
     { kind: 'resetRootPassword', configPath: '/etc/taos', isExplicit: false },

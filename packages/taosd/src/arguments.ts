@@ -30,15 +30,16 @@ const DEFAULT_CONFIG = '/etc/taos';
 
 /** What `-h` and a wrong option print. */
 export const usage = `usage: taosd [-c <folder or file>] [-C] [-V] [--check | --repair | --take-over <dnode> | --reset-root-password]
-  -c  where taos.cfg is, or the file itself (default ${DEFAULT_CONFIG})
-  -C  print the configuration and end
-  -V  print the version and end
+  -c  configuration folder or file (default ${DEFAULT_CONFIG})
+  -C  print the configuration and exit
+  -V  print the version and exit
   --probe healthy|ready
-            exit with 0 if the running server is up, or ready for statements; otherwise with 1
-  --check   look at all files of dataDir without starting, say what is damaged, and end
+            exit with status 0 if the server is up (healthy) or accepts statements (ready), else 1
+  --check   verify all files in dataDir, report damage and exit
   --take-over <dnode>[,<dnode>] [--yes]
-            the host of that dnode is gone for good: serve without it (docs/operations/cluster.md)
-  --repair  make damaged files serve again, say what is lost, and end (docs/recovery.md)
+            continue without a permanently lost dnode; --yes skips the confirmation
+            (docs/operations/cluster.md)
+  --repair  repair damaged files, report what is lost and exit (docs/recovery.md)
   --reset-root-password
             read a new password for root from standard input; the next start sets it and
             drops root's tokens (docs/operations/security.md)
@@ -83,7 +84,7 @@ export function parseArguments(words: readonly string[]): Command {
       if (gone === undefined)
         return {
           kind: 'wrong',
-          text: 'option --take-over needs the name of the dnode that is gone',
+          text: 'option --take-over needs the name of the lost dnode',
         };
       continue;
     }

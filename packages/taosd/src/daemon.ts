@@ -90,11 +90,11 @@ function obeyLogSignals(config: Config, logger: FileLogger): void {
   onLogSignals({
     verbose: () => {
       logger.setFlags(debugFlags({ ...config, debugFlag: VERBOSE_FLAG }));
-      logger.info('DND', `SIGUSR1 received, debugFlag is ${VERBOSE_FLAG} until the next start`);
+      logger.info('DND', `SIGUSR1 received, debugFlag is ${VERBOSE_FLAG} until the next restart`);
     },
     newFile: () => {
       logger.turnOver();
-      logger.info('DND', 'SIGUSR2 received, the log begins a new file');
+      logger.info('DND', 'SIGUSR2 received, rotating the log file');
     },
   });
 }
@@ -112,7 +112,7 @@ function logStart(config: Config, logger: FileLogger): void {
 
 function tell(state: ServiceState, logger: FileLogger): void {
   tellServiceManager(state, process.env).catch((error: unknown) => {
-    logger.error('DND', `systemd was not told ${state}: ${startupSentence(error)}`);
+    logger.error('DND', `could not notify systemd of ${state}: ${startupSentence(error)}`);
   });
 }
 
@@ -126,19 +126,19 @@ function untilStopped(
     const stop = (status: number): void => {
       tell('STOPPING=1', logger);
       setTimeout(() => {
-        logger.error('DND', 'the stop takes too long and is cut off');
+        logger.error('DND', 'shutdown timed out, exiting');
         resolve(1);
       }, STOP_LIMIT_MS).unref();
       services.stop().then(
         () => resolve(status),
         (error: unknown) => {
-          logger.error('DND', `the stop failed: ${startupSentence(error)}`);
+          logger.error('DND', `shutdown failed: ${startupSentence(error)}`);
           resolve(1);
         },
       );
     };
     onStopSignal((signal) => {
-      logger.info('DND', `${signal} received, taosd stops`);
+      logger.info('DND', `${signal} received, taosd is stopping`);
       stop(0);
     });
     const stopOnDrop = async (): Promise<void> => {
@@ -149,14 +149,14 @@ function untilStopped(
     };
     void stopOnDrop();
     services.lost.catch((error: unknown) => {
-      const sentence = `taosd cannot go on and ends, to be started again: ${startupSentence(error)}`;
+      const sentence = `fatal error, taosd exits and must be restarted: ${startupSentence(error)}`;
       say(`taosd: ${sentence}`);
       logger.error('DND', sentence);
       stop(1);
     });
     process.once('uncaughtException', (error) => {
-      logger.error('DND', `a bug: ${startupSentence(error)}`);
-      process.stderr.write(`taosd: a bug: ${startupSentence(error)}\n`);
+      logger.error('DND', `internal error: ${startupSentence(error)}`);
+      process.stderr.write(`taosd: internal error: ${startupSentence(error)}\n`);
       stop(1);
     });
   });

@@ -27,7 +27,7 @@ export function lockDataDir(dataDir: string): DataLock {
   if (!isLocked(lock) || (holder !== undefined && isAlive(holder))) {
     fs.closeSync(lock);
     const who = holder === undefined ? '' : ` (process ${holder.pid})`;
-    throw new StartupError(`another taosd${who} runs on the data folder ${dataDir}`);
+    throw new StartupError(`another taosd${who} is using the data folder ${dataDir}`);
   }
   fs.writeFileSync(file, `${process.pid} ${startTimeOf(process.pid)}\n`);
   return {

@@ -14,6 +14,6 @@ export async function warnOfDefaultPassword(
   if (isDefault)
     logger.warn(
       'DND',
-      "root's password is the one that everybody knows, taosdata: alter user root pass 'a better one'",
+      "root still has the default password, taosdata; change it: alter user root pass 'a better one'",
     );
 }

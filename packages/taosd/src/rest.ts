@@ -49,7 +49,7 @@ export async function startRest(
     await doors?.close();
     throw portError(settings.port, 'REST', error);
   }
-  logger.info('HTP', `http server listens on port ${settings.port}`);
+  logger.info('HTP', `HTTP server listening on port ${settings.port}`);
   rest.loadFramework(quietMoment).catch((error: unknown) => {
     logger.error('HTP', `pages cannot be served: ${reasonOf(error)}`);
   });

@@ -47,5 +47,5 @@ export function restSettings(
 function dialectOf({ restfulDialect }: Config): DialectChoice {
   const choice = restfulDialect.toLowerCase();
   if (choice === 'auto' || choice === '2' || choice === '3') return choice;
-  throw new StartupError(`restfulDialect ${restfulDialect} is none of auto, 2 and 3`);
+  throw new StartupError(`restfulDialect ${restfulDialect} must be auto, 2 or 3`);
 }

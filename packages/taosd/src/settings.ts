@@ -33,15 +33,12 @@ export class Settings {
     const known = byLowerName.get(name.toLowerCase());
     const changed = known === undefined ? undefined : this.#parse(known, value ?? '');
     if (known === undefined || changed === undefined) {
-      this.#logger.warn(
-        'DND',
-        `setting ${name} ${value ?? ''} is not one that can change while running`,
-      );
+      this.#logger.warn('DND', `setting ${name} ${value ?? ''} cannot be changed at runtime`);
       return;
     }
     this.#config = { ...this.#config, [known]: changed };
     if (known.endsWith('ebugFlag')) this.#logger.setFlags(debugFlags(this.#config));
-    this.#logger.info('DND', `${known} is ${changed} until the next start`);
+    this.#logger.info('DND', `${known} is ${changed} until the next restart`);
   }
 
   #parse(name: ParameterName, value: string): string | number | undefined {

@@ -49,10 +49,10 @@ export async function checkFqdn(
   try {
     own = Object.values(interfaces()).flatMap((all) => all?.map(({ address }) => address) ?? []);
   } catch (error) {
-    return `whether fqdn ${fqdn} leads to this host is not known: its addresses cannot be listed (${reasonOf(error)})`;
+    return `cannot check whether fqdn ${fqdn} resolves to this host: its addresses cannot be listed (${reasonOf(error)})`;
   }
   if (addresses.some((address) => own.includes(address))) return undefined;
-  return `fqdn ${fqdn} leads to ${addresses.join(', ')}, which is no address of this host: other dnodes will reach another one; check fqdn in taos.cfg and the hosts file`;
+  return `fqdn ${fqdn} resolves to ${addresses.join(', ')}, which is not an address of this host: other dnodes will reach a different host; check fqdn in taos.cfg and the hosts file`;
 }
 
 /** Addresses of a name; a name server that is silent is another matter than a name that does not exist. */
@@ -88,6 +88,6 @@ export function warnOfLimits(config: Config, logger: Logger, openFiles = openFil
   if (openFiles >= OPEN_FILES_MIN) return;
   logger.warn(
     'DND',
-    `this process may have ${openFiles} files and connections open at a time, which is few for a server: ${restConnections(config, openFiles)} of them are for REST clients (maxConnections ${config.maxConnections}); raise the limit (LimitNOFILE of the service, ulimit -n, --ulimit nofile of a container) to ${OPEN_FILES_MIN} or more`,
+    `the open file limit is ${openFiles}, which is low for a server and leaves ${restConnections(config, openFiles)} for REST clients (maxConnections ${config.maxConnections}); raise the limit (LimitNOFILE of the service, ulimit -n, --ulimit nofile of a container) to ${OPEN_FILES_MIN} or more`,
   );
 }

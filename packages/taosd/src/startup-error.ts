@@ -10,7 +10,7 @@ export class StartupError extends Error {
 export function startupSentence(error: unknown): string {
   if (error instanceof StartupError) return error.message;
   if (error instanceof CorruptionError) {
-    return `${error.message}: taosd --check says what is damaged, taosd --repair does what is possible`;
+    return `${error.message}: run taosd --check to list the damage, or taosd --repair to recover what it can`;
   }
   if (error instanceof TaosError && error.detail !== undefined) return error.detail;
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
@@ -26,8 +26,8 @@ const reasons: Readonly<Record<string, string>> = {
   EPERM: 'permission denied',
   EROFS: 'the file system is read-only',
   ENOSPC: 'the disk is full',
-  EDQUOT: 'the disk quota is used up',
-  ENOENT: 'it does not exist and cannot be made',
+  EDQUOT: 'the disk quota is exceeded',
+  ENOENT: 'it does not exist and cannot be created',
   ENOTDIR: 'part of the path is not a folder',
   EIO: 'the disk reports an error',
 };

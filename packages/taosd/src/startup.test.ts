@@ -29,7 +29,7 @@ test('-c takes a folder or a file; what is named must exist', () => {
 
 test('one server a data folder', async () => {
   const lock = lockDataDir(folder);
-  expect(() => lockDataDir(folder)).toThrow(`runs on the data folder ${folder}`);
+  expect(() => lockDataDir(folder)).toThrow(`is using the data folder ${folder}`);
   lock.release();
   lockDataDir(folder).release();
   // Who cannot open the file cannot lock it.
@@ -77,7 +77,7 @@ test('where a host may not list its addresses, its name is not called wrong', as
   };
   // An address of documentation: no host has it.
   expect(await checkFqdn('192.0.2.1', forbidden)).toContain('cannot be listed (Unknown system');
-  expect(await checkFqdn('192.0.2.1')).toContain('192.0.2.1, which is no address of this host');
+  expect(await checkFqdn('192.0.2.1')).toContain('192.0.2.1, which is not an address of this host');
 });
 
 test('few open files are worth a warning, and leave room for more than clients', () => {
@@ -90,14 +90,14 @@ test('few open files are worth a warning, and leave room for more than clients',
   const logger = { ...silentLogger, warn: (_: string, text: string) => void warnings.push(text) };
   for (const openFiles of [256, 1_048_576, Infinity]) warnOfLimits(config, logger, openFiles);
   expect(warnings).toHaveLength(1);
-  expect(warnings[0]).toContain('256 files and connections open at a time');
-  expect(warnings[0]).toContain('64 of them are for REST clients');
+  expect(warnings[0]).toContain('the open file limit is 256');
+  expect(warnings[0]).toContain('64 for REST clients');
   expect(restConnections(config, 1_048_576)).toBe(5000);
 });
 
 test('sentences', () => {
   const taken = Object.assign(new Error('x'), { code: 'EADDRINUSE' });
-  expect(portError(6041, 'REST', taken).message).toContain('port 6041 (REST) is taken');
+  expect(portError(6041, 'REST', taken).message).toContain('port 6041 (REST) is in use');
   const denied = Object.assign(new Error('x'), { code: 'EACCES' });
   expect(portError(80, 'REST', denied).message).toContain('permission denied');
   expect(reasonOf(Object.assign(new Error('x'), { code: 'ENOSPC' }))).toContain('disk is full');

@@ -33,7 +33,7 @@ export async function runTakeOver(request: TakeOverRequest): Promise<number> {
     const names = takeOver.gone.map(({ endPoint }) => endPoint).join(' and ');
     takeOverLines(takeOver).forEach(print);
     if (takeOver.taken.length === 0) {
-      print(`nothing here can go on without ${names} that does not already`);
+      print(`nothing on this dnode can be taken over from ${names}`);
       return takeOver.incomplete.length === 0 ? 0 : 1;
     }
     if (!request.isConfirmed && !(await isSure(names))) {
@@ -56,20 +56,20 @@ function takeOverLines({ taken, incomplete, gone }: TakeOver): string[] {
   return [
     row('vgId', 'database', 'last version here'),
     ...taken.map(({ vgId, name, lastVersion }) => row(vgId, name, lastVersion)),
-    ...incomplete.map(({ vgId, name }) => row(vgId, name, 'not whole, stays as it is')),
+    ...incomplete.map(({ vgId, name }) => row(vgId, name, 'incomplete, left unchanged')),
     ...gone.map(({ endPoint, lostAt }) => {
       const when = lostAt === undefined ? 'not known' : new Date(lostAt).toISOString();
-      return `${endPoint} was heard last: ${when}`;
+      return `${endPoint} was last seen: ${when}`;
     }),
-    'Lost is what it acknowledged and had not sent by then. If it still runs somewhere, both will serve:',
-    'switch it off first. When it comes back, its copies are set aside and made anew.',
+    'Writes that it acknowledged but had not replicated by then are lost. If it is still running, both will serve:',
+    'shut it down first. When it returns, its replicas are set aside and resynchronized.',
   ];
 }
 
 async function isSure(names: string): Promise<boolean> {
   const terminal = readline.createInterface({ input: process.stdin, output: process.stdout });
   try {
-    const answer = await terminal.question(`Is ${names} switched off for good? (yes/no) `);
+    const answer = await terminal.question(`Is ${names} permanently shut down? (yes/no) `);
     return answer.trim() === 'yes';
   } finally {
     terminal.close();

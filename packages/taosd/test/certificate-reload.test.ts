@@ -103,7 +103,7 @@ test('tarbitrator reloads on SIGHUP and keeps running', async () => {
     fs
       .readdirSync(`${dir}/log`)
       .some((name) => fs.readFileSync(`${dir}/log/${name}`, 'utf8').includes(text));
-  await until(logs('listens on port'));
+  await until(logs('listening on port'));
   writeCertificate(stem);
   child.kill('SIGHUP');
   await until(logs('certificate reload requested'));

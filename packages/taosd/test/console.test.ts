@@ -194,7 +194,7 @@ test('a query of somebody else is ended from the health page', async (context) =
   await page.getByRole('link', { name: 'Health' }).click();
   const asked = sql(cluster.first, ENDLESS);
   const ended = expect(asked).rejects.toThrow(/terminated/u);
-  await page.getByRole('button', { name: 'End query' }).first().click();
+  await page.getByRole('button', { name: 'Kill query' }).first().click();
   await page.locator('dialog').getByRole('button', { name: 'Run' }).click();
   await ended;
 });
@@ -252,7 +252,7 @@ test('no page has a serious fault for those who do not see or use a mouse', asyn
   };
   await look('login');
   await logIn(page);
-  for (const name of ['Cluster', 'Query', 'Health', 'Import', 'People']) {
+  for (const name of ['Cluster', 'Query', 'Health', 'Import', 'Users']) {
     await page.getByRole('link', { name, exact: true }).press('Enter');
     await page.locator('main h1:visible').waitFor();
     await look(name);
@@ -269,9 +269,9 @@ test('who may only read sees no button that would fail; a new password ends the 
   await logIn(page, 'reader', 'r');
   expect(await page.getByRole('button', { name: /Add a dnode|Remove/u }).count()).toBe(0);
   await page.getByRole('link', { name: 'Import' }).click();
-  await page.getByText('This user may only read').waitFor();
+  await page.getByText('This user is read-only').waitFor();
   await sql(first, "alter user reader pass 'other'");
-  await page.getByText('The session is over').waitFor();
+  await page.getByText('The session has expired').waitFor();
 });
 
 test('the page outlives a restart of its server', async (context) => {

@@ -141,7 +141,7 @@ test.each(['manifest', 'config.json', 'meta'])(
     }
     expect(repaired).toMatchObject({
       code: 0,
-      output: expect.stringContaining('all of it serves again') as string,
+      output: expect.stringContaining('all data is usable again') as string,
     });
     await taosd.start();
     expect(await count(taosd, 'bad.t')).toEqual([[2]]);

@@ -55,7 +55,7 @@ test('a full disk refuses writes with a code and heals by itself', async (contex
   await expect.poll(async () => (await insert()).status, { timeout: 20_000 }).toBe('succ');
   acknowledged += 200;
   expect(await count()).toBe(acknowledged);
-  expect(taosd.logTail(1000)).not.toContain('a bug');
+  expect(taosd.logTail(1000)).not.toContain('internal error');
 });
 
 test('a disk that is full at the start is named', async (context) => {

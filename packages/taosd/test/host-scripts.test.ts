@@ -108,16 +108,18 @@ test('taosd.sh: start, start again, status, stop, status', () => {
   const home = configured('plain');
   const taosdSh = path.join(installed, 'taosd.sh');
   const call = (action: string): Ended => run(taosdSh, [action, '-c', home]);
-  expect(call('status')).toEqual({ status: 3, output: 'taosd does not run\n' });
+  expect(call('status')).toEqual({ status: 3, output: 'taosd is not running\n' });
   const begun = call('start');
   expect(begun.output).toMatch(/^taosd started \(process \d+, localhost:\d+\)\n$/);
   try {
-    expect(call('start').output).toContain('runs already');
+    expect(call('start').output).toContain('already running');
     expect(call('status')).toMatchObject({ status: 0, output: expect.stringContaining('ready') });
     const other = run(taosdSh, ['start', '-c', configured('other')]);
     expect(other).toMatchObject({ status: 1, output: expect.stringContaining('another server') });
     for (const action of ['status', 'stop'])
-      expect(run(taosdSh, [action, '-c', configured('other')]).output).toContain('otherwise');
+      expect(run(taosdSh, [action, '-c', configured('other')]).output).toContain(
+        'did not start answers',
+      );
     expect(call('restart').output).toMatch(/stopped\n.*started/s);
   } finally {
     expect(call('stop')).toEqual({ status: 0, output: 'taosd stopped\n' });
@@ -152,7 +154,7 @@ test('cluster.sh: two dnodes, one away and back, all down', async () => {
     expect(call('stop', '2').output).toContain('taosd stopped');
     expect(call('status').output).toMatch(/^2 .* stopped /m);
     const again = call('up', '2').output; // starts who does not run, and joins nobody twice
-    expect(again).toMatch(/runs already.*taosd started/s);
+    expect(again).toMatch(/already running.*taosd started/s);
     expect(again).not.toContain('error');
   } finally {
     expect(call('down', '--purge').output).toContain(`removed ${folder}`);

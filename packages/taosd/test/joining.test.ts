@@ -77,7 +77,7 @@ test('create dnode brings the secret to that name; both logs show the same finge
   const given = /received the cluster secret, encrypted for its key (SHA256:\S+)/u;
   await until(async () => given.test(first.logTail(200))); // logs are written a moment later
   const [, fingerprint] = given.exec(first.logTail(200))!;
-  const taken = `sealed for this dnode's key ${fingerprint}`;
+  const taken = `encrypted for this dnode's key ${fingerprint}`;
   await until(async () => second.logTail(200).includes(taken));
   const again = await first.sql(`create dnode '${endPoint(second)}'`);
   expect(again.status).toBe('error');

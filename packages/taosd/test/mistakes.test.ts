@@ -57,7 +57,7 @@ test('firstEp with the port of REST instead of serverPort', async () => {
   const { port } = await cluster.join();
   const lost = await cluster.add({ firstEp: `localhost:${port + REST_OFFSET}` });
   lost.launch();
-  const sentence = `the answer of localhost:${port + REST_OFFSET} is not signed with this cluster's secret: it is another program`;
+  const sentence = `the response from localhost:${port + REST_OFFSET} is not signed with this cluster's secret: it is another program`;
   await until(async () => lost.logTail().includes(sentence));
 });
 

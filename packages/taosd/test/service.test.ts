@@ -51,8 +51,8 @@ onHost('installed by the manual it starts, and says so to whoever asks', () => {
   run('systemctl start taosd');
   expect(run('taos -h hadoop1 -s "show dnodes;"')).toMatch(/hadoop1:6030 .* ready /u);
   const { output } = machines.run('hadoop1', '/usr/local/taos/bin/taosd.sh status');
-  expect(output).toMatch(/^taosd runs: process \d+, hadoop1:6030, ready, /u);
-  expect(run('/usr/local/taos/bin/taosd.sh start')).toContain('runs already');
+  expect(output).toMatch(/^taosd is running: process \d+, hadoop1:6030, ready, /u);
+  expect(run('/usr/local/taos/bin/taosd.sh start')).toContain('already running');
 });
 
 onHost('a stop is told to systemd, and leaves no error', () => {
@@ -65,7 +65,7 @@ onHost('a stop is told to systemd, and leaves no error', () => {
 });
 
 onHost('root may repair what the service owns, and the service goes on with it', () => {
-  expect(run('taosd --repair')).toContain('all of it serves again');
+  expect(run('taosd --repair')).toContain('all data is usable again');
   expect(run('find /var/lib/taos ! -user taos')).toBe('');
 });
 

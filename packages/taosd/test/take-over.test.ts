@@ -41,7 +41,7 @@ test('the slave takes over by order; the old master is filled anew when it is ba
   await second.stop('SIGTERM');
   expect((await takeOver(second, second.name)).err).toContain('name the lost one');
   const { status, out } = await takeOver(second, first.name);
-  expect(out).toMatch(/^1 +\(metadata\) +\d+\n\d+ +[de] +\d+\nhadoop1:6030 was heard last: 20/m);
+  expect(out).toMatch(/^1 +\(metadata\) +\d+\n\d+ +[de] +\d+\nhadoop1:6030 was last seen: 20/m);
   expect(status).toBe(0);
   second.launch();
   await until('the second host serves alone', async () => isServing(second));

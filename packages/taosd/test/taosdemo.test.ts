@@ -189,7 +189,7 @@ describe('one dnode', () => {
     const run = (...words: string[]) => startTool('taosdemo', words, folder).result;
     expect(await run('-f', 'bad.json')).toMatchObject({
       status: 1,
-      err: 'taosdemo: bad.json: databases[0].dbinfo.name is 7, it must be a text in quotes\n',
+      err: 'taosdemo: bad.json: databases[0].dbinfo.name is 7, it must be a quoted string\n',
     });
     const wrong = await run('-h', 'localhost', '-P', String(dnode.port), '-p', 'wrong', '-y');
     expect(wrong.status).toBe(1);

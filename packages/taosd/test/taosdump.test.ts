@@ -81,7 +81,7 @@ test('meters, out and in, are equal', async () => {
   ).toEqual([
     `taosdump: meters_db.d3 has ${ROWS_PER_TABLE + 1} rows, it had ${ROWS_PER_TABLE}`,
     `taosdump: meters_db.d4 has 0 rows, it had ${ROWS_PER_TABLE}`,
-    'taosdump: meters_db.d4 is not there', // its tags
+    'taosdump: meters_db.d4 is missing', // its tags
   ]);
 });
 
@@ -187,12 +187,12 @@ test('a dump that is killed goes on, and so does a restore', async () => {
   await killWhen(out, () => filesIn('killed').length >= 4);
   const whole = filesIn('killed');
   expect((await start('-i', 'killed', '--check').result).err).toMatch(
-    /is not whole; give its command again/,
+    /is incomplete; repeat the dump command/,
   );
   const other = await start(...at(from), '-o', 'killed', '-t', '3', 'killed').result;
-  expect(other.err).toContain('was begun with other options');
+  expect(other.err).toContain('was started with other options');
   const { out: said } = await dump(...out);
-  expect(said).toMatch(/^goes on with the dump of /);
+  expect(said).toMatch(/^resuming the dump of /);
   expect(filesIn('killed').slice(0, whole.length)).toEqual(whole);
   expect(filesIn('killed')).toHaveLength(21);
 
@@ -236,7 +236,7 @@ test('users come along with their passwords and rights, in a dump of all databas
   const reader = ['-uguest', '-psecret', '-o', 'reader'];
   const { out } = await dump(...at(from), ...reader, '-A', '-s');
   expect(out).toContain(
-    'only root is told these options of databases, dbs.sql is without: replica',
+    'only root can read these database options, so dbs.sql omits them: replica',
   );
   expect(readFileSync(path.join(folder, 'reader/dbs.sql'), 'utf8')).toMatch(
     /^create database .*owned keep 3650 precision 'ms' update 0;$/im,

@@ -154,7 +154,7 @@ test('what does not fit its column is refused by name, and a statement may be bo
   const cut = await client.send(9, id, one('x').subarray(0, 60));
   expect(JSON.parse(cut.toString())).toMatchObject({
     code: 512,
-    message: expect.stringContaining('the message that binds values is damaged'),
+    message: expect.stringContaining('malformed bind message'),
   });
   expect((await prepare('insert into nosuch values (?)')).answer).toMatchObject({ code: 866 });
 });

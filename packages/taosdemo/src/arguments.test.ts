@@ -66,14 +66,14 @@ test.each([
   ['-Z', '-Z is not an option; taosdemo --help lists them'],
   ['test', 'test is not an option; taosdemo --help lists them'],
   ['-t', 'option -t needs a value'],
-  ['-t many', 'option -t: many is not a whole number from 1 to 9007199254740991'],
-  ['-T 0', 'option -T: 0 is not a whole number from 1 to 1000'],
-  ['-a 4', 'option -a: 4 is not a whole number from 1 to 3'],
+  ['-t many', 'option -t: many is not an integer from 1 to 9007199254740991'],
+  ['-T 0', 'option -T: 0 is not an integer from 1 to 1000'],
+  ['-a 4', 'option -a: 4 is not an integer from 1 to 3'],
   [
     '-b INT,JSON',
     '-b: JSON is not one of BOOL, TINYINT, SMALLINT, INT, BIGINT, FLOAT, DOUBLE, BINARY, NCHAR, TIMESTAMP',
   ],
-  ['-I stmt', '-I: stmt is not offered, there are no prepared statements; take taosc or rest'],
+  ['-I stmt', '-I: stmt (prepared statements) is not supported; use taosc or rest'],
 ])('%s is refused: %s', (line, sentence) => {
   expect(() => insertJob(line)).toThrow(sentence);
 });

@@ -179,9 +179,7 @@ export function interfaceOf(word: string, from: string): 'taosc' | 'rest' {
   const name = word.toLowerCase();
   if (name === 'taosc' || name === 'rest') return name;
   if (name === 'stmt') {
-    throw new JobError(
-      `${from}: stmt is not offered, there are no prepared statements; take taosc or rest`,
-    );
+    throw new JobError(`${from}: stmt (prepared statements) is not supported; use taosc or rest`);
   }
   throw new JobError(`${from}: ${word} is not taosc or rest`);
 }
@@ -198,7 +196,7 @@ function number(values: Values, option: string, { least = 0, most, otherwise }: 
   if (text === undefined) return otherwise ?? 0;
   const value = Number(text);
   if (!/^\d+$/.test(text) || value < least || value > most) {
-    throw new JobError(`option -${option}: ${text} is not a whole number from ${least} to ${most}`);
+    throw new JobError(`option -${option}: ${text} is not an integer from ${least} to ${most}`);
   }
   return value;
 }

@@ -39,7 +39,7 @@ function jobOf(command: Extract<Command, { readonly kind: 'file' | 'job' }>): Jo
   const zone = timeZone(new Intl.DateTimeFormat().resolvedOptions().timeZone);
   const context = { nowMs: Date.now(), zone };
   const { job, unknownKeys } = jobFile(readText(file), file, { force, context });
-  for (const key of unknownKeys) process.stderr.write(`taosdemo: ${key} has no meaning here\n`);
+  for (const key of unknownKeys) process.stderr.write(`taosdemo: ${key} is ignored\n`);
   return job;
 }
 
@@ -84,7 +84,7 @@ function stopOnSignal(terminal: Terminal): { isAsked: boolean } {
     if (stop.isAsked) process.exit(INTERRUPTED);
     stop.isAsked = true;
     terminal.warn(
-      'taosdemo: stops after the requests that are under way; once more to stop at once',
+      'taosdemo: stopping after the requests in flight; press Ctrl-C again to stop immediately',
     );
   };
   process.on('SIGINT', ask);

@@ -47,16 +47,16 @@ test('a dump in, its limits, and what compares', () => {
 });
 
 test.each([
-  ['', 'say what to dump'],
-  ['-i a -o b', '-i reads a dump and -o writes one'],
-  ['--verify', '--verify and --check want the folder of a dump'],
+  ['', 'specify what to dump'],
+  ['-i a -o b', '-i (restore) and -o (dump) cannot be combined'],
+  ['--verify', '--verify and --check need a dump folder'],
   ['-Z', '-Z is not an option'],
   ['--what', '--what is not an option'],
   ['-sx -A', '-sx is not an option'],
-  ['-A -T 0', 'option -T: 0 is not a whole number from 1 to 256'],
+  ['-A -T 0', 'option -T: 0 is not an integer from 1 to 256'],
   ['-A -S', 'option -S needs a value'],
   ['-A -e GBK', '-e GBK: dumps are UTF-8'],
-  ['-A -v', '-v: Avro is not written'],
+  ['-A -v', '-v: Avro is not supported'],
 ])('%s is refused: %s', (line, sentence) => {
   expect(() => parse(line)).toThrow(sentence);
 });

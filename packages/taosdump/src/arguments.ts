@@ -115,20 +115,20 @@ export function parseArguments(words: readonly string[]): Command {
   const encode = values.get('e') ?? 'UTF-8';
   if (!/^utf-?8$/i.test(encode)) throw new DumpError(`-e ${encode}: dumps are UTF-8`);
   if (values.has('v')) {
-    throw new DumpError('-v: Avro is not written, files are Parquet; --csv writes CSV');
+    throw new DumpError('-v: Avro is not supported, files are Parquet; --csv writes CSV');
   }
   const inpath = values.get('i');
   const outpath = values.get('o');
   if (inpath !== undefined && outpath !== undefined) {
-    throw new DumpError('-i reads a dump and -o writes one: one of them at a time');
+    throw new DumpError('-i (restore) and -o (dump) cannot be combined');
   }
   if (inpath !== undefined) return inCommand(read, inpath);
   if (values.has('verify') || values.has('check')) {
-    throw new DumpError('--verify and --check want the folder of a dump, -i <folder>');
+    throw new DumpError('--verify and --check need a dump folder: -i <folder>');
   }
   if (names.length === 0 && !values.has('A')) {
     throw new DumpError(
-      'say what to dump: -A for all databases, -D <databases>, or <database> [tables]',
+      'specify what to dump: -A for all databases, -D <databases>, or <database> [tables]',
     );
   }
   return outCommand(read, outpath ?? '.');
@@ -255,5 +255,5 @@ function count(
   if (text === undefined) return otherwise;
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= least && value <= most) return value;
-  throw new DumpError(`option -${option}: ${text} is not a whole number from ${least} to ${most}`);
+  throw new DumpError(`option -${option}: ${text} is not an integer from ${least} to ${most}`);
 }

@@ -23,10 +23,10 @@ export async function openCluster(
     clock: systemClock,
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
     onSilent: (endPoint, error) =>
-      warn(`${error.detail ?? `${endPoint} does not answer`}; other dnodes take its part`),
+      warn(`${error.detail ?? `${endPoint} does not answer`}; using the other dnodes`),
   });
   for (const endPoint of await client.discover()) {
-    warn(`dnode ${endPoint} cannot be reached from here, it is left out`);
+    warn(`dnode ${endPoint} cannot be reached from here, skipping it`);
   }
   return client;
 }

@@ -1,37 +1,46 @@
 /** What `taosdump --help` prints. */
 
 /** See the head of this file. */
-export const usage = `usage: taosdump [options] -o <folder> -A                      all databases to files
-       taosdump [options] -o <folder> -D <database>[,...]      these
-       taosdump [options] -o <folder> <database> [table ...]   these tables of it; a stable with its child tables
-       taosdump [options] -i <folder>                          files to databases
-       taosdump [options] -i <folder> --verify                 compares the databases with the files
-       taosdump -i <folder> --check                            the files alone
+export const usage = `usage: taosdump [options] -o <folder> -A                      dump all databases
+       taosdump [options] -o <folder> -D <database>[,...]     dump the listed databases
+       taosdump [options] -o <folder> <database> [table ...]  dump tables; a supertable includes its child tables
+       taosdump [options] -i <folder>                         restore a dump
+       taosdump [options] -i <folder> --verify                compare the databases with a dump
+       taosdump -i <folder> --check                           check the files of a dump
+
+Operation
+  -o, --outpath=<folder>     write a dump to this folder
+  -i, --inpath=<folder>      read a dump from this folder
+  -A, --all-databases        dump all databases
+  -D, --databases            dump the databases given as a comma-separated argument
+      --verify               with -i: compare the databases with the dump instead of restoring
+      --check                with -i: check the files without connecting to a server
 
 Connection
-  -h, --host=<host>          any dnode (default 127.0.0.1); the others are learned from show dnodes
-  -P, --port=<port>          its serverPort (default 6030)
-  -u, --user=<user>          (default root)
-  -p, --password=<password>  (default taosdata)
-  -c, --config-dir=<folder>  of taos.cfg, for TLS
+  -h, --host=<host>          any dnode (default 127.0.0.1); the others are discovered with show dnodes
+  -P, --port=<port>          server port (default 6030)
+  -u, --user=<user>          user name (default root)
+  -p, --password=<password>  password (default taosdata)
+  -c, --config-dir=<folder>  folder of taos.cfg, for TLS settings
 
-What
-  -s, --schemaonly           no rows
-  -N, --without-property     databases without their options
-  -S, --start-time=<time>    rows from then on: ticks since 1970 or a time as SQL takes it
-  -E, --end-time=<time>      rows up to then
-  -a, --allow-sys            with -A: the database log too
-      --csv                  CSV instead of Parquet; such a dump cannot be read back
-  -t, --table-batch=<n>      child tables in a file (default: 16 files a stable, up to 1000 tables in each)
+Contents
+  -s, --schemaonly           schemas only, no rows
+  -N, --without-property     omit database options
+  -S, --start-time=<time>    earliest timestamp: ticks since 1970 or an SQL time
+  -E, --end-time=<time>      latest timestamp
+  -a, --allow-sys            with -A: include the log database
+      --csv                  write CSV instead of Parquet; such a dump cannot be restored
+  -t, --table-batch=<n>      child tables per file (default: 16 files per supertable, up to 1000 tables each)
 
-How
-  -T, --thread-num=<n>       files at a time (default 5)
-  -B, --data-batch=<n>       rows of an insert at most (default 32766)
-  -L, --max-sql-len=<bytes>  of an insert at most (default 1048576)
-  -r, --resultFile=<file>    what was done is appended here (default ./dump_result.txt)
-      --state=<file>         -i: what is restored already (default in the folder)
-  -e UTF-8, -q <n>, -g       are taken and change nothing
-  -V, --version  -?, --help
+Other
+  -T, --thread-num=<n>       files processed concurrently (default 5)
+  -B, --data-batch=<n>       maximum rows per insert (default 32766)
+  -L, --max-sql-len=<bytes>  maximum length of an insert (default 1048576)
+  -r, --resultFile=<file>    append a summary to this file (default ./dump_result.txt)
+      --state=<file>         with -i: file that records restore progress (default: in the dump folder)
+  -e UTF-8, -q <n>, -g       accepted and ignored
+  -V, --version              print the version and exit
+  -?, --help                 print this help and exit
 
-A dump or a restore that was killed goes on when the same command is given again.
+To resume an interrupted dump or restore, repeat the command.
 `;

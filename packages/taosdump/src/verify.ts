@@ -92,8 +92,8 @@ async function compareTags(
     const there = found.get(name);
     if (there === crc) return [];
     return there === undefined
-      ? [`${record.db}.${name} is not there`]
-      : [`the tags of ${record.db}.${name} are others`];
+      ? [`${record.db}.${name} is missing`]
+      : [`the tags of ${record.db}.${name} differ`];
   });
 }
 
@@ -113,9 +113,9 @@ async function compareRows(
   }
   return record.tables.flatMap(({ name, rows, crc }) => {
     const digest = digests.get(name)!;
-    if (gone.has(name)) return [`${record.db}.${name} is not there`];
+    if (gone.has(name)) return [`${record.db}.${name} is missing`];
     if (digest.rows !== rows)
       return [`${record.db}.${name} has ${digest.rows} rows, it had ${rows}`];
-    return digest.hex() === crc ? [] : [`the rows of ${record.db}.${name} are others`];
+    return digest.hex() === crc ? [] : [`the rows of ${record.db}.${name} differ`];
   });
 }

@@ -19,11 +19,11 @@ const FLAG_MAX = 255;
 
 /** What `-h` and a wrong option print. */
 export const usage = `usage: tarbitrator [-p <port>] [-g <log folder>] [-d <debug flag>] [-D <data folder>] [-c <folder or file>]
-  -p  port for the dnodes (default ${DEFAULT_PORT})
-  -g  folder of the log (default /var/log/taos)
+  -p  port to listen on (default ${DEFAULT_PORT})
+  -g  log folder (default /var/log/taos)
   -d  debug flag, as in taos.cfg
-  -D  folder of the votes (default /var/lib/taos/arbitrator)
-  -c  taos.cfg, for clusterSecret, fqdn, electionTimeout and TLS (default /etc/taos)
+  -D  data folder, for votes (default /var/lib/taos/arbitrator)
+  -c  configuration folder or file, for clusterSecret, fqdn, electionTimeout and TLS (default /etc/taos)
 `;
 
 /** Parses the words behind the program's name. */
@@ -39,10 +39,11 @@ export function parseArguments(words: readonly string[]): Command {
     values.set(option, value);
   }
   const port = wholeNumber(values.get('-p') ?? String(DEFAULT_PORT), PORT_MAX);
-  if (port === undefined || port === 0) return wrong(`${values.get('-p')} is no port`);
+  if (port === undefined || port === 0) return wrong(`${values.get('-p')} is not a valid port`);
   const flag = values.get('-d');
   const debugFlag = flag === undefined ? undefined : wholeNumber(flag, FLAG_MAX);
-  if (flag !== undefined && debugFlag === undefined) return wrong(`${flag} is no debug flag`);
+  if (flag !== undefined && debugFlag === undefined)
+    return wrong(`${flag} is not a valid debug flag`);
   return {
     kind: 'run',
     port,

@@ -80,12 +80,12 @@ async function run(command: Run, config: Config, logger: FileLogger): Promise<vo
     tls: certificates.tls,
     logger,
   });
-  logger.info('SYN', `tarbitrator listens on port ${arbitrator.port}, its votes are in ${dataDir}`);
+  logger.info('SYN', `tarbitrator listening on port ${arbitrator.port}, data folder ${dataDir}`);
   const asked = new Promise<string>((resolve) => {
     for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => resolve(name));
   });
   const signal = await Promise.race([asked, arbitrator.lost]);
-  logger.info('SYN', `${signal} received, tarbitrator stops`);
+  logger.info('SYN', `${signal} received, tarbitrator is stopping`);
   certificates.close();
   await arbitrator.close();
 }

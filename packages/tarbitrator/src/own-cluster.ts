@@ -42,6 +42,6 @@ export class OwnCluster {
   /** As `refusal`, of one who has proved nothing: it chooses no cluster. */
   mismatch({ endPoint, clusterId }: Asking): string | undefined {
     if (this.#id === undefined || clusterId === this.#id) return undefined;
-    return `${endPoint} belongs to cluster ${clusterId}, and this arbitrator to cluster ${this.#id}: start one tarbitrator a cluster, each with a port and a folder of its own (-p, -D); if cluster ${this.#id} is no more, empty ${this.#folder}`;
+    return `${endPoint} belongs to cluster ${clusterId}, and this arbitrator to cluster ${this.#id}: run one tarbitrator per cluster, each with its own port and folder (-p, -D); if cluster ${this.#id} no longer exists, empty ${this.#folder}`;
   }
 }

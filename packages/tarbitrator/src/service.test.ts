@@ -92,6 +92,6 @@ test('one that cannot begin to vote says so to its program, which ends', async (
   fs.open('/votes/vgroup2', 'create').close(); // not what an arbitrator writes
   await Promise.all([
     bring(arbitrator.port),
-    expect(arbitrator.lost).rejects.toThrow('could not be opened again'),
+    expect(arbitrator.lost).rejects.toThrow('could not reopen the port'),
   ]);
 });

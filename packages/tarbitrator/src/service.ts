@@ -64,9 +64,7 @@ export async function startArbitrator(options: ArbitratorOptions): Promise<Start
         return openVotes({ ...options, port: door.port }, cluster);
       });
       running.catch((cause: unknown) =>
-        onLost(
-          new Error(`the port could not be opened again for votes: ${String(cause)}`, { cause }),
-        ),
+        onLost(new Error(`could not reopen the port for votes: ${String(cause)}`, { cause })),
       );
     },
   });
@@ -103,7 +101,7 @@ async function openVotes(
   transport.onPeer((event) => {
     if (event.kind === 'up') logger.info('SYN', `dnode ${event.dnodeId} is connected`);
     if (event.kind !== 'down') return;
-    logger.info('SYN', `dnode ${event.dnodeId} is gone: ${event.reason}`);
+    logger.info('SYN', `dnode ${event.dnodeId} disconnected: ${event.reason}`);
     arbitrator.peerLost(event.dnodeId);
   });
   const opened = await transport.start();

@@ -50,11 +50,14 @@ export async function openWaitingDoor(
     secret.take(text);
     logger.info(
       'SYN',
-      `the secret of cluster ${cluster.id} was brought, sealed for this arbitrator's key ${print}`,
+      `received the secret of cluster ${cluster.id}, encrypted for this arbitrator's key ${print}`,
     );
     setImmediate(onTaken);
   });
   const opened = await server.listen({ port });
-  logger.info('SYN', `no secret yet: port ${opened} waits for a cluster; this key is ${print}`);
+  logger.info(
+    'SYN',
+    `no secret yet: waiting on port ${opened} for a cluster; this arbitrator's key is ${print}`,
+  );
   return { port: opened, close: () => server.close() };
 }

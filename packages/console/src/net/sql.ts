@@ -55,7 +55,7 @@ export async function runSql(
     break;
   }
   if (cut === 'page') enough.abort();
-  else if (!reader.isWhole) throw new Error('the answer broke off in the middle');
+  else if (!reader.isWhole) throw new Error('the response was truncated');
   else if (reader.isTruncated) cut = 'server';
   const elapsedMs = performance.now() - started;
   const { table } = reader;

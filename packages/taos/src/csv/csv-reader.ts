@@ -90,7 +90,7 @@ export class CsvReader {
     if (character === ',') this.#endField();
     else if (character === '\n') this.#endRow(rows);
     else if (!/\s/.test(character))
-      throw new SyntaxError(`line ${this.#line}: expected a comma behind a quoted value`);
+      throw new SyntaxError(`line ${this.#line}: expected a comma after a quoted value`);
   }
 
   #endField(): void {

@@ -38,7 +38,7 @@ test.each([
 
 test('rows know their line, mistakes too', () => {
   expect(read("'a\nb'\n\nc\n").map(({ line }) => line)).toEqual([1, 4]);
-  expect(() => read("x\n'a' b\n")).toThrow('line 2: expected a comma behind a quoted value');
+  expect(() => read("x\n'a' b\n")).toThrow('line 2: expected a comma after a quoted value');
   expect(() => read("x\n'a")).toThrow('line 2: a quotation mark is not closed');
 });
 
@@ -106,6 +106,6 @@ test('a refused statement says which lines are not stored', async () => {
   const failure = insertFile(job, { server, signal, maxSqlBytes: 36 });
   await expect(failure).rejects.toThrow(FileImportError);
   await expect(failure).rejects.toThrow(
-    'x.csv: lines 3 to 4 were refused together; 2 row(s) before them are stored',
+    'x.csv: lines 3 to 4 were rejected as one batch; 2 row(s) before them are stored',
   );
 });

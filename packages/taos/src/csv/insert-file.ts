@@ -116,7 +116,7 @@ class ImportBatch {
       const { file } = this.#job;
       const lines = `lines ${this.#firstLine} to ${this.#lastLine}`;
       throw new FileImportError(
-        `${file}: ${lines} were refused together; ${this.stored} row(s) before them are stored`,
+        `${file}: ${lines} were rejected as one batch; ${this.stored} row(s) before them are stored`,
         sql,
         error,
       );

@@ -40,7 +40,7 @@ test('a history that cannot be kept is said once, and lives on in memory', () =>
   history.add('show mnodes;');
   history.close();
   expect(history.newestFirst).toEqual(['show mnodes;', 'show dnodes;']);
-  expect(said).toEqual([expect.stringMatching(/^the history is not kept: ENOENT/)]);
+  expect(said).toEqual([expect.stringMatching(/^cannot save the history: ENOENT/)]);
 });
 
 test('history is cut to its newest entries', () => {

@@ -58,7 +58,7 @@ export class History {
       work();
     } catch (error) {
       this.#isOnDisk = false;
-      this.#warn(`the history is not kept: ${(error as Error).message}`);
+      this.#warn(`cannot save the history: ${(error as Error).message}`);
     }
   }
 }

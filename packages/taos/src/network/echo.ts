@@ -88,7 +88,7 @@ async function tcpEcho(host: string, port: number, packet: Buffer): Promise<stri
       const [piece] = (await once(socket, 'data', { signal })) as [Buffer];
       got = Buffer.concat([got, piece]);
     }
-    return got.equals(packet) ? undefined : 'other bytes came back';
+    return got.equals(packet) ? undefined : 'the echoed bytes differ';
   } catch (error) {
     return reason(error);
   } finally {
@@ -104,7 +104,7 @@ async function udpEcho(host: string, port: number, packet: Buffer): Promise<stri
     await once(socket, 'connect', { signal });
     socket.send(packet);
     const [got] = (await once(socket, 'message', { signal })) as [Buffer];
-    return got.equals(packet) ? undefined : 'other bytes came back';
+    return got.equals(packet) ? undefined : 'the echoed bytes differ';
   } catch (error) {
     return reason(error);
   } finally {

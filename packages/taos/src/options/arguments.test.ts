@@ -42,13 +42,13 @@ test.each([
   ['-x', { kind: 'wrong', text: 'unknown option -x' }],
   ['--hots h1', { kind: 'wrong', text: 'unknown option --hots' }],
   ['-h', { kind: 'wrong', text: 'option -h needs a value' }],
-  ['-P 66000', { kind: 'wrong', text: 'option --port wants a number from 1 to 65535, not 66000' }],
+  ['-P 66000', { kind: 'wrong', text: 'option --port takes a number from 1 to 65535, not 66000' }],
   [
     '-n ping',
-    { kind: 'wrong', text: 'option --netrole wants client, server, rpc, startup, sync, not ping' },
+    { kind: 'wrong', text: 'option --netrole takes client, server, rpc, startup, sync, not ping' },
   ],
   ['--strict=1', { kind: 'wrong', text: 'option --strict takes no value' }],
-  ['h1', { kind: 'wrong', text: 'unexpected word h1' }],
+  ['h1', { kind: 'wrong', text: 'unexpected argument h1' }],
   ['-A x', { kind: 'wrong', text: '-A is not supported: use -u and -p' }],
 ])('taos %s is something else', (words, expected) => {
   expect(parseArguments(words.split(' '))).toEqual(expected);

@@ -69,7 +69,7 @@ function read(words: readonly string[]): Given {
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (word.startsWith('--')) readLong(word.slice(2), rest, given);
     else if (word.startsWith('-') && word.length > 1) readLetters(word.slice(1), rest, given);
-    else throw new WrongError(`unexpected word ${word}`);
+    else throw new WrongError(`unexpected argument ${word}`);
   }
   return given;
 }
@@ -142,7 +142,7 @@ function number(given: Given, name: OptionName, most: number): number | undefine
   if (text === undefined) return undefined;
   const value = Number(text);
   if (!/^\d+$/.test(text) || value < 1 || value > most)
-    throw new WrongError(`option --${name} wants a number from 1 to ${most}, not ${text}`);
+    throw new WrongError(`option --${name} takes a number from 1 to ${most}, not ${text}`);
   return value;
 }
 
@@ -150,6 +150,6 @@ function roleOf(text: string | undefined): NetRole | undefined {
   if (text === undefined) return undefined;
   const role = netRoles.find((one) => one === text);
   if (role === undefined)
-    throw new WrongError(`option --netrole wants ${netRoles.join(', ')}, not ${text}`);
+    throw new WrongError(`option --netrole takes ${netRoles.join(', ')}, not ${text}`);
   return role;
 }

@@ -74,6 +74,6 @@ function zoneOf(name: string): TimeZone {
   try {
     return timeZone(name);
   } catch {
-    throw new SettingsError(`there is no time zone ${name}: name one like Asia/Shanghai or UTC-8`);
+    throw new SettingsError(`unknown time zone ${name}: use a name such as Asia/Shanghai or UTC-8`);
   }
 }

@@ -1,15 +1,15 @@
 /** What `help` prints. */
-export const helpText = `Statements end with ; and may take several lines.
+export const helpText = `Statements end with ; and may span several lines.
 
-  <select or show> \\G            one line a value instead of a table
-  <select> >> file.csv           the whole answer into a file
-  insert into <table> file 'x'   the rows of such a file
-  source <file>                  the statements of a file
+  <select or show> \\G            print one value per line
+  <select> >> file.csv           write the full result to a CSV file
+  insert into <table> file 'x'   insert the rows of a CSV file
+  source <file>                  run the statements in a file
   set max_binary_display_width <n | default>
-                                 how many columns a string may take (30)
+                                 display width of strings (default 30)
   clear, help, quit (q, exit)
 
-Keys: Tab completes keywords, databases, tables and columns. Up and Down go through what was typed before and begins
-alike, Ctrl-R looks for it anywhere. Ctrl-C ends what runs, or empties the line; Ctrl-D on an empty line leaves.
+Keys: Tab completes keywords, databases, tables and columns. Up and Down browse the history entries that start
+with the typed text; Ctrl-R searches it. Ctrl-C cancels the statement or clears the line; Ctrl-D on an empty line exits.
 
 `;

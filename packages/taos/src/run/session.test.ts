@@ -207,7 +207,7 @@ test('sourced files show what they run, may source others, and go on after error
   expect(strict.server.asked).toEqual(['bad']);
   writeFileSync(inner, `source ${inner};`);
   expect(await lax.run.run(`source ${inner}`)).toBe('failed');
-  expect(lax.screen.err).toContain('files source each other more than 16 deep');
+  expect(lax.screen.err).toContain('source is nested more than 16 levels deep');
   expect(await lax.run.run('source /nowhere.sql')).toBe('failed');
   expect(lax.screen.err).toContain('ERROR: failed to open file /nowhere.sql');
 });

@@ -109,7 +109,7 @@ export class Session {
   async source(file: string): Promise<Outcome> {
     const { screen, isStrict } = this.#options;
     if (this.#depth === MAX_SOURCE_DEPTH) {
-      screen.warn(`ERROR: ${file}: files source each other more than ${MAX_SOURCE_DEPTH} deep\n`);
+      screen.warn(`ERROR: ${file}: source is nested more than ${MAX_SOURCE_DEPTH} levels deep\n`);
       return 'failed';
     }
     this.#depth++;

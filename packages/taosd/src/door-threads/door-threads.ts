@@ -233,7 +233,7 @@ export class DoorThreads {
       stopServing();
       stopVisits();
       leaveList();
-      calls.end('the door thread has ended');
+      calls.end('the HTTP worker has exited');
       if (!this.#isClosing) this.#startAnew(index, cause);
     });
     for (const choice of this.#options.use.choices()) void this.#tell(door, choice);
@@ -244,10 +244,10 @@ export class DoorThreads {
   }
 
   #startAnew(index: number, cause: unknown): void {
-    const why = cause === undefined ? 'without a word' : sentenceOf(cause);
+    const why = cause === undefined ? 'no reason given' : sentenceOf(cause);
     this.#options.monitor.logger.error(
       'HTP',
-      `door thread ${index} ended, its clients have to connect again: ${why}`,
+      `HTTP worker ${index} exited, its clients must reconnect: ${why}`,
     );
     setTimeout(() => {
       if (!this.#isClosing) this.#start(index);

@@ -64,7 +64,7 @@ function repair(dataDir: string, { print }: Terminal): number {
     if (report.failed.length > 0) isWhole = false;
   };
   repairAll(nodeFileSystem, dataDir, say);
-  print(isWhole ? 'all of it serves again' : 'some of it does not serve, see above');
+  print(isWhole ? 'all data is usable again' : 'some data is still unusable, see above');
   return isWhole ? 0 : 1;
 }
 

@@ -29,7 +29,7 @@ export function summaryLine(findings: readonly FileFinding[]): string {
 export function reportLines(name: string, report: RepairReport): string[] {
   const lines: string[] = [];
   for (const text of report.done) lines.push(`${name}: ${text}`);
-  for (const file of report.aside) lines.push(`${name}: kept aside ${file}`);
+  for (const file of report.aside) lines.push(`${name}: set aside ${file}`);
   for (const text of report.lost) lines.push(`${name}: lost ${text}`);
   for (const text of report.failed) lines.push(`${name}: cannot be repaired: ${text}`);
   return lines;
@@ -39,7 +39,7 @@ function stateText(finding: FileFinding): string {
   const { state, offset, what, affected } = finding;
   if (state === 'ok') return 'ok';
   if (state === 'torn')
-    return `torn tail at byte ${offset} (${what}), will be cut at start: ${affected}`;
+    return `torn tail at byte ${offset} (${what}), will be truncated at startup: ${affected}`;
   return `damaged at byte ${offset} (${what}): ${affected}`;
 }
 

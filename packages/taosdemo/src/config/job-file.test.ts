@@ -128,12 +128,12 @@ test.each<[string, Edit, string]>([
   [
     'a text for a number',
     (f) => Object.assign(f.databases[0]!.super_tables[0]!, { insert_rows: 'many' }),
-    'a.json: databases[0].super_tables[0].insert_rows is "many", it must be a whole number of at least 0',
+    'a.json: databases[0].super_tables[0].insert_rows is "many", it must be an integer of at least 0',
   ],
   [
     'a negative number',
     (f) => Object.assign(f, { thread_count: -1 }),
-    'a.json: thread_count is -1, it must be a whole number from 1 to 1000',
+    'a.json: thread_count is -1, it must be an integer from 1 to 1000',
   ],
   [
     'something else than yes and no',
@@ -164,7 +164,7 @@ test.each<[string, Edit, string]>([
   [
     'a subscription',
     (f) => Object.assign(f, { filetype: 'subscribe' }),
-    'a.json: filetype: subscribe is not offered, the server has no subscriptions',
+    'a.json: filetype: subscribe is not supported, the server has no subscriptions',
   ],
 ])('%s is refused in one sentence', (_, edit, sentence) => {
   const file = structuredClone(insertFile);

@@ -37,8 +37,8 @@ function jobOf(type: string, json: JsonReader, context: ConfigContext) {
       return queryConfig(json);
     case 'subscribe':
       throw new JobError(
-        `${json.place('filetype')}: subscribe is not offered, the server has no subscriptions; a query file with ` +
-          'query_interval asks again and again',
+        `${json.place('filetype')}: subscribe is not supported, the server has no subscriptions; a query file with ` +
+          'query_interval polls instead',
       );
     default:
       throw new JobError(

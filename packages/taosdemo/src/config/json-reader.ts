@@ -52,7 +52,7 @@ export class JsonReader {
     if (!this.has(key)) return this.#missing(key, otherwise);
     const value = this.#object[key];
     if (typeof value === 'string') return value;
-    throw this.#wrong(key, 'a text in quotes');
+    throw this.#wrong(key, 'a quoted string');
   }
 
   /** A whole number; without `otherwise` it must be there. Texts of digits are taken too. */
@@ -63,7 +63,7 @@ export class JsonReader {
     const isWhole = typeof number === 'number' && Number.isSafeInteger(number);
     if (isWhole && number >= least && (most === undefined || number <= most)) return number;
     const range = most === undefined ? `of at least ${least}` : `from ${least} to ${most}`;
-    throw this.#wrong(key, `a whole number ${range}`);
+    throw this.#wrong(key, `an integer ${range}`);
   }
 
   /** `yes` or `no`. */
@@ -88,7 +88,7 @@ export class JsonReader {
     if (!this.has(key)) return undefined;
     const value = this.#object[key];
     if (typeof value === 'string' || typeof value === 'number') return value;
-    throw this.#wrong(key, 'a text or a number');
+    throw this.#wrong(key, 'a string or a number');
   }
 
   /** An object; undefined where it is not there. */

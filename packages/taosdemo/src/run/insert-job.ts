@@ -89,7 +89,7 @@ async function withStable(
     return there.map(textOf).join() === specs.map(textOf).join();
   };
   if (isSame(job.columns, false) && isSame(job.tags, true)) return family;
-  terminal.line(`${db}.${job.stable} is there with columns of its own, which are written`);
+  terminal.line(`${db}.${job.stable} already exists with different columns; writing to those`);
   const specsOf = (isTag: boolean): ColumnSpec[] =>
     found
       .filter((column, i) => column.isTag === isTag && i > 0)
@@ -121,7 +121,7 @@ async function insertInto(
   const totals: InsertTotals = { rows: 0, affected: 0, latencies: new Latencies() };
   const { threads, rowsPerRequest } = job;
   const onProgress = (): void => {
-    progress.update(totals.rows, `avg ${totals.latencies.meanMs.toFixed(1)} ms a request`);
+    progress.update(totals.rows, `avg ${totals.latencies.meanMs.toFixed(1)} ms per request`);
   };
   const started = performance.now();
   try {

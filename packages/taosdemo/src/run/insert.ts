@@ -107,7 +107,7 @@ class Writer {
   async #send(): Promise<void> {
     const { door, totals, family, onProgress } = this.#run;
     const statement = this.#statement;
-    if (statement.rows === 0) throw new Error('a row is longer than a statement may be');
+    if (statement.rows === 0) throw new Error('a row exceeds the maximum statement length');
     const started = performance.now();
     const affected = await door.change(statement.text, this.#worker);
     const ms = performance.now() - started;

@@ -33,11 +33,11 @@ export async function openDoors(connection: Connection, terminal: Terminal): Pro
     clock: systemClock,
     pause,
     onSilent: (endPoint, error) =>
-      terminal.warn(`${error.detail ?? `${endPoint} does not answer`}; other dnodes take its part`),
+      terminal.warn(`${error.detail ?? `${endPoint} does not answer`}; using the other dnodes`),
   });
   const left = await client.discover();
   for (const endPoint of left) {
-    terminal.warn(`dnode ${endPoint} cannot be reached from here, it is left out`);
+    terminal.warn(`dnode ${endPoint} cannot be reached from here, skipping it`);
   }
   const rpc = new RpcDoor(client);
   const rest = new RestDoor(client.endPoints, connection);

@@ -52,7 +52,7 @@ export async function restoreStreams(
       if (!(error instanceof TaosError)) throw error;
       if (error.code === ErrorCode.MND_TABLE_ALREADY_EXIST) continue;
       const why = error.detail ?? error.message;
-      sentences.push(`the continuous query of ${table} is not restored, ${why}: ${sql}`);
+      sentences.push(`the continuous query of ${table} was not restored, ${why}: ${sql}`);
     }
   }
   return sentences;

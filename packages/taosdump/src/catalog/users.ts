@@ -33,7 +33,7 @@ export async function dumpUsers(
     }
   } catch (error) {
     if (!(error instanceof TaosError) || error.code !== ErrorCode.MND_NO_RIGHTS) throw error;
-    return `users are not in this dump, only root with his password can dump them: ${names.join(', ')}`;
+    return `users are not in this dump, only root with a password login can dump them: ${names.join(', ')}`;
   }
   fs.writeFileSync(folder.place(FILE), `${lines.join('\n')}\n`, { mode: 0o600, flush: true });
   return undefined;

@@ -136,7 +136,7 @@ test('what is not finished has no name, what is damaged is refused', async () =>
   out.abandon();
   expect(fs.readdirSync(folder).filter((name) => name.startsWith('y.'))).toEqual([]);
   fs.writeFileSync(file, 'PAR1 nothing');
-  await expect(readDataFile(file, defs).next()).rejects.toThrow(`${file} is no Parquet file`);
+  await expect(readDataFile(file, defs).next()).rejects.toThrow(`${file} is not a Parquet file`);
 });
 
 test('CSV tells NULL from an empty string', () => {

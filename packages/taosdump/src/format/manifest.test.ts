@@ -36,5 +36,5 @@ test('a damaged line, a damaged manifest and another version are named', () => {
   fs.writeFileSync(folder.place('manifest.json'), '{');
   expect(() => folder.readManifest()).toThrow(/manifest\.json is damaged/);
   fs.writeFileSync(folder.place('manifest.json'), '{"version":9}');
-  expect(() => folder.readManifest()).toThrow('is of version 9, this program reads version 1');
+  expect(() => folder.readManifest()).toThrow('has format version 9, this program reads version 1');
 });

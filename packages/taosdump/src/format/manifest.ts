@@ -114,7 +114,7 @@ export class DumpFolder {
     const manifest = parse(fs.readFileSync(file, 'utf8'), file) as Manifest;
     if (manifest.version === DUMP_VERSION) return manifest;
     throw new DumpError(
-      `${file} is of version ${manifest.version}, this program reads version ${DUMP_VERSION}`,
+      `${file} has format version ${manifest.version}, this program reads version ${DUMP_VERSION}`,
     );
   }
 

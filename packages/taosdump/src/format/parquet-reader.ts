@@ -32,7 +32,7 @@ export async function* readDataFile(
   try {
     const file = asyncBuffer(fd);
     const metadata = await parquetMetadataAsync(file).catch((error: unknown) => {
-      throw new DumpError(`${path} is no Parquet file: ${String(error)}`);
+      throw new DumpError(`${path} is not a Parquet file: ${String(error)}`);
     });
     let from = 0;
     for (const group of metadata.row_groups) {

@@ -21,7 +21,9 @@ export function openDump(folder: DumpFolder, databases: readonly string[] | unde
   const manifest = folder.readManifest();
   if (manifest === undefined) throw new DumpError(`${folder.path} holds no dump: no manifest.json`);
   if (manifest.ended === undefined) {
-    throw new DumpError(`the dump in ${folder.path} is not whole; give its command again to go on`);
+    throw new DumpError(
+      `the dump in ${folder.path} is incomplete; repeat the dump command to resume it`,
+    );
   }
   for (const name of databases ?? []) {
     if (manifest.databases.some((one) => one.name === name)) continue;
@@ -47,7 +49,7 @@ export async function dumpIn(
   const manifest = openDump(folder, command.databases);
   if (manifest.scope.format === 'csv') {
     throw new DumpError(
-      `${folder.path} holds CSV files, which are for other programs; dump without --csv`,
+      `${folder.path} holds CSV files, which cannot be restored; dump without --csv`,
     );
   }
   const records = recordsOf(folder, manifest);
@@ -80,7 +82,7 @@ async function createSchema(
   { databases }: Manifest,
 ): Promise<void> {
   const file = path.join(folder.path, 'dbs.sql');
-  if (!fs.existsSync(file)) throw new DumpError(`${file} is not there`);
+  if (!fs.existsSync(file)) throw new DumpError(`${file} is missing`);
   const names = new Set(databases.map(({ name }) => name));
   for (const line of fs.readFileSync(file, 'utf8').split(/\r?\n/)) {
     const sql = line.trim().replace(/;$/, '');

@@ -11,5 +11,5 @@ export function schemaOf(
     .find(({ name }) => name === db)
     ?.tables.find(({ name }) => name === schema);
   if (found !== undefined) return found;
-  throw new DumpError(`the manifest does not know ${db}.${schema}, which ${file} is of`);
+  throw new DumpError(`the manifest does not list ${db}.${schema}, to which ${file} belongs`);
 }

@@ -89,22 +89,22 @@ async function beginOrGoOn(
   const scope = scopeOf(command);
   const old = folder.readManifest();
   if (old?.ended !== undefined) {
-    throw new DumpError(`${folder.path} holds a dump that is whole; name another folder`);
+    throw new DumpError(`${folder.path} already holds a complete dump; choose another folder`);
   }
   if (old !== undefined) {
     if (JSON.stringify(old.scope) !== JSON.stringify(scope)) {
       throw new DumpError(
-        `${folder.path} holds a dump that was begun with other options; give the same ones to go on, or name another folder`,
+        `${folder.path} holds a dump that was started with other options; repeat them to resume, or choose another folder`,
       );
     }
     folder.repairProgress();
-    say(`goes on with the dump of ${old.begun}`);
+    say(`resuming the dump of ${old.begun}`);
     return old;
   }
   const databases = await readCatalog(client, scope, command.withSystem);
   const untold = untoldOptions(databases);
   if (untold.length > 0)
-    say(`only root is told these options of databases, dbs.sql is without: ${untold.join(', ')}`);
+    say(`only root can read these database options, so dbs.sql omits them: ${untold.join(', ')}`);
   const manifest: Manifest = {
     version: DUMP_VERSION,
     server: await serverVersion(client),

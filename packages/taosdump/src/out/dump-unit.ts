@@ -17,7 +17,7 @@ export async function dumpUnit(unit: Unit, run: OutRun, worker: number): Promise
       return;
     } catch (error) {
       if (!(error instanceof NetworkError) || attempt === ATTEMPTS) throw error;
-      run.say(`${unit.file} is begun again: ${error.detail ?? error.message}`);
+      run.say(`${unit.file} is restarted: ${error.detail ?? error.message}`);
     }
   }
 }
@@ -39,7 +39,7 @@ async function writeUnit(unit: Unit, run: OutRun, turn: number): Promise<void> {
   const query = { db: database.name, schema, tables: unit.tables, scope: manifest.scope };
   const onGone = (table: string): void => {
     digests.delete(table);
-    run.say(`${database.name}.${table} was dropped meanwhile, it is left out`);
+    run.say(`${database.name}.${table} was dropped during the dump, skipping it`);
   };
   try {
     for await (const rows of unitRows(run.client, query, { turn, onGone })) {

@@ -38,7 +38,7 @@ export async function* tableRows(
   if (columns.some(({ name }, i) => names[i] !== name) || names.length !== columns.length) {
     throw new DumpError(
       `the columns of ${db}.${table} are ${names.join(', ')}, they were ${columns.map(({ name }) => name).join(', ')} ` +
-        'when the dump began; begin another one',
+        'when the dump began; start a new dump',
     );
   }
   for await (const batch of answer.batches) {
