@@ -2,7 +2,7 @@
 import { syntaxError, type Column } from '@tdnode/common';
 import { operationAt } from './skip.ts';
 import { NameToken, spelled } from './name-token.ts';
-import { skipBlanks } from './row-reader.ts';
+import { skipBlanks } from './token.ts';
 
 /** Reads the list at `pos`; returns the indexes in `columns`. Throws TaosError on unknown and doubled names. */
 export function readColumnList(

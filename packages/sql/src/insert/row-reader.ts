@@ -20,7 +20,7 @@ import type { ColumnBuffer } from './column-buffer.ts';
 import { readNanoseconds } from './nanosecond-reader.ts';
 import type { RowGroup } from './row-group.ts';
 import { skipComments } from './skip.ts';
-import { TokenReader, isBlank, isDigit, isNameByte } from './token.ts';
+import { TokenReader, isDigit, isNameByte, skipBlanks } from './token.ts';
 import { addDuration, convert, takesDuration, type Converted, type ValueContext } from './value.ts';
 
 const COMMA = 44;
@@ -167,13 +167,6 @@ export class RowReader {
       pos,
     );
   }
-}
-
-/** The next byte that is no blank. */
-export function skipBlanks(sql: Uint8Array, pos: number, end: number): number {
-  let at = pos;
-  while (at < end && isBlank(sql[at]!)) at++;
-  return at;
 }
 
 /** `+ 1s` behind a time. */

@@ -77,6 +77,12 @@ const words = [
   '-12',
   '+12',
   '- 12',
+  '+\t12.5',
+  '- 0x1',
+  '- a',
+  ' 12 ',
+  "'a' ",
+  'now ( )',
   '12.5',
   '.5',
   '-.5',
@@ -116,7 +122,6 @@ const words = [
   'a b',
   '1 2',
   '1, 2',
-  '1,',
   '',
   '?',
 ];
@@ -160,4 +165,19 @@ test.each(words)('insert, create and alter read the tag %s alike', (word) => {
     });
     expect([word, type, created, altered]).toEqual([word, type, inserted, inserted]);
   }
+});
+
+test.each([
+  "('a',-1)",
+  "( 'a' , -1 )",
+  "('a'\n,\t- 1\r\n)",
+  "('a',-1,)",
+  "('a', -1 , )",
+  "('a' -1)",
+])('an insert reads the tag list %j', (list) => {
+  const schema = { tags: [tag(SqlType.BINARY), tag(SqlType.INT)] } as unknown as Schema;
+  const sql = bytes(list);
+  const reader = new TagReader(new TokenReader());
+  const values = reader.read(schema, sql, { listed: 0, values: 0, end: sql.length });
+  expect([values, reader.next]).toEqual([[bytes('a'), -1], sql.length]);
 });

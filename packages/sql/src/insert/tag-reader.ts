@@ -4,9 +4,8 @@
  */
 import { syntaxError, type Schema, type TagValue } from '@tdnode/common';
 import { readColumnList } from './column-list.ts';
-import { skipBlanks } from './row-reader.ts';
 import { operationAt } from './skip.ts';
-import { isDigit, isNameByte, TokenKind, type TokenReader } from './token.ts';
+import { isDigit, isNameByte, skipBlanks, TokenKind, type TokenReader } from './token.ts';
 import { convertTag } from './value.ts';
 
 /** Reads `tags (…)`; belongs to one parser. */
@@ -34,16 +33,11 @@ export class TagReader {
         ? readColumnList(schema.tags, sql, at.listed, end)
         : schema.tags.map((_, index) => index);
     const values: TagValue[] = schema.tags.map(() => null);
-    let pos = at.values + 1;
-    for (const [nth, index] of order.entries()) {
-      pos = skipBlanks(sql, pos, end);
+    let pos = skipBlanks(sql, at.values + 1, end);
+    for (const index of order) {
       if (sql[pos] === 41) throw syntaxError(`no value for tag '${schema.tags[index]!.name}'`, pos);
-      if (nth > 0) {
-        if (sql[pos] !== 44) throw syntaxError('expected a comma between the values of tags', pos);
-        pos = skipBlanks(sql, pos + 1, end);
-      }
       const start = pos;
-      pos = this.#token.read(sql, pos, end);
+      pos = this.#token.readSigned(sql, pos, end);
       const kind = this.#kindOfTag(sql, start, pos);
       if (kind === TokenKind.ILLEGAL) throw syntaxError('expected a value for a tag', start);
       const converted = convertTag(this.#token, schema.tags[index]!);
@@ -52,6 +46,9 @@ export class TagReader {
       }
       const { value } = converted;
       values[index] = value instanceof Uint8Array ? value.slice() : value;
+      // As in TDengine, the comma after a value is optional, and allowed after the last one.
+      pos = skipBlanks(sql, pos, end);
+      if (sql[pos] === 44) pos = skipBlanks(sql, pos + 1, end);
     }
     if (pos >= end || sql[pos] !== 41) throw syntaxError('expected ) after the tag values', pos);
     this.next = pos + 1;

@@ -5,7 +5,7 @@
  *   hex     := 0x hexdigits         string := '…' or "…", read as `textOf` does
  *   words   := null | true | false | now [()], in any case
  *
- * A sign belongs to a number only when it touches it; `5.` is no number.
+ * In a row, a sign belongs to a number only when it touches it; `5.` is no number.
  */
 
 import { isEscapable } from '../lexer/quoted.ts';
@@ -46,6 +46,22 @@ export class TokenReader {
     return next;
   }
 
+  /** As `read`, but blanks may separate a sign from its number, as in tag values. */
+  readSigned(sql: Uint8Array, pos: number, end: number): number {
+    const sign = sql[pos]!;
+    const digits = sign === 43 || sign === 45 ? skipBlanks(sql, pos + 1, end) : pos;
+    if (digits <= pos + 1 || !startsNumber(sql, digits, end)) return this.read(sql, pos, end);
+    const next = this.read(sql, digits, end);
+    if (this.kind === TokenKind.HEX) this.kind = TokenKind.ILLEGAL;
+    this.from = 0;
+    this.to = next - digits + 1;
+    if (this.#scratch.length < this.to) this.#scratch = new Uint8Array(this.to * 2);
+    this.bytes = this.#scratch;
+    this.bytes[0] = sign;
+    for (let at = digits; at < next; at++) this.bytes[at - digits + 1] = sql[at]!;
+    return next;
+  }
+
   /** The token's text, for error messages and the rare conversions. */
   text(): string {
     return utf8.decode(this.bytes.subarray(this.from, this.to));
@@ -70,8 +86,10 @@ export class TokenReader {
     else if (isWord(sql, pos, next, 'false')) this.kind = TokenKind.FALSE;
     else if (isWord(sql, pos, next, 'now')) {
       this.kind = TokenKind.NOW;
-      const isCall = next + 1 < end && sql[next] === 40 && sql[next + 1] === 41;
-      return isCall ? next + 2 : next;
+      const open = skipBlanks(sql, next, end);
+      if (open >= end || sql[open] !== 40) return next;
+      const close = skipBlanks(sql, open + 1, end);
+      return close < end && sql[close] === 41 ? close + 1 : next;
     }
     return next;
   }
@@ -173,6 +191,13 @@ export function isNameByte(byte: number): boolean {
 /** Whether a byte separates tokens: space, tab, line ends; not the vertical tab. */
 export function isBlank(byte: number): boolean {
   return byte === 32 || (byte >= 9 && byte <= 13 && byte !== 11);
+}
+
+/** The next byte that is no blank. */
+export function skipBlanks(sql: Uint8Array, pos: number, end: number): number {
+  let at = pos;
+  while (at < end && isBlank(sql[at]!)) at++;
+  return at;
 }
 
 /** The position behind the letters, digits and `_` at `pos`. */

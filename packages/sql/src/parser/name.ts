@@ -117,8 +117,8 @@ export function parseLiteral(cursor: Cursor): Literal {
 const HEX = /^0x[\da-f]{1,16}(?!\w)/i;
 
 /**
- * tag ::= literal | HEX | keyword — a bare word is a text whatever it means elsewhere, and a sign touches its number. `TagReader` takes the
- * same from an INSERT.
+ * tag ::= literal | HEX | keyword — a bare word is a text whatever it means elsewhere. `TagReader` takes the
+ * same values from an INSERT.
  */
 export function parseTag(cursor: Cursor): Literal {
   const { kind, start, end } = cursor;
@@ -136,9 +136,9 @@ export function parseTag(cursor: Cursor): Literal {
   const literal = parseLiteral(cursor);
   if (literal.form === 'string' || literal.form === 'null') return literal;
   // As it is written: a text keeps +49 and False.
-  const written = cursor.slice(start, literal.end);
-  if (/^[+-]\s/.test(written)) cursor.failAt(start, 'a number directly after the sign');
-  return { ...literal, text: written };
+  if (kind === TokenKind.MINUS) return literal;
+  const text = kind === TokenKind.PLUS ? `+${literal.text}` : cursor.slice(start, literal.end);
+  return { ...literal, text };
 }
 
 function literalForm(cursor: Cursor, signed: boolean): Literal['form'] | undefined {
