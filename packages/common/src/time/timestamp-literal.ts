@@ -1,8 +1,8 @@
 /**
  * Time literals, from bytes:
  *
- *   literal := YYYY-M-D ' ' h:m:s [ fraction ] [ [ ' ' ] zone ]      without a zone: in the session's
- *            | YYYY-M-D 'T' h:m:s [ fraction ] zone
+ *   literal := YYYY-M-D ' ' h:m:s [ fraction ] [ blanks ] [ zone ]   without a zone: in the session's
+ *            | YYYY-M-D 'T' h:m:s [ fraction ] [ blanks ] zone
  *            | YYYY-M-D                                            its midnight; the year has four digits
  *   fraction := ('.' | ':') digits
  *   zone     := 'Z' | 'z' | ('+' | '-') hh [':'] [mm]
@@ -17,6 +17,7 @@ import type { TimeZone } from './time-zone.ts';
 import { localToUtcMs } from './zone.ts';
 
 const ZERO = 48;
+const TAB = 9;
 const SPACE = 32;
 const DASH = 45;
 const PLUS = 43;
@@ -84,7 +85,7 @@ function readTimestamp(c: Cursor, precision: Precision, zone: TimeZone): number 
     if (fraction !== fraction) return NaN;
   }
   const perMs = precision === 'ms' ? 1 : precision === 'us' ? 1e3 : 1e6;
-  if (peek(c) === SPACE && (c.bytes[c.at + 1] === PLUS || c.bytes[c.at + 1] === DASH)) c.at++;
+  while (peek(c) === SPACE || peek(c) === TAB) c.at++;
   const offset = readOffset(c);
   if (offset !== offset || !restIsBlank(c)) return NaN;
   if (isIso && offset === LOCAL) return NaN;
@@ -177,7 +178,7 @@ function readOffset(c: Cursor): number {
 function restIsBlank(c: Cursor): boolean {
   for (; c.at < c.end; c.at++) {
     const byte = c.bytes[c.at]!;
-    if (byte !== SPACE && byte !== 9 && byte !== 34 && byte !== 39) return false;
+    if (byte !== SPACE && byte !== TAB && byte !== 34 && byte !== 39) return false;
   }
   return true;
 }
