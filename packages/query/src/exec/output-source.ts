@@ -92,11 +92,18 @@ export class OutputSource {
     for (let i = this.#firstEntry[slot]!; i < this.#firstEntry[slot + 1]!; i++) rows.push(i);
     const times = this.#times;
     const values = this.#results[0]!;
-    const sign = order.entriesDescending ? -1 : 1;
+    const keys = order.entries;
     if (times !== undefined)
       rows.sort((a, b) => {
-        if (order.entries === 'time') return sign * (times[a]! - times[b]!);
-        return sign * compareKeys(valueOf(values, a), valueOf(values, b));
+        for (let i = 0; i < keys.length; i++) {
+          const { by, descending } = keys[i]!;
+          const difference =
+            by === 'time'
+              ? times[a]! - times[b]!
+              : compareKeys(valueOf(values, a), valueOf(values, b));
+          if (difference !== 0) return descending ? -difference : difference;
+        }
+        return 0;
       });
     // One by one: there may be more than a call takes arguments.
     for (const row of rows) into.push(row);

@@ -45,12 +45,10 @@ export function fillModeOf(clause: FillClause | undefined): FillMode {
     );
   if (mode === 'value' && clause.values.length === 0)
     throw invalidOperation('value is expected', 'use fill(value, 0)');
-  if (mode !== 'value' && clause.values.length > 0)
-    throw invalidOperation(`fill(${mode}) takes no values`);
   return mode as FillMode;
 }
 
-/** Binds the clause of a query with an interval; undefined where nothing is to be filled. */
+/** Binds the clause of a query with an interval; undefined where nothing is to be filled. Surplus values are ignored. */
 export function bindFill(
   branch: Branch,
   window: IntervalWindow,
@@ -60,7 +58,6 @@ export function bindFill(
   const mode = fillModeOf(fill);
   if (fill === undefined || mode === 'none') return undefined;
   const range = filledRange(branch.where, window, branch.environment);
-  if (mode === 'value') checkCount(fill, branch.items.length);
   let next = 0;
   const values = targets.map(({ output, head }) => {
     if (mode !== 'value' || output.kind === 'window' || output.kind === 'group') return null;
@@ -82,12 +79,6 @@ export function filledRange(
   if (!isSmallRange(from, to, window))
     throw invalidOperation('start(end) time of query range required or time range too large');
   return { from, to, isOpen };
-}
-
-/** A value for each item of the select list, at most: one more would go nowhere. */
-export function checkCount({ values }: FillClause, items: number): void {
-  if (values.length > items)
-    throw invalidOperation(`fill has ${values.length} values, the select list ${items}`);
 }
 
 function isSmallRange(from: number, to: number, window: IntervalWindow): boolean {

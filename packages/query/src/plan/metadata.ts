@@ -216,13 +216,18 @@ export type AggregateShape = Pick<
   'functions' | 'groupBy' | 'window' | 'companions' | 'companionOf' | 'memoryBudgetBytes'
 >;
 
+/** What rows are ordered by; `value`: the column that `top` ranks. */
+export interface Ordering {
+  readonly by: 'none' | 'time' | 'name' | 'group' | 'value';
+  readonly descending: boolean;
+}
+
 export interface AggregateOrder {
   /** Groups ascend or descend by key, or stand in order of appearance (one table grouped by a column). */
   readonly groups: 'ascending' | 'descending' | 'appearance';
   readonly windowsDescending: boolean;
-  /** Rows of `top` and `bottom`: by time or by value. */
-  readonly entries: 'time' | 'value';
-  readonly entriesDescending: boolean;
+  /** Rows of `top` and `bottom`: by time or by value; later keys break ties. */
+  readonly entries: readonly Ordering[];
 }
 
 /** Where a column of an aggregate's answer comes from. */

@@ -1,14 +1,8 @@
 /** The `order by`, `limit` and `slimit` clauses: what they ask, and what they may not. */
 import { invalidOperation, type TaosError } from '@tdnode/common';
-import type { LimitClause, OrderItem, SelectBranch } from '@tdnode/sql';
-import type { RowLimit } from './metadata.ts';
+import type { LimitClause, OrderItem } from '@tdnode/sql';
+import type { Ordering, RowLimit } from './metadata.ts';
 import type { Resolved, Scope } from './scope.ts';
-
-/** What rows are ordered by; `value`: the column that `top` ranks. */
-export interface Ordering {
-  readonly by: 'none' | 'time' | 'name' | 'group' | 'value';
-  readonly descending: boolean;
-}
 
 /** What `order by` may name besides time and tbname. */
 export interface OrderContext {
@@ -21,13 +15,12 @@ export interface OrderContext {
 
 const NONE: Ordering = { by: 'none', descending: false };
 
-/** The order asked for; only the first item counts, and a number says nothing. */
-export function bindOrder(branch: SelectBranch, context: OrderContext): Ordering {
-  const [first] = branch.orderBy;
-  if (first === undefined || first.expression.kind === 'number') return NONE;
-  if (first.expression.kind !== 'column') throw invalidOperation('invalid column name');
-  const { descending } = first;
-  const resolved = context.scope.resolve(first.expression, 'invalid column name');
+/** The order that one `order by` item asks for; none without an item, or for a number. */
+export function bindOrder(item: OrderItem | undefined, context: OrderContext): Ordering {
+  if (item === undefined || item.expression.kind === 'number') return NONE;
+  if (item.expression.kind !== 'column') throw invalidOperation('invalid column name');
+  const { descending } = item;
+  const resolved = context.scope.resolve(item.expression, 'invalid column name');
   if (resolved.kind === 'time') return { by: 'time', descending };
   if (context.isGroupKey(resolved) && resolved.kind !== 'column')
     return { by: 'group', descending };

@@ -20,7 +20,7 @@ import type {
   Interpolation,
   Window,
 } from './fragment.ts';
-import { bindFill, checkCount, fillModeOf, fillValue } from './fill.ts';
+import { bindFill, fillModeOf, fillValue } from './fill.ts';
 import type { FillTarget } from './fill.ts';
 import { bindGroupBy, isSameName } from './group-by.ts';
 import type { BoundKey } from './group-by.ts';
@@ -30,6 +30,7 @@ import type {
   AggregateMerge,
   AggregateOrder,
   AggregateOutput,
+  Ordering,
   AggregateShape,
   FillSpec,
   PlanColumn,
@@ -38,7 +39,6 @@ import type {
 } from './metadata.ts';
 import { checkFamilies, checkStable } from './mixing.ts';
 import { bindLimit, bindOrder } from './order.ts';
-import type { Ordering } from './order.ts';
 import { queryPlan, selectorOf } from './branch.ts';
 import type { Branch } from './branch.ts';
 import { callOf } from './function-call.ts';
@@ -74,11 +74,7 @@ export function planAggregate(branch: Branch): QueryPlan {
   const ranked = calls.find(
     ({ definition }) => definition.family === 'entries' && definition.isSelector,
   );
-  const ordering = bindOrder(clauses, {
-    scope,
-    isGroupKey: (resolved) => keys[0] !== undefined && isSameName(keys[0].resolved, resolved),
-    rankedColumn: ranked?.input.kind === 'column' ? ranked.input.column.name : undefined,
-  });
+  const orderings = orderingsOf(branch, keys, ranked);
   const companions: CompanionSource[] = [];
   const { outputs, heads } = answerColumns(
     branch,
@@ -111,7 +107,7 @@ export function planAggregate(branch: Branch): QueryPlan {
     throw invalidOperation(
       'fill would restore the windows that having removes: filter the filled result with where in an outer query',
     );
-  const merge = mergeOf(branch, { shape, outputs, ordering, keys, having, fill });
+  const merge = mergeOf(branch, { shape, outputs, orderings, keys, having, fill });
   const fragment: AggregateFragment = {
     kind: 'aggregate',
     tables: selectorOf(scope),
@@ -122,6 +118,21 @@ export function planAggregate(branch: Branch): QueryPlan {
     interp,
   };
   return queryPlan(branch, heads, fragment, merge);
+}
+
+/** One ordering for each `order by` item; `ranked` is the call of `top` or the like. */
+function orderingsOf(
+  { clauses, scope }: Branch,
+  [first]: readonly BoundKey[],
+  ranked: BoundCall | undefined,
+): Ordering[] {
+  return clauses.orderBy.map((item) =>
+    bindOrder(item, {
+      scope,
+      isGroupKey: (resolved) => first !== undefined && isSameName(first.resolved, resolved),
+      rankedColumn: ranked?.input.kind === 'column' ? ranked.input.column.name : undefined,
+    }),
+  );
 }
 
 /** The answer's columns: the time of windows or ranked rows, the select list, the tags grouped by. */
@@ -170,7 +181,6 @@ function bindInterp(branch: Branch, calls: readonly BoundCall[]): Interpolation 
   const hasTime = isPoint ? where.from === where.to : where.from > MIN_TIME && hasEnd;
   if (!hasTime) throw invalidOperation('point interpolation query needs timestamp');
   const given = clauses.fill?.values ?? [];
-  if (clauses.fill !== undefined) checkCount(clauses.fill, branch.items.length);
   const values = calls.map(({ input }, i) => {
     if (mode !== 'value' || input.kind === 'none') return null;
     const value = given[Math.min(i, given.length - 1)]!;
@@ -184,25 +194,25 @@ function mergeOf(
   parts: {
     readonly shape: AggregateShape;
     readonly outputs: readonly AggregateOutput[];
-    readonly ordering: Ordering;
+    readonly orderings: readonly Ordering[];
     readonly keys: readonly BoundKey[];
     readonly having: Having | undefined;
     readonly fill: FillSpec | undefined;
   },
 ): AggregateMerge {
-  const { shape, outputs, ordering, keys, having, fill } = parts;
-  const { by, descending } = ordering;
+  const { shape, outputs, orderings, keys, having, fill } = parts;
+  const group = orderings.find(({ by }) => by === 'group');
+  const entries = orderings.filter(({ by }) => by === 'time' || by === 'value');
   const byColumn = keys.some(({ key }) => key.kind === 'column');
   const order: AggregateOrder = {
     groups:
       byColumn && !branch.scope.isStable
         ? 'appearance'
-        : by === 'group' && descending
+        : group?.descending === true
           ? 'descending'
           : 'ascending',
-    windowsDescending: by === 'time' && descending,
-    entries: by === 'value' ? 'value' : 'time',
-    entriesDescending: (by === 'value' || by === 'time') && descending,
+    windowsDescending: entries[0]?.by === 'time' && entries[0].descending,
+    entries: entries.length > 0 ? entries : [{ by: 'time', descending: false }],
   };
   return {
     kind: 'aggregate',
@@ -400,8 +410,7 @@ function planCountTables(branch: Branch): QueryPlan {
     order: {
       groups: 'appearance',
       windowsDescending: false,
-      entries: 'time',
-      entriesDescending: false,
+      entries: [],
     },
     having: undefined,
     fill: undefined,

@@ -12,7 +12,11 @@ import { filterOf } from './where.ts';
 /** Plans a projection. */
 export function planRows(branch: Branch): QueryPlan {
   const { clauses, items, scope, columns, where, environment } = branch;
-  const ordering = bindOrder(clauses, { scope, isGroupKey: () => false, rankedColumn: undefined });
+  const ordering = bindOrder(clauses.orderBy[0], {
+    scope,
+    isGroupKey: () => false,
+    rankedColumn: undefined,
+  });
   const limit = bindLimit(clauses.limit);
   const outputs = items.map((item) => outputOfRow(item, branch));
   // One table is read in time order anyway: only several need a key to be merged by.

@@ -8,6 +8,7 @@ import type { Branch } from './branch.ts';
 import type { PlanEnvironment, QueryPlan } from './metadata.ts';
 import { isPlainOrder, planArranged, withOrdinals, withWindowStarts } from './arrange.ts';
 import { distinctPartitions, isOneTag } from './distinct.ts';
+import { groupOrderOf } from './group-order.ts';
 import { uncountedPartitions } from './order.ts';
 import { planAggregate } from './plan-aggregate.ts';
 import { planJoin } from './plan-join.ts';
@@ -69,8 +70,19 @@ function planOne(branch: SelectBranch, environment: PlanEnvironment): QueryPlan 
 /** Plans a branch whose names are known. */
 function planOver(written: SelectBranch, scope: Scope, environment: PlanEnvironment): QueryPlan {
   const wanted = withWindowStarts(withOrdinals(written, scope), scope);
-  if (!isPlainOrder(wanted, scope))
-    return planArranged(wanted, (inner) => planOver(inner, scope, environment));
+  const order = groupOrderOf(wanted, scope);
+  if (order !== undefined) {
+    const planMerged = (inner: SelectBranch): QueryPlan =>
+      planUnsorted({ ...inner, orderBy: order.merged, limit: wanted.limit }, scope, environment);
+    if (order.sorted.length === 0) return planMerged(wanted);
+    return planArranged({ ...wanted, orderBy: order.sorted, limit: undefined }, planMerged);
+  }
+  if (isPlainOrder(wanted, scope)) return planUnsorted(wanted, scope, environment);
+  return planArranged(wanted, (inner) => planOver(inner, scope, environment));
+}
+
+/** Plans a branch whose order needs no final sort. */
+function planUnsorted(wanted: SelectBranch, scope: Scope, environment: PlanEnvironment): QueryPlan {
   const needsPartitions = wanted.distinct && !isOneTag(wanted, scope);
   const branch = needsPartitions ? distinctPartitions(wanted) : wanted;
   refuseHaving(branch);

@@ -18,7 +18,7 @@ export function planTags(branch: Branch): QueryPlan {
   checkTagsOnly(where);
   const isDistinctKey = (resolved: Resolved): boolean =>
     clauses.distinct && item !== undefined && isSame(item, resolved);
-  const ordering = bindOrder(clauses, {
+  const ordering = bindOrder(clauses.orderBy[0], {
     scope,
     isGroupKey: isDistinctKey,
     rankedColumn: undefined,
