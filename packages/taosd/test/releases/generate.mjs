@@ -1,0 +1,215 @@
+#!/usr/bin/env node
+// Writes the fixtures of upgrade.test.ts with the programs of a release.
+//
+//   mkdir <build> && git archive <commit> | tar -x -C <build> && (cd <build> && npm install)
+//   node packages/taosd/test/releases/generate.mjs <build> <commit> [scenario ...]
+//
+// Each scenario becomes <commit>/<scenario>.tar.br beside this file. An archive holds the data folders (dnode1, dnode2, ...)
+// or a dump, and expected.json: the dnodes' ports, and queries with the rows that the release returned.
+// Generating needs the ports 9030 to 9241 on loopback; the test runs on any ports.
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { brotliCompressSync, constants } from 'node:zlib';
+import { DATABASES, QUERIES, SETTINGS, statementsOf } from './workload.mjs';
+
+const FIRST_PORT = 9030;
+const TIMEOUT_MS = 180_000;
+const SCENARIOS = {
+  'single-stopped': { count: 1, signal: 'SIGTERM', hasDump: true },
+  'single-killed': { count: 1, signal: 'SIGKILL' },
+  'two-stopped': { count: 2, signal: 'SIGTERM' },
+  'three-killed': { count: 3, signal: 'SIGKILL' },
+};
+
+const [build, release, ...chosen] = process.argv.slice(2);
+if (release === undefined || chosen.some((name) => !(name in SCENARIOS))) {
+  process.stderr.write(
+    `usage: generate.mjs <build> <commit> [${Object.keys(SCENARIOS).join(' | ')} ...]\n`,
+  );
+  process.exit(2);
+}
+const output = path.join(path.dirname(fileURLToPath(import.meta.url)), release);
+const program = (name) => path.resolve(build, 'packages', name, 'bin', `${name}.mjs`);
+
+/** One taosd of the release, with its data in `<root>/dnode<id>`. */
+class Dnode {
+  #child;
+
+  constructor(root, id) {
+    this.name = `dnode${id}`;
+    this.port = FIRST_PORT + (id - 1) * 100;
+    this.dataDir = path.join(root, this.name);
+    this.configDir = path.join(root, `config${id}`);
+    const settings = {
+      ...SETTINGS,
+      fqdn: 'localhost',
+      firstEp: `localhost:${FIRST_PORT}`,
+      serverPort: this.port,
+      dataDir: this.dataDir,
+      logDir: this.configDir,
+    };
+    const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}\n`);
+    fs.mkdirSync(this.configDir);
+    fs.writeFileSync(path.join(this.configDir, 'taos.cfg'), lines.join(''));
+  }
+
+  get isRunning() {
+    return this.#child?.exitCode === null && this.#child.signalCode === null;
+  }
+
+  async start() {
+    const words = [program('taosd'), '-c', this.configDir];
+    this.#child = spawn(process.execPath, words, { stdio: ['ignore', 'ignore', 'inherit'] });
+    await until(`${this.name} serves`, async () => {
+      if (!this.isRunning) throw new Error(`${this.name} exited`);
+      const text = await this.send('show dnodes').catch(String);
+      return text.includes('"succ"');
+    });
+  }
+
+  async stop(signal) {
+    if (!this.isRunning) return;
+    this.#child.kill(signal);
+    await once(this.#child, 'exit');
+  }
+
+  async send(statement) {
+    const response = await fetch(`http://127.0.0.1:${this.port + 11}/rest/sql`, {
+      method: 'POST',
+      body: statement,
+      headers: { authorization: `Basic ${btoa('root:taosdata')}` },
+    });
+    return response.text();
+  }
+
+  /** The rows as JSON text, so that 64-bit integers keep their digits. Throws if the statement fails. */
+  async rows(statement) {
+    const text = await this.send(statement);
+    const rows = /"data":(.*),"rows":/s.exec(text)?.[1];
+    if (rows === undefined) throw new Error(`${statement.slice(0, 100)}: ${text}`);
+    return rows;
+  }
+}
+
+async function until(what, isTrue) {
+  const deadline = Date.now() + TIMEOUT_MS;
+  while (!(await isTrue())) {
+    if (Date.now() > deadline) throw new Error(`timed out waiting until ${what}`);
+    await sleep(300);
+  }
+}
+
+async function untilInSync(dnodes, databases) {
+  const lists = ['dnodes', 'mnodes', ...databases.map((name) => `${name}.vgroups`)];
+  await until('all replicas are in sync', async () => {
+    for (const list of lists) {
+      const text = await dnodes[0].send(`show ${list}`);
+      if (/"error"|"offline"|syncing|unsynced|updating/.test(text)) return false;
+      if (list.endsWith('nodes') && JSON.parse(text).rows !== dnodes.length) return false;
+    }
+    return true;
+  });
+}
+
+const startAll = (dnodes) => Promise.all(dnodes.map((dnode) => dnode.start()));
+const stopAll = (dnodes, signal) => Promise.all(dnodes.map((dnode) => dnode.stop(signal)));
+
+/** The format number in a vnode's `replica` file. */
+function replicaFormat(dnode, vnode) {
+  return fs.readFileSync(path.join(dnode.dataDir, vnode, 'replica')).readUInt32LE(4);
+}
+
+/**
+ * Makes the release write a replica state with a vote floor (format 3). Two of three replicas lose the tail of their WAL, as in
+ * a power failure, while the third has flushed it. They continue without it, and the third is replaced from a snapshot.
+ */
+async function loseWalTail(dnodes) {
+  const [first, ...others] = dnodes;
+  const [[vgId]] = JSON.parse(await first.rows('show events.vgroups'));
+  const vnode = `vnode/vnode${vgId}`;
+  if (replicaFormat(first, vnode) === 1) return; // This release has no vote floors.
+  const walOf = (dnode) => path.join(dnode.dataDir, vnode, 'wal');
+  const copyOf = (dnode) => path.join(dnode.configDir, 'wal');
+  for (const dnode of others) fs.cpSync(walOf(dnode), copyOf(dnode), { recursive: true });
+  await first.rows("insert into events.raw values ('2024-01-01 00:01:00', -1)");
+  await sleep(3000); // Every replica learns that the row is committed.
+  await stopAll(others, 'SIGKILL');
+  await first.stop('SIGTERM');
+  for (const dnode of others) {
+    fs.rmSync(walOf(dnode), { recursive: true });
+    fs.cpSync(copyOf(dnode), walOf(dnode), { recursive: true });
+  }
+  await startAll(others);
+  await until('the other two accept a write', async () => {
+    const text = await others[0].send("insert into events.raw values ('2024-01-01 00:02:00', 2)");
+    return text.includes('"succ"');
+  });
+  await first.start();
+  await until('the first replica is replaced', () => replicaFormat(first, vnode) === 3);
+  await untilInSync(dnodes, DATABASES);
+}
+
+async function record(dnode, queries) {
+  const answers = {};
+  for (const query of queries) answers[query] = await dnode.rows(query);
+  return answers;
+}
+
+/** Archives `entries` of `root` together with expected.json. */
+function archive(name, root, entries, expected) {
+  fs.writeFileSync(path.join(root, 'expected.json'), JSON.stringify(expected, undefined, 1));
+  const options = ['--sort=name', '--owner=0', '--group=0', '--numeric-owner'];
+  const tar = execFileSync('tar', ['-c', ...options, 'expected.json', ...entries], {
+    cwd: root,
+    maxBuffer: 2 ** 30,
+  });
+  for (const folder of [root, path.resolve(build)])
+    if (tar.includes(folder)) throw new Error(`${name} contains the path ${folder}`);
+  const params = { [constants.BROTLI_PARAM_LGWIN]: 24, [constants.BROTLI_PARAM_QUALITY]: 9 };
+  const bytes = brotliCompressSync(tar, { params });
+  fs.mkdirSync(output, { recursive: true });
+  fs.writeFileSync(path.join(output, `${name}.tar.br`), bytes);
+  process.stdout.write(`${release}/${name}.tar.br: ${bytes.length} bytes\n`);
+}
+
+async function generate(name, root, dnodes) {
+  const { count, signal, hasDump } = SCENARIOS[name];
+  const [first, ...others] = dnodes;
+  await first.start();
+  for (const dnode of others) await first.rows(`create dnode 'localhost:${dnode.port}'`);
+  await startAll(others);
+  await untilInSync(dnodes, []);
+  for (const statement of statementsOf(0, count)) await first.rows(statement);
+  // The restart flushes round 0 to segment files; round 1 stays in the WAL if the dnodes are killed.
+  await stopAll(dnodes, 'SIGTERM');
+  await startAll(dnodes);
+  await untilInSync(dnodes, DATABASES);
+  if (count === 3) await loseWalTail(dnodes);
+  for (const statement of statementsOf(1, count)) await first.rows(statement);
+  const answers = await record(first, QUERIES);
+  if (hasDump) {
+    const words = ['-h', 'localhost', '-P', String(first.port), '-o', 'dump', '-A'];
+    execFileSync(process.execPath, [program('taosdump'), ...words], { cwd: root });
+    archive('dump', root, ['dump'], { ports: [], answers });
+  }
+  Object.assign(answers, await record(first, ['show databases']));
+  await stopAll(dnodes, signal);
+  const folders = dnodes.map((dnode) => dnode.name);
+  archive(name, root, folders, { ports: dnodes.map(({ port }) => port), answers });
+}
+
+for (const name of chosen.length > 0 ? chosen : Object.keys(SCENARIOS)) {
+  const root = fs.mkdtempSync(path.join(tmpdir(), 'tdnode-release-'));
+  const dnodes = Array.from({ length: SCENARIOS[name].count }, (_, i) => new Dnode(root, i + 1));
+  try {
+    await generate(name, root, dnodes);
+  } finally {
+    await stopAll(dnodes, 'SIGKILL');
+    fs.rmSync(root, { recursive: true });
+  }
+}

@@ -1,0 +1,135 @@
+// What generate.mjs has a release write and read back: every type and precision, deletes, schema changes, users and a
+// continuous query. Timestamps are fixed and `keep` is a hundred years, so that retention never removes a row.
+
+/** taos.cfg of every dnode: two vgroups per database. */
+export const SETTINGS = {
+  timezone: 'UTC',
+  charset: 'UTF-8',
+  monitor: 0,
+  telemetryReporting: 0,
+  minTablesPerVnode: 4,
+  tableIncStepPerVnode: 4,
+  maxVgroupsPerDb: 2,
+};
+
+const START_MS = Date.UTC(2024, 0, 1);
+const HOUR_MS = 3_600_000;
+const TABLES = 6;
+const TYPES = [
+  'bool',
+  'tinyint',
+  'smallint',
+  'int',
+  'bigint',
+  'float',
+  'double',
+  'binary(24)',
+  'nchar(12)',
+  'tinyint unsigned',
+  'smallint unsigned',
+  'int unsigned',
+  'bigint unsigned',
+];
+const EXTREMES =
+  "true,-127,-32767,-2147483647,-9223372036854775807,-16777216,1e300,'','',254,65534,4294967294,18446744073709551614";
+const PRECISIONS = {
+  millis: { options: "precision 'ms' days 5 cachelast 1", ticksPerMs: 1n },
+  micros: { options: "precision 'us' update 1 comp 1", ticksPerMs: 1000n },
+  nanos: { options: "precision 'ns' comp 0 wal 2", ticksPerMs: 1_000_000n },
+};
+
+export const DATABASES = [...Object.keys(PRECISIONS), 'events'];
+
+const range = (length) => Array.from({ length }, (_, i) => i);
+const declared = (prefix) => TYPES.map((type, i) => `${prefix}${i} ${type}`).join();
+
+/** One value of each type; some rows are all NULL, some all extremes. */
+function values(i) {
+  if (i % 17 === 3) return TYPES.map(() => 'null').join();
+  if (i % 17 === 5) return EXTREMES;
+  const signed = [i % 100, i, i * 7, 2n ** 53n + BigInt(i)];
+  const texts = [`'it\\'s ${i % 9}'`, `'温度é${i % 5}'`];
+  return [i % 2 === 0, ...signed, i / 4, i / 8, ...texts, i % 200, i, i, i].join();
+}
+
+function* dataStatements(db, round, replication) {
+  const { options, ticksPerMs } = PRECISIONS[db];
+  const at = (hour, ms = round * 1000) =>
+    BigInt(START_MS + hour * HOUR_MS + ms) * ticksPerMs + (ticksPerMs > 1n ? 7n : 0n);
+  if (round === 0) {
+    yield `create database ${db} ${options} keep 36500 cache 1 blocks 3 ${replication}`;
+    yield `create table ${db}.s (ts timestamp, ${declared('c')}, t2 timestamp) tags (${declared('g')})`;
+    yield `create table ${db}.altered (ts timestamp, a int, b binary(4), c double) tags (x int, y binary(4), f float)`;
+  }
+  for (const table of range(TABLES)) {
+    const hours = range(table === 0 ? 60 : 6).map((i) => i * 5);
+    const rows = hours.reverse().map((i) => `(${at(i)},${values(i + round)},${at(i + 1)})`);
+    yield `insert into ${db}.t${table} using ${db}.s tags (${values(table)}) values ${rows.join('')}`;
+  }
+  yield `insert into ${db}.t1 (ts, c3) values (${at(0, 0)}, ${round - 5})`;
+  yield `delete from ${db}.t0 where ts >= ${at(50 + round * 100)} and ts < ${at(80 + round * 100)}`;
+  yield `insert into ${db}.a${round} (ts,a,b,c) using ${db}.altered (x,y,f) tags (${round},'y',0.5) values (${at(1)},1,'b',2)`;
+  yield `alter table ${db}.altered add column n${round} nchar(4)`;
+  yield `alter table ${db}.altered drop column c`;
+  yield `alter table ${db}.altered add column c int`;
+  yield `alter table ${db}.altered modify column b binary(${10 + round})`;
+  yield `alter table ${db}.altered add tag z${round} int`;
+  yield `alter table ${db}.altered change tag z${round} w${round}`;
+  yield `alter table ${db}.a0 set tag w${round} = 9`;
+  yield `insert into ${db}.a0 (ts,b,c,n${round}) values (${at(2)},'longer',3,'新')`;
+  yield `create table ${db}.p${round} (ts timestamp, v int)`;
+  yield `insert into ${db}.p${round} values (${at(1)},1)`;
+  yield `drop table ${db}.p${round}`;
+  yield `create table ${db}.p${round} (ts timestamp, v binary(4))`;
+  yield `insert into ${db}.p${round} values (${at(2)},'new')`;
+  yield `alter database ${db} keep ${36_400 + round}`;
+}
+
+/** The statements of round 0 or 1 for a cluster of `dnodes`. */
+export function* statementsOf(round, dnodes) {
+  const replication = `replica ${dnodes} quorum ${Math.min(dnodes, 2)}`;
+  for (const db of Object.keys(PRECISIONS)) yield* dataStatements(db, round, replication);
+  if (round === 0) {
+    yield `create database events keep 36500 cache 1 blocks 3 ${replication}`;
+    yield 'create table events.raw (ts timestamp, v int)';
+    yield 'create table events.sums as select sum(v) from events.raw interval(1s)';
+  }
+  yield `insert into events.raw values (${START_MS + round * HOUR_MS}, 1)`;
+  yield `create user writer${round} pass 'write-${round}'`;
+  yield `create user reader${round} pass 'replaced'`;
+  yield `alter user reader${round} pass 'read-${round}'`;
+  yield `alter user reader${round} privilege read`;
+  yield `create user dropped${round} pass 'dropped'`;
+  yield `drop user dropped${round}`;
+  yield `create database dropped${round}`;
+  yield `create table dropped${round}.t (ts timestamp, v int)`;
+  yield `drop database dropped${round}`;
+}
+
+/** Queries that read every row, tag and schema, and that use block statistics and the last-row cache. */
+export const QUERIES = [
+  ...Object.keys(PRECISIONS).flatMap((db) => [
+    ...range(TABLES).flatMap((table) => [
+      `select * from ${db}.t${table}`,
+      `select tbname, ${TYPES.map((_, i) => `g${i}`).join()} from ${db}.t${table}`,
+    ]),
+    ...['a0', 'a1', 'p0', 'p1'].map((table) => `select * from ${db}.${table}`),
+    ...['a0', 'a1'].map((table) => `select x, y, f, w0, w1 from ${db}.${table}`),
+    `describe ${db}.s`,
+    `describe ${db}.altered`,
+    `select count(*), count(c7), sum(c3), min(c4), max(c12), max(c6) from ${db}.s`,
+    ...['first', 'last', 'last_row'].map((name) => `select ${name}(*) from ${db}.t0`),
+    `select count(*), sum(c2), avg(c1) from ${db}.s interval(7d)`,
+    ...[
+      "c8 = '温度é2'",
+      "c7 like '%s 3'",
+      'c7 is null',
+      'c3 > 1000',
+      "g8 = '温度é2'",
+      'g5 = 0.25',
+    ].map((condition) => `select count(*) from ${db}.s where ${condition}`),
+    `select count(*) from ${db}.s group by g1`,
+    `select count(c) from ${db}.altered`,
+  ]),
+  'select * from events.raw',
+];
