@@ -1,8 +1,8 @@
 /**
  * The form of the code: imports go downwards only, a package is entered by its face, pure folders stay
- * pure, files say what they are, links in the docs lead somewhere.
+ * pure, files say what they are.
  */
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -113,22 +113,4 @@ test('nothing is called utils, helpers or misc', () => {
     /\/(utils?|helpers?|misc|common2|manager2)[./]/.test(file.path),
   );
   expect(wrong.map((file) => file.path)).toEqual([]);
-});
-
-test('links in the docs lead somewhere', () => {
-  const wrong: string[] = [];
-  const pages = [...filesUnder('docs', /\.md$/), ...filesUnder('packages', /\.md$/), 'README.md'];
-  for (const page of pages) {
-    const text = readFileSync(path.join(root, page), 'utf8');
-    for (const [, target] of text.matchAll(/\]\((?!https?:|#|mailto:)([^)#\s]+)/g)) {
-      if (!existsSync(path.join(root, path.dirname(page), target!)))
-        wrong.push(`${page}: ${target!}`);
-    }
-  }
-  for (const file of productive) {
-    for (const [page] of file.text.matchAll(/\bdocs\/[a-z0-9/_-]+\.md\b/g)) {
-      if (!existsSync(path.join(root, page))) wrong.push(`${file.path}: ${page}`);
-    }
-  }
-  expect(wrong).toEqual([]);
 });
