@@ -54,6 +54,7 @@ const at = (seconds: number): number => T + seconds * 1000;
 
 test.each<[string, Value[][]]>([
   ['select a from t1', [[1], [2], [null], [4], [5]]],
+  ['select a from t1 fill(prev)', [[1], [2], [null], [4], [5]]],
   ['select a from (select a, f from t1 where a > 0) order by f desc limit 2', [[4], [1]]],
   [
     'select a + 1, a / 0, a % 0 from t1 limit 2',

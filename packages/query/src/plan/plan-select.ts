@@ -128,8 +128,6 @@ function planBranch(branch: Branch): QueryPlan {
   if (clauses.sliding !== undefined && clauses.window === undefined) {
     throw invalidOperation('sliding cannot be used without interval');
   }
-  if (clauses.fill !== undefined && clauses.window === undefined && !items.some(isInterp))
-    throw invalidOperation('fill only available for interval query');
   if (clauses.slimit !== undefined && !scope.isStable && clauses.partitionBy.length === 0) {
     throw invalidOperation('slimit/soffset only available for STable query');
   }
@@ -156,10 +154,6 @@ function planBranch(branch: Branch): QueryPlan {
     throw invalidOperation('slimit/soffset can not apply to projection query');
   if (clauses.partitionBy.length > 0) return planPartitions(branch);
   return planRows(branch);
-}
-
-function isInterp(item: BoundItem): boolean {
-  return item.kind === 'call' && item.call.definition.family === 'interp';
 }
 
 /** Rows of partitions in any order are rows; how many there are of each is counted by functions only. */
