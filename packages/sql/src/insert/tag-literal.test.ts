@@ -19,6 +19,11 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 test.each([
   ['integer', '12', SqlType.INT, 12],
   ['string', '12', SqlType.INT, 12],
+  ['string', '1e1', SqlType.INT, 10],
+  ['string', '0x10', SqlType.INT, 16],
+  ['string', '-5.0', SqlType.TINYINT, -5],
+  ['string', ' 5 ', SqlType.UINT, 5],
+  ['string', '2.5 ', SqlType.FLOAT, 2.5],
   ['float', '1.6', SqlType.INT, 2],
   ['float', '-1.6', SqlType.INT, -2],
   ['bool', 'true', SqlType.INT, 1],
@@ -44,6 +49,8 @@ test.each([
 test.each([
   ['string', 'x', SqlType.INT, /invalid|illegal|data overflow/],
   ['string', '1.6', SqlType.INT, /invalid/],
+  ['string', '1e3', SqlType.TINYINT, /invalid/],
+  ['string', '-1.0', SqlType.UINT, /invalid/],
   ['string', '', SqlType.INT, /invalid|illegal|data overflow/],
   ['integer', '2147483648', SqlType.INT, /invalid|illegal|data overflow/],
   ['integer', '-2147483648', SqlType.INT, /invalid|illegal|data overflow/],

@@ -8,6 +8,7 @@
 import {
   SqlType,
   durationTicks,
+  isFloatType,
   isStringType,
   isUnsignedType,
   parseNanosecondsBytes,
@@ -71,13 +72,32 @@ export function convert(token: TokenReader, column: Column, context: ValueContex
   return convertTimeless(token, column);
 }
 
-/** Converts the token for a tag: as for a column, but `true` is the number 1. */
+/** Converts the token for a tag: as for a column, but `true` is the number 1, and quoted numbers take more forms. */
 export function convertTag(token: TokenReader, tag: ValueType): Converted {
   const { kind } = token;
   if (isStringType(tag.type)) return convertTimeless(token, tag);
   if (kind === TokenKind.TRUE || kind === TokenKind.FALSE)
     return { value: kind === TokenKind.TRUE ? 1 : 0 };
-  return convertTimeless(token, tag);
+  const converted = convertTimeless(token, tag);
+  if (converted.reason === undefined || kind !== TokenKind.STRING) return converted;
+  return quotedTagNumber(token, tag.type) ?? converted;
+}
+
+/** A quoted number that a tag holds without loss though a column refuses it: `'1e1'`, `'5.0'`, `'5 '`, `'0x10'`. */
+function quotedTagNumber(token: TokenReader, type: SqlType): Converted | undefined {
+  if (token.to - token.from > MAX_QUOTED_NUMBER) return undefined;
+  const text = token.text().trimEnd();
+  if (!QUOTED_NUMBER.test(text) && !/^\s*0(x[\da-f]+|b[01]+)$/i.test(text)) return undefined;
+  const value = Number(text);
+  if (isFloatType(type)) {
+    const stored = type === SqlType.FLOAT ? Math.fround(value) : value;
+    return Number.isFinite(stored) ? { value: stored } : undefined;
+  }
+  const most = limits[type];
+  if (most === undefined || !Number.isSafeInteger(value)) return undefined;
+  return value <= most && value >= (isUnsignedType(type) ? 0 : -most)
+    ? { value: value + 0 }
+    : undefined;
 }
 
 const kindOfForm = {
@@ -240,7 +260,7 @@ function floatOf(token: TokenReader): number {
     case TokenKind.STRING: {
       if (token.to - token.from > MAX_QUOTED_NUMBER) return NaN;
       const text = token.text();
-      return /^\s*[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?$/.test(text) ? Number(text) : NaN;
+      return QUOTED_NUMBER.test(text) ? Number(text) : NaN;
     }
     default:
       return NaN;
@@ -249,6 +269,7 @@ function floatOf(token: TokenReader): number {
 
 /** Longest number in quotes that is looked at. */
 const MAX_QUOTED_NUMBER = 512;
+const QUOTED_NUMBER = /^\s*[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?$/;
 /** Longest run of digits that is looked at as an integer: more are out of every range, but for leading zeros. */
 const MAX_INTEGER_DIGITS = 512;
 
