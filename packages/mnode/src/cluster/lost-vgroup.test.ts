@@ -40,7 +40,7 @@ test('a dnode that goes on without its only copy is not given an empty one; put 
   const dropped = harness.mnode.execute('drop dnode 2', rootSession);
   await expect(dropped).rejects.toMatchObject({
     detail: expect.stringMatching(
-      new RegExp(`vgroup ${vgId} is not on h2:6030: put .* drop vgroup ${vgId}`),
+      new RegExp(`vgroup ${vgId} is not on h2:6030: restore .* drop vgroup ${vgId}`),
     ) as string,
   });
 
