@@ -15,38 +15,67 @@ const consoleModules = {
       : undefined,
 };
 
+const UNIT = 'packages/*/src/**/*.test.ts';
+const END_TO_END = 'packages/*/test/**/*.test.ts';
+const ofTaosd = (names: string): string[] =>
+  names.split(/\s+/u).map((name) => `packages/taosd/test/${name}.test.ts`);
+
+/** In-process tests that search or sweep for more than a few seconds. */
+const LONG = [
+  'common/src/names/name-map',
+  'common/src/time/zone',
+  'ingest/src/taos-ws/bind-message',
+  'ingest/src/telegraf/metric',
+  'mnode/src/auth/credentials',
+  'mnode/src/balance/moves',
+  'mnode/src/durability',
+  'mnode/src/sdb/integrity',
+  'query/src/exec/*oracle',
+  'rpc/src/auth/cluster-secret',
+  'sim/src/differential/differential',
+  'sim/src/sim',
+  'sql/src/known/known-selects',
+  'sync/src/core/simulation',
+  'tsdb/src/store/store.crash',
+  'tsdb/src/store/store.property',
+  'vnode/src/integrity/damage',
+  'vnode/src/vnode-crash',
+].map((name) => `packages/${name}.test.ts`);
+
+/** The end-to-end tests of `npm test`. They need no privileges and no other program. */
+const SMOKE = ofTaosd('smoke statements doors websocket shell-door');
+
+/** End-to-end tests that watch timeouts, latency or memory, and so need the machine to themselves. */
+const SERIAL = ofTaosd(
+  'arbitrator clocks election-timeout failover host-scripts neighbours netlab-cluster pauses rude-clients',
+);
+
+// The limits end what hangs; a busy machine may take minutes for half a minute's work.
+const inProcess = { testTimeout: 300_000 };
+const endToEnd = { testTimeout: 600_000, hookTimeout: 120_000 };
+
 export default defineConfig({
   plugins: [consoleModules],
   ssr: { resolve: resolveFromSource },
   resolve: resolveFromSource,
   test: {
+    maxWorkers: '100%',
+    // scripts/test.mjs says which projects make up which tier.
     projects: [
+      { name: 'unit', include: [UNIT], exclude: LONG, ...inProcess },
+      { name: 'long', include: LONG, ...inProcess },
+      { name: 'smoke', include: SMOKE, ...endToEnd },
+      { name: 'e2e', include: [END_TO_END], exclude: [...SMOKE, ...SERIAL], ...endToEnd },
+      { name: 'serial', include: SERIAL, fileParallelism: false, ...endToEnd },
       {
-        extends: true,
-        // The limit ends what hangs; a busy machine may take minutes for what is half a minute's work.
-        test: { name: 'unit', include: ['packages/*/src/**/*.test.ts'], testTimeout: 300_000 },
+        // Real client programs, which come from the registries.
+        name: 'clients',
+        include: ['packages/*/clients/**/*.test.ts'],
+        globalSetup: ['packages/taosd/clients/downloads.ts'],
+        fileParallelism: false,
+        testTimeout: 300_000,
+        hookTimeout: 600_000,
       },
-      {
-        // `npm run test:clients`: real programs, which come from the registries.
-        extends: true,
-        test: {
-          name: 'clients',
-          include: ['packages/*/clients/**/*.test.ts'],
-          globalSetup: ['packages/taosd/clients/downloads.ts'],
-          testTimeout: 300_000,
-          hookTimeout: 600_000,
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'e2e',
-          include: ['packages/*/test/**/*.test.ts'],
-          testTimeout: 600_000,
-          hookTimeout: 120_000,
-          fileParallelism: false,
-        },
-      },
-    ],
+    ].map((test) => ({ extends: true as const, test })),
   },
 });

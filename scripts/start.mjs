@@ -28,6 +28,7 @@ const taosd = spawn('packages/taosd/bin/taosd', ['-c', 'configs'], {
   env: { ...process.env, NODE: process.execPath },
 });
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => taosd.kill(signal));
+process.on('SIGHUP', () => taosd.kill('SIGTERM')); // the terminal is gone; taosd would only reload
 taosd.on('exit', (code) => process.exit(code ?? 1));
 
 while (taosd.exitCode === null && !(await isAnswered('/-/ready')))

@@ -1,78 +1,77 @@
 #!/usr/bin/env node
-// `npm test`: build, lint, format, type check of tests, the form of the code, unit tests, end-to-end tests.
-// `--full` adds long seeds and fuzz. Ends with the counts of all tests on a line of their own.
+// Builds, then runs a tier of tests. Ends with the slowest files and a line of counts.
+//
+//   quick     `npm test`: lint, format, unit tests, smoke tests with real processes
+//   extended  `npm run test:extended`: long searches and all end-to-end tests
+//   full      `npm run test:full`: both, with more seeds and rows
+//
+// With TDNODE_SKIP_NOTHING=1, a test that this machine cannot run is a failure.
 import { spawnSync } from 'node:child_process';
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+const TIERS = {
+  quick: { isLinted: true, projects: ['unit', 'smoke'] },
+  extended: { isLinted: false, projects: ['long', 'smoke', 'e2e', 'serial'] },
+  full: { isLinted: true, projects: ['unit', 'long', 'smoke', 'e2e', 'serial'] },
+};
+const SLOWEST_FILES = 10;
+
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..');
 process.chdir(root);
-const full = process.argv.includes('--full');
+const tierName = process.argv[2] ?? 'quick';
+const tier = TIERS[tierName];
+if (tier === undefined) {
+  console.error(`unknown tier ${tierName}: choose ${Object.keys(TIERS).join(', ')}`);
+  process.exit(2);
+}
 const report = '.test-report.json';
 const bin = (name) => path.join('node_modules', '.bin', name);
-
-const steps = [
-  ['build', 'npm', ['run', '--silent', 'build']],
-  ['type check of tests', bin('tsc'), ['-p', 'tsconfig.test.json']],
+const checks = [
   ['lint', bin('oxlint'), ['--type-aware', '--deny-warnings']],
   ['format', bin('oxfmt'), ['--check', 'packages', 'scripts']],
-  [
-    'tests',
-    bin('vitest'),
-    [
-      'run',
-      '--project',
-      'unit',
-      '--project',
-      'e2e',
-      '--reporter=default',
-      '--reporter=json',
-      `--outputFile.json=${report}`,
-    ],
-  ],
+];
+const projects = tier.projects.map((name) => `--project=${name}`);
+const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
+const steps = [
+  ['build and type check', 'npm', ['run', '--silent', 'build']],
+  ...(tier.isLinted ? checks : []),
+  ['tests', bin('vitest'), ['run', ...projects, ...reporters]],
 ];
 
-/** Tests that did not run, with what they would need. */
-function skippedTests({ testResults }) {
-  return testResults
-    .flatMap(({ assertionResults }) => assertionResults)
-    .filter(({ status }) => status === 'skipped' || status === 'pending')
-    .map(({ fullName, meta }) => ({ name: fullName, why: meta?.why ?? 'no reason given' }));
+/** Prints what the report says; returns its counts. */
+function summarize() {
+  const { testResults, ...counts } = JSON.parse(readFileSync(report, 'utf8'));
+  const seconds = ({ startTime, endTime }) => (endTime - startTime) / 1000;
+  console.log('\nslowest files:');
+  for (const file of testResults
+    .toSorted((a, b) => seconds(b) - seconds(a))
+    .slice(0, SLOWEST_FILES))
+    console.log(`${seconds(file).toFixed(0).padStart(5)} s  ${path.relative(root, file.name)}`);
+  for (const { status, fullName, meta } of testResults.flatMap((file) => file.assertionResults))
+    if (status === 'skipped' || status === 'pending')
+      console.log(`skipped: ${fullName}: ${meta?.why ?? 'no reason given'}`);
+  const { numPassedTests: passed, numFailedTests: failed, numPendingTests: skipped } = counts;
+  return { passed, failed, skipped };
 }
 
 rmSync(report, { force: true });
-let failedStep;
-for (const [name, command, args] of steps) {
+const failures = [];
+for (const step of steps) {
+  const [name, command, args] = step;
   const started = Date.now();
   console.log(`\n== ${name}`);
-  const { status } = spawnSync(command, args, {
-    stdio: 'inherit',
-    env: { ...process.env, TDNODE_FULL: full ? '1' : '' },
-  });
-  console.log(
-    `== ${name}: ${status === 0 ? 'ok' : 'FAILED'} in ${((Date.now() - started) / 1000).toFixed(1)} s`,
-  );
-  if (status !== 0) failedStep ??= name;
-  if (failedStep === 'build') break;
+  const env = { ...process.env, TDNODE_FULL: tierName === 'full' ? '1' : '' };
+  const { status } = spawnSync(command, args, { stdio: 'inherit', env });
+  const seconds = ((Date.now() - started) / 1000).toFixed(1);
+  console.log(`== ${name}: ${status === 0 ? 'ok' : 'FAILED'} in ${seconds} s`);
+  if (status !== 0) failures.push(name);
+  if (status !== 0 && step === steps[0]) break;
 }
 
-let passed = 0;
-let failed = 0;
-let skipped = 0;
-try {
-  const counts = JSON.parse(readFileSync(report, 'utf8'));
-  passed = counts.numPassedTests;
-  failed = counts.numFailedTests;
-  skipped = counts.numPendingTests;
-  for (const { why, name } of skippedTests(counts)) console.log(`skipped: ${name}: ${why}`);
-} catch {
-  failedStep ??= 'tests (no report)';
-}
-if (failedStep !== undefined) console.log(`\nfailed: ${failedStep}`);
-if (skipped > 0 && process.env.TDNODE_SKIP_NOTHING === '1') {
-  console.log(`${skipped} tests were skipped where nothing may be`);
-  failedStep ??= 'skipped tests';
-}
+const { passed = 0, failed = 0, skipped = 0 } = existsSync(report) ? summarize() : {};
+if (skipped > 0 && process.env.TDNODE_SKIP_NOTHING === '1') failures.push('tests were skipped');
+if (failures.length > 0) console.log(`\nfailed: ${failures.join(', ')}`);
 console.log(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
-process.exit(failedStep === undefined && failed === 0 && passed > 0 ? 0 : 1);
+process.exit(failures.length === 0 && failed === 0 && passed > 0 ? 0 : 1);

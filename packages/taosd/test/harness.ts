@@ -180,8 +180,7 @@ export class Taosd {
       charset: 'UTF-8',
       restfulRowLimit: 100000,
       monitor: 0,
-      // All files once with several doors: TDNODE_DOOR_THREADS=2 npx vitest run --project e2e
-      doorThreads: process.env['TDNODE_DOOR_THREADS'] ?? 0,
+      doorThreads: process.env['TDNODE_HTTP_WORKERS'] ?? 0,
       ...this.#settings,
     };
     const lines = Object.entries(all).map(([name, value]) => `${name} ${value}`);

@@ -124,7 +124,8 @@ test.each([
   const cluster = await deploy(composeServices(files, tlsFolder));
   await cluster.untilShown('show dnodes', /\| ready /, 4);
   await cluster.untilShown('show dnodes', /arbitrator:6042 .* arb /);
-  const plain = "fetch('http://hadoop2:6041/').then((answer) => console.log(answer.status))";
+  const plain =
+    "fetch('http://hadoop2:6041/-/healthy').then((answer) => console.log(answer.status))";
   expect((await cluster.containers.exec(0, ['node', '-e', plain])).output).toBe(`${plainStatus}\n`);
   await expectToSurviveReplacement(cluster);
 });

@@ -104,7 +104,7 @@ export class LabHost {
       monitor: 0,
       timezone: 'UTC',
       charset: 'UTF-8',
-      doorThreads: process.env['TDNODE_DOOR_THREADS'] ?? 0,
+      doorThreads: process.env['TDNODE_HTTP_WORKERS'] ?? 0,
       ...settings,
     };
     const lines = Object.entries(all).map(([key, value]) => `${key} ${value}`);

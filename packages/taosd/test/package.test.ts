@@ -8,6 +8,7 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   rmSync,
   writeFileSync,
@@ -53,7 +54,9 @@ beforeAll(async () => {
   await git('-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qm', 'test');
   commit = (await git('rev-parse', 'HEAD')).slice(0, 8);
   await installInto(fromGit, `git+file://${repository}`);
-  await run(repository, 'npm', 'install', '--no-audit', '--ignore-scripts');
+  // That was the build from nothing. `npm pack` builds again, from this checkout's tools and compiled packages.
+  const compiled = readdirSync(path.join(root, 'packages')).map((name) => `packages/${name}/dist`);
+  await run(root, 'cp', '-a', '--parents', 'node_modules', ...compiled, repository);
   await run(repository, 'npm', 'pack', '--pack-destination', dir);
   await run(dir, 'npm', 'install', '--no-audit', '-g', '--prefix', global, tarball);
   await installInto(path.join(dir, 'from-tarball'), tarball);

@@ -26,7 +26,7 @@ export class ServiceHosts {
     await this.#machines.start(size);
     this.#names = Array.from({ length: size }, (_, i) => `hadoop${i + 1}`);
     const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}`);
-    const workers = `doorThreads ${process.env['TDNODE_DOOR_THREADS'] ?? 0}`;
+    const workers = `doorThreads ${process.env['TDNODE_HTTP_WORKERS'] ?? 0}`;
     for (const host of this.#names) {
       const hosts = this.#names.map((name, i) => `192.168.169.${131 + i} ${name}\n`).join('');
       this.run(host, `printf '${hosts.replaceAll('\n', '\\n')}' >>/etc/hosts`);
