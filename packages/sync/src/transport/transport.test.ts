@@ -191,7 +191,8 @@ async function refusal(
       logger: {
         ...silentLogger,
         warn: (_module, text) => {
-          if (text.includes('refuses: ') || text.includes('is refused: ')) tell(text); // not: a dial in vain
+          if (text.includes('refused the connection: ') || text.includes('is refused: '))
+            tell(text); // not: a dial in vain
         },
       },
       line,
