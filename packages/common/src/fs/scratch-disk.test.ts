@@ -43,7 +43,9 @@ test('a disk that refuses is quoted', () => {
   const file = diskOf(fs).newFile();
   fs.fail({ operation: 'write', code: 'EIO' });
   expect(() => file.append(new Uint8Array(10))).toThrow(
-    expect.objectContaining({ detail: expect.stringContaining('/data/tmp refuses: EIO') }),
+    expect.objectContaining({
+      detail: expect.stringContaining('writing to /data/tmp failed: EIO'),
+    }),
   );
   file.close();
 });

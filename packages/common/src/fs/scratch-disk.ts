@@ -103,11 +103,11 @@ function trying<T>(folder: string, action: () => T): T {
   try {
     return action();
   } catch (cause) {
-    throw refusal(`cannot write to ${folder}: ${(cause as Error).message}`, cause);
+    throw refusal(`writing to ${folder} failed: ${(cause as Error).message}`, cause);
   }
 }
 
 function refusal(why: string, cause?: unknown): TaosError {
-  const detail = `rows that do not fit in memory spill to disk, and ${why}; narrow the time range, or add a limit`;
+  const detail = `rows that do not fit in memory spill to disk, but ${why}; narrow the time range, or add a limit`;
   return new TaosError(ErrorCode.QRY_NO_DISKSPACE, undefined, { detail, cause });
 }

@@ -44,7 +44,7 @@ test('values take the places of ?, but not in texts, names and comments', () => 
     String.raw`select '?', ${'`?`'} from t -- ?${'\n'} where a = -1 and s = 'it''s a \\ ?'`,
   );
   expect(() => fillPlaceholders(sql, [])).toThrow(
-    expect.objectContaining({ detail: 'the statement has 2 ?, and 0 values are bound' }),
+    expect.objectContaining({ detail: 'the statement has 2 placeholders, but 0 values are bound' }),
   );
 });
 
