@@ -388,6 +388,7 @@ class LocalMnode implements Mnode {
 
   tickReplica(): void {
     this.#context.sdb.tick();
+    this.#context.cluster.joiningMnodes.tick();
   }
 
   peerLost(dnodeId: number): void {
@@ -406,7 +407,8 @@ class LocalMnode implements Mnode {
     return this.#context.sdb.changeMembers(change);
   }
 
-  handOver(): Promise<void> {
+  async handOver(): Promise<void> {
+    await this.#context.cluster.joiningMnodes.untilSecondVoter();
     return this.#context.sdb.handOver();
   }
 

@@ -43,3 +43,40 @@ test('a planned end of the first hands over; it leads again when it has been bac
   expect(await group.sql('create database d3')).toMatchObject({ status: 'succ' });
   expect((await group.sql('show databases')).data).toHaveLength(3);
 });
+
+/** A group whose second dnode has been given an mnode and does not know it yet. */
+async function withJoiningMnode(seed: number): Promise<MnodeGroup> {
+  const group = await MnodeGroup.found(seed);
+  await group.join('h2:6030');
+  while ((await group.sql('show mnodes')).data!.length < 2) await group.step();
+  expect(group.voters).toEqual([1]);
+  return group;
+}
+
+test('a new mnode becomes a voter without waiting for the next status interval', async () => {
+  const group = await withJoiningMnode(23);
+  await group.until(() => group.host(2).mnode !== undefined);
+  group.host(2).isDue = true; // a dnode reports as soon as it has opened an mnode
+  await wait(group, 10);
+  expect(group.voters).toEqual([1, 2]);
+});
+
+test('a planned stop of the only voter hands over to an mnode that is still joining', async () => {
+  const group = await withJoiningMnode(24);
+  await group.waitFor(group.host(1).mnode!.handOver());
+  group.kill(1);
+  expect(await group.sql('create database d')).toMatchObject({ status: 'succ' });
+  expect(group.master!.id).toBe(2);
+});
+
+test('a planned stop does not wait for ever for an mnode that cannot join', async () => {
+  const group = await withJoiningMnode(25);
+  group.deafen(2);
+  let hasEnded = false;
+  void group
+    .host(1)
+    .mnode!.handOver()
+    .then(() => (hasEnded = true));
+  await group.until(() => hasEnded);
+  expect(group.voters).toEqual([1]);
+});

@@ -12,6 +12,7 @@ import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
 import { mnodeReplicaId, type DnodeState } from '../sdb/state.ts';
 import { dnodeList, mnodeList, repairCommands } from './answer.ts';
 import { Doorkeeper } from './doorkeeper.ts';
+import { JoiningMnodes } from './joining-mnodes.ts';
 import { Liveness } from './liveness.ts';
 import { obstacleTo } from './obstacles.ts';
 import { Prober } from './prober.ts';
@@ -23,6 +24,7 @@ export class Cluster implements ClusterView {
   readonly liveness: Liveness;
   readonly self: number;
   readonly doorkeeper: Doorkeeper;
+  readonly joiningMnodes: JoiningMnodes;
   readonly streamRuns = new ReportedRuns();
   readonly #context: ClusterContext;
   readonly #runner: Runner;
@@ -42,6 +44,7 @@ export class Cluster implements ClusterView {
     this.liveness = new Liveness({ parameters: config.cluster, version: config.version });
     this.#beganAt = clock.monotonic();
     this.liveness.putSelf(dnode.id, dnode.cores, this.#beganAt);
+    this.joiningMnodes = new JoiningMnodes(context, this.liveness);
     this.#runner = new Runner(context, this);
     const { sdb, logger, courier } = context;
     this.doorkeeper = new Doorkeeper({ sdb, clock, logger, liveness: this.liveness, courier });
@@ -93,6 +96,9 @@ export class Cluster implements ClusterView {
       this.#sayLost(dnode.id);
     }
     this.#runner.noteReport(report.vnodes);
+    // A new mnode is added to vgroup 1 once it has been reported; that must not wait for the next regular plan.
+    if (this.joiningMnodes.has(dnode.id) && report.vnodes.some(({ vgId }) => vgId === MNODE_VGID))
+      this.#runner.wake();
     await this.#remember(dnode, report);
     await this.#renewMnode(dnode.id, report);
     const commands = repairCommands(this, dnode.id, report, ({ db, vgroup }) =>
