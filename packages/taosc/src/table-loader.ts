@@ -54,7 +54,9 @@ export class TableLoader {
 
   async #create(children: readonly ChildTable[]): Promise<void> {
     const { db, stable } = children[0]!;
-    const metas = await this.#mnode.ensureChildTables(db, stable, children, this.#session, true);
+    const metas = await this.#fresh(() =>
+      this.#mnode.ensureChildTables(db, stable, children, this.#session, true),
+    );
     for (const meta of metas) this.#cache.addTable(meta);
   }
 

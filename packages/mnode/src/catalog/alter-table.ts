@@ -134,7 +134,7 @@ async function replaceSchema(
   try {
     await commit(context, [record], schemaDeliveries(db, entry, schema));
   } finally {
-    context.notify({ db: db.name, table: isStable ? undefined : name });
+    context.notify({ db: db.name, table: name });
   }
 }
 

@@ -1,7 +1,7 @@
 /** Gives new tables a vgroup, making vgroups where the plan wants them. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { encodeChanges } from '@tdnode/rpc';
-import { planPlacement, vgroupLimit } from '../allocate/placement.ts';
+import { planPlacement, vgroupLimit, type Placement } from '../allocate/placement.ts';
 import { chooseReplicas } from '../allocate/replicas.ts';
 import { hasRoom } from '../balance/score.ts';
 import { absenceOf, coresOnline, usableDnodes, vnodeCount } from '../cluster/view.ts';
@@ -25,14 +25,8 @@ export interface Places {
 
 /** Plans places for `count` new tables of `db`; changes nothing. */
 export function placeTables(context: Context, db: DbState, count: number): Places {
-  const { placement } = context.config;
-  const { room, current, vgroups } = db;
-  const tables = vgroups.map((vgroup) => vgroup.tables);
-  const before = { tables, isAway: (at: number) => isAway(context, db, at), room, current };
-  const limit = vgroupLimit(placement, coresOnline(context.cluster));
-  const plan = planPlacement(before, count, placement, limit);
+  const { plan, places } = planWithReplicas(context, db, count);
   const vgIds = db.vgroups.map((v) => v.vgId);
-  const places = plan.newVgroups === 0 ? [] : placesOf(context, db, plan.newVgroups);
   const records: SdbRecord[] = [];
   const deliveries: Delivery[] = [];
   for (let i = 0; i < plan.newVgroups; i++) {
@@ -61,22 +55,41 @@ function isAway({ cluster }: Context, db: DbState, at: number): boolean {
   return !cluster.isGathering && absenceOf(cluster, { db, vgroup: db.vgroups[at]! }) !== undefined;
 }
 
-/** The replicas of new vgroups; throws 820 when too few dnodes can take one. */
-function placesOf(context: Context, db: DbState, vgroups: number): number[][] {
+/**
+ * Where the tables go, and the replicas of each new vgroup. While too few dnodes are up for a new vgroup, the existing ones take
+ * the tables; throws 820 if they cannot.
+ */
+function planWithReplicas(
+  context: Context,
+  db: DbState,
+  count: number,
+): { readonly plan: Placement; readonly places: readonly number[][] } {
   const { cluster, config } = context;
-  const { state } = cluster;
+  const { room, current, vgroups } = db;
+  const tables = vgroups.map((vgroup) => vgroup.tables);
+  const before = { tables, isAway: (at: number) => isAway(context, db, at), room, current };
+  const limit = vgroupLimit(config.placement, coresOnline(cluster));
+  const plan = planPlacement(before, count, config.placement, limit);
+  if (plan.newVgroups === 0) return { plan, places: [] };
   const usable = usableDnodes(cluster).map((dnode) => ({
     ...dnode,
-    vnodes: vnodeCount(state, dnode.id),
-    masters: state.vgroups.firstsOn(dnode.id),
+    vnodes: vnodeCount(cluster.state, dnode.id),
+    masters: cluster.state.vgroups.firstsOn(dnode.id),
   }));
   const { replica } = db.options;
-  const { mnodeEqualVnodeNum } = config.cluster;
+  const placesOn = (dnodes: typeof usable): number[][] | undefined =>
+    chooseReplicas(dnodes, plan.newVgroups, replica, config.cluster.mnodeEqualVnodeNum);
   const sure = usable.filter(({ id }) => !cluster.liveness.of(id).hasHungUp);
-  for (const dnodes of [sure.filter(hasRoom), sure, usable]) {
-    const places = chooseReplicas(dnodes, vgroups, replica, mnodeEqualVnodeNum);
-    if (places !== undefined) return places;
+  const onSure = placesOn(sure.filter(hasRoom)) ?? placesOn(sure);
+  if (onSure !== undefined) return { plan, places: onSure };
+  // A new master waits for the missing reports instead.
+  if (!cluster.isGathering && vgroups.some((_, at) => !before.isAway(at))) {
+    const overfilled = planPlacement(before, count, config.placement, vgroups.length);
+    // `room` stays, so that the new vgroup is created as soon as that is possible.
+    if (overfilled.refused === 0) return { plan: { ...overfilled, room }, places: [] };
   }
+  const places = placesOn(usable);
+  if (places !== undefined) return { plan, places };
   throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
     detail: `${db.name} has replica ${replica}, but only ${usable.length} online dnodes accept vnodes`,
   });

@@ -164,7 +164,7 @@ export async function dropTable(
       await dropOne(context, db, name);
     }
   } finally {
-    context.notify({ db: db.name, table: stable === undefined ? name : undefined });
+    context.notify({ db: db.name, table: name });
   }
   return done;
 }
