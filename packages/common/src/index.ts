@@ -31,6 +31,7 @@ export {
   readSubmit,
   submitGroupBytes,
   submitPrefixBytes,
+  summarizeSubmit,
   writeSubmitGroup,
 } from './block/submit.ts';
 export type {
@@ -38,6 +39,7 @@ export type {
   SubmitColumnSource,
   SubmitGroup,
   SubmitGroupSource,
+  SubmitSummary,
 } from './block/submit.ts';
 export { firstRegularRow, type RegularTimes } from './block/regular-times.ts';
 export { nativeValues } from './block/native-values.ts';

@@ -24,6 +24,8 @@ export type {
   WebSocketRoute,
 } from './web-route.ts';
 export { isStale } from './refusals.ts';
+export { Submission } from './submission.ts';
+export type { VgroupSubmit } from './submission.ts';
 export { requireWriteTo } from './rights.ts';
 export { Stop } from './stop-signal.ts';
 export type { StopSignal } from './stop-signal.ts';

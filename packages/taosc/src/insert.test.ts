@@ -79,6 +79,8 @@ class World {
   readonly broken = new Set<number>();
   /** Vgroups that nobody can find until the catalog is asked again. */
   readonly unknown = new Set<number>();
+  /** The table of every row that was accepted, in order. */
+  readonly accepted: number[] = [];
   /** Answers of `tables`, counted. */
   lookups = 0;
   #uid = 1;
@@ -194,6 +196,7 @@ class World {
         const ts = group.ts[row]!;
         expect(ts).toBeGreaterThan(before);
         before = ts;
+        this.accepted.push(uid);
         if (rows.has(ts) && this.dbs.get(meta.db)!.options.update === 0) continue;
         rows.set(
           ts,
@@ -460,6 +463,34 @@ test('a vnode that knows better makes the cache forget, once', async () => {
   world.metas.delete('d.t1');
   await expect(insert('insert into t1 values (1600000000002, 1, 1)')).rejects.toMatchObject({
     code: 866,
+  });
+});
+
+test('a retry keeps `now` and sends only the rows that were refused', async () => {
+  const { world, insert } = bench();
+  for (const name of ['t1', 't2', 't3', 't4']) world.createChild('d', 'st', name);
+  await insert(
+    'insert into t1 values (1600000000000, 0, 0) t2 using st tags (1) values (1600000000000, 0, 0)',
+  );
+  world.metas.delete('d.t2');
+  world.accepted.length = 0;
+  const sql = 'insert into t1 values (now, 1, 1) t2 using st tags (1) values (now, 2, 2)';
+  expect(await insert(sql)).toBe(2);
+  const [t1, t2] = ['d.t1', 'd.t2'].map((name) => world.metas.get(name)!);
+  expect(t2!.vgId, 'the new t2 is in the vgroup that accepted the first attempt').toBe(t1!.vgId);
+  expect(world.accepted).toEqual([t1!.uid, t2!.uid]);
+  expect(world.select('d.t2')).toEqual([[world.select('d.t1')[1]![0], 2, 2]]);
+});
+
+test('a failed retry counts the rows that the first attempt stored', async () => {
+  const { world, insert } = bench();
+  const sql =
+    'insert into t1 using st tags (1) values (now, 1, 1) t2 using st tags (1) values (now, 2, 2)';
+  await insert(sql);
+  world.metas.delete('d.t2');
+  world.broken.add(4);
+  await expect(insert(sql)).rejects.toMatchObject({
+    detail: '1 of 2 rows are stored, not those of vgroup 4',
   });
 });
 

@@ -94,6 +94,26 @@ export function readSubmit(payload: Uint8Array): SubmitGroup[] {
   return groups;
 }
 
+/** The number of rows in a payload and the tables that they belong to. */
+export interface SubmitSummary {
+  readonly rows: number;
+  readonly uids: readonly number[];
+}
+
+/** Reads only the group headers; the result stays valid when the payload is overwritten. */
+export function summarizeSubmit(payload: Uint8Array): SubmitSummary {
+  const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
+  const uids: number[] = [];
+  let rows = 0;
+  for (let at = 0; at < payload.length; at += view.getUint32(at, true)) {
+    rows += view.getUint32(at + 4, true);
+    const segments = view.getUint32(at + 8, true);
+    for (let i = 0; i < segments; i++)
+      uids.push(view.getFloat64(at + SUBMIT_GROUP_HEADER_BYTES + i * 8, true));
+  }
+  return { rows, uids };
+}
+
 function readGroup(view: DataView, payload: Uint8Array, at: number): SubmitGroup {
   const byteLength = view.getUint32(at, true);
   assert(

@@ -67,11 +67,8 @@ async function write(
     return influxError(400, `invalid precision "${precision}" (use ns, us, ms, s, m or h)`);
   const body = await request.body();
   const session = { user: login.user, db: undefined, timezone };
-  const stored = await store.write(
-    db,
-    (batch) => parser.parse(body, unit, clock.now(), batch),
-    session,
-  );
+  const nowMs = clock.now();
+  const stored = await store.write(db, (batch) => parser.parse(body, unit, nowMs, batch), session);
   return stored.refusals.length === 0 ? influxAnswer() : partialWrite(stored);
 }
 

@@ -12,7 +12,7 @@ import {
   type PreparedInsert,
   type TableName,
 } from '@tdnode/sql';
-import { isStale, requireWriteTo } from '@tdnode/taosc';
+import { Submission, isStale, requireWriteTo } from '@tdnode/taosc';
 import { MeasurementRows } from '../points/measurement-rows.ts';
 import { storedFields } from '../points/stored-fields.ts';
 import { RowOrder } from '../store/row-order.ts';
@@ -62,17 +62,17 @@ export class PreparedInserter {
 
   /** Writes what was bound; returns the number of rows. Throws TaosError. */
   async write(bound: readonly BoundTable[]): Promise<number> {
-    const failure = await this.#try(bound);
+    const submission = new Submission(this.#services.vnodes);
+    const failure = await this.#try(bound, submission);
     if (failure === undefined) return countOf(bound);
     if (!isStale(failure)) throw failure;
-    // The same rows again change nothing.
     this.#tables.clear();
-    const second = await this.#try(bound);
+    const second = await this.#try(bound, submission);
     if (second !== undefined) throw second;
     return countOf(bound);
   }
 
-  async #try(bound: readonly BoundTable[]): Promise<TaosError | undefined> {
+  async #try(bound: readonly BoundTable[], submission: Submission): Promise<TaosError | undefined> {
     const tables = await this.#tablesOf(bound);
     const outgoing = new Outgoing();
     const order = new RowOrder();
@@ -98,10 +98,10 @@ export class PreparedInserter {
         uids: Float64Array.from(tables, ({ uid }) => uid),
         vgIds: Int32Array.from(tables, ({ vgId }) => vgId),
       };
-      order.arrange(rows, places, precision, new Set());
+      order.arrange(rows, places, precision, new Set(), submission.storedTables);
       outgoing.add(rows, order);
     }
-    return outgoing.send(this.#services.vnodes);
+    return outgoing.send(submission);
   }
 
   /** One table each; those that are missing are made where the statement says of what. */

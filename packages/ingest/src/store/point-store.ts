@@ -4,7 +4,7 @@
  * A request is read again after a stable had to be looked up or changed (as an INSERT is, in `taosc`), since fields are read
  * as what its columns hold; rows that waited for nothing but new tables are kept. A vnode that does not know a table, or
  * knows a newer schema, makes the store forget what it knew and try once more, and so does an mnode that has the database or the
- * stable no more; the same rows again change nothing.
+ * stable no more; rows that a vgroup has accepted are not sent again.
  */
 import {
   ErrorCode,
@@ -16,7 +16,7 @@ import {
 } from '@tdnode/common';
 import type { DbMeta, MnodeService, Session, TableMeta, VnodeService } from '@tdnode/rpc';
 import { printName } from '@tdnode/sql';
-import { isStale, requireWriteTo } from '@tdnode/taosc';
+import { Submission, isStale, requireWriteTo } from '@tdnode/taosc';
 import type { MeasurementRows } from '../points/measurement-rows.ts';
 import { KnownSeries } from '../points/known-series.ts';
 import type { SeriesCache } from '../points/series-cache.ts';
@@ -55,7 +55,7 @@ export interface StoredPoints {
   readonly refusals: readonly Refusal[];
 }
 
-/** Reads the request into the batch; called again when a stable was missing or changed. */
+/** Reads the request into the batch; called again when a stable was missing or changed, and must then give the same points. */
 export type ReadPoints = (batch: PointBatch) => void;
 
 /** Readings of one request. */
@@ -117,9 +117,10 @@ export class PointStore {
       const known = this.#databases.get(db);
       if (db === '') this.#databases.clear();
       if (known === undefined) return;
-      known.meta = undefined;
-      if (table === undefined) known.stables.clear();
-      else known.stables.delete(table);
+      if (table === undefined) {
+        known.meta = undefined;
+        known.stables.clear();
+      } else known.stables.delete(table);
       // Fields read as what columns were are refused, and then nobody would look the columns up.
       known.known.unlearn(table);
     });
@@ -137,7 +138,7 @@ export class PointStore {
 
   /** Stores what `read` puts into the batch; throws TaosError when nothing could be tried. */
   async write(db: string, read: ReadPoints, session: Session): Promise<StoredPoints> {
-    const { mnode } = this.#options;
+    const { mnode, vnodes } = this.#options;
     await requireWriteTo([db], session, mnode);
     const attempt: Attempt = {
       session,
@@ -145,6 +146,7 @@ export class PointStore {
       dropped: new Map(),
       beyondLimit: new Set(),
     };
+    const submission = new Submission(vnodes);
     let isRetry = false;
     let kept: PointBatch | undefined;
     for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -168,7 +170,7 @@ export class PointStore {
         }
         continue;
       }
-      const sending = this.#send(batch, meta, attempt.dropped);
+      const sending = this.#send(batch, meta, attempt.dropped, submission);
       release(database, batch);
       const failure = await sending;
       if (failure.error === undefined) {
@@ -381,6 +383,7 @@ export class PointStore {
     batch: PointBatch,
     { options }: DbMeta,
     dropped: ReadonlyMap<MeasurementRows, ReadonlyMap<number, string>>,
+    submission: Submission,
   ): Promise<{ readonly error: TaosError | undefined; readonly stored: StoredPoints }> {
     const refusals = [...batch.refusals];
     let stored = 0;
@@ -389,10 +392,10 @@ export class PointStore {
       const bad = dropped.get(rows) ?? NONE;
       for (const [row, reason] of bad) refusals.push({ line: rows.lines[row]!, reason });
       stored += rows.rows - bad.size;
-      this.#order.arrange(rows, batch.series, options.precision, bad);
+      this.#order.arrange(rows, batch.series, options.precision, bad, submission.storedTables);
       this.#outgoing.add(rows, this.#order);
     }
-    const sent = this.#outgoing.send(this.#options.vnodes);
+    const sent = this.#outgoing.send(submission);
     refusals.sort((a, b) => a.line - b.line);
     return { error: await sent, stored: { rows: stored, refusals } };
   }

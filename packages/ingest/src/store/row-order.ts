@@ -50,12 +50,18 @@ export class RowOrder {
   #slots = new Uint32Array(64);
   #slotOf = new Uint32Array(16);
 
-  /** Orders the rows but those in `dropped`; every series must have its table. */
-  arrange(rows: MeasurementRows, series: SeriesTables, precision: Precision, dropped: Dropped) {
+  /** Orders the rows but those in `dropped` or of `skippedTables` (uids); every series must have its table. */
+  arrange(
+    rows: MeasurementRows,
+    series: SeriesTables,
+    precision: Precision,
+    dropped: Dropped,
+    skippedTables?: ReadonlySet<number>,
+  ): void {
     if (rows.rows > this.order.length) this.#growRows(rows.series.length);
     this.earlier = undefined;
     this.#readTimes(rows, precision);
-    this.#readTables(rows, series, dropped);
+    this.#readTables(rows, series, dropped, skippedTables);
     this.#placeTables();
     this.#placeRows(rows.rows);
     this.#sortTables(rows.rows);
@@ -75,7 +81,12 @@ export class RowOrder {
   }
 
   /** Finds the table of each row; two keys may name one series. */
-  #readTables({ rows, series }: MeasurementRows, { uids, vgIds }: SeriesTables, dropped: Dropped) {
+  #readTables(
+    { rows, series }: MeasurementRows,
+    { uids, vgIds }: SeriesTables,
+    dropped: Dropped,
+    skippedTables: ReadonlySet<number> | undefined,
+  ): void {
     const tableOf = this.#tableOf;
     this.#tables = 0;
     let last = -1;
@@ -88,10 +99,11 @@ export class RowOrder {
       const one = series[row]!;
       if (one !== last) {
         last = one;
-        table = this.#tableOfUid(uids[one]!, vgIds[one]!);
+        const uid = uids[one]!;
+        table = skippedTables?.has(uid) === true ? NO_TABLE : this.#tableOfUid(uid, vgIds[one]!);
       }
       tableOf[row] = table;
-      this.#rowsOf[table]!++;
+      if (table !== NO_TABLE) this.#rowsOf[table]!++;
     }
     for (let i = 0; i < this.#tables; i++) this.#slots[this.#slotOf[i]!] = 0;
   }

@@ -1,6 +1,6 @@
 /** Payloads on their way to the vgroups, all at once. */
-import { TaosError, type VgId } from '@tdnode/common';
-import type { VnodeService, WriteResult } from '@tdnode/rpc';
+import type { TaosError } from '@tdnode/common';
+import type { Submission, VgroupSubmit } from '@tdnode/taosc';
 import type { MeasurementRows } from '../points/measurement-rows.ts';
 import type { RowOrder } from './row-order.ts';
 import { VgroupPayload } from './vgroup-payload.ts';
@@ -21,24 +21,21 @@ export class Outgoing {
   }
 
   /**
-   * Resolves when all vgroups have answered: with the first refusal, or nothing. The payloads have left when this returns, so that the next
+   * Resolves when all vgroups have answered: with the error, or nothing. The payloads have left when this returns, so that the next
    * request may be added.
    */
-  async send(vnodes: Pick<VnodeService, 'write'>): Promise<TaosError | undefined> {
-    const writes: Promise<WriteResult>[] = [];
+  send(submission: Submission): Promise<TaosError | undefined> {
+    const parts: VgroupSubmit[] = [];
     for (const payload of this.#payloads) {
       if (payload.isEmpty) continue;
-      writes.push(vnodes.write(payload.vgId as VgId, 'submit', payload.bytes));
+      parts.push({ vgId: payload.vgId, payload: payload.bytes });
       payload.clear();
     }
     if (this.#payloads.length > MAX_KEPT) {
       this.#payloads = [];
       this.#placeOf = new Map();
     }
-    if (writes.length === 1) return writes[0]!.then(() => undefined, refusalOf);
-    const outcomes = await Promise.allSettled(writes);
-    const failed = outcomes.find((outcome) => outcome.status === 'rejected');
-    return failed === undefined ? undefined : refusalOf(failed.reason);
+    return submission.send(parts);
   }
 
   #payloadOf(vgId: number): VgroupPayload {
@@ -49,9 +46,4 @@ export class Outgoing {
     this.#payloads.push(payload);
     return payload;
   }
-}
-
-function refusalOf(reason: unknown): TaosError {
-  if (reason instanceof TaosError) return reason;
-  throw reason;
 }

@@ -1,6 +1,7 @@
 /** Rows of a measurement as vnodes read them: every row once, in its vgroup, under its table, in the order of times. */
 import { SqlType, isStringType, readSubmit, typeWidth, type SubmitGroup } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/rpc';
+import { Submission } from '@tdnode/taosc';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MeasurementRows } from '../points/measurement-rows.ts';
@@ -142,7 +143,7 @@ test('any rows in any order, request after request in the same memory', async ()
         got.push(...rowsOf(vgId, payload));
         return Promise.resolve({ version: 1 });
       };
-      expect(await outgoing.send({ write })).toBeUndefined();
+      expect(await outgoing.send(new Submission({ write }))).toBeUndefined();
       expect(got.sort()).toEqual(wanted(sent));
     }),
     { numRuns: 1500, seed: 1 },

@@ -35,6 +35,8 @@ export interface InsertContext {
   readonly nowMs: number;
   /** Throws for a database to which this user may not write; undefined: he may write to all. */
   readonly mayWrite?: ((db: string) => void) | undefined;
+  /** Uids of tables whose rows are left out, because an earlier attempt has stored them. */
+  readonly skippedTables?: ReadonlySet<number> | undefined;
 }
 
 /** Payloads by vgroup, or what must be looked up before the statement can be parsed again. */
@@ -229,6 +231,8 @@ export class InsertParser {
       if (this.#keyword(pos, 'file') >= 0) throw noFile(pos);
       throw syntaxError('expected VALUES or FILE', pos);
     }
+    if (this.#context.skippedTables?.has(this.#catalog.uid(table)) === true)
+      return this.#skipRows(values);
     const group = this.#groups.open(table, this.#sql, columns, this.#end);
     this.#rows.begin(this.#context, group.layout.schema.precision);
     const next = this.#rows.readRows(group, this.#sql, values, this.#end);
@@ -283,7 +287,7 @@ export class InsertParser {
     return next;
   }
 
-  /** Passes over rows while looking for needs; -1 where they are malformed. */
+  /** Passes over rows without reading their values; -1 where they are malformed. */
   #skipRows(start: number): number {
     let pos = start;
     for (;;) {

@@ -1,0 +1,93 @@
+/**
+ * Sends the rows of one statement or request to their vgroups, for every write protocol.
+ *
+ * A write is atomic per vgroup only, so an attempt can succeed in part. Sending accepted rows again could undo a later update or
+ * delete, so a retry must leave out `storedTables`. Progress is kept by table, not by vgroup: a table that was dropped and
+ * created again may now be in a vgroup that has already accepted other rows.
+ */
+import { TaosError, summarizeSubmit, type SubmitSummary, type VgId } from '@tdnode/common';
+import type { VnodeService } from '@tdnode/rpc';
+import { isStale } from './refusals.ts';
+
+/** A submit payload and its destination. */
+export interface VgroupSubmit {
+  readonly vgId: number;
+  readonly payload: Uint8Array;
+}
+
+interface Failure {
+  readonly vgId: number;
+  readonly rows: number;
+  readonly error: TaosError;
+}
+
+/** The attempts to write one statement or request, and what the failed ones have stored. */
+export class Submission {
+  readonly #vnodes: Pick<VnodeService, 'write'>;
+  #storedTables: Set<number> | undefined;
+  #storedRows = 0;
+
+  constructor(vnodes: Pick<VnodeService, 'write'>) {
+    this.#vnodes = vnodes;
+  }
+
+  /** Uids of the tables whose rows a failed attempt has stored; undefined if there are none. */
+  get storedTables(): ReadonlySet<number> | undefined {
+    return this.#storedTables;
+  }
+
+  /** Rows that failed attempts have stored. */
+  get storedRows(): number {
+    return this.#storedRows;
+  }
+
+  /**
+   * Makes one attempt and resolves with its error, if any, once all vgroups have answered. The payloads may be overwritten as soon
+   * as the call returns.
+   */
+  async send(parts: readonly VgroupSubmit[]): Promise<TaosError | undefined> {
+    if (parts.length === 1 && this.#storedTables === undefined) {
+      try {
+        await this.#write(parts[0]!);
+        return undefined;
+      } catch (error) {
+        if (error instanceof TaosError) return error;
+        throw error;
+      }
+    }
+    const summaries = parts.map(({ payload }) => summarizeSubmit(payload));
+    const outcomes = await Promise.allSettled(parts.map((part) => this.#write(part)));
+    if (outcomes.every(({ status }) => status === 'fulfilled')) return undefined;
+    const failures: Failure[] = [];
+    outcomes.forEach((outcome, i) => {
+      const summary = summaries[i]!;
+      if (outcome.status === 'fulfilled') this.#noteStored(summary);
+      else if (outcome.reason instanceof TaosError)
+        failures.push({ vgId: parts[i]!.vgId, rows: summary.rows, error: outcome.reason });
+      else throw outcome.reason;
+    });
+    return this.#combine(failures);
+  }
+
+  #write({ vgId, payload }: VgroupSubmit): Promise<unknown> {
+    return this.#vnodes.write(vgId as VgId, 'submit', payload);
+  }
+
+  #noteStored({ rows, uids }: SubmitSummary): void {
+    this.#storedRows += rows;
+    this.#storedTables ??= new Set();
+    for (const uid of uids) this.#storedTables.add(uid);
+  }
+
+  /** One error for all vgroups. It is a stale-catalog error only if all are: any other write may have been stored. */
+  #combine(failures: readonly Failure[]): TaosError {
+    const { error } = failures.find((one) => !isStale(one.error)) ?? failures[0]!;
+    const total = failures.reduce((sum, { rows }) => sum + rows, this.#storedRows);
+    const vgroups = failures.map(({ vgId }) => vgId).join(', ');
+    const count = `${this.#storedRows} of ${total} rows are stored, not those of vgroup ${vgroups}`;
+    return new TaosError(error.code, error.message, {
+      detail: error.detail === undefined ? count : `${count}: ${error.detail}`,
+      cause: error,
+    });
+  }
+}
