@@ -48,7 +48,6 @@ const sums = {
   slaveReads: 0,
   blackouts: 0,
   lost: 0,
-  successors: 0,
 };
 const kinds = {
   machine: new Map(),
@@ -100,7 +99,7 @@ console.log(
 console.log(
   `${count} seeds in ${seconds.toFixed(1)} s: ${sums.events} events, ${sums.failOvers} fail-overs, ${sums.crashes} crashes, ` +
     `${sums.acknowledged} acknowledged writes, ${sums.installs} times files, ${sums.rollbacks} rollbacks, ` +
-    `${sums.changes} changes of members, ${sums.slaveReads} reads at slaves, ${sums.blackouts} power cuts of all, ${sums.lost} lost copies, ${sums.successors} successors, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`,
+    `${sums.changes} changes of members, ${sums.slaveReads} reads at slaves, ${sums.blackouts} power cuts of all, ${sums.lost} lost copies, ${failed.length} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`,
 );
 if (notes !== undefined) {
   appendFileSync(notes, `${JSON.stringify({ commit, from, count, seconds, failed })}\n`);

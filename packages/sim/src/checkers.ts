@@ -4,7 +4,8 @@
  *  - At most one master a term (`History.mastered`).
  *  - Logs match: an entry is known by version and term, and everything before it too.
  *  - Equal version and term: equal bytes.
- *  - What one replica knows to be committed, no other knows differently, ever.
+ *  - What one replica knows to be committed, no other knows differently, unless all lose their power.
+ *  - What is final, no other knows differently, ever; and only that is in files.
  *  - Nothing is applied above the commit, but on a master or where one was.
  *  - No acknowledged write is lost or doubled: at quorum 1 none is lost to a handover.
  *  - A master ends soon after another was elected, whatever held it up.
@@ -43,6 +44,10 @@ export class Checkers {
   readonly #entries: (Seen[] | undefined)[] = [];
   /** Version → the entry that was committed there. */
   readonly #committed: (Seen | undefined)[] = [];
+  /** Version → the term of the entry that is final there. */
+  readonly #final: (number | undefined)[] = [];
+  /** How far each process's final version was looked at. */
+  readonly #lookedFinal = new WeakMap<Replica, number>();
   /** The newest term when all lost their power at once where answers do not wait for the disk. */
   #blackoutTerm = 0;
   /** The newest term of which the master was read. */
@@ -64,7 +69,7 @@ export class Checkers {
   }
 
   /**
-   * All lost their power at once: what was committed may be gone, and done anew in another way. Who still has it, in files perhaps,
+   * All lost their power at once: what was committed may be gone, and done anew in another way. Who still has it
    * takes it for committed and gives it to others, but until something is committed after it a majority may lack it.
    */
   noteBlackout(): void {
@@ -91,9 +96,20 @@ export class Checkers {
     this.#checkCommit(node, replica, looked);
     if (!node.wasMaster && replica.applied > replica.commit)
       fail(node, `applied ${replica.applied}, committed ${replica.commit}`);
-    // Who alone decides takes that for committed a little later.
-    if (filesVersion > replica.commit && !isOnlyVoter(replica))
-      fail(node, `files up to ${filesVersion}, committed ${replica.commit}`);
+    this.#checkFinal(node, replica);
+    if (filesVersion > replica.flushLimit && !isOnlyVoter(replica))
+      fail(node, `files up to ${filesVersion}, final ${replica.finalVersion}`);
+  }
+
+  #checkFinal(node: SimNode, replica: Replica): void {
+    const { firstVersion, finalVersion } = replica;
+    const from = Math.max(firstVersion, (this.#lookedFinal.get(replica) ?? 0) + 1);
+    for (let version = from; version <= finalVersion; version++) {
+      const term = replica.termOf(version);
+      const known = (this.#final[version] ??= term);
+      if (known !== term) fail(node, `final ${version} of term ${term}, others have term ${known}`);
+    }
+    this.#lookedFinal.set(replica, finalVersion);
   }
 
   #checkMastership({ id, clock }: SimNode, { role, term }: Replica): void {

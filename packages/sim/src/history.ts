@@ -54,7 +54,6 @@ export class History {
     slaveReads: 0,
     blackouts: 0,
     lost: 0,
-    successors: 0,
   };
   /** The version that a client has seen acknowledged last. */
   seenVersion = 0;

@@ -4,7 +4,6 @@ import {
   Replica,
   foundReplica,
   type FirstState,
-  type StagedFile,
   type ConfigChange,
   type ReplicaId,
 } from '@tdnode/sync';
@@ -25,12 +24,9 @@ const FOLDER = '/list';
 const VG_ID = 2;
 
 /** The folder of a new member. */
-export function foundList(fs: FileSystem, first: FirstState, files: readonly StagedFile[]): void {
+export function foundList(fs: FileSystem, first: FirstState): void {
   fs.makeFolder(`${FOLDER}/wal`);
   foundReplica(fs, FOLDER, first);
-  const { version } = first.past?.anchor ?? { version: 0 };
-  const nobody = { acknowledge: () => {}, reject: () => {} };
-  if (version > 0) new ListMachine(fs, FOLDER, nobody).install(files, version);
 }
 
 /** See the head of this file. */
@@ -143,7 +139,8 @@ export class ListProcess implements SimProcess {
 
   commitFiles(): void {
     const { replica } = this;
-    const version = Math.min(replica.commit, replica.applied);
+    replica.requestFinal(replica.applied);
+    const version = Math.min(replica.commit, replica.flushLimit, replica.applied);
     if (version <= this.#machine.filesVersion) return;
     replica.noteFiles(version);
     this.#machine.commit(version);

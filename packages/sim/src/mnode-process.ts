@@ -3,13 +3,12 @@
  * checkpoints come as on an mnode, with a record that says that vnodes know everything.
  */
 import { crc32 } from 'node:zlib';
-import { assert, silentLogger, type FileSystem } from '@tdnode/common';
+import { silentLogger, type FileSystem } from '@tdnode/common';
 import { Sdb, encodeCheckpoint, type SdbRecord } from '@tdnode/mnode';
 import type { MemberChange } from '@tdnode/rpc';
 import {
   foundReplica,
   type FirstState,
-  type StagedFile,
   type ConfigChange,
   type Replica,
   type ReplicaId,
@@ -26,8 +25,7 @@ import {
 const FOLDER = '/mnode';
 
 /** The folder of a new member. */
-export function foundMnode(fs: FileSystem, first: FirstState, files: readonly StagedFile[]): void {
-  assert(files.length === 0, 'a log that is always synced is never contradicted');
+export function foundMnode(fs: FileSystem, first: FirstState): void {
   fs.makeFolder(`${FOLDER}/wal`);
   foundReplica(fs, FOLDER, first);
 }

@@ -6,17 +6,13 @@
 import { CorruptionError, TaosError, type Clock, type Random } from '@tdnode/common';
 import {
   ReplicaCore,
-  SupersededError,
   type Config,
   type Core,
   type CoreOptions,
   type CoreStart,
-  type FirstState,
   type HardState,
   type Replica,
   type ReplicaId,
-  type StagedFile,
-  type Successor,
 } from '@tdnode/sync';
 import { CrashError, FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { CheckError } from './check-error.ts';
@@ -63,9 +59,6 @@ const SYNC_MS = 10;
 /** In so many of its newest files a log cannot tell damage from an end that was torn by a power cut. */
 const NEWEST_LOGS = 2;
 
-/** Where a copy lies whose seat another takes. */
-const OLD_COPY = '/old';
-
 /** After so long what was late once is punctual again, ms. */
 const CALM_MS = 300;
 
@@ -109,11 +102,7 @@ export class SimNode {
     this.id = id;
     this.#services = services;
     this.clock = new HostClock(services.clock);
-    this.#found({ owner: id, config });
-  }
-
-  #found(first: FirstState, files: readonly StagedFile[] = []): void {
-    this.#services.machine.found(this.#disk, first, files);
+    this.#services.machine.found(this.#disk, { owner: id, config });
     this.#disk.syncAll();
     this.#listen();
   }
@@ -286,29 +275,11 @@ export class SimNode {
     history.counts.crashes++;
   }
 
-  /** The copy is of no use any more. One with the master's files may take its seat in the group. */
+  /** The copy is damaged, and of no use any more. */
   #lose(): void {
-    const failure = this.replica?.failure;
-    const successor = failure instanceof SupersededError ? failure.successor : undefined;
     this.#end('kill');
-    if (successor !== undefined) {
-      this.#replaceBy(successor);
-      this.#services.history.counts.successors++;
-      this.start();
-      return;
-    }
     this.isLost = true;
     this.#services.history.counts.lost++;
-  }
-
-  #replaceBy({ first, files }: Successor): void {
-    const folder = `/${this.#disk.list('/')[0]!}`;
-    this.#disk.rename(folder, OLD_COPY);
-    this.#disk.syncAll();
-    const moved = files.map((file) => ({ ...file, path: file.path.replace(folder, OLD_COPY) }));
-    this.#found(first, moved);
-    this.#disk.removeFolder(OLD_COPY);
-    this.#disk.syncAll();
   }
 
   #forgetProcess(): void {
@@ -400,8 +371,9 @@ export class SimNode {
       if (code === 'EIO')
         this.#end(this.#services.style.durability === 'synced' ? 'power' : 'kill');
       else if (error instanceof CrashError) this.#end('luck');
-      else if (error instanceof CorruptionError || this.replica?.isSuperseded === true)
-        this.#lose();
+      else if (this.replica?.isSuperseded === true)
+        throw new CheckError(`replica ${this.id}: the others went on without what its files hold`);
+      else if (error instanceof CorruptionError) this.#lose();
       else if (!(error instanceof TaosError) && code !== 'ENOSPC') throw error;
     }
     const misused = this.#disk.misuses[0];

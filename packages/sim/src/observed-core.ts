@@ -116,10 +116,6 @@ class ChangedCore implements Core {
     return this.#core.isAlone;
   }
 
-  get isContradicted(): boolean {
-    return this.#core.isContradicted;
-  }
-
   get isReadable(): boolean {
     return this.#core.isReadable;
   }
@@ -128,8 +124,16 @@ class ChangedCore implements Core {
     return this.#core.keepLogFrom;
   }
 
-  get neverForgotten(): number {
-    return this.#core.neverForgotten;
+  get final(): number {
+    return this.#core.final;
+  }
+
+  get synced(): number {
+    return this.#core.synced;
+  }
+
+  get wanted(): number {
+    return this.#core.wanted;
   }
 
   get peers(): readonly PeerView[] {

@@ -39,7 +39,7 @@ const PLANTED = {
   },
   'commit without an entry of the own term': {
     file: 'sync/src/core/commit.ts',
-    from: '(agreed >= leading.termStart || voters.length === 1)',
+    from: 'agreed >= leading.termStart || voters.length === 1',
     to: 'true',
   },
   'a strike counts before the arbitrator has it': {
@@ -59,7 +59,7 @@ const PLANTED = {
   },
   'members change before an own entry is committed': {
     file: 'sync/src/core/change.ts',
-    from: 'state.commit >= leading.termStart || last.config.voters.length === 1',
+    from: 'state.final >= leading.termStart || last.config.voters.length === 1',
     to: 'true',
   },
   'files replace a log that has more': {
@@ -91,6 +91,11 @@ const PLANTED = {
     file: 'sync/src/driver/replica.ts',
     from: 'this.#log.log.syncLater();',
     to: '',
+  },
+  'files hold what only this replica has synced': {
+    file: 'sync/src/core/commit.ts',
+    from: 'agreedOn(state, leading, syncedBy)',
+    to: 'Math.min(state.commit, state.synced)',
   },
   'damage is taken for a torn end': {
     file: 'wal/src/recover.ts',

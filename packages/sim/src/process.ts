@@ -3,15 +3,7 @@
  * (`list-process`), a vnode (`vnode-process`), the metadata of an mnode (`mnode-process`).
  */
 import type { Clock, FileSystem, Random } from '@tdnode/common';
-import type {
-  ConfigChange,
-  Core,
-  CoreOptions,
-  CoreStart,
-  FirstState,
-  Replica,
-  StagedFile,
-} from '@tdnode/sync';
+import type { ConfigChange, Core, CoreOptions, CoreStart, FirstState, Replica } from '@tdnode/sync';
 import type { ReplicaId } from '@tdnode/sync';
 import type { Operation } from './history.ts';
 
@@ -85,8 +77,8 @@ export interface SimProcess {
   close(): void;
 }
 
-/** Makes the disk of a new member; `files` of a master if it begins with these. */
-export type FoundMember = (fs: FileSystem, first: FirstState, files: readonly StagedFile[]) => void;
+/** Makes the disk of a new member. */
+export type FoundMember = (fs: FileSystem, first: FirstState) => void;
 
 /** One of the machines. */
 export interface Machine {

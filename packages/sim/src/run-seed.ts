@@ -37,8 +37,6 @@ export interface SeedReport {
   /** Power cuts of all hosts at once; copies that were damaged, or that the others went on without. */
   readonly blackouts: number;
   readonly lost: number;
-  /** Copies with the master's files that took the seats of others. */
-  readonly successors: number;
   /** Voters at the beginning. */
   readonly replicas: number;
   /** Whether there was an arbitrator that voted whenever there were two voters. */

@@ -6,13 +6,12 @@ import { silentLogger, type FileSystem, type Random } from '@tdnode/common';
 import {
   foundReplica,
   type FirstState,
-  type StagedFile,
   type ConfigChange,
   type Replica,
   type ReplicaId,
 } from '@tdnode/sync';
 import { CrashError } from '@tdnode/testkit';
-import { Vnode, VnodeScan, installFiles, runWrites, type VnodeWrite } from '@tdnode/vnode';
+import { Vnode, VnodeScan, runWrites, type VnodeWrite } from '@tdnode/vnode';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import type { Operation } from './history.ts';
 import {
@@ -42,10 +41,9 @@ const CACHES_MIB = [0.002, 0.01, 16] as const;
 const RELIEF_STEPS = 100;
 
 /** The folder of a new member. */
-export function foundVnode(fs: FileSystem, first: FirstState, files: readonly StagedFile[]): void {
+export function foundVnode(fs: FileSystem, first: FirstState): void {
   for (const name of ['wal', 'meta', 'tsdb']) fs.makeFolder(`${FOLDER}/${name}`);
   foundReplica(fs, FOLDER, first);
-  installFiles(fs, FOLDER, files);
 }
 
 /** See the head of this file. */

@@ -27,7 +27,7 @@ export { PROTOCOL_VERSION } from './messages/version.ts';
 export { Arbitrator } from './driver/arbitrator.ts';
 export type { ArbitratorServices } from './driver/arbitrator.ts';
 export { damageOfState, foundReplica, hasReplica, membersIn } from './driver/found-replica.ts';
-export type { FirstState, Successor } from './driver/found-replica.ts';
+export type { FirstState } from './driver/found-replica.ts';
 export { inspectReplica } from './driver/inspect-replica.ts';
 export type { ReplicaSummary } from './driver/inspect-replica.ts';
 export { orderTakeOver } from './driver/take-over.ts';

@@ -33,8 +33,6 @@ export type Packet =
       readonly version: number;
       readonly term: number;
       readonly config: ConfigAt;
-      /** The term in which the sender was master when it began. */
-      readonly offeredIn: number;
     };
 
 /** The log as the core sees it: `entries[i]` is version `base + 1 + i`; every entry is one byte long. */
@@ -88,11 +86,10 @@ export class ModelReplica {
   durable = 0;
   /** Versions in files. */
   files = 0;
-  voteFloor = 0;
   /** What a power cut leaves at least. */
   synced = 0;
-  /** How often a copy with another's files took the place of this one. */
-  successors = 0;
+  /** Whether `persist` leaves entries unsynced, as at `walLevel` 1. */
+  syncsLater = false;
   core!: ReplicaCore;
   isUp = false;
   /** Why it is none of the group's any more. */
@@ -117,11 +114,11 @@ export class ModelReplica {
     this.isUp = true;
     this.#waiting = [];
     this.durable = this.log.lastVersion;
+    this.synced = this.log.lastVersion;
     const configs = [this.baseConfig];
     this.log.entries.forEach(({ config }, i) => {
       if (config !== undefined) configs.push({ version: this.log.base + 1 + i, config });
     });
-    const { voteFloor } = this;
     this.core = new ReplicaCore(
       {
         log: this.log,
@@ -129,7 +126,6 @@ export class ModelReplica {
         configs,
         commit: this.files,
         takesOver,
-        voteFloor,
       },
       this.#options,
     );
@@ -162,7 +158,6 @@ export class ModelReplica {
     this.baseConfig = { version: 0, config: { ...this.#initial, voters: [], learners: [] } };
     this.durable = 0;
     this.files = 0;
-    this.voteFloor = 0;
     this.synced = 0;
     this.superseded = undefined;
   }
@@ -197,16 +192,18 @@ export class ModelReplica {
   /** The log becomes durable up to its end. */
   persist(): void {
     const version = this.log.lastVersion;
-    if (version <= this.durable) return;
+    const needed = Math.min(version, Math.max(this.core.config.version, this.core.wanted));
+    const isSyncDue = !this.syncsLater || needed > this.synced;
+    if (version <= (isSyncDue ? this.synced : this.durable)) return;
     this.durable = version;
-    if (this.core.neverForgotten > this.synced) this.synced = version;
-    this.step({ kind: 'persisted', version, term: this.log.termOf(version) });
+    if (isSyncDue) this.synced = version;
+    this.step({ kind: 'persisted', version, term: this.log.termOf(version), synced: this.synced });
   }
 
-  /** Everything committed goes into files; the log forgets all but `keep` of it. */
+  /** Everything final goes into files; the log forgets all but `keep` of it. */
   compact(keep: number): void {
-    this.files = Math.max(this.files, this.core.commit);
-    this.synced = Math.max(this.synced, this.files);
+    if (this.syncsLater) this.step({ kind: 'wantFinal', version: this.core.commit });
+    this.files = Math.max(this.files, this.core.final);
     const base = Math.min(this.files - keep, this.durable);
     if (base <= this.log.base) return;
     this.baseConfig = this.core.configAt(base);
@@ -218,10 +215,6 @@ export class ModelReplica {
   /** Files arrived. */
   install(packet: Packet & { readonly kind: 'files' }): void {
     const { version, term, config } = packet;
-    if (this.core.isContradicted) {
-      if (packet.offeredIn === this.core.term) this.#beginAnew(packet);
-      return;
-    }
     if (!this.core.wantsFiles(version, term)) return;
     this.log.entries = [];
     this.log.base = version;
@@ -231,19 +224,6 @@ export class ModelReplica {
     this.durable = version;
     this.synced = version;
     this.step({ kind: 'filesInstalled', version, term, config });
-  }
-
-  /** A copy that begins with these files takes the seat of this one. */
-  #beginAnew({ version, term, config }: Packet & { readonly kind: 'files' }): void {
-    const { hardState } = this;
-    const voteFloor = this.core.term;
-    this.wipe();
-    Object.assign(this, { hardState, voteFloor, baseConfig: config, files: version });
-    this.log.base = version;
-    this.log.baseTerm = term;
-    this.synced = version;
-    this.successors++;
-    this.boot();
   }
 
   #write(entry: Entry): void {
@@ -276,12 +256,10 @@ export class ModelReplica {
     }
     for (const message of output.messages) this.#send(message);
     for (const to of output.files ?? []) {
-      this.synced = log.lastVersion;
-      const version = Math.max(this.core.commit, log.base);
+      const version = Math.max(this.core.final, log.base);
       const config = this.core.configAt(version);
       const term = log.termOf(version);
-      const offeredIn = output.term;
-      this.#hooks.send({ kind: 'files', from: this.id, to, version, term, config, offeredIn });
+      this.#hooks.send({ kind: 'files', from: this.id, to, version, term, config });
     }
     this.last = output;
     this.#hooks.stepped(this, output);

@@ -143,7 +143,14 @@ export class Model {
   #check(replica: ModelReplica, output: Output): void {
     const { core, id, log } = replica;
     const known = this.#commits.get(id) ?? 0;
-    if (output.commit < known && replica.last !== undefined && replica.isUp && log.base >= known)
+    const mayFall = this.#options.losesPower === true;
+    if (
+      !mayFall &&
+      output.commit < known &&
+      replica.last !== undefined &&
+      replica.isUp &&
+      log.base >= known
+    )
       throw new Error(`${id}: commit fell from ${known} to ${output.commit}`);
     this.#commits.set(id, output.commit);
     if (this.#options.losesPower !== true) this.#checkCommitted(replica, output.commit);

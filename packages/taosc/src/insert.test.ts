@@ -490,7 +490,7 @@ test('a failed retry counts the rows that the first attempt stored', async () =>
   world.metas.delete('d.t2');
   world.broken.add(4);
   await expect(insert(sql)).rejects.toMatchObject({
-    detail: '1 of 2 rows are stored, not those of vgroup 4',
+    detail: '1 of 2 rows are stored; those for vgroup 4 are not',
   });
 });
 

@@ -84,7 +84,7 @@ export class Submission {
     const { error } = failures.find((one) => !isStale(one.error)) ?? failures[0]!;
     const total = failures.reduce((sum, { rows }) => sum + rows, this.#storedRows);
     const vgroups = failures.map(({ vgId }) => vgId).join(', ');
-    const count = `${this.#storedRows} of ${total} rows are stored, not those of vgroup ${vgroups}`;
+    const count = `${this.#storedRows} of ${total} rows are stored; those for vgroup ${vgroups} are not`;
     return new TaosError(error.code, error.message, {
       detail: error.detail === undefined ? count : `${count}: ${error.detail}`,
       cause: error,

@@ -12,7 +12,6 @@ export type { OpenedVnode, ReplicaFrame, RoleChange, WireError } from './engine/
 export type { VnodePlace } from './engine/vnode-folder.ts';
 export { Vnode } from './vnode.ts';
 export type { VnodeServices } from './vnode.ts';
-export { installFiles } from './replication/install.ts';
 export { unreachable } from './replication/open-replica.ts';
 export { VnodeScan } from './vnode-read.ts';
 export { runWrites } from './run-writes.ts';

@@ -7,8 +7,8 @@
  * in (store.committedVersion, appliedVersion] is in the log; the log is cut only up to what both the store
  * and the meta folder have on disk. docs/durability.md says what a restart finds.
  *
- * What is written may be undone until the vgroup has committed it, so files wait for that. In a group of one it is
- * committed when it is written. DESIGN.md.
+ * What is written may be undone until a majority has synced it, so files wait for that. A group of one
+ * does not wait. DESIGN.md.
  */
 import {
   CorruptionError,
@@ -336,7 +336,7 @@ export class Vnode {
   /** What is frozen goes to the disk once nobody can undo it, nor what was taken out of it since. */
   #releaseCommit(): void {
     const needs = this.store.commitNeeds;
-    if (this.replica.finalVersion < needs) return;
+    if (this.replica.flushLimit < needs) return this.replica.requestFinal(needs);
     this.#retryAt = this.clock.monotonic() + COMMIT_RETRY_MS;
     this.replica.noteFiles(this.#commitVersion);
     this.metaStore.save(this.#commitVersion);

@@ -13,16 +13,9 @@ test.each<[string, Config, number[], 'taken' | 'incomplete' | undefined]>([
   ['a copy that was never whole', { ...none, voters: [1], learners: [2] }, [1], 'incomplete'],
   ['alone', { ...none, voters: [2] }, [1], undefined],
 ])('%s', (_, config, gone, expected) => {
-  const copy = { vgId: 2, name: 'd', config, lastVersion: 7, lacksPast: false };
+  const copy = { vgId: 2, name: 'd', config, lastVersion: 7 };
   const plan = planTakeOver([copy], 2, new Set(gone));
   expect(
     plan.taken.length > 0 ? 'taken' : plan.incomplete.length > 0 ? 'incomplete' : undefined,
   ).toBe(expected);
-});
-
-test('a copy that began anew and is being filled takes nothing over', () => {
-  const config = { ...none, voters: [1, 2, 3] };
-  const copy = { vgId: 2, name: 'd', config, lastVersion: 0, lacksPast: true };
-  const plan = planTakeOver([copy], 2, new Set([1, 3]));
-  expect([plan.taken, plan.incomplete]).toEqual([[], [copy]]);
 });

@@ -9,8 +9,6 @@ export interface LocalCopy {
   readonly name: string;
   readonly config: Config;
   readonly lastVersion: number;
-  /** As in `ReplicaSummary`. */
-  readonly lacksPast: boolean;
 }
 
 /** What is to be done about one of them. */
@@ -27,13 +25,12 @@ export function planTakeOver(
   self: number,
   gone: ReadonlySet<number>,
 ): TakeOverPlan {
-  const waiting = copies.filter(({ config: { voters }, lacksPast }) => {
-    if (lacksPast) return true; // and may know only members of long ago
+  const waiting = copies.filter(({ config: { voters } }) => {
     const left = voters.filter((id) => !gone.has(dnodeOf(id)));
     return left.length * 2 <= voters.length;
   });
-  const isWhole = ({ config, lacksPast }: LocalCopy): boolean =>
-    !lacksPast && holders(config).some((id) => dnodeOf(id) === self);
+  const isWhole = ({ config }: LocalCopy): boolean =>
+    holders(config).some((id) => dnodeOf(id) === self);
   return {
     taken: waiting.filter(isWhole),
     incomplete: waiting.filter((copy) => !isWhole(copy)),

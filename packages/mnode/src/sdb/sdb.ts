@@ -418,7 +418,8 @@ export class Sdb {
   #writeDue(): void {
     const replica = this.#replica;
     const { due } = this.#machine;
-    if (due === undefined || due.version > replica.commit || replica.failure !== undefined) return;
+    const isFinal = due !== undefined && due.version <= replica.finalVersion;
+    if (!isFinal || replica.failure !== undefined) return;
     try {
       replica.noteFiles(due.version);
     } catch (error) {

@@ -37,6 +37,8 @@ const heartbeat = (term: number): Message => ({
   to: 0,
   term,
   commit: 0,
+  final: 0,
+  wanted: 0,
   sentVersion: 0,
 });
 

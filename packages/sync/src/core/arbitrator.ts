@@ -105,7 +105,9 @@ export class ArbitratorCore {
       term,
       lastVersion: 0,
       persistedVersion: 0,
+      syncedVersion: 0,
       sentVersion: 0,
+      wanted: 0,
       inSync,
     });
   }

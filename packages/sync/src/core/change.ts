@@ -1,7 +1,7 @@
 /**
  * Changes of the members and the handover of the mastership.
  *
- * One voter at a time, and only when the last change and an entry of this term are committed: then any majority
+ * One voter at a time, and only when the last change and an entry of this term are final: then any majority
  * of the old config and any of the new have a replica in common. A change of the two voters that use the arbitrator
  * waits until the arbitrator knows only this master as in sync: then nobody else is elected with its help.
  *
@@ -29,9 +29,9 @@ function changeRefusal(
 ): RefusalReason | undefined {
   if (leading.transferTo !== NOBODY) return 'transferring';
   const last = state.configs.at(-1)!;
-  const hasCommitted = state.commit >= leading.termStart || last.config.voters.length === 1;
+  const hasCommitted = state.final >= leading.termStart || last.config.voters.length === 1;
   if (leading.isWriting || leading.waitingChange !== undefined) return 'changePending';
-  if (last.version > state.commit || !hasCommitted) return 'changePending';
+  if (last.version > state.final || !hasCommitted) return 'changePending';
   const next = applyChange(last.config, change);
   if (next === undefined || !next.voters.includes(state.settings.id)) return 'invalidChange';
   const riser = change.kind === 'setArbitrator' ? last.config.standby : promotedBy(change);
@@ -181,7 +181,7 @@ export function settleTransfer(state: CoreState, leading: MasterState): void {
   if (follower === undefined || follower.matched < state.log.lastVersion) return;
   const config = currentConfig(state);
   if (config.standby === follower.id) {
-    const isCommitted = state.configs.at(-1)!.version <= state.commit;
+    const isCommitted = state.configs.at(-1)!.version <= state.final;
     const next = applyChange(config, { kind: 'moveVote', id: follower.id });
     if (!leading.isWriting && isCommitted) writeConfig(state, leading, next!);
     return;

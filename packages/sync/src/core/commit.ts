@@ -1,10 +1,13 @@
 /**
- * How far a master's log is agreed upon: commit, and what its clients may be told.
+ * How far a master's log is agreed upon: commit, final, and what its clients may be told.
  *
  * commit: held durably by a majority of the voters (with the arbitrator in use: by every replica that it counts,
  * or was asked to count, as in sync), and not below the first entry of this term, for only together with one of
  * this term is an older entry safe (the paper's figure 8). A group of one voter needs no such entry: nobody else
  * could have been elected without its vote.
+ *
+ * final: the same rule on what is synced. A host that loses power forgets entries that it had only written, so Raft's proof holds
+ * for this mark alone, and only it may reach files. Where every write is synced the two marks are equal.
  *
  * acknowledged: quorum 1: durable here, while all voters follow. Without one of them it is committed first: the next
  * one to go, in good order or not, must not leave what was promised on this replica alone. The same after a handover that
@@ -21,29 +24,38 @@ import type { ReplicaId } from './types.ts';
 /** A follower that has not come forward for this many election timeouts is not waited for: its disk hangs. */
 export const STUCK_TIMEOUTS = 4;
 
-/** Moves commit, acknowledged and appliable as far as they may go. */
+/** Moves commit, final, acknowledged and appliable as far as they may go. */
 export function advanceCommit(state: CoreState, leading: MasterState): void {
-  const { voters } = currentConfig(state);
-  const matched = voters.map((id) => heldBy(state, leading, id));
-  const held = usesArbitrator(currentConfig(state))
-    ? Math.min(...leading.required.map((id) => heldBy(state, leading, id)))
-    : versionHeldBy(matched, majority(voters.length));
-  // The master counts, always: what goes into its files is in its log.
-  const agreed = Math.min(held, state.persisted);
-  if (agreed > state.commit && (agreed >= leading.termStart || voters.length === 1)) {
-    state.commit = agreed;
-    forgetCommitted(leading, agreed);
+  const commit = agreedOn(state, leading, heldBy);
+  if (commit > state.commit) {
+    state.commit = commit;
+    forgetCommitted(leading, commit);
   }
+  state.final = Math.max(state.final, agreedOn(state, leading, syncedBy));
   const acknowledged = acknowledgeable(state, leading);
   leading.acknowledged = Math.max(leading.acknowledged, acknowledged);
   const own = state.settings.applyOn === 'persisted' ? state.persisted : 0;
   state.appliable = Math.max(state.appliable, state.commit, own);
 }
 
+/** The highest version that enough replicas have by the measure `has`; 0 while that is of an earlier term. */
+function agreedOn(state: CoreState, leading: MasterState, has: typeof heldBy): number {
+  const config = currentConfig(state);
+  const { voters } = config;
+  const hasUpTo = (id: ReplicaId): number => has(state, leading, id);
+  const held = usesArbitrator(config)
+    ? Math.min(...leading.required.map(hasUpTo))
+    : versionHeldBy(voters.map(hasUpTo), majority(voters.length));
+  // The master counts, always: what goes into its files is in its log.
+  const agreed = Math.min(held, hasUpTo(state.settings.id));
+  return agreed >= leading.termStart || voters.length === 1 ? agreed : 0;
+}
+
 /** The same for a replica that is alone: what it holds is agreed upon. */
 export function commitAlone(state: CoreState, leading: MasterState): void {
   const { persisted } = state;
   state.commit = persisted;
+  state.final = state.synced;
   leading.acknowledged = persisted;
   state.appliable = persisted;
   forgetCommitted(leading, persisted);
@@ -52,6 +64,11 @@ export function commitAlone(state: CoreState, leading: MasterState): void {
 function heldBy(state: CoreState, leading: MasterState, id: ReplicaId): number {
   if (id === state.settings.id) return state.persisted;
   return leading.followers.get(id)?.matched ?? 0;
+}
+
+function syncedBy(state: CoreState, leading: MasterState, id: ReplicaId): number {
+  if (id === state.settings.id) return state.synced;
+  return leading.followers.get(id)?.synced ?? 0;
 }
 
 /**

@@ -22,6 +22,7 @@ import {
 import { epochOf } from './epoch.ts';
 import type { Follower } from './follower.ts';
 import { onArbitratorSays } from './in-sync.ts';
+import { wantFinal } from './replicate.ts';
 import { becomeMaster, becomeSlave, becomeUnsynced, mayCampaign, takeOver } from './roles.ts';
 import {
   createState,
@@ -126,6 +127,9 @@ export class ReplicaCore {
       case 'persisted':
         if (this.#takePersisted(input)) onMasterPersisted(state, leading);
         break;
+      case 'wantFinal':
+        wantFinal(state, leading, input.version);
+        break;
       case 'peerLost':
         onFollowerLost(state, leading, input.peer);
         break;
@@ -163,6 +167,9 @@ export class ReplicaCore {
       case 'persisted':
         if (this.#takePersisted(input)) onSlavePersisted(state);
         break;
+      case 'wantFinal':
+        state.wanted = Math.max(state.wanted, input.version); // the next heartbeat's answer tells the master
+        break;
       case 'appendFailed':
         onAppendFailed(state);
         break;
@@ -185,12 +192,15 @@ export class ReplicaCore {
   }
 
   /** News of an entry that was cut meanwhile is no news. */
-  #takePersisted({ version, term }: { readonly version: number; readonly term: number }): boolean {
+  #takePersisted(input: Extract<Input, { kind: 'persisted' }>): boolean {
     const state = this.#state;
     const { log } = state;
-    if (version <= state.persisted || version > log.lastVersion) return false;
-    if (log.termOf(version) !== term) return false;
-    state.persisted = version;
+    const { version, term } = input;
+    const synced = Math.min(input.synced ?? version, version);
+    if (version <= state.persisted && synced <= state.synced) return false;
+    if (version > log.lastVersion || log.termOf(version) !== term) return false;
+    state.persisted = Math.max(state.persisted, version);
+    state.synced = Math.max(state.synced, synced);
     return true;
   }
 
@@ -241,7 +251,9 @@ export class ReplicaCore {
       ...envelope(state, message.from),
       lastVersion: 0,
       persistedVersion: 0,
+      syncedVersion: 0,
       sentVersion: 0,
+      wanted: 0,
       inSync: NO_IN_SYNC,
     });
   }
@@ -335,12 +347,19 @@ export class ReplicaCore {
     return this.#state.commit;
   }
 
-  /**
-   * Up to here the log may only count as held once it is on the disk, whatever the database thinks of its rows: who decides, and
-   * the end of what this replica copied later than others. Its clients were answered long ago, and count on this copy from now on.
-   */
-  get neverForgotten(): number {
-    return Math.max(this.config.version, this.#state.caughtUpAt);
+  /** Versions up to this one are synced by a majority and here. They are never cut, and may go into files. */
+  get final(): number {
+    return this.#state.final;
+  }
+
+  /** What the core knows to be on this disk. */
+  get synced(): number {
+    return this.#state.synced;
+  }
+
+  /** The log is to be synced up to here as soon as it has these versions. */
+  get wanted(): number {
+    return this.#state.wanted;
   }
 
   /** The newest config in the log: in force, committed or not. */
@@ -365,20 +384,14 @@ export class ReplicaCore {
    * what follows it may have been acknowledged. Ask right before the log is emptied.
    */
   wantsFiles(version: number, term: number): boolean {
-    const { commit, log, leading } = this.#state;
-    if (leading !== undefined || version <= commit) return false;
+    const { final, log, leading } = this.#state;
+    if (leading !== undefined || version <= final) return false;
     return version > log.lastVersion || log.termOf(version) !== term;
   }
 
   /** Whether the group has this one replica, and it has all that the group needs. */
   get isAlone(): boolean {
     return isAlone(this.#state);
-  }
-
-  /** Whether the master lacks what is committed here, so that its files have to take the place of everything. */
-  get isContradicted(): boolean {
-    const { contradictedIn, term } = this.#state;
-    return contradictedIn > 0 && contradictedIn === term;
   }
 
   /** Whether reads up to `appliable` may be answered here: a master, or a slave that hears its master. */

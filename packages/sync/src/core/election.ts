@@ -18,14 +18,7 @@ import {
   becomeUnsynced,
   mayCampaign,
 } from './roles.ts';
-import {
-  currentConfig,
-  envelope,
-  hasReachedFloor,
-  isOnlyVoter,
-  reachesFloor,
-  type CoreState,
-} from './state.ts';
+import { currentConfig, envelope, isOnlyVoter, type CoreState } from './state.ts';
 import { ARBITRATOR, NOBODY, NO_IN_SYNC, type ReplicaId } from './types.ts';
 import type { Vote } from '../messages/vote.ts';
 import type { VoteAck } from '../messages/vote-ack.ts';
@@ -129,11 +122,10 @@ export function onVote(state: CoreState, message: Vote): void {
   if (message.isPreVote) {
     const mayMove = !hearsMaster(state) && !hasNoVoice(state);
     const isAhead = !isUpToDate(state, message);
-    const isGranted =
-      mayMove && message.term > state.term && !isAhead && reachesFloor(state, message.lastTerm);
+    const isGranted = mayMove && message.term > state.term && !isAhead;
     answerVote(state, message, isGranted);
     const isWaiting = state.role === 'learner' || state.role === 'follower';
-    if (mayMove && isAhead && isWaiting && hasReachedFloor(state)) {
+    if (mayMove && isAhead && isWaiting) {
       becomeUnsynced(state, Math.max(state.term, message.term - 1));
       preCampaign(state);
     }
@@ -141,7 +133,7 @@ export function onVote(state: CoreState, message: Vote): void {
   }
   const isFree =
     state.votedFor === message.from || (state.votedFor === NOBODY && state.master === NOBODY);
-  const mayVote = isFree && !hasNoVoice(state) && reachesFloor(state, message.lastTerm);
+  const mayVote = isFree && !hasNoVoice(state);
   const isGranted = message.term === state.term && mayVote && isUpToDate(state, message);
   if (isGranted) {
     state.votedFor = message.from;
@@ -167,8 +159,8 @@ export function answerVote(state: CoreState, message: Vote, isGranted: boolean):
 }
 
 /** Whether this replica was made to learn and has learnt nothing: its vote would say nothing about any log. */
-function hasNoVoice({ role, log, voteFloor }: CoreState): boolean {
-  return role === 'learner' && log.lastVersion === 0 && voteFloor === 0;
+function hasNoVoice({ role, log }: CoreState): boolean {
+  return role === 'learner' && log.lastVersion === 0;
 }
 
 /** Election restriction: a candidate whose log lacks something of ours gets no vote. */

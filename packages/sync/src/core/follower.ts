@@ -34,6 +34,8 @@ export class Follower {
   progress: 'probe' | 'stream' | 'files' = 'probe';
   /** Durable there and equal to the master's log. */
   matched = 0;
+  /** Of `matched`, what is on its disk. */
+  synced = 0;
   /** First version of the next append. */
   next: number;
   /** Probe: one is on the way, wait for its answer (or a heartbeat's). */
@@ -55,6 +57,7 @@ export class Follower {
   isLost = false;
   /** The commit that it was last told. */
   commitSent = 0;
+  finalSent = 0;
   #inFlight: InFlight[] = [];
   #inFlightBytes = 0;
 
@@ -91,6 +94,7 @@ export class Follower {
     this.progress = 'probe';
     this.next = next;
     this.matched = Math.min(this.matched, next - 1);
+    this.synced = Math.min(this.synced, this.matched);
     this.isProbeSent = false;
     this.#clearInFlight();
   }
@@ -115,6 +119,11 @@ export class Follower {
     this.progress = 'stream';
     this.isProbeSent = false;
     this.next = this.matched + 1;
+  }
+
+  /** Its disk has everything up to `version`; to be called after `accepted`. */
+  hasSynced(version: number): void {
+    this.synced = Math.max(this.synced, Math.min(version, this.matched));
   }
 
   /** Whether another append with entries may go now. */

@@ -8,6 +8,7 @@
  */
 import { applyChange, arbitratorEra, leavesArbitrator, usesArbitrator } from './config.ts';
 import { STUCK_TIMEOUTS, isAnswering } from './commit.ts';
+import { wantFinal } from './replicate.ts';
 import { currentConfig, envelope, type CoreState, type MasterState } from './state.ts';
 import { ARBITRATOR, type InSyncSet, type ReplicaId } from './types.ts';
 
@@ -30,7 +31,7 @@ export function settleInSync(state: CoreState, leading: MasterState): void {
   }
   const era = arbitratorEra(state.configs);
   // Of a config that the arbitrator knows it was told when that was committed, though this master may not know it since its start.
-  const isAgreed = era <= state.commit || registered.era === era;
+  const isAgreed = era <= state.final || registered.era === era;
   if (leading.asked === undefined && isAgreed) {
     const wanted = wantedMembers(state, leading);
     if (registered.era !== era || wanted.join() !== registered.members.join()) {
@@ -71,7 +72,11 @@ function isWanted(state: CoreState, leading: MasterState, id: ReplicaId): boolea
   const isIn = registered!.era === arbitratorEra(state.configs) && registered!.members.includes(id);
   if (isIn) return follower.stuckTicks < STUCK_TIMEOUTS * state.settings.electionTicks;
   // All that any earlier master may have committed lies before this term's first entry.
-  return follower.matched >= Math.max(state.commit, termStart);
+  if (follower.matched < Math.max(state.commit, termStart)) return false;
+  // It may be elected without this master, so its disk must have all that is final.
+  const needed = Math.max(state.final, termStart);
+  if (follower.synced < needed) wantFinal(state, leading, needed);
+  return follower.synced >= needed;
 }
 
 /**

@@ -3,7 +3,6 @@
  * against one core and its messages. The numbers are the paper's sections.
  */
 import { expect, test } from 'vitest';
-import { NOTHING_EQUAL } from '../messages/append-ack.ts';
 import type { Message } from '../messages/message.ts';
 import { Model } from '../../test/model.ts';
 import { ReplicaCore } from './core.ts';
@@ -62,6 +61,7 @@ const append = (
   prevTerm: prev[1],
   lastVersion: prev[0] + terms.length,
   commit: 0,
+  final: 0,
   terms: terms.map((t, i) => ({ version: prev[0] + 1 + i, term: t })),
   configs: [],
 });
@@ -172,6 +172,7 @@ test('5.4.2, figure 8: an entry of an earlier term is not committed by counting 
       to: 1,
       term: 4,
       version,
+      syncedVersion: version,
       isRefused: false,
       hintVersion: 0,
       hintTerm: 0,
@@ -211,22 +212,18 @@ test('4.2.1 of the thesis: whoever was made to learn and has learnt nothing has 
   expect(isGranted(step(core, { ...vote(2, 3, [9, 1]), isPreVote: true } as Message))).toBe(false);
 });
 
-/** Fsynced logs never come to this; at `walLevel 1` a power cut may take from a majority what files elsewhere hold. */
+/** Only files of release 0.1.0 come to this: they may hold what a power cut took from a majority. */
 test.each([
   ['the entry after which others begin', [3, 2], [2, 2]],
   ['an entry among others', [1, 1], [2, 2, 2]],
   ['it, and has not got that far yet', [1, 1], [2]],
 ] as const)(
-  '5.4: what is committed here is never cut: nothing but files helps when the master lacks %s',
+  '5.4: what is final here is never cut: the copy is set aside when the master lacks %s',
   (_, prev, terms) => {
     const core = coreOf([1, 1, 1, 1], 1, NOBODY, 3);
     const output = step(core, append(2, prev, terms));
-    expect([output.append, output.truncateAfter, core.isContradicted]).toEqual([
-      undefined,
-      undefined,
-      true,
-    ]);
-    expect(output.messages).toMatchObject([{ isRefused: true, hintVersion: NOTHING_EQUAL }]);
+    expect([output.append, output.truncateAfter]).toEqual([undefined, undefined]);
+    expect(output.superseded).toContain('went on without version 3');
     const same = step(coreOf([1, 1, 1, 1], 1, NOBODY, 3), append(2, [2, 1], [1, 2]));
     expect(same.truncateAfter).toBe(3);
   },

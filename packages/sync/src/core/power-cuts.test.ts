@@ -1,6 +1,6 @@
 /**
- * Power cuts at `walLevel` 1, of one host and of all: they take committed entries from some and leave them in the files of others.
- * Whatever they did, once all are back there is a master, all agree, and with its end another one leads.
+ * Power cuts at `walLevel` 1, of one host and of all: they take committed entries from some and leave them with others.
+ * Whatever they did, no replica's files are ever contradicted; once all are back there is a master, all agree, and with its end another one leads.
  */
 import { seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -68,12 +68,14 @@ function agree(model: Model): number | undefined {
   return undefined;
 }
 
-/** Returns how many copies began anew. */
-function run(shape: ModelOptions, seed: number): number {
+function run(shape: ModelOptions, seed: number): void {
   const options = { ...shape, losesPower: true, core: { electionTicks: 6, ...shape.core } };
   const model = new Model(options, seededRandom(seed));
+  for (const replica of model.replicas.values()) replica.syncsLater = true;
   for (let event = 0; event < EVENTS; event++) randomEvent(model, event);
   model.cut.clear();
+  for (const { superseded } of model.replicas.values())
+    expect(superseded, `seed ${seed}`).toBeUndefined();
   for (const replica of model.replicas.values()) if (!replica.isUp) replica.boot();
   const master = agree(model);
   expect(master, `seed ${seed}: all are back`).toBeDefined();
@@ -91,12 +93,10 @@ function run(shape: ModelOptions, seed: number): number {
     }
     expect(model.master, `seed ${seed}: the master is gone`).toBeDefined();
   }
-  return [...model.replicas.values()].reduce((sum, { successors }) => sum + successors, 0);
+  for (const { superseded } of model.replicas.values())
+    expect(superseded, `seed ${seed}`).toBeUndefined();
 }
 
 test(`${SHAPES.length * SEEDS} groups agree after power cuts`, () => {
-  let successors = 0;
-  for (const shape of SHAPES)
-    for (let seed = 1; seed <= SEEDS; seed++) successors += run(shape, seed);
-  expect(successors).toBeGreaterThan(SEEDS / 20);
+  for (const shape of SHAPES) for (let seed = 1; seed <= SEEDS; seed++) run(shape, seed);
 });

@@ -24,17 +24,21 @@ export function sendAppends(state: CoreState, leading: MasterState, follower: Fo
   while (follower.next <= sendLimit(state, leading) && follower.mayStream(state.settings))
     sendOne(state, leading, follower);
   // Followers learn the commit from the next append; when none is coming, from a heartbeat.
-  if (follower.inFlightCount === 0 && follower.commitSent < state.commit)
-    sendHeartbeat(state, follower);
+  const hasNews = follower.commitSent < state.commit || follower.finalSent < state.final;
+  if (follower.inFlightCount === 0 && hasNews) sendHeartbeat(state, follower);
 }
 
-/**
- * Has the driver send files to a follower that the log cannot help. It may give up a copy of its own for them and rely on an entry of
- * this term: until a full disk has taken one, it waits.
- */
-export function askForFiles(state: CoreState, follower: Follower): void {
-  const { log, term } = state;
-  if (log.termOf(log.lastVersion) !== term) return;
+/** Asks all replicas to sync up to `version` now. Heartbeats repeat the request. */
+export function wantFinal(state: CoreState, leading: MasterState, version: number): void {
+  const wanted = Math.min(version, state.log.lastVersion);
+  if (wanted <= state.wanted) return;
+  state.wanted = wanted;
+  for (const follower of leading.followers.values())
+    if (follower.synced < wanted) sendHeartbeat(state, follower);
+}
+
+/** Has the driver send files to a follower that the log cannot help. */
+function askForFiles(state: CoreState, follower: Follower): void {
   follower.becomeFiles();
   (state.draft.files ??= []).push(follower.id);
 }
@@ -45,7 +49,7 @@ function sendLimit({ log, persisted }: CoreState, { unsentConfig }: MasterState)
 }
 
 function sendOne(state: CoreState, leading: MasterState, follower: Follower): void {
-  const { log, settings, commit } = state;
+  const { log, settings, commit, final } = state;
   const from = follower.next;
   const limit = sendLimit(state, leading);
   let to = from - 1;
@@ -62,10 +66,12 @@ function sendOne(state: CoreState, leading: MasterState, follower: Follower): vo
     prevTerm: log.termOf(from - 1),
     lastVersion: to,
     commit,
+    final,
     terms: termRuns(state, from, to),
     configs: state.configs.filter(({ version }) => version >= from && version <= to),
   });
   follower.commitSent = commit;
+  follower.finalSent = final;
   follower.sent(to, bytes);
 }
 
@@ -89,16 +95,21 @@ export function sendHeartbeats(state: CoreState, leading: MasterState): void {
     kind: 'heartbeat',
     ...envelope(state, ARBITRATOR),
     commit: state.commit,
+    final: state.final,
+    wanted: state.wanted,
     sentVersion: 0,
   });
 }
 
 function sendHeartbeat(state: CoreState, follower: Follower): void {
   follower.commitSent = state.commit;
+  follower.finalSent = state.final;
   state.draft.messages.push({
     kind: 'heartbeat',
     ...envelope(state, follower.id),
     commit: state.commit,
+    final: state.final,
+    wanted: state.wanted,
     sentVersion: follower.progress === 'stream' ? follower.next - 1 : follower.matched,
   });
 }

@@ -20,7 +20,6 @@ import { firstTermOfNextEpoch } from './epoch.ts';
 import { Follower } from './follower.ts';
 import {
   currentConfig,
-  hasReachedFloor,
   isAlone,
   otherReplicas,
   type CoreState,
@@ -60,15 +59,14 @@ export function becomeSlave(state: CoreState, term: number, master: ReplicaId): 
 
 /**
  * Whether this replica campaigns without being asked: a voter does; and who wrote that its only vote is another's now, and
- * does not know whether that one has heard of it. One that began anew and has not got back what it had does not.
+ * does not know whether that one has heard of it.
  */
 export function mayCampaign(state: CoreState): boolean {
-  const { configs, settings, commit } = state;
-  if (!hasReachedFloor(state)) return false;
+  const { configs, settings, final } = state;
   const { version, config } = configs.at(-1)!;
   if (config.voters.includes(settings.id)) return true;
   const before = configs.at(-2)?.config.voters;
-  return version > commit && before?.length === 1 && before[0] === settings.id;
+  return version > final && before?.length === 1 && before[0] === settings.id;
 }
 
 /** Asks around whether an election would be won, without disturbing anybody. */
@@ -185,7 +183,7 @@ function follow(state: CoreState, master: ReplicaId): void {
   state.master = master;
   state.matched = 0;
   state.isCaughtUp = false;
-  state.hasContradicted = false;
+  state.knownCommit = state.commit;
   resetElection(state, state.settings.electionTicks, state.settings.electionTicks);
 }
 

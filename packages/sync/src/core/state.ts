@@ -2,7 +2,7 @@
  * The state of one replica's core, and the output that a step is building. Functions in the other files of
  * this folder work on it; `roles.ts` alone changes `role`, `term`, `votedFor` and `master`.
  *
- * Invariants: commit ≤ persisted ≤ log.lastVersion on a voter that ever matched; commit and term never fall;
+ * Invariants: final ≤ commit ≤ persisted ≤ log.lastVersion on a voter that ever matched; final and term never fall;
  * `configs` is ascending by version, its first is in force where the log begins.
  */
 import type { Message } from '../messages/message.ts';
@@ -91,15 +91,22 @@ export interface CoreState {
   savedVote: ReplicaId;
   master: ReplicaId;
   configs: ConfigAt[];
+  /** Held by a majority, perhaps in page caches only: a power cut of several hosts can take it back. */
   commit: number;
+  /** Synced by a majority and here: never cut. */
+  final: number;
   persisted: number;
+  /** On this disk up to here. */
+  synced: number;
+  /** Some replica waits for this version to become final, so every replica syncs up to it without waiting for its timer. */
+  wanted: number;
   appliable: number;
   /** Slave: equal to the present master's log up to here. */
   matched: number;
-  /** Slave: the highest commit heard of. */
+  /** Slave: the highest commit heard of from the present master. */
   knownCommit: number;
-  /** Slave: where it last had copied all that was committed without it. */
-  caughtUpAt: number;
+  /** Slave: the highest final version heard of. */
+  knownFinal: number;
   /** Slave: has once in this term held all that the master said was committed. */
   isCaughtUp: boolean;
   /** Ticks since the master was heard, or since the campaign began. */
@@ -112,12 +119,6 @@ export interface CoreState {
   electionBase: number;
   electionSpread: number;
   votes: Map<ReplicaId, boolean>;
-  /** See `CoreStart.voteFloor`. */
-  readonly voteFloor: number;
-  /** The master of this term lacks what is committed here: its files are to take the place of everything. */
-  contradictedIn: number;
-  /** It has been told so since its last heartbeat. */
-  hasContradicted: boolean;
   isTransferCampaign: boolean;
   /** Has left an election to one that has more, since it last followed somebody. */
   hasGivenWay: boolean;
@@ -161,11 +162,14 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
     master: NOBODY,
     configs: [...start.configs],
     commit: start.commit,
+    final: start.commit,
     persisted: start.log.lastVersion,
+    synced: start.log.lastVersion,
+    wanted: 0,
     appliable: start.commit,
     matched: 0,
     knownCommit: start.commit,
-    caughtUpAt: 0,
+    knownFinal: start.commit,
     isCaughtUp: false,
     electionElapsed: 0,
     unheardTicks: 0,
@@ -173,9 +177,6 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
     electionBase: leadsNow ? FIRST_MASTER_TICKS : electionTicks,
     electionSpread: leadsNow ? 0 : electionTicks,
     votes: new Map(),
-    voteFloor: start.voteFloor ?? 0,
-    contradictedIn: 0,
-    hasContradicted: false,
     isTransferCampaign: false,
     hasGivenWay: false,
     voteInSync: undefined,
@@ -190,22 +191,10 @@ export function currentConfig(state: CoreState): Config {
   return state.configs.at(-1)!.config;
 }
 
-/** Whether a log that ends in `lastTerm` surely has what the copy had in whose place this one began: see `CoreStart.voteFloor`. */
-export function reachesFloor({ voteFloor }: CoreState, lastTerm: number): boolean {
-  return lastTerm >= voteFloor;
-}
-
-/** Whether the own log does. */
-export function hasReachedFloor(state: CoreState): boolean {
-  const { log } = state;
-  return reachesFloor(state, log.termOf(log.lastVersion));
-}
-
 /** Nobody else takes part: no messages, no elections, no waiting. */
 export function isAlone(state: CoreState): boolean {
   const { learners, standby } = currentConfig(state);
-  const isOnly = isOnlyVoter(state) && learners.length === 0 && standby === undefined;
-  return isOnly && hasReachedFloor(state); // files that it begins anew with may be of a time when it was alone
+  return isOnlyVoter(state) && learners.length === 0 && standby === undefined;
 }
 
 /** Whether this replica alone decides who leads and what is committed. */

@@ -5,7 +5,7 @@
  * from it in line, in one order: in-sync set, commit, changes, handover, sends.
  */
 import { assert } from '@tdnode/common';
-import { NOTHING_EQUAL, type AppendAck } from '../messages/append-ack.ts';
+import type { AppendAck } from '../messages/append-ack.ts';
 import type { HeartbeatAck } from '../messages/heartbeat-ack.ts';
 import { electorate, holders } from './config.ts';
 import { settleChange, settleTransfer, tickChange } from './change.ts';
@@ -13,7 +13,7 @@ import { advanceCommit, commitAlone, isAnswering, neededHolders } from './commit
 import type { Follower } from './follower.ts';
 import { askArbitrator, onArbitratorSays, settleInSync } from './in-sync.ts';
 import { majority } from './quorum.ts';
-import { askForFiles, sendAll, sendAppends, sendHeartbeats } from './replicate.ts';
+import { sendAll, sendAppends, sendHeartbeats, wantFinal } from './replicate.ts';
 import { adoptConfig, becomeUnsynced } from './roles.ts';
 import { currentConfig, isAlone, isOnlyVoter, type CoreState, type MasterState } from './state.ts';
 import { ARBITRATOR, NOBODY, type ConfigAt, type ReplicaId } from './types.ts';
@@ -28,6 +28,7 @@ export function beginMastership(state: CoreState, leading: MasterState): void {
     settle(state, leading);
   } else {
     leading.isWriting = true;
+    state.wanted = leading.termStart; // flushes and changes of members wait for it
     (state.draft.write ??= []).push({ kind: 'noop' });
   }
 }
@@ -86,6 +87,7 @@ export function onAppendAck(state: CoreState, leading: MasterState, message: App
   follower.heard();
   if (message.isRefused) onRefusal(state, follower, message);
   else follower.accepted(Math.min(message.version, state.log.lastVersion), state.log.firstVersion);
+  follower.hasSynced(message.syncedVersion);
   settle(state, leading);
   if (leading.transferTo === follower.id) settleTransfer(state, leading);
 }
@@ -100,10 +102,6 @@ function onRefusal(state: CoreState, follower: Follower, message: AppendAck): vo
     return;
   }
   if (message.version !== follower.next - 1) return;
-  if (message.hintVersion === NOTHING_EQUAL) {
-    askForFiles(state, follower);
-    return;
-  }
   let version = Math.min(message.hintVersion, log.lastVersion, message.version - 1);
   while (version >= log.firstVersion && log.termOf(version) > message.hintTerm) version--;
   follower.becomeProbe(Math.max(1, version + 1));
@@ -128,10 +126,12 @@ export function onHeartbeatAck(
     follower.isProbeSent = false;
   } else if (follower.progress === 'stream') {
     follower.accepted(Math.min(message.persistedVersion, log.lastVersion), log.firstVersion);
+    follower.hasSynced(message.syncedVersion);
     // It was sent more before this heartbeat than it has accepted: something was lost on the way, or it was
     // restarted and has not compared its log with ours since.
     if (message.lastVersion < message.sentVersion) follower.becomeProbe();
   }
+  wantFinal(state, leading, message.wanted);
   settle(state, leading);
   if (leading.transferTo === follower.id) settleTransfer(state, leading);
 }

@@ -6,7 +6,6 @@
  */
 import { assert } from '@tdnode/common';
 import type { Append } from '../messages/append.ts';
-import { NOTHING_EQUAL } from '../messages/append-ack.ts';
 import type { Heartbeat } from '../messages/heartbeat.ts';
 import { adoptConfig, becomeSlave } from './roles.ts';
 import { envelope, type CoreState } from './state.ts';
@@ -15,17 +14,14 @@ import { NOBODY, NO_IN_SYNC, type ConfigAt } from './types.ts';
 /** The master's entries, or a question whether the logs agree at `prevVersion`. */
 export function onAppend(state: CoreState, message: Append): void {
   becomeSlave(state, message.term, message.from);
-  const { log, commit } = state;
-  if (contradictsCommit(state, message)) {
-    state.contradictedIn = state.term;
-    // A master of an earlier release does not know this answer, and tries again at once.
-    if (!state.hasContradicted) answerRefused(state, message, NOTHING_EQUAL, 0);
-    state.hasContradicted = true;
+  const { log, final } = state;
+  if (contradictsFinal(state, message)) {
+    state.draft.superseded = `the vgroup went on without version ${final}, which is in files here`;
     return;
   }
-  // What is committed is equal everywhere: only what lies above needs a look.
-  const base = Math.max(message.prevVersion, commit);
-  if (message.prevVersion > commit && !matches(state, message)) {
+  // What is final is equal everywhere: only what lies above needs a look.
+  const base = Math.max(message.prevVersion, final);
+  if (message.prevVersion > final && !matches(state, message)) {
     refuse(state, message);
     return;
   }
@@ -33,28 +29,25 @@ export function onAppend(state: CoreState, message: Append): void {
   if (from <= message.lastVersion) {
     if (from <= log.lastVersion) truncate(state, from - 1);
     state.draft.append = { from, to: message.lastVersion };
-    if (from <= message.commit && message.commit <= message.lastVersion)
-      state.caughtUpAt = message.commit;
     takeConfigs(state, message.configs, from);
   }
-  // What is committed here counts only as far as the master has shown that it has it too.
+  // What is final here counts only as far as the master has shown that it has it too.
   state.matched = Math.max(state.matched, message.lastVersion);
-  state.knownCommit = Math.max(state.knownCommit, message.commit);
-  followCommit(state);
+  hearMarks(state, message);
   if (from > message.lastVersion) acknowledge(state);
 }
 
 /**
- * Whether the master has something else where this log is committed: a power cut took more from the others than they knew,
- * and they went on. One look is enough, at the last committed entry that the master shows: equal there, equal up to there. Where the own
- * log begins later, a term tells that is higher than the committed one's: terms never fall in a log.
+ * Whether the master has something else where this log is final. That happens only with files of release 0.1.0, which flushed
+ * entries that a power cut could still take from the others. One look is enough, at the last final entry that the master shows.
+ * Where the own log begins later, a higher term tells: terms never fall in a log.
  */
-function contradictsCommit({ log, commit }: CoreState, message: Append): boolean {
+function contradictsFinal({ log, final }: CoreState, message: Append): boolean {
   const { prevVersion, prevTerm, lastVersion, terms } = message;
-  if (prevVersion > commit) return false;
-  const term = terms.findLast(({ version }) => version <= commit)?.term ?? prevTerm;
-  const version = Math.min(lastVersion, commit);
-  return version >= log.firstVersion - 1 ? term !== log.termOf(version) : term > log.termOf(commit);
+  if (prevVersion > final) return false;
+  const term = terms.findLast(({ version }) => version <= final)?.term ?? prevTerm;
+  const version = Math.min(lastVersion, final);
+  return version >= log.firstVersion - 1 ? term !== log.termOf(version) : term > log.termOf(final);
 }
 
 function matches({ log }: CoreState, { prevVersion, prevTerm }: Append): boolean {
@@ -74,31 +67,27 @@ function firstNew({ log }: CoreState, { lastVersion, terms }: Append, from: numb
 
 /** Where the master may look next: nothing of ours above it can be equal to its log. */
 function refuse(state: CoreState, message: Append): void {
-  const { log, commit } = state;
+  const { log, final } = state;
   let hintVersion = Math.min(message.prevVersion, log.lastVersion);
-  while (hintVersion > commit && log.termOf(hintVersion) > message.prevTerm) hintVersion--;
-  answerRefused(state, message, hintVersion, log.termOf(hintVersion));
-}
-
-function answerRefused(
-  state: CoreState,
-  message: Append,
-  hintVersion: number,
-  hintTerm: number,
-): void {
+  while (hintVersion > final && log.termOf(hintVersion) > message.prevTerm) hintVersion--;
   state.draft.messages.push({
     kind: 'appendAck',
     ...envelope(state, message.from),
     version: message.prevVersion,
+    syncedVersion: 0,
     isRefused: true,
     hintVersion,
-    hintTerm,
+    hintTerm: log.termOf(hintVersion),
   });
 }
 
 function truncate(state: CoreState, version: number): void {
-  assert(version >= state.commit, 'what is committed is never cut');
+  assert(version >= state.final, 'what is final is never cut');
   state.draft.truncateAfter = version;
+  state.commit = Math.min(state.commit, version);
+  state.knownCommit = Math.min(state.knownCommit, version);
+  state.synced = Math.min(state.synced, version);
+  state.wanted = Math.min(state.wanted, version);
   state.persisted = Math.min(state.persisted, version);
   state.appliable = Math.min(state.appliable, version);
   state.matched = Math.min(state.matched, version);
@@ -120,10 +109,20 @@ function dropConfigs(state: CoreState, version: number): void {
   adoptConfig(state);
 }
 
-/** A slave's commit: what the master committed, as far as it is matched and durable here. */
+function hearMarks(state: CoreState, { commit, final }: Append | Heartbeat): void {
+  state.knownCommit = Math.max(state.knownCommit, commit);
+  state.knownFinal = Math.max(state.knownFinal, final);
+  followCommit(state);
+}
+
+/** A slave's marks: the master's, as far as its log is matched and held, or synced, here. */
 export function followCommit(state: CoreState): void {
   const reach = Math.min(state.matched, state.persisted);
   state.commit = Math.max(state.commit, Math.min(state.knownCommit, reach));
+  state.final = Math.max(
+    state.final,
+    Math.min(state.knownFinal, state.commit, reach, state.synced),
+  );
   state.appliable = Math.max(state.appliable, state.commit);
   if (reach >= state.knownCommit) state.isCaughtUp = true;
 }
@@ -134,6 +133,7 @@ export function acknowledge(state: CoreState): void {
     kind: 'appendAck',
     ...envelope(state, state.master),
     version: Math.min(state.persisted, state.matched),
+    syncedVersion: Math.min(state.synced, state.matched),
     isRefused: false,
     hintVersion: 0,
     hintTerm: 0,
@@ -143,15 +143,16 @@ export function acknowledge(state: CoreState): void {
 /** The master is there. */
 export function onHeartbeat(state: CoreState, message: Heartbeat): void {
   becomeSlave(state, message.term, message.from);
-  state.hasContradicted = false;
-  state.knownCommit = Math.max(state.knownCommit, message.commit);
-  followCommit(state);
+  state.wanted = Math.max(state.wanted, message.wanted);
+  hearMarks(state, message);
   state.draft.messages.push({
     kind: 'heartbeatAck',
     ...envelope(state, message.from),
     lastVersion: state.matched,
     persistedVersion: Math.min(state.persisted, state.matched),
+    syncedVersion: Math.min(state.synced, state.matched),
     sentVersion: message.sentVersion,
+    wanted: Math.min(state.wanted, state.matched),
     inSync: NO_IN_SYNC,
   });
 }
@@ -176,12 +177,15 @@ export function onFilesInstalled(
   { version, config }: { readonly version: number; readonly config: ConfigAt },
 ): void {
   assert(state.leading === undefined, 'a master needs no files');
-  assert(version >= state.commit, 'files never take a replica back');
+  assert(version >= state.final, 'files never take a replica back');
   state.commit = version;
+  state.final = version;
+  state.synced = version;
   state.persisted = version;
   state.appliable = version;
   state.matched = 0; // the files may be an earlier master's: the present one shows first that it has the same there
   state.knownCommit = Math.max(state.knownCommit, version);
+  state.knownFinal = Math.max(state.knownFinal, version);
   state.configs = [config];
   adoptConfig(state);
 }

@@ -36,9 +36,17 @@ export type Input =
     }
   /**
    * The log holds everything up to `version` as durably as the database asks for (walLevel, fsync); `term`
-   * is that entry's, so that news of an entry cut meanwhile is recognised.
+   * is that entry's, so that news of an entry cut meanwhile is recognised. `synced`: how much of that is on the disk; left
+   * out: all of it.
    */
-  | { readonly kind: 'persisted'; readonly version: number; readonly term: number }
+  | {
+      readonly kind: 'persisted';
+      readonly version: number;
+      readonly term: number;
+      readonly synced?: number;
+    }
+  /** Somebody here waits for `version` to become final: `core.wanted` rises, here and on the other replicas. */
+  | { readonly kind: 'wantFinal'; readonly version: number }
   /** What the last Output.append asked for could not be written; the log is as LogView says. */
   | { readonly kind: 'appendFailed' }
   /** The connection to `peer` broke. A hint that makes fail-over fast; never needed for safety. */
@@ -81,7 +89,8 @@ export interface AppendOrder {
  * 5. `write`: put these entries into the log under `core.term`, then step `appended`. If the log refuses, try
  *    again while `term` stays and this replica is master: until then nothing of this term commits.
  * 6. `files`: begin to send files to these followers; step `filesSent` at the end. Each is asked once.
- * 7. Apply up to `appliable`; answer clients up to `acknowledged`; let versions up to `commit` go into files.
+ * 7. Apply up to `appliable`; answer clients up to `acknowledged`; let versions up to `core.final` go into files.
+ * 8. Begin to sync the log if that lacks something up to `core.wanted`.
  *
  * `superseded`, if it is there, comes before all of these, and is the end: the replica takes no further step.
  *
@@ -91,7 +100,7 @@ export interface AppendOrder {
  */
 export interface Output {
   /**
-   * Why this copy is none of the group's any more: the group went on in another epoch. It has to be set aside, and this host
+   * Why this copy is none of the group's any more: the group went on in another epoch, or without its files. It has to be set aside, and this host
    * needs a new one.
    */
   readonly superseded?: string;
@@ -109,6 +118,6 @@ export interface Output {
   readonly acknowledged: number;
   /** Versions up to this one may be applied, and read. Never falls but with `truncateAfter`. */
   readonly appliable: number;
-  /** Versions up to this one are the group's for ever and may go into files. Never falls. */
+  /** Versions up to this one are held by a majority. Never falls but with `truncateAfter`, after a power cut of several hosts. */
   readonly commit: number;
 }

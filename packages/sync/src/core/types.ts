@@ -131,12 +131,6 @@ export interface CoreStart {
   readonly configs: readonly ConfigAt[];
   /** A version known to be committed (what is in files); the log has it or begins right after it. */
   readonly commit: number;
-  /**
-   * This copy began anew, from a master's files, in the place of one that the group had gone on without, and that may have acknowledged
-   * what others need. Logs whose last entry is of this term or a later one have all of that: it votes for no other, and does not
-   * campaign before its own is one of them. Left out: 0.
-   */
-  readonly voteFloor?: number;
   /** An operator's order: the master is gone for good, what is here is the truth from now on. See `epoch.ts`. */
   readonly takesOver?: boolean;
 }

@@ -4,15 +4,14 @@ import type { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 
 /** An applier over a log that is cut, and how often its machine was told to forget. */
-function newApplier(versions: { readonly filesVersion: number; readonly savedVersion?: number }): {
+function newApplier(versions: { readonly filesVersion: number }): {
   applier: Applier;
-  forgotten: (readonly [toVersion: number, logEnd: number])[];
+  forgotten: number[];
 } {
-  const forgotten: (readonly [number, number])[] = [];
+  const forgotten: number[] = [];
   const machine = {
     ...versions,
-    rollback: (toVersion: number, _: unknown, logEnd: number) =>
-      void forgotten.push([toVersion, logEnd]),
+    rollback: (toVersion: number) => void forgotten.push(toVersion),
   };
   const log = { read: () => [] };
   return {
@@ -31,13 +30,6 @@ test('a cut below what is applied takes it back to there', () => {
   const { applier, forgotten } = newApplier({ filesVersion: 3 });
   applier.applied = 9;
   applier.cutAfter(4);
-  expect(forgotten).toEqual([[4, 4]]);
+  expect(forgotten).toEqual([4]);
   expect(applier.applied).toBe(4);
-});
-
-test('a cut below files that were written before the others has them forget, and applies nothing new', () => {
-  const { applier, forgotten } = newApplier({ filesVersion: 3, savedVersion: 6 });
-  applier.cutAfter(4);
-  expect(forgotten).toEqual([[3, 4]]);
-  expect(applier.applied).toBe(3);
 });

@@ -39,12 +39,10 @@ export class Applier {
 
   /** The log was cut after `version`: what the machine has above it never happened. */
   cutAfter(version: number): void {
-    const { filesVersion, savedVersion = filesVersion } = this.#machine;
-    if (Math.max(this.applied, savedVersion) <= version) return;
-    const toVersion = Math.min(this.applied, version);
-    const records = ownless(this.#log.read(filesVersion + 1, toVersion));
-    this.#machine.rollback(toVersion, records, version);
-    this.applied = toVersion;
+    if (this.applied <= version) return;
+    const records = ownless(this.#log.read(this.#machine.filesVersion + 1, version));
+    this.#machine.rollback(version, records);
+    this.applied = version;
   }
 }
 

@@ -12,8 +12,6 @@ export interface ReplicaSummary {
   readonly config: Config;
   /** The newest version that is here. */
   readonly lastVersion: number;
-  /** Whether it began anew in the place of another copy, and has not got back what that one had: see `CoreStart.voteFloor`. */
-  readonly lacksPast: boolean;
 }
 
 /** Reads `folder`; undefined: no replica was ever there, a vnode alone perhaps. Throws CorruptionError. */
@@ -22,12 +20,11 @@ export function inspectReplica(fs: FileSystem, folder: string): ReplicaSummary |
   if (state === undefined) return undefined;
   const anchor = state.anchors.at(-1)!;
   let { config } = anchor.config;
-  let { version: lastVersion, term: lastTerm } = anchor;
-  visitSound(fs, `${folder}/wal`, ({ version, term, type, payload }) => {
+  let lastVersion = anchor.version;
+  visitSound(fs, `${folder}/wal`, ({ version, type, payload }) => {
     if (version <= anchor.version) return;
     lastVersion = version;
-    lastTerm = term;
     if (type === OwnRecordType.config) config = decodeConfig(new ByteReader(payload));
   });
-  return { config, lastVersion, lacksPast: lastTerm < state.voteFloor };
+  return { config, lastVersion };
 }

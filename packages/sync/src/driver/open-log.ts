@@ -37,21 +37,19 @@ export interface OpenLog {
   readonly id: ReplicaId;
   /** The members when the group was made; counts only the first time. */
   readonly config: Config;
-  readonly machine: Pick<StateMachine, 'filesVersion' | 'savedVersion'>;
+  readonly machine: Pick<StateMachine, 'filesVersion'>;
 }
 
 /** What was opened. */
 export interface OpenedLog {
   readonly state: ReplicaState;
   readonly log: ReplicaLog;
-  /** Known to be committed: what files hold, and what was saved before them, as far as the log has it. */
-  readonly commit: number;
 }
 
 /** See the head of this file. Throws CorruptionError. */
 export function openLog(options: OpenLog): OpenedLog {
   const { fs, folder, clock, logger, segmentBytes, machine } = options;
-  const { filesVersion, savedVersion = filesVersion } = machine;
+  const { filesVersion } = machine;
   // What is read has to be on the disk: the process before may have been killed between a new name and its sync.
   fs.syncFolder(folder);
   const found = ownState(options, loadState(fs, folder) ?? firstState(options));
@@ -76,8 +74,7 @@ export function openLog(options: OpenLog): OpenedLog {
   try {
     if (noted !== undefined && contradicts(log, noted)) log.reset(filesVersion);
     const base = state.anchors.find(({ version }) => version >= log.firstVersion - 1) ?? anchor;
-    const commit = Math.max(filesVersion, Math.min(savedVersion, log.lastVersion));
-    return { state, log: new ReplicaLog(log, base), commit };
+    return { state, log: new ReplicaLog(log, base) };
   } catch (error) {
     log.close();
     throw error;
@@ -90,7 +87,6 @@ function firstState({ id, config }: OpenLog): ReplicaState {
     owner: id,
     hardState: { term: 0, votedFor: NOBODY },
     anchors: [{ version: 0, term: 0, config: { version: 0, config } }],
-    voteFloor: 0,
   };
 }
 

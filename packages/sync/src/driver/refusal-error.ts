@@ -1,7 +1,6 @@
 /** Refusals of the core as the errors that clients know. */
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
 import type { Refusal, RefusalReason } from '../core/types.ts';
-import type { Successor } from './found-replica.ts';
 
 const ERRORS: Readonly<Record<RefusalReason, readonly [number, string]>> = {
   notMaster: [ErrorCode.RPC_REDIRECT, 'this replica is not the master'],
@@ -32,14 +31,10 @@ export function deposedError(): TaosError {
   });
 }
 
-/** The end of a replica whose copy is none of the group's any more: `Output.superseded`, or `Core.isContradicted`. */
+/** The end of a replica whose copy is none of the group's any more: see `Output.superseded`. */
 export class SupersededError extends TaosError {
-  /** What takes its seat; left out: the group has a new epoch, and no seat for it. */
-  readonly successor: Successor | undefined;
-
-  constructor(detail: string, successor?: Successor) {
+  constructor(detail: string) {
     super(ErrorCode.TDB_FILE_CORRUPTED, undefined, { detail });
-    this.successor = successor;
   }
 }
 

@@ -16,14 +16,15 @@ export type Core = Pick<
   | 'term'
   | 'master'
   | 'commit'
+  | 'final'
+  | 'synced'
+  | 'wanted'
   | 'config'
   | 'configAt'
   | 'wantsFiles'
-  | 'isContradicted'
   | 'isAlone'
   | 'isReadable'
   | 'keepLogFrom'
-  | 'neverForgotten'
   | 'peers'
 >;
 

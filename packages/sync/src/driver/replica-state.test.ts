@@ -9,7 +9,6 @@ const config = { version: 0, config: { voters: [1, 2], learners: [], arbitrator:
 const example: ReplicaState = {
   owner: 65_538,
   hardState: { term: 7, votedFor: 2 },
-  voteFloor: 0,
   anchors: [{ version: 5, term: 3, config }],
 };
 

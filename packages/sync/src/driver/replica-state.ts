@@ -25,8 +25,6 @@ export interface ReplicaState {
   readonly hardState: HardState;
   /** Never empty. */
   readonly anchors: readonly Anchor[];
-  /** See `CoreStart.voteFloor`; 0: there is none. */
-  readonly voteFloor: number;
 }
 
 /** Name of the file in the replica's folder. */
@@ -34,7 +32,7 @@ export const STATE_FILE = 'replica';
 
 const MAGIC = 0x52_44_4e_54;
 const FORMAT_VERSION = 2;
-/** The same with a vote floor, which a program that does not know it must not ignore. */
+/** The same with one more field at the end, a term that release 0.1.0 needed after a power cut. Read only; the field is ignored. */
 const FLOOR_FORMAT_VERSION = 3;
 /** One copy a file, replaced by another file; the checksum begins later. Read only. */
 const OLD_FORMAT_VERSION = 1;
@@ -136,15 +134,14 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
   const sequence = isOld ? 0 : reader.f64();
   const hardState = { term: reader.f64(), votedFor: reader.i32() };
   const anchors = Array.from({ length: reader.u8() }, () => readAnchor(reader));
-  const voteFloor = format === FLOOR_FORMAT_VERSION ? reader.f64() : 0;
   if (reader.error !== undefined || anchors.length === 0)
     return new CorruptionError(path, at + reader.offset, reader.error ?? 'no snapshot metadata');
-  return { state: { owner, hardState, anchors, voteFloor }, sequence, at };
+  return { state: { owner, hardState, anchors }, sequence, at };
 }
 
 /** One copy, filled up with zeros. */
 export function encodeState(
-  { owner, hardState, anchors, voteFloor }: ReplicaState,
+  { owner, hardState, anchors }: ReplicaState,
   sequence: number,
 ): Uint8Array {
   const body = new ByteWriter(COPY_BYTES);
@@ -154,12 +151,11 @@ export function encodeState(
   body.i32(hardState.votedFor);
   body.u8(anchors.length);
   for (const anchor of anchors) writeAnchor(body, anchor);
-  if (voteFloor > 0) body.f64(voteFloor);
   const copy = new Uint8Array(COPY_BYTES);
   copy.set(body.view(), CHECKED_OFFSET);
   const head = new ByteWriter(CHECKED_OFFSET);
   head.u32(MAGIC);
-  head.u32(voteFloor > 0 ? FLOOR_FORMAT_VERSION : FORMAT_VERSION);
+  head.u32(FORMAT_VERSION);
   head.u32(crc32(copy.subarray(CHECKED_OFFSET)));
   copy.set(head.view());
   return copy;

@@ -211,6 +211,7 @@ test('who was master answers no reads as a slave while it shows what the vgroup 
     prevTerm: old.replica.termOf(commit),
     lastVersion: commit,
     commit,
+    final: 0,
     terms: [],
     configs: [],
   } as const;
@@ -282,7 +283,7 @@ test('walLevel 1: what a slave has taken is to be synced, though the master is g
   expect([slave.machine.applied, slave.machine.told]).toEqual([[], 1]);
 });
 
-test('walLevel 1: who copied what clients were answered for long ago has it on the disk before it says so', () => {
+test('walLevel 1: a write is committed without a sync, and final once a majority has synced it, whoever asks', () => {
   const config = { voters: [1, 2, 3], learners: [], arbitrator: false };
   const hosts = [1, 2, 3].map((id) => new Host(id, { config, quorum: 2, durability: 'written' }));
   const [master, , late] = hosts as [Host, Host, Host];
@@ -294,21 +295,24 @@ test('walLevel 1: who copied what clients were answered for long ago has it on t
   late.fs.onOperation = (operation) => {
     if (operation === 'sync') syncs.push(operation);
   };
+  master.replica.tick(); // its first heartbeat asks for the sync of the term's first entry
+  talk(hosts);
+  syncs.length = 0;
   master.write(7);
   talk(hosts);
   expect(late.replica.lastVersion).toBe(master.replica.lastVersion);
   expect(syncs).toEqual([]);
-  // Two go on without the third, as long as its connection is cut.
-  master.write(8);
-  master.sent.splice(0, Infinity, ...master.sent.filter(({ to }) => to !== 3));
-  talk(hosts);
-  expect(master.machine.acknowledged).toBe(master.replica.lastVersion);
-  master.replica.peerLost(3);
-  for (let i = 0; i < 10; i++) {
+  const { lastVersion } = master.replica;
+  expect(master.machine.acknowledged).toBe(lastVersion);
+  master.replica.sync();
+  master.replica.persist();
+  expect(master.replica.finalVersion).toBe(lastVersion - 1);
+  late.replica.requestFinal(lastVersion);
+  for (let i = 0; i < 3; i++) {
     master.replica.tick();
     talk(hosts);
   }
-  expect(late.replica.lastVersion).toBe(master.replica.lastVersion);
+  expect(hosts.map(({ replica }) => replica.finalVersion)).toEqual(hosts.map(() => lastVersion));
   expect(syncs).toEqual(['sync']);
 });
 

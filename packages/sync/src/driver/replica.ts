@@ -28,7 +28,6 @@ import { replicasOn } from './replicas-on.ts';
 import type { Anchor } from './replica-state.ts';
 import { StableState } from './stable-state.ts';
 import type { StagedFile } from './state-machine.ts';
-import { endIfContradicted, wantsFiles } from './successor.ts';
 import { TickClock } from './tick-clock.ts';
 import { endTakeOver, isTakeOverOrdered } from './take-over.ts';
 
@@ -63,7 +62,7 @@ export class Replica {
   }
 
   private constructor(services: ReplicaServices, wanted: ReplicaOptions) {
-    const { state, log, commit } = openLog({ ...services, ...wanted });
+    const { state, log } = openLog({ ...services, ...wanted });
     const options = { ...wanted, id: state.owner };
     this.#services = services;
     this.#options = options;
@@ -78,6 +77,7 @@ export class Replica {
     this.#applier = new Applier(services.machine, log);
     this.#promises = new Promises(log.lastVersion);
     const takesOver = isTakeOverOrdered(services.fs, options.folder);
+    const commit = services.machine.filesVersion;
     const start = { log, configs: log.configs(), commit, takesOver, ...state };
     this.#core = services.createCore?.(start, options) ?? new ReplicaCore(start, options);
     this.#restore = new Restore({
@@ -86,7 +86,7 @@ export class Replica {
       ...options,
       send: (to, parts, lane) => services.send(dnodeOf(to), parts, lane),
       term: () => this.#core.term,
-      wants: (anchor, offeredIn) => wantsFiles(this.#core, anchor, offeredIn),
+      wants: ({ version, term }) => this.#core.wantsFiles(version, term),
       install: (files, anchor) => this.#install(files, anchor),
       damaged: () => this.#step({ kind: 'transfer', to: bestSlave(this.#core) }),
       sent: (to, version) => this.#step({ kind: 'filesSent', to, version }),
@@ -126,7 +126,7 @@ export class Replica {
     return this.#core.master;
   }
 
-  /** Versions up to this one are the group's for ever. */
+  /** Versions up to this one are held by a majority. */
   get commit(): number {
     return this.#core.commit;
   }
@@ -151,9 +151,23 @@ export class Replica {
     return this.#log.log.failure;
   }
 
-  /** Nobody undoes versions up to this one: they may go into files. */
+  /** Versions up to this one are synced by a majority: nobody undoes them. */
   get finalVersion(): number {
-    return this.isAlone ? Infinity : this.#core.commit;
+    return this.#core.final;
+  }
+
+  /** Versions up to this one may go into files. The files of a group of one can contradict nobody, so it does not wait for its log. */
+  get flushLimit(): number {
+    return this.isAlone ? Infinity : this.#core.final;
+  }
+
+  /** Has all replicas sync up to `version` now, not when their timers say so. `finalVersion` follows at a later `persist`. */
+  requestFinal(version: number): void {
+    if (version <= Math.max(this.#core.final, this.#core.wanted)) return;
+    this.#guard(() => {
+      this.#step({ kind: 'wantFinal', version });
+      this.#syncWanted();
+    });
   }
 
   /** Versions up to this one are in the machine. */
@@ -279,7 +293,10 @@ export class Replica {
   /** Changes the members; undefined: under way, and done when `config` says so and it is committed. */
   change(change: ConfigChange): Refusal | undefined {
     // Others are going to rely on it: where the disk has no room for that, nothing begins.
-    if (this.isAlone) this.#stable.saveHardState({ term: this.term, votedFor: this.#options.id });
+    if (this.isAlone) {
+      this.#stable.saveHardState({ term: this.term, votedFor: this.#options.id });
+      this.#guard(() => this.sync()); // its files may be ahead of its log's last sync
+    }
     return this.#ask({ kind: 'change', change });
   }
 
@@ -288,13 +305,9 @@ export class Replica {
     return this.#ask({ kind: 'transfer', to });
   }
 
-  /**
-   * To be called before files that hold everything up to `version` become the machine's. A log that others have too has
-   * it on the disk afterwards; that of a group of one may end before the files. Throws what the disk throws.
-   */
+  /** To be called before files that hold everything up to `version` become the machine's. Throws what the disk throws. */
   noteFiles(version: number): void {
-    assert(version <= this.finalVersion, 'only what is final goes into files');
-    if (!this.isAlone && this.#log.log.syncedVersion < version) this.sync();
+    assert(version <= this.flushLimit, 'only what is final goes into files');
     this.#stable.filesWillEnd(this.#anchorOf(version), this.#services.machine.filesVersion);
   }
 
@@ -393,7 +406,6 @@ export class Replica {
     for (const message of output.messages) this.#send(message);
     if (output.write !== undefined)
       this.#noteOwn(this.#own.write({ entries: output.write, term: output.term }));
-    if (output.files !== undefined) this.sync(); // some give up a copy of their own for them
     for (const to of output.files ?? []) this.#restore.offer(to);
     this.#applier.apply(output.appliable);
     this.#report(output);
@@ -437,17 +449,34 @@ export class Replica {
   }
 
   #persist(mayBeLater = false): void {
-    if (mayBeLater && this.#options.durability === 'synced') return this.#holding.later();
-    this.#holding.now(() => {
-      const isKept = this.#core.neverForgotten <= this.#log.log.syncedVersion;
-      if (this.#options.durability === 'written' && isKept) this.#services.machine.unsynced?.();
-      else this.sync();
-    });
+    if (mayBeLater && this.#options.durability === 'synced') this.#holding.later();
+    else this.#holding.now(() => this.#secure());
+    this.#syncWanted();
+    const { syncedVersion } = this.#log.log;
+    if (syncedVersion <= this.#core.synced) return;
+    this.#noteHeld(syncedVersion);
+    if (this.#holding.isDue) this.#persist(mayBeLater); // a change of members had waited for it
+  }
+
+  /** A config entry counts as held only on the disk, whatever the database thinks of its rows: it says who decides. */
+  #secure(): void {
+    const hasConfigOnDisk = this.#core.config.version <= this.#log.log.syncedVersion;
+    if (this.#options.durability === 'written' && hasConfigOnDisk)
+      this.#services.machine.unsynced?.();
+    else this.sync();
+  }
+
+  /** Begins the sync that some replica waits for; `ReplicaServices.onSynced` follows. */
+  #syncWanted(): void {
+    const { log } = this.#log;
+    const wanted = Math.min(this.#core.wanted, log.lastVersion);
+    if (Math.max(log.syncedVersion, this.#core.synced) < wanted && !log.isSyncing) log.syncLater();
   }
 
   #noteHeld(version: number): void {
     if (this.#ticks.isOverdue) this.#tick(); // others may not have waited; what it writes is not synced yet
-    this.#step({ kind: 'persisted', version, term: this.#log.termOf(version) });
+    const synced = this.#log.log.syncedVersion;
+    this.#step({ kind: 'persisted', version, term: this.#log.termOf(version), synced });
   }
 
   #applyOwn(): void {
@@ -486,7 +515,6 @@ export class Replica {
   #install(files: readonly StagedFile[], anchor: Anchor): void {
     const { machine } = this.#services;
     const { version, term, config } = anchor;
-    endIfContradicted(this.#core, this.#stable, files, anchor);
     this.#stable.filesWillBeReplaced(anchor, machine.filesVersion);
     machine.install(files, version);
     this.#log.reset(anchor);

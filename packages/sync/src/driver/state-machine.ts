@@ -17,10 +17,10 @@ export interface StateMachine {
    */
   apply(records: readonly LogRecord[], upTo: number): void;
   /**
-   * The log ends at `logEnd` now: what the machine has of later versions never happened. Rebuilds memory from files and
-   * `records`, which are all records above the files' version up to `toVersion`. May throw `SupersededError`.
+   * The log ends at `toVersion` now: what the machine has of later versions never happened. Rebuilds memory from files and
+   * `records`, which are all records above the files' version.
    */
-  rollback(toVersion: number, records: Iterable<LogRecord>, logEnd: number): void;
+  rollback(toVersion: number, records: Iterable<LogRecord>): void;
   /**
    * The log has records that the disk may not have yet, whoever wrote them: `Replica.syncLater` is to be called before long. Left out:
    * for machines whose log is always synced.
@@ -34,8 +34,6 @@ export interface StateMachine {
   reject(error: TaosError): void;
   /** Highest version that the files on disk hold. */
   readonly filesVersion: number;
-  /** Highest version of which the disk has anything, where some files are written before others. Left out: `filesVersion`. */
-  readonly savedVersion?: number;
   /** Pins the files of now, for another replica to copy. */
   openSnapshot(): SnapshotSource;
   /** Where files that come in are kept until they are all there; a folder of its own, made when missing. */

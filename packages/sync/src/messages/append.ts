@@ -16,6 +16,8 @@ export interface Append extends Envelope {
   readonly lastVersion: number;
   /** The master's commit, which may lie above `lastVersion`. */
   readonly commit: number;
+  /** The master's final version. */
+  readonly final: number;
   /** Terms of the entries, as runs: ascending, the first begins at prevVersion + 1; empty when there are no entries. */
   readonly terms: readonly TermRun[];
   /** The config entries among them. */
@@ -34,6 +36,7 @@ export function encodeAppend(writer: ByteWriter, message: Append): void {
   writer.u32(message.prevTerm);
   writer.f64(message.lastVersion);
   writer.f64(message.commit);
+  writer.f64(message.final);
   writer.varint(message.terms.length);
   for (const { version, term } of message.terms) {
     writer.f64(version);
@@ -55,6 +58,7 @@ export function decodeAppend(reader: ByteReader, envelope: Envelope): Append {
     prevTerm: reader.u32(),
     lastVersion: reader.f64(),
     commit: reader.f64(),
+    final: reader.f64(),
     terms: readList(reader, () => ({ version: reader.f64(), term: reader.u32() })),
     configs: readList(reader, () => ({ version: reader.f64(), config: decodeConfig(reader) })),
   };

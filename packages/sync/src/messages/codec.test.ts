@@ -18,6 +18,7 @@ const MESSAGES: readonly Message[] = [
     prevTerm: 7,
     lastVersion: BIG,
     commit: 40,
+    final: 39,
     terms: [
       { version: 42, term: 7 },
       { version: 43, term: 8 },
@@ -27,13 +28,23 @@ const MESSAGES: readonly Message[] = [
       { version: 43, config: { voters: [1], learners: [], arbitrator: false, standby: 2 } },
     ],
   },
-  { ...envelope, kind: 'appendAck', version: BIG, isRefused: true, hintVersion: 4, hintTerm: 2 },
-  { ...envelope, kind: 'heartbeat', commit: BIG, sentVersion: 5 },
+  {
+    ...envelope,
+    kind: 'appendAck',
+    version: BIG,
+    syncedVersion: 3,
+    isRefused: true,
+    hintVersion: 4,
+    hintTerm: 2,
+  },
+  { ...envelope, kind: 'heartbeat', commit: BIG, final: 3, wanted: 4, sentVersion: 5 },
   {
     ...envelope,
     kind: 'heartbeatAck',
     lastVersion: 9,
     persistedVersion: 8,
+    syncedVersion: 6,
+    wanted: 5,
     sentVersion: 7,
     inSync,
   },
@@ -95,6 +106,7 @@ test('a count that lies takes no memory', () => {
 const HASHES: Readonly<Record<number, string>> = {
   1: '754e6e1554c3cf2d',
   2: 'b71769271219c13f',
+  3: '1b604c4e31a02c0d',
 };
 
 test('the bytes change only with the version', () => {

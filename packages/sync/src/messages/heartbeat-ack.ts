@@ -10,8 +10,12 @@ export interface HeartbeatAck extends Envelope {
   readonly lastVersion: number;
   /** Of it, what is durable: repeats an appendAck that was lost. */
   readonly persistedVersion: number;
+  /** Of that, what is on the disk. */
+  readonly syncedVersion: number;
   /** From the heartbeat. */
   readonly sentVersion: number;
+  /** The follower waits for this version to become final. */
+  readonly wanted: number;
   /** Arbitrator only, else NO_IN_SYNC. */
   readonly inSync: InSyncSet;
 }
@@ -20,7 +24,9 @@ export interface HeartbeatAck extends Envelope {
 export function encodeHeartbeatAck(writer: ByteWriter, message: HeartbeatAck): void {
   writer.f64(message.lastVersion);
   writer.f64(message.persistedVersion);
+  writer.f64(message.syncedVersion);
   writer.f64(message.sentVersion);
+  writer.f64(message.wanted);
   encodeInSyncSet(writer, message.inSync);
 }
 
@@ -31,7 +37,9 @@ export function decodeHeartbeatAck(reader: ByteReader, envelope: Envelope): Hear
     ...envelope,
     lastVersion: reader.f64(),
     persistedVersion: reader.f64(),
+    syncedVersion: reader.f64(),
     sentVersion: reader.f64(),
+    wanted: reader.f64(),
     inSync: decodeInSyncSet(reader),
   };
 }

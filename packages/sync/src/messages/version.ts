@@ -7,6 +7,8 @@ export const PROTOCOL_VERSIONS = [
   1,
   /** A config may have a standby; `voteAck` says whether the asker's log is behind. */
   2,
+  /** Masters tell their final version and ask for syncs; followers tell what they have synced. */
+  3,
 ] as const;
 
 /** The one spoken by this program. */

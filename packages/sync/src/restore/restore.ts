@@ -46,8 +46,8 @@ export interface RestoreServices {
   readonly send: (to: ReplicaId, parts: readonly Uint8Array[], lane: 'bulk') => void;
   readonly anchorOf: (version: number) => Anchor;
   readonly term: () => number;
-  /** Whether files up to the anchor's version, offered by the master of term `offeredIn`, may take the place of the log. */
-  readonly wants: (anchor: Anchor, offeredIn: number) => boolean;
+  /** Whether files up to the anchor's version may take the place of the log. */
+  readonly wants: (anchor: Anchor) => boolean;
   /** Puts the files in place; everything about `anchor` holds when it returns. */
   readonly install: (files: readonly StagedFile[], anchor: Anchor) => void;
   /** A file that was to be copied from here is damaged: another replica may have it as it was. */
@@ -193,7 +193,7 @@ export class Restore {
   #onOffer(offer: Extract<RestoreFrame, { kind: 'offer' }>): void {
     const { wants, machine, fs, logger } = this.#services;
     const { from, offerId, anchor, files } = offer;
-    if (!wants(anchor, termOf(offerId))) {
+    if (!wants(anchor)) {
       this.#send(from, { kind: 'done', offerId, version: anchor.version });
       return;
     }
@@ -238,7 +238,7 @@ export class Restore {
     if (target === undefined || staging === undefined) return;
     this.#target = undefined;
     // What the log brought meanwhile may be more than the files; they stay for a while, in case they are wanted after all.
-    if (this.#services.wants(target.anchor, termOf(target.offerId))) {
+    if (this.#services.wants(target.anchor)) {
       this.#services.install(staging.staged(), target.anchor);
       staging.remove();
     }

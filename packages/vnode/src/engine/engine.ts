@@ -20,7 +20,6 @@ import {
 } from '@tdnode/common';
 import { optionsHash, type MemberChange, type VnodeConfig } from '@tdnode/rpc';
 import type { Scan } from '@tdnode/query';
-import { SupersededError, type Successor } from '@tdnode/sync';
 import { OpenFiles } from '@tdnode/tsdb';
 import { Vnode } from '../vnode.ts';
 import { readVnode } from '../vnode-read.ts';
@@ -35,9 +34,7 @@ import { EngineReplication } from './replication.ts';
 import {
   createVnodeFolder,
   dropVnodeFolder,
-  hasVnode,
   listVnodes,
-  replaceVnode,
   setVnodeAside,
   writeConfig,
   type VnodePlace,
@@ -188,8 +185,8 @@ export class Engine {
 
   /**
    * Opens a vnode anew whose replica has ended: its disk failed, or it met a bug. One that the vgroup went on without is
-   * moved to vnode_bak/, whatever `vnodeBak` says: it may have rows that nobody else has. Its successor takes its seat in the vgroup, if
-   * that has one for it. One that met damaged files stays where it is, out of service. Of both, where nothing serves now, the mnode
+   * moved to vnode_bak/, whatever `vnodeBak` says: it may have rows that nobody else has.
+   * One that met damaged files stays where it is, out of service. Of both the mnode
    * makes a new copy as soon as the other replicas can go on without it.
    */
   #reopen(vnode: Vnode): void {
@@ -203,23 +200,10 @@ export class Engine {
       logger.warn('VND', `vgId:${config.vgId}, not closed cleanly: ${String(error)}`);
     }
     const { failure } = replica;
-    const successor = failure instanceof SupersededError ? failure.successor : undefined;
-    if (successor !== undefined) this.#replace(config, successor);
-    else if (replica.isSuperseded) setVnodeAside(place, config.vgId);
-    const isOut = !hasVnode(place, config.vgId);
-    if (isOut || failure instanceof CorruptionError) this.#slots.quarantine(config.vgId, failure);
+    if (replica.isSuperseded) setVnodeAside(place, config.vgId);
+    const isOut = replica.isSuperseded || failure instanceof CorruptionError;
+    if (isOut) this.#slots.quarantine(config.vgId, failure);
     else this.#slots.open(config);
-  }
-
-  #replace(config: VnodeConfig, successor: Successor): void {
-    const { place, logger } = this.#services;
-    const vgroup = `vgId:${config.vgId}`;
-    try {
-      replaceVnode(place, config, successor);
-      logger.warn('VND', `${vgroup}, resyncing from its master; the old copy is in vnode_bak/`);
-    } catch (error) {
-      logger.error('VND', `${vgroup}, cannot resynchronize yet: ${String(error)}`); // a full disk
-    }
   }
 
   /** Which dnode this is: vnodes can open now. */
@@ -438,6 +422,8 @@ export class Engine {
       vnode.waiting.reject(new TaosError(ErrorCode.VND_IS_CLOSING));
       try {
         vnode.flush();
+        // What no majority has synced stays in the log.
+        if (!vnode.replica.isAlone && vnode.replica.failure === undefined) vnode.sync();
       } catch (error) {
         failure ??= error;
       }

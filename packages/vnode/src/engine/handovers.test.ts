@@ -12,6 +12,8 @@ class Stopping implements LeavingReplica {
   readonly config = { version: 0, config: { voters: [1, 2, 3], learners: [], arbitrator: false } };
   peers: PeerView[] = [peer(2, 'slave', 10), peer(3, 'slave', 9)];
   commit = 9;
+  finalVersion = 9;
+  readonly requestFinal = (): void => {};
   readonly lastVersion = 10;
   owedVersion = 10;
   transferring: number | undefined;

@@ -25,6 +25,8 @@ export type LeavingReplica = Pick<
   | 'config'
   | 'peers'
   | 'commit'
+  | 'finalVersion'
+  | 'requestFinal'
   | 'lastVersion'
   | 'owedVersion'
   | 'refusal'
@@ -37,6 +39,8 @@ interface Leaving {
   readonly replica: LeavingReplica;
   /** Dnodes of the replicas as they were placed; left out: it does not matter who leads. */
   readonly placed?: readonly number[];
+  /** The commit when the stop began. Once that is final, closing flushes it, and the next start has little to replay. */
+  readonly toFlush: number;
   /** When it was master last, monotonic ms. */
   ledAt: number;
   isReported: boolean;
@@ -67,9 +71,11 @@ export class Handovers {
   begin(replicas: Iterable<Pick<Leaving, 'vgId' | 'replica' | 'placed'>>, done: () => void): void {
     const leaving = Array.from(replicas, (one) => ({
       ...one,
+      toFlush: one.replica.commit,
       ledAt: -Infinity,
       isReported: false,
     }));
+    for (const { replica, toFlush } of leaving) replica.requestFinal(toFlush);
     this.#stops.push({ leaving, beganAt: this.#services.clock.monotonic(), done });
   }
 
@@ -79,7 +85,9 @@ export class Handovers {
     const now = this.#services.clock.monotonic();
     const ended = this.#stops.filter(({ leaving, beganAt }) => {
       // All are asked, each time: they leave side by side.
-      const staying = leaving.filter((one) => !mayLeave(one, now));
+      const staying = leaving.filter(
+        (one) => !mayLeave(one, now) || (now - beganAt < PATIENCE_MS && awaitsFinal(one)),
+      );
       if (staying.length === 0) return true;
       if (now - beganAt >= PATIENCE_MS) for (const one of staying) this.#report(one);
       if (now - beganAt < LEAVE_MS) return false;
@@ -111,6 +119,12 @@ export class Handovers {
         `${whom}: restart this dnode before stopping others, it may have the only copy of versions ${replica.commit + 1} to ${owedVersion}`,
       );
   }
+}
+
+function awaitsFinal({ replica, toFlush }: Leaving): boolean {
+  return (
+    replica.failure === undefined && replica.master !== NOBODY && replica.finalVersion < toFlush
+  );
 }
 
 /** Whether a replica may go now; a master is made to hand over. */

@@ -326,7 +326,7 @@ export class EngineReplication {
     const host = this.#host;
     this.#changes = this.#changes.filter(({ call, vgId, change, deadline }) => {
       const replica = host.find(vgId)?.replica;
-      const isCommitted = replica !== undefined && replica.config.version <= replica.commit;
+      const isCommitted = replica !== undefined && replica.config.version <= replica.finalVersion;
       if (isCommitted && isInForce(replica, change)) {
         host.post({ kind: 'reply', call }, []);
         return false;

@@ -15,16 +15,13 @@ import {
   type VgId,
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/rpc';
-import { foundReplica, hasReplica, type FirstState, type Successor } from '@tdnode/sync';
-import { installFiles } from '../replication/install.ts';
+import { foundReplica, hasReplica, type FirstState } from '@tdnode/sync';
 import { VNODE_FOLDERS } from '../vnode.ts';
 
 /** Name of a vnode's configuration. */
 export const CONFIG = 'config.json';
 /** A dropped vnode's folder is renamed so before it is removed. */
 const DROPPED = '.dropped';
-/** A vnode that is to take the place of one that is set aside. */
-const SUCCESSOR = '.successor';
 /** In the name of a copy in vnode_bak/ that is not to be removed. */
 const SUPERSEDED = '.superseded-';
 /** Uptime for which a dropped vnode stays in vnode_bak/. */
@@ -48,67 +45,12 @@ export function vnodeFolder(place: Pick<VnodePlace, 'dataDir'>, vgId: number): s
 /** Makes the folder of a new vnode, with what its replica begins with; keeps one that is there already. */
 export function createVnodeFolder(place: VnodePlace, config: VnodeConfig, first: FirstState): void {
   const { fs, dataDir } = place;
-  fillFolder(fs, vnodeFolder(place, config.vgId), config, first);
-  fs.syncFolder(`${dataDir}/vnode`);
-  fs.syncFolder(dataDir);
-}
-
-function fillFolder(fs: FileSystem, folder: string, config: VnodeConfig, first: FirstState): void {
+  const folder = vnodeFolder(place, config.vgId);
   for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`);
   if (!hasReplica(fs, folder)) foundReplica(fs, folder, first);
   writeConfigFile(fs, folder, config);
-}
-
-/**
- * Sets a vnode aside and puts its successor in its place. That one is whole before the old one goes: a full disk changes nothing, and
- * what a crash leaves is made good by the next start (`listVnodes`). Throws what the disk throws: then there is the old one, the new
- * one, or (`hasVnode`) none until the next start.
- */
-export function replaceVnode(place: VnodePlace, config: VnodeConfig, successor: Successor): void {
-  const { vgId } = config;
-  try {
-    replaceFolder(place, config, successor);
-  } catch (error) {
-    finishReplacing(place, (id) => id === vgId);
-    throw error;
-  }
-}
-
-/** Whether a vnode can be opened here. */
-export function hasVnode(place: VnodePlace, vgId: VgId): boolean {
-  return place.fs.exists(`${vnodeFolder(place, vgId)}/${CONFIG}`);
-}
-
-function replaceFolder(place: VnodePlace, config: VnodeConfig, successor: Successor): void {
-  const { fs, dataDir } = place;
-  const folder = vnodeFolder(place, config.vgId);
-  const next = `${folder}${SUCCESSOR}`;
-  makeBak(place);
-  fs.removeFolder(next);
-  try {
-    fillFolder(fs, next, config, successor.first);
-    installFiles(fs, next, successor.files);
-    fs.syncFolder(`${dataDir}/vnode`);
-  } catch (error) {
-    fs.removeFolder(next);
-    throw error;
-  }
-  setVnodeAside(place, config.vgId);
-  fs.rename(next, folder);
   fs.syncFolder(`${dataDir}/vnode`);
-}
-
-/** Ends what `replaceVnode` had begun when the process ended. */
-function finishReplacing(place: VnodePlace, isMine: (vgId: number) => boolean): void {
-  const { fs, dataDir } = place;
-  for (const name of fs.list(`${dataDir}/vnode`)) {
-    const vgId = Number(/^vnode(\d+)\.successor$/.exec(name)?.[1]);
-    if (Number.isNaN(vgId) || !isMine(vgId)) continue;
-    const folder = vnodeFolder(place, vgId);
-    if (fs.exists(folder)) fs.removeFolder(`${folder}${SUCCESSOR}`);
-    else fs.rename(`${folder}${SUCCESSOR}`, folder);
-    fs.syncFolder(`${dataDir}/vnode`);
-  }
+  fs.syncFolder(dataDir);
 }
 
 /** Replaces config.json: written beside, synced, renamed, folder synced. */
@@ -145,7 +87,6 @@ export function listVnodes(place: VnodePlace, isMine: (vgId: number) => boolean)
   // What is found is on the disk from now on: the process that made it may have been killed before its last sync.
   fs.syncFolder(`${dataDir}/vnode`);
   fs.syncFolder(dataDir);
-  finishReplacing(place, isMine);
   for (const vgId of vnodeIds(place)) {
     if (!isMine(vgId)) continue;
     const folder = vnodeFolder(place, vgId);
@@ -256,7 +197,6 @@ export function dropVnodeFolder(place: VnodePlace, vgId: VgId): void {
   const { fs, dataDir, reserveBytes = 0 } = place;
   const keepDropped = place.keepDropped && (fs.freeBytes?.(dataDir) ?? Infinity) >= reserveBytes;
   const folder = vnodeFolder(place, vgId);
-  fs.removeFolder(`${folder}${SUCCESSOR}`);
   if (!fs.exists(folder)) return;
   if (keepDropped) {
     moveToBak(place, folder, `${dataDir}/vnode_bak/vnode${vgId}`);

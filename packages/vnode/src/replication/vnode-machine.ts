@@ -3,19 +3,11 @@
  * files for others and from others.
  */
 import type { FileSystem, TaosError } from '@tdnode/common';
-import {
-  SupersededError,
-  type KeptFile,
-  type Role,
-  type SnapshotSource,
-  type StagedFile,
-  type StateMachine,
-} from '@tdnode/sync';
+import type { KeptFile, Role, SnapshotSource, StagedFile, StateMachine } from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
 import { installFiles, stagingFolder } from './install.ts';
 import type { Store } from '@tdnode/tsdb';
 import { openSnapshot } from './snapshot.ts';
-import type { MetaStore } from '../meta/meta-store.ts';
 import type { WaitingWrites } from './waiting-writes.ts';
 
 /** The vnode, as far as its machine works on it. */
@@ -27,8 +19,6 @@ export interface MachineHost {
   replay(record: LogRecord): void;
   /** The log has records that are to be synced within the database's `fsync` time. */
   syncSoon(): void;
-  /** Tables and tags: on the disk before the rows' files. */
-  readonly metaStore: Pick<MetaStore, 'version' | 'rewind'>;
   /** Closes meta and store, has `between` work on their files, and opens them: memory is what the files say. */
   reopenFiles(between: () => void): void;
   /** The role or the term changed. */
@@ -56,9 +46,7 @@ export class VnodeMachine implements StateMachine {
     this.#host.syncSoon();
   }
 
-  rollback(toVersion: number, records: Iterable<LogRecord>, logEnd: number): void {
-    if (this.#host.metaStore.rewind(logEnd) === 'ahead')
-      throw new SupersededError(`tables and tags are those of a version after ${logEnd}`);
+  rollback(toVersion: number, records: Iterable<LogRecord>): void {
     this.#host.reopenFiles(() => {});
     for (const record of records) this.#host.replay(record);
     this.#host.appliedVersion = toVersion;
@@ -78,10 +66,6 @@ export class VnodeMachine implements StateMachine {
 
   get filesVersion(): number {
     return this.#host.store.committedVersion;
-  }
-
-  get savedVersion(): number {
-    return Math.max(this.#host.metaStore.version, this.filesVersion);
   }
 
   get stagingFolder(): string {

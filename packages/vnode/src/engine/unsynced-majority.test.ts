@@ -1,7 +1,4 @@
-/**
- * A power cut takes from two dnodes what the third has in its files, at `walLevel` 1. The copy there is set aside, and one with the
- * master's files takes its seat: the vgroup never has fewer members than before.
- */
+/** At `walLevel` 1 a majority may hold a row in page caches only. No replica flushes it before a majority has synced it. */
 import type { VgId } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
@@ -9,7 +6,7 @@ import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts'
 
 const two = 2 as VgId;
 
-test('a copy with files that the others know nothing of begins anew, in its own seat', async () => {
+test('a row that a power cut takes from the majority is in no files, and its master rolls it back', async () => {
   const cluster = new TestCluster();
   const replicas = [1, 2, 3].map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const options = { replica: 3, walLevel: 1, fsync: 3000 } as const;
@@ -32,6 +29,7 @@ test('a copy with files that the others know nothing of begins anew, in its own 
   cluster.cut(other, late);
   await write(first.id, 2);
   await cluster.advance(50);
+  cluster.cut(first.id, other); // it never hears that it is to sync
   await cluster.wait(first.client.flush(two));
   cluster.kill(first.id);
   cluster.cutPower(other, { next: () => 0 });
@@ -46,5 +44,5 @@ test('a copy with files that the others know nothing of begins anew, in its own 
   const { replication, version } = await cluster.wait(back.client.stats(two));
   expect(replication).toMatchObject({ role: 'slave', members: { voters: [1, 2, 3] } });
   expect(await cluster.values(back, two, version)).toEqual([1, 3]);
-  expect(back.fs.list('/data/vnode_bak')).toEqual(['vnode2.superseded-1']);
+  expect(back.fs.exists('/data/vnode_bak')).toBe(false);
 });
