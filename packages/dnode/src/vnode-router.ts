@@ -21,6 +21,7 @@ import {
   NetworkError,
   RedirectError,
   RemoteVnodeService,
+  isDigestRequest,
   type FragmentStream,
   type RpcClient,
   type VnodeConfig,
@@ -123,6 +124,8 @@ export class VnodeRouter implements VnodeService {
   query(vgId: VgId, fragment: object, atLeast?: number): FragmentStream {
     const { map, local, hasLocal } = this.#options;
     if (map.isAlone && hasLocal(vgId)) return local.query(vgId, fragment, atLeast);
+    if (isDigestRequest(fragment))
+      return this.#service(fragment.dnodeId).query(vgId, fragment, atLeast);
     const search = this.search(vgId, true);
     let slave = this.#slaveReads.next(vgId, this.#options.places.replicasOf(vgId) ?? []);
     return new RoutedStream({
@@ -271,7 +274,7 @@ export class VnodeRouter implements VnodeService {
   }
 
   async #write(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
-    const isIdempotent = kind === 'change';
+    const isIdempotent = kind !== 'submit';
     const result = await this.#ask(vgId, isIdempotent, (vnode) => vnode.write(vgId, kind, payload));
     this.#slaveReads.acknowledged(vgId, result.version);
     return result;

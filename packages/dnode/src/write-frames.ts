@@ -9,7 +9,7 @@ import { decode, encode, errorOf, failureOf, failureShape, type WriteKind } from
 export const NO_VGROUP = 0;
 
 const FrameKind = { write: 1, written: 2, failed: 3 } as const;
-const KINDS: readonly WriteKind[] = ['submit', 'change'];
+const KINDS: readonly WriteKind[] = ['submit', 'change', 'digest'];
 
 /** Bytes of a write's frame before its payload, a multiple of 8. */
 const WRITE_HEAD_BYTES = 16;

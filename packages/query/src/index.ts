@@ -36,3 +36,4 @@ export { explainPlan } from './plan/explain.ts';
 export { decodeCounts } from './exec/counting-scan.ts';
 export type { ScanCounts } from './exec/counting-scan.ts';
 export { Pattern } from './scalar/pattern.ts';
+export { stringVector } from './functions/cells.ts';

@@ -51,6 +51,12 @@ export {
   encodeWrittenTimes,
   isWrittenQuestion,
 } from './services/written-times.ts';
+export {
+  decodeReplicaDigest,
+  encodeReplicaDigest,
+  isDigestRequest,
+} from './services/replica-digest.ts';
+export type { DigestRequest, ReplicaDigest } from './services/replica-digest.ts';
 export type { Stretch, WrittenQuestion, WrittenTimes } from './services/written-times.ts';
 export type {
   StreamDefinition,

@@ -30,6 +30,7 @@ import { KnownPlans } from '@tdnode/query';
 import { KnownSelects, type Explain, type SelectStatement, type Statement } from '@tdnode/sql';
 import type { Audit } from './audit.ts';
 import { CatalogCache } from './catalog-cache.ts';
+import { checkDatabase } from './check/check-database.ts';
 import { executeDelete } from './delete.ts';
 import { FatalStatements } from './fatal-statements.ts';
 import { INFORMATION_SCHEMA } from './information-schema.ts';
@@ -240,6 +241,9 @@ export class Coordinator implements SqlService, SqlBackend {
         await requireRights(statement, session, this.#options.mnode);
         return { kind: 'affected', rows: await executeDelete(statement, session, this.#select) };
       }
+      case 'checkDatabase':
+        await requireRights(statement, session, this.#options.mnode);
+        return this.#check(statement.name, text, context);
       case 'createStream': {
         await requireRights(statement, session, this.#options.mnode);
         const complete = await completeStream(statement, text, session, this.#select);
@@ -307,6 +311,20 @@ export class Coordinator implements SqlService, SqlBackend {
     } catch (error) {
       onEnd();
       throw error;
+    }
+  }
+
+  /** Runs `check database`; like a query it is listed by `show queries`, and ends when it is killed or its client leaves. */
+  async #check(db: string, text: string, context: RequestContext): Promise<SqlResult> {
+    const { mnode, vnodes, clock } = this.#options;
+    const query = this.#work.begin(clientOf(context), text);
+    const onGone = (): void => query.kill('the client has gone');
+    context.signal?.addEventListener('abort', onGone);
+    try {
+      return await checkDatabase(db, mnode, { vnodes, clock, signal: query.signal });
+    } finally {
+      context.signal?.removeEventListener('abort', onGone);
+      query.end();
     }
   }
 

@@ -1,4 +1,5 @@
 export { Store } from './store/store.ts';
+export type { StoreView } from './store/store.ts';
 export type { StoreOptions, StoreStats } from './store/options.ts';
 export type { BlockCursor, ColumnStats, CursorSpec, LastRow, ScanBlock } from './cursor/scan.ts';
 export { BelievedTime } from './retention/believed-time.ts';

@@ -44,6 +44,7 @@ export function runWrites(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     while (to < writes.length && writes[to]!.kind === kind) to++;
     const run = writes.slice(from, to);
     if (kind === 'submit') runSubmits(vnode, run);
+    else if (kind === 'digest') runDigests(vnode, run);
     else runChanges(vnode, run);
     from = to;
   }
@@ -91,6 +92,14 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     if (gone.length > 0) vnode.store.dropTables(write.version, gone);
     deleteRows(vnode, write.version, changes);
     vnode.appliedVersion = write.version;
+  }
+}
+
+function runDigests(vnode: Vnode, writes: readonly VnodeWrite[]): void {
+  if (!logAll(vnode, writes, RecordType.digest)) return;
+  for (const { version } of writes) {
+    vnode.readViews.open(version, vnode.meta, vnode.store);
+    vnode.appliedVersion = version;
   }
 }
 

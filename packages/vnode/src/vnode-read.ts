@@ -1,7 +1,8 @@
 /** How query fragments read a vnode: `Scan` over its tables and its store. */
 import { SqlType, type TagValue } from '@tdnode/common';
 import type { BlockCursor, Scan, ScanSpec, ScanTable, TagTest } from '@tdnode/query';
-import { encodeWrittenTimes, isWrittenQuestion } from '@tdnode/rpc';
+import { encodeWrittenTimes, isDigestRequest, isWrittenQuestion } from '@tdnode/rpc';
+import { runDigest } from './digest/run-digest.ts';
 import { childTids } from './meta/child-tids.ts';
 import type { MetaSchema } from './meta/meta.ts';
 import { unpackFragment } from './packed-fragment.ts';
@@ -14,6 +15,7 @@ export function* readVnode(
   runFragment: (fragment: object, scan: Scan) => Generator<Uint8Array | undefined>,
 ): Generator<Uint8Array | undefined> {
   if (isWrittenQuestion(fragment)) yield encodeWrittenTimes(vnode.writtenTimes(fragment));
+  else if (isDigestRequest(fragment)) yield* runDigest(vnode.readViews, fragment, vnode.clock);
   else yield* runFragment(unpackFragment(fragment), new VnodeScan(vnode));
 }
 

@@ -1,6 +1,9 @@
+/** A write on its way through a vnode. */
+import type { WriteKind } from '@tdnode/rpc';
+
 /** One write in a vnode's mailbox; `version` or `error` is set when it is done. */
 export interface VnodeWrite {
-  readonly kind: 'submit' | 'change';
+  readonly kind: WriteKind;
   /** The buffer the payload lies in, with `RECORD_HEADER_BYTES` of room before it and padding to 8 behind it. */
   readonly bytes: Uint8Array<ArrayBuffer>;
   /** Where the room begins. */

@@ -33,6 +33,7 @@ import { Store, type OpenFiles } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { lostLog, lostManifest } from './integrity/lost-files.ts';
 import { deleteRows } from './delete-rows.ts';
+import { ReadViews } from './digest/read-views.ts';
 import { MetaStore } from './meta/meta-store.ts';
 import { RecordType } from './record-type.ts';
 import { finishInstall, stagingFolder } from './replication/install.ts';
@@ -80,6 +81,8 @@ export class Vnode {
   readonly retention: Retention;
   /** Writes that are logged and not answered. */
   readonly waiting = new WaitingWrites();
+  /** What `check database` reads. */
+  readonly readViews: ReadViews;
   readonly #services: VnodeServices;
   readonly #folder: string;
   readonly #written: WrittenLog;
@@ -111,6 +114,7 @@ export class Vnode {
     const { services, folder, config } = opening;
     this.clock = services.clock;
     this.#written = new WrittenLog(services.clock);
+    this.readViews = new ReadViews(services.clock);
     this.logger = services.logger;
     this.#services = services;
     this.#folder = folder;
@@ -168,6 +172,8 @@ export class Vnode {
   replay(record: Omit<LogRecord, 'term'>): void {
     const { version, payload } = record;
     if (record.type === RecordType.retention) return this.retention.replay(version, payload);
+    if (record.type === RecordType.digest)
+      return this.readViews.open(version, this.meta, this.store);
     if (record.type === RecordType.change) {
       const changes = decodeChanges(payload);
       const gone = this.metaStore.apply(version, payload, changes);
@@ -260,6 +266,7 @@ export class Vnode {
     this.#services.replication.onRebuilt(this.#config.vgId);
     this.#commitVersion = 0;
     this.#written.forget();
+    this.readViews.clear();
     closeFiles(this);
     between();
     const opening = { services: this.#services, folder: this.#folder, config: this.#config };
@@ -299,6 +306,7 @@ export class Vnode {
     // Others have joined.
     if (!this.replica.isAlone && this.store.commitLimit === Infinity)
       this.store.commitLimit = this.#restingLimit;
+    this.readViews.expire(now);
     this.retention.tick();
     if (now < this.#retryAt) return;
     if (this.hasOldLog) this.#dropLog();
@@ -405,6 +413,7 @@ export class Vnode {
     try {
       this.replica.close();
     } finally {
+      this.readViews.clear();
       closeFiles(this);
     }
   }

@@ -66,7 +66,7 @@ export const vnodeWrite = defineCall<WriteRequest, WriteResult>({
   name: 'vnode.write',
   request: struct<WriteRequest>({
     vgId,
-    kind: oneOf<WriteKind>('submit', 'change'),
+    kind: oneOf<WriteKind>('submit', 'change', 'digest'),
     payload: blob(MAX_LARGE_BYTES),
   }),
   response: struct<WriteResult>({ version: count }),

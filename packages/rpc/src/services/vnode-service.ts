@@ -27,7 +27,7 @@ export interface WriteResult {
 }
 
 /** Kinds of log records that a client of a vnode may ask for. */
-export type WriteKind = 'submit' | 'change';
+export type WriteKind = 'submit' | 'change' | 'digest';
 
 /** Rows of a running fragment; each item is an encoded batch (`decodeBatch`). */
 export interface FragmentStream extends AsyncIterable<Uint8Array> {
@@ -80,7 +80,7 @@ export interface VnodeReplicationStats {
 export interface VnodeService {
   /**
    * Logs and applies one write; resolves when it is acknowledged as `walLevel`, `fsync` and `quorum` say.
-   * A submit (docs/format/submit.md) or a change (docs/format/change.md).
+   * A submit (docs/format/submit.md), a change (docs/format/change.md), or an empty `digest` (replica-digest.ts).
    */
   write(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult>;
   /**

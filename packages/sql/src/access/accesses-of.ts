@@ -55,6 +55,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'alterDatabase':
     case 'dropDatabase':
     case 'syncDatabase':
+    case 'checkDatabase':
     case 'compactVnodes':
       return [{ db: ALL_DATABASES, right: 'write' }]; // databases themselves are for who may write to all
     case 'insert':

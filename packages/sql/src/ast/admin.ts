@@ -45,6 +45,12 @@ export interface SyncDatabase extends Span {
   readonly name: string;
 }
 
+/** `check database d`: compares the replicas of each vgroup. */
+export interface CheckDatabase extends Span {
+  readonly kind: 'checkDatabase';
+  readonly name: string;
+}
+
 /** What plain `show` lists. */
 export type ShowWhat =
   | 'accounts'

@@ -33,7 +33,8 @@ export type DatabaseStatement =
   | admin.AlterDatabase
   | admin.DropDatabase
   | admin.UseDatabase
-  | admin.SyncDatabase;
+  | admin.SyncDatabase
+  | admin.CheckDatabase;
 
 /** Statements that the mnode or this dnode answers: show, users, accounts, dnodes, kill. */
 export type AdminStatement =

@@ -103,6 +103,15 @@ export function parseSyncDatabase(cursor: Cursor): ast.SyncDatabase {
   return { kind: 'syncDatabase', name, start, end: cursor.previousEnd };
 }
 
+/** check ::= 'check' 'database' name */
+export function parseCheckDatabase(cursor: Cursor): ast.CheckDatabase {
+  const start = cursor.start;
+  cursor.next();
+  cursor.expectKeyword('database');
+  const name = parseName(cursor, 'a database name');
+  return { kind: 'checkDatabase', name, start, end: cursor.previousEnd };
+}
+
 /** option* — any order, repeats kept */
 export function parseOptions(cursor: Cursor, names: OptionNames): Option[] {
   const options: Option[] = [];

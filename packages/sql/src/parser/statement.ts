@@ -41,7 +41,7 @@ export function parseStatement(sql: string, options?: ParseOptions): Statement {
   return statement;
 }
 
-/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | compact | explain | delete | grant | revoke */
+/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | compact | explain | delete | grant | revoke */
 function parseOne(cursor: Cursor): Statement {
   switch (cursor.kind) {
     case Keyword.select:
@@ -69,6 +69,7 @@ function parseOne(cursor: Cursor): Statement {
     case Keyword.explain:
       return parseExplain(cursor);
     default:
+      if (cursor.atWord('check')) return database.parseCheckDatabase(cursor);
       if (cursor.atWord('compact')) return cluster.parseCompact(cursor);
       if (cursor.atWord('delete')) return parseDelete(cursor);
       if (cursor.atWord('grant')) return parseGrant(cursor);

@@ -30,6 +30,8 @@ export function printDatabaseStatement(statement: DatabaseStatement): string {
       return `use ${name}`;
     case 'syncDatabase':
       return `syncdb ${name} replica`;
+    case 'checkDatabase':
+      return `check database ${name}`;
   }
 }
 

@@ -17,6 +17,8 @@ test.each([
   'alter database d blocks 8 quorum 2',
   'drop database if exists "d 1"',
   'syncdb d replica',
+  'check database d',
+  'check database check',
   'create stable if not exists d.s (ts timestamp, a int unsigned, b binary(8)) tags (t nchar(4))',
   'create table t (ts timestamp, desc int, "sel ect" bool)',
   "create table if not exists a using s (t1, t2) tags ('it\\'s', null) d.b using d.s tags (+1, -1.5, TRUE)",

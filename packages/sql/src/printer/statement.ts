@@ -28,6 +28,7 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'dropDatabase':
     case 'use':
     case 'syncDatabase':
+    case 'checkDatabase':
       return printDatabaseStatement(statement);
     default:
       return printAdminStatement(statement);

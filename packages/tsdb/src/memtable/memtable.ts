@@ -28,6 +28,9 @@ export interface RowPlace {
   readonly isRepeated: boolean;
 }
 
+/** What a cursor reads of a memtable. */
+export type MemTableView = Pick<MemTable, 'pool' | 'mayHave' | 'runs'>;
+
 interface KeptRuns {
   readonly list: RunList;
   /** The chain's last segment that is in the list. */
@@ -208,6 +211,19 @@ export class MemTable {
     return list;
   }
 
+  /** The rows of all tables as they are now. Only the ends of the chains are copied: what lies between them never changes. */
+  view(): MemTableView {
+    const first = this.#first.slice(0, this.#tidEnd);
+    const last = this.#last.slice(0, this.#tidEnd);
+    const unordered = this.#unordered.slice(0, this.#tidEnd);
+    const runs = (tid: number, repeats: Repeats): RunList => {
+      const list = new RunList(1);
+      this.#appendRuns(list, first[tid] ?? 0, last[tid]);
+      return unordered[tid] === 1 ? sortRuns(this.pool, list, repeats) : list;
+    };
+    return { pool: this.pool, mayHave: (tid) => (first[tid] ?? 0) !== 0, runs };
+  }
+
   /** The newest row of a table, without sorting; undefined when there is none. */
   newest(tid: number, repeats: Repeats): RowPlace | undefined {
     if (!this.has(tid)) return undefined;
@@ -218,9 +234,10 @@ export class MemTable {
     return { ts, group: this.#group[found]!, row: this.#to[found]! - 1, isRepeated };
   }
 
-  #appendRuns(list: RunList, firstSegment: number): void {
+  #appendRuns(list: RunList, firstSegment: number, lastSegment = 0): void {
     for (let segment = firstSegment; segment !== 0; segment = this.#next[segment]!) {
       list.push(this.#group[segment]!, this.#from[segment]!, this.#to[segment]!);
+      if (segment === lastSegment) break;
     }
   }
 

@@ -35,7 +35,7 @@ import { ExpiredPartitions } from '../retention/expired-partitions.ts';
 import { planRetention } from '../retention/plan.ts';
 import { removedFiles } from '../retention/removed-files.ts';
 import { memLane } from '../memtable/mem-lane.ts';
-import { MemTable } from '../memtable/memtable.ts';
+import { MemTable, type MemTableView } from '../memtable/memtable.ts';
 import { PartitionSpan } from '../partition.ts';
 import { Background, type JobKind } from './background.ts';
 import { countRows } from './count-rows.ts';
@@ -51,6 +51,20 @@ import type { StoreOptions, StoreStats } from './options.ts';
 const MEMORY_SHARE = 1 / 3;
 /** … or when its oldest row waited this long: bounds what a restart replays after quiet hours. */
 const COMMIT_INTERVAL_MS = 10 * 60_000;
+
+/** The rows of a store at one moment. It pins segment files and memtables until it is closed. */
+export interface StoreView {
+  /** As `Store.cursor`, for a table that existed at that moment. */
+  cursor(tid: number, spec: CursorSpec): BlockCursor;
+  close(): void;
+}
+
+/** What a cursor merges. */
+interface CursorSources {
+  readonly files: FileSet;
+  readonly tombstones: Tombstones;
+  readonly tables: readonly MemTableView[];
+}
 
 /** See the head of this file. */
 export class Store {
@@ -286,10 +300,36 @@ export class Store {
 
   /** Rows of one table in time order. Throws CorruptionError when a file is not what was written. */
   cursor(tid: number, spec: CursorSpec): BlockCursor {
+    const sources = { files: this.#files, tombstones: this.#tombstones, tables: this.#tables() };
+    return this.#merge(
+      sources,
+      this.#dropped.has(tid) ? [] : fileLanes(sources, tid, spec),
+      tid,
+      spec,
+    );
+  }
+
+  /** The rows of all tables as they are now, to be read while writes, flushes and compactions go on. */
+  view(): StoreView {
     const files = this.#files;
-    const lanes: Lane[] = this.#fileLanes(tid, spec);
+    const tables = this.#tables().map((table) => table.view());
+    const sources = { files, tombstones: this.#tombstones.copy(), tables };
+    files.retain();
+    return {
+      cursor: (tid, spec) => this.#merge(sources, fileLanes(sources, tid, spec), tid, spec),
+      close: () => this.#letGo(files),
+    };
+  }
+
+  /** A cursor over the lanes of the files and the rows in memory. */
+  #merge(
+    { files, tables }: CursorSources,
+    lanes: Lane[],
+    tid: number,
+    spec: CursorSpec,
+  ): BlockCursor {
     const size = { rows: this.#blockRows, keepsRuns: true };
-    for (const table of this.#tables()) {
+    for (const table of tables) {
       if (!table.mayHave(tid, spec)) continue;
       lanes.push(memLane(table.pool, table.runs(tid, this.#repeats), spec, size));
     }
@@ -307,19 +347,6 @@ export class Store {
       onClose();
       throw error;
     }
-  }
-
-  /** The files' rows of a table, oldest first. Where rows are deleted, each stretch that is left has its lane. */
-  #fileLanes(tid: number, spec: CursorSpec): Lane[] {
-    const { files } = this.#files;
-    if (this.#dropped.has(tid)) return [];
-    if (!this.#tombstones.has(tid))
-      return this.#files.lanesOf(tid, spec).map((lane) => new FileLane(lane, tid, spec));
-    return files.flatMap((file) =>
-      this.#tombstones
-        .visible(file.entry, tid, spec)
-        .map((range) => new FileLane([file], tid, { ...spec, ...range })),
-    );
   }
 
   /** The newest row of a table; null when it has none, undefined when deletes or rows to be merged make it a matter of reading. */
@@ -494,4 +521,15 @@ export class Store {
       );
     }
   }
+}
+
+/** The files' rows of a table, oldest first. Where rows are deleted, each stretch that is left has its lane. */
+function fileLanes({ files, tombstones }: CursorSources, tid: number, spec: CursorSpec): Lane[] {
+  if (!tombstones.has(tid))
+    return files.lanesOf(tid, spec).map((lane) => new FileLane(lane, tid, spec));
+  return files.files.flatMap((file) =>
+    tombstones
+      .visible(file.entry, tid, spec)
+      .map((range) => new FileLane([file], tid, { ...spec, ...range })),
+  );
 }

@@ -29,6 +29,11 @@ export class Tombstones {
     else list.push({ ...tombstone, version });
   }
 
+  /** A copy for readers, unaffected by later deletes and compactions. */
+  copy(): Tombstones {
+    return new Tombstones(this.#all());
+  }
+
   /** Whether rows of the table may be hidden. */
   has(tid: number): boolean {
     return this.#byTid.has(tid);

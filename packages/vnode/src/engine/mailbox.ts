@@ -56,7 +56,9 @@ function readChunk(chunk: ArrayBuffer, take: (write: VnodeWrite) => void): void 
   const view = new DataView(chunk);
   for (let at = 0; at < bytes.length;) {
     const length = view.getUint32(at, true);
-    const kind = view.getUint8(at + 8) === RecordType.change ? 'change' : 'submit';
+    const type = view.getUint8(at + 8);
+    const kind =
+      type === RecordType.submit ? 'submit' : type === RecordType.change ? 'change' : 'digest';
     take({
       kind,
       bytes,

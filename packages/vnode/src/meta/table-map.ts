@@ -7,6 +7,9 @@
  */
 import { ByteArena } from './byte-arena.ts';
 
+/** Tables by tid, unaffected by later changes. */
+export type TableView = Pick<TableMap, 'end' | 'size' | 'has' | 'uid' | 'schema' | 'name' | 'tags'>;
+
 const TOMBSTONE = 0xffffffff;
 
 /** See the head of this file. `schema` is a number of the owner's, from 1. */
@@ -93,6 +96,22 @@ export class TableMap {
     if ((this.#usedSlots + 1) * 2 > this.#slots.length) this.#rebuild();
     else this.#place(tid);
     return tid;
+  }
+
+  /** The tables as they are now. Names and tags are not copied: the arena never changes what it holds. */
+  view(): TableView {
+    const copy = new TableMap();
+    const end = this.#end;
+    copy.#end = end;
+    copy.#live = this.#live;
+    copy.#uids = this.#uids.slice(0, end);
+    copy.#schema = this.#schema.slice(0, end);
+    copy.#nameAt = this.#nameAt.slice(0, end);
+    copy.#nameLength = this.#nameLength.slice(0, end);
+    copy.#tagsAt = this.#tagsAt.slice(0, end);
+    copy.#tagsLength = this.#tagsLength.slice(0, end);
+    copy.#arena = this.#arena;
+    return copy;
   }
 
   /** Makes `end` at least `end`: the tids below were given to tables that are gone. */

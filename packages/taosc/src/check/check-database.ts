@@ -1,0 +1,85 @@
+/** `check database d`: compares the replicas of every vgroup and answers with one row per replica. */
+import {
+  ErrorCode,
+  MAX_BATCH_ROWS,
+  SqlType,
+  TaosError,
+  f64Vector,
+  type Batch,
+  type Vector,
+} from '@tdnode/common';
+import { stringVector } from '@tdnode/query';
+import type { MnodeService, ReplicaDigest, ResultColumn } from '@tdnode/rpc';
+import type { SqlResult } from '../sql-service.ts';
+import { compareReplicas, type CompareEnvironment, type ReplicaCheck } from './compare-replicas.ts';
+
+/** Vgroups that are scanned at the same time. */
+const CONCURRENT_VGROUPS = 4;
+const DETAIL_BYTES = 512;
+
+/** A column of the result; undefined is NULL. */
+interface CheckColumn extends ResultColumn {
+  readonly cell: (check: ReplicaCheck) => string | number | undefined;
+}
+
+const COLUMNS: readonly CheckColumn[] = [
+  { name: 'vgId', type: SqlType.INT, bytes: 4, cell: ({ vgId }) => vgId },
+  { name: 'dnode', type: SqlType.INT, bytes: 4, cell: ({ dnodeId }) => dnodeId },
+  { name: 'status', type: SqlType.BINARY, bytes: 12, cell: ({ status }) => status },
+  { name: 'version', type: SqlType.BIGINT, bytes: 8, cell: ({ version }) => version },
+  { name: 'tables', type: SqlType.INT, bytes: 4, cell: ({ digest }) => digest?.tables },
+  { name: 'rows', type: SqlType.BIGINT, bytes: 8, cell: ({ digest }) => digest?.rows },
+  {
+    name: 'digest',
+    type: SqlType.BINARY,
+    bytes: 16,
+    cell: ({ digest }) => digest && hexOf(digest),
+  },
+  { name: 'detail', type: SqlType.BINARY, bytes: DETAIL_BYTES, cell: ({ detail }) => detail },
+];
+
+const encoder = new TextEncoder();
+
+/** Runs the statement. A replica that fails is a row of the result, not an error. */
+export async function checkDatabase(
+  name: string,
+  mnode: Pick<MnodeService, 'database'>,
+  environment: CompareEnvironment,
+): Promise<SqlResult> {
+  const db = await mnode.database(name);
+  if (db === undefined)
+    throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+      detail: `there is no database '${name}'`,
+    });
+  const checks: ReplicaCheck[] = [];
+  const queue = db.vgroups.values();
+  const work = async (): Promise<void> => {
+    for (const vgroup of queue) checks.push(...(await compareReplicas(vgroup, environment)));
+  };
+  await Promise.all(Array.from({ length: CONCURRENT_VGROUPS }, work));
+  checks.sort((a, b) => a.vgId - b.vgId || a.dnodeId - b.dnodeId);
+  const batches: Batch[] = [];
+  for (let from = 0; from < checks.length; from += MAX_BATCH_ROWS) {
+    const part = checks.slice(from, from + MAX_BATCH_ROWS);
+    batches.push({ rows: part.length, columns: COLUMNS.map((column) => vectorOf(column, part)) });
+  }
+  const columns = COLUMNS.map((column) => ({
+    name: column.name,
+    type: column.type,
+    bytes: column.bytes,
+  }));
+  return { kind: 'rows', columns, precision: 'ms', batches };
+}
+
+function vectorOf({ type, bytes, cell }: CheckColumn, checks: readonly ReplicaCheck[]): Vector {
+  const values = checks.map(cell);
+  if (type !== SqlType.BINARY) return f64Vector(Float64Array.from(values, Number));
+  const texts = values.map((value) =>
+    value === undefined ? undefined : encoder.encode(String(value)).subarray(0, bytes),
+  );
+  return stringVector(texts, texts.length);
+}
+
+function hexOf({ schemaHash, tableHash, rowHash }: ReplicaDigest): string {
+  return (schemaHash ^ tableHash ^ rowHash).toString(16).padStart(16, '0');
+}

@@ -1,0 +1,69 @@
+/**
+ * Read views for `check database`. Applying a `digest` record only pins the vnode's state; the scan runs later, when a
+ * coordinator asks for it, while writes go on. A view that nobody asks for, as after a WAL replay, expires.
+ */
+import type { Clock, Schema } from '@tdnode/common';
+import type { Store, StoreView } from '@tdnode/tsdb';
+import type { Meta } from '../meta/meta.ts';
+import type { TableView } from '../meta/table-map.ts';
+
+/** How long a view waits for its request. */
+const LIFETIME_MS = 60_000;
+/** Views that may wait at a time; each pins memtables and segment files. */
+const MAX_VIEWS = 4;
+
+/** A supertable, or the schema of a normal table. */
+export interface SchemaView {
+  readonly uid: number;
+  readonly name: string;
+  readonly schema: Schema;
+}
+
+/** Schemas, tables and rows as of one version. Its owner must close `store`. */
+export interface ReadView {
+  /** By the schema numbers that `tables` uses. */
+  readonly schemas: ReadonlyMap<number, SchemaView>;
+  readonly tables: TableView;
+  readonly store: StoreView;
+}
+
+/** The views of one vnode that have not been requested yet. */
+export class ReadViews {
+  readonly #clock: Clock;
+  /** By version, oldest first. */
+  readonly #views = new Map<number, { readonly view: ReadView; readonly expiresAt: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Keeps the present state of a vnode as that of `version`. */
+  open(version: number, meta: Meta, store: Store): void {
+    for (const oldest of this.#views.keys())
+      if (this.#views.size >= MAX_VIEWS) this.take(oldest)?.store.close();
+    const schemas = new Map<number, SchemaView>();
+    for (const { number, uid, name, schema } of meta.schemas())
+      schemas.set(number, { uid, name, schema });
+    const view = { schemas, tables: meta.tables.view(), store: store.view() };
+    this.#views.set(version, { view, expiresAt: this.#clock.monotonic() + LIFETIME_MS });
+  }
+
+  /** Hands the view of a version over to the caller. */
+  take(version: number): ReadView | undefined {
+    const view = this.#views.get(version)?.view;
+    this.#views.delete(version);
+    return view;
+  }
+
+  /** Closes the views that have expired by `now` (monotonic ms). */
+  expire(now: number): void {
+    if (this.#views.size === 0) return;
+    for (const [version, { expiresAt }] of this.#views)
+      if (expiresAt <= now) this.take(version)?.store.close();
+  }
+
+  /** Closes all views; to be called before the store closes. */
+  clear(): void {
+    this.expire(Infinity);
+  }
+}
