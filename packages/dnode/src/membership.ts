@@ -67,6 +67,8 @@ export interface MembershipOptions {
   readonly onJoined: (identity: DnodeIdentity) => void;
   /** Whether the cluster hears this dnode, whenever that changes. */
   readonly onHeard: (isHeard: boolean) => void;
+  /** A report was answered, and the vnodes here have the options that the answer brought. */
+  readonly onConfirmed: () => void;
   /** The replica id of the mnode that is to be here; 0: none. */
   readonly onMnode: (replicaId: number) => void;
   /** This dnode was dropped from its cluster and must end. */
@@ -253,14 +255,15 @@ export class Membership {
     if (answer.streams !== undefined) this.#streams = answer.streams;
     this.#setHeard(true);
     this.#said = { text: '', at: 0 };
-    for (const command of answer.commands) {
+    const obeyed = answer.commands.map((command) => {
       const vgId = command.kind === 'drop' ? command.vgId : command.config.vgId;
-      this.#options.vnodes.obey(command).then(
+      return this.#options.vnodes.obey(command).then(
         () => logger.info('DND', `vgId:${vgId} ${command.kind} requested by a status response`),
         (error: unknown) =>
           logger.error('DND', `vgId:${vgId} ${command.kind} failed: ${String(error)}`),
       );
-    }
+    });
+    void Promise.all(obeyed).then(() => this.#options.onConfirmed());
   }
 
   #setHeard(isHeard: boolean): void {

@@ -17,6 +17,7 @@ import {
   type RemoteMnodeService,
   type Session,
   type TableMeta,
+  type TaggedStable,
   type UserMeta,
 } from '@tdnode/rpc';
 import type { VgroupPlaces } from './vnode-router.ts';
@@ -110,7 +111,7 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
 
   async ensureChildTables(
     db: string,
-    stable: string,
+    stable: TaggedStable,
     tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[],
     session: Session,
     rowsFollow = false,

@@ -115,7 +115,7 @@ export class Dnode {
     const files = new IdentityFiles(fs, config.dataDir);
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
-    const heard = new SharedArrayBuffer(1);
+    const heard = new SharedArrayBuffer(2);
     const starting = startEngineThreads({
       dataDir: config.dataDir,
       engines: Math.max(1, Math.round(cores * config.numOfThreadsPerCore)),
@@ -384,6 +384,7 @@ export class Dnode {
         logger,
         onJoined: ({ dnodeId }) => this.#engines.identify(dnodeId),
         onHeard: (isHeard) => void Atomics.store(this.#heard, 0, isHeard ? 1 : 0),
+        onConfirmed: () => void Atomics.add(this.#heard, 1, 1),
         onMnode: (replicaId) => this.#host.obey(replicaId),
         onDropped: (sentence) => this.#options.onDropped?.(sentence),
       },

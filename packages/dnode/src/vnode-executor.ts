@@ -142,7 +142,8 @@ export class VnodeExecutor implements DnodeCommands {
 }
 
 /** Only a master says who the members are. */
-function describe(vgId: number, { tables, rows, fileBytes, replication }: VnodeStats): VnodeReport {
+function describe(vgId: number, stats: VnodeStats): VnodeReport {
+  const { tables, rows, fileBytes, lastChange, replication } = stats;
   const { role, replicaId, term, lastVersion, members } = replication;
   const report = { vgId, replicaId, tables, rows, points: rows, storage: fileBytes };
   return {
@@ -150,6 +151,6 @@ function describe(vgId: number, { tables, rows, fileBytes, replication }: VnodeS
     role,
     term,
     version: lastVersion,
-    ...(role === 'master' ? { members } : {}),
+    ...(role === 'master' ? { members, lastChange } : {}),
   };
 }

@@ -24,6 +24,7 @@ import {
   isDigestRequest,
   type FragmentStream,
   type RpcClient,
+  type VnodeCatalog,
   type VnodeConfig,
   type VnodeService,
   type VnodeStats,
@@ -172,8 +173,8 @@ export class VnodeRouter implements VnodeService {
     return this.#options.local.drop(vgId);
   }
 
-  sync(vgId: VgId): Promise<void> {
-    return this.#ask(vgId, true, (service) => service.sync(vgId));
+  catalog(vgId: VgId, withTables: boolean): Promise<VnodeCatalog> {
+    return this.#ask(vgId, true, (service) => service.catalog(vgId, withTables));
   }
 
   flush(vgId: VgId): Promise<void> {

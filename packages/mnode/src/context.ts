@@ -1,25 +1,20 @@
 /** What the statements of the catalog work with, and the one way in which they change it. */
-import { ErrorCode, TaosError, sentenceOf, type Schema } from '@tdnode/common';
-import {
-  encodeChanges,
-  type Change,
-  type DnodeOperations,
-  type Session,
-  type VnodeService,
-} from '@tdnode/rpc';
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { DnodeOperations, Session, VnodeService } from '@tdnode/rpc';
 import type { Cluster } from './cluster/cluster.ts';
 import type { ClusterContext } from './cluster/cluster-context.ts';
 import type { ClusterWork } from './cluster/cluster-work.ts';
 import type { StreamRuns } from './cluster/stream-runs.ts';
-import type { Delivery, Outbox } from './outbox.ts';
+import type { ChangeSender } from './delivery/change-sender.ts';
+import type { VgroupCommand } from './delivery/vnode-commands.ts';
 import { newKindAmong } from './sdb/known-kinds.ts';
 import type { SdbRecord } from './sdb/records.ts';
 import { notReady } from './sdb/refusals.ts';
 import type { SdbState, UserState } from './sdb/state.ts';
-import type { DbState, SchemaState } from './sdb/db-state.ts';
+import type { DbState } from './sdb/db-state.ts';
 
 export interface Context extends ClusterContext {
-  readonly outbox: Outbox;
+  readonly sender: ChangeSender;
   readonly vnodes: VnodeService;
   readonly variables: () => readonly (readonly [name: string, value: string])[];
   readonly cluster: Cluster;
@@ -34,24 +29,21 @@ export interface Context extends ClusterContext {
 }
 
 /**
- * Logs records (at least one), and tells the vnodes when they are on disk. What is on disk is done: who cannot be told
- * now is told later, and the reasons are returned for those whom that concerns.
+ * Logs records (at least one); when they are on disk, sends vnodes the `commands` and the changes of tables that follow from the
+ * records. What is on disk is done: a vgroup that cannot be reached gets its part later, and the reasons are returned.
+ * `rowsFollow`: see `MnodeService.ensureChildTables`.
  */
 export async function commit(
   context: Context,
   records: readonly SdbRecord[],
-  deliveries: readonly Delivery[] = [],
+  commands: readonly VgroupCommand[] = [],
+  rowsFollow = false,
 ): Promise<readonly unknown[]> {
-  const { outbox, sdb, logger, outcome } = context;
+  const { sender, outcome } = context;
   requireReaders(context, newKindAmong(records));
   if (outcome !== undefined) outcome.isAgreed = false;
-  const reasons = await outbox.send(sdb.decide(records), deliveries);
+  const reasons = await sender.commit(records, commands, rowsFollow);
   if (outcome !== undefined) outcome.isAgreed = true;
-  for (const reason of reasons)
-    logger.warn(
-      'MND',
-      `a vgroup could not be notified of a change, will retry: ${sentenceOf(reason)}`,
-    );
   return reasons;
 }
 
@@ -125,17 +117,4 @@ export function noRights(session: Session): TaosError {
   return new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, {
     detail: `user ${session.user} does not have the required privilege`,
   });
-}
-
-export function putSchemaChange(
-  entry: Pick<SchemaState, 'uid' | 'name' | 'isStable'>,
-  schema: Schema,
-): Change {
-  return { kind: 'putSchema', uid: entry.uid, name: entry.name, isStable: entry.isStable, schema };
-}
-
-/** The same changes for every vgroup of a database. */
-export function toAllVgroups(db: DbState, changes: readonly Change[]): Delivery[] {
-  const payload = encodeChanges(changes);
-  return db.vgroups.map(({ vgId }) => ({ kind: 'change', vgId, payload }));
 }

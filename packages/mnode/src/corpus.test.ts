@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 // @ts-expect-error plain JavaScript without types
 import { compare, readJsonl, sqlOf } from '../../../conformance/lib.mjs';
 import { defaultMnodeConfig, type MnodeConfig } from './config.ts';
-import { answerOf, openHarness, type Answer } from './testing/harness.ts';
+import { answerOf, ensureChildren, openHarness, type Answer } from './testing/harness.ts';
 
 interface GoldenStatement {
   readonly id: string;
@@ -94,9 +94,7 @@ test.each(areas.filter((area) => !rowDependent.has(area)))('%s', async (file) =>
     if (made !== null) {
       const [, name, stable, tag] = made as unknown as [string, string, string, string];
       if (db !== undefined)
-        await mnode
-          .ensureChildTables(db, stable, [{ name, tags: [Number(tag)] }], session)
-          .catch(() => {});
+        await ensureChildren(mnode, [db, stable], [{ name, tags: [Number(tag)] }]).catch(() => {});
       continue;
     }
     const answer = await answerOf(mnode, sql, session);

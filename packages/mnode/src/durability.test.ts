@@ -12,7 +12,7 @@ import {
 import { CrashError, FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { FakeVnodes } from './testing/fake-vnodes.ts';
-import { answerOf, openHarness, rootSession } from './testing/harness.ts';
+import { answerOf, ensureChildren, openHarness, rootSession } from './testing/harness.ts';
 import { expectAgreement, visible } from './testing/visible.ts';
 import { defaultMnodeConfig } from './config.ts';
 import { readCheckpoint } from './sdb/checkpoint.ts';
@@ -271,11 +271,17 @@ test('tables that rows of many stables wait for are one change; what one call ge
   const stables = Array.from({ length: 5 }, (_, i) => `s${i}`);
   for (const name of stables)
     await answerOf(mnode, `create table ${name} (ts timestamp, v int) tags (t int)`, session);
-  await mnode.ensureChildTables('d1', 's0', [{ name: 'a', tags: [1] }], session);
+  await ensureChildren(mnode, ['d1', 's0'], [{ name: 'a', tags: [1] }]);
+  const metas = await mnode.tables('d1', stables);
   const before = fs.operations;
   const made = await Promise.allSettled(
     [...stables, 'none', 's0'].map((stable, i) =>
-      mnode.ensureChildTables('d1', stable, [{ name: `t${i % 6}`, tags: [i] }], session),
+      mnode.ensureChildTables(
+        'd1',
+        { name: stable, uid: metas[i % 6]?.uid ?? 0, tagIds: [1] },
+        [{ name: `t${i % 6}`, tags: [i] }],
+        session,
+      ),
     ),
   );
   expect(fs.operations - before).toBe(1 + 1);
@@ -314,42 +320,5 @@ test('a vgroup that cannot be told holds up no checkpoint: what it has not heard
   expect(known).toEqual([table!.uid]);
   await mnode.close();
   const [vgroup] = readCheckpoint(fs, '/data/mnode').state.dbs.get('d1')!.vgroups;
-  expect(vgroup!.owed).toEqual([]);
-});
-
-test('what vnodes cannot put on disk is told again after the next start', async () => {
-  const fs = new MemoryFileSystem();
-  const { mnode, vnodes } = await openHarness({ fs });
-  await answerOf(mnode, 'create database d1');
-  await answerOf(mnode, 'create table t (ts timestamp, v int)', session);
-  vnodes.failure = new Error('the disk of the vnode is gone');
-  await mnode.close();
-  vnodes.failure = undefined;
-  for (const vnode of vnodes.vnodes.values()) vnode.tables.clear(); // what a power cut takes
-  const again = await openHarness({ fs, vnodes });
-  const [table] = await again.mnode.tables('d1', ['t']);
-  expect([...vnodes.vnodes.values()].some(({ tables }) => tables.has(table!.uid))).toBe(true);
-});
-
-test('what a vgroup hears while it puts the rest on disk is told again after a power cut', async () => {
-  const fs = new MemoryFileSystem();
-  const { mnode, vnodes } = await openHarness({ fs });
-  await answerOf(mnode, 'create database d1');
-  await answerOf(mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
-  await answerOf(mnode, 'create table a using s tags (1)', session);
-  vnodes.failure = new Error('its host is away');
-  await answerOf(mnode, 'create table b using s tags (2)', session);
-  const { tables } = [...vnodes.vnodes.values()][0]!;
-  const onDisk = new Set<number>();
-  vnodes.sync = async () => {
-    for (const uid of tables.keys()) onDisk.add(uid);
-    vnodes.failure = undefined;
-    await answerOf(mnode, 'show create table b', session); // tells what waits
-    expect(tables.size).toBe(2);
-  };
-  await mnode.close();
-  expect(onDisk.size).toBe(1);
-  for (const uid of tables.keys()) if (!onDisk.has(uid)) tables.delete(uid);
-  await openHarness({ fs, vnodes });
-  expect(tables.size).toBe(2);
+  expect(vgroup!.changes.payloads).toEqual([]);
 });

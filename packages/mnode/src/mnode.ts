@@ -28,6 +28,7 @@ import {
   type StatusReport,
   type Stranger,
   type TableMeta,
+  type TaggedStable,
   type UserMeta,
   type VnodeReport,
   type StreamDefinition,
@@ -45,11 +46,10 @@ import { ClusterWork, nothingRuns } from './cluster/cluster-work.ts';
 import { noStreamRuns } from './cluster/stream-runs.ts';
 import { absenceOf, askOrder, findVgroup } from './cluster/view.ts';
 import { requireDb, requireUser, type Context } from './context.ts';
-import type { DnodeInfo } from './cluster/cluster-context.ts';
+import { vnodeConfig, type DnodeInfo } from './cluster/cluster-context.ts';
+import { ChangeSender } from './delivery/change-sender.ts';
 import { executeStatement } from './execute.ts';
 import type { Mnode, MnodeOptions } from './mnode-face.ts';
-import { Outbox } from './outbox.ts';
-import { repairAgain, repairVnodes, type Unrepaired } from './repair.ts';
 import { UndecidedError, notReady } from './sdb/refusals.ts';
 import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
 import { Sdb } from './sdb/sdb.ts';
@@ -66,8 +66,8 @@ const TOO_FEW: ReadonlySet<number> = new Set([
 
 const GATHERING = 'the new mnode master has not received status from all dnodes yet';
 
-/** How often vgroups that could not be told are tried again. */
-const REPAIR_MS = 1000;
+/** How often vgroups that lack changes are tried again. */
+const RETRY_MS = 1000;
 
 /** Opens the metadata; throws CorruptionError when files are damaged. */
 export async function openMnode(options: MnodeOptions): Promise<Mnode> {
@@ -94,13 +94,7 @@ class LocalMnode implements Mnode {
   readonly #childTables: ChildTableCalls;
   readonly #replication: MnodeReplication | undefined;
   #isCheckpointing = false;
-  /**
-   * What the last run may not have told vgroups that could not be asked yet; undefined: that is not known yet, so nothing counts
-   * as told.
-   */
-  #unrepaired: readonly Unrepaired[] | undefined;
-  #repairAt = 0;
-  #isRepairing = false;
+  #retryAt = 0;
 
   constructor(options: MnodeOptions, sdb: Sdb) {
     const { vnodes, config, clock, logger, dnode, variables } = options;
@@ -126,16 +120,19 @@ class LocalMnode implements Mnode {
     });
     const isOnline = (dnodeId: number): boolean => cluster.liveness.isOnline(dnodeId);
     const operations = options.operations ?? nothingRuns;
-    const absence = (vgId: number): TaosError | undefined => {
-      const place = cluster.isGathering ? undefined : findVgroup(sdb.state, vgId);
-      return place === undefined ? undefined : absenceOf(cluster, place);
-    };
-    const noteBegun = (vgId: number): Promise<void> => cluster.noteBegun(vgId);
-    const outbox = new Outbox({ vnodes, commands, isOnline, absence, noteBegun });
-    outbox.onIdle = () => this.#checkpointIfDue();
+    const sender = new ChangeSender({
+      sdb,
+      vnodes,
+      commands,
+      logger,
+      isOnline,
+      configOf: ({ db, vgroup }) => vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
+      absence: (place) => (cluster.isGathering ? undefined : absenceOf(cluster, place)),
+      noteBegun: (vgId) => cluster.noteBegun(vgId),
+    });
     this.#context = {
       sdb,
-      outbox,
+      sender,
       vnodes,
       config,
       clock,
@@ -181,7 +178,7 @@ class LocalMnode implements Mnode {
     this.#context.sdb.demandMaster();
   }
 
-  /** An only mnode is master at once: founds the cluster at the first start, repairs what the last run left undone. */
+  /** An only mnode is master at once: founds the cluster at the first start, sends vnodes what they lack. */
   async start(): Promise<void> {
     const { sdb } = this.#context;
     sdb.onMaster = (isMaster) => this.#onMaster(isMaster);
@@ -189,7 +186,7 @@ class LocalMnode implements Mnode {
   }
 
   #onMaster(isMaster: boolean): void {
-    const { logger, outbox } = this.#context;
+    const { logger, sender } = this.#context;
     logger.info(
       'MND',
       isMaster ? 'this mnode is the master now' : 'another mnode is becoming master',
@@ -199,8 +196,7 @@ class LocalMnode implements Mnode {
         logger.error('MND', `pending work of the previous master is delayed: ${String(error)}`),
       );
     } else {
-      this.#unrepaired = undefined;
-      outbox.abandon(notReady('another mnode is becoming master'));
+      sender.abandon();
     }
     this.#replication?.onMaster?.(isMaster);
     this.#context.notify({ db: '', table: undefined });
@@ -220,7 +216,11 @@ class LocalMnode implements Mnode {
       const created = sdb.state.clusterCreated;
       await sdb.propose([{ kind: 'putMnode', mnode: { dnodeId: dnode.id, created, life: 0 } }]);
     }
-    this.#unrepaired = await repairVnodes(this.#context, sdb.untold());
+    // Other dnodes may come later than the mnode, and are tried from `tick`.
+    const own = [...sdb.state.vgroups.on(dnode.id)].filter(
+      ({ vgroup }) => vgroup.replicas.length === 1,
+    );
+    await this.#context.sender.catchUp(own.map(({ vgroup }) => vgroup));
   }
 
   async #found(): Promise<void> {
@@ -234,25 +234,6 @@ class LocalMnode implements Mnode {
       ...users.map((user) => ({ kind: 'putUser' as const, user })),
     ]);
     logger.info('MND', `created a new cluster, ${sdb.state.clusterId}`);
-  }
-
-  /** Vgroups on other dnodes may come later than the mnode: they are told as soon as they answer. */
-  async #repairMore(): Promise<void> {
-    const { clock, outbox } = this.#context;
-    if (clock.monotonic() < this.#repairAt) return;
-    this.#repairAt = clock.monotonic() + REPAIR_MS;
-    this.#checkpointIfDue();
-    void outbox.retry();
-    const work = this.#unrepaired;
-    if (work === undefined || work.length === 0 || this.#isRepairing) return;
-    this.#isRepairing = true; // A host that is away is tried for longer than until the next time.
-    try {
-      const left = await repairAgain(this.#context, work);
-      // Else another term has begun, and what it found out counts.
-      if (this.#unrepaired === work) this.#unrepaired = left;
-    } finally {
-      this.#isRepairing = false;
-    }
   }
 
   async execute(sql: string, session: Session, parsed?: Statement): Promise<AdminResult> {
@@ -337,15 +318,17 @@ class LocalMnode implements Mnode {
   peekTable(db: string, name: string): TableMeta | undefined {
     const state = this.#context.sdb.state.dbs.get(db);
     if (state === undefined || !this.isMaster) return undefined;
-    const { outbox } = this.#context;
+    const { sender } = this.#context;
     const meta = tableMeta(state, name);
-    const concerned = meta?.kind === 'stable' ? state.vgroups : [{ vgId: meta?.vgId ?? 0 }];
-    return concerned.some(({ vgId }) => outbox.isWaiting(vgId)) ? undefined : meta;
+    const isConcerned = (vgId: number): boolean => meta?.kind === 'stable' || meta?.vgId === vgId;
+    return state.vgroups.some((one) => isConcerned(one.vgId) && sender.isBehind(one))
+      ? undefined
+      : meta;
   }
 
   async ensureChildTables(
     db: string,
-    stable: string,
+    stable: TaggedStable,
     tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[],
     session: Session,
     rowsFollow = false,
@@ -374,7 +357,11 @@ class LocalMnode implements Mnode {
 
   async onStatus(report: StatusReport): Promise<StatusAnswer> {
     this.demandMaster();
-    return this.#context.cluster.onStatus(report);
+    const answer = await this.#context.cluster.onStatus(report);
+    if (answer.kind !== 'welcome') return answer;
+    for (const { vgId, lastChange } of report.vnodes)
+      if (lastChange !== undefined) this.#context.sender.noteReport(vgId, lastChange);
+    return answer;
   }
 
   onKnock(stranger: Stranger): KnockAnswer {
@@ -414,11 +401,14 @@ class LocalMnode implements Mnode {
 
   async tick(): Promise<void> {
     if (!this.isMaster) return;
-    const { cluster, dnode } = this.#context;
+    const { cluster, dnode, clock } = this.#context;
     if (this.#replication !== undefined)
       cluster.liveness.putVnode(dnode.id, MNODE_VGID, this.report());
     await cluster.tick();
-    await this.#repairMore();
+    this.#checkpointIfDue();
+    if (clock.monotonic() < this.#retryAt) return;
+    this.#retryAt = clock.monotonic() + RETRY_MS;
+    void this.#retry();
   }
 
   onChange(listener: (change: CatalogChange) => void): () => void {
@@ -427,11 +417,9 @@ class LocalMnode implements Mnode {
   }
 
   async close(): Promise<void> {
-    const { sdb, outbox, logger, cluster } = this.#context;
+    const { sdb, cluster } = this.#context;
     await cluster.close();
-    if (this.isMaster) await outbox.retry();
-    if (!outbox.isIdle)
-      logger.warn('MND', 'some vnodes will be notified of changes at the next start');
+    if (this.isMaster) await this.#retry();
     if (sdb.isAlone) await this.#checkpoint();
     sdb.close();
   }
@@ -443,23 +431,21 @@ class LocalMnode implements Mnode {
     void this.#checkpoint().finally(() => (this.#isCheckpointing = false));
   }
 
-  /**
-   * What is in a checkpoint is told again only to vgroups that could not hear it, or put it on their disks. A change that
-   * comes meanwhile puts the checkpoint off.
-   */
-  async #checkpoint(): Promise<void> {
-    const { sdb, outbox, vnodes, logger } = this.#context;
-    if (outbox.isTelling) return;
-    const { version } = sdb;
+  async #retry(): Promise<void> {
+    const { sender, logger } = this.#context;
     try {
-      const touched = [...outbox.touched].filter((vgId) => findVgroup(sdb.state, vgId));
-      outbox.touched.clear(); // Who hears something from now on is in it again.
-      const synced = await Promise.allSettled(touched.map((vgId) => vnodes.sync(vgId as VgId)));
-      for (const [i, vgId] of touched.entries())
-        if (synced[i]!.status === 'rejected') outbox.touched.add(vgId);
-      if (outbox.isTelling || sdb.version !== version || this.#unrepaired === undefined) return;
-      const untold = this.#unrepaired.map(({ vgId }) => vgId);
-      await sdb.noteTold(new Set([...outbox.waiting, ...untold, ...outbox.touched]));
+      await sender.retry();
+    } catch (error) {
+      logger.debug('MND', () => `the next master sends vnodes what they lack: ${String(error)}`);
+    }
+  }
+
+  /** The checkpoint keeps the changes that vgroups have not confirmed. */
+  async #checkpoint(): Promise<void> {
+    const { sdb, sender, logger } = this.#context;
+    try {
+      const trims = sender.trims();
+      if (trims !== undefined) await sdb.checkpoint(trims);
     } catch (error) {
       logger.error('SDB', `checkpoint failed: ${String(error)}`);
     }

@@ -14,6 +14,7 @@ const stats: VnodeStats = {
   version: 7,
   memoryBytes: 100,
   fileBytes: 200,
+  lastChange: 2,
   logRecords: 5,
   commits: 1,
   lastCommitMs: 250,

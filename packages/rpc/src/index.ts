@@ -1,6 +1,7 @@
 export type {
   FragmentStream,
   StableKeep,
+  VnodeCatalog,
   VnodeConfig,
   VnodeReplicationStats,
   VnodeService,
@@ -150,3 +151,4 @@ export type { ClusterClientOptions, ClusterSettings } from './client/cluster-cli
 export { SqlClient } from './client/sql-client.ts';
 export type { SqlClientOptions, SqlSettings } from './client/sql-client.ts';
 export { DNODES_MAX, optionsHash } from './services/cluster-status.ts';
+export { taggedStable, type TaggedStable } from './services/mnode-service.ts';

@@ -119,7 +119,7 @@ export class MnodeProcess implements SimProcess {
   commitFiles(): void {
     this.#isTelling = true;
     this.#sdb
-      .noteTold(new Set())
+      .checkpoint()
       .catch(() => undefined)
       .finally(() => (this.#isTelling = false));
   }

@@ -96,7 +96,11 @@ class World {
       this.unknown.clear();
       return names.map((name) => this.metas.get(`${db}.${name}`));
     },
-    ensureChildTables: async (db: string, stable: string, tables: readonly { name: string }[]) =>
+    ensureChildTables: async (
+      db: string,
+      { name: stable }: { name: string },
+      tables: readonly { name: string }[],
+    ) =>
       tables.map(
         ({ name }) => this.metas.get(`${db}.${name}`) ?? this.createChild(db, stable, name),
       ),

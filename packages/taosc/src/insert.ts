@@ -53,14 +53,16 @@ export class Inserter {
     for (let round = 0; round < MAX_ROUNDS; round++) {
       const { storedTables, storedRows } = submission;
       const result = this.#parser.parse(sql, this.#context(session, nowMs, mayWrite, storedTables));
+      let failure: TaosError | undefined;
       if (result.kind === 'needs') {
         loader ??= new TableLoader(mnode, cache, session);
-        await loader.meet(result.needs);
-        continue;
+        failure = await loader.meet(result.needs).then(() => undefined, asRefusal);
+        if (failure === undefined) continue;
+      } else {
+        // The payloads are the parser's memory: all writes begin before anybody else can parse.
+        failure = await submission.send(result.parts);
+        if (failure === undefined) return storedRows + result.affectedRows;
       }
-      // The payloads are the parser's memory: all writes begin before anybody else can parse.
-      const failure = await submission.send(result.parts);
-      if (failure === undefined) return storedRows + result.affectedRows;
       if (isRetry || !isStale(failure)) throw failure;
       isRetry = true;
       cache.forgetting(() => this.#parser.parse(sql, this.#context(session, nowMs)));
@@ -79,4 +81,9 @@ export class Inserter {
     const database = db === undefined ? -1 : this.#environment.cache.databaseOrdinal(db);
     return { databaseName: db, database, zone, nowMs, mayWrite, skippedTables };
   }
+}
+
+function asRefusal(error: unknown): TaosError {
+  if (error instanceof TaosError) return error;
+  throw error;
 }

@@ -1,6 +1,6 @@
 /** Fetches from the mnode, or has it create, what one INSERT needs and the catalog cache does not know. */
 import { ErrorCode, TaosError, tableKey } from '@tdnode/common';
-import type { MnodeService, Session, TableMeta } from '@tdnode/rpc';
+import { taggedStable, type MnodeService, type Session, type TableMeta } from '@tdnode/rpc';
 import type { ChildTable, InsertNeeds } from '@tdnode/sql';
 import type { CatalogCache } from './catalog-cache.ts';
 
@@ -53,7 +53,8 @@ export class TableLoader {
   }
 
   async #create(children: readonly ChildTable[]): Promise<void> {
-    const { db, stable } = children[0]!;
+    const { db, stable: name, stableSchema } = children[0]!;
+    const stable = taggedStable(name, stableSchema.schemaUid, stableSchema.schema);
     const metas = await this.#fresh(() =>
       this.#mnode.ensureChildTables(db, stable, children, this.#session, true),
     );

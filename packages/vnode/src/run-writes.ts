@@ -92,6 +92,11 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     if (gone.length > 0) vnode.store.dropTables(write.version, gone);
     deleteRows(vnode, write.version, changes);
     vnode.appliedVersion = write.version;
+    // The mnode forgets what is answered, and only the vnode has tag values.
+    if (changes.some(({ kind }) => kind === 'sequence' || kind === 'setTag')) {
+      vnode.waiting.holdUntilFinal(write);
+      vnode.replica.requestFinal(write.version);
+    }
   }
 }
 

@@ -57,6 +57,8 @@ export interface VnodeServices {
   readonly reserveBytes?: number;
   /** Whether the dnodes that are online agree with this one's clock; left out: there are no others. */
   readonly othersAgree?: () => boolean;
+  /** Counts, modulo 256, the mnode's confirmations that the vnodes of this dnode have their options. Left out: there is no mnode. */
+  readonly confirmations?: () => number;
   readonly replication: ReplicationServices;
 }
 
@@ -256,6 +258,11 @@ export class Vnode {
     return this.#services.othersAgree?.() ?? true;
   }
 
+  /** See `VnodeServices.confirmations`. */
+  get confirmations(): number | undefined {
+    return this.#services.confirmations?.();
+  }
+
   /** Told by the machine behind the replica. */
   roleChanged(role: Role, term: number): void {
     this.#services.replication.onRole(this.#config.vgId, role, term);
@@ -401,6 +408,7 @@ export class Vnode {
       version: this.appliedVersion,
       memoryBytes: stats.memoryBytes,
       fileBytes: stats.fileBytes,
+      lastChange: this.meta.lastChange,
       logRecords: this.replica.lastVersion - this.replica.firstVersion + 1,
       commits: stats.commits,
       ...(stats.lastCommitMs === undefined ? {} : { lastCommitMs: stats.lastCommitMs }),

@@ -14,7 +14,14 @@ import {
   type Logger,
   type VgId,
 } from '@tdnode/common';
-import type { DbMeta, MnodeService, Session, TableMeta, VnodeService } from '@tdnode/rpc';
+import {
+  taggedStable,
+  type DbMeta,
+  type MnodeService,
+  type Session,
+  type TableMeta,
+  type VnodeService,
+} from '@tdnode/rpc';
 import { printName } from '@tdnode/sql';
 import { Submission, isStale, requireWriteTo } from '@tdnode/taosc';
 import type { MeasurementRows } from '../points/measurement-rows.ts';
@@ -360,7 +367,8 @@ export class PointStore {
         name: childTableName(key),
         tags: tagValues(key, stable.schema.tags),
       }));
-      const made = await mnode.ensureChildTables(db, stable.name, tables, session, true);
+      const tagged = taggedStable(stable.name, stable.uid, stable.schema);
+      const made = await mnode.ensureChildTables(db, tagged, tables, session, true);
       some.forEach((one, i) => cache.resolve(one.series, made[i]!));
     }
   }

@@ -24,8 +24,9 @@ import type {
   SetTag,
   TagAssignment,
 } from '@tdnode/sql';
-import { commit, putSchemaChange, requireDb, toAllVgroups, type Context } from '../context.ts';
-import type { DbState, SchemaState } from '../sdb/db-state.ts';
+import { absenceOf } from '../cluster/view.ts';
+import { commit, requireDb, type Context } from '../context.ts';
+import { vgroupOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import {
   COLUMNS_MAX,
   ROW_BYTES_MAX,
@@ -39,7 +40,7 @@ import {
 } from './column.ts';
 import { done } from './databases.ts';
 import { checkStableKeep, stableKeep } from './stable-keep.ts';
-import { requireTable } from './tables.ts';
+import { requireTable, toldOf } from './tables.ts';
 import { tagValueOf } from './tag-literal.ts';
 
 /** A schema before and after, and the columns that head the answer. */
@@ -62,12 +63,12 @@ export async function alterTable(
   if (statement.stable && table.kind !== 'stable')
     throw invalidOperation('table is not super table', table.name);
   checkTarget(action, table);
-  if (action.kind === 'setTag') return setTag(context, table, action);
+  if (action.kind === 'setTag') return setTag(context, db, table, action);
   if (action.kind === 'setKeep') {
     const { days } = action;
     checkStableKeep(db, days);
-    const { record, deliveries } = stableKeep(context, db, { uid: table.uid, days });
-    await commit(context, [record], deliveries);
+    const { record, commands } = stableKeep(context, db, { uid: table.uid, days });
+    await commit(context, [record], commands);
     return done;
   }
   const entry = db.schemaByUid.get(table.schemaUid)!;
@@ -132,22 +133,10 @@ async function replaceSchema(
     schema,
   };
   try {
-    await commit(context, [record], schemaDeliveries(db, entry, schema));
+    await commit(context, [record]);
   } finally {
     context.notify({ db: db.name, table: name });
   }
-}
-
-/** A stable's schema goes to every vgroup; a normal table's to its own. */
-function schemaDeliveries(
-  db: DbState,
-  entry: SchemaState,
-  schema: Schema,
-): ReturnType<typeof toAllVgroups> {
-  const all = toAllVgroups(db, [putSchemaChange(entry, schema)]);
-  if (entry.isStable) return all;
-  const { vgId } = requireTable(db, entry.name);
-  return all.filter((delivery) => delivery.kind === 'change' && delivery.vgId === vgId);
 }
 
 function changeSchema(
@@ -299,10 +288,21 @@ function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): Sc
   return { ...unchanged(entry), tags, head: [plainHead(name), plainHead(newName)] };
 }
 
-async function setTag(context: Context, table: TableMeta, action: SetTag): Promise<AdminResult> {
+/** Tag values are the vnode's, like rows: the mnode logs nothing, and the statement fails if the vgroup does not take it. */
+async function setTag(
+  context: Context,
+  db: DbState,
+  table: TableMeta,
+  action: SetTag,
+): Promise<AdminResult> {
   const changes = action.values.map((assignment) => tagChange(table, assignment));
   const payload = encodeChanges(changes);
-  await context.outbox.sendOnce({ kind: 'change', vgId: table.vgId, payload });
+  const { cluster, vnodes } = context;
+  const vgroup = vgroupOf(db, table.vgId);
+  const [reason = cluster.isGathering ? undefined : absenceOf(cluster, { db, vgroup })] =
+    await toldOf(context, db, [table.name]);
+  if (reason !== undefined) throw reason;
+  await vnodes.write(table.vgId, 'change', payload);
   return done;
 }
 

@@ -2,7 +2,7 @@
  * Child tables, one or a thousand a statement. All entries are judged before anything is created; then one
  * record of the log carries, for each vgroup, the very payload that its vnodes get.
  */
-import { ErrorCode, TaosError, invalidOperation, type TagValue } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation, type Schema, type TagValue } from '@tdnode/common';
 import {
   encodeChanges,
   type AdminResult,
@@ -12,7 +12,6 @@ import {
 } from '@tdnode/rpc';
 import type { ChildTableEntry, CreateChildTables } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
-import type { Delivery } from '../outbox.ts';
 import type { ChildRun } from '../sdb/records.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
@@ -24,6 +23,8 @@ import { tagValueOf } from './tag-literal.ts';
 export interface NewChild {
   readonly name: string;
   readonly stable: SchemaState;
+  /** The tags of `stable` when the values were read; a statement that creates tables in several databases waits in between. */
+  readonly schema: Schema;
   readonly tags: readonly TagValue[];
 }
 
@@ -44,9 +45,18 @@ export async function createChildTables(
       throw invalidOperation('a table and its supertable must be in the same database');
     let children = byDb.get(db);
     if (children === undefined) byDb.set(db, (children = []));
-    children.push({ name: entry.table.name, stable, tags: tagsOf(entry, stable, sql) });
+    children.push({
+      name: entry.table.name,
+      stable,
+      schema: stable.schema,
+      tags: tagsOf(entry, stable, sql),
+    });
   }
   for (const [db, children] of byDb) {
+    const gone = children.find(
+      ({ stable }) => stateOf(context).dbs.get(db.name)?.schemaByUid.get(stable.uid) !== stable,
+    );
+    if (gone !== undefined) throw noSuchTable(gone.stable.name); // dropped while the tables of another database were created
     const missing = missingOf(db, children);
     if (missing.length === 0 && entries.length === 1 && !entries[0]!.ifNotExists)
       throw alreadyThere(entries[0]!.table.name);
@@ -84,7 +94,6 @@ export async function addChildren(
   rowsFollow = false,
 ): Promise<readonly unknown[]> {
   const places = placeTables(context, db, children.length);
-  const deliveries: Delivery[] = [...places.deliveries];
   const runs: ChildRun[] = [];
   let uid = stateOf(context).nextUid;
   let at = 0;
@@ -93,19 +102,13 @@ export async function addChildren(
     uid += count;
     at += count;
     runs.push({ vgId, payload });
-    deliveries.push({
-      kind: 'change',
-      vgId,
-      payload,
-      isFollowed: rowsFollow && hasBegun(db, vgId),
-    });
   }
   let reasons: readonly unknown[] = [];
   if (runs.length > 0) {
     const created = context.clock.now();
     const record = { kind: 'putChildren' as const, db: db.name, created, fill: places.fill, runs };
     try {
-      reasons = await commit(context, [...places.records, record], deliveries);
+      reasons = await commit(context, [...places.records, record], [], rowsFollow);
     } finally {
       if (places.records.length > 0) context.notify({ db: db.name, table: undefined });
     }
@@ -114,22 +117,19 @@ export async function addChildren(
   return reasons;
 }
 
-/** Whether the first copies of a vgroup are surely not made again; before, nobody may write to its tables. */
-function hasBegun({ vgroups }: DbState, wanted: number): boolean {
-  return vgroups.find(({ vgId }) => vgId === wanted)?.hasBegun === true;
-}
-
 /** Children [from, to), those of one stable that follow each other together; uids count from `uid`. */
 function changesOf(children: readonly NewChild[], from: number, to: number, uid: number): Change[] {
   const changes: Change[] = [];
   let tables: NewTable[] = [];
-  let stable: SchemaState | undefined;
+  let schema: Schema | undefined;
   for (let i = from; i < to; i++) {
     const child = children[i]!;
-    if (child.stable !== stable) {
-      stable = child.stable;
+    if (child.schema !== schema) {
+      schema = child.schema;
       tables = [];
-      changes.push({ kind: 'createTables', schemaUid: stable.uid, tables });
+      const { version: schemaVersion, tags } = schema;
+      const layout = { schemaVersion, tagIds: tags.map(({ colId }) => colId) };
+      changes.push({ kind: 'createTables', schemaUid: child.stable.uid, layout, tables });
     }
     tables.push({ uid: uid + i - from, name: child.name, tags: child.tags });
   }

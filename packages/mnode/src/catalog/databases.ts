@@ -52,11 +52,11 @@ export async function alterDatabase(
   const db = dbByName(context, name);
   const options = change(db.options, replicasPossible(context.cluster));
   const after = { name, options, stables: db.stables };
-  const deliveries = db.vgroups.map(({ vgId, replicas }) => ({
+  const commands = db.vgroups.map(({ vgId, replicas }) => ({
     kind: 'alter' as const,
     config: vnodeConfig(context, after, vgId, replicas),
   }));
-  await commit(context, [{ kind: 'putDb', name, created: db.created, options }], deliveries);
+  await commit(context, [{ kind: 'putDb', name, created: db.created, options }], commands);
   context.cluster.wake();
   context.notify({ db: name, table: undefined });
   return done;
@@ -77,13 +77,13 @@ export async function dropDatabase(
   const granted = [...stateOf(context).users.values()]
     .filter(({ grants }) => grants?.some((grant) => grant.db === name) === true)
     .map((user) => user.name);
-  const deliveries = db.vgroups.map((vgroup) => ({
+  const commands = db.vgroups.map((vgroup) => ({
     kind: 'drop' as const,
     vgId: vgroup.vgId,
     dnodeIds: holdersOf(vgroup),
   }));
   try {
-    await commit(context, [{ kind: 'dropDb', name, vgIds }], deliveries);
+    await commit(context, [{ kind: 'dropDb', name, vgIds }], commands);
   } finally {
     context.notify({ db: name, table: undefined });
     // Their grants went with it.

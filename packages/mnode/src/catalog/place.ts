@@ -1,13 +1,11 @@
 /** Gives new tables a vgroup, making vgroups where the plan wants them. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { encodeChanges } from '@tdnode/rpc';
 import { planPlacement, vgroupLimit, type Placement } from '../allocate/placement.ts';
 import { chooseReplicas } from '../allocate/replicas.ts';
 import { hasRoom } from '../balance/score.ts';
 import { absenceOf, coresOnline, usableDnodes, vnodeCount } from '../cluster/view.ts';
-import { putSchemaChange, stateOf, type Context } from '../context.ts';
-import { vnodeConfig } from '../cluster/cluster-context.ts';
-import type { Delivery } from '../outbox.ts';
+import { stateOf, type Context } from '../context.ts';
+import { firstChanges } from '../sdb/change-queue.ts';
 import type { FillMark } from '../sdb/record-fields.ts';
 import type { SdbRecord } from '../sdb/records.ts';
 import type { DbState } from '../sdb/db-state.ts';
@@ -16,9 +14,8 @@ export interface Places {
   /** `count` tables go to `vgId`, in this order. */
   readonly runs: readonly { readonly vgId: number; readonly count: number }[];
   readonly fill: FillMark;
-  /** Records and deliveries that make the new vgroups; they come before those of the tables. */
+  /** Records that make the new vgroups; they come before those of the tables. */
   readonly records: readonly SdbRecord[];
-  readonly deliveries: readonly Delivery[];
   /** Tables without a place. */
   readonly refused: number;
 }
@@ -28,24 +25,17 @@ export function placeTables(context: Context, db: DbState, count: number): Place
   const { plan, places } = planWithReplicas(context, db, count);
   const vgIds = db.vgroups.map((v) => v.vgId);
   const records: SdbRecord[] = [];
-  const deliveries: Delivery[] = [];
   for (let i = 0; i < plan.newVgroups; i++) {
     const vgId = stateOf(context).nextVgId + i;
     const replicas = places[i]!;
     vgIds.push(vgId);
     records.push({ kind: 'addVgroup', db: db.name, vgId, replicas });
-    deliveries.push({ kind: 'create', config: vnodeConfig(context, db, vgId, replicas) });
-    const schemas = [...db.stables.values()].map((stable) =>
-      putSchemaChange(stable, stable.schema),
-    );
-    if (schemas.length > 0)
-      deliveries.push({ kind: 'change', vgId, payload: encodeChanges(schemas) });
+    records.push(firstChanges(db, vgId));
   }
   return {
     runs: plan.runs.map(({ vgroup, count: tables }) => ({ vgId: vgIds[vgroup]!, count: tables })),
     fill: { room: plan.room, current: plan.current },
     records,
-    deliveries,
     refused: plan.refused,
   };
 }

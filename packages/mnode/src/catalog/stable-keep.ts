@@ -3,7 +3,7 @@ import { invalidOperation } from '@tdnode/common';
 import type { StableKeep } from '@tdnode/rpc';
 import type { Context } from '../context.ts';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
-import type { Delivery } from '../outbox.ts';
+import type { VgroupCommand } from '../delivery/vnode-commands.ts';
 import type { SdbRecord } from '../sdb/records.ts';
 import { stableKeepsOf, type DbState } from '../sdb/db-state.ts';
 
@@ -22,11 +22,11 @@ export function stableKeep(
   context: Context,
   db: DbState,
   keep: StableKeep,
-): { readonly record: SdbRecord; readonly deliveries: readonly Delivery[] } {
+): { readonly record: SdbRecord; readonly commands: readonly VgroupCommand[] } {
   const keeps = [...stableKeepsOf(db).filter(({ uid }) => uid !== keep.uid), keep];
   return {
     record: { kind: 'setStableKeep', db: db.name, ...keep },
-    deliveries: db.vgroups.map(({ vgId, replicas }) => ({
+    commands: db.vgroups.map(({ vgId, replicas }) => ({
       kind: 'alter',
       config: vnodeConfig(context, db, vgId, replicas, keeps),
     })),

@@ -7,18 +7,10 @@ import {
   type Schema,
   type VgId,
 } from '@tdnode/common';
-import { encodeChanges, type AdminResult, type Session, type TableMeta } from '@tdnode/rpc';
+import type { AdminResult, Session, TableMeta } from '@tdnode/rpc';
 import type { CreateStable, CreateTable, DropTable } from '@tdnode/sql';
 import { holdersOf } from '../cluster/view.ts';
-import {
-  commit,
-  noSuchTable,
-  putSchemaChange,
-  requireDb,
-  stateOf,
-  toAllVgroups,
-  type Context,
-} from '../context.ts';
+import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
 import type { SdbRecord } from '../sdb/records.ts';
 import { schemaOfTable, vgroupOf, type DbState } from '../sdb/db-state.ts';
 import { defineColumns, defineTags } from './column.ts';
@@ -63,12 +55,8 @@ export async function createStable(
   const record = schemaRecord(context, db, name, { columns, tags });
   const { uid } = record;
   const kept = days === undefined ? undefined : stableKeep(context, db, { uid, days });
-  const entry = { uid, name, isStable: true };
   const records = [record, ...(kept === undefined ? [] : [kept.record]), ...alsoFor(db, uid)];
-  await commit(context, records, [
-    ...toAllVgroups(db, [putSchemaChange(entry, record.schema)]),
-    ...(kept?.deliveries ?? []),
-  ]);
+  await commit(context, records, kept?.commands);
   context.notify({ db: db.name, table: name });
   return done;
 }
@@ -89,17 +77,9 @@ export async function createTable(
   const vgId = places.runs[0]?.vgId;
   if (vgId === undefined) throw noRoom(db);
   const record = schemaRecord(context, db, name, { columns, tags: [] });
-  const { uid, schema } = record;
-  const payload = encodeChanges([
-    putSchemaChange({ uid, name, isStable: false }, schema),
-    { kind: 'createTables', schemaUid: uid, tables: [{ uid, name, tags: [] }] },
-  ]);
+  const { uid } = record;
   const table: SdbRecord = { kind: 'putNormal', db: db.name, uid, vgId, fill: places.fill };
-  await commit(
-    context,
-    [...places.records, record, table, ...alsoFor(db, uid)],
-    [...places.deliveries, { kind: 'change', vgId, payload }],
-  );
+  await commit(context, [...places.records, record, table, ...alsoFor(db, uid)]);
   context.notify({ db: db.name, table: places.records.length > 0 ? undefined : name });
   return done;
 }
@@ -152,9 +132,7 @@ export async function dropTable(
   }
   try {
     if (stable !== undefined) {
-      const { uid } = stable;
-      const records: SdbRecord[] = [{ kind: 'dropStable', db: db.name, uid }];
-      await commit(context, records, toAllVgroups(db, [{ kind: 'dropStable', uid }]));
+      await commit(context, [{ kind: 'dropStable', db: db.name, uid: stable.uid }]);
     } else {
       if (statement.stable) {
         throw new TaosError(ErrorCode.MND_INVALID_TABLE_TYPE, undefined, {
@@ -180,8 +158,7 @@ async function dropOne(context: Context, db: DbState, name: string): Promise<voi
   const records: SdbRecord[] = [{ kind: 'dropTables', db: db.name, tables: [{ name, uid, vgId }] }];
   const vgroup = vgroupOf(db, vgId);
   if (vgroup.tables > 1) {
-    const payload = encodeChanges([{ kind: 'dropTables', uids: [uid] }]);
-    await commit(context, records, [{ kind: 'change', vgId, payload }]);
+    await commit(context, records);
     return;
   }
   records.push({ kind: 'dropVgroup', db: db.name, vgId });
@@ -195,15 +172,15 @@ async function dropOne(context: Context, db: DbState, name: string): Promise<voi
 
 /** Resolves when vnodes have heard what they must know of these tables, or cannot now; a stable is in all vgroups. */
 export async function toldOf(
-  { outbox }: Pick<Context, 'outbox'>,
+  { sender }: Pick<Context, 'sender'>,
   db: DbState,
   names: readonly string[],
 ): Promise<readonly unknown[]> {
-  if (outbox.isIdle) return [];
+  if (!db.vgroups.some((vgroup) => sender.isBehind(vgroup))) return [];
   const vgIds = new Set(names.map((name) => tableMeta(db, name)?.vgId));
   const isAnywhere = vgIds.has(STABLE_VGID);
   const concerned = db.vgroups.filter(({ vgId }) => isAnywhere || vgIds.has(vgId as VgId));
-  return outbox.attempted(concerned.map(({ vgId }) => vgId));
+  return sender.catchUp(concerned);
 }
 
 /** What everybody must know of a table or stable, or undefined. */

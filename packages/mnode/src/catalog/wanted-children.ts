@@ -2,8 +2,8 @@
  * Child tables that rows wait for. Calls that come in one moment have their new tables made as one change, with one record of the log
  * and one message to a vgroup: a first request of Prometheus has hundreds of metrics, and makes a call for each.
  */
-import { requireAccess, type TagValue } from '@tdnode/common';
-import type { Session, TableMeta } from '@tdnode/rpc';
+import { ErrorCode, TaosError, requireAccess, type TagValue } from '@tdnode/common';
+import type { Session, TableMeta, TaggedStable } from '@tdnode/rpc';
 import { noSuchTable, requireDb, requireUser, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { addChildren, missingOf, namesOf, type NewChild } from './child-tables.ts';
@@ -12,7 +12,7 @@ import { checkTableName, requireTable, toldOf } from './tables.ts';
 /** Tables of one stable, and who wants them. */
 export interface WantedChildren {
   readonly db: string;
-  readonly stable: string;
+  readonly stable: TaggedStable;
   readonly tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[];
   readonly session: Session;
   /** See `MnodeService.ensureChildTables`. */
@@ -82,7 +82,7 @@ export class ChildTableCalls {
     return wanted.tables.map(({ name }) => requireTable(db, name));
   }
 
-  #childrenOf({ db: dbName, stable: stableName, tables, session }: WantedChildren): {
+  #childrenOf({ db: dbName, stable: known, tables, session }: WantedChildren): {
     readonly db: DbState;
     readonly children: NewChild[];
   } {
@@ -90,9 +90,19 @@ export class ChildTableCalls {
     context.sdb.demandMaster();
     requireAccess(requireUser(context, session.user), [{ db: dbName, right: 'write' }]);
     const db = requireDb(context, dbName, session);
-    const stable = db.stables.get(stableName);
-    if (stable === undefined) throw noSuchTable(stableName);
+    const stable = db.stables.get(known.name);
+    if (stable === undefined) throw noSuchTable(known.name);
+    if (stable.uid !== known.uid)
+      throw new TaosError(ErrorCode.TDB_INVALID_TABLE_ID, undefined, {
+        detail: `supertable ${known.name} was dropped and created again`,
+      });
     for (const { name } of tables) checkTableName(name);
-    return { db, children: tables.map(({ name, tags }) => ({ name, tags, stable })) };
+    // As if the table had been created just before the tags changed: a dropped tag's value is gone, an added tag is NULL.
+    const { schema } = stable;
+    const places = schema.tags.map(({ colId }) => known.tagIds.indexOf(colId));
+    const children = tables.map(({ name, tags }) => {
+      return { name, stable, schema, tags: places.map((at) => tags[at] ?? null) };
+    });
+    return { db, children };
   }
 }

@@ -6,6 +6,7 @@ import { ErrorCode, dnodeOf, replicaIdOf } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { ClusterHarness, oneTableEach } from '../testing/cluster-harness.ts';
+import { ensureChildren } from '../testing/harness.ts';
 import { defaultParameters } from './parameters.ts';
 
 test('a second host joins: offline, then vnodes go 10:0 to 5:5 in under 5 s', async () => {
@@ -168,8 +169,7 @@ test('1200 tables on three dnodes: 1000 and the rest, or 300 each, first replica
     await harness.sql('create database d');
     await harness.sql('create table s (ts timestamp, v int) tags (g int)', 'd');
     const tables = Array.from({ length: 1200 }, (_, i) => ({ name: `t${i}`, tags: [i] }));
-    const session = { user: 'root', db: 'd', timezone: 'UTC' };
-    await harness.mnode.ensureChildTables('d', 's', tables, session);
+    await ensureChildren(harness.mnode, ['d', 's'], tables);
     return (await harness.sql('show vgroups', 'd')).map((row) => [row[1], row[4]]);
   };
   expect((await places(1000)).map(([tables]) => tables)).toEqual([1000, 200]);

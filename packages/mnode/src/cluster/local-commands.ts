@@ -1,7 +1,7 @@
 /** Dnode commands where there is one dnode only: its own vnodes, in process. */
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import type { DnodeCommands, VnodeService } from '@tdnode/rpc';
-import { dropVnode, vnodeExists } from '../outbox.ts';
+import { dropVnode, vnodeExists } from '../delivery/vnode-commands.ts';
 
 /** Commands that reach `self`, and nobody else. */
 export function localCommands(vnodes: VnodeService, self: number): DnodeCommands {

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { ClusterHarness } from '../testing/cluster-harness.ts';
 import { FakeVnodes } from '../testing/fake-vnodes.ts';
-import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
+import { answerOf, ensureChildren, openHarness, rootSession } from '../testing/harness.ts';
 import { expectAgreement } from '../testing/visible.ts';
 import { defaultParameters } from './parameters.ts';
 
@@ -80,7 +80,7 @@ test.each([
     const second = await openHarness({ fs, vnodes });
     expect(vnodes.vnodes.size).toBe(0);
     await answerOf(second.mnode, 'create table b using s tags (2)', session);
-    const rows = second.mnode.ensureChildTables('d', 's', [{ name: 'c', tags: [3] }], session);
+    const rows = ensureChildren(second.mnode, ['d', 's'], [{ name: 'c', tags: [3] }]);
     await expect(rows).rejects.toThrow(TaosError);
     await second.mnode.close();
     expect(vnodes.vnodes.size).toBe(0);

@@ -6,7 +6,8 @@ import { assert } from '@tdnode/common';
 import { visitNewTables } from '@tdnode/rpc';
 import { applyToUsers, forgetGrants } from './apply-users.ts';
 import type { FillMark } from './record-fields.ts';
-import { kindNumber, type ChildRun, type PutSchema, type SdbRecord } from './records.ts';
+import { gatedKind } from './known-kinds.ts';
+import type { ChildRun, PutSchema, SdbRecord } from './records.ts';
 import { MNODE_VGID } from './replication.ts';
 import type { SdbState } from './state.ts';
 import {
@@ -22,7 +23,7 @@ const encoder = new TextEncoder();
 
 /** Changes `state` by one record. Buffers of the record are not kept. */
 export function applyRecord(state: SdbState, record: SdbRecord): void {
-  state.newestKind = Math.max(state.newestKind, kindNumber(record.kind));
+  state.newestKind = Math.max(state.newestKind, gatedKind(record.kind));
   switch (record.kind) {
     case 'cluster':
       state.clusterId = record.id;
@@ -74,6 +75,9 @@ export function applyRecord(state: SdbState, record: SdbRecord): void {
       state.nextVgId = Math.max(state.nextVgId, ids.vgIds.to);
       state.nextDnodeId = Math.max(state.nextDnodeId, ids.dnodeIds.to);
       state.nextUid = Math.max(state.nextUid, ids.nextUid);
+      // Vnodes may have changes of the lost master under the numbers that come next.
+      for (const { vgroups } of state.dbs.values())
+        for (const { changes } of vgroups) changes.isNumbered = false;
       return;
     }
     default:
@@ -97,7 +101,9 @@ function applyInDb(state: SdbState, record: Extract<SdbRecord, { readonly db: st
       dropVgroup(state, db, record.vgId);
       return;
     case 'owe':
-      vgroupOf(db, record.vgId).owed = record.records.map((bytes) => new Uint8Array(bytes));
+    case 'setChanges':
+    case 'trimChanges':
+      applyToQueue(vgroupOf(db, record.vgId), record);
       return;
     case 'putSchema':
       putSchema(state, db, record);
@@ -142,6 +148,27 @@ function applyInDb(state: SdbState, record: Extract<SdbRecord, { readonly db: st
   }
 }
 
+function applyToQueue(
+  vgroup: VgroupState,
+  record: Extract<SdbRecord, { readonly kind: 'owe' | 'setChanges' | 'trimChanges' }>,
+): void {
+  const copies = (items: readonly Uint8Array[]): Uint8Array[] =>
+    items.map((bytes) => new Uint8Array(bytes));
+  if (record.kind === 'owe') {
+    vgroup.owed = copies(record.records);
+  } else if (record.kind === 'setChanges') {
+    vgroup.changes = {
+      isNumbered: true,
+      trimmed: record.trimmed,
+      payloads: copies(record.payloads),
+    };
+    vgroup.owed = [];
+  } else {
+    vgroup.changes.payloads.splice(0, record.trimmed - vgroup.changes.trimmed);
+    vgroup.changes.trimmed = record.trimmed;
+  }
+}
+
 function addVgroup(
   state: SdbState,
   db: DbState,
@@ -154,6 +181,7 @@ function addVgroup(
     move: undefined,
     lastLife: 0,
     hasBegun: false,
+    changes: { isNumbered: false, trimmed: 0, payloads: [] },
     owed: [],
     tables: 0,
   };
@@ -161,10 +189,11 @@ function addVgroup(
   state.vgroups.add(db, vgroup);
 }
 
-/** Whoever has been told of a table has its vgroup: what `told` stands for, and what a checkpoint is made after. */
+/** Release 0.1.0 made checkpoints only of tables that their vnodes had: those vgroups have begun. */
 export function beginWithTables(db: DbState): void {
   for (const vgroup of db.vgroups)
-    if (vgroup.tables > 0 && vgroup.owed.length === 0) vgroup.hasBegun = true;
+    if (!vgroup.changes.isNumbered && vgroup.tables > 0 && vgroup.owed.length === 0)
+      vgroup.hasBegun = true;
 }
 
 type RecordOfReports = Extract<

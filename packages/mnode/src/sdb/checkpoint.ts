@@ -192,13 +192,15 @@ function definitionsOf(state: SdbState): SdbRecord[] {
 }
 
 function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
-  const { vgId, replicas, membersVersion, move, lastLife, hasBegun, owed } = vgroup;
+  const { vgId, replicas, membersVersion, move, lastLife, hasBegun, changes, owed } = vgroup;
   const records: SdbRecord[] = [{ kind: 'addVgroup', db, vgId, replicas }];
   if (membersVersion > 0) records.push({ kind: 'setReplicas', db, vgId, membersVersion, replicas });
   if (move !== undefined) records.push({ kind: 'setMove', db, vgId, move });
   if (lastLife > 0) records.push({ kind: 'setLife', vgId, life: lastLife });
   if (hasBegun) records.push({ kind: 'beginVgroup', db, vgId });
   if (owed.length > 0) records.push({ kind: 'owe', db, vgId, records: owed });
+  const { isNumbered, trimmed, payloads } = changes;
+  if (isNumbered) records.push({ kind: 'setChanges', db, vgId, trimmed, payloads });
   return records;
 }
 

@@ -47,6 +47,15 @@ export interface Move {
   readonly life: number;
 }
 
+/** The changes of tables that a vgroup may not have yet: see change-queue.ts. */
+export interface ChangeQueue {
+  /** False until a master has numbered the queue: in data of release 0.1.0, and after a takeover. */
+  isNumbered: boolean;
+  /** Changes up to this number are no longer kept. `payloads[0]` has the next one. */
+  trimmed: number;
+  payloads: Uint8Array[];
+}
+
 export interface VgroupState {
   readonly vgId: number;
   /** Dnode ids of the voters, in the order of `show vgroups`; follows the vgroup's own log. */
@@ -58,7 +67,8 @@ export interface VgroupState {
   lastLife: number;
   /** Its first copies have taken something: they are never made again, what is missing from then on is lost. */
   hasBegun: boolean;
-  /** Records, encoded, that it had not heard when the last checkpoint was made: see owed.ts. */
+  changes: ChangeQueue;
+  /** Records, encoded, that a checkpoint of release 0.1.0 owed to it: see old-changes.ts. */
   owed: readonly Uint8Array[];
   tables: number;
 }

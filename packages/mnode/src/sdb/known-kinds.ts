@@ -19,9 +19,14 @@ export function lastKindOf(told: string): number {
   return Number.isNaN(kind) ? BEFORE_IT_WAS_SAID : kind;
 }
 
+/** What a dnode has to say that it reads, for this kind. Every dnode of this RPC protocol reads the change queues. */
+export function gatedKind(kind: SdbRecord['kind']): number {
+  return kind === 'setChanges' || kind === 'trimChanges' ? 0 : kindNumber(kind);
+}
+
 /** The newest kind among records that some dnode may not read; 0: all do. */
 export function newKindAmong(records: readonly SdbRecord[]): number {
   let newest = 0;
-  for (const { kind } of records) newest = Math.max(newest, kindNumber(kind));
+  for (const { kind } of records) newest = Math.max(newest, gatedKind(kind));
   return newest > BEFORE_IT_WAS_SAID ? newest : 0;
 }

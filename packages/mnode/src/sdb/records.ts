@@ -130,17 +130,29 @@ export type SdbRecord =
     }
   /** After a take-over: ids that may be in use without the metadata knowing it. */
   | { readonly kind: 'skipIds'; readonly ids: SkippedIds }
-  /** What a vgroup still has to hear, as encoded records, in place of what was owed to it before. Comes with `told`. */
+  /** Replaces the queue of a vgroup's changes; its first payload has the number after `trimmed`. */
+  | {
+      readonly kind: 'setChanges';
+      readonly db: string;
+      readonly vgId: number;
+      readonly trimmed: number;
+      readonly payloads: readonly Uint8Array[];
+    }
+  /** A majority of the vgroup has synced its changes up to this number. */
+  | {
+      readonly kind: 'trimChanges';
+      readonly db: string;
+      readonly vgId: number;
+      readonly trimmed: number;
+    }
+  /** Written by release 0.1.0, with `told`: the encoded records that a vgroup had not got. */
   | {
       readonly kind: 'owe';
       readonly db: string;
       readonly vgId: number;
       readonly records: readonly Uint8Array[];
     }
-  /**
-   * Everything before this is known to the vnodes it concerns, and on their disks, but for what the batch says to be owed.
-   * The last of its batch.
-   */
+  /** Every mnode writes a checkpoint of this version. The last of its batch. */
   | { readonly kind: 'told' };
 
 /** A dnode without role and flags: read, not written any more. */
@@ -176,6 +188,8 @@ const Kind = {
   setStableKeep: 27,
   setGrants: 28,
   setTokens: 29,
+  setChanges: 30,
+  trimChanges: 31,
 } as const satisfies { readonly [K in SdbRecord['kind']]: number };
 
 /** The kinds that this program reads are those up to this one: see sdb/known-kinds.ts. */
@@ -265,6 +279,21 @@ function writePutSchema(writer: ByteWriter, record: PutSchema): void {
   writeSchema(writer, record.schema);
 }
 
+function writeQueueRecord(
+  writer: ByteWriter,
+  record: Extract<SdbRecord, { readonly kind: 'owe' | 'setChanges' | 'trimChanges' }>,
+): void {
+  writer.u32(record.vgId);
+  if (record.kind !== 'owe') writer.f64(record.trimmed);
+  if (record.kind === 'trimChanges') return;
+  const items = record.kind === 'owe' ? record.records : record.payloads;
+  writer.varint(items.length);
+  for (const item of items) {
+    writer.varint(item.length);
+    writer.bytes(item);
+  }
+}
+
 function writeInDb(writer: ByteWriter, record: RecordInDb): void {
   switch (record.kind) {
     case 'addVgroup':
@@ -290,12 +319,9 @@ function writeInDb(writer: ByteWriter, record: RecordInDb): void {
       writer.u32(record.vgId);
       return;
     case 'owe':
-      writer.u32(record.vgId);
-      writer.varint(record.records.length);
-      for (const owed of record.records) {
-        writer.varint(owed.length);
-        writer.bytes(owed);
-      }
+    case 'setChanges':
+    case 'trimChanges':
+      writeQueueRecord(writer, record);
       return;
     case 'dropStable':
     case 'dropStream':
@@ -466,6 +492,16 @@ function readOfVgroup(reader: ByteReader, kind: number, db: string): SdbRecord {
         vgId: reader.u32(),
         records: fields.readMany(reader, () => reader.bytes(reader.varint())),
       };
+    case Kind.setChanges:
+      return {
+        kind: 'setChanges',
+        db,
+        vgId: reader.u32(),
+        trimmed: reader.f64(),
+        payloads: fields.readMany(reader, () => reader.bytes(reader.varint())),
+      };
+    case Kind.trimChanges:
+      return { kind: 'trimChanges', db, vgId: reader.u32(), trimmed: reader.f64() };
     case Kind.setReplicas:
       return {
         kind: 'setReplicas',

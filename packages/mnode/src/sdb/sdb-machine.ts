@@ -2,10 +2,10 @@
  * The metadata state as what a replica drives: records into the state, checkpoints out of it, checkpoints of others in
  * place of it.
  *
- * A checkpoint holds what vnodes have been told, and nothing more: so its image is taken when `told` is applied, at that very
+ * A checkpoint's image is taken when `told` is applied, at that very
  * version on every mnode, and written (`due`) as soon as that version is agreed upon, a large one in many turns.
  *
- * Invariants: state = checkpoint + records up to what was applied; everything above `toldVersion` is in the log.
+ * Invariant: state = checkpoint + records up to what was applied.
  */
 import { crc32 } from 'node:zlib';
 import { assert, type FileSystem } from '@tdnode/common';
@@ -13,6 +13,7 @@ import type { Role, SnapshotSource, StagedFile, StateMachine } from '@tdnode/syn
 import type { LogRecord } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
 import { decodeBatch } from './batch.ts';
+import { queueChanges } from './change-queue.ts';
 import {
   CHECKPOINT_FILE,
   checkpointImage,
@@ -59,7 +60,6 @@ export class SdbMachine implements StateMachine {
   readonly #bytesWanted: number;
   #state!: SdbState;
   #filesVersion = 0;
-  #toldVersion = 0;
   readonly #soon: (task: () => void) => void;
   #due: CheckpointImage | undefined;
   #writing: CheckpointFile | undefined;
@@ -83,11 +83,6 @@ export class SdbMachine implements StateMachine {
 
   get filesVersion(): number {
     return this.#filesVersion;
-  }
-
-  /** Vnodes have everything up to here. */
-  get toldVersion(): number {
-    return this.#toldVersion;
   }
 
   /** What is to be written once it is agreed upon, and no other is being written. */
@@ -120,6 +115,7 @@ export class SdbMachine implements StateMachine {
     this.#logBytes += bytes;
     for (const record of records) {
       applyRecord(this.#state, record);
+      queueChanges(this.#state, record);
       if (record.kind === 'told') this.#noteTold(version);
     }
   }
@@ -246,14 +242,12 @@ export class SdbMachine implements StateMachine {
     this.#abandon();
     this.#state = state;
     this.#filesVersion = version;
-    this.#toldVersion = version;
     this.#checkpointBytes = bytes;
     this.#logBytes = 0;
     this.#due = undefined;
   }
 
   #noteTold(version: number): void {
-    this.#toldVersion = version;
     this.#due = checkpointImage(this.#state, version);
     this.#logBytes = 0;
   }

@@ -30,11 +30,9 @@ import {
   replicas,
   type Role,
 } from '@tdnode/sync';
-import { OWN_TYPES } from '@tdnode/wal';
-import { BATCH, BatchEncoder, decodeBatch } from './batch.ts';
+import { BATCH, BatchEncoder } from './batch.ts';
 import { MemberChanges } from './member-changes.ts';
-import { owedTo } from './owed.ts';
-import { decodeRecord, encodeRecord, type SdbRecord } from './records.ts';
+import type { SdbRecord } from './records.ts';
 import { UndecidedError, deposed, notMaster, refused } from './refusals.ts';
 import {
   HEARTBEAT_TICKS,
@@ -216,48 +214,16 @@ export class Sdb {
     return this.#machine.waiting.until(applied);
   }
 
-  /**
-   * Logs that vnodes have on disk whatever concerns them of all records so far: checkpoints may forget those. What vgroups
-   * in `owing` may not have is kept for them. Every mnode writes a checkpoint. Resolves when it is agreed upon.
-   */
-  async noteTold(owing: ReadonlySet<number>): Promise<void> {
-    let hasNews = this.#machine.hasNews || this.#replica.isDamaged;
-    const tail = this.#tail();
-    const owed: SdbRecord[] = [];
-    for (const db of this.state.dbs.values())
-      for (const { vgId, owed: before } of db.vgroups) {
-        const isOwing = owing.has(vgId);
-        if (!isOwing && before.length === 0) continue;
-        const later = owedTo(db, vgId, tail).map((record) => encodeRecord(record));
-        const records = isOwing ? [...before, ...later] : [];
-        hasNews ||= !isOwing;
-        owed.push({ kind: 'owe', db: db.name, vgId, records });
-      }
-    if (hasNews) await this.propose([...owed, { kind: 'told' }]);
+  /** Has every mnode write a checkpoint, after `records`, unless nothing is new. Resolves when that is agreed upon. */
+  async checkpoint(records: readonly SdbRecord[] = []): Promise<void> {
+    if (records.length > 0 || this.#machine.hasNews || this.#replica.isDamaged)
+      await this.propose([...records, { kind: 'told' }]);
   }
 
   /** Whether a checkpoint is due: so much was logged since the last one, or the log has damage that another mnode would need. */
   get checkpointDue(): boolean {
     const { wantsCheckpoint, isCheckpointing } = this.#machine;
     return wantsCheckpoint || (this.#replica.isDamaged && !isCheckpointing);
-  }
-
-  /** Records that vnodes may not have heard of, oldest first; for a master. */
-  untold(): readonly SdbRecord[] {
-    const owed = [...this.state.dbs.values()].flatMap(({ vgroups }) =>
-      vgroups.flatMap((vgroup) => vgroup.owed.map((bytes) => decodeRecord(bytes))),
-    );
-    return [...owed, ...this.#tail()];
-  }
-
-  /** Records of the log after the last `told`. */
-  #tail(): readonly SdbRecord[] {
-    const { applied } = this.#replica;
-    const from = this.#machine.toldVersion + 1;
-    const records: SdbRecord[] = [];
-    for (const { type, payload } of this.#replica.records(from, applied))
-      if (type < OWN_TYPES) for (const record of decodeBatch(payload)) records.push(record);
-    return records;
   }
 
   /** Takes a frame that another mnode sent. */

@@ -50,7 +50,12 @@ export function mayBeLostVgroup({ skipped }: Pick<IdCounters, 'skipped'>, vgId: 
   return skipped.some(({ vgIds }) => vgId >= vgIds.from && vgId < vgIds.to);
 }
 
-/** The same of a dnode. */
+/** Whether a uid is among those that a takeover skipped. */
+export function isSkippedUid({ nextUid }: SkippedIds, uid: number): boolean {
+  return uid >= nextUid - UIDS && uid < nextUid;
+}
+
+/** Whether a dnode of which the metadata know nothing may have been made before a take-over. */
 export function mayBeLostDnode({ skipped }: Pick<IdCounters, 'skipped'>, dnodeId: number): boolean {
   return skipped.some(({ dnodeIds }) => dnodeId >= dnodeIds.from && dnodeId < dnodeIds.to);
 }

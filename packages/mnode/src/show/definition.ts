@@ -58,7 +58,7 @@ function columnSql({ name, type, bytes }: Column): string {
 }
 
 async function childSql(context: Context, table: TableMeta): Promise<string> {
-  await context.outbox.attempted([table.vgId]);
+  await context.sender.catchUp([context.sdb.state.vgroups.find(table.vgId)!.vgroup]);
   const values = await context.vnodes.tags(table.vgId, table.uid);
   const tags = table.schema.tags.map((tag, i) => tagSql(tag, values?.[i] ?? null));
   const stable = printName(table.stableName ?? '');

@@ -51,7 +51,7 @@ export async function showTables(
 ): Promise<AdminResult> {
   const db = requireShownDb(context, statement.db, session);
   const pages = await listTables(db, nameFilter(statement.like));
-  await context.outbox.attempted(db.vgroups.map(({ vgId }) => vgId));
+  await context.sender.catchUp(db.vgroups);
   const batches: Batch[] = [];
   for (const page of pages) {
     await fillTids(context, page);

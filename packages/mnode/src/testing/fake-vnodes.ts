@@ -1,9 +1,10 @@
-/** A VnodeService for tests: applies changes to plain maps and can be told to fail. Idempotent, as real vnodes are. */
+/** A VnodeService for tests: applies changes to plain maps and can be told to fail. It refuses gaps, as real vnodes do. */
 import { ErrorCode, TaosError, type Schema, type TagValue, type VgId } from '@tdnode/common';
 import {
   decodeChanges,
   type Change,
   type FragmentStream,
+  type VnodeCatalog,
   type VnodeConfig,
   type VnodeService,
   type VnodeStats,
@@ -24,6 +25,7 @@ export interface FakeVnode {
   config: VnodeConfig;
   version: number;
   lastTid: number;
+  lastChange: number;
   readonly schemas: Map<number, Schema>;
   readonly tables: Map<number, FakeTable>;
 }
@@ -42,6 +44,9 @@ export class FakeVnodes implements VnodeService {
     await Promise.resolve();
     this.#mayServe();
     const vnode = this.#vnode(vgId);
+    const [first] = changes;
+    if (first?.kind === 'sequence' && first.after !== vnode.lastChange)
+      throw new TaosError(ErrorCode.TDB_INVALID_ACTION);
     for (const change of changes) {
       this.log.push({ vgId, change });
       apply(vnode, change);
@@ -68,7 +73,7 @@ export class FakeVnodes implements VnodeService {
 
   async stats(vgId: VgId): Promise<VnodeStats> {
     this.#mayServe();
-    const { config, tables, version } = this.#vnode(vgId);
+    const { config, tables, version, lastChange } = this.#vnode(vgId);
     return {
       db: config.db,
       tables: tables.size,
@@ -76,6 +81,7 @@ export class FakeVnodes implements VnodeService {
       version,
       memoryBytes: 0,
       fileBytes: 0,
+      lastChange,
       logRecords: version,
       commits: 0,
       replication: {
@@ -97,6 +103,7 @@ export class FakeVnodes implements VnodeService {
       config,
       version: 0,
       lastTid: 0,
+      lastChange: 0,
       schemas: new Map(),
       tables: new Map(),
     });
@@ -115,8 +122,15 @@ export class FakeVnodes implements VnodeService {
 
   async flush(): Promise<void> {}
 
-  async sync(): Promise<void> {
-    this.#mayFail();
+  async catalog(vgId: VgId): Promise<VnodeCatalog> {
+    this.#mayServe();
+    const { lastChange, tables, schemas } = this.#vnode(vgId);
+    return {
+      lastChange,
+      tableUids: Float64Array.from(tables.keys()),
+      schemaUids: Float64Array.from(schemas.keys()),
+      schemaVersions: Uint32Array.from(schemas.values(), ({ version }) => version),
+    };
   }
 
   #mayServe(): void {
@@ -137,6 +151,9 @@ export class FakeVnodes implements VnodeService {
 
 function apply(vnode: FakeVnode, change: Change): void {
   switch (change.kind) {
+    case 'sequence':
+      vnode.lastChange = change.last;
+      return;
     case 'putSchema':
       vnode.schemas.set(change.uid, change.schema);
       return;
@@ -161,13 +178,13 @@ function apply(vnode: FakeVnode, change: Change): void {
 
 function createTables(
   vnode: FakeVnode,
-  { schemaUid, tables }: Extract<Change, { readonly kind: 'createTables' }>,
+  { schemaUid, layout, tables }: Extract<Change, { readonly kind: 'createTables' }>,
 ): void {
   const schema = vnode.schemas.get(schemaUid);
   if (schema === undefined) throw new Error(`tables of an unknown schema ${schemaUid}`);
   for (const { uid, name, tags } of tables) {
     if (vnode.tables.has(uid)) continue;
-    const values = new Map(schema.tags.map((tag, i) => [tag.colId, tags[i] ?? null]));
+    const values = new Map(layout?.tagIds.map((id, i) => [id, tags[i] ?? null]));
     vnode.tables.set(uid, { tid: ++vnode.lastTid, name, schemaUid, tags: values });
   }
 }

@@ -7,7 +7,13 @@ import {
   type FileSystem,
   SqlType,
 } from '@tdnode/common';
-import type { AdminResult, ResultColumn, Session } from '@tdnode/rpc';
+import {
+  taggedStable,
+  type AdminResult,
+  type ResultColumn,
+  type Session,
+  type TableMeta,
+} from '@tdnode/rpc';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
@@ -46,6 +52,18 @@ export async function openHarness(
     variables: () => options.variables ?? [['numOfMnodes', '3']],
   });
   return { mnode, vnodes, fs, clock };
+}
+
+/** Creates child tables as `insert … using` does, with the tags that the supertable has now. */
+export async function ensureChildren(
+  mnode: Mnode,
+  [db, name]: readonly [db: string, stable: string],
+  tables: Parameters<Mnode['ensureChildTables']>[2],
+): Promise<TableMeta[]> {
+  const meta = mnode.peekTable?.(db, name) ?? (await mnode.tables(db, [name]))[0];
+  const stable =
+    meta === undefined ? { name, uid: 0, tagIds: [] } : taggedStable(name, meta.uid, meta.schema);
+  return mnode.ensureChildTables(db, stable, tables, rootSession);
 }
 
 /** A recorded answer: status, and code and text, or head, meta and rows. */

@@ -8,7 +8,7 @@ import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
 import { MNODE_TICK_MS, type JoinMnodes, type MnodeReplication } from '../sdb/replication.ts';
-import { dropVnode, vnodeExists } from '../outbox.ts';
+import { dropVnode, vnodeExists } from '../delivery/vnode-commands.ts';
 import { FakeVnodes } from './fake-vnodes.ts';
 import { answerOf, rootSession, type Answer } from './harness.ts';
 

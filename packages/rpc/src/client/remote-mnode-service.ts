@@ -18,6 +18,7 @@ import type {
   MnodeService,
   Session,
   TableMeta,
+  TaggedStable,
   UserMeta,
 } from '../services/mnode-service.ts';
 import { ChangeFollower } from './change-follower.ts';
@@ -93,7 +94,7 @@ export class RemoteMnodeService implements MnodeService {
 
   async ensureChildTables(
     db: string,
-    stable: string,
+    stable: TaggedStable,
     tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[],
     session: Session,
   ): Promise<TableMeta[]> {

@@ -128,6 +128,7 @@ test('a remote vnode is asked what a local one would be', async () => {
     version: 3,
     memoryBytes: 4,
     fileBytes: 5,
+    lastChange: 2,
     logRecords: 6,
     commits: 7,
     replication: {
@@ -165,7 +166,7 @@ test('a remote vnode is asked what a local one would be', async () => {
   expect(await remote.tags(vg, 5)).toEqual([1, null, 2n ** 60n, new Uint8Array([65])]);
   expect(await remote.stats(vg)).toEqual(stats);
   for (const call of ['create', 'alter'] as const) await remote[call](config);
-  for (const call of ['sync', 'flush', 'drop'] as const) await remote[call](vg);
+  for (const call of ['flush', 'drop'] as const) await remote[call](vg);
   expect(Buffer.compare(asked[0]![3] as Uint8Array, payload)).toBe(0);
   expect(asked.slice(1)).toEqual([
     ['query', vg, fragment, undefined],
@@ -174,7 +175,6 @@ test('a remote vnode is asked what a local one would be', async () => {
     ['stats', vg],
     ['create', config],
     ['alter', config],
-    ['sync', vg],
     ['flush', vg],
     ['drop', vg],
   ]);
@@ -242,7 +242,12 @@ test('a remote mnode answers what a local one would', async () => {
   expect(await remote.database('d1')).toEqual(database);
   expect(await remote.tables('d1', ['t1', 'no'])).toEqual([table, undefined]);
   expect(
-    await remote.ensureChildTables('d1', 's', [{ name: 't1', tags: [1, null] }], session),
+    await remote.ensureChildTables(
+      'd1',
+      { name: 's', uid: 5, tagIds: [1, 2] },
+      [{ name: 't1', tags: [1, null] }],
+      session,
+    ),
   ).toEqual([table]);
 });
 

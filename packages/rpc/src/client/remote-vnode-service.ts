@@ -2,6 +2,7 @@
 import type { TagValue, VgId } from '@tdnode/common';
 import type {
   FragmentStream,
+  VnodeCatalog,
   VnodeConfig,
   VnodeService,
   VnodeStats,
@@ -15,7 +16,7 @@ import {
   vnodeFlush,
   vnodeQuery,
   vnodeStats,
-  vnodeSync,
+  vnodeCatalog,
   vnodeTags,
   vnodeTids,
   vnodeWrite,
@@ -74,8 +75,8 @@ export class RemoteVnodeService implements VnodeService {
     return this.#client.call(this.#endPoint(), vnodeDrop, { vgId });
   }
 
-  sync(vgId: VgId): Promise<void> {
-    return this.#client.call(this.#endPoint(), vnodeSync, { vgId });
+  catalog(vgId: VgId, withTables: boolean): Promise<VnodeCatalog> {
+    return this.#client.call(this.#endPoint(), vnodeCatalog, { vgId, withTables });
   }
 
   flush(vgId: VgId): Promise<void> {

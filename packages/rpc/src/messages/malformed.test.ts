@@ -16,7 +16,7 @@ const sound = [
   encode(mnodeTables.request, { db: 'r', names: ['t1', 'm'] }),
   encode(mnodeEnsureChildTables.request, {
     db: 'r',
-    stable: 'm',
+    stable: { name: 'm', uid: 5, tagIds: [1] },
     tables: [{ name: 'x1', tags: [1] }],
     session,
     place,

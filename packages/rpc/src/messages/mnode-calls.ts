@@ -13,7 +13,17 @@ import {
   tagValue,
   userMeta,
 } from '../codec/service-shapes.ts';
-import { bool, count, list, optional, struct, text, union, type Shape } from '../codec/shape.ts';
+import {
+  bool,
+  count,
+  f64,
+  list,
+  optional,
+  struct,
+  text,
+  union,
+  type Shape,
+} from '../codec/shape.ts';
 import {
   CHANGE_WAIT_MS,
   MAX_CHANGES_KEPT,
@@ -26,6 +36,7 @@ import type {
   DbMeta,
   Session,
   TableMeta,
+  TaggedStable,
   UserMeta,
 } from '../services/mnode-service.ts';
 import { defineCall } from './call.ts';
@@ -151,7 +162,7 @@ export const mnodeTables = defineCall<
 /** Child tables to be there. */
 export interface EnsureRequest {
   readonly db: string;
-  readonly stable: string;
+  readonly stable: TaggedStable;
   readonly tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[];
   readonly session: Session;
   readonly place: ChangePlace;
@@ -162,7 +173,7 @@ export const mnodeEnsureChildTables = defineCall<EnsureRequest, WithNews<readonl
   name: 'mnode.ensureChildTables',
   request: struct<EnsureRequest>({
     db: name,
-    stable: name,
+    stable: struct<TaggedStable>({ name, uid: f64, tagIds: list(count, MAX_TAGS) }),
     tables: list(
       struct<{ name: string; tags: readonly TagValue[] }>({ name, tags: list(tagValue, MAX_TAGS) }),
       MAX_NAMES,

@@ -62,6 +62,7 @@ export const vnodeReport = struct<VnodeReport>({
   points: count,
   storage: count,
   optionsHash: optional(f64),
+  lastChange: optional(count),
   members: optional(members),
   damage: optional(text(SENTENCE_BYTES)),
 });

@@ -4,6 +4,7 @@ import { plainObject } from '../codec/plain-data.ts';
 import { tagValue, vgId, vnodeConfig } from '../codec/service-shapes.ts';
 import {
   blob,
+  bool,
   count,
   f64,
   list,
@@ -17,6 +18,7 @@ import {
 import { MAX_LARGE_BYTES } from '../limits/limits.ts';
 import type {
   VnodeReplicationStats,
+  VnodeCatalog,
   VnodeStats,
   WriteKind,
   WriteResult,
@@ -39,7 +41,7 @@ const uidArray: Shape<Float64Array> = {
     return new Float64Array(bytes.buffer, 0, bytes.length >> 3);
   },
 };
-const rawBytes = blob(MAX_UIDS * 8);
+const rawBytes = blob(MAX_LARGE_BYTES);
 
 const tidArray: Shape<Uint32Array> = {
   describe: 'tids',
@@ -127,6 +129,7 @@ export const vnodeStats = defineCall<{ vgId: VgId }, VnodeStats>({
     version: count,
     memoryBytes: count,
     fileBytes: count,
+    lastChange: count,
     logRecords: count,
     commits: count,
     lastCommitMs: optional(f64),
@@ -160,10 +163,15 @@ export const vnodeDrop = defineCall({
   lane: 'control',
 });
 
-export const vnodeSync = defineCall({
-  name: 'vnode.sync',
-  request: one,
-  response: nothing,
+export const vnodeCatalog = defineCall<{ vgId: VgId; withTables: boolean }, VnodeCatalog>({
+  name: 'vnode.catalog',
+  request: struct<{ vgId: VgId; withTables: boolean }>({ vgId, withTables: bool }),
+  response: struct<VnodeCatalog>({
+    lastChange: count,
+    tableUids: uidArray,
+    schemaUids: uidArray,
+    schemaVersions: tidArray,
+  }),
   isIdempotent: true,
   deadlineMs: 60_000,
 });

@@ -7,7 +7,7 @@ import {
   vnodeFlush,
   vnodeQuery,
   vnodeStats,
-  vnodeSync,
+  vnodeCatalog,
   vnodeTags,
   vnodeTids,
   vnodeWrite,
@@ -26,6 +26,6 @@ export function registerVnodeCalls(server: CallServer, vnodes: VnodeService): vo
   server.handle(vnodeCreate, (config) => vnodes.create(config));
   server.handle(vnodeAlter, (config) => vnodes.alter(config));
   server.handle(vnodeDrop, ({ vgId }) => vnodes.drop(vgId));
-  server.handle(vnodeSync, ({ vgId }) => vnodes.sync(vgId));
+  server.handle(vnodeCatalog, ({ vgId, withTables }) => vnodes.catalog(vgId, withTables));
   server.handle(vnodeFlush, ({ vgId }) => vnodes.flush(vgId));
 }

@@ -13,6 +13,11 @@ import {
 } from '@tdnode/common';
 
 export type Change =
+  /**
+   * First in a payload of the mnode's change stream. The vnode takes the payload only if `after` is the number of its last change,
+   * which is `last` from then on.
+   */
+  | { readonly kind: 'sequence'; readonly after: number; readonly last: number }
   /** Makes or replaces the schema of a stable or a normal table. */
   | {
       readonly kind: 'putSchema';
@@ -25,6 +30,8 @@ export type Change =
   | {
       readonly kind: 'createTables';
       readonly schemaUid: number;
+      /** Left out: the values are in the order of the schema that the vnode has, as release 0.1.0 wrote them. */
+      readonly layout?: TagLayout;
       readonly tables: readonly NewTable[];
     }
   | { readonly kind: 'dropTables'; readonly uids: readonly number[] }
@@ -45,10 +52,17 @@ export type Change =
       readonly to: number;
     };
 
+/** Which tags the values of new child tables belong to. */
+export interface TagLayout {
+  /** The version of the supertable's schema that they were created under. */
+  readonly schemaVersion: number;
+  readonly tagIds: readonly number[];
+}
+
 export interface NewTable {
   readonly uid: number;
   readonly name: string;
-  /** One value a tag of the stable, in the schema's order. */
+  /** One value per tag of the layout. */
   readonly tags: readonly TagValue[];
 }
 
@@ -59,7 +73,11 @@ const Kind = {
   dropStable: 4,
   setTag: 5,
   deleteRows: 6,
+  sequence: 7,
 } as const;
+
+/** `createTables` with a layout. */
+const CREATE_CHILDREN = 8;
 
 /** Encodes changes that are applied together. */
 export function encodeChanges(changes: readonly Change[]): Uint8Array<ArrayBuffer> {
@@ -79,8 +97,13 @@ export function joinChanges(payloads: readonly Uint8Array[]): Uint8Array<ArrayBu
 }
 
 function writeChange(writer: ByteWriter, change: Change): void {
-  writer.u8(Kind[change.kind]);
+  const hasLayout = change.kind === 'createTables' && change.layout !== undefined;
+  writer.u8(hasLayout ? CREATE_CHILDREN : Kind[change.kind]);
   switch (change.kind) {
+    case 'sequence':
+      writer.f64(change.after);
+      writer.f64(change.last);
+      return;
     case 'putSchema':
       writer.f64(change.uid);
       writer.string(change.name);
@@ -89,6 +112,7 @@ function writeChange(writer: ByteWriter, change: Change): void {
       return;
     case 'createTables':
       writer.f64(change.schemaUid);
+      if (change.layout !== undefined) writeLayout(writer, change.layout);
       writer.varint(change.tables.length);
       for (const table of change.tables) {
         writer.f64(table.uid);
@@ -140,13 +164,17 @@ function readChange(reader: ByteReader): Change {
         isStable: reader.u8() === 1,
         schema: readSchema(reader),
       };
-    case Kind.createTables: {
+    case Kind.sequence:
+      return { kind: 'sequence', after: reader.f64(), last: reader.f64() };
+    case Kind.createTables:
+    case CREATE_CHILDREN: {
       const schemaUid = reader.f64();
+      const layout = kind === CREATE_CHILDREN ? { layout: readLayout(reader) } : {};
       const tables: NewTable[] = [];
       const count = reader.varint();
       for (let i = 0; i < count && reader.error === undefined; i++)
         tables.push(readNewTable(reader));
-      return { kind: 'createTables', schemaUid, tables };
+      return { kind: 'createTables', schemaUid, ...layout, tables };
     }
     case Kind.dropTables: {
       const uids: number[] = [];
@@ -176,6 +204,20 @@ function readChange(reader: ByteReader): Change {
   }
 }
 
+function writeLayout(writer: ByteWriter, { schemaVersion, tagIds }: TagLayout): void {
+  writer.u32(schemaVersion);
+  writer.varint(tagIds.length);
+  for (const id of tagIds) writer.u16(id);
+}
+
+function readLayout(reader: ByteReader): TagLayout {
+  const schemaVersion = reader.u32();
+  const tagIds: number[] = [];
+  for (let left = reader.varint(); left > 0 && reader.error === undefined; left--)
+    tagIds.push(reader.u16());
+  return { schemaVersion, tagIds };
+}
+
 function readNewTable(reader: ByteReader): NewTable {
   const uid = reader.f64();
   const name = reader.string();
@@ -196,9 +238,11 @@ export function visitNewTables(
   const reader = new ByteReader(payload);
   const changes = reader.varint();
   for (let i = 0; i < changes && reader.error === undefined; i++) {
-    if (reader.u8() !== Kind.createTables)
+    const kind = reader.u8();
+    if (kind !== Kind.createTables && kind !== CREATE_CHILDREN)
       throw new CorruptionError('', reader.offset, 'change payload: not only new tables');
     const schemaUid = reader.f64();
+    if (kind === CREATE_CHILDREN) readLayout(reader);
     const tables = reader.varint();
     for (let k = 0; k < tables && reader.error === undefined; k++) {
       const uid = reader.f64();

@@ -60,6 +60,8 @@ export interface VnodeReport {
   readonly storage: number;
   /** Of its VnodeConfig, as `optionsHash` makes it; undefined: not known. */
   readonly optionsHash?: number;
+  /** The number of its last change of the mnode's stream, told by masters. */
+  readonly lastChange?: number;
   /** What its log says, told by masters. */
   readonly members?: VgroupMembers;
   /** Why this copy is lost though its folder is there: its files are damaged, or another dnode's. */

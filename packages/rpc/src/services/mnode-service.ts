@@ -93,6 +93,18 @@ export interface CatalogChange {
   readonly user?: string;
 }
 
+/** A supertable as its caller knew it when it read tag values. Its tags may have changed since: values are matched by id. */
+export interface TaggedStable {
+  readonly name: string;
+  readonly uid: number;
+  readonly tagIds: readonly number[];
+}
+
+/** `name` and `uid`, with the tags of `schema`. */
+export function taggedStable(name: string, uid: number, schema: Schema): TaggedStable {
+  return { name, uid, tagIds: schema.tags.map(({ colId }) => colId) };
+}
+
 export interface MnodeService {
   /**
    * Runs a statement that changes or shows metadata; throws TaosError. `statement`: what package sql made of the text, where
@@ -119,14 +131,14 @@ export interface MnodeService {
   readonly peekTable?: (db: string, name: string) => TableMeta | undefined;
   /**
    * Creates child tables that do not exist yet, for `insert … using … tags`; `tags[i]` are literals already
-   * converted to the stable's tag types. Returns one TableMeta a name.
+   * converted to the types of `stable.tagIds`. Throws 1536 when that supertable has been replaced. Returns one TableMeta a name.
    *
    * `rowsFollow`: the caller writes rows next, by the `VnodeService` of this process. Where those cannot overtake the news of their
    * table, it need not wait until that is answered: they travel together. Who asks from elsewhere leaves it out.
    */
   ensureChildTables(
     db: string,
-    stable: string,
+    stable: TaggedStable,
     tables: readonly { readonly name: string; readonly tags: readonly TagValue[] }[],
     session: Session,
     rowsFollow?: boolean,

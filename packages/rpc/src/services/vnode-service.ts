@@ -48,6 +48,8 @@ export interface VnodeStats {
   readonly version: number;
   readonly memoryBytes: number;
   readonly fileBytes: number;
+  /** The number of the last change that it has of the mnode's stream. */
+  readonly lastChange: number;
   /** Records that its log keeps. */
   readonly logRecords: number;
   /** Commits to files since it was opened. */
@@ -57,13 +59,23 @@ export interface VnodeStats {
   readonly replication: VnodeReplicationStats;
 }
 
+/** The tables of a vnode at one moment. */
+export interface VnodeCatalog {
+  /** The number of the last change that it has of the mnode's stream. */
+  readonly lastChange: number;
+  readonly tableUids: Float64Array;
+  /** Of supertables and normal tables, with the version of each. */
+  readonly schemaUids: Float64Array;
+  readonly schemaVersions: Uint32Array;
+}
+
 /** A vnode as a replica of its vgroup. */
 export interface VnodeReplicationStats {
   readonly role: 'master' | 'slave' | 'syncing' | 'unsynced' | 'offline';
   readonly term: number;
   /** The last version in its log. */
   readonly lastVersion: number;
-  /** Versions up to this one are the vgroup's for ever. */
+  /** Versions up to this one are held by a majority. */
   readonly commit: number;
   /** Dnode of the master as far as is known; -1. */
   readonly master: number;
@@ -79,7 +91,8 @@ export interface VnodeReplicationStats {
 
 export interface VnodeService {
   /**
-   * Logs and applies one write; resolves when it is acknowledged as `walLevel`, `fsync` and `quorum` say.
+   * Logs and applies one write; resolves when it is acknowledged as `walLevel`, `fsync` and `quorum` say; a change of the
+   * mnode's stream, or of a tag, also waits until a majority has synced it.
    * A submit (docs/format/submit.md), a change (docs/format/change.md), or an empty `digest` (replica-digest.ts).
    */
   write(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult>;
@@ -97,8 +110,8 @@ export interface VnodeService {
   /** Changed database options reach the vnode. */
   alter(config: VnodeConfig): Promise<void>;
   drop(vgId: VgId): Promise<void>;
-  /** Makes all that was acknowledged reach the disk, whatever `walLevel` says. */
-  sync(vgId: VgId): Promise<void>;
+  /** What the vgroup's master has of the mnode's catalog; the lists are empty unless `withTables` is set. */
+  catalog(vgId: VgId, withTables: boolean): Promise<VnodeCatalog>;
   /** Puts all that is in memory into files (tests, `taosd --compact`, clean stop). */
   flush(vgId: VgId): Promise<void>;
 }

@@ -48,6 +48,8 @@ export interface ChildTable {
   readonly db: string;
   readonly stable: string;
   readonly name: string;
+  /** The supertable as the tags were read. */
+  readonly stableSchema: TableSchema;
   /** One value a tag of the stable, in the schema's order. */
   readonly tags: readonly TagValue[];
 }

@@ -269,9 +269,9 @@ export class InsertParser {
       this.#needs.addTable(db, stableName);
       return this.#blanks(this.#skipGroup(pos));
     }
-    const { schema } = this.#catalog.schema(stable);
-    const read = this.#tags.read(schema, this.#sql, { listed, values: pos, end: this.#end });
-    if (table < 0) this.#needs.addChild(db, { table: name, stable: stableName }, read);
+    const known = this.#catalog.schema(stable);
+    const read = this.#tags.read(known.schema, this.#sql, { listed, values: pos, end: this.#end });
+    if (table < 0) this.#needs.addChild(db, { table: name, stable: stableName }, known, read);
     return this.#blanks(this.#tags.next);
   }
 

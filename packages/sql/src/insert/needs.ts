@@ -1,6 +1,6 @@
 /** Collects what a statement needs before it can be parsed for good; each name once. */
 import { tableKey, type TagValue } from '@tdnode/common';
-import type { ChildTable, InsertNeeds } from './catalog.ts';
+import type { ChildTable, InsertNeeds, TableSchema } from './catalog.ts';
 import { spelled, type InsertName } from './name-token.ts';
 
 /** Collects what is missing, each once. */
@@ -33,13 +33,14 @@ export class NeedList {
   addChild(
     db: string,
     names: { readonly table: InsertName; readonly stable: InsertName },
+    stableSchema: TableSchema,
     tags: readonly TagValue[],
   ): void {
     this.isEmpty = false;
     const name = spelled(names.table);
     const key = tableKey(db, name);
     if (!this.#children.has(key))
-      this.#children.set(key, { db, stable: spelled(names.stable), name, tags });
+      this.#children.set(key, { db, stable: spelled(names.stable), stableSchema, name, tags });
   }
 
   take(): InsertNeeds {

@@ -470,7 +470,9 @@ export class Replica {
   #syncWanted(): void {
     const { log } = this.#log;
     const wanted = Math.min(this.#core.wanted, log.lastVersion);
-    if (Math.max(log.syncedVersion, this.#core.synced) < wanted && !log.isSyncing) log.syncLater();
+    if (Math.max(log.syncedVersion, this.#core.synced) >= wanted) return;
+    if (log.failure !== undefined) throw log.failure;
+    if (!log.isSyncing) log.syncLater();
   }
 
   #noteHeld(version: number): void {
@@ -485,6 +487,7 @@ export class Replica {
 
   #report({ role, term, acknowledged }: Output): void {
     const { machine } = this.#services;
+    if (role === 'master') machine.finalize?.(this.#core.final);
     if (role === 'master' && acknowledged > this.#promises.acknowledged) {
       this.#promises.acknowledged = acknowledged;
       machine.acknowledge(acknowledged);

@@ -30,6 +30,8 @@ export interface StateMachine {
   onRole(role: Role, term: number): void;
   /** Proposals with versions up to this one are safe as far as the database asks for: answer their clients. */
   acknowledge(upTo: number): void;
+  /** A majority has synced versions up to this one. Left out: for machines that never wait for it. */
+  finalize?(upTo: number): void;
   /** Proposals that were not acknowledged may or may not survive: tell their clients so. */
   reject(error: TaosError): void;
   /** Highest version that the files on disk hold. */

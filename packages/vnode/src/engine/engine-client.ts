@@ -16,6 +16,7 @@ import {
 import type {
   FragmentStream,
   MemberChange,
+  VnodeCatalog,
   VnodeConfig,
   VnodeService,
   VnodeStats,
@@ -179,8 +180,8 @@ export class EngineClient implements VnodeService {
     this.#engine(vgId).outbox.forget(vgId);
   }
 
-  async sync(vgId: VgId): Promise<void> {
-    await this.#call(vgId, 'sync');
+  async catalog(vgId: VgId, withTables: boolean): Promise<VnodeCatalog> {
+    return (await this.#call(vgId, 'catalog', withTables)) as VnodeCatalog;
   }
 
   async flush(vgId: VgId): Promise<void> {

@@ -67,6 +67,7 @@ const answers = new AnswerRouter(post);
 const engine = new Engine({
   place,
   othersAgree: () => Atomics.load(heard, 0) === 1,
+  ...(heard.length > 1 ? { confirmations: () => Atomics.load(heard, 1) } : {}),
   clock: systemClock,
   logger,
   scheduler,

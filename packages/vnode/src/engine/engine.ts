@@ -70,6 +70,7 @@ export interface EngineServices {
   readonly electionTimeoutMs?: number | undefined;
   /** See `VnodeServices`. */
   readonly othersAgree?: () => boolean;
+  readonly confirmations?: () => number;
   /** Bytes of one log segment; left out: the log's own default. */
   readonly segmentBytes?: number;
   /** Of elections; left out: the system's. */
@@ -360,8 +361,8 @@ export class Engine {
         return this.#alter(argument as VnodeConfig);
       case 'drop':
         return this.#drop(vgId);
-      case 'sync':
-        return this.#slots.get(vgId).sync();
+      case 'catalog':
+        return this.#master(vgId).meta.catalog(argument as boolean);
       case 'flush':
         return this.#slots.get(vgId).flush();
       case 'changeMembers':
@@ -391,9 +392,9 @@ export class Engine {
 
   #alter(config: VnodeConfig): void {
     const vnode = this.#slots.get(config.vgId);
-    writeConfig(this.#services.place, config);
     this.#replication.touch(vnode);
-    vnode.setConfig(config);
+    vnode.setConfig(config); // first: a longer `keep` holds even where the disk is too full for the file
+    writeConfig(this.#services.place, config);
   }
 
   #drop(vgId: VgId): void {

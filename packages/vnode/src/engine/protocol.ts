@@ -26,7 +26,7 @@ export type CallMethod =
   | 'create'
   | 'alter'
   | 'drop'
-  | 'sync'
+  | 'catalog'
   | 'flush'
   | 'changeMembers'
   | 'handOver'

@@ -16,8 +16,8 @@ export interface EngineThreadsOptions {
   /** Free space below which nothing that was removed is kept (`minimalDataDirGB`). */
   readonly reserveBytes?: number;
   /**
-   * Its first byte is 1 while the cluster hears this dnode: it hears nobody whose clock is off by minutes. Left out:
-   * never.
+   * Its first byte is 1 while the cluster hears this dnode: it hears nobody whose clock is off by minutes. Its second
+   * counts confirmations (`VnodeServices.confirmations`). Left out: there is no cluster.
    */
   readonly heard?: SharedArrayBuffer;
   readonly logger: Logger;

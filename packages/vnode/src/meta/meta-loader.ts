@@ -68,8 +68,9 @@ export class MetaLoader {
       const change = reader.bytes(reader.varint());
       this.#check(reader);
       if (change.length === 0) continue;
-      for (const one of decodeChanges(change)) {
-        this.meta.apply(one);
+      const changes = decodeChanges(change);
+      this.meta.applyAll(changes);
+      for (const one of changes) {
         if (one.kind === 'deleteRows') this.deletes.push({ version: this.version, change: one });
       }
     }
@@ -99,6 +100,7 @@ export class MetaLoader {
         throw new CorruptionError(this.#folder, reader.offset, `table ${uid} without a schema`);
       meta.restoreTable(schema, { uid, name, tags, tid });
     }
+    if (reader.remaining > 0) meta.lastChange = reader.f64();
     this.#check(reader);
     meta.tables.skipTo(end);
     return version;

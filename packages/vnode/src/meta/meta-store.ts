@@ -123,7 +123,7 @@ export class MetaStore {
     if (version <= this.#version) return [];
     this.#pending.push({ version, payload: payload.slice() });
     this.#pendingBytes += payload.length;
-    return changes.flatMap((change) => this.meta.apply(change));
+    return this.meta.applyAll(changes);
   }
 
   /** Whether so many changes wait that they should go to the disk even without rows. */
@@ -221,7 +221,7 @@ export function firstInFolder(fs: FileSystem, folder: string): number {
   return first === undefined ? 0 : Number(first.slice(0, -4)) - 1;
 }
 
-/** All of `meta`, as pieces: version, end of tids, schemas (first piece only), tables. */
+/** All of `meta`, as pieces: version, end of tids, schemas (first piece only), tables, last change (if any). */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;
   const schemas = [...meta.schemas()];
@@ -248,6 +248,7 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
     }
     head.varint(count);
     head.bytes(body.view());
+    if (meta.lastChange > 0) head.f64(meta.lastChange);
     const type = tid >= tables.end ? MetaRecord.lastPiece : MetaRecord.piece;
     yield { type, payload: head.view() };
   } while (tid < tables.end);

@@ -1,13 +1,13 @@
 /**
  * What a vnode knows of its tables: schemas with versions, tables, tags. A state machine over changes
- * (docs/format/change.md): `apply` is deterministic and repeatable, so that a retried or replayed change
- * does nothing new.
+ * (docs/format/change.md): `check` refuses what may not be logged; `applyAll` is deterministic, and takes
+ * everything that any release has logged.
  *
  * Invariants: a tid is allotted in log order; a table's schema number is that of a living schema; a stable's
  * list of children may name tables that were dropped, never lack one that lives.
  */
 import { ErrorCode, TaosError, type Column, type Schema, type TagValue } from '@tdnode/common';
-import type { Change } from '@tdnode/rpc';
+import type { Change, VnodeCatalog } from '@tdnode/rpc';
 import { TableMap } from './table-map.ts';
 import { encodeTags, findTag, replaceTag, withFloats } from './tag-codec.ts';
 import { TagIndex } from './tag-index.ts';
@@ -35,6 +35,8 @@ export interface MetaSchema {
 /** See the head of this file. */
 export class Meta {
   readonly tables = new TableMap();
+  /** The number of the last change of the mnode's stream. */
+  lastChange = 0;
   readonly #schemas = new Map<number, MetaSchema>();
   #byNumber: (MetaSchema | undefined)[] = [undefined];
 
@@ -79,14 +81,31 @@ export class Meta {
     return this.schemaOf(tid)?.schema.tags.map(({ colId }) => this.tag(tid, colId));
   }
 
-  /** Refuses changes that cannot be applied: of a stable or a table that this vnode does not have. */
+  /** The tables as the mnode compares them with its own. */
+  catalog(withTables: boolean): VnodeCatalog {
+    const { tables, lastChange } = this;
+    const schemas = withTables ? [...this.schemas()] : [];
+    const tableUids = new Float64Array(withTables ? tables.size : 0);
+    for (let tid = 1, at = 0; at < tableUids.length; tid++)
+      if (tables.has(tid)) tableUids[at++] = tables.uid(tid);
+    const schemaUids = Float64Array.from(schemas, ({ uid }) => uid);
+    const schemaVersions = Uint32Array.from(schemas, ({ schema }) => schema.version);
+    return { lastChange, tableUids, schemaUids, schemaVersions };
+  }
+
+  /** Refuses changes that are out of sequence, or of a supertable, a schema version or a table that this vnode does not have. */
   check(changes: readonly Change[]): void {
+    const schemas = new Map<number, Schema>();
     const made = new Set<number>();
     for (const change of changes) {
-      if (change.kind === 'putSchema') made.add(change.uid);
+      if (change.kind === 'sequence' && change.after !== this.lastChange)
+        throw new TaosError(ErrorCode.TDB_INVALID_ACTION, undefined, {
+          detail: `these changes follow number ${change.after}, and this vnode's last is ${this.lastChange}`,
+        });
+      if (change.kind === 'putSchema') schemas.set(change.uid, change.schema);
       if (change.kind === 'createTables') {
-        if (!made.has(change.schemaUid) && !this.#schemas.has(change.schemaUid))
-          throw unknownTable(change.schemaUid);
+        const schema = schemas.get(change.schemaUid) ?? this.#schemas.get(change.schemaUid)?.schema;
+        if (schema === undefined || !fits(change, schema)) throw unknownTable(change.schemaUid);
         for (const table of change.tables) made.add(table.uid);
       }
       if (change.kind === 'setTag' && !made.has(change.uid) && this.tables.find(change.uid) === 0) {
@@ -95,14 +114,31 @@ export class Meta {
     }
   }
 
+  /**
+   * Applies the changes of one payload; returns the tids of tables that are no more. Release 0.1.0 could log a table with more
+   * values than its supertable had tags, and then failed there. The payload ends at the same table here, so that later tables get
+   * the tids under which their rows were flushed; the mnode's resync creates what is missing.
+   */
+  applyAll(changes: readonly Change[]): number[] {
+    const gone: number[][] = [];
+    for (const change of changes) {
+      if (change.kind !== 'createTables') gone.push(this.apply(change));
+      else if (!this.#createTables(change)) break;
+    }
+    return gone.flat();
+  }
+
   /** Applies one change; returns the tids of tables that are no more. */
   apply(change: Change): number[] {
     switch (change.kind) {
+      case 'sequence':
+        this.lastChange = change.last;
+        return [];
       case 'putSchema':
         this.#putSchema(change);
         return [];
       case 'createTables':
-        for (const table of change.tables) this.#createTable(change.schemaUid, table);
+        this.#createTables(change);
         return [];
       case 'dropTables':
         return change.uids.flatMap((uid) => this.#dropTable(uid));
@@ -139,14 +175,21 @@ export class Meta {
     this.#byNumber.push(made);
   }
 
-  #createTable(
-    schemaUid: number,
-    table: { readonly uid: number; readonly name: string; readonly tags: readonly TagValue[] },
-  ): void {
+  /** False: it stopped at a table whose values have no tags. */
+  #createTables({ schemaUid, layout, tables }: CreateTables): boolean {
     const schema = this.#schemas.get(schemaUid);
-    if (schema === undefined || this.tables.find(table.uid) !== 0) return;
-    const tags = encodeTags(schema.schema.tags, table.tags);
-    this.restoreTable(schema, { uid: table.uid, name: encoder.encode(table.name), tags });
+    if (schema === undefined) return true;
+    const tagIds = layout?.tagIds ?? schema.schema.tags.map(({ colId }) => colId);
+    for (const { uid, name, tags } of tables) {
+      if (this.tables.find(uid) !== 0) continue;
+      if (tags.length > tagIds.length) return false;
+      this.restoreTable(schema, {
+        uid,
+        name: encoder.encode(name),
+        tags: encodeTags(tagIds, tags),
+      });
+    }
+    return true;
   }
 
   /** Adds a table as it stands in a checkpoint, under its old tid, or a new one under the next. */
@@ -188,6 +231,15 @@ export class Meta {
     this.#schemas.delete(schema.uid);
     this.#byNumber[schema.number] = undefined;
   }
+}
+
+type CreateTables = Extract<Change, { kind: 'createTables' }>;
+
+/** Whether every value has its tag, under a schema that has arrived here. */
+function fits({ layout, tables }: CreateTables, schema: Schema): boolean {
+  if (layout !== undefined && layout.schemaVersion > schema.version) return false;
+  const count = (layout?.tagIds ?? schema.tags).length;
+  return tables.every(({ tags }) => tags.length <= count);
 }
 
 function typesByColId(schema: Schema): Uint8Array {

@@ -13,7 +13,13 @@ test('FLOAT tags with the digits of a double are what a FLOAT holds, and nothing
     column(5, SqlType.FLOAT),
   ];
   const text = new TextEncoder().encode('Paris');
-  const read = withFloats(encodeTags(columns, [48.85, 2.35, text, null, 0.5]), columns);
+  const read = withFloats(
+    encodeTags(
+      columns.map(({ colId }) => colId),
+      [48.85, 2.35, text, null, 0.5],
+    ),
+    columns,
+  );
   const values = columns.map(({ colId }) => findTag(read, colId));
   expect(values).toEqual([Math.fround(48.85), 2.35, text, null, 0.5]);
 });

@@ -15,11 +15,11 @@ const numberBytes = new Uint8Array(number.buffer);
 
 const scratch = new ByteWriter(256);
 
-/** Encodes values in the order of the schema's tags; the result is valid until the next call. */
-export function encodeTags(columns: readonly Column[], values: readonly TagValue[]): Uint8Array {
+/** Encodes values in the order of `tagIds`; the result is valid until the next call. */
+export function encodeTags(tagIds: readonly number[], values: readonly TagValue[]): Uint8Array {
   scratch.reset();
   scratch.u8(values.reduce<number>((count, value) => count + (value === null ? 0 : 1), 0));
-  values.forEach((value, i) => writeTag(scratch, columns[i]!.colId, value));
+  values.forEach((value, i) => writeTag(scratch, tagIds[i]!, value));
   return scratch.view();
 }
 

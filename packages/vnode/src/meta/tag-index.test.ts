@@ -26,7 +26,7 @@ test('a value is found at the tables that have it, asked for by itself or by a t
     fc.property(fc.array(values, { maxLength: 200 }), values, (tags, wanted) => {
       const index = new TagIndex();
       for (const value of tags)
-        index.add(tagBytes(encodeTags([OTHER, TAG], [1, value]), TAG.colId));
+        index.add(tagBytes(encodeTags([OTHER.colId, TAG.colId], [1, value]), TAG.colId));
       const passes: TagTest['passes'] = (value) => same(value, wanted);
       const places = tags.map((_, place) => place);
       const right = places.filter((place) => same(tags[place]!, wanted));

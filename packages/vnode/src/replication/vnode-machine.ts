@@ -60,6 +60,10 @@ export class VnodeMachine implements StateMachine {
     this.#host.waiting.acknowledge(upTo);
   }
 
+  finalize(upTo: number): void {
+    this.#host.waiting.finalize(upTo);
+  }
+
   reject(error: TaosError): void {
     this.#host.waiting.reject(error);
   }

@@ -8,6 +8,8 @@ import type { VnodeWrite } from '../vnode-write.ts';
 /** See the head of this file. */
 export class WaitingWrites {
   #writes: VnodeWrite[] = [];
+  /** Those that also wait until a majority has synced them, and whether they are acknowledged already. */
+  readonly #unsynced = new Map<VnodeWrite, boolean>();
   /** Those that got their answer after their flush was answered. */
   #settled: VnodeWrite[] = [];
 
@@ -17,17 +19,36 @@ export class WaitingWrites {
     this.#writes.push(write);
   }
 
+  /** A write that was just added is answered only once it is final, too. */
+  holdUntilFinal(write: VnodeWrite): void {
+    this.#unsynced.set(write, false);
+  }
+
+  /** A majority has synced everything up to this version. */
+  finalize(upTo: number): void {
+    if (this.#unsynced.size === 0) return;
+    for (const [write, isAcknowledged] of this.#unsynced) {
+      if (write.version > upTo) return;
+      this.#unsynced.delete(write);
+      if (isAcknowledged) this.#settle(write);
+    }
+  }
+
   /** Everything up to this version is safe. */
   acknowledge(upTo: number): void {
     let count = 0;
-    while (count < this.#writes.length && this.#writes[count]!.version <= upTo)
-      this.#settle(this.#writes[count++]!);
+    while (count < this.#writes.length && this.#writes[count]!.version <= upTo) {
+      const write = this.#writes[count++]!;
+      if (write.kind === 'change' && this.#unsynced.has(write)) this.#unsynced.set(write, true);
+      else this.#settle(write);
+    }
     if (count > 0) this.#writes = this.#writes.slice(count);
   }
 
   /** Nothing that waits will be answered. */
   reject(error: unknown): void {
-    const writes = this.#writes;
+    const writes = new Set([...this.#unsynced.keys(), ...this.#writes]);
+    this.#unsynced.clear();
     this.#writes = [];
     for (const write of writes) {
       write.error = error;

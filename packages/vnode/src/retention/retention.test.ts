@@ -22,6 +22,9 @@ class Host {
   readonly disk = new MemoryFileSystem();
   readonly fs = new FaultyFileSystem(this.disk);
   readonly said: string[] = [];
+  /** Whether the mnode answers the dnode's reports. */
+  isHeard = true;
+  #confirmations = 0;
   vnode: Vnode;
 
   constructor() {
@@ -35,7 +38,7 @@ class Host {
     const logger: Logger = { ...silentLogger, info: (_, text) => void this.said.push(text) };
     const config = metersConfig({ keep: [30, 30, 30], days: 1 });
     const services = { fs: this.fs, clock: this.clock, logger, replication: unreachable(1) };
-    return Vnode.open(services, '/v', config);
+    return Vnode.open({ ...services, confirmations: () => this.#confirmations }, '/v', config);
   }
 
   restart(): void {
@@ -58,6 +61,7 @@ class Host {
   run(ms: number, stepMs = 1000): void {
     for (let passed = 0; passed < ms; passed += stepMs) {
       this.clock.advance(stepMs);
+      if (this.isHeard) this.#confirmations = (this.#confirmations + 2) % 256;
       this.vnode.tick();
       while (this.vnode.runSlice(-Infinity) === 'more');
     }
@@ -119,6 +123,21 @@ test('a stable with a keep of its own loses rows earlier, and none to a clock th
   expect(host.rows).toBe(1);
 });
 
+test('nothing expires by a keep that the mnode may have raised meanwhile', () => {
+  const host = new Host();
+  host.insert(host.clock.now() - 29 * DAY);
+  host.vnode.flush();
+  const { config } = host.vnode;
+  host.isHeard = false;
+  host.vnode.setConfig({ ...config, stableKeeps: [{ uid: METERS, days: 10 }] });
+  host.run(5 * DAY, HOUR / 2);
+  expect(host.rows).toBe(1);
+  host.vnode.setConfig({ ...config, options: { ...config.options, keep: [365, 365, 365] } });
+  host.isHeard = true;
+  host.run(120_000);
+  expect(host.rows).toBe(1);
+});
+
 test('where a stable has nothing that is too old, neither log nor files are touched for its keep', () => {
   const host = new Host();
   host.insert(host.clock.now() - DAY);
@@ -135,7 +154,7 @@ test('what a full disk kept a stable from losing goes as soon as there is room',
   host.insert(host.clock.now() - 20 * DAY);
   host.vnode.setConfig({ ...host.vnode.config, stableKeeps: [{ uid: METERS, days: 10 }] });
   host.fs.fail({ operation: 'write', code: 'ENOSPC', times: Infinity });
-  expect(() => host.run(1000)).toThrow();
+  expect(() => host.run(2000)).toThrow();
   host.fs.heal();
   host.run(120_000);
   expect(host.rows).toBe(0);

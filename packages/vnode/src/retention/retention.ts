@@ -40,6 +40,8 @@ export interface RetentionHost {
   appliedVersion: number;
   /** Whether the clocks of the dnodes that are online agree with this one's. */
   readonly othersAgree: boolean;
+  /** See `VnodeServices.confirmations`. */
+  readonly confirmations: number | undefined;
   /** Notes that the log has records to be synced. */
   syncSoon(): void;
   /** Takes a record of the log into memory. */
@@ -52,6 +54,8 @@ export class Retention {
   readonly #time: BelievedTime;
   #lookAt = -Infinity;
   #planAt = -Infinity;
+  /** The count of confirmations when the plan fell due. */
+  #dueAtCount: number | undefined;
   /** By uid of a stable: up to which time, ms, its rows were deleted last. */
   readonly #deletedTo = new Map<number, number>();
 
@@ -95,11 +99,12 @@ export class Retention {
     const wall = clock.now();
     this.#time.look({ wall, monotonic, othersAgree });
     store.time = this.#time.state(monotonic);
-    const isPlanDue = monotonic >= this.#planAt;
+    const isPlanDue = monotonic >= this.#planAt && this.#areOptionsConfirmed();
     if ((!isPlanDue && !this.#time.isStale(monotonic)) || !this.#mayWrite) return;
     let partitions: readonly number[] = [];
     if (isPlanDue) {
       this.#planAt = monotonic + PLAN_MS;
+      this.#dueAtCount = undefined;
       const now = Math.min(wall, this.#time.now(monotonic));
       partitions = store.partitionsBefore(now - options.keep[2] * MS_PER_DAY);
       for (const keep of this.#host.config.stableKeeps ?? []) this.#trimStable(keep, now);
@@ -111,6 +116,17 @@ export class Retention {
   /** Carries out a record of the log. */
   replay(version: number, payload: Uint8Array): void {
     this.#apply(version, decodeRetention(payload));
+  }
+
+  /**
+   * Whether the mnode has confirmed the options since the plan fell due: `keep` may have been raised while this dnode was stopped,
+   * paused or cut off. The first confirmation may answer a report from before.
+   */
+  #areOptionsConfirmed(): boolean {
+    const { confirmations } = this.#host;
+    if (confirmations === undefined) return true;
+    this.#dueAtCount ??= confirmations;
+    return ((confirmations - this.#dueAtCount) & 0xff) >= 2;
   }
 
   get #mayWrite(): boolean {

@@ -1,0 +1,121 @@
+/** The change stream against fake vnodes: gaps, lost changes, resyncs, and tags that keep their names. */
+import { TaosError, type VgId } from '@tdnode/common';
+import { encodeChanges, taggedStable } from '@tdnode/rpc';
+import { MemoryFileSystem } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import { answerOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
+import { expectAgreement } from '../testing/visible.ts';
+
+const session = { ...rootSession, db: 'd' };
+
+async function run({ mnode }: Harness, ...statements: string[]) {
+  for (const sql of statements)
+    expect(await answerOf(mnode, sql, session), sql).toMatchObject({ status: 'succ' });
+}
+
+async function withTables() {
+  const harness = await openHarness({ fs: new MemoryFileSystem() });
+  await run(
+    harness,
+    'create database d',
+    'create table s (ts timestamp, v int) tags (a int, b int)',
+    'create table t0 using s tags (1, 2) old using s tags (3, 4)',
+  );
+  return harness;
+}
+
+async function tagsOf({ mnode }: Harness, name: string) {
+  const { data } = await answerOf(mnode, `show create table ${name}`, session);
+  return /TAGS \((.*)\)/.exec(String(data![0]![1]))![1];
+}
+
+async function reopened(harness: Harness) {
+  await harness.mnode.close();
+  return openHarness(harness);
+}
+
+test('changes that wait for a vgroup reach it in their order, from another master too', async () => {
+  const first = await withTables();
+  first.vnodes.failure = new Error('its host is away');
+  await run(first, 'create table t1 using s tags (10, 20)', 'alter table s drop tag b');
+  await run(first, 'alter table s add tag c int');
+  await first.mnode.close();
+  first.vnodes.failure = undefined;
+  expect(await tagsOf(await openHarness(first), 't1')).toBe('10,NULL');
+});
+
+test('values that were read under other tags go to the tags that they were meant for', async () => {
+  const harness = await withTables();
+  const [before] = await harness.mnode.tables('d', ['s']);
+  const stable = taggedStable('s', before!.uid, before!.schema);
+  await run(harness, 'alter table s drop tag a', 'alter table s add tag c int');
+  await harness.mnode.ensureChildTables('d', stable, [{ name: 't1', tags: [10, 20] }], session);
+  expect(await tagsOf(harness, 't1')).toBe('20,NULL');
+  await run(harness, 'drop table s', 'create table s (ts timestamp, v int) tags (z binary(4))');
+  const late = harness.mnode.ensureChildTables('d', stable, [{ name: 't2', tags: [1] }], session);
+  await expect(late).rejects.toMatchObject({ code: 1536 });
+});
+
+test.each([
+  ['are still queued: they are sent again', false, '5,6'],
+  ['have left the queue: its catalog is resynchronized', true, 'NULL,NULL'],
+])('a vnode has lost confirmed changes that %s', async (_, isTrimmed, tags) => {
+  let harness = await withTables();
+  const { vnodes } = harness;
+  const earlier = structuredClone(vnodes.vnodes.get(2)!);
+  await run(harness, 'create table t1 using s tags (5, 6)', 'drop table old');
+  await run(harness, 'alter table s add column w int', 'create table n (ts timestamp, v int)');
+  if (isTrimmed) harness = await reopened(harness);
+  vnodes.vnodes.set(2, earlier);
+  await run(harness, 'create table t2 using s tags (7, 8)');
+  await expectAgreement(harness.mnode, vnodes);
+  expect(await tagsOf(harness, 't1')).toBe(tags);
+  expect([await tagsOf(harness, 't0'), await tagsOf(harness, 't2')]).toEqual(['1,2', '7,8']);
+});
+
+test('a vnode that is ahead of the metadata gets later changes, and keeps tables that the metadata never knew', async () => {
+  const harness = await withTables();
+  const { vnodes, mnode } = harness;
+  const [stable] = await mnode.tables('d', ['s']);
+  const tables = [{ uid: 1e9, name: 'unknown', tags: [] }];
+  const changes = encodeChanges([
+    { kind: 'sequence', after: vnodes.vnodes.get(2)!.lastChange, last: 1000 },
+    { kind: 'createTables', schemaUid: stable!.uid, tables },
+  ]);
+  await vnodes.write(2 as VgId, 'change', changes);
+  await run(harness, 'create table t1 using s tags (5, 6)');
+  expect(await tagsOf(harness, 't1')).toBe('5,6');
+  expect(vnodes.vnodes.get(2)!.tables.has(1e9)).toBe(true);
+});
+
+test('a change whose answer is lost is applied once', async () => {
+  const harness = await withTables();
+  const { vnodes } = harness;
+  const write = vnodes.write.bind(vnodes);
+  vnodes.write = async (...call) => {
+    vnodes.write = write;
+    await write(...call);
+    throw new TaosError(11);
+  };
+  await run(harness, 'create table t1 using s tags (5, 6)', 'drop table t1');
+  const kinds = vnodes.log.map(({ change }) => change.kind).filter((kind) => kind !== 'sequence');
+  expect(kinds).toEqual(['putSchema', 'createTables', 'createTables', 'dropTables']);
+});
+
+test('a vgroup whose host is away is asked once at a time, however long that takes', async () => {
+  const first = await withTables();
+  first.vnodes.failure = new Error('its host is away');
+  await run(first, 'create table u (ts timestamp, v int)');
+  const { mnode, vnodes, clock } = await reopened(first);
+  let asked = 0;
+  vnodes.catalog = () => {
+    asked++;
+    return new Promise(() => {});
+  };
+  for (let i = 0; i < 4; i++) {
+    clock.advance(5000);
+    await mnode.tick();
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  expect(asked).toBe(1);
+});

@@ -1,0 +1,328 @@
+/**
+ * Sends each vgroup its queue of changes (sdb/change-queue.ts), and vnodes their commands. Only the mnode's master has one at work.
+ *
+ * A message says which change it follows, and a vnode that is elsewhere refuses it; it is then asked where it is, and gets the rest
+ * from there. So nothing is applied twice, skipped or reordered, whoever sends it and however late it arrives. A vnode answers once
+ * a majority has synced the message. A vgroup that cannot be reached holds up no other.
+ */
+import { ErrorCode, TaosError, sentenceOf, type Logger, type VgId } from '@tdnode/common';
+import { encodeChanges, joinChanges, type VnodeConfig, type VnodeService } from '@tdnode/rpc';
+import { lastChangeOf } from '../sdb/change-queue.ts';
+import type { VgroupState } from '../sdb/db-state.ts';
+import { owedChildren } from '../sdb/old-changes.ts';
+import type { SdbRecord } from '../sdb/records.ts';
+import type { Sdb } from '../sdb/sdb.ts';
+import type { VgroupPlace } from '../sdb/vgroup-index.ts';
+import { planResync } from './resync.ts';
+import { sendCommand, type CommandRoutes, type VgroupCommand } from './vnode-commands.ts';
+
+/** A message holds changes up to this size, and one more: a vnode applies it in one step. */
+const MESSAGE_BYTES = 32 * 1024;
+/** Refusals in a row after which an attempt ends: a deposed master may still be sending. */
+const MAX_REFUSALS = 3;
+/** Numbers after a takeover lie above all that the lost master can have given. */
+const NUMBERS_PER_EPOCH = 2 ** 32;
+
+/** What the sender stands on. */
+export interface SenderServices extends CommandRoutes {
+  readonly sdb: Sdb;
+  readonly vnodes: VnodeService;
+  readonly logger: Logger;
+  configOf(place: VgroupPlace): VnodeConfig;
+  /** Why nobody can answer for a vgroup now; undefined: somebody may. */
+  absence(place: VgroupPlace): TaosError | undefined;
+  /** A vgroup has taken a change; resolves when its first replicas are surely not created again. */
+  noteBegun(vgId: number): Promise<void>;
+}
+
+interface Waiter {
+  readonly number: number;
+  /** Rows follow on the same path: it is enough that the change has left. */
+  readonly isFollowed: boolean;
+  readonly settle: (failure: unknown) => void;
+}
+
+/** What this master knows of one vgroup. */
+interface Link {
+  /** The vnode has said that a majority has synced changes up to this number. */
+  confirmed: number;
+  /** Its last change may be another than `confirmed`: it is asked before anything is sent. */
+  isInDoubt: boolean;
+  /** Its tables do not fit the numbered changes. */
+  isDiverged: boolean;
+  /** This master placed the vgroup, and a majority of its replicas may not exist yet. */
+  isNew: boolean;
+  /** Changes up to this number are agreed upon and asked for. */
+  target: number;
+  waiters: Waiter[];
+  isRunning: boolean;
+  /** Why the last attempt failed; the log has it once. */
+  failure: string | undefined;
+}
+
+/** The mnode's only way to the tables of vnodes. */
+export class ChangeSender {
+  readonly #services: SenderServices;
+  #links = new Map<number, Link>();
+
+  constructor(services: SenderServices) {
+    this.#services = services;
+  }
+
+  /** Whether the vgroup may lack some change of the metadata. */
+  isBehind(vgroup: VgroupState): boolean {
+    const link = this.#links.get(vgroup.vgId);
+    const { isNumbered, trimmed } = vgroup.changes;
+    return !isNumbered || (link?.confirmed ?? trimmed) < lastChangeOf(vgroup);
+  }
+
+  /**
+   * Logs `records`, and once they are agreed upon sends `commands` and the changes that the records queued. Rejects if the records do.
+   * Otherwise the change is made, and the result is why some vgroups will get it only later.
+   */
+  async commit(
+    records: readonly SdbRecord[],
+    commands: readonly VgroupCommand[],
+    isFollowed: boolean,
+  ): Promise<readonly unknown[]> {
+    const { sdb } = this.#services;
+    const dbs = new Set(records.flatMap((record) => ('db' in record ? [record.db] : [])));
+    const vgroupsNow = (): VgroupState[] =>
+      [...dbs].flatMap((db) => sdb.state.dbs.get(db)?.vgroups ?? []);
+    const before = new Map(vgroupsNow().map((vgroup) => [vgroup, lastChangeOf(vgroup)]));
+    const decided = sdb.decide(records);
+    const changed = vgroupsNow().filter((vgroup) => before.get(vgroup) !== lastChangeOf(vgroup));
+    for (const vgroup of changed) if (!before.has(vgroup)) this.#linkOf(vgroup).isNew = true;
+    const marks = marksOf(changed);
+    await decided;
+    if (!sdb.isMaster) return []; // the next master sends them
+    const sent = commands.map((command) =>
+      sendCommand(this.#services, command).then(nothing, (error: unknown) => error),
+    );
+    return failuresOf([...sent, ...marks.map((mark) => this.#deliver(mark, isFollowed))]);
+  }
+
+  /** Resolves when these vgroups have all changes so far, or cannot get them now: with the reasons of that. */
+  async catchUp(vgroups: readonly VgroupState[]): Promise<readonly unknown[]> {
+    const marks = marksOf(vgroups.filter((vgroup) => this.isBehind(vgroup)));
+    if (marks.length === 0) return [];
+    await this.#services.sdb.settled();
+    return failuresOf(marks.map((mark) => this.#deliver(mark, false)));
+  }
+
+  /** Tries again every vgroup that is behind or in doubt, and that is not being sent anything now. */
+  async retry(): Promise<void> {
+    const { sdb } = this.#services;
+    for (const vgId of this.#links.keys())
+      if (sdb.state.vgroups.find(vgId) === undefined) this.#links.delete(vgId);
+    const due = this.#vgroups().filter((vgroup) => {
+      const link = this.#links.get(vgroup.vgId);
+      return link?.isRunning !== true && (this.isBehind(vgroup) || link?.isInDoubt === true);
+    });
+    if (due.length === 0) return;
+    const marks = marksOf(due);
+    await sdb.settled();
+    await Promise.all(marks.map((mark) => this.#deliver(mark, false)));
+  }
+
+  /** A vgroup's master has reported its last change. Another than expected is checked: it may have lost some with its disk. */
+  noteReport(vgId: number, lastChange: number): void {
+    const vgroup = this.#services.sdb.state.vgroups.find(vgId)?.vgroup;
+    if (vgroup === undefined || this.isBehind(vgroup) || lastChange === lastChangeOf(vgroup))
+      return;
+    this.#linkOf(vgroup).isInDoubt = true;
+  }
+
+  /** The records that remove from the queues what vgroups have confirmed; undefined while a queue is not numbered. */
+  trims(): SdbRecord[] | undefined {
+    const { state } = this.#services.sdb;
+    if (this.#vgroups().some(({ changes }) => !changes.isNumbered)) return undefined;
+    return [...this.#links].flatMap(([vgId, { confirmed }]): SdbRecord[] => {
+      const place = state.vgroups.find(vgId);
+      if (place === undefined || confirmed <= place.vgroup.changes.trimmed) return [];
+      return [{ kind: 'trimChanges', db: place.db.name, vgId, trimmed: confirmed }];
+    });
+  }
+
+  /** This mnode is no longer the master. What is agreed upon, the next one sends. */
+  abandon(): void {
+    for (const link of this.#links.values()) settle(link, () => true, undefined);
+    this.#links = new Map();
+  }
+
+  #vgroups(): VgroupState[] {
+    return [...this.#services.sdb.state.dbs.values()].flatMap(({ vgroups }) => vgroups);
+  }
+
+  #linkOf({ vgId, changes }: VgroupState): Link {
+    let link = this.#links.get(vgId);
+    if (link === undefined) {
+      const flags = { isInDoubt: true, isDiverged: false, isNew: false, isRunning: false };
+      link = { ...flags, confirmed: changes.trimmed, target: 0, waiters: [], failure: undefined };
+      this.#links.set(vgId, link);
+    }
+    return link;
+  }
+
+  /** Resolves with undefined once the vgroup has the changes up to the mark, or with why it cannot get them now. */
+  #deliver({ vgId, number }: Mark, isFollowed: boolean): Promise<unknown> {
+    const vgroup = this.#services.sdb.state.vgroups.find(vgId)?.vgroup;
+    if (vgroup === undefined) return Promise.resolve();
+    const link = this.#linkOf(vgroup);
+    link.target = Math.max(link.target, number);
+    return new Promise((resolve) => {
+      link.waiters.push({ number, isFollowed: isFollowed && vgroup.hasBegun, settle: resolve });
+      if (link.isRunning) return;
+      link.isRunning = true;
+      // Statements whose records were synced together share a message.
+      queueMicrotask(() => void this.#run(vgId, link));
+    });
+  }
+
+  async #run(vgId: number, link: Link): Promise<void> {
+    let refusals = 0;
+    while (link.waiters.length > 0) {
+      try {
+        await this.#step(vgId, link);
+        refusals = 0;
+        link.failure = undefined;
+        settle(link, ({ number }) => number <= link.confirmed, undefined);
+      } catch (error) {
+        link.isInDoubt = true;
+        const code = error instanceof TaosError ? error.code : undefined;
+        link.isDiverged ||= code === ErrorCode.TDB_INVALID_TABLE_ID;
+        const isRefused =
+          code === ErrorCode.TDB_INVALID_ACTION || code === ErrorCode.TDB_INVALID_TABLE_ID;
+        if (!isRefused || ++refusals === MAX_REFUSALS) this.#fail(vgId, link, error);
+      }
+    }
+    link.isRunning = false;
+  }
+
+  #fail(vgId: number, link: Link, error: unknown): void {
+    const { sdb, logger } = this.#services;
+    // A vgroup that was dropped meanwhile needs nothing.
+    if (sdb.state.vgroups.find(vgId) === undefined) return settle(link, () => true, undefined);
+    const reason = sentenceOf(error);
+    if (reason !== link.failure && this.#links.get(vgId) === link)
+      logger.warn('MND', `vgId:${vgId} will get its schema changes later: ${reason}`);
+    link.failure = reason;
+    settle(link, () => true, error);
+  }
+
+  /** The vgroup as the metadata has it now; throws when it is gone, or this mnode's term as master is over. */
+  #placeOf(vgId: number, link: Link): VgroupPlace {
+    const place = this.#services.sdb.state.vgroups.find(vgId);
+    if (place !== undefined && this.#links.get(vgId) === link) return place;
+    throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
+  }
+
+  /** Sends one message, or finds that none is needed. */
+  async #step(vgId: number, link: Link): Promise<void> {
+    const services = this.#services;
+    const place = this.#placeOf(vgId, link);
+    if (!place.vgroup.changes.isNumbered) return this.#renumber(vgId, link, 0);
+    // A vgroup that has begun is never created again: an empty vnode in place of a lost one would answer "no rows".
+    if (!place.vgroup.hasBegun && (link.isNew || place.vgroup.replicas.length === 1))
+      await sendCommand(services, { kind: 'create', config: services.configOf(place) });
+    link.isNew = false;
+    if (!link.isInDoubt && link.target <= link.confirmed) return;
+    const absence = services.absence(place);
+    if (absence !== undefined) throw absence;
+    const after = link.isInDoubt
+      ? (await services.vnodes.catalog(vgId as VgId, false)).lastChange
+      : link.confirmed;
+    const { vgroup } = this.#placeOf(vgId, link);
+    if (after > lastChangeOf(vgroup)) return this.#renumber(vgId, link, after);
+    link.confirmed = Math.min(link.confirmed, after);
+    if (after < vgroup.changes.trimmed || link.isDiverged) return this.#resync(vgId, link);
+    link.isInDoubt = false;
+    // What it has beyond `confirmed` may not be synced yet: the answer to an empty message says that it is.
+    if (after === link.confirmed && after >= link.target && vgroup.hasBegun) return;
+    const payloads = nextMessage(vgroup, after, link.target);
+    await this.#send(vgId, link, { after, last: after + payloads.length }, payloads);
+  }
+
+  async #send(
+    vgId: number,
+    link: Link,
+    { after, last }: { readonly after: number; readonly last: number },
+    payloads: readonly Uint8Array[],
+  ): Promise<void> {
+    const head = encodeChanges([{ kind: 'sequence', after, last }]);
+    const written = this.#services.vnodes.write(
+      vgId as VgId,
+      'change',
+      joinChanges([head, ...payloads]),
+    );
+    settle(link, ({ number, isFollowed }) => isFollowed && number <= last, undefined);
+    await written;
+    await this.#services.noteBegun(vgId);
+    link.confirmed = last;
+    link.isInDoubt = false;
+  }
+
+  /** Gives the queue numbers that no vnode has, so that its vgroup gets a resync. */
+  async #renumber(vgId: number, link: Link, above: number): Promise<void> {
+    const { sdb } = this.#services;
+    const { db, vgroup } = this.#placeOf(vgId, link);
+    const trimmed = Math.max(above, lastChangeOf(vgroup), sdb.epoch * NUMBERS_PER_EPOCH) + 1;
+    // The empty change keeps the vgroup behind, under later masters too, until it has had the resync.
+    const payloads = [...owedChildren(db, vgroup), ...vgroup.changes.payloads, encodeChanges([])];
+    await sdb.propose([{ kind: 'setChanges', db: db.name, vgId, trimmed, payloads }]);
+    link.confirmed = -1;
+    link.isInDoubt = true;
+    link.target = Math.max(link.target, trimmed + payloads.length);
+  }
+
+  async #resync(vgId: number, link: Link): Promise<void> {
+    const { sdb, vnodes, logger } = this.#services;
+    const found = await vnodes.catalog(vgId as VgId, true);
+    const place = this.#placeOf(vgId, link);
+    const { changes, dropped, untagged } = planResync(sdb.state, place, found);
+    const last = lastChangeOf(place.vgroup);
+    await sdb.settled();
+    await this.#send(vgId, link, { after: found.lastChange, last }, [encodeChanges(changes)]);
+    link.isDiverged = false;
+    logger.info(
+      'MND',
+      `vgId:${vgId} had its catalog resynchronized; tables removed that had been dropped: ${dropped}`,
+    );
+    if (untagged.length > 0)
+      logger.error(
+        'MND',
+        `vgId:${vgId} had lost ${untagged.length} tables, which now have NULL tags; set their tags again: ${untagged.slice(0, 20).join(', ')}`,
+      );
+  }
+}
+
+/** A vgroup's last change at some moment. */
+interface Mark {
+  readonly vgId: number;
+  readonly number: number;
+}
+
+function marksOf(vgroups: readonly VgroupState[]): Mark[] {
+  return vgroups.map((vgroup) => ({ vgId: vgroup.vgId, number: lastChangeOf(vgroup) }));
+}
+
+function nextMessage({ changes }: VgroupState, after: number, target: number): Uint8Array[] {
+  const payloads: Uint8Array[] = [];
+  for (let number = after, bytes = 0; number < target && bytes < MESSAGE_BYTES; number++) {
+    payloads.push(changes.payloads[number - changes.trimmed]!);
+    bytes += payloads.at(-1)!.length;
+  }
+  return payloads;
+}
+
+function settle(link: Link, isDone: (waiter: Waiter) => boolean, failure: unknown): void {
+  const done = link.waiters.filter(isDone);
+  link.waiters = link.waiters.filter((waiter) => !isDone(waiter));
+  for (const waiter of done) waiter.settle(failure);
+}
+
+const nothing = (): undefined => undefined;
+
+async function failuresOf(results: readonly Promise<unknown>[]): Promise<unknown[]> {
+  return (await Promise.all(results)).filter((failure) => failure !== undefined);
+}

@@ -1,0 +1,95 @@
+/**
+ * The changes of tables that a vgroup gets from the mnode, numbered and in the order of the mnode's log. The queue is part of the
+ * replicated state: it follows from the records, so every mnode has the same, and a new master goes on where the last one stopped.
+ * Page: docs/format/change.md.
+ */
+import { encodeChanges, type Change } from '@tdnode/rpc';
+import { vgroupOf, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
+import { withTagIds } from './old-changes.ts';
+import type { PutSchema, SdbRecord } from './records.ts';
+import type { SdbState } from './state.ts';
+
+/** The number of a vgroup's newest change. */
+export function lastChangeOf({ changes }: VgroupState): number {
+  return changes.trimmed + changes.payloads.length;
+}
+
+/** The change that gives a vnode the current schema of a supertable or a normal table. */
+export function schemaChange({
+  uid,
+  name,
+  isStable,
+  schema,
+}: Pick<SchemaState, 'uid' | 'name' | 'isStable' | 'schema'>): Change {
+  return { kind: 'putSchema', uid, name, isStable, schema };
+}
+
+/** The changes that create a normal table. */
+export function normalTableChanges(entry: SchemaState): Change[] {
+  const { uid, name } = entry;
+  return [
+    schemaChange(entry),
+    { kind: 'createTables', schemaUid: uid, tables: [{ uid, name, tags: [] }] },
+  ];
+}
+
+/** The first record of a new vgroup's queue: it begins with the schemas of all supertables. */
+export function firstChanges(db: DbState, vgId: number): SdbRecord {
+  const payloads =
+    db.stables.size === 0 ? [] : [encodeChanges([...db.stables.values()].map(schemaChange))];
+  return { kind: 'setChanges', db: db.name, vgId, trimmed: 0, payloads };
+}
+
+/**
+ * Appends what a record of the log means for vnodes to their queues; `state` has the record already. Records of a checkpoint only
+ * describe the state and do not come here.
+ */
+export function queueChanges(state: SdbState, record: SdbRecord): void {
+  if (record.kind === 'told') return forgetUnnumbered(state);
+  const db = 'db' in record ? state.dbs.get(record.db) : undefined;
+  if (db === undefined) return;
+  switch (record.kind) {
+    case 'putSchema':
+      return append(holdersOfSchema(db, record), [schemaChange(record)]);
+    case 'dropStable':
+      return append(db.vgroups, [{ kind: 'dropStable', uid: record.uid }]);
+    case 'putNormal':
+      return append(
+        [vgroupOf(db, record.vgId)],
+        normalTableChanges(db.schemaByUid.get(record.uid)!),
+      );
+    case 'putChildren':
+      for (const { vgId, payload } of record.runs) {
+        const { changes } = vgroupOf(db, vgId);
+        const schemaOf = (uid: number): SchemaState | undefined => db.schemaByUid.get(uid);
+        changes.payloads.push(
+          changes.isNumbered ? new Uint8Array(payload) : withTagIds(payload, schemaOf),
+        );
+      }
+      return;
+    case 'dropTables':
+      for (const { uid, vgId } of record.tables)
+        append([vgroupOf(db, vgId)], [{ kind: 'dropTables', uids: [uid] }]);
+      return;
+    default:
+  }
+}
+
+function append(vgroups: readonly VgroupState[], changes: readonly Change[]): void {
+  if (vgroups.length === 0) return;
+  const payload = encodeChanges(changes);
+  for (const vgroup of vgroups) vgroup.changes.payloads.push(payload);
+}
+
+/** A supertable is in all vgroups, a normal table in its own; that gets its first schema with `putNormal`. */
+function holdersOfSchema(db: DbState, { isStable, name }: PutSchema): readonly VgroupState[] {
+  if (isStable) return db.vgroups;
+  const ordinal = db.tables.findText(name);
+  return ordinal < 0 ? [] : [vgroupOf(db, db.tables.vgId(ordinal))];
+}
+
+/** In logs of release 0.1.0, `told` says that vnodes have everything before it, except for what is `owed`. */
+function forgetUnnumbered(state: SdbState): void {
+  for (const { vgroups } of state.dbs.values())
+    for (const { changes } of vgroups) if (!changes.isNumbered) changes.payloads = [];
+}

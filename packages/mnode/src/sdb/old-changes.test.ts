@@ -1,0 +1,19 @@
+import { SqlType } from '@tdnode/common';
+import { decodeChanges, encodeChanges } from '@tdnode/rpc';
+import { expect, test } from 'vitest';
+import { withTagIds } from './old-changes.ts';
+
+test.each([
+  ['the same tags', [1, 3], 4, [1, 3], [10, 20]],
+  ['a tag added since', [1, 2, 3], 4, [1, 2], [10, 20]],
+  ['the first tag dropped since', [2], 3, [1, 2], [10, 20]],
+  ['several tags dropped, so that nobody knows which were meant', [3], 4, [], []],
+])('two values by position, and %s', (_, ids, nextTagId, tagIds, tags) => {
+  const columns = ids.map((colId) => ({ colId, name: `t${colId}`, type: SqlType.INT, bytes: 4 }));
+  const schema = { version: 2, columns: [], tags: columns };
+  const tables = [{ uid: 9, name: 'a', tags: [10, 20] }];
+  const payload = encodeChanges([{ kind: 'createTables', schemaUid: 5, tables }]);
+  expect(decodeChanges(withTagIds(payload, () => ({ schema, nextTagId })))).toMatchObject([
+    { layout: { tagIds }, tables: [{ uid: 9, tags }] },
+  ]);
+});

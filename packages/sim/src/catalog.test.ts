@@ -1,0 +1,230 @@
+/**
+ * The simulation of the catalog: a real mnode and real vnodes with one or three replicas, under virtual time. Clients create, alter
+ * and drop at once, while messages are lost, late and repeated, and the mnode and the vnodes' hosts are killed or lose power.
+ * Every tag value tells which table and tag it was meant for. CATALOG_SEEDS=<first>-<last> chooses the seeds.
+ */
+import { TaosError, seededRandom, silentLogger, type Random, type VgId } from '@tdnode/common';
+import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
+import { taggedStable, type VnodeService } from '@tdnode/rpc';
+import { MemoryFileSystem } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import { TestCluster } from '../../vnode/test/test-cluster.ts';
+
+const STEPS = 120;
+const STEP_MS = 50;
+const session = { user: 'root', db: 'd', timezone: 'UTC' };
+const placement = {
+  maxVgroupsPerDb: 2,
+  minTablesPerVnode: 6,
+  tableIncStepPerVnode: 6,
+  maxTablesPerVnode: 1000,
+};
+const valueOf = (table: number, tag: string) => table * 1000 + Number(tag.slice(1));
+
+class World {
+  readonly cluster = new TestCluster();
+  readonly random: Random;
+  readonly hosts: number[];
+  fs = new MemoryFileSystem();
+  mnode!: Mnode;
+  hasFaults = true;
+  /** Tables whose creation was acknowledged and that nobody has tried to drop, with the tags that they were given. */
+  readonly created = new Map<number, string[]>();
+  readonly dropped = new Set<number>();
+  readonly #tried = new Set<number>();
+  /** Messages that arrive late, or once more. */
+  #late: (() => Promise<unknown>)[] = [];
+  #serial = 1;
+  #mnodeRuns = 0;
+
+  constructor(seed: number) {
+    this.random = seededRandom(seed);
+    this.fs.makeFolder('/data');
+    this.fs.syncAll();
+    this.hosts = seed % 2 === 0 ? [1] : [1, 2, 3];
+  }
+
+  pick<T>(items: readonly T[]): T {
+    return items[Math.floor(this.random.next() * items.length)]!;
+  }
+
+  async step() {
+    await new Promise((resolve) => setImmediate(resolve));
+    await this.cluster.advance(STEP_MS);
+    void this.mnode?.tick();
+    if (this.random.next() < 0.2) void this.#late.shift()?.().catch(ignoreRefusal);
+  }
+
+  async until<T>(asked: Promise<T>): Promise<T> {
+    const state = { isDone: false };
+    void Promise.allSettled([asked]).then(() => (state.isDone = true));
+    for (let steps = 0; !state.isDone; steps++) {
+      if (steps > 5000) throw new Error('no answer');
+      await this.step();
+    }
+    return asked;
+  }
+
+  /** Asks the hosts in turn. One that dies meanwhile breaks the connection. */
+  async ask<T>(call: (service: VnodeService) => Promise<T>, hosts = this.hosts): Promise<T> {
+    let failure: unknown = new TaosError(11);
+    for (const id of hosts) {
+      const { client, life } = this.cluster.node(id);
+      if (life.isOver) continue;
+      const broken = new Promise<never>((_, reject) => this.#onDeath.push([id, reject]));
+      try {
+        return await Promise.race([call(client), broken]);
+      } catch (error) {
+        failure = error;
+        if (!(error instanceof TaosError) || error.code !== 4) break;
+      }
+    }
+    throw failure;
+  }
+
+  #onDeath: [number, (error: Error) => void][] = [];
+
+  async restartHosts(ids: readonly number[]) {
+    for (const id of ids) {
+      this.cluster.cutPower(id, this.random);
+      for (const [host, reject] of this.#onDeath) if (host === id) reject(new TaosError(11));
+      this.#onDeath = this.#onDeath.filter(([host]) => host !== id);
+    }
+    for (const id of ids) await this.cluster.start(id);
+  }
+
+  /** A stop in good order writes a checkpoint. The vnodes hear nothing more of the old mnode but what is on its way. */
+  async restartMnode(isClean: boolean) {
+    if (isClean) await this.until(this.mnode.close());
+    this.fs = this.fs.crash({ data: 'drop', names: 'drop' });
+    const run = ++this.#mnodeRuns;
+    const reach = async <T>(call: (service: VnodeService) => Promise<T>): Promise<T> => {
+      if (run !== this.#mnodeRuns) throw new TaosError(11);
+      const luck = this.hasFaults ? this.random.next() : 1;
+      if (luck < 0.15) this.#late.push(() => this.ask(call));
+      if (luck < 0.1) throw new TaosError(11);
+      const answer = await this.ask(call);
+      if (luck < 0.2) throw new TaosError(11);
+      return answer;
+    };
+    const replicas = this.hosts.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
+    const everywhere = async (call: (service: VnodeService) => Promise<void>) => {
+      if (run === this.#mnodeRuns) await Promise.all(this.hosts.map((id) => this.ask(call, [id])));
+    };
+    const vnodes: Partial<VnodeService> = {
+      write: (vgId, kind, payload) => reach((service) => service.write(vgId, kind, payload)),
+      catalog: (vgId, withTables) => reach((service) => service.catalog(vgId, withTables)),
+    };
+    const opening = openMnode({
+      fs: this.fs,
+      dir: '/data/mnode',
+      clock: this.cluster.clock,
+      logger: silentLogger,
+      vnodes: vnodes as VnodeService,
+      commands: {
+        createVnode: (_, config) =>
+          everywhere((service) => service.create({ ...config, replicas })),
+        alterVnode: (_, config) => everywhere((service) => service.alter({ ...config, replicas })),
+        dropVnode: (_, vgId) => everywhere((service) => service.drop(vgId)),
+        changeMembers: async () => {},
+        vnodeReport: async () => undefined,
+      },
+      config: { ...defaultMnodeConfig, placement },
+      dnode: { id: 1, endPoint: 'h1:6030', cores: 2 },
+      variables: () => [],
+    });
+    this.mnode = await (run === 1 ? opening : this.until(opening)); // the first hashes a password, in real time
+  }
+
+  /** One client's statement. What an mnode answers after it was killed counts for nothing. */
+  async operate() {
+    const { mnode } = this;
+    const run = this.#mnodeRuns;
+    const sql = (text: string) => mnode.execute(text, session);
+    const [stable] = await mnode.tables('d', ['s']);
+    const names = stable!.schema.tags.map(({ name }) => name);
+    const table = this.pick([...this.created.keys()]) ?? 0;
+    const serial = ++this.#serial;
+    const luck = this.random.next();
+    if (luck < 0.45) {
+      // The values are read before the tags change, and arrive after it.
+      if (luck < 0.2) await new Promise<void>((resolve) => this.#late.push(async () => resolve()));
+      const tagged = taggedStable('s', stable!.uid, stable!.schema);
+      const tags = names.map((name) => valueOf(serial, name));
+      await mnode.ensureChildTables('d', tagged, [{ name: `t${serial}`, tags }], session);
+      if (run === this.#mnodeRuns && !this.#tried.has(serial)) this.created.set(serial, names);
+    } else if (luck < 0.6) await sql(`alter table s add tag g${serial} int`);
+    else if (luck < 0.75) await sql(`alter table s drop tag ${this.pick(names)}`);
+    else if (luck < 0.82) await sql(`alter table s add column c${serial} int`);
+    else if (luck < 0.87) await sql(`alter stable s keep ${serial}`);
+    else if (luck < 0.9) await sql(`create table n${serial} (ts timestamp, v int)`);
+    else {
+      this.#tried.add(table);
+      this.created.delete(table);
+      await sql(`drop table t${table}`);
+      if (run === this.#mnodeRuns) this.dropped.add(table);
+    }
+  }
+
+  async check() {
+    const { mnode } = this;
+    const names = [...Array(this.#serial + 1).keys()].flatMap((i) => [`t${i}`, `n${i}`]);
+    const metas = (await mnode.tables('d', names)).filter((meta) => meta !== undefined);
+    const known = metas.map(({ name }) => name);
+    for (const table of this.created.keys()) expect(known).toContain(`t${table}`);
+    for (const table of this.dropped) expect(known).not.toContain(`t${table}`);
+    for (const { vgId } of (await mnode.database('d'))!.vgroups) {
+      const own = metas.filter((meta) => meta.vgId === vgId);
+      const found = await this.ask((service) => service.catalog(vgId, true));
+      expect(new Set(found.tableUids)).toEqual(new Set(own.map(({ uid }) => uid)));
+      for (const { name, uid, schema, schemaUid } of own) {
+        expect(found.schemaVersions[found.schemaUids.indexOf(schemaUid)]).toBe(schema.version);
+        const values = await this.ask((service) => service.tags(vgId as VgId, uid));
+        const table = Number(name.slice(1));
+        const isGiven = (tag: string, i: number) =>
+          this.created.get(table)?.includes(tag) ?? values![i] !== null;
+        const meant = schema.tags.map((tag, i) =>
+          isGiven(tag.name, i) ? valueOf(table, tag.name) : null,
+        );
+        expect(values, name).toEqual(meant);
+      }
+    }
+  }
+}
+
+function ignoreRefusal(error: unknown) {
+  if (!(error instanceof TaosError)) throw error;
+}
+
+const [first = 1, last = 12] = process.env['CATALOG_SEEDS']?.split('-').map(Number) ?? [];
+const seeds = Array.from({ length: last - first + 1 }, (_, i) => first + i);
+
+test.each(seeds)(
+  'seed %i: the vnodes end with the tables, schemas and tags of the catalog',
+  async (seed) => {
+    const world = new World(seed);
+    const { random, hosts } = world;
+    for (const id of hosts) await world.cluster.start(id);
+    await world.restartMnode(false);
+    await world.until(world.mnode.execute('create database d fsync 180000', session));
+    await world.until(
+      world.mnode.execute('create table s (ts timestamp, v int) tags (g0 int, g1 int)', session),
+    );
+    for (let step = 0; step < STEPS; step++) {
+      for (let client = 0; client < 2; client++)
+        if (random.next() < 0.4) void world.operate().catch(ignoreRefusal);
+      await world.step();
+      const luck = random.next();
+      if (luck < 0.02) await world.restartHosts(hosts);
+      else if (luck < 0.05) await world.restartHosts([world.pick(hosts)]);
+      else if (luck < 0.09) await world.restartMnode(luck < 0.07);
+    }
+    world.hasFaults = false;
+    for (let step = 0; step < 100; step++) await world.step();
+    await world.restartMnode(true);
+    await world.restartHosts(hosts);
+    for (let step = 0; step < 100; step++) await world.step();
+    expect(world.created.size).toBeGreaterThan(0);
+    await world.until(world.check());
+  },
+);
