@@ -4,6 +4,7 @@
  * its end whoever is killed on the way. Method: real processes on loopback.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql, until } from './cluster-harness.ts';
 import { pause, type Taosd } from './harness.ts';
 
@@ -279,6 +280,7 @@ describe('balance 1', () => {
     const total = 3 * TABLES_PER_VNODE * ROWS_PER_STATEMENT + writer.rows;
     for (const dnode of dnodes)
       expect(await sql(dnode, 'select count(*) from d.s')).toEqual([[total]]);
+    await expectEqualReplicas(first, 'd');
     await sql(first, 'drop database d');
   });
 
@@ -303,6 +305,7 @@ describe('balance 1', () => {
     expect(await ended).toBe(DROPPED_STATUS);
     expect(Object.values(await counts(first))).toEqual([1, 1]);
     expect(await sql(first, 'select count(*) from f.s')).toEqual([[10 * TABLES_PER_VNODE]]);
+    await expectEqualReplicas(first, 'f');
     await sql(first, 'insert into f.t0 values (now, 1)');
   });
 });
@@ -357,5 +360,6 @@ describe('roles and absence', () => {
     expect(await sql(first, 'select count(*) from d.s')).toEqual([[rows]]);
     gone.launch();
     expect(await gone.ended()).toBe(DROPPED_STATUS);
+    await expectEqualReplicas(first, 'd');
   });
 });

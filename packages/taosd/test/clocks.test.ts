@@ -7,6 +7,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql, until } from './cluster-harness.ts';
 import { pause, type Taosd } from './harness.ts';
 
@@ -90,4 +91,5 @@ test('one of three replicas is ahead by 40 days: all go on answering the same', 
   set(false);
   await allInSync();
   for (let i = 0; i < 12; i++) expect(await count(cluster.dnodes[i % 3]!)).toBe(AGES_DAYS.length);
+  await expectEqualReplicas(first, 'k');
 });

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { ErrorCode } from '@tdnode/common';
 import { SqlClient, type VnodeConfig } from '@tdnode/rpc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 
@@ -150,4 +151,5 @@ test('a database that was altered while a dnode was away is altered there when i
   expect(blocksOf(third)).toBe(6);
   await third.start();
   await until(async () => blocksOf(third) === 10);
+  await expectEqualReplicas(first, 'e');
 });

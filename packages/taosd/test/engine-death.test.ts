@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql, until } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
 
@@ -98,4 +99,5 @@ test('the master of three', async () => {
   await cluster.join();
   await sql(first, 'create database d replica 3 quorum 2 keep 36500');
   await endEnginesUnderLoad(first, second, 'd');
+  await expectEqualReplicas(second, 'd');
 });

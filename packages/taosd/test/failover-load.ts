@@ -10,6 +10,7 @@ import { visitSound } from '@tdnode/wal';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { pause, type SqlAnswer } from './harness.ts';
 import type { LabHost } from './lab.ts';
 
@@ -177,7 +178,7 @@ function print(scenario: string, { writer, reader, end }: LoadResult): void {
   );
 }
 
-/** Holds the logs of the vgroup's replicas against each other: equal ends, equal records wherever two have them. */
+/** Holds the logs of the vgroup's replicas against each other: equal ends, equal records wherever two have them; then their contents. */
 export async function expectEqualLogs(hosts: readonly LabHost[], db = 'd'): Promise<void> {
   const [row] = await sql(hosts[0]!, `show ${db}.vgroups`);
   const vgId = Number(row![0]);
@@ -190,6 +191,7 @@ export async function expectEqualLogs(hosts: readonly LabHost[], db = 'd'): Prom
   for (const other of others)
     for (const [version, record] of other)
       if (first!.has(version)) expect(record, `version ${version}`).toBe(first!.get(version));
+  await expectEqualReplicas(hosts[0]!, db);
 }
 
 /** Term, type and checksum of each record, by version. */

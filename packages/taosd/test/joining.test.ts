@@ -15,6 +15,7 @@ import {
   knock,
 } from '@tdnode/rpc';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 
@@ -135,4 +136,5 @@ test('a cluster that ran on the public secret replaces it, and goes on', async (
     await until(async () => (await dnode.sql('insert into d.t values (now, 2)')).status === 'succ');
     expect(await takeOver(dnode, 'tdnode')).toMatchObject({ code: 3 });
   }
+  await expectEqualReplicas(first!, 'd');
 });

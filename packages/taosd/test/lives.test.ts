@@ -5,6 +5,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 
@@ -91,4 +92,5 @@ test('a first host that lost its disk asks secondEp, and joins its cluster again
   await untilFilled();
   expect(await sql(first, 'select count(*) from d.t')).toEqual([[3]]);
   expect((await cluster.stateOf(first))?.id).toBe(1);
+  await expectEqualReplicas(first, 'd');
 });

@@ -5,6 +5,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { until } from './cluster-harness.ts';
 import { skipUnless, type SqlAnswer } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
@@ -175,4 +176,5 @@ test("replica 3, quorum 2: a master's host dies, then a cable is pulled; nothing
       return Number(row?.[0]) >= written.rows + 2;
     });
   expect(written.rows).toBeGreaterThan(20);
+  await expectEqualReplicas(second, 'd');
 });

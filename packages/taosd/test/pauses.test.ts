@@ -3,6 +3,7 @@
  * clients still write to it. Aim: what it acknowledges after that is there for good, at quorum 1 too. Real processes on loopback.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql, until } from './cluster-harness.ts';
 import { pause, type Taosd } from './harness.ts';
 
@@ -63,4 +64,5 @@ test('what a master acknowledges after a pause is there', async () => {
   await until(async () => (await master()) !== undefined);
   const there = new Set((await sql(cluster.first, 'select v from p.t')).map(([v]) => Number(v)));
   expect(acknowledged.filter((v) => !there.has(v))).toEqual([]);
+  await expectEqualReplicas(cluster.first, 'p');
 });

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
 import { skipUnless, type Taosd } from './harness.ts';
 import { reservePorts } from './ports.ts';
@@ -232,6 +233,7 @@ describe('TLS', () => {
     stranger.launch();
     await until(async () => stranger.logTail().includes('is not accepted'));
     expect((await cluster.stateOf(stranger))?.status).toBe('offline');
+    await expectEqualReplicas(first, 'd');
   });
 
   test('half of the settings, and files that are not there, are a sentence at the start', async (context) => {

@@ -3,6 +3,7 @@
  * Method: three dnodes, replica 3, a client at each, all at once: a write, then reads that each replica gets its share of.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 
@@ -48,4 +49,5 @@ test.each([1, 2])('a client of one dnode reads its own writes, quorum %i', async
     writeAndRead(dnode, `q${quorum}.t${i}`, `q${quorum}.s`),
   );
   await Promise.all(clients);
+  await expectEqualReplicas(cluster.first, `q${quorum}`);
 });

@@ -6,6 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
 import { pause, startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
 import { runTool } from './run-tool.ts';
@@ -149,6 +150,7 @@ test('the dnode that runs it is killed: another goes on, without a gap', async (
   const [stream] = await sql(first, 'show streams');
   const runner = dnodes.find((dnode) => endPoint(dnode) === stream![3])!;
   const other = dnodes.find((dnode) => dnode !== runner)!;
+  const runnerId = (await cluster.stateOf(runner))!.id;
   const killedAt = Date.now();
   await runner.stop('SIGKILL');
   await until(isAt(other, 3 + 6));
@@ -166,4 +168,5 @@ test('the dnode that runs it is killed: another goes on, without a gap', async (
   const calm = rows.filter((_, i) => Math.abs(times[i]! - killedAt) > 4000);
   expect(calm.length).toBeGreaterThan(0);
   for (const [ts, n] of calm) expect(n).toBe(wanted.get(ts) ?? null);
+  await expectEqualReplicas(other, 'd', [runnerId]);
 });

@@ -4,6 +4,7 @@
  */
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { areInSync, isServing, sql, until, untilInSync } from './failover-load.ts';
 import { skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
@@ -55,5 +56,6 @@ test('the slave takes over by order; the old master is filled anew when it is ba
   for (const db of ['d', 'e']) {
     await untilInSync(lab.hosts, db, 2);
     expect(await sql(first, `select v from ${db}.t`)).toEqual([[1], [2]]);
+    await expectEqualReplicas(first, db);
   }
 });
