@@ -54,7 +54,9 @@ export class JoiningMnodes {
 
   get #isSecondVoterExpected(): boolean {
     const { sdb } = this.#context;
-    if (!sdb.isMaster || this.#voters.length > 1) return false;
+    if (!sdb.isMaster || this.#voters.length > 2) return false;
+    // The arbitrator accepts a pair of voters only once their configuration is final, and a successor cannot finalize it alone.
+    if (this.#voters.length === 2) return sdb.replica.config.version > sdb.replica.finalVersion;
     return [...sdb.state.mnodes.keys()].some(
       (id) => this.has(id) && this.#liveness.isOnline(id) && !this.#liveness.of(id).hasHungUp,
     );
