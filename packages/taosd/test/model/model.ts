@@ -1,0 +1,173 @@
+/**
+ * What the cluster may contain, given the statements that were sent and their answers.
+ *
+ * A failed statement may have taken effect, or may do so at any later time. To keep that manageable, names are never reused and
+ * every value has one writer: a table belongs to one client, and whoever drops something shared first marks it unusable.
+ */
+
+/** A value with one writer. It holds the last acknowledged write, or any write whose outcome is unknown. */
+export class Register<T> {
+  #acknowledged: T;
+  #unknown: readonly T[] = [];
+
+  constructor(initial: T) {
+    this.#acknowledged = initial;
+  }
+
+  /** The values that a read may return. */
+  get candidates(): readonly T[] {
+    return [this.#acknowledged, ...this.#unknown];
+  }
+
+  /** Notes a write; `isCertain` is false if it failed or may be lost. */
+  write(value: T, isCertain: boolean): void {
+    if (isCertain) this.#acknowledged = value;
+    else this.#unknown = [...this.#unknown, value];
+  }
+}
+
+/** Something that is created once and dropped at most once. */
+export class Entity {
+  readonly name: string;
+  readonly exists = new Register(false);
+  /** Whether its creation was acknowledged and nobody has begun to drop it. */
+  isUsable = false;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  /** Records the outcome of the statement that creates it. */
+  async create(statement: Promise<boolean>): Promise<void> {
+    this.isUsable = await statement;
+    this.exists.write(true, this.isUsable);
+  }
+
+  /** Records the outcome of the statement that drops it. */
+  async drop(statement: Promise<boolean>): Promise<void> {
+    this.isUsable = false;
+    this.exists.write(false, await statement);
+  }
+}
+
+/** A cell as REST returns it. */
+export type Value = number | string | null;
+
+/** Types of the columns and tags that are added. */
+export const FIELD_TYPES = ['int', 'bigint', 'double', 'binary(16)', 'nchar(16)'] as const;
+
+/** A column or a tag. */
+export class Field extends Entity {
+  readonly type: (typeof FIELD_TYPES)[number];
+  readonly #id: number;
+
+  constructor(prefix: string, id: number, type: Field['type']) {
+    super(`${prefix}${id}`);
+    this.type = type;
+    this.#id = id;
+  }
+
+  /** What write number `id` puts into this field. It differs between fields, so a value in the wrong place is noticed. */
+  valueAt(id: number): Value {
+    const value = (id % 100_000) * 10_000 + (this.#id % 10_000);
+    return this.type.endsWith(')') ? `s${value}` : value;
+  }
+}
+
+/** One version of a row. `id` is stored in the permanent column `v`; of the other columns, only `columns` are not NULL. */
+export interface Row {
+  readonly id: number;
+  readonly columns: readonly Field[];
+}
+
+/** A child table. */
+export class Table extends Entity {
+  /** The number of the client that writes it. */
+  readonly owner: number;
+  /** A tag without an entry is NULL. */
+  readonly tags = new Map<Field, Register<Value>>();
+  /** By timestamp; undefined is no row. */
+  readonly rows = new Map<number, Register<Row | undefined>>();
+
+  constructor(owner: number, id: number) {
+    super(`${tablePrefix(owner)}${id}`);
+    this.owner = owner;
+  }
+}
+
+/** A supertable with the permanent columns `ts`, `v` and `pad` and the permanent tag `g`. */
+export class Supertable extends Entity {
+  readonly db: Database;
+  readonly columns: Field[] = [];
+  readonly tags: Field[] = [];
+  readonly tables: Table[] = [];
+  /** Whether it has ever been given a `keep` that old rows exceed. */
+  mayExpire = false;
+
+  constructor(db: Database, id: number) {
+    super(`s${id}`);
+    this.db = db;
+  }
+
+  /** Its name in statements. */
+  get path(): string {
+    return `${this.db.name}.${this.name}`;
+  }
+}
+
+/** A database with `update 1`. */
+export class Database {
+  readonly name: string;
+  readonly replica: number;
+  readonly quorum: number;
+  readonly supertables: Supertable[] = [];
+  /** Whether it has ever been given a `keep` that old rows exceed. */
+  mayExpire = false;
+
+  constructor(replica: number, quorum: number) {
+    this.name = `r${replica}q${quorum}`;
+    this.replica = replica;
+    this.quorum = quorum;
+  }
+
+  /** Whether acknowledged rows, deletes and tag values survive a failover. Tables and schemas always must. */
+  get isDurable(): boolean {
+    return this.replica === 1 || this.quorum > 1;
+  }
+}
+
+const DAY_MS = 86_400_000;
+/** Rows are written at these two ages. */
+export const AGE_DAYS = { recent: 2, old: 20 } as const;
+
+/** All databases, and the source of names and timestamps. */
+export class Model {
+  readonly databases = [new Database(3, 2), new Database(3, 1), new Database(1, 1)] as const;
+  readonly #startedAt = Date.now();
+  #lastId = 0;
+
+  /** A number that has not been used; it stays far below an hour in ms. */
+  nextId(): number {
+    return ++this.#lastId;
+  }
+
+  /** The timestamp for `id`. Each client has its own hour at each age, so it can delete from a supertable without affecting others. */
+  timestamp(client: number, age: keyof typeof AGE_DAYS, id: number): number {
+    return this.#startedAt - AGE_DAYS[age] * DAY_MS + client * 3_600_000 + id;
+  }
+
+  /** Whether a short `keep` removes a row with this timestamp. */
+  isOld(ts: number): boolean {
+    return ts < this.#startedAt - AGE_DAYS.recent * DAY_MS;
+  }
+}
+
+/** What the names of a client's tables begin with. */
+export function tablePrefix(client: number): string {
+  return `c${client}t`;
+}
+
+/** Those that statements may use. */
+export function usable<T extends Entity>(entities: readonly T[]): T[] {
+  return entities.filter(({ isUsable }) => isUsable);
+}
