@@ -370,12 +370,13 @@ test('needs name everything at once, with tags converted', () => {
   const parser = new InsertParser(catalog);
   const sql =
     "insert into x.a values (1) new1 using st tags (0x10) values (1) new2 values ('(') NEW1 using st tags (2) values (2)";
+  const stableSchema = stable;
   expect(parse(parser, sql)).toEqual({
     kind: 'needs',
     needs: {
       databases: ['x'],
       tables: [{ db: 'd', name: 'new2' }],
-      children: [{ db: 'd', stable: 'st', name: 'new1', tags: [16] }],
+      children: [{ db: 'd', stable: 'st', stableSchema, name: 'new1', tags: [16] }],
     },
   });
 });
