@@ -9,8 +9,14 @@ import { crc32 } from 'node:zlib';
 /** `TDNDWAL\n` as eight bytes. */
 export const SEGMENT_MAGIC = new Uint8Array([0x54, 0x44, 0x4e, 0x44, 0x57, 0x41, 0x4c, 0x0a]);
 
-/** Versions of the format. 1: the first. */
-export const FORMAT_VERSION = 1;
+/** The format that is written. Format 1, whose records have no write time, is still read. */
+export const FORMAT_VERSION = 2;
+
+/** Flag of a record that has a write time. Without it, bytes 24 to 31 are the known-synced version as a double. */
+const TIMED = 1;
+
+/** A distance to the known-synced version that is too large for its field, and so says nothing. */
+const UNKNOWN_DISTANCE = 0xffff_ffff;
 
 /** Bytes before the first record. */
 export const SEGMENT_HEADER_BYTES = 32;
@@ -27,10 +33,11 @@ export const RecordField = {
   crc: 4,
   type: 8,
   flags: 9,
-  reserved: 10,
+  timeHigh: 10,
   term: 12,
   version: 16,
   knownSynced: 24,
+  timeLow: 28,
 } as const;
 
 /** What a record header says. */
@@ -42,6 +49,8 @@ export interface RecordHeader {
   readonly version: number;
   /** Highest version known to be on the disk when this record was made. */
   readonly knownSynced: number;
+  /** When the leader logged it, in ms since 1970; 0 if unknown. */
+  readonly time: number;
 }
 
 /** One record as `Log.read` gives it. */
@@ -70,11 +79,13 @@ export function writeRecordHeader(bytes: Uint8Array, at: number, header: RecordH
   for (let i = at + RECORD_HEADER_BYTES + header.length; i < end; i++) bytes[i] = 0;
   view.setUint32(RecordField.length, header.length, true);
   view.setUint8(RecordField.type, header.type);
-  view.setUint8(RecordField.flags, 0);
-  view.setUint16(RecordField.reserved, 0, true);
+  view.setUint8(RecordField.flags, TIMED);
+  view.setUint16(RecordField.timeHigh, header.time / 2 ** 32, true);
   view.setUint32(RecordField.term, header.term, true);
   view.setFloat64(RecordField.version, header.version, true);
-  view.setFloat64(RecordField.knownSynced, header.knownSynced, true);
+  const distance = Math.min(header.version - header.knownSynced, UNKNOWN_DISTANCE);
+  view.setUint32(RecordField.knownSynced, distance, true);
+  view.setUint32(RecordField.timeLow, header.time % 2 ** 32, true);
   view.setUint32(RecordField.crc, recordCrc(bytes, at, end), true);
 }
 
@@ -95,13 +106,28 @@ export function readRecordHeader(bytes: Uint8Array, at: number): RecordHeader | 
   if (view.getUint32(RecordField.crc, true) !== recordCrc(bytes, at, end)) {
     return 'record checksum mismatch';
   }
+  const version = view.getFloat64(RecordField.version, true);
+  const isTimed = (view.getUint8(RecordField.flags) & TIMED) !== 0;
   return {
     length,
     type: view.getUint8(RecordField.type),
     term: view.getUint32(RecordField.term, true),
-    version: view.getFloat64(RecordField.version, true),
-    knownSynced: view.getFloat64(RecordField.knownSynced, true),
+    version,
+    knownSynced: isTimed
+      ? knownSyncedOf(view, version)
+      : view.getFloat64(RecordField.knownSynced, true),
+    time: isTimed ? timeOf(view) : 0,
   };
+}
+
+function knownSyncedOf(header: DataView, version: number): number {
+  const distance = header.getUint32(RecordField.knownSynced, true);
+  return distance === UNKNOWN_DISTANCE ? 0 : version - distance;
+}
+
+function timeOf(header: DataView): number {
+  const high = header.getUint16(RecordField.timeHigh, true);
+  return high * 2 ** 32 + header.getUint32(RecordField.timeLow, true);
 }
 
 /** The header of a segment file. */
@@ -127,8 +153,8 @@ export function readSegmentHeader(
   if (SEGMENT_MAGIC.some((byte, i) => bytes[i] !== byte)) return 'not a WAL segment';
   const view = new DataView(bytes.buffer, bytes.byteOffset, SEGMENT_HEADER_BYTES);
   const format = view.getUint32(8, true);
-  if (format !== FORMAT_VERSION)
-    return `WAL format ${format}, this build supports ${FORMAT_VERSION}`;
+  if (format < 1 || format > FORMAT_VERSION)
+    return `WAL format ${format}, this build supports up to ${FORMAT_VERSION}`;
   if (view.getUint32(12, true) !== crc32(bytes.subarray(16, SEGMENT_HEADER_BYTES))) {
     return 'segment header checksum mismatch';
   }

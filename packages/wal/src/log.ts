@@ -65,6 +65,10 @@ export class Log {
   #size: number;
   #lastVersion: number;
   #term = 0;
+  /** Latest write time in the log, which new records do not fall below. */
+  #lastTime: number;
+  /** Write time of the records that the current batch originates. */
+  #batchTime = 0;
   #parts: Uint8Array[] = [];
   #batchRecords = 0;
   #isClosed = false;
@@ -86,6 +90,7 @@ export class Log {
     const found = recoverLog(fs, folder, committed, options.logger);
     this.#segments = found.segments;
     this.#lastVersion = found.lastVersion;
+    this.#lastTime = found.lastTime;
     this.#size = found.lastBytes;
     syncFound(fs, folder, found);
     this.#syncs = new SyncQueue(found.lastVersion);
@@ -151,6 +156,7 @@ export class Log {
     if (failed !== undefined) throw failed;
     this.#parts = [];
     this.#batchRecords = 0;
+    this.#batchTime = Math.max(this.#lastTime, Math.floor(this.#clock.now()));
     const refusal = this.#refusal;
     if (refusal === undefined) return;
     if (this.#clock.monotonic() < refusal.until) throw refusal.error;
@@ -161,8 +167,10 @@ export class Log {
   /**
    * Adds the record whose payload of `length` bytes lies at `at + 32` of `bytes`; the 32 bytes before it and
    * the padding behind it to a multiple of 8 are written over. Returns the version that it will have.
+   * A follower passes the `time` that the leader gave the record.
    */
-  add(bytes: Uint8Array, at: number, length: number, type: number): number {
+  add(bytes: Uint8Array, at: number, length: number, type: number, time = this.#batchTime): number {
+    this.#lastTime = Math.max(this.#lastTime, time);
     this.#batchRecords++;
     const version = this.#lastVersion + this.#batchRecords;
     const { syncedVersion } = this.#syncs;
@@ -172,6 +180,7 @@ export class Log {
       term: this.#term,
       version,
       knownSynced: syncedVersion,
+      time,
     });
     const end = at + recordBytes(length);
     const last = this.#parts.at(-1);

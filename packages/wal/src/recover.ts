@@ -28,6 +28,8 @@ export interface Recovered {
   /** Last version in the log; `committedVersion` when it holds none. */
   readonly lastVersion: number;
   readonly knownSynced: number;
+  /** Latest write time in the log; 0 when there is none. */
+  readonly lastTime: number;
   /** Bytes of the last segment. */
   readonly lastBytes: number;
 }
@@ -50,12 +52,14 @@ export function recoverLog(
   }
   let lastVersion = first === undefined ? committedVersion : first.firstVersion - 1;
   let knownSynced = 0;
+  let lastTime = 0;
   let lastBytes = 0;
   const sound: IndexedSegment[] = [];
   for (let i = 0; i < segments.length; i++) {
     const scan = scanOne(fs, segments[i]!, lastVersion);
     knownSynced = Math.max(knownSynced, scan.knownSynced);
     lastVersion = scan.lastVersion;
+    lastTime = Math.max(lastTime, scan.lastTime);
     lastBytes = scan.goodBytes;
     sound.push({ ...segments[i]!, index: scan.index });
     if (scan.bad === undefined) continue;
@@ -69,7 +73,7 @@ export function recoverLog(
     if (!kept && i > 0) lastBytes = fileBytes(fs, segments[i - 1]!.path);
     break;
   }
-  return { segments: sound, lastVersion, knownSynced, lastBytes };
+  return { segments: sound, lastVersion, knownSynced, lastTime, lastBytes };
 }
 
 /**

@@ -24,6 +24,8 @@ export interface SegmentScan {
   readonly lastVersion: number;
   /** Highest known-synced version that any sound record says, those after a bad place too. */
   readonly knownSynced: number;
+  /** Latest write time of the good records; 0 when there is none. */
+  readonly lastTime: number;
   /** What is wrong at `goodBytes`; undefined when the file is sound to its end. */
   readonly bad: string | undefined;
   /** The sound records before the first bad place. */
@@ -51,24 +53,26 @@ export function scanSegment(bytes: Uint8Array, firstVersion: number): SegmentSca
   if (typeof header === 'string' || header.firstVersion !== firstVersion) {
     const bad = typeof header === 'string' ? header : `first version ${header.firstVersion}`;
     const knownSynced = knownSyncedAfter(bytes, SEGMENT_HEADER_BYTES, firstVersion);
-    return { goodBytes: 0, lastVersion: firstVersion - 1, knownSynced, bad, index };
+    return { goodBytes: 0, lastVersion: firstVersion - 1, knownSynced, lastTime: 0, bad, index };
   }
   let { knownSynced } = header;
   let version = firstVersion;
+  let lastTime = 0;
   let at = SEGMENT_HEADER_BYTES;
   for (; at < bytes.length; version++) {
     const record = readRecordHeader(bytes, at);
     const bad = typeof record === 'string' ? record : wrongVersion(record.version, version);
     if (bad !== undefined) {
       knownSynced = Math.max(knownSynced, knownSyncedAfter(bytes, at, version));
-      return { goodBytes: at, lastVersion: version - 1, knownSynced, bad, index };
+      return { goodBytes: at, lastVersion: version - 1, knownSynced, lastTime, bad, index };
     }
     if (typeof record === 'string') break;
     knownSynced = Math.max(knownSynced, record.knownSynced);
+    lastTime = Math.max(lastTime, record.time);
     at += recordBytes(record.length);
     index.push(at, record.term, record.type);
   }
-  return { goodBytes: at, lastVersion: version - 1, knownSynced, bad: undefined, index };
+  return { goodBytes: at, lastVersion: version - 1, knownSynced, lastTime, bad: undefined, index };
 }
 
 /** A sound record and where it lies. */

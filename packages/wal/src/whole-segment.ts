@@ -46,7 +46,8 @@ export function writeWholeSegment(
       const record = new Uint8Array(recordBytes(payload.length));
       record.set(payload, RECORD_HEADER_BYTES);
       const version = index.lastVersion + 1;
-      writeRecordHeader(record, 0, { length: payload.length, type, term: 0, version, knownSynced });
+      const { length } = payload;
+      writeRecordHeader(record, 0, { length, type, term: 0, version, knownSynced, time: 0 });
       handle.write(record, bytes);
       bytes += record.length;
       index.push(bytes, 0, type);

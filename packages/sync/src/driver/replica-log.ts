@@ -102,7 +102,7 @@ export class ReplicaLog implements LogView {
       assert(typeof header !== 'string', 'records of a frame were checked');
       if (header.version >= from && header.version <= to) {
         log.term = header.term;
-        log.add(records, at, header.length, header.type);
+        log.add(records, at, header.length, header.type, header.time);
       }
       at += recordBytes(header.length);
     }

@@ -10,7 +10,7 @@ import {
   MemoryFileSystem,
   assertNothingOpen,
 } from '@tdnode/testkit';
-import { RECORD_HEADER_BYTES, recordBytes, type LogRecord } from '@tdnode/wal';
+import { RECORD_HEADER_BYTES, readRecordHeader, recordBytes, type LogRecord } from '@tdnode/wal';
 import { NOBODY, type ReplicaId } from '../core/types.ts';
 import { messageHead, readFrame } from './frames.ts';
 import type { ReplicaOptions } from './replica-services.ts';
@@ -152,6 +152,35 @@ test('alone: master at once; a turn is one write for a batch and one sync', () =
   expect(host.sent).toEqual([]);
   host.replica.close();
   assertNothingOpen(host.disk);
+});
+
+test("records keep the leader's write time, which never goes back", () => {
+  const [master, slave] = pair();
+  const start = master.clock.now();
+  slave.clock.jump(-60_000);
+  for (const step of [5, -1000, 2000]) {
+    master.clock.jump(step);
+    master.write(1);
+    talk([master, slave]);
+  }
+  const lastTimes = ({ disk }: Host, count: number) => {
+    const bytes = disk.readFile(`/wal/${disk.list('/wal')[0]}`);
+    const starts = Array.from(
+      { length: count },
+      (_, i) => bytes.length - (count - i) * recordBytes(8),
+    );
+    return starts.map((at) => (readRecordHeader(bytes, at) as { time: number }).time - start);
+  };
+  expect(lastTimes(master, 3)).toEqual([5, 5, 1005]);
+  expect(lastTimes(slave, 3)).toEqual([5, 5, 1005]);
+
+  const alone = new Host(1);
+  alone.clock.jump(500);
+  alone.write(1);
+  alone.replica.close();
+  const restarted = new Host(1, {}, { disk: alone.disk });
+  restarted.write(2);
+  expect(lastTimes(restarted, 1)).toEqual([500]);
 });
 
 test('a write is sent before it is synced, and answered when the other has it', () => {
