@@ -18,6 +18,7 @@ import {
   type TlsOptions,
 } from '@tdnode/rpc';
 import type { WebSocket, WebSocketServer } from 'ws';
+import { PROTOCOL_VERSION } from '../messages/version.ts';
 import { MAX_MESSAGE_BYTES, MAX_SOCKETS, SHARE_OF_FILES } from './limits.ts';
 
 /** Where transports meet; who dials whom is in the query, so that the signature covers it. */
@@ -172,13 +173,18 @@ export class Acceptor {
     const path = request.url ?? '';
     const caller = this.#verify(request, path);
     auth.admit(caller, 'any');
-    const match = /^\/sync\?from=(\d{1,9})&to=(\d{1,9})$/.exec(path);
+    const match = /^\/sync\?from=(\d{1,9})&to=(\d{1,9})(?:&protocol=(\d{1,9}))?$/.exec(path);
     if (match === null)
       throw new TaosError(ErrorCode.RPC_INVALID_MSG_TYPE, undefined, { detail: `no path ${path}` });
     const [from, to] = [Number(match[1]), Number(match[2])];
     const refuse = (detail: string): never => {
       throw new TaosError(ErrorCode.SYN_MISMATCHED_CLUSTERID, undefined, { detail });
     };
+    if (Number(match[3]) !== PROTOCOL_VERSION) {
+      throw new TaosError(ErrorCode.RPC_INVALID_VERSION, undefined, {
+        detail: `dnode ${from} (${caller.from}) uses replication protocol ${match[3] ?? '1 or 2'}, this one ${PROTOCOL_VERSION}: run the same version on all dnodes and the arbitrator`,
+      });
+    }
     if (clusterId !== '' && caller.clusterId !== clusterId) {
       refuse(
         `dnode ${from} (${caller.from}) belongs to cluster ${caller.clusterId}, this dnode to cluster ${clusterId}`,

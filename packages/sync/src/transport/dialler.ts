@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { hashOf, networkFailure, type Authenticator, type TlsOptions } from '@tdnode/rpc';
 import type * as Ws from 'ws';
+import { PROTOCOL_VERSION } from '../messages/version.ts';
 import { SYNC_PATH } from './acceptor.ts';
 import { MAX_MESSAGE_BYTES } from './limits.ts';
 import type { PeerAddress } from './peer.ts';
@@ -33,7 +34,7 @@ export function dial(
 ): { abort(): void } {
   const host = address.host.includes(':') ? `[${address.host}]` : address.host;
   const place = `${host}:${address.port}`;
-  const path = `${SYNC_PATH}?from=${selfId}&to=${address.dnodeId}`;
+  const path = `${SYNC_PATH}?from=${selfId}&to=${address.dnodeId}&protocol=${PROTOCOL_VERSION}`;
   const signed = auth.sign({ method: 'GET', path, to: place, bodyHash: EMPTY_HASH });
   const socket = new Dialled(`${tls === undefined ? 'ws' : 'wss'}://${place}${path}`, {
     headers: signed.headers,

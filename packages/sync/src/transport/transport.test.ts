@@ -2,10 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { once } from 'node:events';
+import { get } from 'node:http';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { seededRandom, silentLogger, type Logger } from '@tdnode/common';
+import { text as readText } from 'node:stream/consumers';
+import { seededRandom, silentLogger, systemClock, type Logger } from '@tdnode/common';
+import { Authenticator, hashOf } from '@tdnode/rpc';
 import { afterEach, expect, test } from 'vitest';
 import { BULK_CHUNK_BYTES, LIVE_QUEUE_BYTES, MAX_FRAME_BYTES } from './limits.ts';
 import { ALERT, CALM, openCable, openNode, type Cable, type TestNode } from '../../test/cables.ts';
@@ -218,6 +221,23 @@ test('a wrong secret, a foreign cluster, a wrong host and a stranger are refused
   expect(misled.far).toMatch(/tried to connect to dnode 3 at 127\.0\.0\.1:\d+ but reached dnode 2/);
   const stranger = await refusal({ self: { dnodeId: 9, endPoint: 'h9:6030' } });
   expect(stranger.far).toContain('dnode 9 (h9:6030) is not in the list of dnodes here');
+});
+
+test.each([
+  ['', '1 or 2'],
+  ['&protocol=99', '99'],
+])('a dnode of another replication protocol is refused: "%s"', async (parameter, named) => {
+  const { port, transport, events } = await node(2);
+  transport.setPeers([at(1, 1)]);
+  const self = { clusterId: () => 'c1', endPoint: 'h1:6030' };
+  const auth = new Authenticator(() => [new Uint8Array(32).fill(3)], self, systemClock);
+  const [to, route] = [`127.0.0.1:${port}`, `/sync?from=1&to=2${parameter}`];
+  const signed = auth.sign({ method: 'GET', path: route, to, bodyHash: hashOf(new Uint8Array()) });
+  const headers = { ...signed.headers, connection: 'upgrade', upgrade: 'websocket' };
+  const [response] = await once(get(`http://${to}${route}`, { headers }), 'response');
+  expect(response.statusCode).toBe(403);
+  expect(await readText(response)).toContain(`uses replication protocol ${named}, this one 3`);
+  expect(events).toEqual([]);
 });
 
 test('an arbitrator takes whoever proves the secret, and is dialled at once', async () => {
