@@ -48,6 +48,7 @@ const sums = {
   slaveReads: 0,
   blackouts: 0,
   lost: 0,
+  damagedFiles: 0,
 };
 const kinds = {
   machine: new Map(),

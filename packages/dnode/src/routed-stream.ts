@@ -1,8 +1,12 @@
 /**
  * A fragment's rows from whichever dnode answers: opened at once, and opened again elsewhere as long as no row has come.
- * After the first row a failure is a failure, for nobody knows which rows the reader has.
+ *
+ * After the first row, only a failure that the route calls resumable is retried. The other replica then runs the fragment
+ * from the start, and its batches are skipped as far as they were delivered. They must have the same checksum as those;
+ * if a concurrent write has changed them, the reader gets the original error.
  */
 import type { FragmentStream } from '@tdnode/rpc';
+import { DeliveredBatches } from './delivered-batches.ts';
 
 /** How a stream is opened, and what follows a failure. */
 export interface StreamRoute {
@@ -10,6 +14,8 @@ export interface StreamRoute {
   readonly open: () => FragmentStream;
   /** Resolves when another `open` makes sense, rejects with what the reader is to know. */
   readonly retry: (error: unknown) => Promise<void>;
+  /** Whether a failure after the first row is worth a retry. Omitted: none is, and no checksum is kept. */
+  readonly isResumable?: (error: unknown) => boolean;
 }
 
 /** See the head of this file. */
@@ -18,9 +24,13 @@ export class RoutedStream implements FragmentStream {
   #current: FragmentStream | undefined;
   #openError: unknown;
   #isCancelled = false;
+  readonly #delivered: DeliveredBatches;
+  /** The failure after which no new batch has come yet. */
+  #interruption: unknown;
 
   constructor(route: StreamRoute) {
     this.#route = route;
+    this.#delivered = new DeliveredBatches(route.isResumable !== undefined);
     this.#open();
   }
 
@@ -35,25 +45,42 @@ export class RoutedStream implements FragmentStream {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
-    let hasRows = false;
     try {
       while (!this.#isCancelled) {
         try {
-          if (this.#current === undefined) throw this.#openError;
-          for await (const item of this.#current) {
-            hasRows = true;
-            yield item;
-          }
-          return;
+          yield* this.#newBatches();
+          break;
         } catch (error) {
-          if (hasRows || this.#isCancelled) throw error;
-          await this.#route.retry(error);
-          this.#open();
+          await this.#retry(error);
         }
       }
+      if (!this.#isCancelled && !this.#delivered.isCaughtUp) throw this.#interruption;
     } finally {
       this.cancel();
     }
+  }
+
+  /** The batches of the current run that the reader lacks; it ends early if the run differs from what the reader has. */
+  async *#newBatches(): AsyncGenerator<Uint8Array> {
+    if (this.#current === undefined) throw this.#openError;
+    for await (const batch of this.#current) {
+      const verdict = this.#delivered.take(batch);
+      if (verdict === 'different') return;
+      if (verdict === 'repeated') continue;
+      this.#interruption = undefined;
+      yield batch;
+    }
+  }
+
+  async #retry(error: unknown): Promise<void> {
+    if (this.#isCancelled) throw error;
+    if (!this.#delivered.isEmpty && this.#interruption === undefined) {
+      if (this.#route.isResumable?.(error) !== true) throw error;
+      this.#interruption = error;
+    }
+    await this.#route.retry(error);
+    this.#delivered.restart();
+    this.#open();
   }
 
   /** What fails here, fails for the reader. */

@@ -55,6 +55,7 @@ import { ReplicationWires } from './replication-wires.ts';
 import { VnodeExecutor } from './vnode-executor.ts';
 import { VnodeRouter } from './vnode-router.ts';
 
+const MIB = 1024 ** 2;
 const GIB = 1024 ** 3;
 
 export interface DnodeOptions {
@@ -121,6 +122,7 @@ export class Dnode {
       engines: Math.max(1, Math.round(cores * config.numOfThreadsPerCore)),
       keepDropped: config.vnodeBak === 1,
       reserveBytes: config.minimalDataDirGB * GIB,
+      scrubRate: config.scrubRate * MIB,
       heard,
       logger,
       electionTimeoutMs: config.electionTimeout,

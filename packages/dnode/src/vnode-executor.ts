@@ -143,7 +143,9 @@ export class VnodeExecutor implements DnodeCommands {
 
 /** Only a master says who the members are. */
 function describe(vgId: number, stats: VnodeStats): VnodeReport {
-  const { tables, rows, fileBytes, lastChange, replication } = stats;
+  const { tables, rows, fileBytes, lastChange, replication, damaged } = stats;
+  // A vnode that could not open its table metadata does not know its last change.
+  const known = damaged !== undefined && lastChange === 0 ? {} : { lastChange };
   const { role, replicaId, term, lastVersion, members } = replication;
   const report = { vgId, replicaId, tables, rows, points: rows, storage: fileBytes };
   return {
@@ -151,6 +153,7 @@ function describe(vgId: number, stats: VnodeStats): VnodeReport {
     role,
     term,
     version: lastVersion,
-    ...(role === 'master' ? { members, lastChange } : {}),
+    ...(role === 'master' ? { members, ...known } : {}),
+    ...(damaged === undefined ? {} : { damaged }),
   };
 }

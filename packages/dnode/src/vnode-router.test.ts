@@ -14,6 +14,7 @@ import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ClusterMap } from './cluster-map.ts';
 import { IdentityFiles } from './identity.ts';
+import { RoutedStream } from './routed-stream.ts';
 import { VnodeRouter } from './vnode-router.ts';
 
 const VG = 5 as VgId;
@@ -187,4 +188,46 @@ test('reads go to all replicas in turn, for what this dnode wrote; one that is b
   router.changedUnseen();
   await read();
   expect(asked).toEqual(['2:undefined']);
+});
+
+const corrupt = (): TaosError => new TaosError(ErrorCode.TDB_FILE_CORRUPTED);
+
+test('a write that a damaged replica refuses goes to another; an only replica fails at once', async () => {
+  const three = routerOf({ 1: [corrupt()] }, [[1, 2, 3]], { local: true });
+  await three.router.write(VG, 'submit', new Uint8Array(8));
+  expect(three.asked).toEqual([1, 2]);
+  const one = routerOf({ 2: [corrupt()] }, [[2]]);
+  await expect(one.router.stats(VG)).rejects.toMatchObject({ code: ErrorCode.TDB_FILE_CORRUPTED });
+  expect(one.asked).toEqual([2]);
+});
+
+/** Reads from a damaged leader and then a follower; each gives one batch per number. */
+async function readPastDamage(leader: number[], follower: number[]): Promise<unknown> {
+  const stream = (batches: number[], error?: Error): FragmentStream => ({
+    cancel: () => {},
+    async *[Symbol.asyncIterator]() {
+      for (const batch of batches) yield Uint8Array.of(batch);
+      if (error !== undefined) throw error;
+    },
+  });
+  const opens = [stream(leader, corrupt()), stream(follower)];
+  const routed = new RoutedStream({
+    open: () => opens.shift()!,
+    retry: () => Promise.resolve(),
+    isResumable: () => true,
+  });
+  const got: number[] = [];
+  for await (const batch of routed) got.push(...batch);
+  return got;
+}
+
+test('a result that meets damage goes on at another replica if that repeats the delivered rows', async () => {
+  expect(await readPastDamage([], [1, 2])).toEqual([1, 2]);
+  expect(await readPastDamage([1, 2], [1, 2, 3])).toEqual([1, 2, 3]);
+  expect(await readPastDamage([1, 2], [1, 2])).toEqual([1, 2]);
+  for (const other of [[9, 2, 3], [1], []]) {
+    await expect(readPastDamage([1, 2], other)).rejects.toMatchObject({
+      code: ErrorCode.TDB_FILE_CORRUPTED,
+    });
+  }
 });

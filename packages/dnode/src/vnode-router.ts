@@ -5,7 +5,8 @@
  * Reads are spread over slaves where they may answer (slave-reads.ts).
  *
  * What failed is asked again, elsewhere where there is an elsewhere, until a deadline: reads always, rows only when
- * they surely were not stored or may come twice. A place that turned out wrong is looked up again.
+ * they surely were not stored or may come twice. A replica with damaged files is treated like one that did not answer.
+ * A place that turned out wrong is looked up again.
  */
 import {
   masterSearchMs,
@@ -33,7 +34,7 @@ import {
 } from '@tdnode/rpc';
 import type { ClusterMap } from './cluster-map.ts';
 import { RoutedStream } from './routed-stream.ts';
-import { SlaveReads } from './slave-reads.ts';
+import { SlaveReads, type SlaveRead } from './slave-reads.ts';
 
 /** Where vgroups are, as the metadata says. */
 export interface VgroupPlaces {
@@ -77,12 +78,14 @@ export interface Search {
   /** False for rows: those may be asked again only where the first stays. */
   readonly isIdempotent: boolean;
   /** When it is given up, by the monotonic clock. */
-  readonly end: number;
+  end: number;
   pauseMs: number;
   /** Dnodes that did not answer in this round. */
   readonly failed: Set<number>;
   /** Who is asked now. */
   dnodeId: number;
+  /** What a replica with damaged files answered. */
+  damage?: TaosError;
 }
 
 /** See the head of this file. */
@@ -128,20 +131,33 @@ export class VnodeRouter implements VnodeService {
     if (isDigestRequest(fragment))
       return this.#service(fragment.dnodeId).query(vgId, fragment, atLeast);
     const search = this.search(vgId, true);
-    let slave = this.#slaveReads.next(vgId, this.#options.places.replicasOf(vgId) ?? []);
+    const replicas = this.#options.places.replicasOf(vgId) ?? [];
+    let slave = this.#slaveReads.next(vgId, replicas);
     return new RoutedStream({
+      ...(replicas.length > 1 ? { isResumable: isDamage } : {}),
       open: () => {
         search.dnodeId = slave?.dnodeId ?? this.choose(search);
         const service = this.#service(search.dnodeId);
         return service.query(vgId, fragment, slave?.atLeast ?? atLeast);
       },
-      retry: (error) => {
-        if (slave !== undefined && error instanceof RedirectError)
+      retry: async (error) => {
+        if (slave !== undefined && (error instanceof RedirectError || isDamage(error)))
           this.#slaveReads.behind(vgId, slave.dnodeId);
         slave = undefined;
-        return this.failed(search, error);
+        await this.failed(search, error);
+        if (search.damage !== undefined) slave = await this.#anyReplica(search);
       },
     });
+  }
+
+  /**
+   * The damaged replica may be the master, so a follower may answer in its place, even with `slaveQuery 0`, once it has
+   * applied all that the master has logged. Undefined: there is no master now.
+   */
+  async #anyReplica(search: Search): Promise<SlaveRead | undefined> {
+    // If this call fails, so does the read that follows, and that failure is judged.
+    const atLeast = await this.#masterVersion(search.vgId).catch(() => undefined);
+    return atLeast === undefined ? undefined : { dnodeId: this.choose(search), atLeast };
   }
 
   /** Vnodes may have been changed by writes that this dnode is told nothing of: by the mnode, for one of its clients. */
@@ -217,8 +233,15 @@ export class VnodeRouter implements VnodeService {
     const isPlaceWrong = hasNoVnode(error);
     const isNowhereElse = map.isAlone && this.#isOnlyHere(vgId);
     if (isPlaceWrong && isNowhereElse) throw this.#lost(vgId) ?? error;
-    if (this.#isClosed || isNowhereElse || !isWorthAnother(error, isIdempotent)) throw error;
-    if (clock.monotonic() + search.pauseMs > search.end) throw this.#unfound(vgId, error);
+    const hasOtherCopy = isDamage(error) && (places.replicasOf(vgId)?.length ?? 0) > 1;
+    if (hasOtherCopy && search.damage === undefined) {
+      search.damage = error;
+      search.end = clock.monotonic() + SEARCH_MS; // a long query may meet damage late
+    }
+    if (this.#isClosed || isNowhereElse || !(hasOtherCopy || isWorthAnother(error, isIdempotent)))
+      throw error;
+    if (clock.monotonic() + search.pauseMs > search.end)
+      throw search.damage ?? this.#unfound(vgId, error);
     const master = error instanceof RedirectError ? this.#idOf(error.where) : undefined;
     if (master !== undefined && master !== dnodeId) {
       if (this.#masters.get(vgId) !== master) this.#slaveReads.forget(vgId);
@@ -379,6 +402,11 @@ const CUT_OFF: ReadonlySet<number> = new Set([
 /** Whether the dnode that was asked has no such vnode. */
 function hasNoVnode(error: unknown): boolean {
   return error instanceof TaosError && error.code === ErrorCode.VND_INVALID_VGROUP_ID;
+}
+
+/** Whether a replica refused because of its files. A write that is refused so was not logged. */
+function isDamage(error: unknown): error is TaosError {
+  return error instanceof TaosError && error.code === ErrorCode.TDB_FILE_CORRUPTED;
 }
 
 function isWorthAnother(error: unknown, isIdempotent: boolean): boolean {

@@ -44,7 +44,7 @@ import { Cluster } from './cluster/cluster.ts';
 import { localCommands } from './cluster/local-commands.ts';
 import { ClusterWork, nothingRuns } from './cluster/cluster-work.ts';
 import { noStreamRuns } from './cluster/stream-runs.ts';
-import { absenceOf, askOrder, findVgroup } from './cluster/view.ts';
+import { absenceOf, askOrder, findVgroup, hasCorruptCheckpoint } from './cluster/view.ts';
 import { requireDb, requireUser, type Context } from './context.ts';
 import { vnodeConfig, type DnodeInfo } from './cluster/cluster-context.ts';
 import { ChangeSender } from './delivery/change-sender.ts';
@@ -420,13 +420,18 @@ class LocalMnode implements Mnode {
     const { sdb, cluster } = this.#context;
     await cluster.close();
     if (this.isMaster) await this.#retry();
-    if (sdb.isAlone) await this.#checkpoint();
+    if (sdb.isAlone) {
+      sdb.verifyCheckpoint();
+      await this.#checkpoint();
+    }
     sdb.close();
   }
 
   #checkpointIfDue(): void {
-    const { sdb } = this.#context;
-    if (!sdb.isMaster || !sdb.checkpointDue || this.#isCheckpointing) return;
+    const { sdb, cluster } = this.#context;
+    if (!sdb.isMaster || this.#isCheckpointing) return;
+    if (hasCorruptCheckpoint(cluster)) sdb.requestCheckpoint();
+    if (!sdb.checkpointDue) return;
     this.#isCheckpointing = true;
     void this.#checkpoint().finally(() => (this.#isCheckpointing = false));
   }

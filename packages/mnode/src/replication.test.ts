@@ -232,6 +232,27 @@ test('who comes late gets a checkpoint, then the log', async () => {
   await expectEqual(group);
 });
 
+test('a corrupt checkpoint is rewritten from memory before it is sent, and on a follower too', async () => {
+  const path = '/data/mnode/checkpoint';
+  const group = await MnodeGroup.found(6, { segmentBytes: 4096 });
+  const corrupt = (id: number): void =>
+    group.host(id).fs.damage(path, (bytes) => void (bytes[bytes.length >> 1]! ^= 1));
+  await group.sql('create database d');
+  await group.host(1).mnode!.close();
+  await group.restart(1);
+  corrupt(1);
+  await group.join('h2:6030');
+  await group.until(() => group.voters.length === 2);
+  await expectEqual(group);
+  const follower = group.master!.id === 1 ? 2 : 1;
+  corrupt(follower);
+  const { fs } = group.host(follower);
+  const damaged = fs.readFile(path).join();
+  await group.until(() => fs.readFile(path).join() !== damaged);
+  for (const id of [1, 2])
+    expect(readCheckpoint(group.host(id).fs, '/data/mnode').state.dbs.has('d')).toBe(true);
+});
+
 test('from one to three and back: the mnodes follow the dnodes', async () => {
   const group = await MnodeGroup.of(4, 7);
   expect(group.voters).toEqual([1, 2, 3]);

@@ -300,6 +300,12 @@ const vnodeGauges: readonly (readonly [
   ],
   ['lag_versions', 'Committed versions not yet applied on this replica', lagOf],
   ['term', 'Current Raft term', ({ replication }) => replication.term],
+  [
+    'damaged_files',
+    'Files that are corrupt or not yet restored',
+    ({ damaged }) => damaged?.count ?? 0,
+  ],
+  ['repairs', 'Repairs from another replica since startup', ({ repairs }) => repairs ?? 0],
 ];
 
 function lagOf({ replication, version }: VnodeStats): number {

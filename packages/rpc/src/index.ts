@@ -6,6 +6,7 @@ export type {
   VnodeReplicationStats,
   VnodeService,
   VnodeStats,
+  DamageReport,
   WriteKind,
   WriteResult,
 } from './services/vnode-service.ts';

@@ -181,8 +181,8 @@ export class Checkers {
   /** At the end: all members have the same, and it is as clients were promised. */
   checkEnd(members: readonly SimNode[]): void {
     const [first, ...others] = members;
-    const contents = first!.process!.contents();
-    for (const other of others) checkSame(other, other.process!.contents(), contents);
+    const contents = contentsOf(first!);
+    for (const other of others) checkSame(other, contentsOf(other), contents);
     this.#checkPromises(first!, contents);
   }
 
@@ -215,7 +215,8 @@ export class Checkers {
   }
 
   /** What clients were promised is there once, what was refused is not. */
-  #checkPromises(node: SimNode, contents: Contents, upTo = Infinity): void {
+  #checkPromises(node: SimNode, contents: Contents | undefined, upTo = Infinity): void {
+    if (contents === undefined) return;
     const places = new Map<number, number>();
     for (const [value, place] of contents.entries) {
       if (places.has(value)) fail(node, `value ${value} is there twice`);
@@ -257,6 +258,10 @@ function isOnlyVoter({ id, config }: Replica): boolean {
 
 function isAlone(replica: Replica): boolean {
   return replicas(replica.config.config).length === 1;
+}
+
+function contentsOf(node: SimNode): Contents {
+  return node.process!.contents() ?? fail(node, 'damaged files were not restored');
 }
 
 function checkSame(node: SimNode, contents: Contents, expected: Contents): void {

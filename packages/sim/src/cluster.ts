@@ -8,6 +8,7 @@ import { ArbitratorNode } from './arbitrator-node.ts';
 import { Checkers } from './checkers.ts';
 import { Claims } from './claims.ts';
 import { EventQueue } from './events.ts';
+import { FileDamage } from './file-damage.ts';
 import { History, type Operation, type Removal } from './history.ts';
 import { isFull } from './meters.ts';
 import { drawGroup, type Group } from './group.ts';
@@ -71,6 +72,7 @@ export class Cluster {
   readonly leaving = new Set<ReplicaId>();
   /** A file that has rotted and was not noticed yet. */
   rotten: { readonly node: SimNode; readonly path: string } | undefined;
+  readonly damage: FileDamage = new FileDamage(this);
   readonly #valueBytes: readonly number[];
   readonly #writeMs: number;
   #nextId: number;
@@ -266,6 +268,7 @@ export class Cluster {
     work();
     this.claims.check();
     this.checkers.check(node);
+    this.damage.check(node);
     if (node.takeVoted() && this.dangers.voting && this.random.next() < 0.7)
       this.crash(node, 1 + this.random.next() * 5);
     if (this.dangers.leading && this.history.masters.length > length && this.random.next() < 0.7)

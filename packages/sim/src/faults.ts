@@ -84,6 +84,8 @@ export class Faults {
       { weight: 3, run: (node) => this.#setClock(node) },
       { weight: 2, run: () => cluster.blackout(whileMs()) },
       { weight: 8, run: (node) => this.#rot(node) },
+      { weight: cluster.group.kind === 'list' ? 0 : 40, run: (node) => this.#damageFile(node) },
+      { weight: cluster.group.kind === 'list' ? 0 : 8, run: () => cluster.damage.scrub() },
       { weight: 28, run: (node) => this.#commitFiles(node) },
       { weight: 3, run: (node) => this.#offerFiles(node) },
       { weight: 5, run: () => this.#transfer() },
@@ -236,21 +238,32 @@ export class Faults {
    */
   #rot(node: SimNode): void {
     const cluster = this.#cluster;
-    const { rotten, group, master } = cluster;
-    if (
-      rotten !== undefined &&
-      cluster.nodes.has(rotten.node.id) &&
-      rotten.node.hasFile(rotten.path)
-    )
-      return;
+    if (cluster.group.style.durability === 'written' || !this.#damageable().includes(node)) return;
+    const path = node.rot();
+    if (path !== undefined) cluster.rotten = { node, path };
+  }
+
+  /** A file of the state machine is damaged. Often a new member then needs a snapshot. */
+  #damageFile(node: SimNode): void {
+    const { damage, master, random } = this.#cluster;
+    this.#commitFiles(node);
+    const voters = this.#damageable();
+    if (!voters.includes(node)) return;
+    damage.inject(node, voters);
+    if (node === master && damage.isOpen && random.next() < 0.5) this.#changeMembers();
+  }
+
+  /** The voters, if there are three or more and no earlier damage is left. */
+  #damageable(): SimNode[] {
+    const cluster = this.#cluster;
+    const { rotten, master, nodes } = cluster;
+    if (rotten !== undefined && nodes.has(rotten.node.id) && rotten.node.hasFile(rotten.path))
+      return [];
     cluster.rotten = undefined;
     const { config, commit = 0 } = master?.replica ?? {};
     const members = config !== undefined && config.version <= commit ? config.config.voters : [];
-    const voters = members.filter((id) => !cluster.leaving.has(id));
-    if (group.style.durability === 'written' || voters.length < 3 || !voters.includes(node.id))
-      return;
-    const path = node.rot();
-    if (path !== undefined) cluster.rotten = { node, path };
+    const voters = members.flatMap((id) => (cluster.leaving.has(id) ? [] : (nodes.get(id) ?? [])));
+    return voters.length < 3 || cluster.damage.isOpen ? [] : voters;
   }
 
   #offerFiles(node: SimNode): void {
@@ -286,7 +299,7 @@ export class Faults {
         : NODES_MAX;
     if (count < countMax && random.next() < 0.55) {
       this.#cluster.addMember(master);
-    } else if (this.#cluster.rotten === undefined) {
+    } else if (this.#cluster.rotten === undefined && !this.#cluster.damage.isOpen) {
       // Where there were two, there stay two: somebody has to be able to take over.
       const goers = group.config.voters.length === 1 || voters.length > 2 ? voters : [];
       const id = this.#cluster.pick([...goers, ...learners].filter((one) => one !== master.id));
@@ -297,7 +310,7 @@ export class Faults {
   /** A master that is busy hears of it later: by then another copy may have rotted, and all are needed. */
   #remove(master: SimNode, id: ReplicaId): void {
     this.#cluster.act(master, () => {
-      if (this.#cluster.rotten !== undefined) return;
+      if (this.#cluster.rotten !== undefined || this.#cluster.damage.isOpen) return;
       this.#cluster.leaving.add(id);
       master.act((process) => process.change({ kind: 'remove', id }), true);
     });

@@ -54,6 +54,7 @@ export class History {
     slaveReads: 0,
     blackouts: 0,
     lost: 0,
+    damagedFiles: 0,
   };
   /** The version that a client has seen acknowledged last. */
   seenVersion = 0;

@@ -18,6 +18,7 @@ import {
   SEGMENT_BYTES,
   TICK_MS,
   type Contents,
+  type MachineFiles,
   type ProcessServices,
   type SimProcess,
 } from './process.ts';
@@ -122,6 +123,14 @@ export class MnodeProcess implements SimProcess {
       .checkpoint()
       .catch(() => undefined)
       .finally(() => (this.#isTelling = false));
+  }
+
+  get files(): MachineFiles {
+    return {
+      isDamaged: () => this.#sdb.report().damaged !== undefined,
+      scrub: () => this.#sdb.verifyCheckpoint(),
+      helpOthers: () => this.#sdb.requestCheckpoint(),
+    };
   }
 
   contents(): Contents {

@@ -3,6 +3,7 @@
  * goes, what was not synced; a start makes a new process on what is left. What happens here while the process is busy or
  * stopped waits for it.
  */
+import { crc32 } from 'node:zlib';
 import { CorruptionError, TaosError, type Clock, type Random } from '@tdnode/common';
 import {
   ReplicaCore,
@@ -229,6 +230,26 @@ export class SimNode {
       bytes[Math.floor(random.next() * bytes.length)]! ^= 1 << Math.floor(random.next() * 8);
     });
     return path;
+  }
+
+  /** Paths of the files that hold the machine's state, if the machine can restore them. */
+  machineFiles(): string[] {
+    if (this.process?.files === undefined) return [];
+    const root = `/${this.#disk.list('/')[0]!}`;
+    return [root, `${root}/tsdb`, `${root}/meta`]
+      .filter((folder) => this.#disk.exists(folder))
+      .flatMap((folder) => this.#disk.list(folder).map((name) => `${folder}/${name}`));
+  }
+
+  /** Changes a file behind the process's back. */
+  damage(path: string, change: (bytes: Uint8Array) => Uint8Array): void {
+    this.#disk.damage(path, change);
+    this.process?.files?.forgetChecks?.();
+  }
+
+  /** Undefined: there is no such file. */
+  crcOf(path: string): number | undefined {
+    return this.hasFile(path) ? crc32(this.#disk.readFile(path)) : undefined;
   }
 
   /** Whether the disk has this file. */

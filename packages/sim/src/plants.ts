@@ -102,6 +102,11 @@ const PLANTED = {
     from: 'if (scan.lastVersion + 1 > knownSynced) return;',
     to: 'return;',
   },
+  'a damaged copy is the source of a snapshot': {
+    file: 'sync/src/restore/restore.ts',
+    from: 'this.#refill?.isPromising === true ? undefined : machine.openSnapshot()',
+    to: 'machine.openSnapshot()',
+  },
 } as const satisfies Readonly<Record<string, PlantedChange>>;
 
 /** Name of a planted bug. */
@@ -118,6 +123,7 @@ export const QUICK_PLANTS: readonly Plant[] = [
   'commit without an entry of the own term',
   'members change before an own entry is committed',
   'the log is not synced behind the answers',
+  'a damaged copy is the source of a snapshot',
 ];
 
 /** Those that 200 seeds do not find: logs have to differ in ways that elections hardly ever leave. */

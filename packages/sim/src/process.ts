@@ -46,6 +46,20 @@ export interface Contents {
   readonly rest: string;
 }
 
+/** The health of a machine's files. */
+export interface MachineFiles {
+  /** Whether the machine knows of damage. */
+  isDamaged(): boolean;
+  /** Reads the table metadata, without the machine learning the result. */
+  isMetadataSound?(): boolean;
+  /** Begins to verify all files. */
+  scrub(): void;
+  /** Drops what the machine remembers of checksums that it has verified. */
+  forgetChecks?(): void;
+  /** On a leader: what it does when it is told that another replica is damaged. */
+  helpOthers?(): void;
+}
+
 /** See the head of this file. What is written, acknowledged and sent comes only from within calls to it. */
 export interface SimProcess {
   /** To be looked at only. */
@@ -70,7 +84,10 @@ export interface SimProcess {
   write(operations: readonly Operation[]): void;
   /** Puts what is committed into files. */
   commitFiles(): void;
-  contents(): Contents;
+  /** Undefined: damaged files prevent the read. */
+  contents(): Contents | undefined;
+  /** Omitted: the machine's files are never damaged. */
+  readonly files?: MachineFiles;
   /** Writes whose clients have no answer yet. */
   readonly unanswered: number;
   /** Ends in good order: all files are closed. */

@@ -18,6 +18,8 @@ const SLAVE_READ_EVENTS = 25;
 const CONVERGE_MS = 20_000;
 /** The longest that a write waits for its answer in good times, ms. */
 const ANSWER_MS = 1000;
+/** After this long a leader keeps no log for a follower that is down. */
+const OFFLINE_MS = 12 * TICK_MS;
 const ISOLATED_MS = 45 * TICK_MS;
 const SURVIVED_MS = 120 * TICK_MS;
 
@@ -37,6 +39,8 @@ export interface SeedReport {
   /** Power cuts of all hosts at once; copies that were damaged, or that the others went on without. */
   readonly blackouts: number;
   readonly lost: number;
+  /** Segments, manifests, metadata files and checkpoints that were damaged. */
+  readonly damagedFiles: number;
   /** Voters at the beginning. */
   readonly replicas: number;
   /** Whether there was an arbitrator that voted whenever there were two voters. */
@@ -64,7 +68,7 @@ export async function runSeed(seed: number, options: SeedOptions = {}): Promise<
   try {
     const cluster = new Cluster(seed, options);
     await withFaults(cluster);
-    await converge(cluster);
+    await checkHealed(cluster, await converge(cluster));
     await checkRestarted(cluster);
     const members = await converge(cluster);
     if (cluster.random.next() < 0.5) await checkUndisturbed(cluster, members);
@@ -118,6 +122,7 @@ async function converge(cluster: Cluster): Promise<SimNode[]> {
     for (const node of cluster.nodes.values()) cluster.restart(node);
     cluster.arbitrator?.start();
     cluster.sweep();
+    cluster.damage.scrub();
     if (cluster.queue.now > end) throw new CheckError(`does not converge: ${describe(cluster)}`);
     if (cluster.isWriting && isCaughtUp(cluster)) cluster.isWriting = false;
     const members = cluster.isWriting ? undefined : settled(cluster);
@@ -153,7 +158,7 @@ function isCaughtUp({ master, nodes }: Cluster): boolean {
 /** The members, once they all are at the end of the same log. */
 function settled(cluster: Cluster): SimNode[] | undefined {
   const { master } = cluster;
-  if (master === undefined) return undefined;
+  if (master === undefined || cluster.damage.isOpen) return undefined;
   const { lastVersion, config, commit } = master.replica!;
   const voters = holders(config.config);
   const { learners, arbitrator } = config.config;
@@ -177,6 +182,24 @@ function describe(cluster: Cluster): string {
         `applied ${replica.applied} refusal ${JSON.stringify(replica.refusal())} config ${JSON.stringify(replica.config)}`,
   );
   return nodes.join('; ');
+}
+
+/** A follower falls so far behind that it needs a snapshot, and returns just as a file of the leader is damaged. */
+async function checkHealed(cluster: Cluster, members: readonly SimNode[]): Promise<void> {
+  const { master } = cluster;
+  if (members.length < 3 || master?.process?.files === undefined) return;
+  const follower = cluster.pick(members.filter((node) => node !== master))!;
+  cluster.crash(follower, Infinity, 'kill');
+  await cluster.run(OFFLINE_MS);
+  cluster.write(master, 2);
+  await cluster.run(5 * TICK_MS);
+  for (let flushes = 0; flushes < 2; flushes++) {
+    cluster.act(master, () => master.act((process) => process.commitFiles(), true));
+    await cluster.run(3 * TICK_MS);
+  }
+  cluster.damage.inject(master, members);
+  cluster.restart(follower);
+  await converge(cluster);
 }
 
 /** Everything goes into files; then all go down at once, and come back with what is on their disks. */

@@ -2,7 +2,7 @@
  * A vnode without its engine: log, tables, memory, files and compaction as they are, called in the engine's order, but
  * with virtual time. A read goes over all tables, as queries do.
  */
-import { silentLogger, type FileSystem, type Random } from '@tdnode/common';
+import { CorruptionError, silentLogger, type FileSystem, type Random } from '@tdnode/common';
 import {
   foundReplica,
   type FirstState,
@@ -30,6 +30,7 @@ import {
   SYNC_BEHIND_MS,
   TICK_MS,
   type Contents,
+  type MachineFiles,
   type ProcessServices,
   type SimProcess,
 } from './process.ts';
@@ -149,7 +150,31 @@ export class VnodeProcess implements SimProcess {
     this.#tolerant(() => this.#vnode.flush());
   }
 
-  contents(): Contents {
+  get files(): MachineFiles {
+    const { healer, store, metaStore } = this.#vnode;
+    return {
+      isDamaged: () => healer.report() !== undefined,
+      isMetadataSound: () => metaStore.verify() === undefined,
+      scrub: () => {
+        healer.scrub.grant(Infinity);
+        this.#vnode.hasWork = true;
+      },
+      forgetChecks: () => store.healer.forgetChecks(),
+    };
+  }
+
+  contents(): Contents | undefined {
+    if (this.#vnode.unopened !== undefined) return undefined;
+    try {
+      return this.#read();
+    } catch (error) {
+      if (!(error instanceof CorruptionError)) throw error;
+      this.#vnode.healer.noteError(error);
+      return undefined;
+    }
+  }
+
+  #read(): Contents {
     const scan = new VnodeScan(this.#vnode);
     const tables = [...scan.childTables(METERS)].toSorted((a, b) => a.uid - b.uid);
     const entries: (readonly [value: number, place: number])[] = [];
@@ -157,12 +182,15 @@ export class VnodeProcess implements SimProcess {
     for (const table of tables) {
       const range = { from: -Infinity, to: Infinity, descending: false };
       const cursor = scan.open(table, { colIds: [VALUE_COLUMN], ...range });
-      for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
-        const column = block.column(0);
-        if (column.kind !== 'f64') throw new Error('a column of doubles');
-        for (let i = 0; i < block.rows; i++) entries.push([column.data[i]!, table.uid]);
+      try {
+        for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
+          const column = block.column(0);
+          if (column.kind !== 'f64') throw new Error('a column of doubles');
+          for (let i = 0; i < block.rows; i++) entries.push([column.data[i]!, table.uid]);
+        }
+      } finally {
+        cursor.close();
       }
-      cursor.close();
       rest.push(`${table.uid} ${table.name} ${String(table.tag(1))}`);
     }
     return { entries, rest: rest.join() };

@@ -26,7 +26,7 @@ export type { Message, MessageKind } from './messages/message.ts';
 export { PROTOCOL_VERSION } from './messages/version.ts';
 export { Arbitrator } from './driver/arbitrator.ts';
 export type { ArbitratorServices } from './driver/arbitrator.ts';
-export { damageOfState, foundReplica, hasReplica, membersIn } from './driver/found-replica.ts';
+export { damageOfState, foundReplica, hasReplica } from './driver/found-replica.ts';
 export type { FirstState } from './driver/found-replica.ts';
 export { inspectReplica } from './driver/inspect-replica.ts';
 export type { ReplicaSummary } from './driver/inspect-replica.ts';
@@ -37,10 +37,12 @@ export { Replica } from './driver/replica.ts';
 export type { Core, ReplicaOptions, ReplicaServices } from './driver/replica-services.ts';
 export type {
   KeptFile,
+  RefillMachine,
   SnapshotFile,
   SnapshotSource,
   StagedFile,
   StateMachine,
+  Supply,
 } from './driver/state-machine.ts';
 export { Bandwidth } from './restore/bandwidth.ts';
 export { Transport } from './transport/transport.ts';

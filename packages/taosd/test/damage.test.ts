@@ -229,7 +229,7 @@ test('damaged metadata: the server says so in one sentence and does not start', 
   expect(await taosd.stop()).toBe(0);
   flip(path.join(taosd.dataDir, 'mnode/checkpoint'), 100);
   await expect(taosd.start()).rejects.toThrow(
-    /ended with 1: .*mnode\/checkpoint: checksum does not match at byte 8: taosd --check/,
+    /ended with 1: .*mnode\/checkpoint: checksum does not match at byte 8: run taosd --check/,
   );
   expect(await run(taosd, '--check')).toMatchObject({
     code: 1,

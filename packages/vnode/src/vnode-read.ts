@@ -14,9 +14,15 @@ export function* readVnode(
   fragment: object,
   runFragment: (fragment: object, scan: Scan) => Generator<Uint8Array | undefined>,
 ): Generator<Uint8Array | undefined> {
-  if (isWrittenQuestion(fragment)) yield encodeWrittenTimes(vnode.writtenTimes(fragment));
-  else if (isDigestRequest(fragment)) yield* runDigest(vnode.readViews, fragment, vnode.clock);
-  else yield* runFragment(unpackFragment(fragment), new VnodeScan(vnode));
+  if (vnode.unopened !== undefined) throw vnode.unopened;
+  try {
+    if (isWrittenQuestion(fragment)) yield encodeWrittenTimes(vnode.writtenTimes(fragment));
+    else if (isDigestRequest(fragment)) yield* runDigest(vnode.readViews, fragment, vnode.clock);
+    else yield* runFragment(unpackFragment(fragment), new VnodeScan(vnode));
+  } catch (error) {
+    vnode.healer.noteError(error);
+    throw error;
+  }
 }
 
 class VnodeTable implements ScanTable {

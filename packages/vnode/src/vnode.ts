@@ -11,10 +11,10 @@
  * does not wait. DESIGN.md.
  */
 import {
-  CorruptionError,
   dnodeOf,
   readSubmit,
   type Clock,
+  type CorruptionError,
   type DbOptions,
   type FileSystem,
   type Logger,
@@ -29,12 +29,13 @@ import {
   type WrittenTimes,
 } from '@tdnode/rpc';
 import type { Replica, Role } from '@tdnode/sync';
-import { Store, type OpenFiles } from '@tdnode/tsdb';
+import type { OpenFiles, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
-import { lostLog, lostManifest } from './integrity/lost-files.ts';
 import { deleteRows } from './delete-rows.ts';
 import { ReadViews } from './digest/read-views.ts';
-import { MetaStore } from './meta/meta-store.ts';
+import { closeVnodeFiles, openVnodeFiles, type VnodeFiles } from './heal/open-files.ts';
+import { VnodeHealer } from './heal/vnode-healer.ts';
+import type { MetaStore } from './meta/meta-store.ts';
 import { RecordType } from './record-type.ts';
 import { finishInstall, stagingFolder } from './replication/install.ts';
 import { durabilityOf, openReplica, type ReplicationServices } from './replication/open-replica.ts';
@@ -78,6 +79,9 @@ export class Vnode {
   /** Both are others after a rollback or after files of another replica were installed. */
   metaStore: MetaStore;
   store: Store;
+  /** Why both are empty placeholders, with which it only keeps its log and votes; undefined: they are not. */
+  unopened: CorruptionError | undefined;
+  readonly healer: VnodeHealer;
   readonly replica: Replica;
   /** What is too old, and what may be written. */
   readonly retention: Retention;
@@ -121,15 +125,17 @@ export class Vnode {
     this.#services = services;
     this.#folder = folder;
     this.#config = config;
-    const { metaStore, store } = openFiles(opening);
+    const { metaStore, store, unopened } = openFiles(opening);
     this.metaStore = metaStore;
     this.store = store;
+    this.unopened = unopened;
     this.appliedVersion = store.committedVersion;
     this.retention = new Retention(this);
     try {
+      this.healer = new VnodeHealer(services.fs, folder, this);
       this.replica = openReplica(services, folder, this);
     } catch (error) {
-      closeFiles(this);
+      closeVnodeFiles(this);
       throw error;
     }
   }
@@ -172,6 +178,7 @@ export class Vnode {
 
   /** Takes one record of the log into memory. */
   replay(record: Omit<LogRecord, 'term'>): void {
+    if (this.unopened !== undefined) return;
     const { version, payload } = record;
     if (record.type === RecordType.retention) return this.retention.replay(version, payload);
     if (record.type === RecordType.digest)
@@ -230,7 +237,7 @@ export class Vnode {
   writeRefusal(): unknown {
     const { replica } = this;
     if (replica.failure !== undefined) return replica.failure;
-    return replica.refusal()?.reason === 'notMaster' ? this.redirect() : undefined;
+    return replica.refusal()?.reason === 'notMaster' ? this.redirect() : this.unopened;
   }
 
   /** Says who should be asked instead. */
@@ -274,12 +281,14 @@ export class Vnode {
     this.#commitVersion = 0;
     this.#written.forget();
     this.readViews.clear();
-    closeFiles(this);
+    this.healer.stop();
+    closeVnodeFiles(this);
     between();
     const opening = { services: this.#services, folder: this.#folder, config: this.#config };
-    const { metaStore, store } = openFiles(opening);
+    const { metaStore, store, unopened } = openFiles(opening);
     this.metaStore = metaStore;
     this.store = store;
+    this.unopened = unopened;
     store.commitLimit = this.#restingLimit;
     this.hasWork = true;
   }
@@ -314,6 +323,8 @@ export class Vnode {
     if (!this.replica.isAlone && this.store.commitLimit === Infinity)
       this.store.commitLimit = this.#restingLimit;
     this.readViews.expire(now);
+    this.healer.tick();
+    if (this.unopened !== undefined) return;
     this.retention.tick();
     if (now < this.#retryAt) return;
     if (this.hasOldLog) this.#dropLog();
@@ -326,17 +337,18 @@ export class Vnode {
 
   /** Memory is full, or has what the log lost. */
   get #wantsCommit(): boolean {
-    const isNeeded = !this.mayReopen || this.replica.isDamaged;
+    const isNeeded = !this.mayReopen || this.replica.isDamaged || this.healer.needsFlush;
     return isNeeded || this.store.wantsCommit() || this.metaStore.wantsSave;
   }
 
   /** Background work until `deadline` (monotonic): commit, compaction, retention. A commit's end asks for a `tick`. */
   runSlice(deadline: number): 'idle' | 'more' {
-    const state = this.store.runSlice(deadline);
-    this.hasWork = state === 'more';
+    const isBusy = this.store.runSlice(deadline) === 'more';
+    const isHealing = this.healer.runSlice(deadline);
+    this.hasWork = isBusy || isHealing;
     if (this.#commitVersion > 0 && this.store.committedVersion >= this.#commitVersion)
       this.#endCommit();
-    return state;
+    return this.hasWork ? 'more' : 'idle';
   }
 
   /** Freezes what is in memory. */
@@ -382,6 +394,7 @@ export class Vnode {
 
   /** Puts all that is in memory, and may be, into files and cuts the log. Throws what the disk throws. */
   flush(): void {
+    if (this.unopened !== undefined) return;
     if (this.replica.failure !== undefined && !this.#hasLostLog) return;
     if (this.#commitVersion > 0) this.#finishCommit();
     if (this.#commitVersion === 0) {
@@ -401,6 +414,8 @@ export class Vnode {
 
   stats(): VnodeStats {
     const stats = this.store.stats();
+    const damaged = this.healer.report();
+    const { repairs } = this.healer;
     return {
       db: this.#config.db,
       tables: this.meta.tables.size,
@@ -413,6 +428,8 @@ export class Vnode {
       commits: stats.commits,
       ...(stats.lastCommitMs === undefined ? {} : { lastCommitMs: stats.lastCommitMs }),
       replication: replicationStats(this.replica),
+      ...(damaged === undefined ? {} : { damaged }),
+      ...(repairs === 0 ? {} : { repairs }),
     };
   }
 
@@ -420,9 +437,10 @@ export class Vnode {
   close(): void {
     try {
       this.replica.close();
+      this.healer.stop();
     } finally {
       this.readViews.clear();
-      closeFiles(this);
+      closeVnodeFiles(this);
     }
   }
 }
@@ -434,58 +452,18 @@ interface Opening {
   readonly config: VnodeConfig;
 }
 
-/** What a vnode has besides its log. */
-interface Files {
-  readonly metaStore: MetaStore;
-  readonly store: Store;
-}
-
-function closeFiles({ metaStore, store }: Files): void {
-  try {
-    metaStore.close();
-  } finally {
-    store.close();
-  }
-}
-
 /** Opens meta and store; nothing stays open when it throws. */
-function openFiles({ services, folder, config }: Opening): Files {
+function openFiles({ services, folder, config }: Opening): VnodeFiles {
   const { fs, clock, logger, openFiles, reserveBytes } = services;
   finishInstall(fs, folder);
   for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`); // synced with the replica's state
-  const noManifest = lostManifest(fs, folder);
-  if (noManifest !== undefined) throw noManifest;
-  const metaStore = MetaStore.open(fs, `${folder}/meta`, { clock, logger });
-  let store: Store | undefined;
-  try {
-    store = Store.open({
-      fs,
-      dir: `${folder}/tsdb`,
-      options: config.options,
-      clock,
-      logger,
-      ...(openFiles === undefined ? {} : { openFiles }),
-      ...(reserveBytes === undefined ? {} : { reserveBytes }),
-      columnsOf: (tid) => metaStore.meta.columnsOf(tid),
-    });
-    checkTogether(fs, folder, { metaStore, store });
-    return { metaStore, store };
-  } catch (error) {
-    store?.close();
-    metaStore.close();
-    throw error;
-  }
-}
-
-/** Throws CorruptionError where one of a vnode's folders lacks what another one relies on. */
-function checkTogether(fs: FileSystem, folder: string, { metaStore, store }: Files): void {
-  const { committedVersion } = store;
-  if (metaStore.version < committedVersion)
-    throw new CorruptionError(
-      `${folder}/meta`,
-      0,
-      `changes after version ${metaStore.version} are missing`,
-    );
-  const noLog = lostLog(fs, folder, committedVersion);
-  if (noLog !== undefined) throw noLog;
+  const options = {
+    fs,
+    options: config.options,
+    clock,
+    logger,
+    ...(openFiles === undefined ? {} : { openFiles }),
+    ...(reserveBytes === undefined ? {} : { reserveBytes }),
+  };
+  return openVnodeFiles(options, folder);
 }

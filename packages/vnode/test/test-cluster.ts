@@ -58,9 +58,12 @@ function* readAll(_fragment: object, scan: Scan): RunningFragment {
   for (const table of scan.childTables(METERS)) {
     const spec = { colIds: [2], from: -Infinity, to: Infinity, descending: false };
     const cursor = scan.open(table, spec);
-    for (let block = cursor.next(); block !== undefined; block = cursor.next())
-      yield encodeBatch({ rows: block.rows, columns: [block.column(0)] });
-    cursor.close();
+    try {
+      for (let block = cursor.next(); block !== undefined; block = cursor.next())
+        yield encodeBatch({ rows: block.rows, columns: [block.column(0)] });
+    } finally {
+      cursor.close();
+    }
   }
 }
 
@@ -77,6 +80,8 @@ export class TestCluster {
   loses: () => boolean = () => false;
   /** Whether dnodes that start are told of an arbitrator. */
   hasArbitrator = false;
+  /** Of dnodes that start, bytes per second. */
+  scrubRate = 0;
   #arbitrator: ArbitratorHost | undefined;
 
   constructor(logger = silentLogger, segmentBytes?: number) {
@@ -101,6 +106,7 @@ export class TestCluster {
       scheduler: this.#scheduler(life),
       runFragment: readAll,
       hasArbitrator: this.hasArbitrator,
+      scrubRate: this.scrubRate,
       ...(knowsItself ? { dnodeId: id } : {}),
       ...(this.#segmentBytes === undefined ? {} : { segmentBytes: this.#segmentBytes }),
       random: seededRandom(id * 7919 + this.clock.now()),

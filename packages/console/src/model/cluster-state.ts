@@ -32,6 +32,8 @@ export interface Vnode {
   readonly lag: number;
   /** Whether it comes to this dnode or goes from it. */
   readonly move: '' | 'in' | 'out';
+  /** Its damaged files and what is done about them; '': none. */
+  readonly damage: string;
 }
 
 /** The dnode that this page talks to, and for whom. */

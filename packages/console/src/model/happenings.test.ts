@@ -27,6 +27,7 @@ const vnode = (vgId: number, on: number, more: Partial<Vnode> = {}): Vnode => ({
   bytes: 1,
   version: 10,
   lag: 0,
+  damage: '',
   move: '',
   ...more,
 });

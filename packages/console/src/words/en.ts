@@ -79,6 +79,7 @@ export const en = {
     tableCount: (count: string) => `${count} tables`,
     leaving: 'leaving',
     lag: (versions: string) => `${versions} versions behind`,
+    damaged: (what: string) => `damaged (${what})`,
     move: 'Move …',
     moveVnode: (vgId: number) => `Move vnode ${vgId}`,
     moveHelp: 'Reads and writes continue during the move.',

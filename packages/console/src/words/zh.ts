@@ -74,6 +74,7 @@ export const zh: Words = {
     tableCount: (count) => `${count} 张表`,
     leaving: '迁出中',
     lag: (versions) => `落后 ${versions} 个版本`,
+    damaged: (what) => `文件损坏（${what}）`,
     move: '移动……',
     moveVnode: (vgId) => `移动 vnode ${vgId}`,
     moveHelp: '移动期间可以继续读写。',

@@ -237,3 +237,9 @@ test('whatever the cluster, plans come to an end, keep the wanted replicas apart
     }
   }
 });
+
+test('a vgroup with a replica too many gives up the damaged one, even its master', () => {
+  const spare = vgroup(2, [1, 2], { wanted: 1, damaged: [1] });
+  const plan = planBalance(inputOf([dnode(1), dnode(2)], [spare]));
+  expect(plan).toEqual([{ vgId: 2, target: 0, source: 1 }]);
+});

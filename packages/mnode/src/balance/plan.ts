@@ -31,6 +31,8 @@ export interface BalanceVgroup {
   readonly master: number | undefined;
   /** Members whose dnode is there but has no such vnode: their copy is lost. */
   readonly lost: readonly number[];
+  /** Members that report damaged files. */
+  readonly damaged?: readonly number[];
   /** Dnodes that learn without anybody wanting it: what a move that was given up left in the vgroup's log. */
   readonly strays: readonly number[];
 }
@@ -172,11 +174,12 @@ class Draft {
     return hasRoom(this.#dnodes.get(id)!);
   }
 
-  /** Which replica a vgroup can do without: an offline one, else that of the most loaded dnode, the master last. */
-  worst({ replicas, master }: BalanceVgroup): number {
+  /** Which replica a vgroup can do without: an offline one, a damaged one, else that of the most loaded dnode, the master last. */
+  worst({ replicas, master, damaged = [] }: BalanceVgroup): number {
     const badness = (id: number): number => {
       const dnode = this.#dnodes.get(id);
       if (dnode === undefined || !isUsable(dnode)) return Infinity;
+      if (damaged.includes(id)) return Number.MAX_VALUE;
       return id === master ? -1 : this.after(id, 0);
     };
     return replicas.reduce((worst, id) => (badness(id) > badness(worst) ? id : worst));

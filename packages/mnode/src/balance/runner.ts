@@ -210,6 +210,7 @@ export class Runner {
         members: master.members,
         wanted: place.db.options.replica,
         isUsable: (id) => liveness.isOnline(id) && state.dnodes.get(id)?.isDropping === false,
+        isGone: (id) => !liveness.isOnline(id) && state.dnodes.get(id)?.isDropping !== false,
         vnode: (id) => liveness.of(id).vnodes.get(vgId),
       });
       if (step.kind === 'wait') return;

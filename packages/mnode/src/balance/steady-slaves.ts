@@ -37,13 +37,13 @@ function keyOf({ vgId, dnodeId }: Slave): string {
   return `${vgId}:${dnodeId}`;
 }
 
-/** Replicas in sync on dnodes that are there, the mnodes' among them. */
+/** Undamaged replicas in sync on dnodes that are there, the mnodes' among them. */
 export function slavesOnline({ state, liveness }: ClusterView): Slave[] {
   return [...state.dnodes.keys()]
     .filter((dnodeId) => liveness.isOnline(dnodeId))
     .flatMap((dnodeId) =>
       Array.from(liveness.of(dnodeId).vnodes.values())
-        .filter(({ role }) => role === 'slave')
+        .filter(({ role, damaged }) => role === 'slave' && damaged === undefined)
         .map(({ vgId }) => ({ vgId, dnodeId })),
     );
 }

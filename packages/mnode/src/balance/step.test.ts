@@ -237,3 +237,20 @@ test.each<[string, Scene]>([
 ])('%s', (_, scene) => {
   expect(nextStep(vgroupOf(scene))).toEqual(scene.step);
 });
+
+test('the last sound replica stays until the others are repaired, or cannot be', () => {
+  const removal: Step = { kind: 'changeMembers', change: { kind: 'remove', replicaId: 3 } };
+  const vnodes = { 1: ['master', 9], 3: ['slave', 9] } as const;
+  const sound = vgroupOf({ move: [0, 3], voters: [1, 3], vnodes, step: removal });
+  const withDamage = (isBeyondRepair: boolean): MovingVgroup => ({
+    ...sound,
+    vnode: (id) => ({
+      ...sound.vnode(id)!,
+      ...(id === 1 ? { damaged: { files: ['meta'], count: 1, isBeyondRepair } } : {}),
+    }),
+  });
+  expect(nextStep(withDamage(false)).kind).toBe('wait');
+  expect(nextStep({ ...withDamage(false), isGone: () => true })).toEqual(removal);
+  expect(nextStep(withDamage(true))).toEqual(removal);
+  expect(nextStep(sound)).toEqual(removal);
+});

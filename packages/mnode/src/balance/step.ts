@@ -25,6 +25,8 @@ export interface MovingVgroup {
   readonly wanted: number;
   /** Whether a dnode is there and is to stay. */
   isUsable(dnodeId: number): boolean;
+  /** Whether a dnode is offline and being dropped: its replica will not return. */
+  isGone?(dnodeId: number): boolean;
   /** What the vnode on a dnode that is online said last. */
   vnode(dnodeId: number): VnodeReport | undefined;
 }
@@ -78,11 +80,24 @@ function removeSource(vgroup: MovingVgroup): Step {
   const member = memberOn(members, move.source);
   if (member === undefined) return done;
   if (members.voters.includes(member) && members.voters.length === 1) return done;
+  if (members.voters.includes(member) && isNeededForRepair(vgroup))
+    return { kind: 'wait', why: `the other replicas are being repaired from dnode ${move.source}` };
   if (move.source !== master) return change('remove', member);
   const heir = heirOf(vgroup);
   if (heir === undefined)
     return { kind: 'wait', why: `no replica can take over from dnode ${move.source}` };
   return change('transfer', heir);
+}
+
+/** Whether the source may hold the only sound copy of some rows: all other voters have damage that may still be repaired. */
+function isNeededForRepair(vgroup: MovingVgroup): boolean {
+  const { source } = vgroup.move;
+  const own = vgroup.vnode(source);
+  const isLost = own === undefined ? vgroup.isUsable(source) : own.damage !== undefined;
+  if (isLost || vgroup.isGone?.(source) === true) return false;
+  return vgroup.members.voters
+    .map(dnodeOf)
+    .every((id) => id === source || vgroup.vnode(id)?.damaged?.isBeyondRepair === false);
 }
 
 /** Who gets the mastership: the target, else the slave that has most. */

@@ -100,6 +100,15 @@ export function mnodeRoleOf({ liveness }: ClusterView, dnodeId: number): Replica
   return role === 'master' ? 'unsynced' : role;
 }
 
+/** Whether another mnode that is online reports a corrupt checkpoint. */
+export function hasCorruptCheckpoint({ state, liveness, self }: ClusterView): boolean {
+  for (const id of state.mnodes.keys()) {
+    if (id === self || !liveness.isOnline(id)) continue;
+    if (liveness.of(id).vnodes.get(MNODE_VGID)?.damaged !== undefined) return true;
+  }
+  return false;
+}
+
 /** Reasons of a dnode that a new master still waits for: nobody knows yet whether it is there. */
 const UNHEARD: ReadonlySet<string> = new Set(['status not received', 'status reset by mnode']);
 
@@ -208,6 +217,7 @@ export function balanceVgroups(
       move,
       master: master?.dnodeId,
       lost: replicas.filter((id) => isLost(vgId, id)),
+      damaged: replicas.filter((id) => view.liveness.of(id).vnodes.get(vgId)?.damaged),
       strays: move === undefined ? (master?.members.learners ?? []).map(dnodeOf) : [],
     };
   });

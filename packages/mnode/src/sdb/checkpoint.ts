@@ -34,6 +34,15 @@ export function readCheckpoint(fs: FileSystem, dir: string): Checkpoint {
   const path = `${dir}/${CHECKPOINT_FILE}`;
   if (!fs.exists(path)) return { state: emptyState(), version: 0, bytes: 0 };
   const bytes = fs.readFile(path);
+  const { version, body } = verifiedBody(bytes, path);
+  return { state: decodeState(body, path), version, bytes: bytes.length };
+}
+
+/** Checks the header and checksum of a checkpoint file; throws CorruptionError. */
+export function verifiedBody(
+  bytes: Uint8Array,
+  path: string,
+): { readonly version: number; readonly body: Uint8Array } {
   const header = new ByteReader(bytes);
   const magic = header.u32();
   const format = header.u32();
@@ -56,7 +65,7 @@ export function readCheckpoint(fs: FileSystem, dir: string): Checkpoint {
     throw new CorruptionError(path, 24, `body has ${body.length} bytes, expected ${length}`);
   if (crc32(bytes.subarray(16)) !== crc)
     throw new CorruptionError(path, 8, 'checksum does not match');
-  return { state: decodeState(body, path), version, bytes: bytes.length };
+  return { version, body };
 }
 
 /** The metadata of one version, as the bytes of a checkpoint file. */

@@ -1,3 +1,4 @@
+import { silentLogger, systemClock } from '@tdnode/common';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { CheckpointFile } from './checkpoint-file.ts';
@@ -18,6 +19,8 @@ test('what was read early is what the first opening begins with, and no other', 
       fs,
       dir: DIR,
       early,
+      clock: systemClock,
+      logger: silentLogger,
       soon: () => {},
       onRole: () => {},
       checkpointBytes: undefined,

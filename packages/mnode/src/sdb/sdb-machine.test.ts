@@ -1,4 +1,5 @@
 /** A large checkpoint is written in turns: it is of the version that it names, whatever changes meanwhile, and whole or not there. */
+import { silentLogger, systemClock } from '@tdnode/common';
 import { encodeChanges } from '@tdnode/rpc';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -23,6 +24,8 @@ class Bench {
     this.machine = new SdbMachine({
       fs: this.fs,
       dir: DIR,
+      clock: systemClock,
+      logger: silentLogger,
       soon: (turn) => void this.turns.push(turn),
       onRole: () => {},
       checkpointBytes: 1,

@@ -8,7 +8,7 @@
  * Invariant: state = checkpoint + records up to what was applied.
  */
 import { crc32 } from 'node:zlib';
-import { assert, type FileSystem } from '@tdnode/common';
+import { assert, type Clock, type FileSystem, type Logger } from '@tdnode/common';
 import type { Role, SnapshotSource, StagedFile, StateMachine } from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
@@ -22,6 +22,7 @@ import {
   type CheckpointImage,
 } from './checkpoint.ts';
 import { CheckpointFile } from './checkpoint-file.ts';
+import { CheckpointHealth } from './checkpoint-health.ts';
 import type { EarlyCheckpoint } from './early-checkpoint.ts';
 import type { SdbRecord } from './records.ts';
 import { UndecidedError, deposed, undone } from './refusals.ts';
@@ -37,6 +38,8 @@ const AT_ONCE_BYTES = 512 * 1024;
 /** What a machine stands on. */
 export interface MachineOptions {
   readonly fs: FileSystem;
+  readonly clock: Clock;
+  readonly logger: Logger;
   /** The mnode's folder. */
   readonly dir: string;
   readonly onRole: (role: Role) => void;
@@ -58,6 +61,7 @@ export class SdbMachine implements StateMachine {
   readonly #dir: string;
   readonly #onRole: (role: Role) => void;
   readonly #bytesWanted: number;
+  readonly #health: CheckpointHealth;
   #state!: SdbState;
   #filesVersion = 0;
   readonly #soon: (task: () => void) => void;
@@ -70,6 +74,7 @@ export class SdbMachine implements StateMachine {
   constructor(options: MachineOptions) {
     const { fs, dir, onRole, checkpointBytes, soon } = options;
     this.#soon = soon;
+    this.#health = new CheckpointHealth(options);
     this.#fs = fs;
     this.#dir = dir;
     this.#onRole = onRole;
@@ -202,6 +207,7 @@ export class SdbMachine implements StateMachine {
     this.#writing = undefined;
     this.#filesVersion = version;
     this.#checkpointBytes = byteLength;
+    this.#health.replaced();
   }
 
   #abandon(): void {
@@ -209,22 +215,26 @@ export class SdbMachine implements StateMachine {
     this.#writing = undefined;
   }
 
-  openSnapshot(): SnapshotSource {
+  /** Whether the checkpoint on disk is known to be corrupt. */
+  get isCorrupt(): boolean {
+    return this.#health.isCorrupt;
+  }
+
+  /** Reads the checkpoint to see whether it is corrupt: now, or if the background check is due. */
+  verify(when: 'now' | 'if due'): void {
+    if (this.#filesVersion > 0 && (when === 'now' || this.#health.isDue)) this.#health.read();
+  }
+
+  openSnapshot(): SnapshotSource | undefined {
     const version = this.#filesVersion;
     if (version === 0) return { version, files: [], read: () => new Uint8Array(0), release() {} };
-    const handle = this.#fs.open(`${this.#dir}/${CHECKPOINT_FILE}`, 'read');
-    const size = handle.size();
-    const read = (offset: number, length: number): Uint8Array => {
-      const bytes = new Uint8Array(Math.max(0, Math.min(length, size - offset)));
-      return bytes.subarray(0, handle.read(bytes, offset));
-    };
-    let crc = 0;
-    for (let at = 0; at < size; at += READ_BYTES) crc = crc32(read(at, READ_BYTES), crc);
+    const bytes = this.#health.read();
+    if (bytes === undefined) return undefined;
     return {
       version,
-      files: [{ name: CHECKPOINT_FILE, size, crc }],
-      read: (_, offset, length) => read(offset, length),
-      release: () => handle.close(),
+      files: [{ name: CHECKPOINT_FILE, size: bytes.length, crc: crc32(bytes) }],
+      read: (_, offset, length) => bytes.subarray(offset, offset + length),
+      release() {},
     };
   }
 
@@ -243,6 +253,7 @@ export class SdbMachine implements StateMachine {
     this.#state = state;
     this.#filesVersion = version;
     this.#checkpointBytes = bytes;
+    this.#health.replaced();
     this.#logBytes = 0;
     this.#due = undefined;
   }
@@ -252,6 +263,3 @@ export class SdbMachine implements StateMachine {
     this.#logBytes = 0;
   }
 }
-
-/** Piece of a file that is read at once. */
-const READ_BYTES = 1024 * 1024;

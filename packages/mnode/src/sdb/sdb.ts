@@ -55,6 +55,8 @@ export interface SdbOptions extends Pick<MachineOptions, 'early'> {
   readonly replication?: MnodeReplication;
 }
 
+const CORRUPT_CHECKPOINT = { files: ['checkpoint'], count: 1, isBeyondRepair: false };
+
 /** So many election timeouts a change waits for the next master to say what became of it. */
 const FATE_TIMEOUTS = 5;
 
@@ -79,6 +81,7 @@ export class Sdb {
   #fateTicks = 0;
   readonly #fateTicksMax: number;
   #handover: { ticks: number; readonly end: () => void } | undefined;
+  #isCheckpointRequested = false;
 
   /** Reads the checkpoint, opens the log, and, where it is alone, replays it; throws CorruptionError. */
   constructor(options: SdbOptions) {
@@ -91,6 +94,8 @@ export class Sdb {
     this.#machine = new SdbMachine({
       fs,
       dir,
+      clock: options.clock,
+      logger,
       early: options.early,
       onRole: (role) => {
         this.#onRole(role);
@@ -216,14 +221,29 @@ export class Sdb {
 
   /** Has every mnode write a checkpoint, after `records`, unless nothing is new. Resolves when that is agreed upon. */
   async checkpoint(records: readonly SdbRecord[] = []): Promise<void> {
-    if (records.length > 0 || this.#machine.hasNews || this.#replica.isDamaged)
-      await this.propose([...records, { kind: 'told' }]);
+    const isNeeded = records.length > 0 || this.#machine.hasNews || this.#needsNewCheckpoint;
+    this.#isCheckpointRequested = false;
+    if (isNeeded) await this.propose([...records, { kind: 'told' }]);
   }
 
-  /** Whether a checkpoint is due: so much was logged since the last one, or the log has damage that another mnode would need. */
+  /** Whether a checkpoint is due: so much was logged since the last one, or one is needed because of damage. */
   get checkpointDue(): boolean {
     const { wantsCheckpoint, isCheckpointing } = this.#machine;
-    return wantsCheckpoint || (this.#replica.isDamaged && !isCheckpointing);
+    return wantsCheckpoint || (this.#needsNewCheckpoint && !isCheckpointing);
+  }
+
+  get #needsNewCheckpoint(): boolean {
+    return this.#replica.isDamaged || this.#machine.isCorrupt || this.#isCheckpointRequested;
+  }
+
+  /** Another mnode has a corrupt checkpoint. It writes a new one when the master does. */
+  requestCheckpoint(): void {
+    this.#isCheckpointRequested = true;
+  }
+
+  /** Reads the checkpoint; if it is corrupt, a new one becomes due. */
+  verifyCheckpoint(): void {
+    this.#machine.verify('now');
   }
 
   /** Takes a frame that another mnode sent. */
@@ -235,6 +255,7 @@ export class Sdb {
   /** `MNODE_TICK_MS` have passed. */
   tick(): void {
     this.#guarded(() => this.#replica.tick());
+    this.#guarded(() => this.#machine.verify('if due'));
     this.#changes.tick();
     this.#watchFates();
     const handover = this.#handover;
@@ -295,6 +316,7 @@ export class Sdb {
       points: 0,
       storage: 0,
       members: { version: config.version, voters: holders(config.config), learners },
+      ...(this.#machine.isCorrupt ? { damaged: CORRUPT_CHECKPOINT } : {}),
     };
   }
 

@@ -3,7 +3,7 @@
  * how far replicas are, what moves where.
  */
 import { dnodeOf, mayAccess } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session, VnodeReport } from '@tdnode/rpc';
 import {
   allVgroups,
   holdersOf,
@@ -54,6 +54,8 @@ export function showClusterDnodes(context: Context): AdminResult {
   return rowsResult(dnodeColumns, rows);
 }
 
+const DAMAGE_CHARACTERS = 128;
+
 const vnodeColumns = [
   int('vnode'),
   smallint('dnode'),
@@ -65,6 +67,7 @@ const vnodeColumns = [
   bigint('version'),
   bigint('lag'),
   text('move', 4),
+  text('damage', DAMAGE_CHARACTERS),
 ];
 
 /** A row a replica; `lag` is in versions behind its master; `move`: it comes (`in`) or goes (`out`). */
@@ -98,5 +101,14 @@ function vnodeRow({ cluster }: Context, { db, vgroup }: VgroupPlace, dnodeId: nu
     version,
     Math.max(0, (newest ?? version) - version),
     isComing ? 'in' : move?.source === dnodeId ? 'out' : '',
+    damageText(report).slice(0, DAMAGE_CHARACTERS),
   ];
+}
+
+function damageText(report: VnodeReport | undefined): string {
+  if (report?.damage !== undefined) return `out of service: ${report.damage}`;
+  if (report?.damaged === undefined) return '';
+  const { files, count, isBeyondRepair } = report.damaged;
+  const more = count > 1 ? ` and ${count - 1} more` : '';
+  return `${isBeyondRepair ? 'no sound copy' : 'repairing'}: ${files[0]}${more}`;
 }

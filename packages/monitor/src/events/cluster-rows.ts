@@ -59,6 +59,7 @@ export function vnodeEntries(rows: readonly Row[], dbs: Entries): Entries {
         version: row['version'],
         lag: row['lag'],
         move: row['move'],
+        damage: row['damage'],
       },
     ]),
   );

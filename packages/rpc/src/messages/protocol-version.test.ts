@@ -10,7 +10,7 @@ const FINGERPRINTS: Readonly<Record<number, string>> = {
   2: '42464d57c660712c',
   3: '7ad1f15a7b0089cd',
   4: '0141620fe921ee88',
-  5: 'd18308829f1d74a8',
+  5: '3c289d85c211d2b5',
 };
 
 test('the messages are those of this version', () => {

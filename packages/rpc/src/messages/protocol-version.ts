@@ -6,6 +6,6 @@
  * 3  logins name their client, users their password's number; requests name the start of their receiver, streams carry tags,
  *    strangers may knock
  * 4  reports carry continuous queries
- * 5  changes of tables are numbered, and tags travel by id
+ * 5  changes of tables are numbered, and tags travel by id; reports name damaged files
  */
 export const PROTOCOL_VERSION = 5;

@@ -32,6 +32,7 @@ import type {
 import type { StreamDefinition, StreamRun, StreamsReport } from '../services/stream.ts';
 import type { VnodeConfig } from '../services/vnode-service.ts';
 import { defineCall } from './call.ts';
+import { damageReport } from './damage-report.ts';
 
 const MAX_VNODES = 65_536;
 const MAX_REPLICAS = 16;
@@ -65,6 +66,7 @@ export const vnodeReport = struct<VnodeReport>({
   lastChange: optional(count),
   members: optional(members),
   damage: optional(text(SENTENCE_BYTES)),
+  damaged: optional(damageReport),
 });
 
 const command = union<VnodeCommand>({

@@ -24,6 +24,7 @@ import type {
   WriteResult,
 } from '../services/vnode-service.ts';
 import { defineCall, defineStream } from './call.ts';
+import { damageReport } from './damage-report.ts';
 
 const MAX_DB_BYTES = 255;
 const MAX_UIDS = 1_000_000;
@@ -134,6 +135,8 @@ export const vnodeStats = defineCall<{ vgId: VgId }, VnodeStats>({
     commits: count,
     lastCommitMs: optional(f64),
     replication,
+    damaged: optional(damageReport),
+    repairs: optional(count),
   }),
   isIdempotent: true,
 });

@@ -6,7 +6,7 @@
 import { crc32 } from 'node:zlib';
 import type { DbOptions, VgId } from '@tdnode/common';
 import type { StreamDefinition, StreamsReport } from './stream.ts';
-import type { StableKeep, VnodeConfig } from './vnode-service.ts';
+import type { DamageReport, StableKeep, VnodeConfig } from './vnode-service.ts';
 
 /** A replica's role as `show vgroups` and `show mnodes` print it. */
 export type ReplicaRole = 'master' | 'slave' | 'syncing' | 'unsynced' | 'offline';
@@ -66,6 +66,8 @@ export interface VnodeReport {
   readonly members?: VgroupMembers;
   /** Why this copy is lost though its folder is there: its files are damaged, or another dnode's. */
   readonly damage?: string;
+  /** Damage that the replica repairs by itself, if it can. */
+  readonly damaged?: DamageReport;
 }
 
 /** A number that differs when the options of a vnode do, or the `keep` of stables: the mnode compares it with its own. */

@@ -57,6 +57,19 @@ export interface VnodeStats {
   /** How long the last commit took, ms with fractions; left out before one. */
   readonly lastCommitMs?: number;
   readonly replication: VnodeReplicationStats;
+  /** Omitted: no damage is known. */
+  readonly damaged?: DamageReport;
+  /** Times that data was restored from another replica since the vnode was opened; omitted: never. */
+  readonly repairs?: number;
+}
+
+/** The damage of a replica that is still a working member of its vgroup. */
+export interface DamageReport {
+  /** The first few files, relative to the replica's folder. */
+  readonly files: readonly string[];
+  readonly count: number;
+  /** No other replica can restore them. */
+  readonly isBeyondRepair: boolean;
 }
 
 /** The tables of a vnode at one moment. */

@@ -70,7 +70,7 @@ export class Damage {
 }
 
 /** The slave that has most, and `version` at least; NOBODY. */
-export function bestSlave({ peers }: Pick<Core, 'peers'>, version = 0): ReplicaId {
+function bestSlave({ peers }: Pick<Core, 'peers'>, version: number): ReplicaId {
   const slaves = peers.filter(({ role, matched }) => role === 'slave' && matched >= version);
   return slaves.toSorted((a, b) => b.matched - a.matched)[0]?.id ?? NOBODY;
 }

@@ -11,11 +11,6 @@ export function hasReplica(fs: FileSystem, folder: string): boolean {
   return fs.exists(`${folder}/${STATE_FILE}`);
 }
 
-/** The newest members that the state in `folder` knows; undefined where there is none. Throws CorruptionError. */
-export function membersIn(fs: FileSystem, folder: string): Config | undefined {
-  return loadState(fs, folder)?.anchors.at(-1)!.config.config;
-}
-
 /** What is wrong with the state in `folder`; undefined: it can be read, or there is none. */
 export function damageOfState(fs: FileSystem, folder: string): CorruptionError | undefined {
   try {

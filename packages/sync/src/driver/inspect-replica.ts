@@ -12,6 +12,8 @@ export interface ReplicaSummary {
   readonly config: Config;
   /** The newest version that is here. */
   readonly lastVersion: number;
+  /** The log has every version after this one. */
+  readonly logStart: number;
 }
 
 /** Reads `folder`; undefined: no replica was ever there, a vnode alone perhaps. Throws CorruptionError. */
@@ -26,5 +28,5 @@ export function inspectReplica(fs: FileSystem, folder: string): ReplicaSummary |
     lastVersion = version;
     if (type === OwnRecordType.config) config = decodeConfig(new ByteReader(payload));
   });
-  return { config, lastVersion };
+  return { config, lastVersion, logStart: state.anchors[0]!.version };
 }

@@ -9,13 +9,14 @@
  */
 import { assert, dnodeOf } from '@tdnode/common';
 import { OWN_TYPES, type LogRecord } from '@tdnode/wal';
+import { holders } from '../core/config.ts';
 import { ReplicaCore, type PeerView } from '../core/core.ts';
 import type { AppendOrder, Input, Output } from '../core/step-types.ts';
 import type { ConfigAt, ConfigChange, Refusal, ReplicaId, Role } from '../core/types.ts';
 import type { Message } from '../messages/message.ts';
 import { Restore } from '../restore/restore.ts';
 import { Applier } from './applier.ts';
-import { Damage, bestSlave } from './damage.ts';
+import { Damage } from './damage.ts';
 import { checkedFrame, frameParts, isRestoreFrame, laneOf } from './frames.ts';
 import { Holding } from './holding.ts';
 import { openLog } from './open-log.ts';
@@ -88,7 +89,8 @@ export class Replica {
       term: () => this.#core.term,
       wants: ({ version, term }) => this.#core.wantsFiles(version, term),
       install: (files, anchor) => this.#install(files, anchor),
-      damaged: () => this.#step({ kind: 'transfer', to: bestSlave(this.#core) }),
+      peers: () => holders(this.#core.config.config).filter((id) => id !== this.id),
+      isMaster: () => this.#role === 'master',
       sent: (to, version) => this.#step({ kind: 'filesSent', to, version }),
     });
     this.#noteMembers();
@@ -309,6 +311,20 @@ export class Replica {
   noteFiles(version: number): void {
     assert(version <= this.flushLimit, 'only what is final goes into files');
     this.#stable.filesWillEnd(this.#anchorOf(version), this.#services.machine.filesVersion);
+  }
+
+  /**
+   * Has `reload` give the machine other files, which end at `version`, and applies the log again from there. The log must
+   * reach back to that version. If this throws, the replica has ended.
+   */
+  reloadMachine(version: number, reload: () => void): void {
+    this.#guard(() => {
+      const { applied } = this.#applier;
+      this.noteFiles(version);
+      reload();
+      this.#applier.applied = this.#services.machine.filesVersion;
+      this.#applier.apply(applied);
+    });
   }
 
   /** Forgets log segments that are in files, as far as followers that are online do not need them. */

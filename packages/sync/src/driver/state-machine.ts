@@ -6,7 +6,7 @@
  */
 import type { TaosError } from '@tdnode/common';
 import type { LogRecord } from '@tdnode/wal';
-import type { Role } from '../core/types.ts';
+import type { ReplicaId, Role } from '../core/types.ts';
 
 /** See the head of this file. */
 export interface StateMachine {
@@ -36,8 +36,12 @@ export interface StateMachine {
   reject(error: TaosError): void;
   /** Highest version that the files on disk hold. */
   readonly filesVersion: number;
-  /** Pins the files of now, for another replica to copy. */
-  openSnapshot(): SnapshotSource;
+  /** Pins the files of now, for another replica to copy. Undefined: one is corrupt; it is asked again at every tick. */
+  openSnapshot(): SnapshotSource | undefined;
+  /** A file of a snapshot turned out not to match its checksum. */
+  noteCorrupt?(name: string): void;
+  /** Omitted: the machine takes no part in refills. */
+  readonly refill?: RefillMachine;
   /** Where files that come in are kept until they are all there; a folder of its own, made when missing. */
   readonly stagingFolder: string;
   /**
@@ -81,4 +85,31 @@ export interface StagedFile {
   readonly name: string;
   /** Where it lies now; to be moved or copied from there. */
   readonly path: string;
+}
+
+/** The answer to one request, while it is being prepared. */
+export interface Supply {
+  /**
+   * The files, once; the caller then releases them. `working`: they are being written. `waiting`: this replica cannot begin
+   * yet, so the requester had better try another. `behind`: it lacks log entries for it. `declined`: its copy is unusable too.
+   */
+  poll(): SnapshotSource | 'working' | 'waiting' | 'behind' | 'declined';
+  /** Called instead of taking the files. */
+  cancel(): void;
+}
+
+/** Both ends of a refill, which restores damaged files from another replica while the log stays. Requests are opaque to the replica. These methods may call the `Replica`. */
+export interface RefillMachine {
+  /** Where incoming files are gathered; not the folder that snapshots use. */
+  readonly stagingFolder: string;
+  /** What is missing here: the same array as long as the request is valid. Undefined: nothing. */
+  request(): Uint8Array | undefined;
+  /** A replica has the files and begins to send them. */
+  offered(from: ReplicaId): void;
+  /** Takes the files that answer the current request. False: call again when more of the log is applied. */
+  install(files: readonly StagedFile[], version: number, from: ReplicaId): boolean;
+  /** Every other replica has answered, and something is still missing. */
+  exhausted(): void;
+  /** Begins to answer another replica's request. */
+  supply(request: Uint8Array, to: ReplicaId): Supply;
 }

@@ -8,7 +8,16 @@ import { readAnchor, writeAnchor, type Anchor } from '../driver/replica-state.ts
 import type { SnapshotFile } from '../driver/state-machine.ts';
 
 /** Kinds, in the order of a transfer. */
-const Kind = { offer: 64, request: 65, chunk: 66, done: 67 } as const;
+const Kind = {
+  offer: 64,
+  request: 65,
+  chunk: 66,
+  done: 67,
+  need: 68,
+  busy: 69,
+  decline: 70,
+  behind: 71,
+} as const;
 
 /** A frame about a transfer, which `offerId` names together with its sender. */
 export type RestoreFrame = {
@@ -32,7 +41,25 @@ export type RestoreFrame = {
     }
   /** Everything up to `version` is there, durably. */
   | { readonly kind: 'done'; readonly version: number }
+  /** Asks for a refill; `offerId` is chosen by the sender, and the answers repeat it. */
+  | { readonly kind: 'need'; readonly request: Uint8Array }
+  /** The files for a refill are being written. */
+  | { readonly kind: 'busy' }
+  /** The sender has no usable files for a refill. */
+  | { readonly kind: 'decline' }
+  /** The sender has not applied the versions that a refill needs. */
+  | { readonly kind: 'behind' }
 );
+
+/** A frame without the fields that its sender adds. */
+export type FrameBody = RestoreFrame extends infer F
+  ? F extends RestoreFrame
+    ? Omit<F, 'from' | 'to' | 'term'>
+    : never
+  : never;
+
+/** Sends a frame to another replica; it may get lost. */
+export type SendFrame = (to: ReplicaId, body: FrameBody) => void;
 
 /** The frame as bytes. */
 export function encodeRestoreFrame(vgId: number, frame: RestoreFrame): Uint8Array {
@@ -65,6 +92,13 @@ export function encodeRestoreFrame(vgId: number, frame: RestoreFrame): Uint8Arra
       break;
     case 'done':
       writer.f64(frame.version);
+      break;
+    case 'need':
+      writer.bytes(frame.request);
+      break;
+    case 'busy':
+    case 'decline':
+    case 'behind':
       break;
   }
   return writer.view();
@@ -106,6 +140,14 @@ function readBody(
       };
     case Kind.done:
       return { kind: 'done', ...head, version: reader.f64() };
+    case Kind.need:
+      return { kind: 'need', ...head, request: reader.bytes(reader.remaining) };
+    case Kind.busy:
+      return { kind: 'busy', ...head };
+    case Kind.decline:
+      return { kind: 'decline', ...head };
+    case Kind.behind:
+      return { kind: 'behind', ...head };
     default:
       return undefined;
   }

@@ -1,5 +1,5 @@
 /** What a transfer leaves behind when its source falls silent. */
-import { silentLogger, type FileSystem } from '@tdnode/common';
+import { seededRandom, silentLogger, type FileSystem } from '@tdnode/common';
 import { FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import type { StateMachine } from '../driver/state-machine.ts';
@@ -42,7 +42,9 @@ function follower(fs: FileSystem, logger = silentLogger): Restore {
     term: () => 1,
     wants: () => true,
     install: () => expect.unreachable(),
-    damaged: () => expect.unreachable(),
+    random: seededRandom(1),
+    peers: () => [SOURCE],
+    isMaster: () => false,
     sent: () => {},
   });
 }

@@ -5,18 +5,20 @@
  * Every frame may be lost, repeated or late: requests are repeated until answered, an offer is known by its sender
  * and number, and a replica that already has what is offered says `done` at once.
  */
-import type { FileSystem, Logger } from '@tdnode/common';
+import type { FileSystem, Logger, Random } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { Anchor } from '../driver/replica-state.ts';
-import type {
-  SnapshotFile,
-  SnapshotSource,
-  StagedFile,
-  StateMachine,
-} from '../driver/state-machine.ts';
+import type { SnapshotSource, StagedFile, StateMachine } from '../driver/state-machine.ts';
 import type { Bandwidth } from './bandwidth.ts';
-import { decodeRestoreFrame, encodeRestoreFrame, type RestoreFrame } from './frames.ts';
-import { FileSource } from './source.ts';
+import {
+  decodeRestoreFrame,
+  encodeRestoreFrame,
+  type FrameBody,
+  type RestoreFrame,
+} from './frames.ts';
+import { Refill } from './refill.ts';
+import { RefillSupplier } from './refill-supplier.ts';
+import { FileSource, type SourceBody } from './source.ts';
 import { isSafeName } from './staging.ts';
 import { FileTarget } from './target.ts';
 
@@ -31,6 +33,9 @@ const STAGED_TICKS = 6000;
 /** A full disk is left alone for so many ticks: ten seconds, for vnodes. */
 const FULL_TICKS = 100;
 
+/** An offer that the files are not fit for is given up after so many ticks; the core then asks again. */
+const POSTPONED_TICKS = 60;
+
 /** Numbers of offers begin with the term of their mastership: a master of the past goes on offering for a while. */
 const OFFERS_A_TERM = 65_536;
 const termOf = (offerId: number): number => Math.floor(offerId / OFFERS_A_TERM);
@@ -41,6 +46,7 @@ export interface RestoreServices {
   readonly id: ReplicaId;
   readonly fs: FileSystem;
   readonly logger: Logger;
+  readonly random: Random;
   readonly machine: StateMachine;
   readonly bandwidth?: Bandwidth;
   readonly send: (to: ReplicaId, parts: readonly Uint8Array[], lane: 'bulk') => void;
@@ -50,24 +56,21 @@ export interface RestoreServices {
   readonly wants: (anchor: Anchor) => boolean;
   /** Puts the files in place; everything about `anchor` holds when it returns. */
   readonly install: (files: readonly StagedFile[], anchor: Anchor) => void;
-  /** A file that was to be copied from here is damaged: another replica may have it as it was. */
-  readonly damaged: () => void;
+  /** The other voters. */
+  readonly peers: () => readonly ReplicaId[];
+  readonly isMaster: () => boolean;
   /** The follower has everything up to `version`, or (undefined) was given up. */
   readonly sent: (to: ReplicaId, version: number | undefined) => void;
 }
-
-type Body = RestoreFrame extends infer F
-  ? F extends RestoreFrame
-    ? Omit<F, 'from' | 'to' | 'term'>
-    : never
-  : never;
 
 /** See the head of this file. */
 export class Restore {
   readonly #services: RestoreServices;
   readonly #sources = new Map<ReplicaId, FileSource>();
-  /** Files that the disk has damaged, and the CRC-32 of what they are now: they are offered so. */
-  readonly #damaged = new Map<string, number>();
+  /** Followers whose offer waits for a repair, and for how many ticks. */
+  readonly #postponed = new Map<ReplicaId, number>();
+  readonly #refill: Refill | undefined;
+  readonly #supplier: RefillSupplier | undefined;
   #target: FileTarget | undefined;
   #offers = 0;
   /** Since the last transfer to here. */
@@ -77,40 +80,52 @@ export class Restore {
 
   constructor(services: RestoreServices) {
     this.#services = services;
+    const { machine, anchorOf } = services;
+    if (machine.refill === undefined) return;
+    const send = (to: ReplicaId, body: FrameBody): void => this.#send(to, body);
+    this.#refill = new Refill({
+      ...services,
+      machine: machine.refill,
+      send,
+      awaitsSnapshot: (peer) => this.#postponed.has(peer),
+      onDiskFull: (from, error) => this.#logDiskFull(from, error),
+    });
+    this.#supplier = new RefillSupplier({
+      machine: machine.refill,
+      send,
+      // The receiver keeps its own log, so it uses only the anchor's version.
+      serve: (to, offerId, files) =>
+        this.#serve(to, offerId, files, {
+          ...anchorOf(machine.filesVersion),
+          version: files.version,
+        }),
+      onCorrupt: (name) => machine.noteCorrupt?.(name),
+    });
   }
 
-  /** Begins to send the files of now to `to`. */
+  /** Begins to send the current files to `to`, as soon as they are fit for it. */
   offer(to: ReplicaId): void {
     this.#sources.get(to)?.close();
-    const { machine, bandwidth, anchorOf } = this.#services;
-    const snapshot = this.#asItIs(machine.openSnapshot());
-    // Numbers of offers stay apart from those before a restart by the term.
-    const offerId = this.#services.term() * OFFERS_A_TERM + (++this.#offers % OFFERS_A_TERM);
-    this.#sources.set(
-      to,
-      new FileSource({
-        to,
-        offerId,
-        snapshot,
-        anchor: anchorOf(snapshot.version),
-        bandwidth,
-        send: (body) => this.#send(to, { ...body, offerId } as Body),
-      }),
-    );
+    this.#sources.delete(to);
+    if (!this.#tryOffer(to)) this.#postponed.set(to, 0);
   }
 
-  /** Damaged files with their present checksums: better a copy with a hole than none. */
-  #asItIs(snapshot: SnapshotSource): SnapshotSource {
-    if (this.#damaged.size === 0) return snapshot;
-    return {
-      version: snapshot.version,
-      files: snapshot.files.map((file) => ({
-        ...file,
-        crc: this.#damaged.get(file.name) ?? file.crc,
-      })),
-      read: (file, offset, length) => snapshot.read(file, offset, length),
-      release: () => snapshot.release(),
-    };
+  /** Corrupt files are never offered. Files with holes are, but only once no other replica can fill these. */
+  #tryOffer(to: ReplicaId): boolean {
+    const { machine, anchorOf } = this.#services;
+    const snapshot = this.#refill?.isPromising === true ? undefined : machine.openSnapshot();
+    if (snapshot === undefined) return false;
+    this.#postponed.delete(to);
+    // Numbers of offers stay apart from those before a restart by the term.
+    const offerId = this.#services.term() * OFFERS_A_TERM + (++this.#offers % OFFERS_A_TERM);
+    this.#sources.set(to, this.#serve(to, offerId, snapshot, anchorOf(snapshot.version)));
+    return true;
+  }
+
+  #serve(to: ReplicaId, offerId: number, snapshot: SnapshotSource, anchor: Anchor): FileSource {
+    const { bandwidth } = this.#services;
+    const send = (body: SourceBody): void => this.#send(to, { ...body, offerId });
+    return new FileSource({ to, offerId, snapshot, anchor, bandwidth, send });
   }
 
   /**
@@ -126,10 +141,30 @@ export class Restore {
 
   /** Takes a frame of a transfer. */
   receive(bytes: Uint8Array): void {
-    const { vgId, id, term } = this.#services;
+    const { vgId, id } = this.#services;
     const frame = decodeRestoreFrame(bytes, vgId);
     if (frame === undefined || frame.to !== id) return;
+    if (frame.offerId < 0) this.#receiveForRefill(frame);
+    else this.#receiveForSnapshot(frame);
+  }
+
+  /** A refill begins only between replicas of one term, which rules out a copy from before a forced takeover. */
+  #receiveForRefill(frame: RestoreFrame): void {
+    const isOpening = frame.kind === 'need' || frame.kind === 'offer';
+    if (isOpening && frame.term !== this.#services.term()) return;
+    if (frame.kind === 'need' || frame.kind === 'request' || frame.kind === 'done')
+      this.#supplier?.receive(frame);
+    else this.#refill?.receive(frame);
+  }
+
+  #receiveForSnapshot(frame: RestoreFrame): void {
+    const { term } = this.#services;
     switch (frame.kind) {
+      case 'need':
+      case 'busy':
+      case 'decline':
+      case 'behind':
+        return;
       case 'offer':
         if (termOf(frame.offerId) >= term()) this.#onOffer(frame);
         return;
@@ -153,20 +188,30 @@ export class Restore {
   tick(): void {
     for (const [to, source] of this.#sources) {
       if (source.tick()) continue;
-      if (source.damaged !== undefined) this.#noteDamaged(source.damaged);
+      if (source.corrupt !== undefined) this.#services.machine.noteCorrupt?.(source.corrupt);
       this.#finish(to, undefined);
     }
+    this.#refill?.tick();
+    this.#supplier?.tick();
+    this.#tickPostponed();
     this.#fullTicks = Math.max(0, this.#fullTicks - 1);
     if (this.#target === undefined) this.#forgetStaged();
     else this.#tickTarget();
   }
 
-  #noteDamaged({ name, crc }: Pick<SnapshotFile, 'name' | 'crc'>): void {
-    const { logger, vgId, damaged } = this.#services;
-    this.#damaged.set(name, crc);
-    const next = 'a slave that may have it whole takes over, or it is copied as it is';
-    logger.error('SYN', `vgId:${vgId}, ${name} is damaged here; ${next}`);
-    damaged();
+  #tickPostponed(): void {
+    for (const [to, ticks] of this.#postponed) {
+      if (this.#services.isMaster() && ticks < POSTPONED_TICKS) {
+        if (!this.#tryOffer(to)) this.#postponed.set(to, ticks + 1);
+        continue;
+      }
+      this.#postponed.delete(to);
+      this.#finish(to, undefined);
+    }
+  }
+
+  #logDiskFull(from: ReplicaId, error: Error): void {
+    this.#services.logger.error('SYN', `files from replica ${from} do not fit: ${error.message}`);
   }
 
   #tickTarget(): void {
@@ -187,6 +232,8 @@ export class Restore {
   close(): void {
     for (const source of this.#sources.values()) source.close();
     this.#sources.clear();
+    this.#refill?.close();
+    this.#supplier?.close();
     this.#giveUp();
   }
 
@@ -226,7 +273,7 @@ export class Restore {
       work();
     } catch (error) {
       if (!(error instanceof Error) || !('code' in error) || error.code !== 'ENOSPC') throw error;
-      this.#services.logger.error('SYN', `files from replica ${from} do not fit: ${error.message}`);
+      this.#logDiskFull(from, error);
       this.#fullTicks = FULL_TICKS;
       this.#giveUp();
     }
@@ -263,7 +310,7 @@ export class Restore {
     this.#idleTicks = 0;
   }
 
-  #send(to: ReplicaId, body: Body): void {
+  #send(to: ReplicaId, body: FrameBody): void {
     const { vgId, id, term, send } = this.#services;
     const frame = { ...body, from: id, to, term: term() } as RestoreFrame;
     send(to, [encodeRestoreFrame(vgId, frame)], 'bulk');

@@ -5,12 +5,13 @@
  * A follower that got a file whole and asks for its beginning again has found it damaged. It would do so for ever: the file is
  * looked through here, and if it is not what it was, the transfer ends and says so.
  */
+import { CorruptionError } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { Anchor } from '../driver/replica-state.ts';
-import type { SnapshotFile, SnapshotSource } from '../driver/state-machine.ts';
+import type { SnapshotSource } from '../driver/state-machine.ts';
 import type { Bandwidth } from './bandwidth.ts';
 import type { RestoreFrame } from './frames.ts';
-import { SourceCheck, readSound } from './source-check.ts';
+import { SourceCheck } from './source-check.ts';
 
 /** The longest piece of a file in one frame. */
 export const CHUNK_BYTES = 256 * 1024;
@@ -40,8 +41,8 @@ export class FileSource {
   /** Files that have gone out to their last byte. */
   readonly #whole = new Set<number>();
   #check: SourceCheck | undefined;
-  /** Set at the end of a transfer that a file ended which the disk has damaged: what its bytes are now. */
-  damaged: Pick<SnapshotFile, 'name' | 'crc'> | undefined;
+  /** The name of the corrupt file that ended the transfer. */
+  corrupt: string | undefined;
 
   constructor(options: {
     readonly to: ReplicaId;
@@ -86,7 +87,7 @@ export class FileSource {
   tick(): boolean {
     this.#pump();
     this.#look();
-    if (this.#isLost || this.damaged !== undefined) return false;
+    if (this.#isLost || this.corrupt !== undefined) return false;
     if (this.#waiting.length > 0) return true;
     this.#silentTicks++;
     if (this.#silentTicks % OFFER_TICKS === 0) this.#offer();
@@ -99,11 +100,12 @@ export class FileSource {
   }
 
   #look(): void {
-    const crc = this.#check?.run(CHECKED_BYTES);
+    const check = this.#check;
+    const crc = check && this.#reading(check.file, () => check.run(CHECKED_BYTES));
     if (crc === undefined) return;
-    const file = this.#snapshot.files[this.#check!.file]!;
+    const file = this.#snapshot.files[check!.file]!;
     this.#check = undefined;
-    if (crc !== file.crc) this.damaged = { name: file.name, crc };
+    if (crc !== file.crc) this.corrupt = file.name;
   }
 
   #offer(): void {
@@ -115,19 +117,22 @@ export class FileSource {
       const { file, offset, length } = next;
       if (this.#bandwidth?.spend(length) === false) return;
       this.#waiting.shift();
-      const bytes = this.#read(next);
+      const bytes = this.#reading(file, () => this.#snapshot.read(file, offset, length));
       if (bytes === undefined) return;
-      if (offset + bytes.length === this.#snapshot.files[file]!.size) this.#whole.add(file);
+      const { name, size } = this.#snapshot.files[file]!;
+      if (bytes.length < Math.min(length, size - offset)) this.corrupt = name;
+      if (offset + bytes.length === size) this.#whole.add(file);
       this.#send({ kind: 'chunk', file, offset, bytes });
     }
   }
 
   /** A disk that cannot give the bytes, or files that were replaced meanwhile, end the transfer, not the replica. */
-  #read({ file, offset, length }: Request): Uint8Array | undefined {
+  #reading<T>(file: number, read: () => T): T | undefined {
     try {
-      return readSound(this.#snapshot, file, offset, length);
+      return read();
     } catch (error) {
-      if (!(error instanceof Error) || !('code' in error)) throw error;
+      if (error instanceof CorruptionError) this.corrupt = this.#snapshot.files[file]!.name;
+      else if (!(error instanceof Error) || !('code' in error)) throw error;
       this.#isLost = true;
       this.#waiting = [];
       return undefined;

@@ -15,13 +15,18 @@ import type { TimeRange } from '../manifest/manifest.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
 import type { SegmentReader } from '../segment/segment-reader.ts';
 
+/** A column as a block stores it. */
+export type StoredColumn = Pick<Column, 'colId' | 'type'>;
+
 /** What a compaction merges, and with what. */
 export interface CompactionInput {
   /** Of one partition, oldest first. */
   readonly files: readonly SegmentFile[];
   readonly seq: number;
+  /** Of the output; omitted: the highest of the files. */
+  readonly maxVersion?: number;
   /** The columns of a table now; undefined when it was dropped. */
-  readonly columnsOf: (tid: number) => readonly Column[] | undefined;
+  readonly columnsOf: (tid: number) => readonly StoredColumn[] | undefined;
   readonly repeats: Repeats;
   readonly blockRows: number;
   readonly scratches: ScratchPool;
@@ -35,6 +40,8 @@ export function* runCompaction(
   output: SegmentOutput,
 ): Generator<void, void> {
   const readers = input.files.map((file) => file.reader());
+  // The output gets new checksums, which would hide damage that occurred since a query checked a block.
+  for (const reader of readers) reader.forgetChecks();
   const places = readers.map(() => 0);
   output.begin(input.files[0]!.entry.partition, input.seq);
   for (let tid = lowestTid(readers, places); tid !== Infinity; tid = lowestTid(readers, places)) {
@@ -48,7 +55,8 @@ export function* runCompaction(
     });
     yield;
   }
-  output.finish(Math.max(...input.files.map((file) => file.entry.info.maxVersion)));
+  const versions = input.files.map((file) => file.entry.info.maxVersion);
+  output.finish(input.maxVersion ?? Math.max(...versions));
 }
 
 function lowestTid(readers: readonly SegmentReader[], places: readonly number[]): number {

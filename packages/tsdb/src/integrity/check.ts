@@ -5,7 +5,7 @@
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { isIoError } from '../manifest/file-set.ts';
 import { readManifest } from '../manifest/manifest-file.ts';
-import { segmentName, type Manifest, type SegmentEntry } from '../manifest/manifest.ts';
+import { segmentName, type Hole, type Manifest, type SegmentEntry } from '../manifest/manifest.ts';
 import { SegmentReader } from '../segment/segment-reader.ts';
 
 /** A bad place in a file of the store, and the rows that cannot be read because of it. */
@@ -24,7 +24,8 @@ export interface AffectedRows {
   readonly tidLast: number;
   readonly tsFirst: number;
   readonly tsLast: number;
-  readonly rows: number;
+  /** Undefined: unknown. */
+  readonly rows: number | undefined;
 }
 
 /** One file of the store. */
@@ -72,7 +73,22 @@ export function checkStore(
     onFile(file);
     files.push({ file, bytes: fileBytes(fs, file), damage: segmentDamage(fs, file, entry) });
   }
+  for (const hole of manifest.holes ?? []) {
+    const damage = damageOfHole(dir, hole);
+    if (!hole.isAccepted) files.push({ file: damage.file, bytes: 0, damage: [damage] });
+  }
   return { files, committedVersion: manifest.committedVersion };
+}
+
+/** A hole as a finding about the segment that had its rows. */
+export function damageOfHole(dir: string, hole: Hole): StoreDamage {
+  const { partition, seq, tidFirst, tidLast, from, to } = hole;
+  return {
+    file: `${dir}/${segmentName(partition, seq)}`,
+    offset: 0,
+    what: 'rows of this corrupt segment have not been restored',
+    affected: { tidFirst, tidLast, tsFirst: from, tsLast: to, rows: undefined },
+  };
 }
 
 /** Segments of a folder whose manifest cannot be read. */

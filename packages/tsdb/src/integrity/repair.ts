@@ -14,10 +14,12 @@
  * may still know (deletes.ts).
  */
 import { CorruptionError, copyAside, setAside, type FileSystem } from '@tdnode/common';
+import { holesOf } from '../heal/holes.ts';
 import { prepareManifest, readManifest, replaceManifest } from '../manifest/manifest-file.ts';
 import {
   EMPTY_MANIFEST,
   segmentName,
+  type Hole,
   type Manifest,
   type SegmentEntry,
 } from '../manifest/manifest.ts';
@@ -28,6 +30,7 @@ import { filesToNumber, renumbered, tombstonesOf, type KnownDelete } from './del
 import {
   badBlocks,
   damageOf,
+  damageOfHole,
   fileBytes,
   rowsOfBlock,
   rowsOfEntry,
@@ -56,6 +59,8 @@ export interface StoreKnowledge {
   /** First version in the vnode's log. */
   readonly logFirstVersion: number | undefined;
   readonly deletes: () => readonly KnownDelete[];
+  /** Whether the vgroup has other replicas: lost rows are then recorded as holes, for those to fill. */
+  readonly hasPeers?: boolean;
 }
 
 /** Repairs the store in `dir`. Undefined: nothing was to be done. */
@@ -69,7 +74,12 @@ export function repairStore(
   const isManifestNew = before.isNew;
   const mended = mendSegments(fs, dir, before.manifest);
   const { aside, lost } = mended;
+  const { holes: earlier = [] } = before.manifest;
+  const open = earlier.filter(({ isAccepted }) => !isAccepted);
+  lost.push(...open.map((hole) => damageOfHole(dir, hole)));
   if (!isManifestNew && lost.length === 0 && mended.obsolete.length === 0) return undefined;
+  const accepted = [...earlier.map((hole) => ({ ...hole, isAccepted: true })), ...mended.holes];
+  const holes = known.hasPeers === true ? accepted : [];
   for (const file of before.unreadable) {
     aside.push(setAside(fs, file));
     lost.push({
@@ -81,7 +91,7 @@ export function repairStore(
   }
   if (isManifestNew && fs.exists(path)) aside.unshift(copyAside(fs, path));
   fs.syncFolder(dir);
-  prepareManifest(fs, dir, mended.manifest);
+  prepareManifest(fs, dir, { ...mended.manifest, holes });
   replaceManifest(fs, dir);
   fs.syncFolder(dir);
   for (const file of mended.obsolete) fs.unlink(file);
@@ -98,6 +108,7 @@ function mendSegments(
   readonly manifest: Manifest;
   readonly aside: string[];
   readonly lost: StoreDamage[];
+  readonly holes: readonly Hole[];
   readonly obsolete: readonly string[];
 } {
   const { segments, tombstones } = manifest;
@@ -108,6 +119,7 @@ function mendSegments(
   );
   const aside: string[] = [];
   const lost: StoreDamage[] = [];
+  const holes: Hole[] = [];
   const obsolete: string[] = [];
   const after = new Map<SegmentEntry, SegmentEntry | undefined>();
   const numbers = new Map<SegmentEntry, number>();
@@ -118,6 +130,11 @@ function mendSegments(
     after.set(entry, mended.entry);
     numbers.set(entry, seq);
     lost.push(...mended.lost);
+    const regions = mended.lost.map(({ affected = rowsOfEntry(entry) }) => {
+      const { tidFirst, tidLast, tsFirst, tsLast } = affected;
+      return { tidFirst, tidLast, from: tsFirst, to: tsLast };
+    });
+    holes.push(...holesOf(entry, regions, { ...manifest, isAccepted: true }));
     const file = fileOf(entry);
     if (!fs.exists(file)) continue;
     if (damaged.has(entry)) aside.push(copyAside(fs, file));
@@ -128,7 +145,7 @@ function mendSegments(
     return one === undefined ? [] : [one];
   });
   const moved = { nextSeq, segments: kept, tombstones: renumbered(tombstones, numbers, nextSeq) };
-  return { manifest: { ...manifest, ...moved }, aside, lost, obsolete };
+  return { manifest: { ...manifest, ...moved }, aside, lost, holes, obsolete };
 }
 
 /** The manifest, or one made of the segments' footers. */

@@ -1,18 +1,21 @@
 /**
  * The manifest as bytes. Page: docs/format/manifest.md.
  *
- *   header  := "TDNM"  u32 format (3)  u32 bodyBytes  u32 crc (CRC-32 of the body)
+ *   header  := "TDNM"  u32 format  u32 bodyBytes  u32 crc (CRC-32 of the body)
  *   body    := f64 committedVersion  f64 nextSeq  u32 segments  u32 droppedTids  segment[]  u32 tid[]
  *              u32 tombstones  tombstone[]          (from format 2 on)
  *              f64 believed  f64 lead  f64 leadUptime   (from format 3 on; believed 0: none)
+ *              f64 deleteVersion  u32 holes  hole[]   (format 4)
  *   segment := f64 partition  f64 seq  f64 sizeBytes  f64 rows  f64 tsFirst  f64 tsLast  f64 maxVersion
  *              u32 blocks  u32 tidFirst  u32 tidLast  u32 fileCrc
  *   tombstone := f64 tid  f64 from  f64 to  f64 beforeSeq
+ *   hole    := f64 partition  f64 seq  f64 version  f64 from  f64 to  u32 tidFirst  u32 tidLast  u8 isAccepted
  *
  * Little-endian. Invariant: the file ends with the body.
  */
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
+import { readHoles, writeHoles } from '../heal/holes.ts';
 import type { TimeState } from '../retention/believed-time.ts';
 import type { Manifest, SegmentEntry, Tombstone } from './manifest.ts';
 
@@ -20,6 +23,8 @@ import type { Manifest, SegmentEntry, Tombstone } from './manifest.ts';
 const MAGIC = 0x4d4e4454;
 /** 1: the first. 2: with tombstones. 3: with the believed time. Older ones are read as without. */
 const FORMAT = 3;
+/** With the last delete and the holes; written when the manifest has either. */
+const FORMAT_WITH_HOLES = 4;
 const HEADER_BYTES = 16;
 const SEGMENT_BYTES = 72;
 const TOMBSTONE_BYTES = 32;
@@ -54,9 +59,15 @@ export function encodeManifest(manifest: Manifest): Uint8Array<ArrayBuffer> {
   }
   const { believed, lead, leadUptime } = manifest.time ?? NO_TIME;
   for (const number of [believed, lead, leadUptime]) body.f64(number);
+  const { deleteVersion, holes = [] } = manifest;
+  const format = deleteVersion === undefined && holes.length === 0 ? FORMAT : FORMAT_WITH_HOLES;
+  if (format === FORMAT_WITH_HOLES) {
+    body.f64(deleteVersion ?? manifest.committedVersion);
+    writeHoles(body, holes);
+  }
   const whole = new ByteWriter(HEADER_BYTES + body.length);
   whole.u32(MAGIC);
-  whole.u32(FORMAT);
+  whole.u32(format);
   whole.u32(body.length);
   whole.u32(crc32(body.view()));
   whole.bytes(body.view());
@@ -72,7 +83,7 @@ export function decodeManifest(bytes: Uint8Array, file: string): Manifest {
   const crc = header.u32();
   if (header.error !== undefined || magic !== MAGIC)
     throw new CorruptionError(file, 0, 'not a manifest');
-  if (format < 1 || format > FORMAT)
+  if (format < 1 || format > FORMAT_WITH_HOLES)
     throw new CorruptionError(file, 4, `unknown manifest format ${format}`);
   if (bytes.length !== HEADER_BYTES + bodyBytes) {
     throw new CorruptionError(
@@ -97,7 +108,7 @@ export function decodeManifest(bytes: Uint8Array, file: string): Manifest {
   for (let i = 0; i < droppedCount; i++) droppedTids.push(reader.u32());
   const tombstoneCount = format === 1 ? 0 : reader.u32();
   const timeBytes = format < 3 ? 0 : TIME_BYTES;
-  if (format > 1 && body.length !== listed + 4 + tombstoneCount * TOMBSTONE_BYTES + timeBytes)
+  if (format > 1 && body.length < listed + 4 + tombstoneCount * TOMBSTONE_BYTES + timeBytes)
     throw badCounts(file);
   const tombstones: Tombstone[] = [];
   for (let i = 0; i < tombstoneCount; i++) {
@@ -105,7 +116,15 @@ export function decodeManifest(bytes: Uint8Array, file: string): Manifest {
     tombstones.push({ tid, from, to, beforeSeq: reader.f64() });
   }
   const time = format < 3 ? undefined : readTime(reader);
-  return { committedVersion, nextSeq, segments, droppedTids, tombstones, time };
+  const rest = format === FORMAT_WITH_HOLES ? readHealing(reader) : {};
+  if (reader.error !== undefined || reader.remaining > 0) throw badCounts(file);
+  return { committedVersion, nextSeq, segments, droppedTids, tombstones, time, ...rest };
+}
+
+function readHealing(reader: ByteReader): Pick<Manifest, 'deleteVersion' | 'holes'> {
+  const deleteVersion = reader.f64();
+  const holes = readHoles(reader);
+  return holes.length === 0 ? { deleteVersion } : { deleteVersion, holes };
 }
 
 const NO_TIME: TimeState = { believed: 0, lead: 0, leadUptime: 0 };

@@ -28,6 +28,19 @@ export interface Tombstone extends TimeRange {
   readonly beforeSeq: number;
 }
 
+/** Tables and times of which rows were lost with a corrupt segment. */
+export interface Hole extends TimeRange {
+  /** The segment that had the rows. */
+  readonly partition: number;
+  readonly seq: number;
+  readonly tidFirst: number;
+  readonly tidLast: number;
+  /** No lost row was written after this version. */
+  readonly version: number;
+  /** `taosd --repair` has reported the loss: the hole is dropped if no replica can fill it. */
+  readonly isAccepted: boolean;
+}
+
 /** The live files, in the order that decides between rows under one time. */
 export interface Manifest {
   /** All writes up to this version are in the segments. */
@@ -40,6 +53,10 @@ export interface Manifest {
   readonly tombstones: readonly Tombstone[];
   /** The vgroup's believed time; undefined: it was never noted. */
   readonly time: TimeState | undefined;
+  /** No rows were deleted after this version, up to `committedVersion`. Omitted: unknown. */
+  readonly deleteVersion?: number;
+  /** Omitted when there are none. */
+  readonly holes?: readonly Hole[];
 }
 
 /** The manifest of a store without files. */
@@ -62,6 +79,10 @@ export interface ManifestEdit {
   /** Segments (by seq) to take out. The added ones of a partition take the place of its first removed one. */
   readonly removed: readonly number[];
   readonly added: readonly SegmentEntry[];
+  /** Each goes after the last segment of its partition whose `maxVersion` is not above its own. */
+  readonly inserted?: readonly SegmentEntry[];
+  readonly deleteVersion?: number;
+  readonly holes?: readonly Hole[];
 }
 
 /** The manifest after an edit. Added segments come last in their partition unless they replace others. */
@@ -80,6 +101,15 @@ export function applyEdit(manifest: Manifest, edit: ManifestEdit): Manifest {
     }
   }
   segments.push(...waiting);
+  for (const entry of edit.inserted ?? []) {
+    const older = segments.findLastIndex(
+      ({ partition, info }) =>
+        partition === entry.partition && info.maxVersion <= entry.info.maxVersion,
+    );
+    segments.splice(older + 1, 0, entry);
+  }
+  const deleteVersion = edit.deleteVersion ?? manifest.deleteVersion;
+  const holes = edit.holes ?? manifest.holes ?? [];
   // Stable, so that the order by age within a partition stays.
   segments.sort((a, b) => a.partition - b.partition);
   return {
@@ -89,6 +119,8 @@ export function applyEdit(manifest: Manifest, edit: ManifestEdit): Manifest {
     droppedTids: edit.droppedTids ?? manifest.droppedTids,
     tombstones: edit.tombstones ?? manifest.tombstones,
     time: edit.time ?? manifest.time,
+    ...(deleteVersion === undefined ? {} : { deleteVersion }),
+    ...(holes.length === 0 ? {} : { holes }),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Segment files that stay readable until they are let go, whatever the store does meanwhile: for a copy of it. */
 import { crc32 } from 'node:zlib';
+import { encodeManifest } from './format.ts';
 import type { FileSet } from './file-set.ts';
 import { segmentName } from './manifest.ts';
 import type { SegmentFile } from './segment-file.ts';
@@ -13,13 +14,15 @@ export interface PinnedSegment {
   readonly size: number;
   /** CRC-32 of the whole file. */
   readonly crc: number;
-  /** As `FileHandle.read`; throws what the disk throws. */
+  /** As `FileHandle.read`; throws CorruptionError or what the disk throws. */
   read(into: Uint8Array, position: number): number;
 }
 
 /** See the head of this file. */
 export interface PinnedSegments {
   readonly files: readonly PinnedSegment[];
+  /** The manifest that names them, encoded from memory. */
+  readonly manifest: Uint8Array;
   release(): void;
 }
 
@@ -35,7 +38,7 @@ export function pinSegments(set: FileSet, release: () => void): PinnedSegments {
       read: (into: Uint8Array, position: number) => file.read(into, position),
     };
   });
-  return { files, release };
+  return { files, manifest: encodeManifest(set.manifest), release };
 }
 
 /** The files of a set whose checksums are known. */

@@ -5,7 +5,7 @@
  * Its descriptor is open only while it is read (`OpenFiles`), its index in memory only while it is used: a reader that
  * somebody holds goes on working when either is taken back.
  */
-import type { FileHandle, FileSystem } from '@tdnode/common';
+import { CorruptionError, type FileHandle, type FileSystem } from '@tdnode/common';
 import { SegmentReader } from '../segment/segment-reader.ts';
 import type { SegmentBytes } from '../segment/segment-types.ts';
 import type { SegmentEntry } from './manifest.ts';
@@ -52,12 +52,21 @@ export class SegmentFile implements SegmentBytes, RestingFile {
     return (this.#reader ??= SegmentReader.over(this));
   }
 
+  /** Throws CorruptionError for a missing file or an unreadable sector. */
   read(into: Uint8Array, position: number): number {
-    return this.#open().read(into, position);
+    try {
+      return this.#open().read(into, position);
+    } catch (error) {
+      throw asCorruption(error, this.path, position);
+    }
   }
 
   size(): number {
-    return this.#open().size();
+    try {
+      return this.#open().size();
+    } catch (error) {
+      throw asCorruption(error, this.path, 0);
+    }
   }
 
   #open(): FileHandle {
@@ -75,10 +84,16 @@ export class SegmentFile implements SegmentBytes, RestingFile {
     this.#reader?.release();
   }
 
-  /** Gives the index back when nobody has asked for it since the last call. */
+  /** Gives the index back when nobody has asked for it since the last call. Otherwise blocks are verified again when read. */
   forgetIfIdle(): void {
     if (!this.#isIndexUsed) this.#reader = undefined;
+    this.forgetChecks();
     this.#isIndexUsed = false;
+  }
+
+  /** Makes the next read of each block verify its checksum again. */
+  forgetChecks(): void {
+    this.#reader?.forgetChecks();
   }
 
   retain(): void {
@@ -99,4 +114,10 @@ export class SegmentFile implements SegmentBytes, RestingFile {
     this.#reader = undefined;
     this.#dispose?.(this.path);
   }
+}
+
+function asCorruption(error: unknown, path: string, position: number): unknown {
+  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  if (code === 'ENOENT') return new CorruptionError(path, 0, 'segment file is missing');
+  return code === 'EIO' ? new CorruptionError(path, position, 'read failed with EIO') : error;
 }

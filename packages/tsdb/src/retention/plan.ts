@@ -3,13 +3,15 @@ import type { SegmentEntry } from '../manifest/manifest.ts';
 
 /**
  * The partitions, ascending, that end before `oldest`, the first time that is kept. `partitionEnd` gives a partition's
- * last time; segments are sorted by partition.
+ * last time.
  */
 export function planRetention(
-  segments: readonly SegmentEntry[],
+  segments: readonly Pick<SegmentEntry, 'partition'>[],
   partitionEnd: (partition: number) => number,
   oldest: number,
 ): number[] {
   const partitions = new Set(segments.map(({ partition }) => partition));
-  return [...partitions].filter((partition) => partitionEnd(partition) < oldest);
+  return [...partitions]
+    .filter((partition) => partitionEnd(partition) < oldest)
+    .toSorted((a, b) => a - b);
 }

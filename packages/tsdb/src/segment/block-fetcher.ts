@@ -105,6 +105,11 @@ export class BlockFetcher {
     return { source: this.#part, at: 0, end: size };
   }
 
+  /** Makes the next fetch of each block verify its checksum again. */
+  forgetChecks(): void {
+    this.#checked.fill(0);
+  }
+
   /** Gives the memory back; the next fetch takes it anew. */
   release(): void {
     this.#part = new AlignedBytes(0);
@@ -119,7 +124,7 @@ export class BlockFetcher {
     const end = isBounded ? this.#scanTo : this.#index.info.blocks;
     if (isBounded && this.#bytes(least, end) <= FIRST_RUN) {
       this.#runBytes = 0;
-      this.#read(least, end);
+      this.#readRun(block, least, end);
       return;
     }
     const wasEmpty = this.#to === this.#from;
@@ -131,7 +136,17 @@ export class BlockFetcher {
     let to = block + 1;
     if (goesUp) while (to < end && this.#span(from, to + 1)) to++;
     if (goesDown) while (from > least && this.#span(from - 1, to)) from--;
-    this.#read(from, to);
+    this.#readRun(block, from, to);
+  }
+
+  /** Reads a run, or only `block` if the run includes an unreadable sector or the end of a truncated file. */
+  #readRun(block: number, from: number, to: number): void {
+    try {
+      this.#read(from, to);
+    } catch (error) {
+      if (!(error instanceof CorruptionError) || to - from === 1) throw error;
+      this.#read(block, block + 1);
+    }
   }
 
   /** Whether blocks `[from, to)` fit a run. */

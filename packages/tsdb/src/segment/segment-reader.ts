@@ -252,6 +252,17 @@ export class SegmentReader {
     for (let block = 0; block < this.blockCount; block++) this.#fetcher.fetch(block);
   }
 
+  /** Reads and checks one block; returns its size in bytes. */
+  verifyBlock(block: number): number {
+    this.#fetcher.fetch(block);
+    return this.#index.size[block]!;
+  }
+
+  /** Makes the next read of each block verify its checksum again. */
+  forgetChecks(): void {
+    this.#fetcher.forgetChecks();
+  }
+
   /** Gives back the memory of the last run of blocks (up to 1 MiB), when a scan is over. Reading may go on. */
   release(): void {
     this.#inflated = undefined;

@@ -20,7 +20,14 @@ import {
 const RETRY_MS = 1000;
 
 /** What background work does. */
-export type JobKind = 'commit' | 'compaction' | 'retention' | 'checksum';
+export type JobKind =
+  | 'commit'
+  | 'compaction'
+  | 'retention'
+  | 'checksum'
+  | 'salvage'
+  | 'patch'
+  | 'manifest';
 
 /** One piece of background work. */
 export interface Job {
@@ -122,6 +129,13 @@ export class Background {
     for (const running of [this.#commit, this.#other])
       if (running !== undefined) this.#abandon(running);
     return true;
+  }
+
+  /** Runs a short job to its end now. Throws what the disk throws. */
+  runNow(job: Job): void {
+    if (this.#installer.isPending) this.#finishInstall();
+    const running = this.#start(job)!;
+    while (!this.#advance(running));
   }
 
   /** Gives up a compaction that is under way: what it was to leave out may come back. */

@@ -1,6 +1,7 @@
 /** Which background job comes next: retention, which makes room and writes nothing, before commit before compaction. */
 import type { DbOptions } from '@tdnode/common';
 import { planCompaction } from '../compact/plan.ts';
+import type { StoreHealer } from '../heal/store-healer.ts';
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import type { Job } from './background.ts';
 import {
@@ -18,6 +19,7 @@ const SMALL_BLOCK_SHARE = 1 / 8;
 /** What a plan is made from. Getters: the store as it is then. */
 export interface PlannerHost {
   readonly context: JobContext;
+  readonly healer: StoreHealer;
   readonly options: DbOptions;
   /** Files, by number, whose partition was removed for good. */
   readonly removable: readonly number[];
@@ -30,7 +32,7 @@ export interface PlannerHost {
 /** See the head of this file. */
 export class JobPlanner {
   readonly #host: PlannerHost;
-  /** Partitions with a corrupt file: not compacted until the store is opened again. */
+  /** Partitions with a corrupt file: not compacted until it is salvaged or the store is opened again. */
   readonly #uncompactable = new Set<number>();
   /** Files whose checksum was made, or could not be. */
   readonly #summed = new Set<number>();
@@ -39,6 +41,11 @@ export class JobPlanner {
 
   constructor(host: PlannerHost) {
     this.#host = host;
+  }
+
+  /** A corrupt segment was salvaged: its partition can be compacted again. */
+  salvaged(): void {
+    this.#uncompactable.clear();
   }
 
   /** Other files than before: compaction may have something to do again. */
@@ -50,7 +57,8 @@ export class JobPlanner {
     const { committable, removable, context } = this.#host;
     if (removable.length > 0) return retentionJob(context, removable);
     if (committable !== undefined) return commitJob(context, committable);
-    return onlyCommit ? undefined : (this.#nextCompaction() ?? this.#nextChecksum());
+    if (onlyCommit) return undefined;
+    return this.#host.healer.nextJob() ?? this.#nextCompaction() ?? this.#nextChecksum();
   }
 
   /** Of a file that an older program wrote; each is tried once. */
@@ -61,7 +69,7 @@ export class JobPlanner {
     const file = context.files.named.find((one) => one.entry.seq === entry?.seq);
     if (file === undefined) return undefined;
     this.#summed.add(file.entry.seq);
-    return checksumJob(context, file);
+    return checksumJob(context, file, (error) => this.#host.healer.note(error));
   }
 
   #nextCompaction(): Job | undefined {
@@ -70,18 +78,22 @@ export class JobPlanner {
     if (!this.#mayCompact || hasUndoableDrop) return undefined;
     const { files, blockRows } = context;
     const rules = { smallBlockRows: Math.max(options.minRows, blockRows * SMALL_BLOCK_SHARE) };
+    const withHoles = (files.manifest.holes ?? []).map(({ partition }) => partition);
     const plan =
       this.#planCleaning() ??
       planCompaction(
         files.files.map(({ entry }) => entry),
         rules,
-        this.#uncompactable,
+        new Set([...this.#uncompactable, ...withHoles]),
       );
     this.#mayCompact = plan !== undefined;
     if (plan === undefined) return undefined;
     const seqs = new Set(plan.map(({ seq }) => seq));
     const sources = files.files.filter((file) => seqs.has(file.entry.seq));
-    return compactionJob(context, sources, (partition) => void this.#uncompactable.add(partition));
+    return compactionJob(context, sources, (error) => {
+      this.#uncompactable.add(plan[0]!.partition);
+      this.#host.healer.note(error);
+    });
   }
 
   /** A file that has deleted rows. */

@@ -1,12 +1,12 @@
 /** The kinds of background jobs, made from the state of the store at their start. */
-import type { Column } from '@tdnode/common';
+import type { Column, CorruptionError } from '@tdnode/common';
 import { planCommit } from '../commit/plan.ts';
 import { runCommit } from '../commit/run.ts';
-import { runCompaction } from '../compact/run.ts';
+import { runCompaction, type CompactionInput } from '../compact/run.ts';
 import type { Repeats } from '../cursor/repeats.ts';
 import type { BlockScratch, ScratchPool } from '../cursor/scratch.ts';
 import type { FileSet } from '../manifest/file-set.ts';
-import type { SegmentEntry, Tombstone } from '../manifest/manifest.ts';
+import type { Hole, SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
 import type { TimeState } from '../retention/believed-time.ts';
 import { runChecksum } from '../manifest/pinned-segments.ts';
 import type { SegmentFile } from '../manifest/segment-file.ts';
@@ -41,6 +41,17 @@ export interface JobContext {
   readonly takeSeqs: (count: number) => number;
   /** The next number that would be given out. */
   readonly nextSeq: number;
+  /** No rows were deleted after this version. */
+  readonly deleteVersion: number;
+  /** The holes that are left once all deletes up to a version are flushed. */
+  readonly holesAt: (version: number) => readonly Hole[];
+}
+
+/** What a salvage does differently from a compaction. */
+export interface RewriteRules {
+  readonly columnsOf: CompactionInput['columnsOf'];
+  /** The part of a table's visible times that is kept. */
+  readonly narrow: (ranges: readonly TimeRange[], tid: number) => readonly TimeRange[];
 }
 
 /** Writes a frozen memory table to files. */
@@ -57,6 +68,8 @@ export function commitJob(context: JobContext, { table, upTo }: FrozenTable): Jo
       droppedTids: context.dropped.upTo(upTo),
       tombstones: context.tombstones.upTo(upTo, context.files.manifest.segments),
       time: context.time,
+      deleteVersion: Math.min(upTo, context.deleteVersion),
+      holes: context.holesAt(upTo),
       nextSeq: context.nextSeq,
       removed: [],
       added,
@@ -67,11 +80,15 @@ export function commitJob(context: JobContext, { table, upTo }: FrozenTable): Jo
   };
 }
 
-/** Merges neighbouring files of one partition. `onCorruption`: the partition is to be left alone from now on. */
+/** Merges neighbouring files of one partition. */
 export function compactionJob(
   context: JobContext,
   sources: readonly SegmentFile[],
-  onCorruption: (partition: number) => void,
+  onCorruption: (error: CorruptionError) => void,
+  { columnsOf, narrow }: RewriteRules = {
+    columnsOf: (tid) => (context.dropped.has(tid) ? undefined : context.columnsOf(tid)),
+    narrow: (ranges) => ranges,
+  },
 ): Job {
   const { repeats, blockRows, scratches } = context;
   const removed = sources.map((file) => file.entry.seq);
@@ -82,12 +99,12 @@ export function compactionJob(
   const input = {
     files: sources,
     seq,
-    columnsOf: (tid: number) => (context.dropped.has(tid) ? undefined : context.columnsOf(tid)),
+    columnsOf,
     repeats,
     blockRows,
     scratches,
     visible: (file: SegmentFile, tid: number) =>
-      context.tombstones.visible(file.entry, tid, ALL_TIMES, committedVersion),
+      narrow(context.tombstones.visible(file.entry, tid, ALL_TIMES, committedVersion), tid),
   };
   return {
     kind: 'compaction',
@@ -102,12 +119,16 @@ export function compactionJob(
         added,
       };
     },
-    onCorruption: () => onCorruption(sources[0]!.entry.partition),
+    onCorruption,
   };
 }
 
 /** Notes the checksum of a file whose maker did not: copies for other replicas need it, and should not wait for it. */
-export function checksumJob(context: JobContext, file: SegmentFile): Job {
+export function checksumJob(
+  context: JobContext,
+  file: SegmentFile,
+  onCorruption: (error: CorruptionError) => void,
+): Job {
   const { entry } = file;
   let crc = 0;
   return {
@@ -120,9 +141,7 @@ export function checksumJob(context: JobContext, file: SegmentFile): Job {
       removed: [entry.seq],
       added: [{ ...entry, info: { ...entry.info, crc } }],
     }),
-    onCorruption: (error) => {
-      throw error;
-    },
+    onCorruption,
   };
 }
 

@@ -20,9 +20,15 @@ import type { Lane } from '../cursor/piece.ts';
 import { repeatsOf, type Repeats } from '../cursor/repeats.ts';
 import type { BlockCursor, CursorSpec, LastRow } from '../cursor/scan.ts';
 import { BlockScratch, ScratchPool } from '../cursor/scratch.ts';
+import { StoreHealer } from '../heal/store-healer.ts';
 import { FileSet, type FilePlace } from '../manifest/file-set.ts';
 import { ManifestInstaller } from '../manifest/installer.ts';
-import { type Manifest, type SegmentEntry, type TimeRange } from '../manifest/manifest.ts';
+import {
+  EMPTY_MANIFEST,
+  type Manifest,
+  type SegmentEntry,
+  type TimeRange,
+} from '../manifest/manifest.ts';
 import { OpenFiles } from '../manifest/open-files.ts';
 import {
   knownSegments,
@@ -52,6 +58,8 @@ const MEMORY_SHARE = 1 / 3;
 /** … or when its oldest row waited this long: bounds what a restart replays after quiet hours. */
 const COMMIT_INTERVAL_MS = 10 * 60_000;
 
+const ALL_TIMES: TimeRange = { from: -Infinity, to: Infinity };
+
 /** The rows of a store at one moment. It pins segment files and memtables until it is closed. */
 export interface StoreView {
   /** As `Store.cursor`, for a table that existed at that moment. */
@@ -68,6 +76,7 @@ interface CursorSources {
 
 /** See the head of this file. */
 export class Store {
+  readonly healer: StoreHealer;
   readonly #options: StoreOptions;
   readonly #place: FilePlace;
   readonly #span: PartitionSpan;
@@ -88,6 +97,8 @@ export class Store {
   #commitNeeds = 0;
   /** The last drop. */
   #dropVersion = 0;
+  /** No rows were deleted after this version. */
+  #deleteVersion: number;
   #db: DbOptions;
   #files: FileSet;
   /** The next number for a segment file; numbers of abandoned jobs are lost. */
@@ -109,9 +120,18 @@ export class Store {
     this.#trash = removedFiles(options);
     this.#active = new MemTable(this.#span);
     this.#version = manifest.committedVersion;
+    this.#deleteVersion = manifest.deleteVersion ?? manifest.committedVersion;
     this.#nextSeq = manifest.nextSeq;
     this.#dropped = new DroppedTables(manifest.droppedTids);
     this.#tombstones = new Tombstones(manifest.tombstones);
+    this.healer = new StoreHealer({
+      fs: options.fs,
+      dir: options.dir,
+      logger: options.logger,
+      context: this.#jobContext(),
+      runNow: (job) => this.#background.runNow(job),
+      release: (files) => this.#letGo(files),
+    });
     this.#planner = new JobPlanner(this.#plannerHost());
     this.#background = new Background(
       {
@@ -138,6 +158,11 @@ export class Store {
       fs.syncFolder(dir.slice(0, dir.lastIndexOf('/')) || '/');
     }
     return new Store(options, openManifest(options));
+  }
+
+  /** An empty store in the existing folder `dir` that claims `committedVersion`, to stand in for one that cannot be opened. */
+  static placeholder(options: StoreOptions, committedVersion: number): Store {
+    return new Store(options, { ...EMPTY_MANIFEST, committedVersion });
   }
 
   /** All writes up to this version are in files. */
@@ -189,6 +214,7 @@ export class Store {
     if (this.#isUndoable) this.#background.abandonRewriting(); // it has no columns for them
     for (const tid of tids) {
       this.#dropped.add(tid, version);
+      this.#removeFromHoles(version, tid, ALL_TIMES);
       this.#active.drop(tid);
       this.#frozen?.table.drop(tid);
     }
@@ -201,16 +227,24 @@ export class Store {
   deleteRows(version: number, tids: Iterable<number>, { from, to }: TimeRange): void {
     if (version <= this.committedVersion) return;
     this.#noteRemoval(version);
+    this.#deleteVersion = version;
     for (const tid of tids) {
       if (this.mayHave(tid, { from, to }))
         this.#tombstones.add({ tid, from, to, beforeSeq: this.#nextSeq }, version);
+      this.#removeFromHoles(version, tid, { from, to });
       this.#active.deleteRange(tid, from, to);
       this.#frozen?.table.deleteRange(tid, from, to);
     }
   }
 
+  #removeFromHoles(version: number, tid: number, { from, to }: TimeRange): void {
+    if (this.healer.holes.length > 0)
+      this.healer.rowsRemoved(version, { tidFirst: tid, tidLast: tid, from, to });
+  }
+
   /** Whether a table may have rows in a stretch of time. */
   mayHave(tid: number, range: TimeRange): boolean {
+    if (this.healer.lacks(tid, range)) return true;
     return [...this.#tables(), this.#files].some((part) => part.mayHave(tid, range));
   }
 
@@ -226,7 +260,11 @@ export class Store {
   partitionsBefore(oldest: number): number[] {
     const times = timeArithmetic(this.#db.precision);
     const entries = this.#files.files.map(({ entry }) => entry);
-    return planRetention(entries, (p) => this.#span.last(p), times.fromMs(oldest));
+    return planRetention(
+      [...entries, ...this.healer.holes],
+      (p) => this.#span.last(p),
+      times.fromMs(oldest),
+    );
   }
 
   /**
@@ -241,6 +279,7 @@ export class Store {
     this.#expired.add(version, partitions, this.#nextSeq);
     for (const partition of partitions) {
       const [from, to] = [this.#span.from(partition), this.#span.last(partition)];
+      this.healer.rowsRemoved(version, { tidFirst: 0, tidLast: Infinity, from, to });
       for (const table of this.#tables()) table.deletePartition(partition, from, to);
     }
     this.#show(this.#files.manifest);
@@ -300,6 +339,7 @@ export class Store {
 
   /** Rows of one table in time order. Throws CorruptionError when a file is not what was written. */
   cursor(tid: number, spec: CursorSpec): BlockCursor {
+    this.healer.demandComplete(tid, spec);
     const sources = { files: this.#files, tombstones: this.#tombstones, tables: this.#tables() };
     return this.#merge(
       sources,
@@ -314,9 +354,13 @@ export class Store {
     const files = this.#files;
     const tables = this.#tables().map((table) => table.view());
     const sources = { files, tombstones: this.#tombstones.copy(), tables };
+    const { holes } = this.healer;
     files.retain();
     return {
-      cursor: (tid, spec) => this.#merge(sources, fileLanes(sources, tid, spec), tid, spec),
+      cursor: (tid, spec) => {
+        this.healer.demandComplete(tid, spec, holes);
+        return this.#merge(sources, fileLanes(sources, tid, spec), tid, spec);
+      },
       close: () => this.#letGo(files),
     };
   }
@@ -352,7 +396,7 @@ export class Store {
   /** The newest row of a table; null when it has none, undefined when deletes or rows to be merged make it a matter of reading. */
   lastRow(tid: number, colIds: readonly number[]): LastRow | null | undefined {
     if (this.#dropped.has(tid)) return null;
-    if (this.#tombstones.has(tid)) return undefined;
+    if (this.#tombstones.has(tid) || this.healer.lacks(tid, ALL_TIMES)) return undefined;
     const sources = {
       files: this.#files,
       tables: this.#tables(),
@@ -365,7 +409,8 @@ export class Store {
 
   /** Rows of a table in a stretch of time; undefined where they have to be read for that. */
   countRows(tid: number, range: TimeRange): number | undefined {
-    const isChanged = this.#dropped.has(tid) || this.#tombstones.has(tid);
+    const isChanged =
+      this.#dropped.has(tid) || this.#tombstones.has(tid) || this.healer.lacks(tid, range);
     return isChanged ? undefined : countRows(this.#files, this.#tables(), tid, range);
   }
 
@@ -438,7 +483,11 @@ export class Store {
       get nextSeq() {
         return store.#nextSeq;
       },
+      get deleteVersion() {
+        return store.#deleteVersion;
+      },
       takeSeqs: (count) => (this.#nextSeq += count) - count,
+      holesAt: (version) => this.healer.holesAt(version),
     };
   }
 
@@ -447,6 +496,7 @@ export class Store {
     const store = this;
     return {
       context: this.#jobContext(),
+      healer: this.healer,
       get options() {
         return store.#db;
       },
@@ -485,7 +535,11 @@ export class Store {
     for (const file of this.#files.named) {
       if (kept.has(file.entry.seq)) continue;
       const isExpired = kind === 'retention';
-      file.markObsolete((path) => (isExpired ? this.#trash.put(path) : fs.unlink(path)));
+      file.markObsolete((path) => {
+        if (isExpired) this.#trash.put(path);
+        else if (kind === 'salvage') this.healer.retire(path);
+        else fs.unlink(path);
+      });
       if (isExpired) logger.info('TDB', `${file.path} is older than keep: moved to removed/`);
     }
     this.#expired.forget(manifest.committedVersion);
@@ -493,10 +547,12 @@ export class Store {
     this.#dropped.keepNamed(manifest.droppedTids, manifest.committedVersion);
     this.#tombstones.keepNamed(manifest.tombstones, manifest.committedVersion);
     this.#planner.filesChanged();
+    if (kind === 'salvage') this.#planner.salvaged();
     if (kind === 'commit') {
       this.#frozen = undefined;
       this.#commitNeeds = 0;
     }
+    this.healer.manifestReplaced();
     logger.debug(
       'TDB',
       () =>

@@ -32,7 +32,7 @@ const DROPPED_LOOK_MS = 60_000;
 const port = parentPort;
 assert(port !== null, 'engine-thread is the entry of a worker thread');
 const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
-const { dnodeId, hasArbitrator, electionTimeoutMs, memory } = workerData as ThreadData;
+const { dnodeId, hasArbitrator, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new SharedPool(memory);
 const heard = new Uint8Array((workerData as ThreadData).heard);
 
@@ -75,6 +75,7 @@ const engine = new Engine({
   runFragment: (fragment, scan) => runFragment(fragment, scan, pool),
   index,
   count,
+  scrubRate,
   hasArbitrator,
   electionTimeoutMs,
   ...(dnodeId === undefined ? {} : { dnodeId }),

@@ -21,6 +21,7 @@ import {
 import { optionsHash, type MemberChange, type VnodeConfig } from '@tdnode/rpc';
 import type { Scan } from '@tdnode/query';
 import { OpenFiles } from '@tdnode/tsdb';
+import { shareScrubBytes } from '../heal/scrub.ts';
 import { Vnode } from '../vnode.ts';
 import { readVnode } from '../vnode-read.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
@@ -73,6 +74,8 @@ export interface EngineServices {
   readonly confirmations?: () => number;
   /** Bytes of one log segment; left out: the log's own default. */
   readonly segmentBytes?: number;
+  /** Bytes per second that the scrub of these vnodes may read; omitted or 0: no scrub. */
+  readonly scrubRate?: number;
   /** Of elections; left out: the system's. */
   readonly random?: Random;
 }
@@ -90,6 +93,7 @@ export class Engine {
   #isClosed = false;
   #cancelTimer: (() => void) | undefined;
   #timerDue = Infinity;
+  #scrubGrantedAt = -Infinity;
 
   constructor(services: EngineServices) {
     this.#services = services;
@@ -378,8 +382,9 @@ export class Engine {
   #master(vgId: VgId): Vnode {
     const vnode = this.#slots.get(vgId);
     this.#replication.wake(vnode);
-    if (vnode.readiness(undefined) === 'ready') return vnode;
-    throw vnode.redirect();
+    if (vnode.readiness(undefined) !== 'ready') throw vnode.redirect();
+    if (vnode.unopened !== undefined) throw vnode.unopened;
+    return vnode;
   }
 
   #create(config: VnodeConfig, life: number): void {
@@ -474,6 +479,16 @@ export class Engine {
     this.#cancelTimer = scheduler.later(Math.max(0, due - clock.monotonic()), () => this.#tick());
   }
 
+  #grantScrub(): void {
+    const { clock, scrubRate = 0 } = this.#services;
+    if (scrubRate === 0) return;
+    const now = clock.monotonic();
+    const seconds = Math.min(now - this.#scrubGrantedAt, TICK_MS) / 1000;
+    this.#scrubGrantedAt = now;
+    const scrubs = Array.from(this.#slots.vnodes(), ({ healer }) => healer.scrub);
+    shareScrubBytes(scrubs, scrubRate * seconds);
+  }
+
   #tick(): void {
     this.#cancelTimer = undefined;
     if (this.#replication.isIdentified && this.#slots.retry()) this.#replication.flush();
@@ -481,6 +496,7 @@ export class Engine {
       this.#tickOne(vnode);
       vnode.hasWork = true;
     }
+    this.#grantScrub();
     this.#replication.arm();
     this.#arm();
     this.#schedule();

@@ -15,6 +15,8 @@ export interface EngineThreadsOptions {
   readonly keepDropped: boolean;
   /** Free space below which nothing that was removed is kept (`minimalDataDirGB`). */
   readonly reserveBytes?: number;
+  /** Bytes per second that the scrub may read, over all engines; omitted or 0: no scrub. */
+  readonly scrubRate?: number;
   /**
    * Its first byte is 1 while the cluster hears this dnode: it hears nobody whose clock is off by minutes. Its second
    * counts confirmations (`VnodeServices.confirmations`). Left out: there is no cluster.
@@ -38,6 +40,8 @@ export interface ThreadData {
   readonly dataDir: string;
   readonly keepDropped: boolean;
   readonly reserveBytes: number;
+  /** This engine's share. */
+  readonly scrubRate: number;
   readonly heard: SharedArrayBuffer;
   readonly index: number;
   readonly count: number;
@@ -59,6 +63,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         dataDir,
         keepDropped,
         reserveBytes,
+        scrubRate: (options.scrubRate ?? 0) / count,
         heard,
         index,
         count,

@@ -21,6 +21,7 @@ import { firstInFolder } from '../meta/meta-store.ts';
 import type { Meta } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
 import { lostLog, lostManifest } from './lost-files.ts';
+import { replayLog } from './replay-log.ts';
 
 /** All rows of the vnode in `folder`; `onFile` is told of every file of the store before it is read. */
 export function checkVnode(
@@ -53,7 +54,12 @@ export function checkVnode(
     meta.loader.meta,
     config instanceof CorruptionError ? 'ms' : config.options.precision,
   );
+  const hasTables = !findings.some(({ part, state }) => part === 'meta' && state === 'damaged');
   for (const file of store.files) findings.push(...storeFindings(file, names));
+  if (hasTables && logFirst !== undefined) {
+    const unapplied = replayLog(fs, `${folder}/wal`, meta.loader, committed);
+    if (unapplied !== undefined) findings.push(unapplied);
+  }
   return findings;
 }
 
@@ -114,7 +120,8 @@ export class Rows {
       tidFirst === tidLast
         ? `table ${this.#name(tidFirst)}`
         : `tables ${this.#name(tidFirst)} to ${this.#name(tidLast)}`;
-    return `${tables}, ${rows} rows from ${this.#time(tsFirst)} to ${this.#time(tsLast)}`;
+    const count = rows === undefined ? '' : `${rows} `;
+    return `${tables}, ${count}rows from ${this.#time(tsFirst)} to ${this.#time(tsLast)}`;
   }
 
   #name(tid: number): string {

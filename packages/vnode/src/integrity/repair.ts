@@ -14,18 +14,20 @@ import {
   type RepairReport,
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/rpc';
-import { membersIn } from '@tdnode/sync';
+import { holders, inspectReplica, replicas } from '@tdnode/sync';
 import { repairStore, storeSummary, type KnownDelete } from '@tdnode/tsdb';
 import { beginLog, firstLogVersion, repairLog, versionsText, visitSound } from '@tdnode/wal';
 import { CONFIG, readConfig, writeConfigFile } from '../engine/vnode-folder.ts';
 import { tidsOfDelete } from '../delete-rows.ts';
+import { REBUILT_MARK, removeRebuiltMark } from '../heal/open-files.ts';
 import type { MetaLoader } from '../meta/meta-loader.ts';
 import { MetaStore, firstInFolder } from '../meta/meta-store.ts';
 import { RecordType } from '../record-type.ts';
 import { unreachable } from '../replication/open-replica.ts';
 import { VNODE_FOLDERS, Vnode } from '../vnode.ts';
-import { Rows, readMeta, storeLossText } from './check.ts';
+import { Rows, checkVnode, readMeta, storeLossText } from './check.ts';
 import { lostLog } from './lost-files.ts';
+import { replayLog } from './replay-log.ts';
 
 /** What a repair has to work with. */
 export interface VnodeToRepair {
@@ -45,7 +47,7 @@ class Report implements RepairReport {
 }
 
 /** The members of a vnode that never had others; any id does. */
-const ALONE = { voters: [1], learners: [] };
+const ALONE = { voters: [1], learners: [], arbitrator: false };
 
 const quiet = { clock: systemClock, logger: silentLogger };
 
@@ -57,16 +59,22 @@ export function repairVnode(vnode: VnodeToRepair): RepairReport {
   const config = repairConfig(vnode, report);
   if (config === undefined) return report;
   try {
-    mendStore(vnode, config, report);
+    const members = inspectReplica(fs, folder)?.config ?? ALONE;
+    const hasPeers = holders(members).length > 1;
+    if (hasPeers) markIfRebuilt(vnode, report);
+    else removeRebuiltMark(fs, folder);
+    mendStore(vnode, { config, hasPeers }, report);
     const { committedVersion, tidEnd } = storeSummary(fs, `${folder}/tsdb`);
     mendMeta(vnode, { committedVersion, tidEnd }, report);
     if (report.failed.length > 0) return report;
     mendLog(vnode, committedVersion, report);
-    const { voters, learners } = membersIn(fs, folder) ?? ALONE;
-    // One of several is opened by its dnode: what it has lost it gets from the others.
-    if (voters.length + learners.length > 1) return report;
+    const { loader } = readMeta(fs, folder);
+    const unapplied = replayLog(fs, `${folder}/wal`, loader, committedVersion);
+    if (unapplied !== undefined) report.failed.push(`${unapplied.file}: ${unapplied.what}`);
+    // A replica with peers is opened only by its dnode.
+    if (unapplied !== undefined || replicas(members).length > 1) return report;
     Vnode.open(
-      { fs, ...quiet, replication: unreachable(dnodeOf(voters[0]!)) },
+      { fs, ...quiet, replication: unreachable(dnodeOf(members.voters[0]!)) },
       folder,
       config,
     ).close();
@@ -93,16 +101,34 @@ function repairConfig(
   return configOfMnode;
 }
 
-function mendStore({ fs, folder }: VnodeToRepair, config: VnodeConfig, report: Report): void {
+/** Metadata or a manifest that is rebuilt may differ from the other replicas': marks the vnode, so that it asks for their files. */
+function markIfRebuilt({ fs, folder, vgId }: VnodeToRepair, report: Report): void {
+  const isRebuilt = checkVnode(fs, folder, vgId).some(
+    ({ part, state }) => (part === 'meta' || part === 'manifest') && state === 'damaged',
+  );
+  if (!isRebuilt) return;
+  fs.open(`${folder}/${REBUILT_MARK}`, 'create').close();
+  fs.syncFolder(folder);
+  report.done.push(`${folder}: serves the rebuilt files only if no other replica has usable ones`);
+}
+
+function mendStore(
+  { fs, folder }: VnodeToRepair,
+  { config, hasPeers }: { readonly config: VnodeConfig; readonly hasPeers: boolean },
+  report: Report,
+): void {
   const mended = repairStore(fs, `${folder}/tsdb`, {
     logFirstVersion: firstLogVersion(fs, `${folder}/wal`),
     deletes: () => deletesIn(readMeta(fs, folder).loader),
+    hasPeers,
   });
   if (mended === undefined) return;
   const names = new Rows(readMeta(fs, folder).loader.meta, config.options.precision);
   report.aside.push(...mended.aside);
   for (const damage of mended.lost)
     report.lost.push(`${damage.file}: ${storeLossText(damage, names)} (${damage.what})`);
+  if (hasPeers && mended.lost.length > 0)
+    report.done.push(`${folder}: the lost rows are fetched from other replicas after the start`);
   if (mended.isManifestNew)
     report.done.push(`${folder}/tsdb/manifest rebuilt from the segment files`);
   else report.done.push(`${folder}/tsdb: readable data copied to new segment files`);

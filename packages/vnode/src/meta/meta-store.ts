@@ -12,7 +12,7 @@ import {
   type Logger,
 } from '@tdnode/common';
 import { decodeChanges, writeSchema } from '@tdnode/rpc';
-import { Log, UNFINISHED, type LogOptions, type NewRecord } from '@tdnode/wal';
+import { Log, UNFINISHED, checkLog, type LogOptions, type NewRecord } from '@tdnode/wal';
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
 import type { Meta } from './meta.ts';
 
@@ -185,6 +185,28 @@ export class MetaStore {
     this.#pending = [];
     this.#pendingBytes = 0;
     this.#version = version;
+  }
+
+  /** Bytes on disk. */
+  get sizeBytes(): number {
+    return this.#log.sizeBytes;
+  }
+
+  /** Reads the folder again; returns what is wrong with the saved records, if anything. */
+  verify(): CorruptionError | undefined {
+    const { files, damage } = checkLog(this.#fs, this.#folder, this.#log.firstVersion - 1);
+    // Only what a failed write left behind the saved records is harmless.
+    if (damage !== undefined && (damage.offset === 0 || damage.firstVersion <= this.#sound))
+      return new CorruptionError(damage.file, damage.offset, damage.what);
+    const isComplete = (files.at(-1)?.lastVersion ?? 0) >= this.#sound;
+    return isComplete ? undefined : new CorruptionError(this.#folder, 0, 'records are missing');
+  }
+
+  /** Replaces the folder by a checkpoint of memory. False: unsaved changes prevent it. Throws what the disk throws. */
+  rewrite(): boolean {
+    if (this.#pending.length > 0) return false;
+    this.#writeCheckpoint(this.#version);
+    return true;
   }
 
   close(): void {

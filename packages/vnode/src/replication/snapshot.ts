@@ -53,7 +53,7 @@ export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): Sna
         read: (into: Uint8Array, position: number) => file.read(into, position),
       })),
       // Last: before the first commit there is none.
-      ...(fs.exists(`${folder}/tsdb/manifest`) ? [hold('tsdb/manifest')] : []),
+      ...(version > 0 ? [inMemory('tsdb/manifest', segments.manifest)] : []),
     ];
     const read = (file: number, offset: number, length: number): Uint8Array => {
       const pinned = files[file]!;
@@ -65,6 +65,15 @@ export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): Sna
     release();
     throw error;
   }
+}
+
+function inMemory(name: string, bytes: Uint8Array): Pinned {
+  const read = (into: Uint8Array, position: number): number => {
+    const part = bytes.subarray(position, position + into.length);
+    into.set(part);
+    return part.length;
+  };
+  return { name, size: bytes.length, crc: crc32(bytes), read };
 }
 
 function checksum(handle: FileHandle, size: number): number {

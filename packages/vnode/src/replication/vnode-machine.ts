@@ -3,18 +3,27 @@
  * files for others and from others.
  */
 import type { FileSystem, TaosError } from '@tdnode/common';
-import type { KeptFile, Role, SnapshotSource, StagedFile, StateMachine } from '@tdnode/sync';
+import type {
+  KeptFile,
+  RefillMachine,
+  Role,
+  SnapshotSource,
+  StagedFile,
+  StateMachine,
+} from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
 import { installFiles, stagingFolder } from './install.ts';
 import type { Store } from '@tdnode/tsdb';
-import { openSnapshot } from './snapshot.ts';
+import { removeRebuiltMark } from '../heal/open-files.ts';
+import type { VnodeHealer } from '../heal/vnode-healer.ts';
 import type { WaitingWrites } from './waiting-writes.ts';
 
 /** The vnode, as far as its machine works on it. */
 export interface MachineHost {
   /** Version of the last write that was applied to memory. */
   appliedVersion: number;
-  readonly store: Pick<Store, 'committedVersion' | 'pinSegments' | 'knownSegments'>;
+  readonly store: Pick<Store, 'committedVersion' | 'knownSegments'>;
+  readonly healer: RefillMachine & Pick<VnodeHealer, 'openSnapshot' | 'noteCorrupt'>;
   readonly waiting: WaitingWrites;
   replay(record: LogRecord): void;
   /** The log has records that are to be synced within the database's `fsync` time. */
@@ -76,13 +85,16 @@ export class VnodeMachine implements StateMachine {
     return stagingFolder(this.#folder);
   }
 
-  openSnapshot(): SnapshotSource {
-    return openSnapshot({
-      fs: this.#fs,
-      folder: this.#folder,
-      version: this.filesVersion,
-      segments: this.#host.store.pinSegments(),
-    });
+  get refill(): RefillMachine {
+    return this.#host.healer;
+  }
+
+  openSnapshot(): SnapshotSource | undefined {
+    return this.#host.healer.openSnapshot();
+  }
+
+  noteCorrupt(name: string): void {
+    this.#host.healer.noteCorrupt(name);
   }
 
   keptFiles(): KeptFile[] {
@@ -93,7 +105,10 @@ export class VnodeMachine implements StateMachine {
   }
 
   install(files: readonly StagedFile[], version: number): void {
-    this.#host.reopenFiles(() => installFiles(this.#fs, this.#folder, files));
+    this.#host.reopenFiles(() => {
+      installFiles(this.#fs, this.#folder, files);
+      removeRebuiltMark(this.#fs, this.#folder);
+    });
     this.#host.appliedVersion = version;
   }
 }

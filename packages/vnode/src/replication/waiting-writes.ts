@@ -3,6 +3,7 @@
  *
  * Invariant: versions ascend; a write that waits has neither answer nor error.
  */
+import { CorruptionError, ErrorCode, TaosError } from '@tdnode/common';
 import type { VnodeWrite } from '../vnode-write.ts';
 
 /** See the head of this file. */
@@ -46,7 +47,12 @@ export class WaitingWrites {
   }
 
   /** Nothing that waits will be answered. */
-  reject(error: unknown): void {
+  reject(why: unknown): void {
+    // Routers take a corruption error for a write that was not logged, and send it again.
+    const error =
+      why instanceof CorruptionError
+        ? new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, { detail: why.message })
+        : why;
     const writes = new Set([...this.#unsynced.keys(), ...this.#writes]);
     this.#unsynced.clear();
     this.#writes = [];

@@ -90,6 +90,14 @@ export const serviceParameters = {
     'With less free space than this, a dnode receives no moved vnodes, gets new ones only if no other dnode has space, and keeps neither dropped vnodes (vnodeBak) nor expired partitions. Independently, a disk scores worse in `show scores` from 80% and 90% usage, and a full disk rejects writes until space is freed.',
     'GB',
   ),
+  scrubRate: float(
+    1,
+    0,
+    1000,
+    'server',
+    'How fast a dnode reads its data files in the background to verify their checksums. 0 turns the scrub off; damage is then found only by queries and compaction.',
+    'MiB/s',
+  ),
   mnodeEqualVnodeNum: int32(
     4,
     0,

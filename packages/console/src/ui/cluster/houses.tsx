@@ -175,7 +175,7 @@ function DropButton({ house: { endPoint } }: { readonly house: House }) {
 
 /** Everything that is known of a vnode, in one line. */
 function factsOf({ cluster }: Words, tile: Tile, { arrivals, at }: Live): string {
-  const { key, vgId, db, role, tables, bytes, lag, move, progress } = tile;
+  const { key, vgId, db, role, tables, bytes, lag, move, progress, damage } = tile;
   const leftMs = progressTime(progress, at - (arrivals.get(key) ?? at));
   const place =
     move === 'in'
@@ -189,6 +189,7 @@ function factsOf({ cluster }: Words, tile: Tile, { arrivals, at }: Live): string
     cluster.tableCount(countText(tables)),
     bytesText(bytes),
     ...(lag > 0 ? [cluster.lag(countText(lag))] : []),
+    ...(damage === '' ? [] : [cluster.damaged(damage)]),
   ].join(' · ');
 }
 
@@ -201,12 +202,12 @@ interface TileProps {
 
 function TileView({ tile, live, isChosen, onChoose }: TileProps) {
   const words = useWords();
-  const { key, vgId, colour, role, move, edge, progress } = tile;
+  const { key, vgId, colour, role, move, edge, progress, damage } = tile;
   const facts = factsOf(words, tile, live);
   return (
     <button
       type="button"
-      class={`tile colour-${colour} ${role} ${move === '' ? '' : `move-${move}`}`}
+      class={`tile colour-${colour} ${role} ${move === '' ? '' : `move-${move}`} ${damage === '' ? '' : 'damaged'}`}
       data-vnode={key}
       aria-pressed={isChosen}
       aria-label={facts}

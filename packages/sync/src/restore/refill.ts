@@ -1,0 +1,183 @@
+/**
+ * The damaged end of a refill: asks the other voters in rounds, one at a time, until nothing is missing. Any replica may ask
+ * any other, whatever their roles, because files hold only what is final. docs/protocol/sync.md, "Refills".
+ */
+import type { FileSystem, Random } from '@tdnode/common';
+import type { ReplicaId } from '../core/types.ts';
+import type { RefillMachine } from '../driver/state-machine.ts';
+import type { RestoreFrame, SendFrame } from './frames.ts';
+import { isSafeName } from './staging.ts';
+import { FileTarget } from './target.ts';
+
+/** A request is repeated at this interval. */
+const ASK_TICKS = 5;
+/** A replica that does not answer within so many ticks is skipped in this round. */
+const SILENT_TICKS = 20;
+/** Pause after a round in which some replica did not answer. */
+const RETRY_TICKS = 10;
+/** Pause after a round in which all answered, and after a full disk. */
+const REST_TICKS = 300;
+/** Without progress for so many ticks, a refill counts as stalled. */
+const STALLED_TICKS = 300;
+
+/** What a refill needs from its replica. */
+export interface RefillServices {
+  readonly fs: FileSystem;
+  readonly random: Random;
+  readonly machine: RefillMachine;
+  readonly send: SendFrame;
+  /** The other voters. */
+  readonly peers: () => readonly ReplicaId[];
+  /** Whether a peer cannot catch up until this replica sends it a snapshot. */
+  readonly awaitsSnapshot: (peer: ReplicaId) => boolean;
+  readonly onDiskFull: (from: ReplicaId, error: Error) => void;
+}
+
+interface Attempt {
+  readonly peer: ReplicaId;
+  /** Negative, unlike those of snapshots. */
+  readonly offerId: number;
+  silentTicks: number;
+  ticks: number;
+  target: FileTarget | undefined;
+}
+
+/** Restores what the machine lacks from the other replicas. */
+export class Refill {
+  readonly #services: RefillServices;
+  #request: Uint8Array | undefined;
+  #attempt: Attempt | undefined;
+  /** Who is still to be asked in this round; undefined between rounds. */
+  #round: ReplicaId[] | undefined;
+  #hasEveryoneAnswered = true;
+  #pauseTicks = 0;
+  #idleTicks = 0;
+  #isExhausted = false;
+
+  constructor(services: RefillServices) {
+    this.#services = services;
+  }
+
+  /** Whether something is missing that another replica may still supply soon. */
+  get isPromising(): boolean {
+    const request = this.#services.machine.request();
+    if (request !== this.#request) return request !== undefined;
+    return request !== undefined && !this.#isExhausted && this.#idleTicks < STALLED_TICKS;
+  }
+
+  receive(
+    frame: Extract<RestoreFrame, { kind: 'busy' | 'decline' | 'behind' | 'offer' | 'chunk' }>,
+  ): void {
+    const attempt = this.#attempt;
+    if (attempt?.offerId !== frame.offerId || attempt.peer !== frame.from) return;
+    if (frame.kind === 'behind' && !this.#services.awaitsSnapshot(frame.from)) return;
+    attempt.silentTicks = 0;
+    if (frame.kind === 'decline' || frame.kind === 'behind') {
+      this.#endAttempt(true);
+      return;
+    }
+    this.#idleTicks = 0;
+    if (frame.kind === 'busy') return;
+    this.#onDisk(attempt, () => {
+      if (frame.kind === 'chunk') attempt.target?.chunk(frame);
+      else if (attempt.target === undefined) this.#accept(attempt, frame);
+    });
+  }
+
+  tick(): void {
+    const request = this.#services.machine.request();
+    if (request !== this.#request) this.#restart(request);
+    if (request === undefined) return;
+    this.#idleTicks++;
+    if (this.#attempt === undefined) this.#beginAttempt();
+    const attempt = this.#attempt;
+    if (attempt !== undefined) this.#onDisk(attempt, () => this.#advance(attempt, request));
+  }
+
+  close(): void {
+    this.#attempt?.target?.close();
+    this.#attempt = undefined;
+  }
+
+  #restart(request: Uint8Array | undefined): void {
+    const { fs, machine } = this.#services;
+    this.close();
+    if (request === undefined) fs.removeFolder(machine.stagingFolder);
+    this.#request = request;
+    this.#round = undefined;
+    this.#pauseTicks = 0;
+    this.#idleTicks = 0;
+    this.#isExhausted = false;
+  }
+
+  #beginAttempt(): void {
+    const { machine, peers, random } = this.#services;
+    if (this.#pauseTicks-- > 0) return;
+    if (this.#round === undefined) {
+      this.#round = [...peers()];
+      this.#hasEveryoneAnswered = true;
+    }
+    const peer = this.#round.shift();
+    if (peer !== undefined) {
+      const offerId = -1 - Math.floor(random.next() * 2 ** 48);
+      this.#attempt = { peer, offerId, silentTicks: 0, ticks: 0, target: undefined };
+      return;
+    }
+    this.#round = undefined;
+    this.#pauseTicks = this.#hasEveryoneAnswered ? REST_TICKS : RETRY_TICKS;
+    if (!this.#hasEveryoneAnswered) return;
+    this.#isExhausted = true;
+    machine.exhausted();
+  }
+
+  #advance(attempt: Attempt, request: Uint8Array): void {
+    const { machine, send } = this.#services;
+    const { peer, offerId, target } = attempt;
+    if (target === undefined) {
+      if (attempt.ticks++ % ASK_TICKS === 0) send(peer, { kind: 'need', offerId, request });
+      if (++attempt.silentTicks > SILENT_TICKS) this.#endAttempt(false);
+      return;
+    }
+    const staging = target.complete;
+    if (staging === undefined) {
+      if (!target.tick()) this.#endAttempt(false);
+      return;
+    }
+    const { version } = target.anchor;
+    if (!machine.install(staging.staged(), version, peer)) return;
+    send(peer, { kind: 'done', offerId, version });
+    staging.remove();
+    this.#endAttempt(true);
+    this.#request = machine.request();
+  }
+
+  #accept(attempt: Attempt, offer: Extract<RestoreFrame, { kind: 'offer' }>): void {
+    const { fs, machine, send } = this.#services;
+    if (!offer.files.every(({ name }) => isSafeName(name))) return;
+    const { peer, offerId } = attempt;
+    attempt.target = new FileTarget(
+      { fs, folder: machine.stagingFolder },
+      offer,
+      (file, offset, length) => send(peer, { kind: 'request', offerId, file, offset, length }),
+    );
+    machine.offered(peer);
+  }
+
+  #endAttempt(hasAnswered: boolean): void {
+    this.close();
+    this.#hasEveryoneAnswered &&= hasAnswered;
+    if (this.#services.machine.request() === undefined) this.#restart(undefined);
+  }
+
+  /** A full disk ends the attempt, not the replica. */
+  #onDisk({ peer }: Attempt, work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      if (!(error instanceof Error) || !('code' in error) || error.code !== 'ENOSPC') throw error;
+      this.#services.onDiskFull(peer, error);
+      this.#endAttempt(false);
+      this.#pauseTicks = REST_TICKS;
+    }
+  }
+}

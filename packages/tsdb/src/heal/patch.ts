@@ -1,0 +1,66 @@
+/**
+ * Patches: the rows that one store has within the holes of another. A patch is a folder with one segment per partition and
+ * a manifest, whose holes are the requested ones that the source could not fill.
+ */
+import type { FileSystem } from '@tdnode/common';
+import { SegmentOutput } from '../commit/output.ts';
+import { runCompaction } from '../compact/run.ts';
+import type { FileSet } from '../manifest/file-set.ts';
+import { EMPTY_MANIFEST, type Hole, type Manifest } from '../manifest/manifest.ts';
+import type { JobContext } from '../store/jobs.ts';
+import { Tombstones } from '../store/tombstones.ts';
+import { commonHoles, overlaps, rangesOf, regionOf, subtractRanges } from './holes.ts';
+import { storedColumns } from './stored-columns.ts';
+
+/** What a patch is made from, and where it is written. */
+export interface PatchSource extends Pick<JobContext, 'repeats' | 'blockRows' | 'scratches'> {
+  readonly fs: FileSystem;
+  /** An empty folder. */
+  readonly dir: string;
+  /** Retained by the caller. Only what their manifest covers goes into the patch, never what is in memory. */
+  readonly files: FileSet;
+}
+
+/** Writes the segments of a patch in small steps and returns its manifest. Throws CorruptionError. */
+export function* writePatch(
+  source: PatchSource,
+  wanted: readonly Hole[],
+): Generator<void, Manifest> {
+  const { fs, dir, files, repeats, blockRows, scratches } = source;
+  const { committedVersion, droppedTids, holes = [] } = files.manifest;
+  const tombstones = new Tombstones(files.manifest.tombstones);
+  const dropped = new Set(droppedTids);
+  // The receiver orders the patch among its segments by this version. Where the first row wins, the patch must be the oldest.
+  const maxVersion = repeats === 'first' ? 0 : committedVersion;
+  const output = new SegmentOutput({ fs, dir, comp: 2 });
+  let isWritten = false;
+  try {
+    for (const partition of new Set(wanted.map((hole) => hole.partition))) {
+      const regions = wanted.filter((hole) => hole.partition === partition);
+      const inputs = files.named.filter(
+        ({ entry }) =>
+          entry.partition === partition && regions.some((one) => overlaps(one, regionOf(entry))),
+      );
+      if (inputs.length === 0) continue;
+      const isWanted = (tid: number): boolean =>
+        !dropped.has(tid) && regions.some((one) => tid >= one.tidFirst && tid <= one.tidLast);
+      const input = { files: inputs, seq: 1, maxVersion, repeats, blockRows, scratches };
+      yield* runCompaction(
+        {
+          ...input,
+          columnsOf: (tid) => (isWanted(tid) ? storedColumns(inputs, tid) : undefined),
+          visible: ({ entry }, tid) =>
+            subtractRanges(rangesOf(regions, tid), rangesOf(holes, tid)).flatMap((range) =>
+              tombstones.visible(entry, tid, range),
+            ),
+        },
+        output,
+      );
+    }
+    isWritten = true;
+  } finally {
+    if (!isWritten) output.abandon();
+  }
+  const segments = output.entries;
+  return { ...EMPTY_MANIFEST, committedVersion, segments, holes: commonHoles(wanted, holes) };
+}

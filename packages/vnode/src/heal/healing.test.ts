@@ -1,0 +1,270 @@
+/** Replicas with damaged files restore them from each other. Engines run in one thread, in virtual time. */
+import { ErrorCode, replicaIdOf, silentLogger, type VgId } from '@tdnode/common';
+import type { VnodeConfig, VnodeStats } from '@tdnode/rpc';
+import { expect, test } from 'vitest';
+import { TestCluster } from '../../test/test-cluster.ts';
+import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
+import { repairVnode } from '../integrity/repair.ts';
+
+const VG = 2 as VgId;
+const FOLDER = '/data/vnode/vnode2';
+const UIDS = [7, 8];
+const ROWS = 500;
+const CORRUPT = { code: ErrorCode.TDB_FILE_CORRUPTED };
+/** Positions in the only segment, as shares of its size: within the block of each table, and in the footer. */
+const [FIRST_BLOCK, SECOND_BLOCK, FOOTER] = [0.2, 0.7, 0.999];
+
+function config(ids: readonly number[]): VnodeConfig {
+  const replicas = ids.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
+  return { ...metersConfig({ replica: ids.length }), replicas };
+}
+
+/** A vgroup whose rows are in one segment on each replica. Dnode 1 leads at first. */
+class Group {
+  readonly errors: string[] = [];
+  readonly cluster = new TestCluster({
+    ...silentLogger,
+    error: (_module, text) => void this.errors.push(text),
+  });
+  readonly #values = new Map(UIDS.map((uid) => [uid, [] as number[]]));
+
+  static async of(ids: readonly number[], scrubRate = 0): Promise<Group> {
+    const group = new Group();
+    const { cluster } = group;
+    cluster.scrubRate = scrubRate;
+    for (const id of ids) await cluster.wait((await cluster.start(id)).client.create(config(ids)));
+    const master = ids.length > 1 ? await cluster.master(VG) : cluster.node(1);
+    await cluster.wait(master.client.write(VG, 'change', createMeters(UIDS)));
+    await group.write(ROWS);
+    await group.flush(ids);
+    return group;
+  }
+
+  get values(): number[] {
+    return [...this.#values.values()].flat();
+  }
+
+  async write(count: number): Promise<void> {
+    const tables = Array.from(this.#values, ([uid, values]) => {
+      const rows = Array.from({ length: count }, () => {
+        values.push(Math.sin(uid * values.length));
+        return [1_600_000_000_000 + values.length, values.at(-1)!] as const;
+      });
+      return { uid, rows };
+    });
+    const master = await this.cluster.master(VG);
+    await this.cluster.wait(master.client.write(VG, 'submit', submitMeters(tables)));
+  }
+
+  async flush(ids: readonly number[]): Promise<void> {
+    await this.cluster.advance(4000);
+    for (const id of ids) await this.cluster.wait(this.cluster.node(id).client.flush(VG));
+  }
+
+  /** The first file of a subfolder whose name ends so. */
+  path(id: number, folder: string, ending: string): string {
+    const names = this.cluster.node(id).fs.list(`${FOLDER}/${folder}`);
+    return `${FOLDER}/${folder}/${names.find((name) => name.endsWith(ending))!}`;
+  }
+
+  flip(id: number, share: number, path = this.path(id, 'tsdb', '.seg')): void {
+    const { fs } = this.cluster.node(id);
+    fs.damage(path, (bytes) => void (bytes[Math.floor(bytes.length * share)]! ^= 1));
+  }
+
+  /** Stops the dnodes, has `work` change the files of each, and starts them. */
+  async offline(ids: readonly number[], work: (id: number) => void): Promise<void> {
+    for (const id of ids) this.cluster.kill(id);
+    for (const id of ids) work(id);
+    for (const id of ids) await this.cluster.start(id);
+  }
+
+  repair(id: number): void {
+    const { fs } = this.cluster.node(id);
+    const report = repairVnode({ fs, folder: FOLDER, vgId: VG, configOfMnode: undefined });
+    expect(report.failed).toEqual([]);
+  }
+
+  async addLearner(id: number): Promise<void> {
+    const { cluster } = this;
+    const master = await cluster.master(VG);
+    await cluster.wait((await cluster.start(id)).client.create(config([master.id, id]), 1));
+    const replicaId = replicaIdOf(1, id);
+    await cluster.wait(master.client.changeMembers(VG, { kind: 'addLearner', replicaId }));
+  }
+
+  read(id: number): Promise<number[]> {
+    return this.cluster.values(this.cluster.node(id), VG, 0);
+  }
+
+  stats(id: number): Promise<VnodeStats> {
+    return this.cluster.wait(this.cluster.node(id).client.stats(VG));
+  }
+
+  async expectSound(ids: readonly number[]): Promise<void> {
+    for (const id of ids) {
+      expect(await this.read(id), `dnode ${id}`).toEqual(this.values);
+      expect((await this.stats(id)).damaged).toBeUndefined();
+    }
+  }
+}
+
+test.each([
+  ['a block of the leader', 1, FIRST_BLOCK],
+  ['the footer of a follower', 2, FOOTER],
+])('%s is reported by file name and restored', async (_, id, share) => {
+  const group = await Group.of([1, 2, 3]);
+  const path = group.path(id, 'tsdb', '.seg');
+  group.flip(id, share);
+  await expect(group.read(id)).rejects.toMatchObject(CORRUPT);
+  const files = [path.slice(FOLDER.length + 1)];
+  expect((await group.stats(id)).damaged).toEqual({ files, count: 1, isBeyondRepair: false });
+  expect(group.errors).toEqual([expect.stringContaining(path)]);
+  await group.write(3);
+  await group.cluster.advance(2000);
+  await group.expectSound([1, 2, 3]);
+  expect((await group.stats(id)).repairs).toBe(1);
+  const left = group.cluster.node(id).fs.list(`${FOLDER}/tsdb`);
+  expect(left.filter((name) => name.includes('corrupt'))).toEqual([]);
+});
+
+test('two replicas with different bad blocks in the same partition restore each other', async () => {
+  const group = await Group.of([1, 2]);
+  group.flip(1, FIRST_BLOCK);
+  group.flip(2, SECOND_BLOCK);
+  for (const id of [1, 2]) await expect(group.read(id)).rejects.toMatchObject(CORRUPT);
+  await group.cluster.advance(2000);
+  await group.expectSound([1, 2]);
+});
+
+test('a snapshot waits until the leader is repaired', async () => {
+  const group = await Group.of([1, 2, 3]);
+  group.flip(1, FIRST_BLOCK);
+  await group.addLearner(4);
+  await group.cluster.advance(5000);
+  await group.expectSound([1, 4]);
+  expect((await group.stats(4)).repairs).toBeUndefined();
+});
+
+test('a follower that needs a snapshot first repairs the leader from its older files', async () => {
+  const group = await Group.of([1, 2]);
+  group.cluster.kill(2);
+  await group.cluster.advance(3000);
+  await group.write(3);
+  await group.flush([1]);
+  group.flip(1, FIRST_BLOCK);
+  await expect(group.read(1)).rejects.toMatchObject(CORRUPT);
+  await group.cluster.start(2);
+  await group.cluster.advance(6000);
+  await group.expectSound([1, 2]);
+});
+
+test('an only replica leaves a corrupt segment alone, and a new replica gets what is left of it', async () => {
+  const group = await Group.of([1]);
+  const path = group.path(1, 'tsdb', '.seg');
+  group.flip(1, SECOND_BLOCK);
+  await expect(group.read(1)).rejects.toMatchObject(CORRUPT);
+  await group.cluster.advance(2000);
+  expect(group.cluster.node(1).fs.exists(path)).toBe(true);
+  await group.addLearner(2);
+  await group.cluster.advance(5000);
+  expect(await group.stats(2)).toMatchObject({
+    rows: ROWS,
+    replication: { role: 'slave' },
+    damaged: { isBeyondRepair: true },
+  });
+  await expect(group.read(2)).rejects.toMatchObject(CORRUPT);
+  expect(group.cluster.node(1).fs.exists(`${path}.corrupt`)).toBe(true);
+});
+
+test.each([
+  ['manifest', 'tsdb', 'manifest'],
+  ['table metadata', 'meta', '.log'],
+])(
+  'two of three replicas that start with a corrupt %s vote and are refilled',
+  async (_, folder, ending) => {
+    const group = await Group.of([1, 2, 3]);
+    await group.write(3);
+    await group.cluster.advance(500);
+    group.cluster.kill(3);
+    await group.offline([1, 2], (id) => group.flip(id, 0.5, group.path(id, folder, ending)));
+    const master = await group.cluster.master(VG);
+    await expect(group.read(master.id)).rejects.toMatchObject(CORRUPT);
+    await expect(
+      group.cluster.wait(master.client.write(VG, 'change', createMeters([9]))),
+    ).rejects.toMatchObject(CORRUPT);
+    await group.cluster.start(3);
+    await group.cluster.advance(6000);
+    await group.write(3);
+    await group.cluster.advance(500);
+    await group.expectSound([1, 2, 3]);
+    await group.offline([1], () => {});
+    await group.cluster.advance(3000);
+    await group.expectSound([1]);
+  },
+);
+
+test('the scrub finds a corrupt segment, manifest and table metadata without any read', async () => {
+  const group = await Group.of([1, 2], 1 << 20);
+  group.flip(2, FIRST_BLOCK);
+  group.flip(1, 0.5, group.path(1, 'tsdb', 'manifest'));
+  group.flip(1, 0.5, group.path(1, 'meta', '.log'));
+  await group.cluster.advance(30_000);
+  expect(group.errors).toHaveLength(3);
+  await group.expectSound([1, 2]);
+  await group.offline([1], () => {});
+  expect((await group.stats(1)).damaged).toBeUndefined();
+});
+
+test('a replica that --repair shortened refuses reads until it is refilled', async () => {
+  const group = await Group.of([1, 2]);
+  group.cluster.kill(2);
+  await group.offline([1], (id) => {
+    group.flip(id, FIRST_BLOCK);
+    group.repair(id);
+  });
+  await group.cluster.master(VG);
+  await expect(group.read(1)).rejects.toMatchObject(CORRUPT);
+  await group.offline([2], (id) => {
+    group.flip(id, SECOND_BLOCK);
+    group.repair(id);
+  });
+  await group.cluster.advance(5000);
+  await group.expectSound([1, 2]);
+});
+
+test('rows that --repair dropped on every replica are given up, and the rest is served', async () => {
+  const group = await Group.of([1, 2]);
+  await group.offline([1, 2], (id) => {
+    group.flip(id, FIRST_BLOCK);
+    group.repair(id);
+  });
+  await group.cluster.advance(5000);
+  for (const id of [1, 2]) expect(await group.read(id)).toEqual(group.values.slice(ROWS));
+});
+
+test('a leader with rebuilt files keeps them if the other replica is too far behind', async () => {
+  const group = await Group.of([1, 2]);
+  group.cluster.kill(2);
+  await group.cluster.advance(3000);
+  await group.write(3);
+  await group.flush([1]);
+  await group.offline([1], (id) => {
+    group.flip(id, 0.5, group.path(id, 'tsdb', 'manifest'));
+    group.repair(id);
+  });
+  await group.cluster.start(2);
+  await group.cluster.advance(10_000);
+  await group.expectSound([1, 2]);
+});
+
+test('if --repair rebuilt the manifest of every replica, one is kept and copied', async () => {
+  const group = await Group.of([1, 2]);
+  await group.offline([1, 2], (id) => {
+    group.flip(id, 0.5, group.path(id, 'tsdb', 'manifest'));
+    group.repair(id);
+  });
+  await group.cluster.advance(8000);
+  await group.expectSound([1, 2]);
+  expect([(await group.stats(1)).repairs, (await group.stats(2)).repairs]).toEqual([undefined, 1]);
+});

@@ -1,0 +1,72 @@
+/** A patch for another replica: written in the background to a folder of its own, served, then removed. */
+import { crc32 } from 'node:zlib';
+import type { FileSystem } from '@tdnode/common';
+import type { SnapshotSource } from '@tdnode/sync';
+import { encodeManifest, segmentName, type Hole, type Manifest, type Store } from '@tdnode/tsdb';
+
+/** One patch that is being written. */
+export class PatchWriter {
+  readonly #fs: FileSystem;
+  readonly #dir: string;
+  readonly #steps: Generator<void, Manifest | undefined>;
+  #manifest: Manifest | undefined;
+
+  constructor(fs: FileSystem, dir: string, store: Store, holes: readonly Hole[]) {
+    this.#fs = fs;
+    this.#dir = dir;
+    this.#steps = this.#write(store, holes);
+  }
+
+  *#write(store: Store, holes: readonly Hole[]): Generator<void, Manifest> {
+    this.#fs.makeFolder(this.#dir);
+    return yield* store.healer.writePatch(holes, this.#dir);
+  }
+
+  get isWritten(): boolean {
+    return this.#manifest !== undefined;
+  }
+
+  /** Throws CorruptionError, or what the disk throws; it must be cancelled then. */
+  step(): void {
+    this.#manifest ??= this.#steps.next().value ?? undefined;
+  }
+
+  /** Stops the work and removes the files. */
+  cancel(): void {
+    this.#steps.return(undefined);
+    this.#fs.removeFolder(this.#dir);
+  }
+
+  /** The written patch. Releasing it removes the files. */
+  open(): SnapshotSource {
+    const { committedVersion, segments } = this.#manifest!;
+    const manifest = encodeManifest(this.#manifest!);
+    const files = [
+      ...segments.map(({ partition, seq, info }) => ({
+        name: segmentName(partition, seq),
+        size: info.sizeBytes,
+        crc: info.crc,
+      })),
+      { name: 'manifest', size: manifest.length, crc: crc32(manifest) },
+    ];
+    return {
+      version: committedVersion,
+      files,
+      read: (file, offset, length) =>
+        file === segments.length
+          ? manifest.subarray(offset, offset + length)
+          : this.#read(files[file]!.name, offset, length),
+      release: () => this.cancel(),
+    };
+  }
+
+  #read(name: string, offset: number, length: number): Uint8Array {
+    const handle = this.#fs.open(`${this.#dir}/${name}`, 'read');
+    try {
+      const bytes = new Uint8Array(length);
+      return bytes.subarray(0, handle.read(bytes, offset));
+    } finally {
+      handle.close();
+    }
+  }
+}

@@ -1,0 +1,61 @@
+/** The background scrub of one vnode: passes over its files, as fast as the bytes granted to it allow. */
+import type { Clock } from '@tdnode/common';
+
+/** Pause before the first pass and between passes, ms. */
+const REST_MS = 30_000;
+/** Opening and reading a small file costs about as much as reading this many bytes. */
+const STEP_BYTES_MIN = 16 * 1024;
+
+/** Paces a verification that yields the bytes it has read. */
+export class Scrub {
+  readonly #clock: Clock;
+  readonly #begin: () => Generator<number, void>;
+  #pass: Generator<number, void> | undefined;
+  #dueAt: number;
+  /** Bytes that may still be read; negative after a step that read more. */
+  #credit = 0;
+
+  constructor(clock: Clock, begin: () => Generator<number, void>) {
+    this.#clock = clock;
+    this.#begin = begin;
+    this.#dueAt = clock.monotonic() + REST_MS;
+  }
+
+  /** Whether a pass is under way or should begin. */
+  get isDue(): boolean {
+    return this.#clock.monotonic() >= this.#dueAt;
+  }
+
+  /** Allows so many more bytes. Unused ones are not saved up. */
+  grant(bytes: number): void {
+    this.#credit = Math.min(this.#credit, 0) + bytes;
+  }
+
+  /** Does one step if the credit allows it; returns whether it did. A step that throws ends the pass. */
+  step(): boolean {
+    if (this.#credit <= 0) return false;
+    const pass = this.#pass ?? this.#begin();
+    const credit = this.#credit;
+    const dueAt = this.#dueAt;
+    this.stop();
+    const step = pass.next();
+    if (step.done === true) return true;
+    this.#pass = pass;
+    this.#dueAt = dueAt;
+    this.#credit = credit - Math.max(step.value, STEP_BYTES_MIN);
+    return true;
+  }
+
+  /** Ends the current pass; the next one begins after the usual pause. */
+  stop(): void {
+    this.#pass = undefined;
+    this.#credit = 0;
+    this.#dueAt = this.#clock.monotonic() + REST_MS;
+  }
+}
+
+/** Divides one interval's bytes evenly among the scrubs that are due. */
+export function shareScrubBytes(scrubs: readonly Scrub[], bytes: number): void {
+  const due = scrubs.filter(({ isDue }) => isDue);
+  for (const scrub of due) scrub.grant(bytes / due.length);
+}

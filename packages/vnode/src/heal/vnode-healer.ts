@@ -1,0 +1,318 @@
+/**
+ * What a vnode does about damaged files, its own and those of other replicas (docs/recovery.md).
+ *
+ * | damaged | remedy |
+ * |---|---|
+ * | a segment | the store salvages it, and another replica sends a patch for the holes |
+ * | the manifest or the table metadata, while open | rewritten from memory |
+ * | the same, when opened | placeholders stand in, and another replica sends all its files |
+ */
+import { CorruptionError, type Clock, type FileSystem, type Logger } from '@tdnode/common';
+import type { DamageReport } from '@tdnode/rpc';
+import type {
+  RefillMachine,
+  Replica,
+  ReplicaId,
+  SnapshotSource,
+  StagedFile,
+  Supply,
+} from '@tdnode/sync';
+import type { PatchRequest, Store } from '@tdnode/tsdb';
+import type { MetaStore } from '../meta/meta-store.ts';
+import { installFiles } from '../replication/install.ts';
+import { openSnapshot } from '../replication/snapshot.ts';
+import { REBUILT_MARK, removeRebuiltMark } from './open-files.ts';
+import { PatchWriter } from './patch-writer.ts';
+import { decodeRefillRequest, encodeRefillRequest } from './refill-request.ts';
+import { Scrub } from './scrub.ts';
+
+/** The table metadata is verified in one step, so a large one is verified rarely: at this average rate, bytes per ms. */
+const META_SCRUB_RATE = 20;
+/** Pause after the disk refused a repair, ms. */
+const RETRY_MS = 1000;
+/** Files named in a report. */
+const REPORTED_FILES = 8;
+
+/** The vnode, as its healer sees it. */
+export interface HealerHost {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly config: { readonly vgId: number };
+  readonly replica: Replica;
+  readonly store: Store;
+  readonly metaStore: MetaStore;
+  readonly appliedVersion: number;
+  /** Why `store` and `metaStore` are placeholders; undefined: they are not. */
+  readonly unopened: CorruptionError | undefined;
+  hasWork: boolean;
+  /** Closes meta and store, has `between` work on their files, and opens them again. */
+  reopenFiles(between: () => void): void;
+}
+
+/** Finds, reports and repairs the damage of one vnode. */
+export class VnodeHealer implements RefillMachine {
+  readonly scrub: Scrub;
+  readonly #fs: FileSystem;
+  readonly #folder: string;
+  readonly #host: HealerHost;
+  /** The current request, with what it was made from. */
+  #request:
+    | { readonly cause: PatchRequest | CorruptionError; readonly bytes: Uint8Array }
+    | undefined;
+  /** The request that no replica could satisfy. */
+  #exhausted: Uint8Array | undefined;
+  #isMetaCorrupt = false;
+  #metaScrubAt = -Infinity;
+  #retryAt = -Infinity;
+  /** Another replica waits for files that reach this version. */
+  #wantedVersion = 0;
+  readonly #writers = new Set<PatchWriter>();
+  #patches = 0;
+  #repairs = 0;
+
+  constructor(fs: FileSystem, folder: string, host: HealerHost) {
+    this.#fs = fs;
+    this.#folder = folder;
+    this.#host = host;
+    this.scrub = new Scrub(host.clock, () => this.#verifyAll());
+    for (const name of fs.list(folder))
+      if (name === 'refill' || name.startsWith('patch-')) fs.removeFolder(`${folder}/${name}`);
+    this.#logUnopened();
+  }
+
+  get stagingFolder(): string {
+    return `${this.#folder}/refill`;
+  }
+
+  /** Refills that restored data since the vnode was opened. */
+  get repairs(): number {
+    return this.#repairs;
+  }
+
+  /** Whether a flush should begin although memory is not full. */
+  get needsFlush(): boolean {
+    const { store, appliedVersion } = this.#host;
+    const wanted = this.#isMetaCorrupt ? Infinity : this.#wantedVersion;
+    return store.committedVersion < Math.min(wanted, appliedVersion);
+  }
+
+  /** Undefined: no damage is known. */
+  report(): DamageReport | undefined {
+    const { unopened, store, replica } = this.#host;
+    const files = [
+      ...(unopened === undefined ? [] : [unopened.file.slice(this.#folder.length + 1)]),
+      ...(this.#isMetaCorrupt ? ['meta'] : []),
+      ...store.healer.damagedFiles.map((name) => `tsdb/${name}`),
+    ];
+    if (files.length === 0) return undefined;
+    const isExhausted = this.#exhausted !== undefined && this.#exhausted === this.request();
+    const isBeyondRepair = replica.isAlone || (isExhausted && !store.healer.hasCorruptSegment);
+    return { files: files.slice(0, REPORTED_FILES), count: files.length, isBeyondRepair };
+  }
+
+  /** Takes note of what a read has thrown. */
+  noteError(error: unknown): void {
+    if (!(error instanceof CorruptionError)) return;
+    this.#host.store.healer.note(error);
+    this.#host.hasWork = true;
+  }
+
+  /** A file of a snapshot did not match its checksum. */
+  noteCorrupt(name: string): void {
+    if (name.startsWith('meta/')) this.#verifyMeta();
+    else this.noteError(new CorruptionError(`${this.#folder}/${name}`, 0, 'wrong file checksum'));
+  }
+
+  /** Does what is due. Throws what the disk throws. */
+  tick(): void {
+    const { clock, store, replica, metaStore, unopened } = this.#host;
+    store.healer.salvages = !replica.isAlone;
+    const isUnaided = replica.isAlone && (unopened !== undefined || store.healer.holes.length > 0);
+    if (!(isUnaided || this.#isMetaCorrupt) || clock.monotonic() < this.#retryAt) return;
+    const retryAt = clock.monotonic() + RETRY_MS;
+    try {
+      if (isUnaided) this.exhausted();
+      if (!this.#isMetaCorrupt || !metaStore.rewrite()) return;
+      this.#isMetaCorrupt = false;
+      this.#log('info', 'the table metadata was rewritten from memory');
+    } catch (error) {
+      this.#retryAt = retryAt;
+      throw error;
+    }
+  }
+
+  /** Writes patches and scrubs until `deadline` (monotonic ms); returns whether there is more to do. */
+  runSlice(deadline: number): boolean {
+    const { clock } = this.#host;
+    do {
+      if (!this.#step()) return false;
+    } while (clock.monotonic() < deadline);
+    return true;
+  }
+
+  /** The store and the metadata are about to be closed. */
+  stop(): void {
+    for (const writer of this.#writers) this.#cancel(writer);
+    this.scrub.stop();
+    this.#isMetaCorrupt = false;
+  }
+
+  /** All files, pinned; undefined while a corrupt one is among them. */
+  openSnapshot(): SnapshotSource | undefined {
+    const { store, unopened } = this.#host;
+    if (unopened !== undefined || store.healer.hasCorruptSegment) return undefined;
+    this.#verifyMeta();
+    if (this.#isMetaCorrupt) return undefined;
+    const pinned = { version: store.committedVersion, segments: store.pinSegments() };
+    return openSnapshot({ fs: this.#fs, folder: this.#folder, ...pinned });
+  }
+
+  request(): Uint8Array | undefined {
+    const { unopened, store } = this.#host;
+    const cause = unopened ?? store.healer.request();
+    if (cause === undefined) return undefined;
+    if (this.#request?.cause !== cause) {
+      const all = { holes: [], minVersion: store.committedVersion };
+      const bytes = encodeRefillRequest(cause instanceof CorruptionError ? all : cause);
+      this.#request = { cause, bytes };
+    }
+    return this.#request.bytes;
+  }
+
+  /** A leader without files can serve nothing, whereas the sender can. */
+  offered(from: ReplicaId): void {
+    const { unopened, replica } = this.#host;
+    if (unopened !== undefined && replica.role === 'master') replica.transfer(from);
+  }
+
+  install(files: readonly StagedFile[], version: number, from: ReplicaId): boolean {
+    const { replica, store, appliedVersion } = this.#host;
+    if (version > Math.min(appliedVersion, replica.flushLimit)) return false;
+    const { cause } = this.#request!;
+    const before = this.report()!.files.join(', ');
+    if (cause instanceof CorruptionError) {
+      this.#reload(version, () => installFiles(this.#fs, this.#folder, files));
+    } else {
+      const paths = new Map(files.map(({ name, path }) => [name, path]));
+      if (!store.healer.applyPatch(cause, (name) => paths.get(name)!)) return true;
+    }
+    this.#repairs++;
+    this.#host.hasWork = true;
+    const outcome = this.request() === undefined ? 'restored' : 'partly restored';
+    this.#log('info', `${before}: ${outcome} from replica ${from}`);
+    return true;
+  }
+
+  exhausted(): void {
+    const { store, unopened } = this.#host;
+    const files = this.report()!.files.join(', ');
+    if (unopened !== undefined && this.#isRebuilt) {
+      this.#log('warn', 'no other replica has usable files: serving those that --repair rebuilt');
+      this.#reload(store.committedVersion, () => {});
+    } else if (store.healer.acceptLoss()) {
+      this.#log('warn', `${files}: no other replica has the rows that --repair reported as lost`);
+    } else if (this.#exhausted !== this.request()) {
+      this.#exhausted = this.request();
+      this.#log('error', `${files}: no other replica can restore this; run taosd --repair`);
+    }
+  }
+
+  supply(bytes: Uint8Array, to: ReplicaId): Supply {
+    const request = decodeRefillRequest(bytes);
+    let writer: PatchWriter | undefined;
+    const poll = (): ReturnType<Supply['poll']> => {
+      const { unopened, replica, store } = this.#host;
+      if (request === undefined) return 'declined';
+      // Of several replicas with rebuilt files, only the one with the lowest id may end up keeping them.
+      if (unopened !== undefined)
+        return this.#isRebuilt && replica.id < to ? 'waiting' : 'declined';
+      if (store.healer.hasCorruptSegment && writer === undefined) return 'waiting';
+      if (this.#host.appliedVersion < request.minVersion) return 'behind';
+      if (store.committedVersion < request.minVersion) {
+        this.#wantedVersion = Math.max(this.#wantedVersion, request.minVersion);
+        return 'waiting';
+      }
+      if (request.holes.length === 0) return this.openSnapshot() ?? 'waiting';
+      writer ??= this.#beginPatch(request);
+      if (!this.#writers.has(writer)) return 'waiting';
+      if (!writer.isWritten) return 'working';
+      this.#writers.delete(writer);
+      return writer.open();
+    };
+    return { poll, cancel: () => writer && this.#cancel(writer) };
+  }
+
+  get #isRebuilt(): boolean {
+    return this.#fs.exists(`${this.#folder}/${REBUILT_MARK}`);
+  }
+
+  /** Leaves the placeholders for the real files, which end at `version` once `prepare` has run, and replays the log. */
+  #reload(version: number, prepare: () => void): void {
+    this.#host.replica.reloadMachine(version, () =>
+      this.#host.reopenFiles(() => {
+        prepare();
+        removeRebuiltMark(this.#fs, this.#folder);
+      }),
+    );
+  }
+
+  #beginPatch({ holes }: PatchRequest): PatchWriter {
+    const dir = `${this.#folder}/patch-${++this.#patches}`;
+    const writer = new PatchWriter(this.#fs, dir, this.#host.store, holes);
+    this.#writers.add(writer);
+    this.#host.hasWork = true;
+    return writer;
+  }
+
+  #cancel(writer: PatchWriter): void {
+    if (this.#writers.delete(writer)) writer.cancel();
+  }
+
+  /** One step of background work; false: there is none. A disk error ends that piece of work, which is begun again later. */
+  #step(): boolean {
+    let writer: PatchWriter | undefined;
+    for (const one of this.#writers) if (!one.isWritten) writer ??= one;
+    try {
+      if (writer === undefined) return this.scrub.step();
+      writer.step();
+    } catch (error) {
+      if (!(error instanceof CorruptionError) && !isDiskError(error)) throw error;
+      this.#log('warn', `${writer === undefined ? 'scrub' : 'patch'} failed: ${error.message}`);
+      this.noteError(error);
+      if (writer !== undefined) this.#cancel(writer);
+    }
+    return true;
+  }
+
+  *#verifyAll(): Generator<number, void> {
+    const { clock, store, metaStore, unopened } = this.#host;
+    if (unopened !== undefined) return;
+    if (clock.monotonic() >= this.#metaScrubAt) {
+      this.#metaScrubAt = clock.monotonic() + metaStore.sizeBytes / META_SCRUB_RATE;
+      this.#verifyMeta();
+      yield metaStore.sizeBytes;
+    }
+    yield* store.healer.scrub();
+  }
+
+  #verifyMeta(): void {
+    const error = this.#isMetaCorrupt ? undefined : this.#host.metaStore.verify();
+    if (error === undefined) return;
+    this.#isMetaCorrupt = true;
+    this.#log('error', `corrupt table metadata ${error.message}; rewriting it from memory`);
+  }
+
+  #logUnopened(): void {
+    const { unopened } = this.#host;
+    if (unopened !== undefined)
+      this.#log('error', `${unopened.message}; fetching all files from another replica`);
+  }
+
+  #log(level: 'info' | 'warn' | 'error', text: string): void {
+    this.#host.logger[level]('VND', `vgId:${this.#host.config.vgId}, ${text}`);
+  }
+}
+
+function isDiskError(error: unknown): error is Error {
+  return error instanceof Error && 'code' in error && String(error.code).startsWith('E');
+}

@@ -1,0 +1,24 @@
+/** `--check` and `--repair` do not call a vnode healthy whose WAL cannot be replayed. */
+import { silentLogger, systemClock } from '@tdnode/common';
+import { Log } from '@tdnode/wal';
+import { expect, test } from 'vitest';
+import { CONFIG, FOLDER, copyOf, makeExample, openExample } from '../../test/damaged-vnode.ts';
+import { RecordType } from '../record-type.ts';
+import { checkVnode } from './check.ts';
+import { repairVnode } from './repair.ts';
+
+test('a record with a right checksum that cannot be applied is reported', () => {
+  const { fs, committedVersion } = makeExample();
+  const options = { clock: systemClock, logger: silentLogger, committedVersion };
+  const log = Log.open(fs, `${FOLDER}/wal`, options);
+  log.term = log.termOf(log.lastVersion);
+  log.append(RecordType.change, new Uint8Array(16).fill(255));
+  const what = `version ${log.lastVersion} cannot be applied`;
+  log.sync();
+  log.close();
+  expect(() => openExample(copyOf(fs))).toThrow();
+  const findings = checkVnode(fs, FOLDER, 2).filter(({ state }) => state !== 'ok');
+  expect(findings).toMatchObject([{ part: 'log', what: expect.stringContaining(what) as string }]);
+  const report = repairVnode({ fs, folder: FOLDER, vgId: 2, configOfMnode: CONFIG });
+  expect(report.failed).toEqual([expect.stringContaining(what)]);
+});

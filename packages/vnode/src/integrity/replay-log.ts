@@ -1,0 +1,45 @@
+/** Replays a vnode's WAL without changing a file, to find a record that has a right checksum and still cannot be applied. */
+import { readSubmit, type FileFinding, type FileSystem } from '@tdnode/common';
+import { decodeChanges } from '@tdnode/rpc';
+import { OWN_TYPES, visitSound, type LogRecord } from '@tdnode/wal';
+import type { MetaLoader } from '../meta/meta-loader.ts';
+import { RecordType } from '../record-type.ts';
+import { decodeRetention } from '../retention/retention-record.ts';
+import { tidsOfGroup } from '../submit-check.ts';
+
+/**
+ * Applies the records above `flushedVersion` to the loader's tables, which it changes. Rows are decoded and matched with their
+ * tables, but not kept. Returns the first failure.
+ */
+export function replayLog(
+  fs: FileSystem,
+  wal: string,
+  loader: MetaLoader,
+  flushedVersion: number,
+): FileFinding | undefined {
+  let finding: FileFinding | undefined;
+  visitSound(fs, wal, (record) => {
+    if (finding !== undefined || record.version <= flushedVersion) return;
+    try {
+      replay(loader, record);
+    } catch (error) {
+      const why = error instanceof Error ? error.message : String(error);
+      const what = `version ${record.version} cannot be applied: ${why}`;
+      const affected = 'the whole vnode';
+      finding = { part: 'log', file: wal, bytes: 0, state: 'damaged', offset: 0, what, affected };
+    }
+  });
+  return finding;
+}
+
+function replay(loader: MetaLoader, { version, type, payload }: LogRecord): void {
+  if (type >= OWN_TYPES || type === RecordType.digest) return;
+  if (type === RecordType.retention) {
+    decodeRetention(payload);
+  } else if (type === RecordType.change) {
+    const changes = decodeChanges(payload);
+    if (version > loader.version) loader.meta.applyAll(changes);
+  } else {
+    for (const group of readSubmit(payload)) tidsOfGroup(loader.meta, group);
+  }
+}
