@@ -1,11 +1,28 @@
 /**
- * The simulation of the catalog: a real mnode and real vnodes with one or three replicas, under virtual time. Clients create, alter
- * and drop at once, while messages are lost, late and repeated, and the mnode and the vnodes' hosts are killed or lose power.
+ * The simulation of the catalog: a real mnode and real vnodes with one or three replicas, under virtual time. Clients create, alter,
+ * drop, insert and delete at once, while messages are lost, late and repeated, and the mnode and the vnodes' hosts are killed or lose power.
  * Every tag value tells which table and tag it was meant for. CATALOG_SEEDS=<first>-<last> chooses the seeds.
  */
-import { TaosError, seededRandom, silentLogger, type Random, type VgId } from '@tdnode/common';
+import {
+  ColumnForm,
+  SqlType,
+  TaosError,
+  decodeBatch,
+  seededRandom,
+  silentLogger,
+  submitGroupBytes,
+  writeSubmitGroup,
+  type Random,
+  type VgId,
+} from '@tdnode/common';
 import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
-import { taggedStable, type VnodeService } from '@tdnode/rpc';
+import {
+  encodeChanges,
+  taggedStable,
+  type TableMeta,
+  type VnodeConfig,
+  type VnodeService,
+} from '@tdnode/rpc';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../vnode/test/test-cluster.ts';
@@ -21,6 +38,27 @@ const placement = {
 };
 const valueOf = (table: number, tag: string) => table * 1000 + Number(tag.slice(1));
 
+/** A submit payload of one row. */
+function rowOf({ uid, schemaUid, schema }: TableMeta, ts: number, value: number) {
+  const cell = (number: number) => [new Uint8Array(Float64Array.of(number).buffer)];
+  const columns = [
+    { colId: 1, type: SqlType.TIMESTAMP, form: ColumnForm.WIDE_AS_DOUBLE, data: cell(ts) },
+    { colId: 2, type: SqlType.DOUBLE, form: ColumnForm.NATIVE, data: cell(value) },
+  ];
+  const source = {
+    schemaUid,
+    schemaVersion: schema.version,
+    rows: 1,
+    segments: 1,
+    uids: [uid],
+    rowCounts: [1],
+    columns,
+  };
+  const payload = new Uint8Array(submitGroupBytes(source));
+  writeSubmitGroup(source, payload, 0);
+  return payload;
+}
+
 class World {
   readonly cluster = new TestCluster();
   readonly random: Random;
@@ -32,6 +70,11 @@ class World {
   readonly created = new Map<number, string[]>();
   readonly dropped = new Set<number>();
   readonly #tried = new Set<number>();
+  /** Whether the options promise that acknowledged rows and deletes survive every fault of a run. */
+  readonly isDurable: boolean;
+  /** Rows by their unique value: their table, and whether they must be there, must not, or may. */
+  readonly rows = new Map<number, { table: number; isStored: boolean | undefined }>();
+  readonly #firstTime = this.cluster.clock.now();
   /** Messages that arrive late, or once more. */
   #late: (() => Promise<unknown>)[] = [];
   #serial = 1;
@@ -42,6 +85,7 @@ class World {
     this.fs.makeFolder('/data');
     this.fs.syncAll();
     this.hosts = seed % 2 === 0 ? [1] : [1, 2, 3];
+    this.isDurable = seed % 4 >= 2;
   }
 
   pick<T>(items: readonly T[]): T {
@@ -108,6 +152,10 @@ class World {
       return answer;
     };
     const replicas = this.hosts.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
+    const placed = (config: VnodeConfig): VnodeConfig => {
+      const quorum = this.isDurable ? Math.min(2, replicas.length) : 1;
+      return { ...config, options: { ...config.options, quorum }, replicas };
+    };
     const everywhere = async (call: (service: VnodeService) => Promise<void>) => {
       if (run === this.#mnodeRuns) await Promise.all(this.hosts.map((id) => this.ask(call, [id])));
     };
@@ -122,9 +170,8 @@ class World {
       logger: silentLogger,
       vnodes: vnodes as VnodeService,
       commands: {
-        createVnode: (_, config) =>
-          everywhere((service) => service.create({ ...config, replicas })),
-        alterVnode: (_, config) => everywhere((service) => service.alter({ ...config, replicas })),
+        createVnode: (_, config) => everywhere((service) => service.create(placed(config))),
+        alterVnode: (_, config) => everywhere((service) => service.alter(placed(config))),
         dropVnode: (_, vgId) => everywhere((service) => service.drop(vgId)),
         changeMembers: async () => {},
         vnodeReport: async () => undefined,
@@ -166,6 +213,67 @@ class World {
     }
   }
 
+  async createTable() {
+    const serial = ++this.#serial;
+    const [stable] = await this.mnode.tables('d', ['s']);
+    const names = stable!.schema.tags.map(({ name }) => name);
+    const tags = names.map((name) => valueOf(serial, name));
+    await this.mnode.execute(`create table t${serial} using s tags (${tags.join(', ')})`, session);
+    this.created.set(serial, names);
+  }
+
+  /** One client's insert, delete or flush. Each row has its own time, so a delete can name it. */
+  async write() {
+    const serial = ++this.#serial;
+    const luck = this.random.next();
+    const doomed =
+      luck < 0.25 ? this.pick([...this.rows].filter(([, row]) => row.isStored)) : undefined;
+    const table = doomed?.[1].table ?? this.pick([...this.created.keys()]) ?? 0;
+    const [meta] = await this.mnode.tables('d', [`t${table}`]);
+    if (meta === undefined) return;
+    const { uid, vgId } = meta;
+    if (doomed !== undefined) {
+      const [value, row] = doomed;
+      const time = this.#firstTime - value;
+      const payload = encodeChanges([
+        { kind: 'deleteRows', uid, isStable: false, from: time, to: time },
+      ]);
+      row.isStored = undefined;
+      await this.ask((service) => service.write(vgId, 'change', payload));
+      row.isStored = false;
+    } else if (luck < 0.9) {
+      const row = { table, isStored: undefined as boolean | undefined };
+      this.rows.set(serial, row);
+      await this.ask((service) =>
+        service.write(vgId, 'submit', rowOf(meta, this.#firstTime - serial, serial)),
+      );
+      row.isStored = true;
+    } else await this.ask((service) => service.flush(vgId));
+  }
+
+  async checkRows() {
+    const [stable] = await this.mnode.tables('d', ['s']);
+    const found: number[] = [];
+    for (const { vgId } of (await this.mnode.database('d'))!.vgroups) {
+      const read = async (service: VnodeService, atLeast?: number) => {
+        const values: number[] = [];
+        for await (const raw of service.query(vgId, { stableUid: stable!.uid }, atLeast))
+          values.push(...(decodeBatch(raw).columns[0] as { data: Float64Array }).data);
+        return values;
+      };
+      const values = await this.ask(read);
+      for (const id of this.hosts)
+        expect(await this.ask((service) => read(service, 0), [id]), `host ${id}`).toEqual(values);
+      found.push(...values);
+    }
+    expect(new Set(found).size).toBe(found.length);
+    for (const value of found) expect(this.dropped).not.toContain(this.rows.get(value)!.table);
+    if (!this.isDurable) return;
+    for (const [value, { table, isStored }] of this.rows)
+      if (isStored !== undefined && this.created.has(table))
+        expect(found.includes(value), `row ${value} of t${table}`).toBe(isStored);
+  }
+
   async check() {
     const { mnode } = this;
     const names = [...Array(this.#serial + 1).keys()].flatMap((i) => [`t${i}`, `n${i}`]);
@@ -200,19 +308,21 @@ const [first = 1, last = 12] = process.env['CATALOG_SEEDS']?.split('-').map(Numb
 const seeds = Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
 test.each(seeds)(
-  'seed %i: the vnodes end with the tables, schemas and tags of the catalog',
+  'seed %i: the vnodes end with the tables, schemas and tags of the catalog, and the same rows',
   async (seed) => {
     const world = new World(seed);
     const { random, hosts } = world;
     for (const id of hosts) await world.cluster.start(id);
     await world.restartMnode(false);
-    await world.until(world.mnode.execute('create database d fsync 180000', session));
+    const options = world.isDurable ? 'wal 2 fsync 0' : 'fsync 180000';
+    await world.until(world.mnode.execute(`create database d ${options}`, session));
     await world.until(
-      world.mnode.execute('create table s (ts timestamp, v int) tags (g0 int, g1 int)', session),
+      world.mnode.execute('create table s (ts timestamp, v double) tags (g0 int, g1 int)', session),
     );
     for (let step = 0; step < STEPS; step++) {
       for (let client = 0; client < 2; client++)
         if (random.next() < 0.4) void world.operate().catch(ignoreRefusal);
+      void world.write().catch(ignoreRefusal);
       await world.step();
       const luck = random.next();
       if (luck < 0.02) await world.restartHosts(hosts);
@@ -221,10 +331,12 @@ test.each(seeds)(
     }
     world.hasFaults = false;
     for (let step = 0; step < 100; step++) await world.step();
+    // Without faults, every vgroup must accept new tables again.
+    for (let i = 0; i < 13; i++) await world.until(world.createTable());
     await world.restartMnode(true);
     await world.restartHosts(hosts);
     for (let step = 0; step < 100; step++) await world.step();
-    expect(world.created.size).toBeGreaterThan(0);
     await world.until(world.check());
+    await world.until(world.checkRows());
   },
 );

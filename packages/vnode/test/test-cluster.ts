@@ -53,9 +53,9 @@ interface ArbitratorHost {
   readonly life: Life;
 }
 
-/** All rows of all tables, `current` only. */
-function* readAll(_fragment: object, scan: Scan): RunningFragment {
-  for (const table of scan.childTables(METERS)) {
+/** The first value column of all child tables of the supertable `stableUid`, by default `meters`. */
+function* readAll(fragment: { readonly stableUid?: number }, scan: Scan): RunningFragment {
+  for (const table of scan.childTables(fragment.stableUid ?? METERS)) {
     const spec = { colIds: [2], from: -Infinity, to: Infinity, descending: false };
     const cursor = scan.open(table, spec);
     try {
