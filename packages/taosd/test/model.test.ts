@@ -21,8 +21,9 @@ const SEED = Number(process.env['TDNODE_MODEL_SEED'] ?? 2);
 const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? 25);
 const CLIENTS = 5;
 const MNODES = SEED % 2 === 1 ? 1 : 3;
-/** The longest time without a fault. */
-const CALM_MS = 4000;
+/** The next fault comes after so many acknowledged operations, or after `CALM_MS`. */
+const CALM_OPERATIONS = 150;
+const CALM_MS = 10_000;
 /** On a slow machine the run goes on until so many operations were acknowledged. */
 const MIN_ACKNOWLEDGED = 300;
 /** An operation that was tried so often must have succeeded at least once. */
@@ -63,7 +64,9 @@ class Run {
   async #injectFaults(world: World): Promise<void> {
     const dice = new Dice(SEED);
     while (!this.#hasFailed && Date.now() < this.#endsAt) {
-      await pause(CALM_MS / 2 + dice.below(CALM_MS / 2));
+      const dueAt = Date.now() + CALM_MS;
+      const dueAfter = this.#acknowledged + CALM_OPERATIONS;
+      while (this.#acknowledged < dueAfter && Date.now() < dueAt) await pause(50);
       const { name, run } = dice.weighted(FAULTS);
       await run(world, dice);
       this.#count(name, true);

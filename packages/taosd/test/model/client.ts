@@ -7,6 +7,8 @@ import type { Model } from './model.ts';
 
 /** Longer than the server looks for a leader. */
 const TIMEOUT_MS = 20_000;
+/** While a dnode is stopped, clients give up early; else they would all wait for it and nothing would happen in its absence. */
+const FAULT_TIMEOUT_MS = 1000;
 /** Keeps a client from spinning while the cluster is down. */
 const BACKOFF_MS = 100;
 const HISTORY_LINES = 20;
@@ -46,7 +48,11 @@ export class Client {
     const { dnodes, stopped } = this.#world;
     const dnode = via ?? this.dice.pick(dnodes.filter((one) => !stopped.has(one))) ?? dnodes[0]!;
     const answer = await dnode
-      .sql(text, '/rest/sqlt', AbortSignal.timeout(TIMEOUT_MS))
+      .sql(
+        text,
+        '/rest/sqlt',
+        AbortSignal.timeout(stopped.size > 0 ? FAULT_TIMEOUT_MS : TIMEOUT_MS),
+      )
       .catch((error: unknown): SqlAnswer => ({ status: 'error', desc: String(error) }));
     const outcome = answer.status === 'succ' ? 'ok' : `${answer.code ?? ''} ${answer.desc}`;
     const line = `client ${this.id}, dnode ${dnodes.indexOf(dnode) + 1}: ${text.slice(0, 160)} -> ${outcome}`;

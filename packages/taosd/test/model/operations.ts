@@ -1,4 +1,5 @@
 /** What the clients of the model test do. To cover a new statement, add an entry to `OPERATIONS`. */
+import { pause } from '../harness.ts';
 import type { Client } from './client.ts';
 import { expectModel } from './compare.ts';
 import type { Weighted } from './dice.ts';
@@ -43,6 +44,7 @@ export const OPERATIONS: readonly Operation[] = [
   { name: 'set tag', weight: 80, run: setTag },
   { name: 'add tag', weight: 50, run: (client, st) => addField(client, st, 'tag') },
   { name: 'drop tag', weight: 40, run: (client, st) => dropField(client, st, 'tag') },
+  { name: 'change tags beside inserts', weight: 60, run: changeTagsBesideInserts },
   { name: 'add column', weight: 40, run: (client, st) => addField(client, st, 'column') },
   { name: 'drop column', weight: 30, run: (client, st) => dropField(client, st, 'column') },
   { name: 'delete', weight: 60, run: deleteRows },
@@ -120,6 +122,25 @@ async function insertUsing(client: Client, st: Supertable): Promise<boolean | un
   const statement = insert(client, st, [table, ...client.dice.subset(others)], using);
   await table.create(statement.then(Boolean));
   return table.isUsable;
+}
+
+/** Creates tables by inserts while a tag is dropped and another is added. Separate clients seldom hit that window. */
+async function changeTagsBesideInserts(
+  client: Client,
+  st: Supertable,
+): Promise<boolean | undefined> {
+  if (ownTables(client, st).length >= MAX_TABLES) return undefined;
+  const inserts = [0, 1, 2].map(async () => {
+    const [table, using] = newTable(client, st);
+    await pause(client.dice.below(10));
+    await table.create(insert(client, st, [table], using).then(Boolean));
+  });
+  const changeTags = async (): Promise<boolean | undefined> => {
+    const isDropped = await dropField(client, st, 'tag');
+    return (await addField(client, st, 'tag')) ?? isDropped;
+  };
+  const [isAcknowledged] = await Promise.all([changeTags(), ...inserts]);
+  return isAcknowledged;
 }
 
 async function createTable(client: Client, st: Supertable): Promise<boolean | undefined> {
