@@ -1,5 +1,5 @@
 /** Replicas with damaged files restore them from each other. Engines run in one thread, in virtual time. */
-import { ErrorCode, replicaIdOf, silentLogger, type VgId } from '@tdnode/common';
+import { ErrorCode, replicaIdOf, silentLogger, type RepairReport, type VgId } from '@tdnode/common';
 import type { VnodeConfig, VnodeStats } from '@tdnode/rpc';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
@@ -79,10 +79,11 @@ class Group {
     for (const id of ids) await this.cluster.start(id);
   }
 
-  repair(id: number): void {
+  repair(id: number): RepairReport {
     const { fs } = this.cluster.node(id);
     const report = repairVnode({ fs, folder: FOLDER, vgId: VG, configOfMnode: undefined });
     expect(report.failed).toEqual([]);
+    return report;
   }
 
   async addLearner(id: number): Promise<void> {
@@ -268,3 +269,21 @@ test('if --repair rebuilt the manifest of every replica, one is kept and copied'
   await group.expectSound([1, 2]);
   expect([(await group.stats(1)).repairs, (await group.stats(2)).repairs]).toEqual([undefined, 1]);
 });
+
+test.each([1, 2])(
+  'replica %i of two, whose WAL --repair has cut, gets the records back',
+  async (id) => {
+    const group = await Group.of([1, 2]);
+    for (let i = 0; i < 3; i++) {
+      await group.write(20);
+      await group.cluster.advance(3500);
+    }
+    await group.offline([id], () => {
+      group.flip(id, 0.2, group.path(id, 'wal', '.log'));
+      expect(group.repair(id).lost).toHaveLength(1);
+    });
+    await expect(group.read(id)).rejects.toThrow();
+    await group.cluster.advance(6000);
+    await group.expectSound([1, 2]);
+  },
+);

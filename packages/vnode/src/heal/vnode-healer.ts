@@ -61,6 +61,7 @@ export class VnodeHealer implements RefillMachine {
     | undefined;
   /** The request that no replica could satisfy. */
   #exhausted: Uint8Array | undefined;
+  #hasLoggedUnopened = false;
   #isMetaCorrupt = false;
   #metaScrubAt = -Infinity;
   #retryAt = -Infinity;
@@ -126,6 +127,7 @@ export class VnodeHealer implements RefillMachine {
   /** Does what is due. Throws what the disk throws. */
   tick(): void {
     const { clock, store, replica, metaStore, unopened } = this.#host;
+    this.#logUnopened();
     store.healer.salvages = !replica.isAlone;
     const isUnaided = replica.isAlone && (unopened !== undefined || store.healer.holes.length > 0);
     if (!(isUnaided || this.#isMetaCorrupt) || clock.monotonic() < this.#retryAt) return;
@@ -304,8 +306,9 @@ export class VnodeHealer implements RefillMachine {
 
   #logUnopened(): void {
     const { unopened } = this.#host;
-    if (unopened !== undefined)
-      this.#log('error', `${unopened.message}; fetching all files from another replica`);
+    const isNew = unopened !== undefined && !this.#hasLoggedUnopened;
+    this.#hasLoggedUnopened = unopened !== undefined;
+    if (isNew) this.#log('error', `${unopened.message}; fetching all files from another replica`);
   }
 
   #log(level: 'info' | 'warn' | 'error', text: string): void {
