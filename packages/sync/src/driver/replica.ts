@@ -469,7 +469,8 @@ export class Replica {
     else this.#holding.now(() => this.#secure());
     this.#syncWanted();
     const { syncedVersion } = this.#log.log;
-    if (syncedVersion <= this.#core.synced) return;
+    // A group of one may have flushed, and dropped from its log, more than it has synced.
+    if (syncedVersion <= this.#core.synced || syncedVersion < this.#log.firstVersion - 1) return;
     this.#noteHeld(syncedVersion);
     if (this.#holding.isDue) this.#persist(mayBeLater); // a change of members had waited for it
   }
