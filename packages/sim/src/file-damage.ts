@@ -44,6 +44,8 @@ export class FileDamage {
   readonly #cluster: DamagedCluster;
   #victims: Victim[] = [];
   #beganAt = 0;
+  /** A snapshot may carry a hole whose rows are deleted; its receiver drops the hole when it applies the delete. */
+  #hadDeletedHole = false;
 
   constructor(cluster: DamagedCluster) {
     this.#cluster = cluster;
@@ -91,7 +93,9 @@ export class FileDamage {
 
   /** To be called after every step: only the victims may have damage. */
   check(node: SimNode): void {
-    if (node.process?.files?.isDamaged() !== true) return;
+    const files = node.process?.files;
+    this.#hadDeletedHole ||= files?.hasDeletedHole?.() === true;
+    if (this.#hadDeletedHole || files?.isDamaged() !== true) return;
     if (this.#victims.some((victim) => victim.node === node)) return;
     if (this.#victims.length > 0 && this.#cluster.queue.now - this.#beganAt > STALLED_MS) return;
     throw new CheckError(`replica ${node.id}: has damage that its own disk did not cause`);

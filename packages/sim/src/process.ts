@@ -52,6 +52,8 @@ export interface MachineFiles {
   isDamaged(): boolean;
   /** Reads the table metadata, without the machine learning the result. */
   isMetadataSound?(): boolean;
+  /** Whether the files list a hole whose rows have all been deleted since. */
+  hasDeletedHole?(): boolean;
   /** Begins to verify all files. */
   scrub(): void;
   /** Drops what the machine remembers of checksums that it has verified. */

@@ -155,6 +155,8 @@ export class VnodeProcess implements SimProcess {
     return {
       isDamaged: () => healer.report() !== undefined,
       isMetadataSound: () => metaStore.verify() === undefined,
+      hasDeletedHole: () =>
+        store.healer.holesAt(store.committedVersion).length > store.healer.holes.length,
       scrub: () => {
         healer.scrub.grant(Infinity);
         this.#vnode.hasWork = true;
