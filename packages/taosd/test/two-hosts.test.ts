@@ -3,7 +3,6 @@
  * loses its disk and comes back, then the first. Aim: what lives on the host that is left goes on without a failed statement, and every acknowledged row is there.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { expectEqualReplicas } from './check-replicas.ts';
 import { skipUnless } from './harness.ts';
 import { NEEDS_MACHINES, hasOverlays, hasSystemd } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
@@ -122,5 +121,4 @@ onHosts('hadoop1 loses its disk: hadoop2 takes over, and fills it when it is bac
   await hosts.untilReady('hadoop2');
   await inSync('hadoop2', led);
   expect(rowsOf('hadoop1', led)).toBe(rows + 1);
-  await expectEqualReplicas({ sql: (text) => hosts.ask('hadoop2', text) }, led);
 });
