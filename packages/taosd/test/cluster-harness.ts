@@ -101,10 +101,10 @@ export async function sql(dnode: Taosd, text: string): Promise<NonNullable<SqlAn
 }
 
 /** Resolves when `isTrue`; rejects after a long while. */
-export async function until(isTrue: () => Promise<boolean>): Promise<void> {
-  const end = Date.now() + PATIENCE_MS;
+export async function until(isTrue: () => Promise<boolean>, limitMs = PATIENCE_MS): Promise<void> {
+  const end = Date.now() + limitMs;
   while (!(await isTrue())) {
-    if (Date.now() > end) throw new Error(`not true after ${PATIENCE_MS} ms: ${String(isTrue)}`);
+    if (Date.now() > end) throw new Error(`not true after ${limitMs} ms: ${String(isTrue)}`);
     await pause(50);
   }
 }

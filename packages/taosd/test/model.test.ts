@@ -115,10 +115,11 @@ async function verify(client: Client, { model, dnodes }: World): Promise<void> {
 
 test(
   `statements and faults at random, seed ${SEED}`,
-  { timeout: (SECONDS + 600) * 1000 },
+  { timeout: (SECONDS + 1200) * 1000 },
   async () => {
     const cluster = new TestCluster({
       numOfMnodes: MNODES,
+      electionTimeout: 2000,
       minTablesPerVnode: 4,
       tableIncStepPerVnode: 4,
       maxVgroupsPerDb: 2,

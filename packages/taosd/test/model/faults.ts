@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { until } from '../cluster-harness.ts';
 import { pause, type Taosd } from '../harness.ts';
 import type { World } from './client.ts';
+import { flipBit, repairableFiles } from './damage.ts';
 import type { Dice, Weighted } from './dice.ts';
 
 /** Disturbs the cluster, and resolves when all dnodes run again. Faults do not overlap. */
@@ -13,6 +14,8 @@ export interface Fault extends Weighted {
 
 /** The longest time between two steps of a fault; the clients keep working meanwhile. */
 const STEP_MS = 2500;
+/** On an overloaded machine a restart and the elections after it can take minutes. */
+const RESTART_MS = 240_000;
 
 /** The fault injector picks from these by weight. */
 export const FAULTS: readonly Fault[] = [
@@ -26,6 +29,7 @@ export const FAULTS: readonly Fault[] = [
   { name: 'stop several', weight: 2, run: (world, dice) => restart(world, dice, 2, 'SIGTERM') },
   { name: 'pause', weight: 1, run: pauseDnode },
   { name: 'kill the only writer', weight: 2, run: killOnlyWriter },
+  { name: 'damage', weight: 4, run: damageFile },
 ];
 
 /** Stops `count` dnodes one after the other, and starts them in another order. */
@@ -62,6 +66,16 @@ async function killOnlyWriter(world: World, dice: Dice): Promise<void> {
   await start(world, dice, dnodes);
 }
 
+/** Damages a file that other dnodes have a copy of. It is always the last dnode, so those copies stay sound. */
+async function damageFile(world: World, dice: Dice): Promise<void> {
+  const dnode = world.dnodes.at(-1)!;
+  await stop(world, dnode, 'SIGTERM'); // flushes the memtables
+  const db = world.model.databases.find(({ quorum }) => quorum > 1)!;
+  const file = dice.pick(repairableFiles(dnode, db.name));
+  if (file !== undefined) flipBit(file, dice);
+  await start(world, dice, [dnode]);
+}
+
 async function stop(
   { stopped }: World,
   dnode: Taosd,
@@ -80,11 +94,10 @@ async function start({ stopped }: World, dice: Dice, dnodes: readonly Taosd[]): 
     dnode.launch();
     stopped.delete(dnode);
   }
-  for (const dnode of dnodes)
-    await until(() =>
-      dnode.sql('show databases').then(
-        ({ status }) => status === 'succ',
-        () => false,
-      ),
+  const isServing = (dnode: Taosd): Promise<boolean> =>
+    dnode.sql('show databases').then(
+      ({ status }) => status === 'succ',
+      () => false,
     );
+  for (const dnode of dnodes) await until(() => isServing(dnode), RESTART_MS);
 }
