@@ -80,10 +80,10 @@ async function endEnginesUnderLoad(victim: Taosd, client: Taosd, db: string): Pr
   }
 }
 
-/** How often the log says that engine 0 ended. */
+/** How often the log says that engine 0 exited. */
 function deaths(taosd: Taosd): number {
   const log = readFileSync(path.join(taosd.dir, 'log/taosdlog.0'), 'utf8');
-  return log.split('\n').filter((line) => /ERROR.*engine 0 ended/.test(line)).length;
+  return log.split('\n').filter((line) => /ERROR.*engine 0 exited/.test(line)).length;
 }
 
 test('one dnode', async () => {

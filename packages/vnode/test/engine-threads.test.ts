@@ -107,7 +107,7 @@ test('an engine that ends under load serves again by itself, with every acknowle
       expect((await client.stats(vgId)).rows).toBeGreaterThanOrEqual(acknowledged.length);
       expect((await client.stats(vgId)).rows).toBeLessThanOrEqual(acknowledged.length + refused);
     }
-    expect(errors.filter((text) => text.startsWith('engine 0 ended'))).toHaveLength(2);
+    expect(errors.filter((text) => text.startsWith('engine 0 exited'))).toHaveLength(2);
     expect(acknowledged.length).toBeGreaterThan(0);
     await client.close();
   } finally {
