@@ -47,7 +47,8 @@ const SMOKE = ofTaosd('smoke statements doors websocket shell-door');
 
 /** End-to-end tests that watch timeouts, latency or memory, and so need the machine to themselves. */
 const SERIAL = ofTaosd(
-  'arbitrator clocks election-timeout failover host-scripts model neighbours netlab-cluster pauses rude-clients',
+  `arbitrator clocks election-timeout failover host-scripts model neighbours netlab-cluster pauses rude-clients
+  tutorials two-hosts`,
 );
 
 // The limits end what hangs; a busy machine may take minutes for half a minute's work.

@@ -39,6 +39,13 @@ const onHosts = (name: string, story: () => Promise<void>): void =>
 const inSync = (host: string, db: string): Promise<void> =>
   hosts.until(host, `show ${db}.vgroups`, ([vgroup]) => vgroup?.[3] === 2);
 
+/** Starts a writer and waits for its first row; the returned function ends it. */
+async function startWriter(host: string, db: string) {
+  const end = hosts.write(host, `${db}.t`);
+  await hosts.until(host, `select count(*) from ${db}.meters`, (rows) => rows.length > 0);
+  return end;
+}
+
 /** Rows that the first tests leave, by database. */
 const written = new Map<string, number>();
 
@@ -51,7 +58,7 @@ for (const { stopped, other, db } of [
 ])
   onHosts(`${stopped} is stopped in good order while somebody writes`, async () => {
     await inSync(other, db);
-    const end = hosts.write(other, `${db}.t`);
+    const end = await startWriter(other, db);
     hosts.run(stopped, 'systemctl stop taosd');
     expect(hosts.sql(other, `select last_row(v) from ${db}.meters`)).toHaveLength(1);
     hosts.run(stopped, 'systemctl start taosd');
@@ -77,7 +84,7 @@ function ledByFirst(): string {
 onHosts('hadoop2 loses its disk: what hadoop1 leads goes on, its metadata too', async () => {
   led = ledByFirst();
   await inSync('hadoop1', led);
-  const end = hosts.write('hadoop1', `${led}.t`);
+  const end = await startWriter('hadoop1', led);
   hosts.wipe('hadoop2');
   makeTables('alone', 1);
   hosts.sql('hadoop1', 'insert into alone.t0 values (now, 1)');

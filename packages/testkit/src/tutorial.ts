@@ -112,6 +112,10 @@ function parseConsole(lines: readonly string[], openShell: OpenShell | undefined
 const VARYING_COLUMNS = new Set([
   'cores',
   'cpu cores',
+  // Which replica wins an election depends on timing.
+  'v1_status',
+  'v2_status',
+  'v3_status',
   'create_time',
   'created_time',
   'system scores',
