@@ -11,6 +11,10 @@ export {
 export type { TaosErrorOptions } from './errors/taos-error.ts';
 export { CorruptionError } from './errors/corruption-error.ts';
 export * from './types/sql-type.ts';
+export { parseSqlDialect, type SqlDialect } from './types/sql-dialect.ts';
+export { JSON_BYTES_MAX, jsonTagOf } from './types/json-tag.ts';
+export { unsupportedType } from './types/unsupported-types.ts';
+export { INVALID_HEX, stringText, varbinaryOf, varbinaryText } from './types/varbinary.ts';
 export type { Column, Precision, Schema, TableKind, TagValue } from './types/schema.ts';
 export type { Term, TableUid, Tid, Version, VgId } from './types/ids.ts';
 export { dnodeOf, isLaterLife, lifeOf, nextLife, replicaIdOf } from './types/replica-id.ts';
@@ -24,23 +28,11 @@ export {
 } from './block/vector.ts';
 export type { Batch, F64Vector, I64Vector, StrVector, Vector } from './block/vector.ts';
 export { decodeBatch, decodeOwnBatch, encodeBatch } from './block/batch-codec.ts';
-export {
-  ColumnForm,
-  SUBMIT_DIRECTORY_ENTRY_BYTES,
-  SUBMIT_GROUP_HEADER_BYTES,
-  readSubmit,
-  submitGroupBytes,
-  submitPrefixBytes,
-  summarizeSubmit,
-  writeSubmitGroup,
-} from './block/submit.ts';
-export type {
-  SubmitColumn,
-  SubmitColumnSource,
-  SubmitGroup,
-  SubmitGroupSource,
-  SubmitSummary,
-} from './block/submit.ts';
+export { ColumnForm, readSubmit, summarizeSubmit } from './block/submit.ts';
+export type { SubmitColumn, SubmitGroup, SubmitSummary } from './block/submit.ts';
+export { SubmitWriter, encodeSubmit } from './block/submit-writer.ts';
+export type { SubmitColumnSource, SubmitGroupSource } from './block/submit-writer.ts';
+export { mergedOrder, orderByTime, type EarlierRows } from './block/time-order.ts';
 export { firstRegularRow, type RegularTimes } from './block/regular-times.ts';
 export { nativeValues } from './block/native-values.ts';
 export { ByteReader } from './bytes/byte-reader.ts';
@@ -50,7 +42,7 @@ export type { FileHandle, FileSystem, OpenMode } from './fs/file-system.ts';
 export { nodeFileSystem } from './fs/node-file-system.ts';
 export type { FileFinding, RepairReport } from './fs/file-finding.ts';
 export { replaceFile } from './fs/replace-file.ts';
-export { copyAside, setAside } from './fs/set-aside.ts';
+export { copyAside, copyFile, setAside } from './fs/set-aside.ts';
 export { ScratchDisk } from './fs/scratch-disk.ts';
 export type { ScratchDiskOptions, ScratchFile } from './fs/scratch-disk.ts';
 export { Trash } from './fs/trash.ts';
@@ -65,7 +57,16 @@ export { ALL_DATABASES, GRANTS_MAX, mayAccess, requireAccess } from './rights/ri
 export type { Access, Grant, Right, UserRights } from './rights/rights.ts';
 export { loginAs, tokenOwner, tokenText } from './rights/token-text.ts';
 export { shortestFloat } from './types/float-text.ts';
-export { matchesLike } from './names/like.ts';
+export {
+  TextEncodingError,
+  TextStreamDecoder,
+  decodeText,
+  decodeTextStream,
+  encodingName,
+  hasInvalidBytes,
+} from './text/decode.ts';
+export type { DecodeOptions } from './text/decode.ts';
+export { matchesLike, withEscapedWildcards } from './names/like.ts';
 export { InFlightMap } from './in-flight/in-flight-map.ts';
 export { NameMap } from './names/name-map.ts';
 export type { NameList } from './names/name-map.ts';
@@ -92,9 +93,26 @@ export {
 export type { TimeArithmetic } from './time/stored-time.ts';
 export { addMonths, durationTicks, isCalendarUnit, ticksPerSecond } from './time/duration.ts';
 export type { DurationUnit } from './time/duration.ts';
-export { MS_PER_DAY, civilFromDays, civilMonth, civilYear, daysFromCivil } from './time/civil.ts';
+export {
+  MS_PER_DAY,
+  civilDay,
+  civilFromDays,
+  civilMonth,
+  civilYear,
+  daysFromCivil,
+} from './time/civil.ts';
 export { DEFAULT_PASSWORD, ROOT_USER } from './types/root-account.ts';
-export type { DbOptions } from './types/db-options.ts';
+export { daysAhead, type DbOptions } from './types/db-options.ts';
+export {
+  COLUMNS_MAX,
+  COLUMN_NAME_MAX,
+  ROW_BYTES_MAX,
+  TABLE_NAME_MAX,
+  TAGS_MAX,
+  isPseudoColumn,
+  rowBytes,
+  widthInRow,
+} from './types/schema-limits.ts';
 export { hasFlag, parameterNames, parameters } from './config/parameters.ts';
 export type { Config, Parameter, ParameterName } from './config/parameters.ts';
 export { defaultConfig, describeProblem, formatProblem, parseConfig } from './config/load.ts';
@@ -104,20 +122,25 @@ export type { HostDefaults } from './config/host.ts';
 export { dumpConfig, dumpLine, showVariables } from './config/dump.ts';
 export { MAX_TIMESTAMP_BYTES, TimestampFormatter, formatTimestamp } from './time/format.ts';
 export { debugFlags } from './log/debug-flags.ts';
-export type { DebugFlags, LogLevel } from './log/debug-flags.ts';
-export type { LogEntry } from './log/forwarding-logger.ts';
+export type { DebugFlags } from './log/debug-flags.ts';
+export { relayLogEntry, threadLogger } from './log/thread-logger.ts';
+export type { LogEntry } from './log/thread-logger.ts';
 export { openFileLogger } from './log/file-logger.ts';
 export type { FileLogger, FileLoggerOptions } from './log/file-logger.ts';
 export { configPage, errorsPage } from './reference/pages.ts';
 export { SharedPool } from './threads/shared-pool.ts';
 export type { PoolPlace } from './threads/shared-pool.ts';
 export { isHeapFull } from './threads/heap-room.ts';
-export { collectAtRest } from './threads/idle-garbage.ts';
+export { collectAtRest, collectWhenTight } from './threads/idle-garbage.ts';
 export { HELD_MS, ThreadWatch, nameOfWork, threadWatch } from './threads/thread-watch.ts';
 export type { HeldThread } from './threads/thread-watch.ts';
 export { timeOutside } from './threads/thread-time.ts';
 export { LONG_STATEMENT_BYTES, TURNS_OF_SHORT, isTurnOver, nextTurn } from './threads/next-turn.ts';
 export { systemResources } from './resources/resources.ts';
+export { MemoryLedger } from './resources/memory-ledger.ts';
+export type { EngineLimits, EngineUse } from './resources/memory-ledger.ts';
+export { isMemoryTight, memoryCaps, partLimits } from './resources/memory-plan.ts';
+export type { MemoryCaps, MemoryParts } from './resources/memory-plan.ts';
 export type { CpuTimes } from './resources/resources.ts';
 export { release, releaseName } from './launch/release.ts';
 export { threadEntry } from './launch/thread-entry.ts';

@@ -29,7 +29,14 @@ export function nativeValues(type: SqlType, values: Float64Array): ArrayBufferVi
       return Uint32Array.from(values, orNull(NULL_UINT));
     case SqlType.FLOAT:
       return Float32Array.from(values);
-    default:
+    case SqlType.DOUBLE:
+    case SqlType.BIGINT:
+    case SqlType.UBIGINT:
+    case SqlType.TIMESTAMP:
+    case SqlType.BINARY:
+    case SqlType.NCHAR:
+    case SqlType.VARBINARY:
+    case SqlType.JSON:
       return values;
   }
 }

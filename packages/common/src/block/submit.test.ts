@@ -3,13 +3,8 @@ import { pageDump } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SqlType } from '../types/sql-type.ts';
-import {
-  ColumnForm,
-  readSubmit,
-  submitGroupBytes,
-  writeSubmitGroup,
-  type SubmitGroupSource,
-} from './submit.ts';
+import { ColumnForm, readSubmit } from './submit.ts';
+import { encodeSubmit, type SubmitGroupSource } from './submit-writer.ts';
 
 const raw = (array: Float64Array | Int32Array): Uint8Array =>
   new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
@@ -45,12 +40,7 @@ test('groups come back as views of what was written', () => {
   fc.assert(
     fc.property(fc.array(tables, { minLength: 1, maxLength: 3 }), (lists) => {
       const sources = lists.map(groupOf);
-      const payload = new Uint8Array(
-        sources.reduce((sum, source) => sum + submitGroupBytes(source), 0),
-      );
-      let at = 0;
-      for (const source of sources) at = writeSubmitGroup(source, payload, at);
-      expect(at).toBe(payload.length);
+      const payload = encodeSubmit(...sources);
       const groups = readSubmit(payload);
       expect(groups).toHaveLength(lists.length);
       for (const [g, group] of groups.entries()) {
@@ -81,7 +71,6 @@ test('groups come back as views of what was written', () => {
 
 test('the example of docs/format/submit.md', () => {
   const source = groupOf([{ uid: 7, times: [1000, 2000] }]);
-  const payload = new Uint8Array(submitGroupBytes(source));
-  writeSubmitGroup(source, payload, 0);
+  const payload = encodeSubmit(source);
   expect(payload).toEqual(pageDump('format/submit.md'));
 });

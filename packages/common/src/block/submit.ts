@@ -18,7 +18,7 @@
  *   form 1: 64-bit integers as doubles (all values within ±2⁵³); NULL is NaN.
  *
  * Invariants: column 0 is the time column in form 1 without NULL; the rows of a segment are strictly
- * ascending by time (the parser sorts and drops duplicates, first row wins); no segment is empty; a
+ * ascending by time (see time-order.ts); no segment is empty; a
  * payload starts at a multiple of 8 in its ArrayBuffer. A column that is not in the directory is NULL in
  * every row.
  */
@@ -152,93 +152,4 @@ function readGroup(view: DataView, payload: Uint8Array, at: number): SubmitGroup
     columns,
     byteLength,
   };
-}
-
-/** What `writeSubmitGroup` lays out. Column data are native arrays (or strings), already in row order. */
-export interface SubmitGroupSource {
-  readonly schemaUid: number;
-  readonly schemaVersion: number;
-  readonly rows: number;
-  /** Segments: table and number of rows each, in row order. */
-  readonly uids: ArrayLike<number>;
-  readonly rowCounts: ArrayLike<number>;
-  readonly segments: number;
-  readonly columns: readonly SubmitColumnSource[];
-}
-
-/** One column to be written: its data as the form wants it. */
-export interface SubmitColumnSource {
-  readonly colId: number;
-  readonly type: SqlType;
-  readonly form: ColumnForm;
-  /** The column's data, laid out as the page says (for strings: offsets, bitmap, bytes). */
-  readonly data: readonly Uint8Array[];
-}
-
-/** Bytes that `writeSubmitGroup` will take. */
-export function submitGroupBytes(source: SubmitGroupSource): number {
-  let bytes = submitPrefixBytes(source.segments, source.columns.length);
-  for (const column of source.columns) bytes += pad8(dataBytes(column));
-  return bytes;
-}
-
-function dataBytes(column: SubmitColumnSource): number {
-  let bytes = 0;
-  for (const part of column.data) bytes += part.length;
-  return bytes;
-}
-
-/** Writes one group at `at` (a multiple of 8) of `into`; returns the offset after it. */
-export function writeSubmitGroup(source: SubmitGroupSource, into: Uint8Array, at: number): number {
-  const { rows, segments, columns } = source;
-  const view = new DataView(into.buffer, into.byteOffset, into.byteLength);
-  const total = submitGroupBytes(source);
-  view.setUint32(at, total, true);
-  view.setUint32(at + 4, rows, true);
-  view.setUint32(at + 8, segments, true);
-  view.setUint16(at + 12, columns.length, true);
-  view.setUint16(at + 14, source.schemaVersion, true);
-  view.setFloat64(at + 16, source.schemaUid, true);
-  let cursor = at + SUBMIT_GROUP_HEADER_BYTES;
-  for (let i = 0; i < segments; i++) view.setFloat64(cursor + i * 8, source.uids[i]!, true);
-  cursor += segments * 8;
-  let row = 0;
-  for (let i = 0; i < segments; i++) {
-    view.setUint32(cursor + i * 4, row, true);
-    row += source.rowCounts[i]!;
-  }
-  view.setUint32(cursor + segments * 4, row, true);
-  assert(row === rows, 'segments cover all rows');
-  cursor += pad8((segments + 1) * 4);
-  let data = cursor + pad8(columns.length * SUBMIT_DIRECTORY_ENTRY_BYTES);
-  const firstData = data;
-  for (const column of columns) {
-    const length = dataBytes(column);
-    view.setUint16(cursor, column.colId, true);
-    view.setUint8(cursor + 2, column.type);
-    view.setUint8(cursor + 3, column.form);
-    view.setUint32(cursor + 4, data - at, true);
-    view.setUint32(cursor + 8, length, true);
-    cursor += SUBMIT_DIRECTORY_ENTRY_BYTES;
-    let to = data;
-    for (const part of column.data) {
-      into.set(part, to);
-      to += part.length;
-    }
-    data += pad8(length);
-  }
-  writeTimeBounds(view, at, firstData, rows);
-  return at + total;
-}
-
-function writeTimeBounds(view: DataView, at: number, tsAt: number, rows: number): void {
-  let min = Infinity;
-  let max = -Infinity;
-  for (let i = 0; i < rows; i++) {
-    const ts = view.getFloat64(tsAt + i * 8, true);
-    if (ts < min) min = ts;
-    if (ts > max) max = ts;
-  }
-  view.setFloat64(at + 24, min, true);
-  view.setFloat64(at + 32, max, true);
 }

@@ -6,7 +6,7 @@
  *     FLOAT, DOUBLE, TIMESTAMP). NULL is NaN.
  *   - `i64`: 64-bit integer columns of which some value leaves ±2⁵³. NULL is the type's reserved value
  *     (`NULL_BIGINT`, or `NULL_UBIGINT` with the bits read as unsigned).
- *   - `str`: BINARY and NCHAR, both as UTF-8 bytes (BINARY: any bytes). NULL has its bit set in `nulls`.
+ *   - `str`: NCHAR and JSON as UTF-8, BINARY and VARBINARY as any bytes. NULL has its bit set in `nulls`.
  *
  * Invariants: arrays are at least `rows` long, values beyond `rows` mean nothing; `nullCount` is exact or
  * -1 for "not counted"; a vector handed out by a scan belongs to the scan and holds until its next step.

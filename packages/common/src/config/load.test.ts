@@ -87,3 +87,12 @@ test('doorThreads is another name for httpWorkers, and the later line counts', (
     [4, []],
   ]);
 });
+
+test('a choice is read in any case, and another word is an error', () => {
+  const defaults = { fqdn: 'h', timezone: 'UTC', locale: 'C' };
+  const { config, problems } = parseConfig('logFormat JSON\nrestfulTls yes', 'taos.cfg', defaults);
+  expect(config).toMatchObject({ logFormat: 'json', restfulTls: 'allow' });
+  expect(problems).toMatchObject([
+    { level: 'error', value: 'yes', text: 'expected allow or require' },
+  ]);
+});

@@ -8,6 +8,7 @@
  *   - a value of the wrong type: an error, the server refuses to start.
  * The last of two lines with the same name counts. All `dataDir` lines are returned too, because the server chooses among them.
  */
+import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
 import type { HostDefaults } from './host.ts';
 import { nearestName } from './nearest-name.ts';
 import type { Config, NumberParameter, Parameter, ParameterName } from './parameters.ts';
@@ -49,13 +50,25 @@ const byLowerName = new Map(parameterNames.map((name) => [name.toLowerCase(), na
 // The former name keeps working.
 byLowerName.set('doorthreads', 'httpWorkers');
 
-/** Parses the text of taos.cfg; `fileName` goes into the problems. */
-export function parseConfig(text: string, fileName: string, host: HostDefaults): LoadedConfig {
+/** Parses taos.cfg, given as text or as the file's bytes; `fileName` goes into the problems. */
+export function parseConfig(
+  source: string | Uint8Array,
+  fileName: string,
+  host: HostDefaults,
+): LoadedConfig {
   const values = tableDefaults();
   const problems: ConfigProblem[] = [];
   const set = new Set<ParameterName>();
   const dataDirs: DataDirLine[] = [];
-  for (const [index, content] of text.split('\n').entries()) {
+  let text = '';
+  try {
+    text = typeof source === 'string' ? source : decodeConfig(source);
+  } catch (error) {
+    if (!(error instanceof TextEncodingError)) throw error;
+    const finding = { level: 'error', text: `${error.message}; save the file as UTF-8` } as const;
+    problems.push({ file: fileName, line: 1, name: 'charset', value: '', ...finding });
+  }
+  for (const [index, content] of text.split(/\r*\n|\r/).entries()) {
     const tokens = tokensOf(content);
     const [name, ...rest] = tokens;
     if (name === undefined) continue;
@@ -91,6 +104,17 @@ export function formatProblem(problem: ConfigProblem): string {
   return `${problem.level}: ${describeProblem(problem)}`;
 }
 
+/** A file that is not UTF-8 outside its comments is decoded as its own `charset` line says. */
+function decodeConfig(bytes: Uint8Array): string {
+  const text = decodeText(bytes, { marksInvalid: true });
+  const lines = text.split(/[\r\n]/).map(tokensOf);
+  if (!lines.flat().some(hasInvalidBytes)) return text;
+  const charset = lines.findLast(([name]) => name?.toLowerCase() === 'charset')?.[1];
+  return charset === undefined
+    ? text
+    : decodeText(bytes, { encoding: charset, marksInvalid: true });
+}
+
 /** Words of a line: blanks part them, `#` ends the line, `@…@` is one word. */
 function tokensOf(line: string): string[] {
   const tokens: string[] = [];
@@ -120,7 +144,18 @@ function readValue(values: Values, name: ParameterName, value: string): Finding 
     };
   }
   if (value === '') return { level: 'warning', text: 'no value, the line is ignored' };
+  if (hasInvalidBytes(value) && !hasFlag(name, 'unused')) {
+    const text =
+      'is not valid UTF-8; save the file as UTF-8, or name its encoding in a line such as "charset GBK"';
+    return { level: 'error', text };
+  }
   if (row.kind === 'number') return readNumber(values, name, row, value);
+  if (row.choices !== undefined) {
+    if (!row.choices.includes(value.toLowerCase()))
+      return { level: 'error', text: `expected ${row.choices.join(' or ')}` };
+    values[name] = value.toLowerCase();
+    return undefined;
+  }
   if (Buffer.byteLength(value) > row.maxLength) {
     const shown = row.default === '' ? 'the default' : `the default ${row.default}`;
     return { level: 'warning', text: `at most ${row.maxLength} bytes are allowed, ${shown} stays` };

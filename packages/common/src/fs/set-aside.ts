@@ -16,9 +16,15 @@ export function setAside(fs: FileSystem, path: string): string {
 /** Copies a file from byte `from` to its end, durably but for the name; the file stays as it is. */
 export function copyAside(fs: FileSystem, path: string, from = 0): string {
   const aside = freeName(fs, path);
+  copyFile(fs, path, aside, from);
+  return aside;
+}
+
+/** Copies a file from byte `from` to its end into a new file, durably but for the name. */
+export function copyFile(fs: FileSystem, path: string, to: string, from = 0): void {
   const source = fs.open(path, 'read');
   try {
-    const target = fs.open(aside, 'create');
+    const target = fs.open(to, 'create');
     try {
       const chunk = new Uint8Array(COPY_BYTES);
       for (let at = from; ;) {
@@ -34,7 +40,6 @@ export function copyAside(fs: FileSystem, path: string, from = 0): string {
   } finally {
     source.close();
   }
-  return aside;
 }
 
 function freeName(fs: FileSystem, path: string): string {

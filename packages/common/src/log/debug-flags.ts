@@ -1,17 +1,11 @@
-/** Which module logs what: TDengine's debug flags. Bits: 1 error, 2 warning and information, 4 debug, 64 terminal, 128 file. */
+/** Maps TDengine's debug flags to log levels. Bits: 1 errors, 2 warnings and information, 4 debug, 64 terminal, 128 file. */
 import type { Config, ParameterName } from '../config/parameters.ts';
-import type { LogModule } from './logger.ts';
-
-/** The bit of each level. */
-export const levelBits = { error: 1, warn: 2, info: 2, debug: 4 } as const;
-
-/** A level of a line. */
-export type LogLevel = keyof typeof levelBits;
+import type { LogLevel, LogModule } from './logger.ts';
 
 /** The flag that makes lines appear on the terminal too. */
 export const TERMINAL_BIT = 64;
 
-/** One flag a module. */
+/** One flag per module. */
 export type DebugFlags = Readonly<Record<LogModule, number>>;
 
 const parameterOf = {
@@ -35,4 +29,11 @@ export function debugFlags(config: Config): DebugFlags {
     config.debugFlag === 0 ? config[name] : config.debugFlag,
   ]);
   return Object.fromEntries(flags) as DebugFlags;
+}
+
+/** The most detailed level whose bit is set. It includes the more severe levels. */
+export function levelOf(flag: number): LogLevel | 'silent' {
+  if ((flag & 4) !== 0) return 'debug';
+  if ((flag & 2) !== 0) return 'info';
+  return (flag & 1) === 0 ? 'silent' : 'error';
 }

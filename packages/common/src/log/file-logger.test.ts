@@ -10,6 +10,7 @@ import { timeZone } from '../time/zone.ts';
 import { debugFlags } from './debug-flags.ts';
 import type { FileLogger } from './file-logger.ts';
 import { openFileLogger } from './file-logger.ts';
+import { relayLogEntry, threadLogger } from './thread-logger.ts';
 
 let folder = '';
 let nowMs = 1_627_309_517_226;
@@ -18,18 +19,27 @@ const clock = { now: () => nowMs, monotonic: () => nowMs - 1_627_309_000_000 + m
 
 beforeEach(() => {
   folder = fs.mkdtempSync(path.join(os.tmpdir(), 'log-'));
+  micros = 0;
 });
 afterEach(() => fs.rmSync(folder, { recursive: true }));
 
-function open(overrides: Partial<Config> = {}): Promise<FileLogger> {
+function open(
+  overrides: Partial<Config> = {},
+  terminal: (line: string) => void = () => {},
+): Promise<FileLogger> {
   const config = defaultConfig({
     logDir: path.join(folder, 'l'),
     minimalLogDirGB: 0.001,
     ...overrides,
   });
-  return openFileLogger(config, { clock, zone: timeZone('Asia/Shanghai'), thread: 23_008 });
+  return openFileLogger(config, { clock, zone: timeZone('Asia/Shanghai'), pid: 23_008, terminal });
 }
 const read = (name: string) => fs.readFileSync(path.join(folder, 'l', name), 'utf8');
+const records = (name: string) =>
+  read(name)
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => JSON.parse(line) as Record<string, unknown>);
 const names = () => fs.readdirSync(path.join(folder, 'l')).sort();
 
 test("lines look as the real server's", async () => {
@@ -38,7 +48,7 @@ test("lines look as the real server's", async () => {
   log.info('DND', 'start to initialize TDengine');
   log.warn('UTL', 'timezone not configured');
   log.error('WAL', 'cut\nline');
-  log.entry({ level: 'info', module: 'VND', text: 'from an engine', thread: 7 });
+  log.info('VND', 'from an engine', 'engine-0');
   await log.close();
   expect(read('taosdlog.0').split('\n')).toEqual([
     '                new log file                      ',
@@ -46,9 +56,73 @@ test("lines look as the real server's", async () => {
     '07/26 22:25:17.226219 00023008 DND start to initialize TDengine',
     '07/26 22:25:17.226219 00023008 UTL WARN timezone not configured',
     '07/26 22:25:17.226219 00023008 WAL ERROR cut line',
-    '07/26 22:25:17.226219 00000007 VND from an engine',
+    '07/26 22:25:17.226219 00023008 VND from an engine',
     '',
   ]);
+});
+
+test('a JSON line has its fields, and any text stays in the message', async () => {
+  const log = await open({ logFormat: 'json' });
+  micros = 19;
+  const texts = ['a"}\n{"level":"error"}\r\\', '%s %d %% %j', '\u001b[2J\u0085\u2028 温度', ''];
+  for (const text of texts) log.warn('QRY', text, 'http-1');
+  await log.close();
+  expect(read('taosdlog.0')).not.toMatch(/[\r\u0085\u2028]/u);
+  const time = '2021-07-26T14:25:17.226019Z';
+  const fields = { level: 'warn', time, pid: 23_008, module: 'QRY', thread: 'http-1' };
+  expect(records('taosdlog.0')).toEqual(texts.map((message) => ({ ...fields, message })));
+});
+
+test('JSON files hold nothing but objects, after a rotation and after a gap', async () => {
+  const log = await open({ logFormat: 'json', asyncLog: 0, numOfLogLines: 3 });
+  fs.rmSync(path.join(folder, 'l'), { recursive: true });
+  log.info('DND', 'nowhere');
+  fs.mkdirSync(path.join(folder, 'l'));
+  nowMs += 60_000;
+  log.turnOver();
+  for (const text of ['a', 'b', 'c', 'd']) log.info('DND', text);
+  await log.close();
+  const messages = (name: string) => records(name).map(({ message }) => message);
+  expect(messages('taosdlog.1')).toEqual(['1 lines could not be written here', 'a', 'b', 'c']);
+  expect(records('taosdlog.0')).toMatchObject([{ message: 'd', thread: 'main' }]);
+});
+
+test.each([
+  [128, []],
+  [129, ['error']],
+  [131, ['error', 'warn', 'info']],
+  [132, ['error', 'warn', 'info', 'debug']],
+  [143, ['error', 'warn', 'info', 'debug']],
+])('flag %i of one module logs %j', async (qDebugFlag, levels) => {
+  const log = await open({ logFormat: 'json', qDebugFlag, uDebugFlag: 128 });
+  for (const module of ['QRY', 'UTL'] as const) {
+    for (const level of ['error', 'warn', 'info', 'debug'] as const)
+      relayLogEntry(log, { level, module, text: '', thread: 'main' });
+  }
+  await log.close();
+  expect(records('taosdlog.0').map(({ level }) => level)).toEqual(levels);
+});
+
+test('the terminal bit copies the lines of its module', async () => {
+  const lines: string[] = [];
+  const log = await open({ logFormat: 'json', qDebugFlag: 195 }, (line) => void lines.push(line));
+  log.info('DND', 'file only');
+  log.info('QRY', 'both');
+  await log.close();
+  expect(lines).toEqual([`${read('taosdlog.0').split('\n')[1]}\n`]);
+});
+
+test("a thread builds debug texts only while its module's flag is on", async () => {
+  const log = await open({ logFormat: 'json' });
+  const thread = threadLogger('engine-1', (entry) => relayLogEntry(log, entry));
+  let built = 0;
+  for (const tsdbDebugFlag of [131, 135, 131]) {
+    log.setFlags(debugFlags(defaultConfig({ tsdbDebugFlag })));
+    thread.debug('TDB', () => `text ${++built}`);
+  }
+  await log.close();
+  expect(built).toBe(1);
+  expect(records('taosdlog.0')).toMatchObject([{ message: 'text 1', thread: 'engine-1' }]);
 });
 
 test('lines that come after the end go into no file that was opened since', async () => {

@@ -1,30 +1,23 @@
-/**
- * The server's log: pino decides and collects, our destination writes TDengine's line,
- * `MM/DD hh:mm:ss.uuuuuu TTTTTTTT MOD text`, and never JSON. Errors and warnings have `ERROR` and `WARN` before
- * their text; line breaks in a text become blanks, so that a statement cannot forge lines.
- */
+/** The server's log: one pino child logger per module, at the level of its debug flag, writing to the rotating files. */
+import type { Logger as Pino } from 'pino';
 import type { Clock } from '../clock/clock.ts';
 import type { Config } from '../config/parameters.ts';
-import { TimestampFormatter } from '../time/format.ts';
 import type { TimeZone } from '../time/time-zone.ts';
-import type { DebugFlags, LogLevel } from './debug-flags.ts';
-import { TERMINAL_BIT, debugFlags } from './debug-flags.ts';
-import type { LogEntry } from './forwarding-logger.ts';
-import { forwardingLogger } from './forwarding-logger.ts';
+import { TERMINAL_BIT, debugFlags, levelOf, type DebugFlags } from './debug-flags.ts';
 import { LogFiles } from './log-files.ts';
-import type { Logger, LogModule } from './logger.ts';
+import { jsonFormat, textFormat, type LogFormat, type LogRecord } from './log-formats.ts';
+import { logModules, type Logger, type LogModule } from './logger.ts';
+import { shareDebugLevels } from './thread-logger.ts';
 
 /** A logger that owns its files. */
 export interface FileLogger extends Logger {
-  /** A line of another thread, filtered already. */
-  entry(entry: LogEntry): void;
-  /** Other debug flags from now on (`alter dnode … debugFlag`). */
+  /** Changes the levels in all threads (`alter dnode … debugFlag`). */
   setFlags(flags: DebugFlags): void;
   /** The next line begins a new file (`resetlog`, SIGUSR2). */
   turnOver(): void;
-  /** Everything said so far is with the operating system. */
+  /** Hands all buffered lines to the operating system. */
   flush(): void;
-  /** Flushes and closes; nothing may be said afterwards. */
+  /** Flushes and closes; later lines are dropped. */
   close(): Promise<void>;
 }
 
@@ -32,91 +25,108 @@ export interface FileLogger extends Logger {
 export interface FileLoggerOptions {
   readonly clock: Clock;
   readonly zone: TimeZone;
-  /** Number of the main thread: the process. */
-  readonly thread: number;
-  /** Where lines go whose flag has the terminal's bit. */
+  readonly pid: number;
+  /** Receives the lines of modules whose flag has the terminal bit. */
   readonly terminal?: (line: string) => void;
 }
 
-const marks: Readonly<Record<LogLevel, string>> = {
-  error: 'ERROR ',
-  warn: 'WARN ',
-  info: '',
-  debug: '',
-};
 const GIB = 1024 ** 3;
-
-/** What pino leaves on a destination that asks for it: the line's parts before they became JSON. */
-interface PinoMetadata {
-  lastMsg?: string;
-  lastObj?: { readonly module: LogModule; readonly thread: number; readonly level: LogLevel };
-}
+const MAIN_THREAD = 'main';
 
 /**
- * Opens `logDir/taosdlog.0` or `.1`; rejects when the folder cannot be written. pino is loaded here and not
- * before: threads that only forward lines do without it.
+ * Opens `logDir/taosdlog.0` or `.1`; rejects when the folder cannot be written. pino is loaded here, so that worker threads and
+ * the tools do without it.
  */
 export async function openFileLogger(
   config: Config,
-  options: FileLoggerOptions,
+  { clock, zone, pid, terminal }: FileLoggerOptions,
 ): Promise<FileLogger> {
   const { pino } = await import('pino');
-  const files = new LogFiles({
+  const format = config.logFormat === 'json' ? jsonFormat() : textFormat(zone);
+  const micros = microsecondClock(clock);
+  const now = (): string => format.time(micros());
+  const files = openFiles(config, clock, format, (message) => ({
+    level: 'warn',
+    time: now(),
+    pid,
+    module: 'UTL',
+    thread: MAIN_THREAD,
+    message,
+  }));
+  let flags = debugFlags(config);
+  const root = pino(
+    {
+      base: { pid },
+      messageKey: 'message',
+      timestamp: () => `,"time":"${now()}"`,
+      formatters: { level: (level) => ({ level }) },
+    },
+    {
+      write(json) {
+        const record = JSON.parse(json) as LogRecord;
+        const line = format.line(record, json);
+        files.write(line);
+        if ((flags[record.module] & TERMINAL_BIT) !== 0) terminal?.(line);
+      },
+    },
+  );
+  const children = Object.fromEntries(
+    logModules.map((module) => [module, root.child({ module })]),
+  ) as Record<LogModule, Pino>;
+  const tellThreads = shareDebugLevels();
+  const setFlags = (next: DebugFlags): void => {
+    flags = next;
+    for (const module of logModules) {
+      children[module].level = levelOf(flags[module]);
+      tellThreads(module, children[module].isLevelEnabled('debug'));
+    }
+  };
+  setFlags(flags);
+  const flush = (): void => files.flush();
+  process.once('exit', flush);
+  return {
+    error: (module, text, thread = MAIN_THREAD) => children[module].error({ thread }, text),
+    warn: (module, text, thread = MAIN_THREAD) => children[module].warn({ thread }, text),
+    info: (module, text, thread = MAIN_THREAD) => children[module].info({ thread }, text),
+    debug: (module, text, thread = MAIN_THREAD) => {
+      if (children[module].isLevelEnabled('debug')) children[module].debug({ thread }, text());
+    },
+    setFlags,
+    turnOver: () => files.turnOver(),
+    flush,
+    close: () => {
+      process.off('exit', flush);
+      return files.close();
+    },
+  };
+}
+
+/** The log's files; `noticeOf` makes the record of a line about the files themselves. */
+function openFiles(
+  config: Config,
+  clock: Clock,
+  format: LogFormat,
+  noticeOf: (message: string) => LogRecord,
+): LogFiles {
+  return new LogFiles({
     folder: config.logDir,
     name: 'taosdlog',
     maxLines: config.numOfLogLines,
     keepDays: config.logKeepDays,
     isAsync: config.asyncLog === 1,
     minimalFreeBytes: config.minimalLogDirGB * GIB,
-    clock: options.clock,
+    clock,
+    banner: format.banner,
+    notice: (message) => format.notice(noticeOf(message)),
   });
-  const flags = { ...debugFlags(config) };
-  const destination = lineDestination(files, flags, options);
-  const log = pino({ base: null, timestamp: false, level: 'trace' }, destination);
-  const entry = ({ level, module, text, thread }: LogEntry): void => {
-    log[level]({ module, thread, level }, text);
-  };
-  const flushAtExit = (): void => files.flush();
-  process.once('exit', flushAtExit);
-  return {
-    ...forwardingLogger(flags, options.thread, entry),
-    entry,
-    setFlags: (next) => void Object.assign(flags, next),
-    turnOver: () => files.turnOver(),
-    flush: () => files.flush(),
-    close: () => {
-      process.off('exit', flushAtExit);
-      return files.close();
-    },
-  };
 }
 
-/** A destination that formats the line from its parts. */
-function lineDestination(files: LogFiles, flags: DebugFlags, options: FileLoggerOptions) {
-  const stamp = lineStamp(options);
-  const destination: PinoMetadata & { write(json: string): void } = {
-    write() {
-      const { module, thread, level } = destination.lastObj!;
-      const text = (destination.lastMsg ?? '').replaceAll(/\s*[\r\n]+\s*/gu, ' ');
-      const threadName = String(thread).padStart(8, '0');
-      const line = `${stamp()} ${threadName} ${module} ${marks[level]}${text}\n`;
-      files.write(line);
-      if ((flags[module] & TERMINAL_BIT) !== 0) options.terminal?.(line);
-    },
-  };
-  return Object.assign(destination, { [Symbol.for('pino.metadata')]: true });
-}
-
-/** `MM/DD hh:mm:ss.uuuuuu`: the wall clock, with the microseconds of the monotonic one. */
-function lineStamp({ clock, zone }: FileLoggerOptions): () => string {
-  const formatter = new TimestampFormatter(zone, 'us', 'local');
-  const bytes = Buffer.alloc(64);
+/** Microseconds since the epoch: the wall clock, refined by the monotonic one. */
+function microsecondClock(clock: Clock): () => number {
   let ahead = clock.now() - clock.monotonic();
   return () => {
     const wall = clock.now();
     if (Math.abs(wall - ahead - clock.monotonic()) > 1000) ahead = wall - clock.monotonic(); // the clock was set
-    const micros = Math.round((clock.monotonic() + ahead) * 1000);
-    const end = formatter.write(bytes, 0, micros);
-    return bytes.toString('latin1', end - 21, end).replace('-', '/');
+    return Math.round((clock.monotonic() + ahead) * 1000);
   };
 }

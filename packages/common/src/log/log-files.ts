@@ -26,6 +26,10 @@ export interface LogFilesOptions {
   readonly isAsync: boolean;
   readonly minimalFreeBytes: number;
   readonly clock: Clock;
+  /** What a new file begins with; may be empty. */
+  readonly banner: string;
+  /** Formats the line that reports dropped lines. */
+  readonly notice: (text: string) => string;
 }
 
 /** Old files that go when one is added. */
@@ -37,7 +41,6 @@ const SPACE_CHECK_MS = 5000;
 /** To guess how many lines a file has that an earlier run wrote. */
 const TYPICAL_LINE_BYTES = 100;
 const DAY_MS = 86_400_000;
-const banner = `${'new log file'.padStart(28).padEnd(50)}\n${'='.repeat(50)}\n`;
 
 /** The open pair of files. */
 export class LogFiles {
@@ -63,7 +66,7 @@ export class LogFiles {
     this.#turn = this.#modifiedAt(1) > this.#modifiedAt(0) ? 1 : 0;
     this.#fd = fs.openSync(this.#file(this.#turn), 'a');
     this.#lines = Math.floor(fs.fstatSync(this.#fd).size / TYPICAL_LINE_BYTES);
-    if (this.#lines === 0) this.#waiting.push(banner);
+    if (this.#lines === 0) this.#addBanner();
   }
 
   /** Adds one line; `line` ends with its line feed. Lines that come after `close` are lost. */
@@ -125,7 +128,11 @@ export class LogFiles {
       // no second file, or the full one cannot be kept: the log goes on in the one that is open
     }
     this.#lines = 0;
-    this.#waiting.push(banner);
+    this.#addBanner();
+  }
+
+  #addBanner(): void {
+    if (this.#options.banner !== '') this.#waiting.push(this.#options.banner);
   }
 
   #archive(full: string): void {
@@ -152,7 +159,10 @@ export class LogFiles {
   #wrote(text: string): boolean {
     try {
       if (!this.#checkSpace()) return false;
-      const gap = this.#lost === 0 ? '' : `${this.#lost} lines could not be written here\n`;
+      const gap =
+        this.#lost === 0
+          ? ''
+          : this.#options.notice(`${this.#lost} lines could not be written here`);
       fs.writeSync(this.#fd, gap + text);
       return true;
     } catch {

@@ -1,8 +1,20 @@
 /**
- * `like`: `%` any run, `_` one byte or one UTF-8 character, ASCII letters without regard to case; nothing escapes.
+ * `like`: `%` any run, `_` one byte or one UTF-8 character, ASCII letters without regard to case.
+ *
+ * A backslash is an ordinary character here. The parser turns dialect 3's `\%` and `\_` into two Unicode noncharacters, so a
+ * parsed pattern means the same wherever it is sent or printed.
  */
 const PERCENT = 37;
 const UNDERSCORE = 95;
+const LITERAL_PERCENT = '\uFDD0';
+const LITERAL_UNDERSCORE = '\uFDD1';
+/** Length of each of the two in UTF-8. */
+const LITERAL_BYTES = 3;
+
+/** A pattern of dialect 3 in the form that `matchesLike` reads: a wildcard after a backslash matches only itself. */
+export function withEscapedWildcards(pattern: string): string {
+  return pattern.replaceAll('\\%', LITERAL_PERCENT).replaceAll('\\_', LITERAL_UNDERSCORE);
+}
 
 /** Text to be matched: `bytes[from, to)`. */
 export interface LikeText {
@@ -40,6 +52,11 @@ export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boo
       p++;
       continue;
     }
+    if (wanted === 0xef && escapedWildcardAt(pattern, p) === bytes[at]) {
+      at++;
+      p += LITERAL_BYTES;
+      continue;
+    }
     if (restartPattern < 0) return false;
     p = restartPattern;
     restartText = stepAt(restartText);
@@ -47,6 +64,12 @@ export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boo
   }
   while (pattern[p] === PERCENT) p++;
   return p >= pattern.length;
+}
+
+/** The byte that the noncharacter at `p` stands for; -1 for any other character that begins with 0xEF. */
+function escapedWildcardAt(pattern: Uint8Array, p: number): number {
+  if (pattern[p + 1] !== 0xb7) return -1;
+  return pattern[p + 2] === 0x90 ? PERCENT : pattern[p + 2] === 0x91 ? UNDERSCORE : -1;
 }
 
 function lower(byte: number): number {

@@ -48,7 +48,9 @@ function unusedRow(name: ParameterName): string {
 function configRow(name: ParameterName): string {
   const row: Parameter = parameters[name];
   const isNumber = row.kind === 'number';
-  const allowed = isNumber ? `${row.min} … ${row.max}` : `at most ${row.maxLength} bytes`;
+  const allowed = isNumber
+    ? `${row.min} … ${row.max}`
+    : (row.choices?.join(', ') ?? `at most ${row.maxLength} bytes`);
   const standard = !isNumber && row.default === '' ? '' : `\`${row.default}\``;
   const cells = [`\`${name}\``, row.type, standard, allowed, row.unit, row.meaning, notesOf(name)];
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;

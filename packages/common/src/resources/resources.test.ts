@@ -68,7 +68,7 @@ test.each<[string, Files]>([
   const limited = resources(files);
   expect([limited.cores(), limited.memoryLimitBytes(), limited.memory()]).toEqual([
     32,
-    Infinity,
+    48 * GIB,
     wholeHost,
   ]);
 });
@@ -117,6 +117,13 @@ test.each([
     2,
     { totalBytes: GIB, availableBytes: 724 * MIB },
   ]);
+});
+
+test('the memory limit is what was asked for, as far as the cgroup and the host have it', () => {
+  const limited = resources(v2('/', { '/cg/memory.max': 2 * GIB }));
+  const limits = [undefined, GIB, 3 * GIB].map((wanted) => limited.memoryLimitBytes(wanted));
+  expect(limits).toEqual([2 * GIB, GIB, 2 * GIB]);
+  expect(resources({}).memoryLimitBytes(100 * GIB)).toBe(64 * GIB);
 });
 
 test('a memory limit alone caps the cores', () => {

@@ -22,6 +22,9 @@ export interface CpuTimes {
 /** A core brings an engine thread, half an HTTP worker and, by default, one vnode per database with a 96 MB write buffer. */
 const MEMORY_BYTES_PER_CORE = 128 * 1024 ** 2;
 
+/** The share of a host's memory that a dnode takes by default. The rest is for the system and its page cache. */
+const HOST_SHARE = 3 / 4;
+
 /** Combines the size of a host with the limits of a control group. */
 export class Resources {
   readonly #host: Host;
@@ -36,15 +39,15 @@ export class Resources {
    * The number of cores to size thread pools for, at least 1. A fractional quota is rounded down, as the runtime itself does
    * in newer versions. A memory limit caps the number too, so that the threads of a large host fit into a small container.
    */
-  cores(): number {
-    const byMemory = this.memoryLimitBytes() / MEMORY_BYTES_PER_CORE;
+  cores(memoryBytes = this.#cgroup.memory().limitBytes): number {
+    const byMemory = memoryBytes / MEMORY_BYTES_PER_CORE;
     const cores = Math.min(this.#host.availableParallelism(), this.#cgroup.cpuQuota(), byMemory);
     return Math.max(1, Math.floor(cores));
   }
 
-  /** The cgroup memory limit; Infinity if there is none. */
-  memoryLimitBytes(): number {
-    return this.#cgroup.memory().limitBytes;
+  /** What the process may use: `wanted`, by default most of the host, but no more than the cgroup or the host has. */
+  memoryLimitBytes(wanted = Math.floor(this.#host.totalmem() * HOST_SHARE)): number {
+    return Math.min(wanted, this.memory().totalBytes);
   }
 
   /** Total and currently available memory, each the lower of the host's and the control group's. */

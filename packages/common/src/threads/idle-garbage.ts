@@ -4,6 +4,7 @@
  * typed arrays, so that a million tables are no more objects than ten.
  */
 import { performance } from 'node:perf_hooks';
+import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 
 /** How often a thread is looked at, ms. */
 const LOOK_MS = 5000;
@@ -37,4 +38,42 @@ export function collectAtRest(): void {
     if (rest.isDue(utilization)) collect();
   };
   setInterval(look, LOOK_MS).unref();
+}
+
+/** How often a thread asks whether memory is tight, while it is not and while it is, ms. */
+const TIGHT_LOOK_MS = { no: 500, yes: 100 } as const;
+/** After a collection the thread works this many times as long before the next one. */
+const WORK_PER_COLLECTION = 15;
+/** A thread that has not grown by this much has no garbage worth a collection. */
+const GROWTH_BYTES = 16 * 1024 ** 2;
+
+/** Buffers and old objects; V8 collects young objects often enough. */
+function heldBytes(): number {
+  const old = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space');
+  return getHeapStatistics().external_memory + (old?.space_used_size ?? 0);
+}
+
+/**
+ * From now on collects this thread's garbage early while `memory.isTight`. V8 knows nothing of the dnode's limit, and lets tens of
+ * MiB of dead buffers pile up in each thread.
+ */
+export function collectWhenTight(memory: { readonly isTight: boolean }): void {
+  const { gc: collect } = globalThis;
+  if (collect === undefined) return;
+  let dueAt = 0;
+  let least = Infinity;
+  const look = (): void => {
+    const { isTight } = memory;
+    const held = isTight ? heldBytes() : Infinity;
+    least = Math.min(least, held);
+    const { active } = performance.eventLoopUtilization();
+    if (isTight && held - least > GROWTH_BYTES && active >= dueAt) {
+      const began = performance.now();
+      collect();
+      dueAt = active + (performance.now() - began) * (1 + WORK_PER_COLLECTION);
+      least = heldBytes();
+    }
+    setTimeout(look, isTight ? TIGHT_LOOK_MS.yes : TIGHT_LOOK_MS.no).unref();
+  };
+  look();
 }

@@ -4,10 +4,11 @@
  */
 
 const PAGE_BYTES = 64 * 1024;
-/** Cells: all that is taken, how much there is, then a cell a place, all in pages; behind these, by whose place each was made. */
+/** Cells: all that is taken, how much there is, how much may be taken at present, then a cell a place, all in pages; behind these, by whose place each was made. */
 const TAKEN = 0;
 const SIZE = 1;
-const FIRST_PLACE = 2;
+const LIMIT = 2;
+const FIRST_PLACE = 3;
 const PLACES = 1022;
 /** A place that nobody has. */
 const FREE = -1;
@@ -28,7 +29,7 @@ export class SharedPool {
     const cells = new SharedArrayBuffer((FIRST_PLACE + 2 * PLACES) * 4);
     const view = new Int32Array(cells);
     view.fill(FREE, FIRST_PLACE, FIRST_PLACE + PLACES);
-    view[SIZE] = Math.min(2 ** 31 - 1, Math.ceil(bytes / PAGE_BYTES));
+    view[SIZE] = view[LIMIT] = Math.min(2 ** 31 - 1, Math.ceil(bytes / PAGE_BYTES));
     view[FIRST_PLACE] = 0;
     return new SharedPool({ cells, place: FIRST_PLACE });
   }
@@ -48,6 +49,15 @@ export class SharedPool {
     return this.#cells[SIZE]! * PAGE_BYTES;
   }
 
+  /** Bytes that may be taken at present, at most `sizeBytes`. Lowering it takes nothing away from anyone. */
+  get limitBytes(): number {
+    return Atomics.load(this.#cells, LIMIT) * PAGE_BYTES;
+  }
+
+  set limitBytes(bytes: number) {
+    Atomics.store(this.#cells, LIMIT, Math.min(this.#cells[SIZE]!, Math.ceil(bytes / PAGE_BYTES)));
+  }
+
   /**
    * Holds `bytes` in place of `before`, each rounded up to pages; false, and nothing changes: so much is not there. `share`: how much
    * of the pool may be taken afterwards, so that something is left for who asks for all of it.
@@ -56,7 +66,7 @@ export class SharedPool {
     const pages = Math.ceil(bytes / PAGE_BYTES) - Math.ceil(before / PAGE_BYTES);
     if (pages === 0) return true;
     const taken = Atomics.add(this.#cells, TAKEN, pages) + pages;
-    if (pages > 0 && taken > this.#cells[SIZE]! * share) {
+    if (pages > 0 && taken > Atomics.load(this.#cells, LIMIT) * share) {
       Atomics.sub(this.#cells, TAKEN, pages);
       return false;
     }

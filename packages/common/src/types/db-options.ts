@@ -23,4 +23,11 @@ export interface DbOptions {
   readonly update: number;
   readonly cacheLast: number;
   readonly precision: Precision;
+  /** Days ahead of the clock that a timestamp may be, where that is more than `days`. Absent instead of 0. */
+  readonly future?: number;
+}
+
+/** How many days ahead of the clock a database accepts rows. */
+export function daysAhead({ days, future = 0 }: Pick<DbOptions, 'days' | 'future'>): number {
+  return Math.max(days, future);
 }

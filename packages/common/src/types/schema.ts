@@ -8,7 +8,7 @@ export type Precision = 'ms' | 'us' | 'ns';
 export interface Column {
   readonly name: string;
   readonly type: SqlType;
-  /** Declared length: bytes of the type; for BINARY bytes, for NCHAR characters. */
+  /** Declared length: bytes of the type; for BINARY, VARBINARY and JSON bytes, for NCHAR characters. */
   readonly bytes: number;
   /** Never reused within a schema, so that old blocks name the right column. The time column is 1. */
   readonly colId: number;

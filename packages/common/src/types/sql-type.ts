@@ -1,7 +1,7 @@
 /**
  * SQL types, their numbers (as `column_meta` prints them), widths, and the values that mean NULL in
  * storage (architecture, decision 2): the minimum of signed integers and TIMESTAMP, the maximum of
- * unsigned ones, 2 for BOOL, NaN for FLOAT and DOUBLE. BINARY and NCHAR carry a null bitmap instead.
+ * unsigned ones, 2 for BOOL, NaN for FLOAT and DOUBLE. The string types carry a null bitmap instead.
  */
 export const SqlType = {
   BOOL: 1,
@@ -18,75 +18,11 @@ export const SqlType = {
   USMALLINT: 12,
   UINT: 13,
   UBIGINT: 14,
+  JSON: 15,
+  VARBINARY: 16,
 } as const;
 /** The number of a type. */
 export type SqlType = (typeof SqlType)[keyof typeof SqlType];
-
-/** Names as `describe` prints them. */
-const names: { readonly [T in SqlType]: string } = {
-  1: 'BOOL',
-  2: 'TINYINT',
-  3: 'SMALLINT',
-  4: 'INT',
-  5: 'BIGINT',
-  6: 'FLOAT',
-  7: 'DOUBLE',
-  8: 'BINARY',
-  9: 'TIMESTAMP',
-  10: 'NCHAR',
-  11: 'TINYINT UNSIGNED',
-  12: 'SMALLINT UNSIGNED',
-  13: 'INT UNSIGNED',
-  14: 'BIGINT UNSIGNED',
-};
-
-/** Bytes of one value of a fixed-width type; 0 for BINARY and NCHAR. */
-const widths: { readonly [T in SqlType]: 0 | 1 | 2 | 4 | 8 } = {
-  1: 1,
-  2: 1,
-  3: 2,
-  4: 4,
-  5: 8,
-  6: 4,
-  7: 8,
-  8: 0,
-  9: 8,
-  10: 0,
-  11: 1,
-  12: 2,
-  13: 4,
-  14: 8,
-};
-
-/** The name of a type as `describe` prints it. */
-export function typeName(type: SqlType): string {
-  return names[type];
-}
-
-/** Bytes of a value in files and memory; 0 where lengths vary. */
-export function typeWidth(type: SqlType): 0 | 1 | 2 | 4 | 8 {
-  return widths[type];
-}
-
-/** Whether values are strings. */
-export function isStringType(type: SqlType): boolean {
-  return type === SqlType.BINARY || type === SqlType.NCHAR;
-}
-
-/** Whether values are floating point numbers. */
-export function isFloatType(type: SqlType): boolean {
-  return type === SqlType.FLOAT || type === SqlType.DOUBLE;
-}
-
-/** Whether values are unsigned integers. */
-export function isUnsignedType(type: SqlType): boolean {
-  return type >= SqlType.UTINYINT;
-}
-
-/** The 64-bit integer types: those whose values may leave ±2⁵³. */
-export function isWideType(type: SqlType): boolean {
-  return type === SqlType.BIGINT || type === SqlType.UBIGINT || type === SqlType.TIMESTAMP;
-}
 
 /** NULL of the integer types of up to 32 bits and BOOL, in storage. */
 export const NULL_BOOL = 2;
@@ -107,20 +43,126 @@ export const NULL_BIGINT = -(2n ** 63n);
 /** NULL of BIGINT UNSIGNED. */
 export const NULL_UBIGINT = 2n ** 64n - 1n;
 
-/** NULL as storage has it, of the types whose values are plain numbers; 64-bit integers are doubles then. */
-export const nullNumbers: { readonly [T in SqlType]: number } = {
-  [SqlType.BOOL]: NULL_BOOL,
-  [SqlType.TINYINT]: NULL_TINYINT,
-  [SqlType.SMALLINT]: NULL_SMALLINT,
-  [SqlType.INT]: NULL_INT,
-  [SqlType.BIGINT]: NaN,
-  [SqlType.FLOAT]: NaN,
-  [SqlType.DOUBLE]: NaN,
-  [SqlType.BINARY]: 0,
-  [SqlType.TIMESTAMP]: NaN,
-  [SqlType.NCHAR]: 0,
-  [SqlType.UTINYINT]: NULL_UTINYINT,
-  [SqlType.USMALLINT]: NULL_USMALLINT,
-  [SqlType.UINT]: NULL_UINT,
-  [SqlType.UBIGINT]: NaN,
+/** The kinds of values that types hold. `string` is text, `bytes` is not, and `json` is canonical JSON text (json-tag.ts). */
+export type TypeFamily =
+  | 'bool'
+  | 'signed'
+  | 'unsigned'
+  | 'float'
+  | 'string'
+  | 'bytes'
+  | 'json'
+  | 'timestamp';
+
+/** Everything that code outside the codecs needs to know about a type. */
+export interface TypeInfo {
+  /** As `describe` prints it. */
+  readonly name: string;
+  readonly family: TypeFamily;
+  /** Bytes of a value in files and memory; 0 where lengths vary. */
+  readonly width: 0 | 1 | 2 | 4 | 8;
+  /** NULL in an array of plain numbers. 64-bit integers are doubles there, so theirs is NaN. */
+  readonly nullNumber: number;
+  /** The least and greatest value of an integer, BOOL or TIMESTAMP type. The value reserved for NULL is outside. */
+  readonly range: readonly [min: bigint, max: bigint] | undefined;
+}
+
+function signed(name: string, width: 1 | 2 | 4 | 8, nullNumber: number): TypeInfo {
+  const max = 2n ** BigInt(width * 8 - 1) - 1n;
+  return { name, family: 'signed', width, nullNumber, range: [-max, max] };
+}
+
+function unsigned(name: string, width: 1 | 2 | 4 | 8, nullNumber: number): TypeInfo {
+  return { name, family: 'unsigned', width, nullNumber, range: [0n, 2n ** BigInt(width * 8) - 2n] };
+}
+
+function float(name: string, width: 4 | 8): TypeInfo {
+  return { name, family: 'float', width, nullNumber: NaN, range: undefined };
+}
+
+function string(name: string): TypeInfo {
+  return { name, family: 'string', width: 0, nullNumber: 0, range: undefined };
+}
+
+/** The descriptor of every type. */
+export const sqlTypes: { readonly [T in SqlType]: TypeInfo } = {
+  [SqlType.BOOL]: {
+    name: 'BOOL',
+    family: 'bool',
+    width: 1,
+    nullNumber: NULL_BOOL,
+    range: [0n, 1n],
+  },
+  [SqlType.TINYINT]: signed('TINYINT', 1, NULL_TINYINT),
+  [SqlType.SMALLINT]: signed('SMALLINT', 2, NULL_SMALLINT),
+  [SqlType.INT]: signed('INT', 4, NULL_INT),
+  [SqlType.BIGINT]: signed('BIGINT', 8, NaN),
+  [SqlType.FLOAT]: float('FLOAT', 4),
+  [SqlType.DOUBLE]: float('DOUBLE', 8),
+  [SqlType.BINARY]: string('BINARY'),
+  [SqlType.TIMESTAMP]: { ...signed('TIMESTAMP', 8, NaN), family: 'timestamp' },
+  [SqlType.NCHAR]: string('NCHAR'),
+  [SqlType.UTINYINT]: unsigned('TINYINT UNSIGNED', 1, NULL_UTINYINT),
+  [SqlType.USMALLINT]: unsigned('SMALLINT UNSIGNED', 2, NULL_USMALLINT),
+  [SqlType.UINT]: unsigned('INT UNSIGNED', 4, NULL_UINT),
+  [SqlType.UBIGINT]: unsigned('BIGINT UNSIGNED', 8, NaN),
+  [SqlType.JSON]: { ...string('JSON'), family: 'json' },
+  [SqlType.VARBINARY]: { ...string('VARBINARY'), family: 'bytes' },
 };
+
+/** Whether a number from outside is that of a type. */
+export function isSqlType(type: number): type is SqlType {
+  return Object.hasOwn(sqlTypes, type);
+}
+
+/** The name of a type as `describe` prints it. */
+export function typeName(type: SqlType): string {
+  return sqlTypes[type].name;
+}
+
+/** Bytes of a value in files and memory; 0 where lengths vary. */
+export function typeWidth(type: SqlType): 0 | 1 | 2 | 4 | 8 {
+  return sqlTypes[type].width;
+}
+
+/** Whether values are byte strings of varying length: text, VARBINARY or JSON. */
+export function isStringType(type: SqlType): boolean {
+  return sqlTypes[type].width === 0;
+}
+
+/** Whether values are text: BINARY or NCHAR. */
+export function isTextType(type: SqlType): boolean {
+  return sqlTypes[type].family === 'string';
+}
+
+/** Whether a definition gives a length, as in `binary(8)`. */
+export function hasLength(type: SqlType): boolean {
+  return isStringType(type) && type !== SqlType.JSON;
+}
+
+/** A type as a definition spells it: `INT`, `BINARY(8)`. */
+export function declaredType({
+  type,
+  bytes,
+}: {
+  readonly type: SqlType;
+  readonly bytes: number;
+}): string {
+  return hasLength(type) ? `${typeName(type)}(${bytes})` : typeName(type);
+}
+
+/** Whether values are floating point numbers. */
+export function isFloatType(type: SqlType): boolean {
+  return sqlTypes[type].family === 'float';
+}
+
+/** Whether values are unsigned integers. */
+export function isUnsignedType(type: SqlType): boolean {
+  return sqlTypes[type].family === 'unsigned';
+}
+
+/** The 64-bit integer types: those whose values may leave ±2⁵³. */
+export function isWideType(type: SqlType): boolean {
+  const { width, family } = sqlTypes[type];
+  return width === 8 && family !== 'float';
+}

@@ -168,7 +168,7 @@ export const clusterParameters = {
     10,
     1000000,
     'server show unused',
-    'The minimum for `sliding` is always 10 ms.',
+    'The minimum for `sliding` is 10 ms in dialect 2.',
     'ms',
   ),
   minIntervalTime: int32(
@@ -176,7 +176,7 @@ export const clusterParameters = {
     1,
     1000000,
     'server show unused',
-    'The minimum for `interval` is always 10 ms.',
+    'The minimum for `interval` is 10 ms in dialect 2.',
     'ms',
   ),
   maxStreamCompDelay: int32(
@@ -215,7 +215,7 @@ export const clusterParameters = {
     0,
     8192,
     'server show clusterWide',
-    'Maximum number of vgroups (shards) per database. 0: the number of usable cores in the cluster, between 2 and 64. Each vnode needs cache × blocks of memory and uses one core; more vgroups than cores gain little.',
+    'Maximum number of vgroups (shards) per database. 0: the number of usable cores in the cluster, between 2 and 64. Each vnode has its own write buffer and uses one core; more vgroups than cores gain little.',
   ),
   maxTablesPerVnode: int32(
     1000000,
@@ -251,7 +251,7 @@ export const clusterParameters = {
     3,
     10000,
     'server show',
-    'Memory blocks per vnode. cache × blocks is the write buffer of every vnode, and it is flushed a third at a time. Too little causes many small files; too much can exhaust memory. Default for `create database`.',
+    'Memory blocks per vnode. cache × blocks is the most that the write buffer of a vnode holds, and it is flushed a third at a time, or earlier to stay within memoryLimit. Too little causes many small files. Default for `create database`.',
   ),
   days: int16(
     10,

@@ -1,6 +1,6 @@
 /** The parameters of the log and the build, and at the end our own. */
 import { release } from '../../launch/release.ts';
-import { float, int32, int8, text } from './row.ts';
+import { choice, float, int32, int8, text } from './row.ts';
 
 /** Rows in the order of the dump. */
 export const logParameters = {
@@ -30,7 +30,7 @@ export const logParameters = {
     0,
     255,
     'client server log alterable',
-    'Log level of all modules; 0: each module uses its own flag. Sum of 1 (errors), 2 (warnings and information), 4 (debug) and 64 (copy to the terminal). 8 (trace) and 128 (file) are accepted and change nothing: lines always go to the file. 131 is normal; 135 and 143 add debug lines.',
+    'Log level of all modules; 0: each module uses its own flag. Sum of 1 (errors), 2 (also warnings and information), 4 (also debug) and 64 (copy to the terminal). 8 (trace) and 128 (file) are accepted and change nothing: lines always go to the file. 131 is normal; 135 and 143 add debug lines.',
   ),
   mDebugFlag: int32(131, 0, 255, 'server log alterable', 'Log level of the mnode (MND).'),
   dDebugFlag: int32(135, 0, 255, 'server log alterable', 'Log level of the dnode (DND).'),
@@ -160,9 +160,8 @@ export const logParameters = {
     'server',
     'File (PEM) with the certificate authorities that sign dnode certificates. Empty: the public authorities. On a client, this parameter alone enables TLS.',
   ),
-  restfulTls: text(
-    'allow',
-    16,
+  restfulTls: choice(
+    ['allow', 'require'],
     'server',
     'With tlsCert and tlsKey, the REST port serves HTTPS. allow: plain HTTP is accepted too. require: plain HTTP is rejected.',
   ),
@@ -180,5 +179,17 @@ export const logParameters = {
     'server',
     'Raft election timeout of vnodes and mnodes. A slave starts an election after one to two timeouts without hearing its master; a master without a majority steps down after one. Raise it for slow networks or hosts that pause. Set the same value on all dnodes and the arbitrator; values may differ during a rolling restart.',
     'ms',
+  ),
+  maxFeatureLevel: int32(
+    255,
+    34,
+    255,
+    'server',
+    'The highest feature level that this dnode reports. With the level of the previous build, an upgraded cluster keeps its old formats and still admits that build. It does not lower a level that the cluster has reached.',
+  ),
+  logFormat: choice(
+    ['text', 'json'],
+    'server',
+    "text: TDengine's log lines. json: one object per line, with the fields level, time, pid, module, thread and message.",
   ),
 } as const;

@@ -21,6 +21,8 @@ export interface TextParameter {
   readonly type: 'string' | 'folder';
   readonly default: string;
   readonly maxLength: number;
+  /** If present, the only values allowed, in any case. */
+  readonly choices?: readonly string[];
   readonly unit: string;
   readonly flags: string;
   readonly meaning: string;
@@ -71,4 +73,14 @@ export function text(
   type: 'string' | 'folder' = 'string',
 ): TextParameter {
   return { kind: 'text', type, default: standard, maxLength, unit: '', flags, meaning };
+}
+
+/** A row whose value is one of some lower-case words; the first is the default. */
+export function choice(
+  choices: readonly [string, ...string[]],
+  flags: string,
+  meaning: string,
+): TextParameter {
+  const longest = Math.max(...choices.map((word) => word.length));
+  return { ...text(choices[0], longest, flags, meaning), choices };
 }

@@ -28,12 +28,20 @@ export const serviceParameters = {
     'client server show unused',
     '`order by` is limited only by disk space; see tempDir.',
   ),
+  memoryLimit: int32(
+    0,
+    0,
+    1_000_000_000,
+    'server',
+    "The memory of the whole dnode, shared by memtables, caches and queries; at least 256. Near it, memtables are flushed early, caches shrink and writes wait. 0: the cgroup's limit, or three quarters of the host's memory if that is less.",
+    'MB',
+  ),
   queryBufferSize: int32(
     -1,
     -1,
     500000000000,
     'server show',
-    "Total memory for the queries of a dnode, in MB (the unit label is TDengine's). -1: 512 MB, or a quarter of the cgroup memory limit if that is less. One query may use half of it. Sorts beyond that spill to tempDir; other queries that need more, such as large groupings, fail.",
+    "Total memory for the queries of a dnode, in MB (the unit label is TDengine's). -1: 512 MB, or a quarter of memoryLimit if that is less. At most three quarters of memoryLimit. One query may use half of it. Sorts beyond that spill to tempDir; other queries that need more, such as large groupings, fail.",
     'byte',
   ),
   retrieveBlockingModel: int32(0, 0, 1, 'server show unused', 'Results are always streamed.'),
@@ -51,7 +59,12 @@ export const serviceParameters = {
     'Time zone of timestamp literals, printed times and calendar windows. An IANA name, or a POSIX offset such as UTC-8 (eight hours east of UTC). Only the first word is read.',
   ),
   locale: text('', 64, 'client server show unused', 'Strings are always UTF-8.'),
-  charset: text('', 64, 'client server show unused', 'Strings are always UTF-8.'),
+  charset: text(
+    '',
+    64,
+    'client server show',
+    'The encoding of taos.cfg itself, if it is neither UTF-8 nor UTF-16. Stored strings are always UTF-8.',
+  ),
   maxShellConns: int32(
     50000,
     10,
@@ -216,5 +229,12 @@ export const serviceParameters = {
     8,
     'server',
     'Format of REST responses. 2: TDengine 2. 3: TDengine 3. auto: 3 for TDengine 3 drivers, otherwise 2.',
+  ),
+  sqlDialect: int32(
+    2,
+    2,
+    3,
+    'server',
+    'SQL dialect of requests that name none and whose user has none. 2: the results of TDengine 2. 3: those of TDengine 3.',
   ),
 } as const;

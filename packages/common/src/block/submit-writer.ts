@@ -1,0 +1,336 @@
+/**
+ * The encoder of submit payloads (docs/format/submit.md), for every way of writing rows. Small columns are copied by loops,
+ * which for a few rows is much faster than `set(subarray())`.
+ */
+import type { Column } from '../types/schema.ts';
+import { SqlType, isWideType, sqlTypes, typeWidth } from '../types/sql-type.ts';
+import {
+  ColumnForm,
+  SUBMIT_DIRECTORY_ENTRY_BYTES,
+  SUBMIT_GROUP_HEADER_BYTES,
+  submitPrefixBytes,
+} from './submit.ts';
+
+/** Which table each run of rows belongs to: the rows of table i are `[rowFrom[i], rowFrom[i + 1])`. */
+export interface TableRuns {
+  readonly uids: ArrayLike<number>;
+  readonly rowFrom: ArrayLike<number>;
+}
+
+/** Which source row comes at each position; undefined: the row of the same number. */
+export type SourceOrder = Uint32Array | undefined;
+
+/** What a payload records of a column. */
+export type ColumnId = Pick<Column, 'colId' | 'type'>;
+
+/** Up to this many elements a loop copies faster than a call. */
+const SMALL_COPY = 48;
+const FIRST_BYTES = 4096;
+
+/**
+ * Appends groups to one reused buffer. A group is `beginGroup`, then one call per column, the timestamp first. Each of these calls
+ * reads the positions that the group's tables cover.
+ */
+export class SubmitWriter {
+  #u8 = new Uint8Array(FIRST_BYTES);
+  #u32 = new Uint32Array(this.#u8.buffer);
+  #i32 = new Int32Array(this.#u8.buffer);
+  #f64 = new Float64Array(this.#u8.buffer);
+  #end = 0;
+  /** Offsets of the open group and of its next directory entry. */
+  #group = 0;
+  #entry = 0;
+  /** The first position of the open group, and its number of rows. */
+  #from = 0;
+  #rows = 0;
+
+  /** Bytes written since `clear`. */
+  get position(): number {
+    return this.#end;
+  }
+
+  /** Starts again, and gives up a buffer of more than `keptBytes`. Earlier views are overwritten by the next group. */
+  clear(keptBytes: number): void {
+    this.#end = 0;
+    if (this.#u8.length > keptBytes) this.#allocate(FIRST_BYTES);
+  }
+
+  /** What was written since the position `from`. */
+  view(from = 0): Uint8Array<ArrayBuffer> {
+    return new Uint8Array(this.#u8.buffer, from, this.#end - from);
+  }
+
+  /** Opens a group of `columns` columns for the tables `[first, end)` of `runs`. */
+  beginGroup(
+    schemaUid: number,
+    schemaVersion: number,
+    columns: number,
+    { uids, rowFrom }: TableRuns,
+    first: number,
+    end: number,
+  ): void {
+    const tables = end - first;
+    const prefix = submitPrefixBytes(tables, columns);
+    const start = this.#reserve(prefix);
+    const from = rowFrom[first]!;
+    const words = this.#u32;
+    this.#group = start;
+    this.#from = from;
+    this.#rows = rowFrom[end]! - from;
+    words[(start >> 2) + 1] = this.#rows;
+    words[(start >> 2) + 2] = tables;
+    words[(start >> 2) + 3] = columns | (schemaVersion << 16);
+    this.#f64[(start >> 3) + 2] = schemaUid;
+    let at = start + SUBMIT_GROUP_HEADER_BYTES;
+    for (let i = 0; i < tables; i++) this.#f64[(at >> 3) + i] = uids[first + i]!;
+    at += tables * 8;
+    for (let i = 0; i <= tables; i++) words[(at >> 2) + i] = rowFrom[first + i]! - from;
+    if ((tables & 1) === 0) words[(at >> 2) + tables + 1] = 0;
+    this.#entry = at + pad8((tables + 1) * 4);
+    this.#end = start + prefix;
+    words[(this.#end >> 2) - 1] = 0;
+  }
+
+  /** The primary timestamp column, from stored times. */
+  times(column: ColumnId, times: Float64Array, order: SourceOrder): void {
+    const rows = this.#rows;
+    const from = this.#from;
+    const at = this.#reserve(rows * 8) >> 3;
+    const into = this.#f64;
+    let min = Infinity;
+    let max = -Infinity;
+    for (let i = 0; i < rows; i++) {
+      const time = times[order === undefined ? from + i : order[from + i]!]!;
+      into[at + i] = time;
+      if (time < min) min = time;
+      if (time > max) max = time;
+    }
+    into[(this.#group >> 3) + 3] = min;
+    into[(this.#group >> 3) + 4] = max;
+    this.#endColumn(column, ColumnForm.WIDE_AS_DOUBLE, rows * 8);
+  }
+
+  /** A fixed-width column whose values already have the given form. `bytes` and `words` view the same memory. */
+  fixed(
+    column: ColumnId,
+    form: ColumnForm,
+    bytes: Uint8Array,
+    words: Int32Array,
+    order: SourceOrder,
+  ): void {
+    const rows = this.#rows;
+    const from = this.#from;
+    const width = typeWidth(column.type);
+    const at = this.#reserve(rows * width);
+    if (order === undefined) {
+      if (width < 4) copyBytes(this.#u8, at, bytes, from * width, rows * width);
+      else copyWords(this.#i32, at >> 2, words, (from * width) >> 2, (rows * width) >> 2);
+    } else if (width < 4)
+      gatherBytes(this.#u8, at, bytes, order.subarray(from, from + rows), width);
+    else gatherWords(this.#i32, at >> 2, words, order.subarray(from, from + rows), width >> 2);
+    this.#endColumn(column, form, rows * width);
+  }
+
+  /** A fixed-width column from doubles that are within its type's range (64-bit integers: within ±2⁵³). NaN is NULL. */
+  numbers(column: ColumnId, values: Float64Array, order: Uint32Array): void {
+    const rows = this.#rows;
+    const from = this.#from;
+    const { type } = column;
+    const { width, nullNumber } = sqlTypes[type];
+    const at = this.#reserve(rows * width);
+    if (width === 8) {
+      const into = this.#f64;
+      for (let i = 0, to = at >> 3; i < rows; i++) into[to + i] = values[order[from + i]!]!;
+    } else {
+      const into = this.#narrowView(type, at);
+      for (let i = 0; i < rows; i++) {
+        const value = values[order[from + i]!]!;
+        into[i] = value === value ? value : nullNumber;
+      }
+    }
+    const form = isWideType(type) ? ColumnForm.WIDE_AS_DOUBLE : ColumnForm.NATIVE;
+    this.#endColumn(column, form, rows * width);
+  }
+
+  /** A string column: row i is `text[offsets[i], offsets[i + 1])`, and NULL if bit i of `nulls` is set. */
+  strings(
+    column: ColumnId,
+    offsets: Uint32Array,
+    nulls: Uint8Array,
+    text: Uint8Array,
+    order: SourceOrder,
+  ): void {
+    const rows = this.#rows;
+    const from = this.#from;
+    const headBytes = (rows + 1) * 4 + ((rows + 7) >> 3);
+    const textBytes = this.#textBytes(offsets, order);
+    const at = this.#reserve(headBytes + textBytes);
+    const bytes = this.#u8;
+    const words = this.#u32;
+    const nullsAt = at + (rows + 1) * 4;
+    const textAt = at + headBytes;
+    if (order === undefined && from === 0) {
+      for (let i = 0; i < rows; i++) words[(at >> 2) + i] = offsets[i]!;
+      copyBytes(bytes, nullsAt, nulls, 0, textAt - nullsAt);
+      copyBytes(bytes, textAt, text, 0, textBytes);
+    } else {
+      bytes.fill(0, nullsAt, textAt);
+      for (let i = 0, end = 0; i < rows; i++) {
+        const row = order === undefined ? from + i : order[from + i]!;
+        const length = offsets[row + 1]! - offsets[row]!;
+        if ((nulls[row >> 3]! >> (row & 7)) & 1) bytes[nullsAt + (i >> 3)]! |= 1 << (i & 7);
+        words[(at >> 2) + i] = end;
+        copyBytes(bytes, textAt + end, text, offsets[row]!, length);
+        end += length;
+      }
+    }
+    words[(at >> 2) + rows] = textBytes;
+    this.#endColumn(column, ColumnForm.NATIVE, headBytes + textBytes);
+  }
+
+  /** A column that is already laid out as the format says, in pieces. */
+  encoded(column: ColumnId, form: ColumnForm, pieces: readonly Uint8Array[]): void {
+    const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
+    let at = this.#reserve(length);
+    for (const piece of pieces) {
+      this.#u8.set(piece, at);
+      at += piece.length;
+    }
+    this.#endColumn(column, form, length);
+  }
+
+  #textBytes(offsets: Uint32Array, order: SourceOrder): number {
+    const to = this.#from + this.#rows;
+    if (order === undefined) return offsets[to]! - offsets[this.#from]!;
+    let bytes = 0;
+    for (let i = this.#from; i < to; i++) bytes += offsets[order[i]! + 1]! - offsets[order[i]!]!;
+    return bytes;
+  }
+
+  /** An integer array wraps its values, so the unsigned array of a width serves the signed type too. */
+  #narrowView(type: SqlType, at: number): Float32Array | Uint32Array | Uint16Array | Uint8Array {
+    const { buffer } = this.#u8;
+    if (type === SqlType.FLOAT) return new Float32Array(buffer, at, this.#rows);
+    const width = typeWidth(type);
+    if (width === 4) return new Uint32Array(buffer, at, this.#rows);
+    if (width === 2) return new Uint16Array(buffer, at, this.#rows);
+    return new Uint8Array(buffer, at, this.#rows);
+  }
+
+  #endColumn({ colId, type }: ColumnId, form: ColumnForm, length: number): void {
+    const words = this.#u32;
+    const at = this.#end;
+    const entry = this.#entry >> 2;
+    words[entry] = colId | (type << 16) | (form << 24);
+    words[entry + 1] = at - this.#group;
+    words[entry + 2] = length;
+    this.#entry += SUBMIT_DIRECTORY_ENTRY_BYTES;
+    const end = at + pad8(length);
+    for (let i = at + length; i < end; i++) this.#u8[i] = 0;
+    this.#end = end;
+    words[this.#group >> 2] = end - this.#group;
+  }
+
+  /** Makes room for `bytes` more, padded, and returns where they begin. */
+  #reserve(bytes: number): number {
+    const needed = this.#end + pad8(bytes);
+    if (needed > this.#u8.length) {
+      const before = this.#u8;
+      this.#allocate(pad8(Math.max(needed, before.length * 1.5)));
+      this.#u8.set(before.subarray(0, this.#end));
+    }
+    return this.#end;
+  }
+
+  #allocate(bytes: number): void {
+    const buffer = new ArrayBuffer(bytes);
+    this.#u8 = new Uint8Array(buffer);
+    this.#u32 = new Uint32Array(buffer);
+    this.#i32 = new Int32Array(buffer);
+    this.#f64 = new Float64Array(buffer);
+  }
+}
+
+/** A group whose columns are already laid out, as tests and the simulation describe one. */
+export interface SubmitGroupSource {
+  readonly schemaUid: number;
+  readonly schemaVersion: number;
+  readonly rows: number;
+  /** The table and number of rows of each segment, in row order. */
+  readonly uids: ArrayLike<number>;
+  readonly rowCounts: ArrayLike<number>;
+  readonly segments: number;
+  /** The timestamp first. */
+  readonly columns: readonly SubmitColumnSource[];
+}
+
+/** One column of a `SubmitGroupSource`. */
+export interface SubmitColumnSource extends ColumnId {
+  readonly form: ColumnForm;
+  /** For strings: offsets, bitmap, bytes. */
+  readonly data: readonly Uint8Array[];
+}
+
+/** A payload with a buffer of its own. */
+export function encodeSubmit(...groups: readonly SubmitGroupSource[]): Uint8Array<ArrayBuffer> {
+  const writer = new SubmitWriter();
+  for (const { schemaUid, schemaVersion, rows, uids, rowCounts, segments, columns } of groups) {
+    const rowFrom = [0];
+    for (let i = 0; i < segments; i++) rowFrom.push(rowFrom[i]! + rowCounts[i]!);
+    writer.beginGroup(schemaUid, schemaVersion, columns.length, { uids, rowFrom }, 0, segments);
+    const [time, ...others] = columns;
+    const times = new Float64Array(rows);
+    new Uint8Array(times.buffer).set(Buffer.concat(time!.data));
+    writer.times(time!, times, undefined);
+    for (const column of others) writer.encoded(column, column.form, column.data);
+  }
+  return writer.view().slice();
+}
+
+const pad8 = (n: number): number => (n + 7) & ~7;
+
+// Values are copied by their width: one loop over arrays of eight types takes ten times as long.
+
+function copyWords(
+  into: Int32Array,
+  at: number,
+  from: Int32Array,
+  start: number,
+  count: number,
+): void {
+  if (count > SMALL_COPY) into.set(from.subarray(start, start + count), at);
+  else for (let i = 0; i < count; i++) into[at + i] = from[start + i]!;
+}
+
+function copyBytes(
+  into: Uint8Array,
+  at: number,
+  from: Uint8Array,
+  start: number,
+  count: number,
+): void {
+  if (count > SMALL_COPY) into.set(from.subarray(start, start + count), at);
+  else for (let i = 0; i < count; i++) into[at + i] = from[start + i]!;
+}
+
+function gatherBytes(
+  into: Uint8Array,
+  at: number,
+  from: Uint8Array,
+  order: Uint32Array,
+  width: number,
+): void {
+  for (let row = 0, to = at; row < order.length; row++)
+    for (let i = order[row]! * width, end = i + width; i < end; i++) into[to++] = from[i]!;
+}
+
+function gatherWords(
+  into: Int32Array,
+  at: number,
+  from: Int32Array,
+  order: Uint32Array,
+  width: number,
+): void {
+  for (let row = 0, to = at; row < order.length; row++)
+    for (let i = order[row]! * width, end = i + width; i < end; i++) into[to++] = from[i]!;
+}

@@ -1,0 +1,75 @@
+/**
+ * The order of rows in a submit payload: ascending by time within a table, with one row per timestamp. The database's `update` option
+ * decides what becomes of rows of one write that share a timestamp, as it does between writes.
+ */
+
+/** By row: the previous row of the same table and timestamp, or -1. */
+export type EarlierRows = Int32Array;
+
+/**
+ * Sorts the rows of each table, `order[rowFrom[i], rowFrom[i + 1])`, and keeps one per timestamp: the first with `update` 0, else the
+ * last. Both arrays are changed in place. Returns the rows to merge with `mergedOrder`, if `update` is 2 and there are any.
+ */
+export function orderByTime(
+  order: Uint32Array,
+  rowFrom: Uint32Array,
+  tables: number,
+  times: Float64Array,
+  update: number,
+): EarlierRows | undefined {
+  if (!sortTables(order, rowFrom, tables, times)) return undefined;
+  let earlier: EarlierRows | undefined;
+  let kept = 0;
+  for (let table = 0; table < tables; table++) {
+    const from = rowFrom[table]!;
+    const first = kept;
+    rowFrom[table] = first;
+    for (let at = from; at < rowFrom[table + 1]!; at++) {
+      const row = order[at]!;
+      if (kept === first || times[order[kept - 1]!] !== times[row]) order[kept++] = row;
+      else if (update !== 0) {
+        if (update === 2)
+          (earlier ??= new Int32Array(times.length).fill(-1))[row] = order[kept - 1]!;
+        order[kept - 1] = row;
+      }
+    }
+  }
+  rowFrom[tables] = kept;
+  return earlier;
+}
+
+/** Returns whether any table was not strictly ascending. */
+function sortTables(
+  order: Uint32Array,
+  rowFrom: Uint32Array,
+  tables: number,
+  times: Float64Array,
+): boolean {
+  let hasSorted = false;
+  for (let table = 0; table < tables; table++) {
+    const to = rowFrom[table + 1]!;
+    let at = rowFrom[table]! + 1;
+    while (at < to && times[order[at]!]! > times[order[at - 1]!]!) at++;
+    if (at >= to) continue;
+    order.subarray(rowFrom[table], to).sort((a, b) => times[a]! - times[b]! || a - b);
+    hasSorted = true;
+  }
+  return hasSorted;
+}
+
+/** The positions `[from, to)` of `order` for one column: of merged rows, the last that has a value. */
+export function mergedOrder(
+  order: Uint32Array,
+  from: number,
+  to: number,
+  earlier: EarlierRows,
+  column: { isNull(row: number): boolean },
+): Uint32Array {
+  const merged = new Uint32Array(to);
+  for (let at = from; at < to; at++) {
+    let row = order[at]!;
+    while (earlier[row]! >= 0 && column.isNull(row)) row = earlier[row]!;
+    merged[at] = row;
+  }
+  return merged;
+}

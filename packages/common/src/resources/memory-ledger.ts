@@ -1,0 +1,144 @@
+/**
+ * What each engine thread holds and what all of them may hold, in memory that the threads of a dnode share. Every cell has one
+ * writer: an engine writes its own row, and the main thread the limits. A restarted engine overwrites the row of its predecessor.
+ */
+
+/** The figures of one engine, or their sum. */
+export interface EngineUse {
+  /** Bytes of all memtables, and of those among them that are being flushed. */
+  readonly memtables: number;
+  readonly flushing: number;
+  /** Bytes of the largest memtable whose flush could begin now; in a sum, the maximum. */
+  readonly largest: number;
+  readonly caches: number;
+  /** Bytes of writes that wait for a flush. */
+  readonly writes: number;
+  readonly vnodes: number;
+}
+
+/** Events since the start of the process. */
+export type MemoryEvent = 'earlyFlushes' | 'delayedWrites' | 'refusedWrites';
+
+/** The limits of all engines together, in bytes. */
+export interface EngineLimits {
+  readonly memtables: number;
+  readonly caches: number;
+  readonly writes: number;
+}
+
+/** The operating system caches the files, so an engine only has to keep what scans read again and again. It grows to this on demand. */
+const CACHE_BYTES = 256 * 1024 ** 2;
+
+/** Sizes are kept in KiB, which lets 32 bits count 4 TiB. */
+const UNIT = 1024;
+const MAX_CELL = 2 ** 32 - 1;
+
+const Head = {
+  memtables: 0,
+  caches: 1,
+  writes: 2,
+  isTight: 3,
+  earlyFlushes: 4,
+  delayedWrites: 5,
+  refusedWrites: 6,
+  length: 7,
+} as const;
+const Row = {
+  memtables: 0,
+  flushing: 1,
+  largest: 2,
+  caches: 3,
+  writes: 4,
+  vnodes: 5,
+  length: 6,
+} as const;
+
+/** One thread's view of the shared figures. */
+export class MemoryLedger {
+  /** May be sent to another thread. */
+  readonly buffer: SharedArrayBuffer;
+  readonly engines: number;
+  readonly #cells: Uint32Array;
+
+  /** A new ledger that limits only the caches, each to the most that is of use. */
+  static of(engines: number): MemoryLedger {
+    const ledger = new MemoryLedger(new SharedArrayBuffer(4 * rowAt(engines)));
+    ledger.limits = { memtables: Infinity, caches: engines * CACHE_BYTES, writes: Infinity };
+    return ledger;
+  }
+
+  constructor(buffer: SharedArrayBuffer) {
+    this.buffer = buffer;
+    this.#cells = new Uint32Array(buffer);
+    this.engines = (this.#cells.length - Head.length) / Row.length;
+  }
+
+  get limits(): EngineLimits {
+    return {
+      memtables: this.#bytes(Head.memtables),
+      caches: this.#bytes(Head.caches),
+      writes: this.#bytes(Head.writes),
+    };
+  }
+
+  set limits({ memtables, caches, writes }: EngineLimits) {
+    this.#setBytes(Head.memtables, memtables);
+    this.#setBytes(Head.caches, caches);
+    this.#setBytes(Head.writes, writes);
+  }
+
+  /** Whether the process is so close to its limit that threads should collect their garbage early. */
+  get isTight(): boolean {
+    return Atomics.load(this.#cells, Head.isTight) === 1;
+  }
+
+  set isTight(isTight: boolean) {
+    Atomics.store(this.#cells, Head.isTight, Number(isTight));
+  }
+
+  /** Replaces the figures of one engine. */
+  publish(engine: number, use: EngineUse): void {
+    const at = rowAt(engine);
+    this.#setBytes(at + Row.memtables, use.memtables);
+    this.#setBytes(at + Row.flushing, use.flushing);
+    this.#setBytes(at + Row.largest, use.largest);
+    this.#setBytes(at + Row.caches, use.caches);
+    this.#setBytes(at + Row.writes, use.writes);
+    Atomics.store(this.#cells, at + Row.vnodes, use.vnodes);
+  }
+
+  /** The figures of all engines; sizes are rounded down to KiB. */
+  sum(): EngineUse {
+    const sum = { memtables: 0, flushing: 0, largest: 0, caches: 0, writes: 0, vnodes: 0 };
+    for (let at = Head.length; at < this.#cells.length; at += Row.length) {
+      sum.memtables += this.#bytes(at + Row.memtables);
+      sum.flushing += this.#bytes(at + Row.flushing);
+      sum.largest = Math.max(sum.largest, this.#bytes(at + Row.largest));
+      sum.caches += this.#bytes(at + Row.caches);
+      sum.writes += this.#bytes(at + Row.writes);
+      sum.vnodes += Atomics.load(this.#cells, at + Row.vnodes);
+    }
+    return sum;
+  }
+
+  /** Counts one event; any thread may. */
+  note(event: MemoryEvent): void {
+    Atomics.add(this.#cells, Head[event], 1);
+  }
+
+  count(event: MemoryEvent): number {
+    return Atomics.load(this.#cells, Head[event]);
+  }
+
+  #bytes(cell: number): number {
+    return Atomics.load(this.#cells, cell) * UNIT;
+  }
+
+  #setBytes(cell: number, bytes: number): void {
+    Atomics.store(this.#cells, cell, Math.min(MAX_CELL, Math.floor(bytes / UNIT)));
+  }
+}
+
+function rowAt(engine: number): number {
+  return Head.length + engine * Row.length;
+}

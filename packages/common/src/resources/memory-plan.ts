@@ -1,0 +1,71 @@
+/** How a dnode divides its memory limit. Pure; docs/operations/sizing.md explains the shares to operators. */
+
+const MIB = 1024 ** 2;
+
+/** The parts whose limits follow the memory in use. */
+export interface MemoryParts {
+  readonly memtables: number;
+  readonly caches: number;
+  readonly queries: number;
+}
+
+/** The most that each part may ever hold, in bytes. */
+export interface MemoryCaps extends MemoryParts {
+  /** The whole process. */
+  readonly total: number;
+  /** Encoded writes that wait for the engines or for a flush. */
+  readonly writes: number;
+  /** Large request bodies, over all HTTP threads. */
+  readonly bodies: number;
+  /** The coordinators' table name caches, over all HTTP threads. */
+  readonly catalogs: number;
+}
+
+/** What the process holds now. */
+export interface MemoryUse {
+  readonly resident: number;
+  readonly queries: number;
+}
+
+/** Shares of the limit: from the first, garbage is collected early; between the others, memtables and caches shrink. */
+const TIGHT_SHARE = 0.5;
+const SHRINK_SHARE = 0.7;
+const FULL_SHARE = 0.95;
+/** The share of its cap that a part keeps however full the process is, so that work goes on. */
+const FLOOR_SHARE = 1 / 8;
+
+/** `queryBytes` is `queryBufferSize`, if that is set. */
+export function memoryCaps(total: number, queryBytes?: number): MemoryCaps {
+  const share = (fraction: number, most: number): number =>
+    Math.min(most, Math.floor((total * fraction) / MIB) * MIB);
+  return {
+    total,
+    memtables: share(1 / 4, Infinity),
+    caches: share(1 / 16, Infinity),
+    queries: queryBytes === undefined ? share(1 / 4, 512 * MIB) : share(3 / 4, queryBytes),
+    writes: share(1 / 8, 128 * MIB),
+    bodies: share(1 / 32, 256 * MIB),
+    catalogs: share(1 / 16, Infinity),
+  };
+}
+
+/**
+ * The limits that hold now. Memtables and caches shrink in proportion as the process fills up, whatever they hold: the allocator may keep
+ * what they free for their reuse, and emptying them then hardly lowers the resident size. Queries map new memory, and get what is left.
+ */
+export function partLimits(caps: MemoryCaps, { resident, queries }: MemoryUse): MemoryParts {
+  const within = (cap: number, bytes: number): number =>
+    Math.round(Math.max(cap * FLOOR_SHARE, Math.min(cap, bytes)));
+  const left = caps.total * FULL_SHARE - resident;
+  const scale = left / (caps.total * (FULL_SHARE - SHRINK_SHARE));
+  return {
+    memtables: within(caps.memtables, caps.memtables * scale),
+    caches: within(caps.caches, caps.caches * scale),
+    queries: within(caps.queries, queries + left),
+  };
+}
+
+/** Whether garbage should be collected now instead of when V8 chooses. */
+export function isMemoryTight(caps: MemoryCaps, resident: number): boolean {
+  return resident > caps.total * TIGHT_SHARE;
+}
