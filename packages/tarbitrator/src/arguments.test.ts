@@ -17,9 +17,12 @@ test('options come glued or apart', () => {
   });
 });
 
-test.each([['-p', '0'], ['-p', 'x'], ['-d', '256'], ['-x'], ['-g']])(
-  'what is wrong is said: %s %s',
-  (...words) => {
-    expect(parseArguments(words.filter((word) => word !== undefined)).kind).toBe('wrong');
-  },
-);
+test.each([
+  ['-p 0', 'option -p: 0 is not an integer from 1 to 65535'],
+  ['-p x', 'option -p: x is not an integer from 1 to 65535'],
+  ['-d 256', 'option -d: 256 is not an integer from 0 to 255'],
+  ['-x', 'unknown option -x'],
+  ['-g', 'option -g needs a value'],
+])('%s is refused: %s', (line, message) => {
+  expect(() => parseArguments(line.split(' '))).toThrow(message);
+});

@@ -1,6 +1,7 @@
 /** The program `tarbitrator`: runs until a signal. Exit status 0: as asked; 1: not, and why is on stderr and in the log. */
 import fs from 'node:fs';
 import path from 'node:path';
+import { helpText } from '@tdnode/cli';
 import {
   TaosError,
   nodeFileSystem,
@@ -13,7 +14,7 @@ import {
   type FileLogger,
 } from '@tdnode/common';
 import { CertificateFiles, ClusterSecret } from '@tdnode/rpc';
-import { parseArguments, usage, type Command } from './arguments.ts';
+import { parseArguments, program, type Command } from './arguments.ts';
 import { startArbitrator } from './service.ts';
 
 const DEFAULT_CONFIG = '/etc/taos';
@@ -23,23 +24,19 @@ const PRIVATE_MASK = 0o027;
 /** Runs the program with the words behind its name; resolves with the exit status. */
 export async function main(words: readonly string[]): Promise<number> {
   process.umask(PRIVATE_MASK);
-  const command = parseArguments(words);
-  if (command.kind === 'help') {
-    process.stdout.write(usage);
-    return 0;
-  }
-  if (command.kind === 'wrong') {
-    process.stderr.write(`tarbitrator: ${command.text}\n${usage}`);
-    return 1;
-  }
   let logger: FileLogger | undefined;
   try {
+    const command = parseArguments(words);
+    if (command.kind === 'help') {
+      process.stdout.write(helpText(program));
+      return 0;
+    }
     const config = configOf(command);
     fs.mkdirSync(command.logDir, { recursive: true });
     logger = await openFileLogger(config, {
       clock: systemClock,
       zone: timeZone(config.timezone),
-      thread: process.pid,
+      pid: process.pid,
     });
     await run(command, config, logger);
     return 0;
@@ -96,7 +93,7 @@ function configOf({ configPath, logDir, debugFlag }: Run): Config {
   const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;
   const file = isFile ? place : path.join(place, 'taos.cfg');
   const isThere = configPath !== undefined || fs.existsSync(file);
-  const text = isThere ? fs.readFileSync(file, 'utf8') : '';
-  const { config } = parseConfig(text, file, readHostDefaults());
+  const source = isThere ? fs.readFileSync(file) : '';
+  const { config } = parseConfig(source, file, readHostDefaults());
   return { ...config, logDir, ...(debugFlag === undefined ? {} : { debugFlag }) };
 }
