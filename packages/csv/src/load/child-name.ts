@@ -1,0 +1,26 @@
+/** Names the child table for a set of tag values. The name is stored data: importing the same tags again must give the same one. */
+
+const MAX_READABLE = 80;
+
+/** A readable part and a 64-bit hash, such as `meters_pump_1_0f3a9c5e7b21d864`. `tags` are those that are not NULL. */
+export function childTableName(
+  supertable: string,
+  tags: readonly (readonly [name: string, literal: string])[],
+): string {
+  const sorted = tags.toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const readable = [supertable, ...sorted.map(([, literal]) => literal)]
+    .join('_')
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, '_')
+    .slice(0, MAX_READABLE)
+    .replaceAll(/^_|_$/g, '');
+  const prefix = /^[a-z]/.test(readable) ? readable : `t${readable}`;
+  return `${prefix}_${fnv1a64(JSON.stringify([supertable, sorted]))}`;
+}
+
+function fnv1a64(text: string): string {
+  let hash = 0xcbf29ce484222325n;
+  for (const byte of new TextEncoder().encode(text))
+    hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);
+  return hash.toString(16).padStart(16, '0');
+}

@@ -1,0 +1,175 @@
+/** Turns records into the parts of an INSERT: the clause of their table, and their values. */
+import { shown } from '../import-error.ts';
+import { hasWidth } from '../plan/file-columns.ts';
+import type { ImportPlan, ImportTarget, PlannedColumn } from '../plan/import-plan.ts';
+import { qualifiedName, quoteName } from '../plan/table-schema.ts';
+import { BROKEN_REASON, type CsvRecord } from '../read/record-reader.ts';
+import { utf8Length } from '../values/column-profile.ts';
+import { NULL, stringLiteral, type BadValue, type TimeConverter } from '../values/converters.ts';
+import { childTableName } from './child-name.ts';
+import { RepeatFinder, type SeenTimes } from './repeat-finder.ts';
+
+/** A table that receives rows. */
+export interface Destination {
+  /** All that precedes its rows in a statement. */
+  readonly clause: string;
+  readonly clauseBytes: number;
+  /** What precedes the timestamp in each row. */
+  readonly rowStart: string;
+  readonly tags: string;
+  readonly firstLine: number;
+  readonly seen: SeenTimes;
+}
+
+/** A row that is ready to be sent. */
+export interface Row {
+  readonly destination: Destination;
+  /** `(1,'a')` */
+  readonly values: string;
+  readonly line: number;
+  readonly isRepeat: boolean;
+}
+
+/** Child tables that are remembered; beyond that all are forgotten, which costs only the exact count of repeats. */
+const MAX_DESTINATIONS = 100_000;
+
+/** Converts the rows of one file, in order. */
+export class RowConverter {
+  readonly repeats = new RepeatFinder();
+  readonly #plan: ImportPlan;
+  readonly #target: ImportTarget;
+  readonly #time: PlannedColumn;
+  readonly #values: readonly PlannedColumn[];
+  readonly #tags: readonly PlannedColumn[];
+  readonly #tbname: PlannedColumn | undefined;
+  readonly #columnList: string;
+  readonly #destinations = new Map<string, Destination>();
+
+  constructor(plan: ImportPlan, target: ImportTarget) {
+    this.#plan = plan;
+    this.#target = target;
+    this.#time = plan.columns.find(({ role }) => role === 'time')!;
+    this.#values = plan.columns.filter(({ role }) => role === 'column');
+    this.#tags = plan.columns.filter(({ role }) => role === 'tag');
+    this.#tbname = plan.columns.find(({ role }) => role === 'tbname');
+    this.#columnList = [this.#time, ...this.#values].map(({ name }) => quoteName(name)).join(',');
+  }
+
+  convert(record: CsvRecord): Row | BadValue {
+    const { fields, line } = record;
+    const width = this.#plan.fileColumns.length;
+    if (!hasWidth(record, width))
+      return { reason: record.isBroken ? BROKEN_REASON : this.#wrongWidth(fields.length) };
+    const time = literalOf(this.#time, fields);
+    if (typeof time !== 'string') return time;
+    if (time === NULL) return { reason: `column ${this.#time.name}: the timestamp is missing` };
+    let values = time;
+    for (const column of this.#values) {
+      const literal = literalOf(column, fields);
+      if (typeof literal !== 'string') return literal;
+      values += `,${literal}`;
+    }
+    const destination = this.#destinationOf(record);
+    if ('reason' in destination) return destination;
+    const { ms, nanos } = this.#time.converter as TimeConverter;
+    const isRepeat = !Number.isNaN(ms) && this.repeats.isRepeat(destination.seen, ms, nanos);
+    return { destination, values: `${destination.rowStart}${values})`, line, isRepeat };
+  }
+
+  #wrongWidth(count: number): string {
+    const { separator } = this.#plan.file.dialect;
+    const width = this.#plan.fileColumns.length;
+    const hint =
+      count > width
+        ? `; a value that contains the separator ${shown(separator)} needs double quotes`
+        : '';
+    return `${count} field(s) instead of ${width}${hint}`;
+  }
+
+  #destinationOf({ fields, line }: CsvRecord): Destination | BadValue {
+    let tags = '';
+    for (const column of this.#tags) {
+      const literal = literalOf(column, fields);
+      if (typeof literal !== 'string') return literal;
+      tags += tags === '' ? literal : `,${literal}`;
+    }
+    const name = this.#tbname === undefined ? undefined : fields[this.#tbname.source.index];
+    if (name === null || name === '') return { reason: 'the name of the child table is missing' };
+    const known = this.#destinations.get(name ?? tags);
+    if (known === undefined) return this.#addDestination(name, tags, fields, line);
+    if (known.tags === tags) return known;
+    return {
+      reason: `the tags of table ${shown(name!)} differ from those in line ${known.firstLine}`,
+    };
+  }
+
+  #addDestination(
+    name: string | undefined,
+    tags: string,
+    fields: CsvRecord['fields'],
+    line: number,
+  ): Destination {
+    if (this.#destinations.size === MAX_DESTINATIONS) {
+      this.#destinations.clear();
+      this.repeats.isExact = false;
+    }
+    const clause = detached(this.#clauseOf(tags, fields));
+    const named =
+      name === undefined ? [] : [stringLiteral(name), ...(tags === '' ? [] : [tags]), ''];
+    const destination = {
+      clause,
+      clauseBytes: utf8Length(clause),
+      rowStart: detached(`(${named.join(',')}`),
+      tags: detached(tags),
+      firstLine: line,
+      seen: this.repeats.addTable(),
+    };
+    this.#destinations.set(name === undefined ? destination.tags : detached(name), destination);
+    return destination;
+  }
+
+  #clauseOf(tags: string, fields: CsvRecord['fields']): string {
+    const { db, using } = this.#target;
+    const table = qualifiedName(this.#target);
+    const tagNames = this.#tags.map(({ name }) => quoteName(name));
+    // Unlike USING, this form refuses a name that belongs to a table outside the supertable.
+    if (this.#tbname !== undefined)
+      return ` ${table} (${['tbname', ...tagNames, this.#columnList].join(',')}) values `;
+    if (tagNames.length === 0) return ` ${table} ${using?.sql ?? ''} (${this.#columnList}) values `;
+    const child = qualifiedName({ db, name: this.#derivedName(fields) });
+    return ` ${child} using ${table} (${tagNames.join(',')}) tags (${tags}) (${this.#columnList}) values `;
+  }
+
+  #derivedName(fields: CsvRecord['fields']): string {
+    const tags = this.#tags.map(
+      (tag) => [tag.name, canonical(literalOf(tag, fields) as string)] as const,
+    );
+    return childTableName(
+      this.#target.name,
+      tags.filter(([, literal]) => literal !== NULL),
+    );
+  }
+}
+
+/** The literal for one column of a row. */
+export function literalOf(
+  { name, source, clock, converter }: PlannedColumn,
+  fields: CsvRecord['fields'],
+): string | BadValue {
+  const field = fields[source.index]!;
+  if (field === null) return NULL;
+  const literal = converter.convert(
+    clock === undefined ? field : `${field} ${fields[clock.index] ?? '?'}`,
+  );
+  return typeof literal === 'string' ? literal : { reason: `column ${name}: ${literal.reason}` };
+}
+
+/** `007` and `+7` are the tag value 7. */
+function canonical(literal: string): string {
+  return /^[+-]?\d+$/.test(literal) ? String(BigInt(literal)) : literal;
+}
+
+/** A copy that does not keep alive the large piece of the file from which the text was cut. */
+function detached(text: string): string {
+  return JSON.parse(JSON.stringify(text)) as string;
+}

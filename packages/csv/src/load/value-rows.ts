@@ -1,0 +1,133 @@
+/** Reads a small CSV file without timestamps, such as taosdemo's samples and tags, as lists of SQL literals. */
+import {
+  TextEncodingError,
+  TextStreamDecoder,
+  type Precision,
+  type TimeZone,
+} from '@tdnode/common';
+import { ImportError } from '../import-error.ts';
+import type { ImportOptions } from '../options.ts';
+import { hasWidth, looseName } from '../plan/file-columns.ts';
+import type { TableColumn } from '../plan/table-schema.ts';
+import { encodingError } from '../read/csv-file.ts';
+import { detectDialect, refuseOtherFormats } from '../read/dialect.ts';
+import { BROKEN_REASON, RecordReader, type CsvRecord } from '../read/record-reader.ts';
+import { ColumnProfile } from '../values/column-profile.ts';
+import { converterFor, isNumericType } from '../values/converter-for.ts';
+import { NULL } from '../values/converters.ts';
+import { fieldKind } from '../values/field-kind.ts';
+import { isMissing } from '../values/numbers.ts';
+
+/** How the values are read. */
+export interface ValueRowsContext {
+  readonly options: ImportOptions;
+  readonly precision: Precision;
+  readonly zone?: TimeZone;
+}
+
+/** Fields match `columns` by position, or by name if the header names them all. Throws ImportError at the first bad row. */
+export function readValueRows(
+  bytes: Uint8Array,
+  columns: readonly TableColumn[],
+  { options, precision, zone }: ValueRowsContext,
+): { readonly rows: string[][]; readonly notes: string[] } {
+  refuseOtherFormats(bytes);
+  const { text, hasBom } = decoded(bytes, options);
+  const dialect = detectDialect({ text, hasBom, isWhole: true }, options, columns.length);
+  const reader = new RecordReader(dialect);
+  const all = [...reader.push(text), ...reader.end()].filter(
+    ({ line }) => line > (options.skip ?? 0),
+  );
+  const start = firstRow(all, columns, options);
+  const notes =
+    start > 0 ? [`the lines up to ${all[start - 1]!.line} are not data, and skipped`] : [];
+  const records = all.slice(start);
+  const empty = records.find(({ fields }) => fields.every((field) => field === null));
+  if (empty !== undefined) notes.push(`line ${empty.line} has no values and is a row of NULLs`);
+  const sources =
+    all
+      .slice(0, start)
+      .map((record) => indexesByName(record, columns))
+      .find((found) => found !== undefined) ?? columns.map((_, i) => i);
+  for (const record of records) {
+    if (hasWidth(record, columns.length)) continue;
+    const reason = record.isBroken
+      ? BROKEN_REASON
+      : `${record.fields.length} field(s) instead of ${columns.length}`;
+    throw new ImportError(`line ${record.line}: ${reason}`);
+  }
+  const profiles = sources.map((source) => {
+    const profile = new ColumnProfile();
+    for (const { fields, line } of records) profile.add(fields[source]!, line);
+    return profile;
+  });
+  const numeric = profiles.filter((_, i) => isNumericType(columns[i]!.type));
+  const context = {
+    options,
+    precision,
+    numeric,
+    notes,
+    separator: dialect.separator,
+    zone: options.timezone ?? zone,
+  };
+  const converters = columns.map((column, i) => converterFor(column, profiles[i]!, context));
+  const rows = records.map(({ fields, line }) =>
+    converters.map((converter, i) => {
+      const field = fields[sources[i]!]!;
+      const literal = field === null ? NULL : converter.convert(field);
+      if (typeof literal === 'string') return literal;
+      throw new ImportError(`line ${line}: column ${columns[i]!.name}: ${literal.reason}`);
+    }),
+  );
+  return { rows, notes };
+}
+
+function decoded(
+  bytes: Uint8Array,
+  { encoding }: ImportOptions,
+): { text: string; hasBom: boolean } {
+  try {
+    const decoder = new TextStreamDecoder({ encoding });
+    return { text: decoder.push(bytes) + decoder.end(), hasBom: decoder.hasBom };
+  } catch (error) {
+    throw error instanceof TextEncodingError ? encodingError(error.message) : error;
+  }
+}
+
+/** Leading lines are titles or the header if they have no value, and cannot be rows. */
+function firstRow(
+  records: readonly CsvRecord[],
+  columns: readonly TableColumn[],
+  { header }: ImportOptions,
+): number {
+  if (header !== undefined) return header ? Math.min(1, records.length) : 0;
+  const isWord = (field: string | null): boolean =>
+    field !== null &&
+    fieldKind(field) === 'text' &&
+    !isMissing(field) &&
+    !/^(?:true|false|0x[\da-f]+)$/i.test(field);
+  const isText = (record: CsvRecord): boolean => {
+    if (indexesByName(record, columns) !== undefined) return true;
+    if (record.isBroken || !record.fields.every((field) => field === null || isWord(field)))
+      return false;
+    return (
+      !hasWidth(record, columns.length) ||
+      columns.some(({ type }, i) => !type.includes('(') && isWord(record.fields[i]!))
+    );
+  };
+  const isBlank = ({ fields }: CsvRecord): boolean => fields.every((field) => field === null);
+  const end = records.findIndex((record) => !isText(record) && !isBlank(record));
+  return end > 0 && records.slice(0, end).some((record) => !isBlank(record)) ? end : 0;
+}
+
+function indexesByName(
+  { fields }: CsvRecord,
+  columns: readonly TableColumn[],
+): number[] | undefined {
+  const names = fields.map((field) => looseName(field ?? ''));
+  const indexes = columns.map(({ name }) => names.indexOf(looseName(name)));
+  return indexes.every((index) => index >= 0 && index < columns.length) &&
+    new Set(indexes).size === columns.length
+    ? indexes
+    : undefined;
+}

@@ -1,0 +1,133 @@
+/** The options of an import (docs/tools/import.md). The shell, the console and taosdemo spell them alike. */
+import { TextEncodingError, encodingName, timeZone, type TimeZone } from '@tdnode/common';
+import { ImportError, shown } from './import-error.ts';
+
+/** The order of day, month and year in dates such as 01/02/2024. */
+export type DateOrder = 'dmy' | 'mdy' | 'ymd';
+/** The unit of numeric timestamps; `excel` is days since 1899-12-30. */
+export type TimeUnit = 's' | 'ms' | 'us' | 'ns' | 'excel';
+/** The decimal mark. */
+export type Decimal = '.' | ',';
+
+/** What is left out is detected. Column names refer to the file. */
+export interface ImportOptions {
+  readonly encoding?: string;
+  readonly separator?: string;
+  /** Only double quotes delimit values; single quotes are ordinary characters. */
+  readonly quote?: '"';
+  /** Whether a backslash escapes quotes and backslashes between double quotes. */
+  readonly escape?: 'backslash' | 'none';
+  readonly decimal?: Decimal;
+  readonly header?: boolean;
+  readonly skip?: number;
+  /** Whether to keep the apostrophe that protects `=1+1` in a spreadsheet. */
+  readonly formulas?: 'keep' | 'unescape';
+  /** One column, or a date column and a time-of-day column. */
+  readonly time?: readonly string[];
+  readonly time_unit?: TimeUnit;
+  readonly date_order?: DateOrder;
+  readonly timezone?: TimeZone;
+  readonly create?: boolean;
+  readonly tags?: readonly string[];
+  readonly tbname?: string;
+  /** Column name to SQL type. */
+  readonly types?: ReadonlyMap<string, string>;
+  readonly ignore?: readonly string[];
+  readonly max_errors?: number;
+}
+
+type Parsers = {
+  readonly [K in keyof ImportOptions]-?: (text: string) => NonNullable<ImportOptions[K]>;
+};
+
+const TYPE =
+  /^(.+?)\s+(bool|float|double|timestamp|(?:tiny|small|big)?int(?:\s+unsigned)?|json|(?:binary|nchar|varchar|varbinary)\s*\(\s*\d+\s*\))$/i;
+
+const parsers: Parsers = {
+  encoding: encodingName,
+  separator(text) {
+    if (text === 'tab' || text === '\\t') return '\t';
+    if (text.length === 1 && !/['"\r\n\\\w]/.test(text)) return text;
+    throw new ImportError("expected one punctuation character, a space, or 'tab'");
+  },
+  quote: oneOf('"'),
+  escape: oneOf('backslash', 'none'),
+  decimal: oneOf('.', ','),
+  header: yesOrNo,
+  skip: count,
+  formulas: oneOf('keep', 'unescape'),
+  time(text) {
+    if (list(text).length <= 2) return list(text);
+    throw new ImportError('expected one column, or a date column and a time column');
+  },
+  time_unit: oneOf('s', 'ms', 'us', 'ns', 'excel'),
+  date_order: oneOf('dmy', 'mdy', 'ymd'),
+  timezone(text) {
+    try {
+      return timeZone(text);
+    } catch (cause) {
+      throw new ImportError('expected a time zone such as Asia/Shanghai or UTC', { cause });
+    }
+  },
+  create: yesOrNo,
+  tags: list,
+  tbname: (text) => text.trim(),
+  types: (text) => new Map(list(text).map(nameAndType)),
+  ignore: list,
+  max_errors: count,
+};
+
+/** Checks options given as text; empty values are left out. Throws ImportError. */
+export function parseImportOptions(given: Readonly<Record<string, string>>): ImportOptions {
+  const options: Record<string, unknown> = {};
+  for (const [name, text] of Object.entries(given)) {
+    if (!Object.hasOwn(parsers, name)) {
+      const known = Object.keys(parsers).join(', ');
+      throw new ImportError(`unknown import option ${shown(name)}; the options are ${known}`);
+    }
+    if (text === '') continue;
+    try {
+      options[name] = parsers[name as keyof Parsers](text);
+    } catch (error) {
+      if (!(error instanceof ImportError || error instanceof TextEncodingError)) throw error;
+      throw new ImportError(`option ${name}=${shown(text)}: ${error.message}`);
+    }
+  }
+  return options;
+}
+
+function oneOf<const T extends string>(...words: readonly T[]): (text: string) => T {
+  return (text) => {
+    const word = words.find((one) => one === text.toLowerCase());
+    if (word !== undefined) return word;
+    throw new ImportError(`expected ${words.map((one) => `'${one}'`).join(' or ')}`);
+  };
+}
+
+function yesOrNo(text: string): boolean {
+  if (/^(?:yes|true|1)$/i.test(text)) return true;
+  if (/^(?:no|false|0)$/i.test(text)) return false;
+  throw new ImportError("expected 'yes' or 'no'");
+}
+
+function count(text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text);
+  throw new ImportError('expected a non-negative integer');
+}
+
+function list(text: string): string[] {
+  return text
+    .split(',')
+    .map((item) => item.trim())
+    .filter((item) => item !== '');
+}
+
+function nameAndType(item: string): [string, string] {
+  const [, name, type] = TYPE.exec(item) ?? [];
+  if (name === undefined || type === undefined)
+    throw new ImportError(
+      `expected a column and a type, such as "id binary(20)", not ${shown(item)}`,
+    );
+  const spaced = type.toLowerCase().replace('varchar', 'binary').replaceAll(/\s+/g, ' ');
+  return [name, spaced.includes('(') ? spaced.replaceAll(' ', '') : spaced];
+}

@@ -1,0 +1,225 @@
+/** Matches the columns of a file to those of an existing table: by name where the header allows it, else by position. */
+import { ImportError, shown } from '../import-error.ts';
+import type { ImportOptions } from '../options.ts';
+import {
+  columnNamed,
+  findTime,
+  looseName,
+  tbnameColumn,
+  usedColumns,
+  type Binding,
+  type FileColumn,
+} from './file-columns.ts';
+import type { TableColumn, TableSchema } from './table-schema.ts';
+
+type Slot = TableColumn & Pick<Binding, 'role'>;
+
+const MAX_LISTED = 8;
+const TBNAME: Slot = { name: 'tbname', type: 'binary(192)', role: 'tbname' };
+
+/** What a match is based on. */
+export interface MatchContext {
+  readonly schema: TableSchema;
+  /** The statement's column list. */
+  readonly listed: readonly string[] | undefined;
+  readonly options: ImportOptions;
+  readonly separator: string;
+  readonly notes: string[];
+}
+
+/** Throws ImportError if a column of the file has no place, or the match is ambiguous. */
+export function matchColumns(all: readonly FileColumn[], context: MatchContext): Binding[] {
+  const { schema, listed, options, notes } = context;
+  const isSupertable = schema.tags.length > 0;
+  if (!isSupertable && (options.tags !== undefined || options.tbname !== undefined))
+    throw new ImportError(
+      'the options tags and tbname need a supertable, but this table exists and is not one',
+    );
+  if (options.types !== undefined) notes.push('the table exists, so the option types is not used');
+  const slots = slotsOf(schema, listed);
+  let columns = usedColumns(all, options);
+  const nameSource =
+    isSupertable && !slots.includes(TBNAME) ? tbnameColumn(columns, options) : undefined;
+  // A column may name the child table and also be one of its tags.
+  if (nameSource !== undefined && slotNamed(slots, nameSource) === undefined)
+    columns = columns.filter((column) => column !== nameSource);
+  const bindings = match(columns, slots, context);
+  if (nameSource !== undefined) bindings.push({ ...TBNAME, source: nameSource });
+  if (!bindings.some(({ role }) => role === 'time'))
+    throw new ImportError(
+      `no column of the file is the timestamp ${schema.columns[0]!.name}; name it with time='<column>'`,
+    );
+  if (!bindings.some(({ role }) => role === 'tag' || role === 'tbname') && isSupertable) {
+    const tags = schema.tags.map(({ name }) => name).join(', ');
+    throw new ImportError(
+      `the table is a supertable, so the file needs a column tbname or one of its tags (${tags}); or import into a child table`,
+    );
+  }
+  for (const name of options.tags ?? []) {
+    const column = columnNamed(all, name, 'tags');
+    if (!bindings.some(({ role, source }) => role === 'tag' && source === column))
+      throw new ImportError(
+        `option tags: the supertable exists, and ${shown(name)} is not one of its tags`,
+      );
+  }
+  return bindings;
+}
+
+function slotsOf({ columns, tags }: TableSchema, listed: readonly string[] | undefined): Slot[] {
+  const slots: Slot[] = [
+    ...columns.map((column, i): Slot => ({ ...column, role: i === 0 ? 'time' : 'column' })),
+    ...tags.map((tag): Slot => ({ ...tag, role: 'tag' })),
+  ];
+  return (
+    listed?.map((name, i) => {
+      const slot =
+        name === 'tbname' && tags.length > 0 ? TBNAME : slots.find((one) => one.name === name);
+      if (slot === undefined) throw new ImportError(`the table has no column ${shown(name)}`);
+      if (listed.indexOf(name) < i)
+        throw new ImportError(`the column ${shown(name)} is listed twice`);
+      return slot;
+    }) ?? slots
+  );
+}
+
+function match(
+  used: readonly FileColumn[],
+  slots: readonly Slot[],
+  context: MatchContext,
+): Binding[] {
+  const { listed, options, notes } = context;
+  const named = matchNames(used, slots);
+  const columns = withoutSurplus(used, slots, named, notes);
+  const timeSlot = slots.find(({ role }) => role === 'time');
+  const namedTime = [...named].find(([, slot]) => slot === timeSlot)?.[0];
+  const candidates = columns.filter(
+    (column) => options.time !== undefined || !named.has(column) || column === namedTime,
+  );
+  let time = findTime(candidates, options);
+  // Two columns make up the time only if the table has no place for the second one.
+  const hasPlaceForAll =
+    columns.length === slots.length &&
+    !columns.some((column, i) => named.has(column) && named.get(column) !== slots[i]);
+  if (options.time === undefined && time !== undefined) {
+    if (hasPlaceForAll) time = undefined;
+    else if (namedTime !== undefined && time.source !== namedTime && time.clock !== namedTime)
+      time = undefined;
+  }
+  const rest = columns.filter((column) => column !== time?.clock);
+  const clockOf = (slot: Slot): FileColumn | undefined =>
+    slot === timeSlot ? time?.clock : undefined;
+  if (time !== undefined && timeSlot !== undefined) {
+    if (namedTime !== undefined) named.delete(namedTime);
+    named.set(time.source, timeSlot);
+  }
+  const misplaced = rest.find((column, i) => named.has(column) && named.get(column) !== slots[i]);
+  if (
+    rest.length === slots.length &&
+    (misplaced === undefined || (listed !== undefined && options.time === undefined))
+  ) {
+    if (misplaced !== undefined && misplaced.heading !== '')
+      notes.push(
+        `the column list decides the order, although the header has ${shown(misplaced.heading)} in another place`,
+      );
+    const renamed = rest.flatMap((column, i) =>
+      column.heading === '' || named.has(column) || slots[i] === timeSlot
+        ? []
+        : [`${shown(column.heading)} to ${slots[i]!.name}`],
+    );
+    if (renamed.length > 0 && listed === undefined)
+      notes.push(
+        `the header has other names than the table, so columns go by position: ${renamed.slice(0, MAX_LISTED).join(', ')}${renamed.length > MAX_LISTED ? ', …' : ''}`,
+      );
+    return slots.map((slot, i) => ({ ...slot, source: rest[i]!, clock: clockOf(slot) }));
+  }
+  const unknown = rest.filter((column) => !named.has(column));
+  if (unknown.length === 0)
+    return rest.map((source) => ({
+      ...named.get(source)!,
+      source,
+      clock: clockOf(named.get(source)!),
+    }));
+  throw mismatch(rest, unknown, slots, context.separator);
+}
+
+/** Exact names first, so that `Temp` and `temp` may both exist. */
+function matchNames(columns: readonly FileColumn[], slots: readonly Slot[]): Map<FileColumn, Slot> {
+  const named = new Map<FileColumn, Slot>();
+  for (const column of columns) {
+    const slot = slots.find(({ name }) => name === column.heading);
+    if (slot !== undefined && ![...named.values()].includes(slot)) named.set(column, slot);
+  }
+  for (const column of columns) {
+    if (named.has(column)) continue;
+    const taken = new Set(named.values());
+    const slot = slotNamed(
+      slots.filter((one) => !taken.has(one)),
+      column,
+    );
+    if (slot !== undefined) named.set(column, slot);
+  }
+  return named;
+}
+
+/** `Temp (°C)` matches `temp_c` and `temp`. */
+function slotNamed(slots: readonly Slot[], { heading, name }: FileColumn): Slot | undefined {
+  if (heading === '') return undefined;
+  const exact = slots.find((slot) => slot.name === name);
+  if (exact !== undefined) return exact;
+  for (const spelling of [heading, heading.replace(/\s*[([（].*[)\]）]$/, '')].map(looseName)) {
+    const slot =
+      spelling === '' ? undefined : slots.find((one) => looseName(one.name) === spelling);
+    if (slot !== undefined) return slot;
+  }
+  return undefined;
+}
+
+/** Leaves out what only the exporting program needs: a separator at the end of each line, and unnamed row numbers. */
+function withoutSurplus(
+  columns: readonly FileColumn[],
+  slots: readonly Slot[],
+  named: ReadonlyMap<FileColumn, Slot>,
+  notes: string[],
+): readonly FileColumn[] {
+  const kept = [...columns];
+  const isUnused = ({ heading, profile }: FileColumn): boolean =>
+    heading === '' && profile.values + profile.missing === 0;
+  while (kept.length > slots.length && isUnused(kept.at(-1)!)) kept.pop();
+  const [first] = kept;
+  if (
+    first === undefined ||
+    first.heading !== '' ||
+    named.size < kept.length - 1 ||
+    named.size === 0
+  )
+    return kept;
+  const { profile } = first;
+  const hasTime = [...named.values()].some(({ role }) => role === 'time');
+  if (!hasTime || profile.integers !== profile.values) return kept;
+  notes.push('the first column has no name and is skipped as row numbers');
+  return kept.slice(1);
+}
+
+function mismatch(
+  columns: readonly FileColumn[],
+  unknown: readonly FileColumn[],
+  slots: readonly Slot[],
+  separator: string,
+): ImportError {
+  const expected = `(${slots.map(({ name }) => name).join(', ')})`;
+  const names = unknown.map(({ name }) => name).join(', ');
+  if (columns.length === 1)
+    return new ImportError(
+      `the lines have a single field, but the table has the columns ${expected}; name the separator, such as separator=' '`,
+    );
+  if (columns.every(({ heading }) => heading === '')) {
+    return new ImportError(
+      `the file has no header and ${columns.length} fields per line (separator ${shown(separator)}), which do not fit the columns ${expected}; ` +
+        "list the file's columns, as in insert into t (ts, a) file …, or skip some, as in ignore='c2'",
+    );
+  }
+  return new ImportError(
+    `the header names ${names}, which the table's columns ${expected} do not include; ` +
+      `skip them with ignore='${names}', or list the table's columns in the file's order, as in insert into t (ts, a) file …`,
+  );
+}

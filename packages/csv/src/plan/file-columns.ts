@@ -1,0 +1,145 @@
+/** The columns of a file: their names, their profiles, and which of them holds the time. */
+import { ImportError, shown } from '../import-error.ts';
+import type { ImportOptions } from '../options.ts';
+import type { Layout } from '../read/layout.ts';
+import type { CsvRecord } from '../read/record-reader.ts';
+import { ColumnProfile, utf8Length } from '../values/column-profile.ts';
+import { isTimeName } from '../values/field-kind.ts';
+
+/** One column of a file. */
+export interface FileColumn {
+  readonly index: number;
+  /** As the header has it; empty without one. */
+  readonly heading: string;
+  /** Unique and usable in SQL; `c0`, `c1`, … without a header. */
+  readonly name: string;
+  readonly profile: ColumnProfile;
+}
+
+/** Where the values of a table's column come from. */
+export interface Binding {
+  readonly name: string;
+  readonly type: string;
+  readonly role: 'time' | 'column' | 'tag' | 'tbname';
+  readonly source: FileColumn;
+  /** The time of day, if `source` has only the date. */
+  readonly clock?: FileColumn | undefined;
+}
+
+/** The one or two columns that make up the timestamp. */
+export type TimeSource = Pick<Binding, 'source' | 'clock'>;
+
+const MAX_NAME_BYTES = 60;
+
+/** The columns of a layout, with empty profiles. */
+export function fileColumns({ header, width }: Layout): FileColumn[] {
+  const taken = new Set<string>();
+  return Array.from({ length: width }, (_, index) => {
+    const text = header?.fields[index] ?? '';
+    const heading = (index === 0 ? text.replace(/^#+/, '') : text).trim();
+    const base = sqlName(heading) || `c${index}`;
+    let name = base;
+    for (let i = 2; taken.has(name); i++) name = `${base}_${i}`;
+    taken.add(name);
+    return { index, heading, name, profile: new ColumnProfile() };
+  });
+}
+
+function sqlName(heading: string): string {
+  const characters = Array.from(
+    heading.toLowerCase().replaceAll(/[^\p{L}\p{M}\p{N}_]+/gu, '_'),
+  ).slice(0, MAX_NAME_BYTES);
+  while (utf8Length(characters.join('')) > MAX_NAME_BYTES) characters.pop();
+  return characters.join('');
+}
+
+/** Whether a record has a field for each column, and no value beyond them. */
+export function hasWidth({ fields, isBroken }: CsvRecord, width: number): boolean {
+  if (isBroken || fields.length < width) return false;
+  for (let i = width; i < fields.length; i++) if (fields[i] !== null) return false;
+  return true;
+}
+
+/** Adds rows to the profiles of their columns. */
+export function profileRows(columns: readonly FileColumn[], rows: readonly CsvRecord[]): void {
+  for (const row of rows) {
+    if (!hasWidth(row, columns.length)) continue;
+    for (const { index, profile } of columns) profile.add(row.fields[index]!, row.line);
+  }
+}
+
+/** The column that an option names; throws ImportError. */
+export function columnNamed(
+  columns: readonly FileColumn[],
+  name: string,
+  option: string,
+): FileColumn {
+  const found =
+    columns.find((column) => column.name === name) ??
+    columns.find((column) => column.heading === name || looseName(column.name) === looseName(name));
+  if (found !== undefined) return found;
+  const known = columns.map((column) => column.name).join(', ');
+  throw new ImportError(
+    `option ${option}: the file has no column ${shown(name)}; its columns are ${known}`,
+  );
+}
+
+/** A name without regard to case, spacing and punctuation. */
+export function looseName(name: string): string {
+  return sqlName(name).replaceAll('_', '');
+}
+
+/** The columns that the option `ignore` leaves. */
+export function usedColumns(
+  columns: readonly FileColumn[],
+  { ignore = [] }: ImportOptions,
+): FileColumn[] {
+  const ignored = new Set(ignore.map((name) => columnNamed(columns, name, 'ignore')));
+  return columns.filter((column) => !ignored.has(column));
+}
+
+/** The column with the names of child tables, if there is one. */
+export function tbnameColumn(
+  columns: readonly FileColumn[],
+  { tbname }: ImportOptions,
+): FileColumn | undefined {
+  if (tbname !== undefined) return columnNamed(columns, tbname, 'tbname');
+  return columns.find(({ name }) => name === 'tbname');
+}
+
+/** The columns that the option `time` names, else the likeliest: dates before numbers, and a name like `time` before others. */
+export function findTime(
+  columns: readonly FileColumn[],
+  options: ImportOptions,
+): TimeSource | undefined {
+  if (options.time !== undefined && options.time.length > 0) {
+    const [source, clock] = options.time.map((name) => columnNamed(columns, name, 'time'));
+    return { source: source!, clock };
+  }
+  let source: FileColumn | undefined;
+  let bestScore = 0;
+  for (const column of columns) {
+    const { profile, heading } = column;
+    const isNumeric =
+      Math.max(profile.pointNumbers, profile.commaNumbers) * 2 >= profile.values &&
+      profile.values > 0;
+    let score = 0;
+    if (profile.isDate) score = profile.hasClock ? 3.5 : 3;
+    else if (profile.isCompactDate || profile.epochUnit !== undefined) score = 2;
+    else if (isNumeric && options.time_unit !== undefined) score = 1;
+    if (score > 0 && isTimeName(heading)) score += 2;
+    if (score > bestScore) [source, bestScore] = [column, score];
+  }
+  if (source === undefined) return undefined;
+  const { profile } = source;
+  const isDay = profile.isDate
+    ? !profile.hasClock
+    : profile.isCompactDate && profile.maxBytes === 8;
+  const clock = columns.find(
+    (other) =>
+      Math.abs(other.index - source.index) === 1 &&
+      other.profile.timesOfDay > 0 &&
+      other.profile.timesOfDay * 2 >= other.profile.values,
+  );
+  return { source, clock: isDay ? clock : undefined };
+}

@@ -1,0 +1,74 @@
+/** What the importer needs from a server, and how it reads a table's schema. */
+import { ErrorCode, type Precision } from '@tdnode/common';
+
+/** A connection. Errors have TDengine's `code` and may have a `detail`. */
+export interface Database {
+  /** Runs a statement that changes something; resolves with the affected rows. */
+  execute(sql: string): Promise<number>;
+  /** Runs a small query; resolves with its rows by column name. */
+  query(sql: string): Promise<readonly Readonly<Record<string, unknown>>[]>;
+}
+
+/** A table, by its exact names. */
+export interface TableName {
+  readonly db: string;
+  readonly name: string;
+}
+
+/** A column or tag. */
+export interface TableColumn {
+  readonly name: string;
+  /** In lower case, such as `int unsigned` or `binary(16)`. */
+  readonly type: string;
+}
+
+/** The first column is the timestamp; only a supertable has tags. */
+export interface TableSchema {
+  readonly columns: readonly TableColumn[];
+  readonly tags: readonly TableColumn[];
+}
+
+/** A name as SQL reads it exactly. */
+export function quoteName(name: string): string {
+  return `\`${name.replaceAll('`', '``')}\``;
+}
+
+/** `db.table` in SQL. */
+export function qualifiedName({ db, name }: TableName): string {
+  return `${quoteName(db)}.${quoteName(name)}`;
+}
+
+/** The code of a server's error. */
+export function errorCodeOf(error: unknown): unknown {
+  return (error as { readonly code?: unknown } | undefined)?.code;
+}
+
+/** The precision of a database; undefined if the user sees none of that name. */
+export async function precisionOf(database: Database, db: string): Promise<Precision | undefined> {
+  const rows = await database.query('show databases');
+  return rows.find((row) => row['name'] === db)?.['precision'] as Precision | undefined;
+}
+
+/** Throws the server's error if the table does not exist. A child table is described without its tags. */
+export async function describeTable(database: Database, table: TableName): Promise<TableSchema> {
+  const columns: TableColumn[] = [];
+  const tags: TableColumn[] = [];
+  for (const row of await database.query(`describe ${qualifiedName(table)}`)) {
+    const [name, typeName, length, note] = Object.values(row).map(String);
+    const type = typeName!.toLowerCase().replace('varchar', 'binary');
+    const isString = type === 'binary' || type === 'nchar' || type === 'varbinary';
+    (note === 'TAG' ? tags : columns).push({
+      name: name!,
+      type: isString ? `${type}(${length})` : type,
+    });
+  }
+  if (tags.length === 0) return { columns, tags };
+  const supertables = await database.query(`show ${quoteName(table.db)}.stables`);
+  const isSupertable = supertables.some((row) => Object.values(row)[0] === table.name);
+  return { columns, tags: isSupertable ? tags : [] };
+}
+
+/** Whether an error says that a table does not exist. */
+export function isMissingTable(error: unknown): boolean {
+  return errorCodeOf(error) === ErrorCode.MND_INVALID_TABLE_NAME;
+}

@@ -1,0 +1,98 @@
+/** Detects the syntax of a file from its beginning: line ends, separator and escapes. */
+import { ImportError } from '../import-error.ts';
+import type { ImportOptions } from '../options.ts';
+import { fieldKind, isTimeKind } from '../values/field-kind.ts';
+import type { Dialect } from './quote-styles.ts';
+import { RecordReader, occurrences, type CsvRecord } from './record-reader.ts';
+
+/** The beginning of a file. */
+export interface TextSample {
+  readonly text: string;
+  readonly isWhole: boolean;
+  readonly hasBom: boolean;
+}
+
+/** In order of preference. */
+const SEPARATORS = [',', ';', '\t', '|'];
+const SCORED_RECORDS = 1000;
+const OTHER_FORMATS: readonly (readonly [signature: string, name: string])[] = [
+  ['PK\x03\x04', 'a ZIP archive or an Excel workbook (.xlsx); unpack it or save it as CSV'],
+  ['\xd0\xcf\x11\xe0', 'an Excel workbook (.xls); save it as CSV'],
+  ['\x1f\x8b', 'compressed with gzip; unpack it first'],
+  ['PAR1\x15', 'a Parquet file, not CSV'],
+];
+
+/** Throws ImportError if the first bytes are those of a format that is often mistaken for CSV. */
+export function refuseOtherFormats(bytes: Uint8Array): void {
+  const head = String.fromCharCode(...bytes.subarray(0, 8));
+  const found = OTHER_FORMATS.find(([signature]) => head.startsWith(signature));
+  if (found !== undefined) throw new ImportError(`the file is ${found[1]}`);
+}
+
+/** Chooses the dialect under which the sample looks most like a table, preferably of `expectedWidth` columns. */
+export function detectDialect(
+  sample: TextSample,
+  options: ImportOptions,
+  expectedWidth?: number,
+): Dialect {
+  const { text, hasBom } = sample;
+  const loneReturns = text.match(/\r(?!\r*\n)/g)?.length ?? 0;
+  const isReturnFirst = /^[^\n]*?\r(?!\r*\n)/.test(text);
+  const base: Dialect = {
+    separator: options.separator ?? ',',
+    newline: '\n',
+    hasSingleQuotes: options.quote === undefined,
+    hasBackslashEscapes: options.escape === 'backslash',
+    hasEscapedFormulas: options.formulas === undefined ? hasBom : options.formulas === 'unescape',
+  };
+  const separators =
+    options.separator !== undefined || expectedWidth === 1
+      ? [base.separator]
+      : SEPARATORS.filter((one) => one === ',' || text.includes(one));
+  // A carriage return may also be part of a quoted value, so it competes like the separators do.
+  const mayBeReturn = isReturnFirst && loneReturns * 4 >= occurrences(text, '\n');
+  const newlines: Dialect['newline'][] = mayBeReturn ? ['\n', '\r'] : ['\n'];
+  const mayEscape = options.escape === undefined && text.includes('\\"');
+  let best = base;
+  let bestScore = -1;
+  for (const newline of newlines) {
+    for (const separator of separators) {
+      let dialect: Dialect = { ...base, newline, separator };
+      let records = recordsOf(sample, dialect);
+      if (mayEscape && records.some(({ isBroken }) => isBroken)) {
+        const escaping = { ...dialect, hasBackslashEscapes: true };
+        const escaped = recordsOf(sample, escaping);
+        if (!escaped.some(({ isBroken }) => isBroken)) [dialect, records] = [escaping, escaped];
+      }
+      const { score } = usualWidth(records, expectedWidth);
+      if (score > bestScore) [best, bestScore] = [dialect, score];
+    }
+  }
+  return best;
+}
+
+function recordsOf({ text, isWhole }: TextSample, dialect: Dialect): CsvRecord[] {
+  const reader = new RecordReader(dialect);
+  return [...reader.push(text), ...(isWhole ? reader.end() : [])];
+}
+
+/** The number of fields that the data rows have, and how much the records of that width look like data. */
+export function usualWidth(
+  records: readonly CsvRecord[],
+  expectedWidth?: number,
+): { readonly width: number; readonly score: number } {
+  const scores = new Map<number, number>();
+  for (const { fields, isBroken } of records.slice(0, SCORED_RECORDS)) {
+    if (isBroken) continue;
+    const kinds = fields.map(fieldKind);
+    const values = kinds.filter((kind) => kind !== 'text' && kind !== 'empty').length;
+    const score =
+      (fields.length === 1 ? 0.001 : 0.25 + values / fields.length) +
+      (kinds.some(isTimeKind) && fields.length > 1 ? 2 : 0) +
+      (fields.length === expectedWidth && values > 0 ? 0.5 : 0);
+    scores.set(fields.length, (scores.get(fields.length) ?? 0) + score);
+  }
+  let best = { width: 0, score: 0 };
+  for (const [width, score] of scores) if (score > best.score) best = { width, score };
+  return best;
+}

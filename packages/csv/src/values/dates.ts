@@ -1,0 +1,124 @@
+/** The usual spellings of dates and times of day. SQL accepts only a few of them, so the importer converts them. */
+import { MS_PER_DAY, daysFromCivil } from '@tdnode/common';
+import type { DateOrder } from '../options.ts';
+
+/** A date and time as written. */
+export interface DateTime {
+  /** Whole seconds of the wall clock, as milliseconds since 1970. */
+  readonly localMs: number;
+  /** The digits after the second. */
+  readonly fraction: string;
+  /** East of UTC; undefined if no zone is written. */
+  readonly offsetMs: number | undefined;
+}
+
+/** All orders of a numeric date. */
+export const DATE_ORDERS: readonly DateOrder[] = ['dmy', 'mdy', 'ymd'];
+/** SQL's `now`, with an optional offset. */
+export const NOW = /^now(?:\(\))?(?:\s*[+-]\s*\d+[a-z])?$/i;
+/** `20240131`, optionally with hour, minute and second. */
+export const COMPACT_DATE = /^(?:19|20)\d\d(?:0[1-9]|1[0-2])(?:[0-2]\d|3[01])(?:\d\d){0,3}$/;
+
+const MONTHS =
+  'january february march april may june july august september october november december'.split(
+    ' ',
+  );
+const WEEKDAY = /^(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*\.?,?\s+/i;
+const YEAR_FIRST = /^(\d{4})\s?[-/.年]\s?(\d\d?|[a-z]{3,9})\s?[-/.月]\s?(\d\d?)(?!\d)[日.]?/i;
+const NUMERIC = /^(\d\d?)([-/.]) ?(\d\d?)\2 ?(\d{4}|\d\d?)(?!\d)/;
+const DAY_FIRST = /^(\d\d?)(?:st|nd|rd|th|\.)?[-/ ]?([a-z]{3,9})\.?,?[-/ ]?(\d{4}|\d\d)(?!\d)/i;
+const MONTH_FIRST = /^([a-z]{3,9})\.?[- ]+(\d\d?)(?:st|nd|rd|th)?,?[- ]+(\d{4})(?!\d)/i;
+/** As the `date` command prints it: the year follows the time. */
+const YEAR_LAST = /^([a-z]{3} +\d\d?) (\d\d:\d\d:\d\d(?: (?:UTC|GMT|[+-]\d{4}))?) (\d{4})$/i;
+const COMPACT = /^(\d{4})(\d\d)(\d\d)(?:[T _-]?(\d\d)(\d\d)?(\d\d)?(?![\d:]))?/;
+const CLOCK =
+  /^(?:T|_|:|,?\s*(?:at )?)(?:(上午|下午)\s*)?(\d\d?)([:.时])(\d\d?)(?:(?:\3|分)(\d{1,3})(?:[.,:](\d+))?秒?|分)?\s*(?:([ap])\.?m\.?)?\s*(.*)$/i;
+const OFFSET =
+  /^(?:UTC|GMT)?\s?([+-])(\d\d?)(?::?(\d\d)|:(\d))?(?:\s+[a-z]{2,5}|\s*\(.*\)|\[.*\])?$/i;
+/** The form that nearly all rows have; it needs one match instead of three. */
+const ISO = /^(\d{4})-(\d\d)-(\d\d)[ T]([01]\d|2[0-3]):([0-5]\d):([0-5]\d)(?:\.(\d+))?(Z)?$/;
+
+/** Whether the meaning of a date depends on the order of day, month and year. */
+export function needsOrder(text: string): boolean {
+  return NUMERIC.test(text);
+}
+
+/** Parses a time of day without a date; undefined if the text is none. */
+export function parseTimeOfDay(text: string): DateTime | undefined {
+  return text.includes(':') ? withClock(0, text) : undefined;
+}
+
+/** Parses a date with an optional time and zone; undefined if the text is none. */
+export function parseDate(text: string, order: DateOrder): DateTime | undefined {
+  const iso = ISO.exec(text);
+  if (iso !== null) {
+    const seconds = Number(iso[4]) * 3600 + Number(iso[5]) * 60 + Number(iso[6]);
+    const localMs = midnight(iso[1]!, iso[2]!, iso[3]!) + seconds * 1000;
+    if (Number.isNaN(localMs)) return undefined;
+    return { localMs, fraction: iso[7] ?? '', offsetMs: iso[8] === undefined ? undefined : 0 };
+  }
+  const date = text.replace(WEEKDAY, '').replace(YEAR_LAST, '$1 $3 $2');
+  const rest = (match: RegExpExecArray): string => date.slice(match[0].length);
+  let m = YEAR_FIRST.exec(date);
+  if (m !== null) return withClock(midnight(m[1]!, m[2]!, m[3]!), rest(m));
+  m = NUMERIC.exec(date);
+  if (m !== null) {
+    const [a, b, c] = [m[1]!, m[3]!, m[4]!];
+    if (order === 'ymd') return c.length > 2 ? undefined : withClock(midnight(a, b, c), rest(m));
+    return withClock(order === 'dmy' ? midnight(c, b, a) : midnight(c, a, b), rest(m));
+  }
+  m = DAY_FIRST.exec(date);
+  if (m !== null) return withClock(midnight(m[3]!, m[2]!, m[1]!), rest(m));
+  m = MONTH_FIRST.exec(date);
+  if (m !== null) return withClock(midnight(m[3]!, m[1]!, m[2]!), rest(m));
+  m = COMPACT.exec(date);
+  if (m === null) return undefined;
+  const clock = m[4] === undefined ? '' : ` ${m[4]}:${m[5] ?? '00'}:${m[6] ?? '00'}`;
+  return withClock(midnight(m[1]!, m[2]!, m[3]!), clock + rest(m));
+}
+
+/** Milliseconds since 1970, or NaN. Two-digit years are 1970 to 2069. */
+function midnight(yearText: string, monthText: string, dayText: string): number {
+  if (yearText.length < 2) return NaN;
+  const short = Number(yearText);
+  const year = yearText.length > 2 ? short : short + (short < 70 ? 2000 : 1900);
+  let month = Number(monthText);
+  if (Number.isNaN(month))
+    month = MONTHS.findIndex((name) => name.startsWith(monthText.toLowerCase())) + 1;
+  const day = Number(dayText);
+  if (month < 1 || month > 12 || day < 1) return NaN;
+  const days = daysFromCivil(year, month, 1) + day - 1;
+  const next = month === 12 ? daysFromCivil(year + 1, 1, 1) : daysFromCivil(year, month + 1, 1);
+  return days < next ? days * MS_PER_DAY : NaN;
+}
+
+function withClock(dayMs: number, text: string): DateTime | undefined {
+  if (Number.isNaN(dayMs)) return undefined;
+  if (text === '') return { localMs: dayMs, fraction: '', offsetMs: undefined };
+  const match = CLOCK.exec(text);
+  if (match === null) return undefined;
+  const [, period, hourText, , minuteText, secondText = '0', fraction = '', letter, zone] = match;
+  let hour = Number(hourText);
+  const [minute, second] = [Number(minuteText), Number(secondText)];
+  const half = period ?? letter?.toLowerCase();
+  if (half !== undefined) {
+    if (hour > 12) return undefined;
+    hour = (hour % 12) + (half === 'p' || half === '下午' ? 12 : 0);
+  }
+  const isEndOfDay = hour === 24 && minute === 0 && second === 0;
+  const offsetMs = zoneOffset(zone!);
+  if ((hour > 23 && !isEndOfDay) || minute > 59 || second > 61 || Number.isNaN(offsetMs))
+    return undefined;
+  return { localMs: dayMs + (hour * 3600 + minute * 60 + second) * 1000, fraction, offsetMs };
+}
+
+/** Undefined for no zone, NaN for an invalid one. Abbreviations such as CST are ambiguous and so invalid. */
+function zoneOffset(text: string): number | undefined {
+  if (text === '') return undefined;
+  if (/^(?:Z|UTC|GMT)$/i.test(text)) return 0;
+  const match = OFFSET.exec(text);
+  if (match === null) return NaN;
+  const [hours, minutes] = [Number(match[2]), Number(match[3] ?? match[4] ?? 0)];
+  if (hours > 24 || minutes > 59) return NaN;
+  return (match[1] === '-' ? -1 : 1) * (hours * 60 + minutes) * 60_000;
+}
