@@ -14,8 +14,9 @@ import {
 import { visitSegment } from './segment-reader.ts';
 
 test("the page's example is what this code writes and reads", () => {
+  const time = 1_600_000_000_000;
   const page = pageDump('format/wal.md');
-  expect(readSegmentHeader(page)).toEqual({ firstVersion: 42, knownSynced: 41 });
+  expect(readSegmentHeader(page)).toEqual({ firstVersion: 42, knownSynced: 41, time });
   const records: [number, number, string][] = [];
   const end = visitSegment(page, 0, ({ version, type, payload }) => {
     records.push([version, type, new TextDecoder().decode(payload)]);
@@ -25,9 +26,8 @@ test("the page's example is what this code writes and reads", () => {
     [42, 1, 'hello'],
     [43, 2, 'TDnode!!'],
   ]);
-  const time = 1_600_000_000_000;
   const written = new Uint8Array(page.length);
-  written.set(writeSegmentHeader(42, 41));
+  written.set(writeSegmentHeader(42, 41, time));
   written.set(new TextEncoder().encode('hello'), 64);
   writeRecordHeader(written, 32, {
     length: 5,
@@ -55,7 +55,7 @@ test('a segment of format 1 is read, without write times', () => {
       '050000006b47679501000000070000000000000000004540000000000080444068656c6c6f000000',
     'hex',
   );
-  expect(readSegmentHeader(bytes)).toEqual({ firstVersion: 42, knownSynced: 41 });
+  expect(readSegmentHeader(bytes)).toEqual({ firstVersion: 42, knownSynced: 41, time: 0 });
   const header = { length: 5, type: 1, term: 7, version: 42, knownSynced: 41, time: 0 };
   expect(readRecordHeader(bytes, SEGMENT_HEADER_BYTES)).toEqual(header);
 });

@@ -9,7 +9,7 @@ import { crc32 } from 'node:zlib';
 /** `TDNDWAL\n` as eight bytes. */
 export const SEGMENT_MAGIC = new Uint8Array([0x54, 0x44, 0x4e, 0x44, 0x57, 0x41, 0x4c, 0x0a]);
 
-/** The format that is written. Format 1, whose records have no write time, is still read. */
+/** The format that is written. Format 1, which has no write times, is still read. */
 export const FORMAT_VERSION = 2;
 
 /** Flag of a record that has a write time. Without it, bytes 24 to 31 are the known-synced version as a double. */
@@ -130,35 +130,53 @@ function timeOf(header: DataView): number {
   return high * 2 ** 32 + header.getUint32(RecordField.timeLow, true);
 }
 
-/** The header of a segment file. */
+/** What a segment header says. */
+export interface SegmentHeader {
+  readonly firstVersion: number;
+  readonly knownSynced: number;
+  /** No earlier record of the log has a later write time; 0 if unknown. */
+  readonly time: number;
+}
+
+/** The header of a segment file. The known-synced version and the time are stored as in a record. */
 export function writeSegmentHeader(
   firstVersion: number,
   knownSynced: number,
+  time = 0,
 ): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
   const view = new DataView(bytes.buffer);
   bytes.set(SEGMENT_MAGIC);
-  view.setUint32(8, FORMAT_VERSION, true);
+  view.setUint16(8, FORMAT_VERSION, true);
+  view.setUint16(RecordField.timeHigh, time / 2 ** 32, true);
   view.setFloat64(16, firstVersion, true);
-  view.setFloat64(24, knownSynced, true);
-  view.setUint32(12, crc32(bytes.subarray(16)), true);
+  const distance = Math.min(Math.max(0, firstVersion - knownSynced), UNKNOWN_DISTANCE);
+  view.setUint32(RecordField.knownSynced, distance, true);
+  view.setUint32(RecordField.timeLow, time % 2 ** 32, true);
+  view.setUint32(12, segmentCrc(bytes, FORMAT_VERSION), true);
   return bytes;
 }
 
+function segmentCrc(bytes: Uint8Array, format: number): number {
+  const seed = format === 1 ? 0 : crc32(bytes.subarray(8, 12));
+  return crc32(bytes.subarray(16, SEGMENT_HEADER_BYTES), seed);
+}
+
 /** What a segment header says, or what is wrong with it. */
-export function readSegmentHeader(
-  bytes: Uint8Array,
-): { readonly firstVersion: number; readonly knownSynced: number } | string {
+export function readSegmentHeader(bytes: Uint8Array): SegmentHeader | string {
   if (bytes.length < SEGMENT_HEADER_BYTES) return 'segment header cut off';
   if (SEGMENT_MAGIC.some((byte, i) => bytes[i] !== byte)) return 'not a WAL segment';
   const view = new DataView(bytes.buffer, bytes.byteOffset, SEGMENT_HEADER_BYTES);
-  const format = view.getUint32(8, true);
+  const format = view.getUint16(8, true);
   if (format < 1 || format > FORMAT_VERSION)
     return `WAL format ${format}, this build supports up to ${FORMAT_VERSION}`;
-  if (view.getUint32(12, true) !== crc32(bytes.subarray(16, SEGMENT_HEADER_BYTES))) {
+  const hasStrayBits = format === 1 && view.getUint16(RecordField.timeHigh, true) !== 0;
+  if (hasStrayBits || view.getUint32(12, true) !== segmentCrc(bytes, format))
     return 'segment header checksum mismatch';
-  }
-  return { firstVersion: view.getFloat64(16, true), knownSynced: view.getFloat64(24, true) };
+  const firstVersion = view.getFloat64(16, true);
+  return format === 1
+    ? { firstVersion, knownSynced: view.getFloat64(24, true), time: 0 }
+    : { firstVersion, knownSynced: knownSyncedOf(view, firstVersion), time: timeOf(view) };
 }
 
 const NAME = /^(\d{16})\.log$/;

@@ -8,6 +8,6 @@ export { OWN_TYPES } from './segment-index.ts';
 export type { TermRun } from './segment-index.ts';
 export { checkLog, firstLogVersion, visitSound } from './check.ts';
 export type { LogCheck, LogDamage, LogFileCheck } from './check.ts';
-export { beginLog, repairLog } from './repair.ts';
+export { beginLog, repairLog, repairLogWithoutLoss } from './repair.ts';
 export type { LogRepair } from './repair.ts';
 export { logFindings, versionsText } from './findings.ts';

@@ -7,7 +7,13 @@ import {
   assertNothingOpen,
 } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { RECORD_HEADER_BYTES, SEGMENT_HEADER_BYTES, recordBytes, segmentName } from './format.ts';
+import {
+  RECORD_HEADER_BYTES,
+  SEGMENT_HEADER_BYTES,
+  readRecordHeader,
+  recordBytes,
+  segmentName,
+} from './format.ts';
 import { Log, type LogOptions } from './log.ts';
 import type { FileSystem } from '@tdnode/common';
 
@@ -496,4 +502,17 @@ test('a sync that is waited for ends those in the background', () => {
   log.close();
   expect(fs.misuses).toEqual([]);
   assertNothingOpen(fs);
+});
+
+test('the write time outlasts the records that had it', () => {
+  const fs = newFolder();
+  const ahead = new ManualClock(clock.now() + 5000);
+  const log = open(fs, { clock: ahead });
+  fill(log, 3);
+  log.dropBefore(4);
+  log.close();
+  const reopened = open(fs, { committedVersion: 3 });
+  fill(reopened, 1);
+  const [record] = reopened.readRecords(4, 4);
+  expect(readRecordHeader(record!, 0)).toMatchObject({ time: ahead.now() });
 });

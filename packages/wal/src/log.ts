@@ -139,6 +139,16 @@ export class Log {
     this.#term = term;
   }
 
+  /** The latest write time that the log knows of, also of records that it has dropped. */
+  get lastTime(): number {
+    return this.#lastTime;
+  }
+
+  /** Keeps new records from having a write time before `time`, that of records which this log never had. */
+  raiseTime(time: number): void {
+    this.#lastTime = Math.max(this.#lastTime, time);
+  }
+
   /** Segment files, the one being written included. */
   get segmentCount(): number {
     return this.#segments.length;
@@ -434,7 +444,7 @@ export class Log {
     const path = `${this.#folder}/${segmentName(firstVersion)}`;
     const handle = this.#fs.open(path, 'create');
     try {
-      handle.write(writeSegmentHeader(firstVersion, this.#syncs.syncedVersion), 0);
+      handle.write(writeSegmentHeader(firstVersion, this.#syncs.syncedVersion, this.#lastTime), 0);
       handle.sync();
       this.#fs.syncFolder(this.#folder);
     } catch (error) {

@@ -10,7 +10,7 @@ import { expect, test } from 'vitest';
 import { checkLog } from './check.ts';
 import { logFindings } from './findings.ts';
 import { Log } from './log.ts';
-import { beginLog, repairLog } from './repair.ts';
+import { beginLog, repairLog, repairLogWithoutLoss } from './repair.ts';
 
 const VERSIONS = 9;
 
@@ -172,3 +172,26 @@ test('a log is begun behind what is in files', () => {
   expect(log.append(1, new Uint8Array(3))).toBe(42);
   log.close();
 });
+
+test.each([0, 2, 4])(
+  'with versions up to %i flushed, a repair without loss keeps every later one or changes nothing',
+  (committed) => {
+    const harms = files.flatMap((file) =>
+      range(0, disk.readFile(file).length / 8 - 1).flatMap((word) => [
+        { file, change: (bytes: Uint8Array) => bytes.with(word * 8, bytes[word * 8]! ^ 1) },
+        { file, change: (bytes: Uint8Array) => bytes.subarray(0, word * 8) },
+      ]),
+    );
+    const outcomes = new Set<boolean>();
+    for (const { file, change } of harms) {
+      const fs = copyOf(disk);
+      fs.damage(file, change);
+      const names = fs.list('/wal');
+      const isRepaired = repairLogWithoutLoss(fs, '/wal', committed) !== undefined;
+      outcomes.add(isRepaired);
+      if (isRepaired) expect(versionsOf(fs, committed)).toEqual(range(committed + 1, VERSIONS));
+      else expect(fs.list('/wal')).toEqual(names);
+    }
+    expect(outcomes.size).toBe(2);
+  },
+);

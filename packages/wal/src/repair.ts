@@ -12,7 +12,7 @@ import { copyAside, setAside, type FileSystem } from '@tdnode/common';
 import { SEGMENT_HEADER_BYTES, segmentName, writeSegmentHeader } from './format.ts';
 import { checkLog, type LogDamage } from './check.ts';
 import { listSegments, type SegmentInfo } from './recover.ts';
-import { findRecords, readSegment } from './segment-reader.ts';
+import { findRecords, readSegment, scanSegment } from './segment-reader.ts';
 
 /** What a repair did. */
 export interface LogRepair {
@@ -34,6 +34,29 @@ export function repairLog(
   return isNeeded && damage.offset > 0
     ? cut(fs, folder, damage)
     : rewrite(fs, folder, { damage, committedVersion });
+}
+
+/**
+ * As `repairLog`, if every version above `committedVersion` that the log is known to have had is intact: the damage is in flushed
+ * records or a header. Otherwise it changes nothing and returns undefined.
+ */
+export function repairLogWithoutLoss(
+  fs: FileSystem,
+  folder: string,
+  committedVersion: number,
+): LogRepair | undefined {
+  const { damage } = checkLog(fs, folder, committedVersion);
+  if (damage === undefined || damage.isTorn) return undefined;
+  const segments = listSegments(fs, folder);
+  const { next } = soundRecords(fs, segments, committedVersion + 1);
+  const isAfterAll = (segment: SegmentInfo): boolean =>
+    next >= segment.firstVersion &&
+    next > scanSegment(readSegment(fs, segment.path), segment.firstVersion).knownSynced;
+  const isIntact =
+    (damage.firstVersion <= committedVersion || damage.offset === 0) &&
+    next > Math.max(damage.firstVersion, damage.lastVersion) &&
+    segments.every(isAfterAll);
+  return isIntact ? rewrite(fs, folder, { damage, committedVersion }) : undefined;
 }
 
 /** Everything from the bad place on goes aside. */
@@ -66,9 +89,9 @@ function rewrite(
   const isNeeded = damage.firstVersion > committedVersion;
   const firstVersion = isNeeded ? damage.firstVersion : committedVersion + 1;
   const gone = segments.slice(isNeeded ? bad : 0);
-  const { parts, next } = soundRecords(fs, gone, firstVersion);
+  const { parts, next, time } = soundRecords(fs, gone, firstVersion);
   const path = `${folder}/${segmentName(firstVersion)}`;
-  writeNew(fs, `${path}.new`, [writeSegmentHeader(firstVersion, firstVersion - 1), ...parts]);
+  writeNew(fs, `${path}.new`, [writeSegmentHeader(firstVersion, firstVersion - 1, time), ...parts]);
   const aside = gone.filter((old) => old.path === path).map((old) => copyAside(fs, old.path));
   fs.syncFolder(folder);
   fs.rename(`${path}.new`, path);
@@ -81,23 +104,25 @@ function rewrite(
   return { aside, lost: next > lastVersion ? undefined : { firstVersion: next, lastVersion } };
 }
 
-/** The records from `firstVersion` on, without a gap, as they stand in any of the segments. */
+/** The records from `firstVersion` on, without a gap, as they stand in any of the segments, and the latest write time in these. */
 function soundRecords(
   fs: FileSystem,
   segments: readonly SegmentInfo[],
   firstVersion: number,
-): { readonly parts: readonly Uint8Array[]; readonly next: number } {
+): { readonly parts: readonly Uint8Array[]; readonly next: number; readonly time: number } {
   const parts: Uint8Array[] = [];
   let next = firstVersion;
+  let time = 0;
   for (const { path } of segments) {
     const bytes = readSegment(fs, path);
     for (const { at, end, header } of findRecords(bytes, SEGMENT_HEADER_BYTES, 1)) {
+      time = Math.max(time, header.time);
       if (header.version !== next) continue;
       parts.push(bytes.subarray(at, end));
       next++;
     }
   }
-  return { parts, next };
+  return { parts, next, time };
 }
 
 /** Makes an empty log that goes on after `committedVersion`, in a folder without one. */

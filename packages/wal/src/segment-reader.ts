@@ -24,7 +24,7 @@ export interface SegmentScan {
   readonly lastVersion: number;
   /** Highest known-synced version that any sound record says, those after a bad place too. */
   readonly knownSynced: number;
-  /** Latest write time of the good records; 0 when there is none. */
+  /** Latest write time in the header and the good records; 0 when there is none. */
   readonly lastTime: number;
   /** What is wrong at `goodBytes`; undefined when the file is sound to its end. */
   readonly bad: string | undefined;
@@ -57,7 +57,7 @@ export function scanSegment(bytes: Uint8Array, firstVersion: number): SegmentSca
   }
   let { knownSynced } = header;
   let version = firstVersion;
-  let lastTime = 0;
+  let lastTime = header.time;
   let at = SEGMENT_HEADER_BYTES;
   for (; at < bytes.length; version++) {
     const record = readRecordHeader(bytes, at);

@@ -1,6 +1,6 @@
 /** What a replica's folder says of it while nobody has it open; changes nothing. */
 import { ByteReader, type FileSystem } from '@tdnode/common';
-import { visitSound } from '@tdnode/wal';
+import { firstLogVersion, visitSound } from '@tdnode/wal';
 import { decodeConfig } from '../core/config-codec.ts';
 import type { Config } from '../core/types.ts';
 import { OwnRecordType } from './replica-log.ts';
@@ -28,5 +28,8 @@ export function inspectReplica(fs: FileSystem, folder: string): ReplicaSummary |
     lastVersion = version;
     if (type === OwnRecordType.config) config = decodeConfig(new ByteReader(payload));
   });
-  return { config, lastVersion, logStart: state.anchors[0]!.version };
+  // Opening a log removes flushed segments and leaves their anchor.
+  const first = fs.exists(`${folder}/wal`) ? firstLogVersion(fs, `${folder}/wal`) : undefined;
+  const start = state.anchors.find(({ version }) => version >= (first ?? 0) - 1) ?? anchor;
+  return { config, lastVersion, logStart: start.version };
 }

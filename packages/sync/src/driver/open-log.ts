@@ -12,7 +12,7 @@
  * files end, it is as the last one says.
  */
 import { CorruptionError, dnodeOf, type Clock, type FileSystem, type Logger } from '@tdnode/common';
-import { Log } from '@tdnode/wal';
+import { Log, repairLogWithoutLoss } from '@tdnode/wal';
 import { replicas } from '../core/config.ts';
 import { NOBODY, type Config, type ReplicaId } from '../core/types.ts';
 import { ReplicaLog } from './replica-log.ts';
@@ -48,7 +48,7 @@ export interface OpenedLog {
 
 /** See the head of this file. Throws CorruptionError. */
 export function openLog(options: OpenLog): OpenedLog {
-  const { fs, folder, clock, logger, segmentBytes, machine } = options;
+  const { fs, folder, machine } = options;
   const { filesVersion } = machine;
   // What is read has to be on the disk: the process before may have been killed between a new name and its sync.
   fs.syncFolder(folder);
@@ -65,12 +65,8 @@ export function openLog(options: OpenLog): OpenedLog {
   const older = found.anchors.filter(({ version }) => version < filesVersion);
   const state = { ...found, anchors: [...older, anchor] };
   if (last.version > filesVersion) saveState(fs, folder, state);
-  const log = Log.open(fs, `${folder}/wal`, {
-    clock,
-    logger,
-    committedVersion: filesVersion,
-    ...(segmentBytes === undefined ? {} : { segmentBytes }),
-  });
+  const log = openWal(options, !isOnly(last.config.config, found.owner));
+  log.raiseTime(state.snapshotTime ?? 0);
   try {
     if (noted !== undefined && contradicts(log, noted)) log.reset(filesVersion);
     const base = state.anchors.find(({ version }) => version >= log.firstVersion - 1) ?? anchor;
@@ -78,6 +74,26 @@ export function openLog(options: OpenLog): OpenedLog {
   } catch (error) {
     log.close();
     throw error;
+  }
+}
+
+/** A replica with peers repairs damage that costs no record, because it could not vote otherwise. */
+function openWal(options: OpenLog, hasPeers: boolean): Log {
+  const { fs, folder, clock, logger, segmentBytes, machine } = options;
+  const open = (): Log =>
+    Log.open(fs, `${folder}/wal`, {
+      clock,
+      logger,
+      committedVersion: machine.filesVersion,
+      ...(segmentBytes === undefined ? {} : { segmentBytes }),
+    });
+  try {
+    return open();
+  } catch (error) {
+    if (!hasPeers || !(error instanceof CorruptionError)) throw error;
+    if (repairLogWithoutLoss(fs, `${folder}/wal`, machine.filesVersion) === undefined) throw error;
+    logger.error('WAL', `${error.message}; no record is lost, and the WAL was rewritten`);
+    return open();
   }
 }
 

@@ -36,6 +36,12 @@ export class RecordTail {
     if (drop > 0) this.#chunks.splice(0, drop);
   }
 
+  /** Forgets the chunks that end at or before `version`: once that is flushed, the tail alone would keep their buffers. */
+  dropUpTo(version: number): void {
+    while (this.#chunks.length > 0 && this.#chunks[0]!.to <= version)
+      this.#bytes -= this.#chunks.shift()!.bytes.length;
+  }
+
   /** Forgets everything. */
   clear(): void {
     this.#chunks = [];

@@ -131,6 +131,11 @@ export class ReplicaLog implements LogView {
     this.log.dropBefore(version);
   }
 
+  /** Records up to `version` are flushed: a follower that still needs them is sent them from the disk. */
+  flushed(version: number): void {
+    this.#tail.dropUpTo(version);
+  }
+
   /** Goes on after the files that `base` is about; what the log held is forgotten. */
   reset(base: Anchor): void {
     this.log.reset(base.version);

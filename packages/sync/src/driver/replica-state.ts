@@ -25,6 +25,8 @@ export interface ReplicaState {
   readonly hardState: HardState;
   /** Never empty. */
   readonly anchors: readonly Anchor[];
+  /** No record in the last snapshot that was received has a later write time. Omitted: there was none. */
+  readonly snapshotTime?: number;
 }
 
 /** Name of the file in the replica's folder. */
@@ -62,18 +64,31 @@ export function loadState(fs: FileSystem, folder: string): ReplicaState | undefi
   } finally {
     handle.close();
   }
-  return newestCopy(path, fs.readFile(path)).state;
+  const newest = newestCopy(path, fs.readFile(path));
+  if (newest instanceof CorruptionError) throw newest;
+  return newest.state;
+}
+
+/** Whether there is a state file with fewer than two sound copies. A sound file of format 1 has one and does not count. */
+export function hasCorruptCopy(fs: FileSystem, folder: string): boolean {
+  const path = `${folder}/${STATE_FILE}`;
+  if (!fs.exists(path)) return false;
+  const bytes = fs.readFile(path);
+  const places = bytes.length < COPY_BYTES ? [0] : [0, COPY_BYTES];
+  return places.some(
+    (at) => readCopy(path, bytes.subarray(at, at + COPY_BYTES), at) instanceof CorruptionError,
+  );
 }
 
 /** Replaces the state in `folder`; it is on the disk when this returns. */
 export function saveState(fs: FileSystem, folder: string, state: ReplicaState): void {
   const path = `${folder}/${STATE_FILE}`;
   const bytes = fs.exists(path) ? fs.readFile(path) : new Uint8Array(0);
-  if (bytes.length !== COPIES * COPY_BYTES) {
+  const newest = bytes.length === COPIES * COPY_BYTES ? newestCopy(path, bytes) : undefined;
+  if (newest === undefined || newest instanceof CorruptionError) {
     createFile(fs, folder, state);
     return;
   }
-  const newest = newestCopy(path, bytes);
   const copy = encodeState(state, newest.sequence + 1);
   const other = newest.at === 0 ? COPY_BYTES : 0;
   const handle = fs.open(path, 'write');
@@ -101,8 +116,8 @@ function createFile(fs: FileSystem, folder: string, state: ReplicaState): void {
   fs.syncFolder(folder);
 }
 
-/** The newest sound copy; what is wrong with the first one is thrown when there is none. */
-function newestCopy(path: string, bytes: Uint8Array): Copy {
+/** The newest sound copy; what is wrong with the first one when there is none. */
+function newestCopy(path: string, bytes: Uint8Array): Copy | CorruptionError {
   let newest: Copy | undefined;
   let failure: CorruptionError | undefined;
   for (let at = 0; at < Math.max(1, bytes.length); at += COPY_BYTES) {
@@ -110,8 +125,7 @@ function newestCopy(path: string, bytes: Uint8Array): Copy {
     if (copy instanceof CorruptionError) failure ??= copy;
     else if (newest === undefined || copy.sequence > newest.sequence) newest = copy;
   }
-  if (newest === undefined) throw failure!;
-  return newest;
+  return newest ?? failure!;
 }
 
 function readCopy(path: string, bytes: Uint8Array, at: number): Copy | CorruptionError {
@@ -134,14 +148,16 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
   const sequence = isOld ? 0 : reader.f64();
   const hardState = { term: reader.f64(), votedFor: reader.i32() };
   const anchors = Array.from({ length: reader.u8() }, () => readAnchor(reader));
+  const snapshotTime = format === FORMAT_VERSION ? reader.f64() : 0;
   if (reader.error !== undefined || anchors.length === 0)
     return new CorruptionError(path, at + reader.offset, reader.error ?? 'no snapshot metadata');
-  return { state: { owner, hardState, anchors }, sequence, at };
+  const state = { owner, hardState, anchors, ...(snapshotTime === 0 ? {} : { snapshotTime }) };
+  return { state, sequence, at };
 }
 
 /** One copy, filled up with zeros. */
 export function encodeState(
-  { owner, hardState, anchors }: ReplicaState,
+  { owner, hardState, anchors, snapshotTime = 0 }: ReplicaState,
   sequence: number,
 ): Uint8Array {
   const body = new ByteWriter(COPY_BYTES);
@@ -151,6 +167,7 @@ export function encodeState(
   body.i32(hardState.votedFor);
   body.u8(anchors.length);
   for (const anchor of anchors) writeAnchor(body, anchor);
+  body.f64(snapshotTime);
   const copy = new Uint8Array(COPY_BYTES);
   copy.set(body.view(), CHECKED_OFFSET);
   const head = new ByteWriter(CHECKED_OFFSET);

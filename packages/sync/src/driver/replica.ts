@@ -26,7 +26,7 @@ import { SupersededError, deposedError, isRefusal, refusalError } from './refusa
 import type { ReplicaLog } from './replica-log.ts';
 import type { Core, ReplicaOptions, ReplicaServices } from './replica-services.ts';
 import { replicasOn } from './replicas-on.ts';
-import type { Anchor } from './replica-state.ts';
+import { STATE_FILE, type Anchor } from './replica-state.ts';
 import { StableState } from './stable-state.ts';
 import type { StagedFile } from './state-machine.ts';
 import { TickClock } from './tick-clock.ts';
@@ -88,7 +88,8 @@ export class Replica {
       send: (to, parts, lane) => services.send(dnodeOf(to), parts, lane),
       term: () => this.#core.term,
       wants: ({ version, term }) => this.#core.wantsFiles(version, term),
-      install: (files, anchor) => this.#install(files, anchor),
+      install: (files, anchor, time) => this.#install(files, anchor, time),
+      lastTime: () => log.log.lastTime,
       peers: () => holders(this.#core.config.config).filter((id) => id !== this.id),
       isMaster: () => this.#role === 'master',
       sent: (to, version) => this.#step({ kind: 'filesSent', to, version }),
@@ -307,6 +308,21 @@ export class Replica {
     return this.#ask({ kind: 'transfer', to });
   }
 
+  /** For a leader that cannot serve: transfers leadership to a random follower that is in sync, if there is one. */
+  resign(): void {
+    const followers = this.peers.filter(({ role }) => role === 'slave');
+    if (followers.length === 0 || this.refusal()?.reason === 'transferring') return;
+    this.transfer(followers[Math.floor(this.#services.random.next() * followers.length)]!.id);
+  }
+
+  /** Rewrites the state file from memory if a copy in it is corrupt. Throws what the disk throws. */
+  verifyState(): void {
+    if (!this.#stable.restore()) return;
+    const { vgId, folder } = this.#options;
+    const what = `corrupt ${folder}/${STATE_FILE} was rewritten`;
+    this.#services.logger.error('SYN', `vgId:${vgId}, ${what}`);
+  }
+
   /** To be called before files that hold everything up to `version` become the machine's. Throws what the disk throws. */
   noteFiles(version: number): void {
     assert(version <= this.flushLimit, 'only what is final goes into files');
@@ -331,6 +347,7 @@ export class Replica {
   dropLog(): void {
     const { filesVersion } = this.#services.machine;
     this.#guard(() => this.#holding.inFiles());
+    this.#log.flushed(filesVersion);
     const copied = this.#restore.keepLogFrom(this.#log.log.sizeBytes);
     const needed = this.#log.neededFrom(Math.min(this.#core.keepLogFrom, copied));
     this.#log.dropBefore(Math.min(filesVersion + 1, needed), (version) =>
@@ -532,10 +549,11 @@ export class Replica {
   }
 
   /** Files have arrived whole: they take the place of everything, the log goes on after them. */
-  #install(files: readonly StagedFile[], anchor: Anchor): void {
+  #install(files: readonly StagedFile[], anchor: Anchor, time: number): void {
     const { machine } = this.#services;
     const { version, term, config } = anchor;
-    this.#stable.filesWillBeReplaced(anchor, machine.filesVersion);
+    this.#log.log.raiseTime(time);
+    this.#stable.filesWillBeReplaced(anchor, machine.filesVersion, this.#log.log.lastTime);
     machine.install(files, version);
     this.#log.reset(anchor);
     this.#stable.logBegins(anchor);

@@ -8,7 +8,7 @@
 import type { FileSystem } from '@tdnode/common';
 import { replicas } from '../core/config.ts';
 import type { HardState, ReplicaId } from '../core/types.ts';
-import { saveState, type Anchor, type ReplicaState } from './replica-state.ts';
+import { hasCorruptCopy, saveState, type Anchor, type ReplicaState } from './replica-state.ts';
 
 /** See the head of this file. */
 export class StableState {
@@ -57,9 +57,10 @@ export class StableState {
   }
 
   /** Files of another replica, up to `next`, are about to take the place of all. */
-  filesWillBeReplaced(next: Anchor, filesVersion: number): void {
+  filesWillBeReplaced(next: Anchor, filesVersion: number, snapshotTime: number): void {
     const isKept = ({ version }: Anchor): boolean => version <= filesVersion;
-    this.#setAnchors([...this.#state.anchors.filter(isKept), next]);
+    const anchors = [...this.#state.anchors.filter(isKept), next];
+    this.#save({ ...this.#state, anchors, snapshotTime });
   }
 
   /** The log begins after `base`, which is returned, from now on. */
@@ -67,6 +68,13 @@ export class StableState {
     const later = this.#state.anchors.filter(({ version }) => version > base.version);
     this.#setAnchors([base, ...later]);
     return base;
+  }
+
+  /** Writes the file again if a copy in it is corrupt; returns whether it did. */
+  restore(): boolean {
+    if (!hasCorruptCopy(this.#fs, this.#folder)) return false;
+    this.#save(this.#state);
+    return true;
   }
 
   /** Writes what has waited: others are about to hear of it. */

@@ -104,10 +104,24 @@ export interface RefillMachine {
   readonly stagingFolder: string;
   /** What is missing here: the same array as long as the request is valid. Undefined: nothing. */
   request(): Uint8Array | undefined;
+  /**
+   * The current request for a replica that is too far behind to satisfy it, and whose files a snapshot is about to replace: it asks for
+   * as much as that replica has. Omitted or undefined: a part is of no use.
+   */
+  partialRequest?(): Uint8Array | undefined;
+  /** Whether an operator has given up what is missing, should no replica supply it. */
+  readonly isLossAccepted?: boolean;
   /** A replica has the files and begins to send them. */
   offered(from: ReplicaId): void;
-  /** Takes the files that answer the current request. False: call again when more of the log is applied. */
-  install(files: readonly StagedFile[], version: number, from: ReplicaId): boolean;
+  /**
+   * Takes the files that answer the current request. `later`: call again when more of the log is applied. `merged`: the next request,
+   * if any, is the rest of this one. `replaced`: it is a new one.
+   */
+  install(
+    files: readonly StagedFile[],
+    version: number,
+    from: ReplicaId,
+  ): 'later' | 'merged' | 'replaced';
   /** Every other replica has answered, and something is still missing. */
   exhausted(): void;
   /** Begins to answer another replica's request. */

@@ -26,7 +26,13 @@ export type RestoreFrame = {
   readonly term: number;
   readonly offerId: number;
 } & (
-  | { readonly kind: 'offer'; readonly anchor: Anchor; readonly files: readonly SnapshotFile[] }
+  | {
+      readonly kind: 'offer';
+      readonly anchor: Anchor;
+      /** No record in the files has a later write time. */
+      readonly time: number;
+      readonly files: readonly SnapshotFile[];
+    }
   | {
       readonly kind: 'request';
       readonly file: number;
@@ -73,6 +79,7 @@ export function encodeRestoreFrame(vgId: number, frame: RestoreFrame): Uint8Arra
   switch (frame.kind) {
     case 'offer':
       writeAnchor(writer, frame.anchor);
+      writer.f64(frame.time);
       writer.u32(frame.files.length);
       for (const { name, size, crc } of frame.files) {
         writer.string(name);
@@ -121,7 +128,13 @@ function readBody(
 ): RestoreFrame | undefined {
   switch (kind) {
     case Kind.offer:
-      return { kind: 'offer', ...head, anchor: readAnchor(reader), files: readFiles(reader) };
+      return {
+        kind: 'offer',
+        ...head,
+        anchor: readAnchor(reader),
+        time: reader.f64(),
+        files: readFiles(reader),
+      };
     case Kind.request:
       return {
         kind: 'request',

@@ -37,6 +37,7 @@ interface Attempt {
   readonly peer: ReplicaId;
   /** Negative, unlike those of snapshots. */
   readonly offerId: number;
+  readonly request: Uint8Array;
   silentTicks: number;
   ticks: number;
   target: FileTarget | undefined;
@@ -49,6 +50,8 @@ export class Refill {
   #attempt: Attempt | undefined;
   /** Who is still to be asked in this round; undefined between rounds. */
   #round: ReplicaId[] | undefined;
+  /** Peers that were behind and have given what they had. */
+  readonly #drained = new Set<ReplicaId>();
   #hasEveryoneAnswered = true;
   #pauseTicks = 0;
   #idleTicks = 0;
@@ -58,11 +61,16 @@ export class Refill {
     this.#services = services;
   }
 
-  /** Whether something is missing that another replica may still supply soon. */
+  /**
+   * Whether something is missing that another replica may have. One that is offline is waited for without limit, unless an operator
+   * has accepted the loss.
+   */
   get isPromising(): boolean {
-    const request = this.#services.machine.request();
+    const { machine } = this.#services;
+    const request = machine.request();
     if (request !== this.#request) return request !== undefined;
-    return request !== undefined && !this.#isExhausted && this.#idleTicks < STALLED_TICKS;
+    if (request === undefined || this.#isExhausted) return false;
+    return machine.isLossAccepted !== true || this.#idleTicks < STALLED_TICKS;
   }
 
   receive(
@@ -73,7 +81,10 @@ export class Refill {
     if (frame.kind === 'behind' && !this.#services.awaitsSnapshot(frame.from)) return;
     attempt.silentTicks = 0;
     if (frame.kind === 'decline' || frame.kind === 'behind') {
-      this.#endAttempt(true);
+      const isFirst = frame.kind === 'behind' && attempt.request === this.#request;
+      const partial = isFirst ? this.#partialRequest(attempt.peer) : undefined;
+      if (partial === undefined) this.#endAttempt(true);
+      else this.#ask(attempt.peer, partial);
       return;
     }
     this.#idleTicks = 0;
@@ -89,9 +100,9 @@ export class Refill {
     if (request !== this.#request) this.#restart(request);
     if (request === undefined) return;
     this.#idleTicks++;
-    if (this.#attempt === undefined) this.#beginAttempt();
+    if (this.#attempt === undefined) this.#beginAttempt(request);
     const attempt = this.#attempt;
-    if (attempt !== undefined) this.#onDisk(attempt, () => this.#advance(attempt, request));
+    if (attempt !== undefined) this.#onDisk(attempt, () => this.#advance(attempt));
   }
 
   close(): void {
@@ -105,13 +116,24 @@ export class Refill {
     if (request === undefined) fs.removeFolder(machine.stagingFolder);
     this.#request = request;
     this.#round = undefined;
+    this.#drained.clear();
     this.#pauseTicks = 0;
     this.#idleTicks = 0;
     this.#isExhausted = false;
   }
 
-  #beginAttempt(): void {
-    const { machine, peers, random } = this.#services;
+  #partialRequest(peer: ReplicaId): Uint8Array | undefined {
+    return this.#drained.has(peer) ? undefined : this.#services.machine.partialRequest?.();
+  }
+
+  #ask(peer: ReplicaId, request: Uint8Array): void {
+    this.close();
+    const offerId = -1 - Math.floor(this.#services.random.next() * 2 ** 48);
+    this.#attempt = { peer, offerId, request, silentTicks: 0, ticks: 0, target: undefined };
+  }
+
+  #beginAttempt(request: Uint8Array): void {
+    const { machine, peers } = this.#services;
     if (this.#pauseTicks-- > 0) return;
     if (this.#round === undefined) {
       this.#round = [...peers()];
@@ -119,8 +141,7 @@ export class Refill {
     }
     const peer = this.#round.shift();
     if (peer !== undefined) {
-      const offerId = -1 - Math.floor(random.next() * 2 ** 48);
-      this.#attempt = { peer, offerId, silentTicks: 0, ticks: 0, target: undefined };
+      this.#ask(peer, request);
       return;
     }
     this.#round = undefined;
@@ -130,9 +151,9 @@ export class Refill {
     machine.exhausted();
   }
 
-  #advance(attempt: Attempt, request: Uint8Array): void {
+  #advance(attempt: Attempt): void {
     const { machine, send } = this.#services;
-    const { peer, offerId, target } = attempt;
+    const { peer, offerId, request, target } = attempt;
     if (target === undefined) {
       if (attempt.ticks++ % ASK_TICKS === 0) send(peer, { kind: 'need', offerId, request });
       if (++attempt.silentTicks > SILENT_TICKS) this.#endAttempt(false);
@@ -144,11 +165,14 @@ export class Refill {
       return;
     }
     const { version } = target.anchor;
-    if (!machine.install(staging.staged(), version, peer)) return;
+    const outcome = machine.install(staging.staged(), version, peer);
+    if (outcome === 'later') return;
+    if (request !== this.#request) this.#drained.add(peer);
     send(peer, { kind: 'done', offerId, version });
     staging.remove();
     this.#endAttempt(true);
-    this.#request = machine.request();
+    if (outcome === 'replaced') this.#restart(machine.request());
+    else this.#request = machine.request();
   }
 
   #accept(attempt: Attempt, offer: Extract<RestoreFrame, { kind: 'offer' }>): void {

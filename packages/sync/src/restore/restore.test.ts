@@ -4,7 +4,7 @@ import { FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import type { StateMachine } from '../driver/state-machine.ts';
 import { encodeRestoreFrame } from './frames.ts';
-import { Restore } from './restore.ts';
+import { Restore, type RestoreServices } from './restore.ts';
 
 const VG_ID = 2;
 const SELF = 1;
@@ -24,11 +24,16 @@ const OFFER = encodeRestoreFrame(VG_ID, {
   term: 1,
   offerId: 65_537,
   anchor,
+  time: 0,
   files: [own, { name: 'tsdb/other.seg', size: 10, crc: 5 }],
 });
 
 /** A follower whose vnode has one file, which is offered together with another that never comes. */
-function follower(fs: FileSystem, logger = silentLogger): Restore {
+function follower(
+  fs: FileSystem,
+  logger = silentLogger,
+  more: Partial<RestoreServices> = {},
+): Restore {
   fs.open('/own.seg', 'create').close();
   const machine = { stagingFolder: '/restore', keptFiles: () => [{ ...own, path: '/own.seg' }] };
   return new Restore({
@@ -39,6 +44,7 @@ function follower(fs: FileSystem, logger = silentLogger): Restore {
     machine: machine as unknown as StateMachine,
     send: () => {},
     anchorOf: () => anchor,
+    lastTime: () => 0,
     term: () => 1,
     wants: () => true,
     install: () => expect.unreachable(),
@@ -46,6 +52,7 @@ function follower(fs: FileSystem, logger = silentLogger): Restore {
     peers: () => [SOURCE],
     isMaster: () => false,
     sent: () => {},
+    ...more,
   });
 }
 
@@ -72,4 +79,20 @@ test('a full disk is tried now and then, not with every offer', () => {
   }
   expect(errors).toHaveLength(10);
   expect(errors[0]).toContain('do not fit');
+});
+
+test('files that are being sent are released before a snapshot replaces them', () => {
+  const events: string[] = [];
+  const files = { version: 3, files: [], release: () => void events.push('release') };
+  const machine = { stagingFolder: '/restore', openSnapshot: () => files };
+  const restore = follower(new MemoryFileSystem(), silentLogger, {
+    machine: machine as unknown as StateMachine,
+    install: () => void events.push('install'),
+  });
+  restore.offer(2);
+  const head = { from: SOURCE, to: SELF, term: 1, offerId: 65_537 };
+  restore.receive(
+    encodeRestoreFrame(VG_ID, { kind: 'offer', ...head, anchor, time: 0, files: [] }),
+  );
+  expect(events).toEqual(['release', 'install']);
 });

@@ -55,7 +55,9 @@ export interface RestoreServices {
   /** Whether files up to the anchor's version may take the place of the log. */
   readonly wants: (anchor: Anchor) => boolean;
   /** Puts the files in place; everything about `anchor` holds when it returns. */
-  readonly install: (files: readonly StagedFile[], anchor: Anchor) => void;
+  readonly install: (files: readonly StagedFile[], anchor: Anchor, time: number) => void;
+  /** The latest write time in the log. */
+  readonly lastTime: () => number;
   /** The other voters. */
   readonly peers: () => readonly ReplicaId[];
   readonly isMaster: () => boolean;
@@ -110,7 +112,7 @@ export class Restore {
     if (!this.#tryOffer(to)) this.#postponed.set(to, 0);
   }
 
-  /** Corrupt files are never offered. Files with holes are, but only once no other replica can fill these. */
+  /** Corrupt files are never offered. Files with holes are, but only once no other replica can fill these: see `Refill.isPromising`. */
   #tryOffer(to: ReplicaId): boolean {
     const { machine, anchorOf } = this.#services;
     const snapshot = this.#refill?.isPromising === true ? undefined : machine.openSnapshot();
@@ -123,9 +125,9 @@ export class Restore {
   }
 
   #serve(to: ReplicaId, offerId: number, snapshot: SnapshotSource, anchor: Anchor): FileSource {
-    const { bandwidth } = this.#services;
+    const { bandwidth, lastTime } = this.#services;
     const send = (body: SourceBody): void => this.#send(to, { ...body, offerId });
-    return new FileSource({ to, offerId, snapshot, anchor, bandwidth, send });
+    return new FileSource({ to, offerId, snapshot, anchor, time: lastTime(), bandwidth, send });
   }
 
   /**
@@ -230,11 +232,15 @@ export class Restore {
 
   /** Lets go of everything; what is staged stays. */
   close(): void {
+    this.#stopSending();
+    this.#refill?.close();
+    this.#giveUp();
+  }
+
+  #stopSending(): void {
     for (const source of this.#sources.values()) source.close();
     this.#sources.clear();
-    this.#refill?.close();
     this.#supplier?.close();
-    this.#giveUp();
   }
 
   #onOffer(offer: Extract<RestoreFrame, { kind: 'offer' }>): void {
@@ -286,7 +292,9 @@ export class Restore {
     this.#target = undefined;
     // What the log brought meanwhile may be more than the files; they stay for a while, in case they are wanted after all.
     if (this.#services.wants(target.anchor)) {
-      this.#services.install(staging.staged(), target.anchor);
+      // Files that are being sent are pinned by name, and the snapshot has other files of these names.
+      this.#stopSending();
+      this.#services.install(staging.staged(), target.anchor, target.time);
       staging.remove();
     }
     const { from, offerId, anchor } = target;

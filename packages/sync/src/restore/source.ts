@@ -32,6 +32,7 @@ export class FileSource {
   readonly offerId: number;
   readonly #snapshot: SnapshotSource;
   readonly #anchor: Anchor;
+  readonly #time: number;
   readonly #bandwidth: Bandwidth | undefined;
   readonly #send: (body: SourceBody) => void;
   #waiting: Request[] = [];
@@ -49,6 +50,7 @@ export class FileSource {
     readonly offerId: number;
     readonly snapshot: SnapshotSource;
     readonly anchor: Anchor;
+    readonly time: number;
     readonly bandwidth: Bandwidth | undefined;
     readonly send: (body: SourceBody) => void;
   }) {
@@ -56,6 +58,7 @@ export class FileSource {
     this.offerId = options.offerId;
     this.#snapshot = options.snapshot;
     this.#anchor = options.anchor;
+    this.#time = options.time;
     this.#bandwidth = options.bandwidth;
     this.#send = options.send;
     this.#offer();
@@ -109,7 +112,12 @@ export class FileSource {
   }
 
   #offer(): void {
-    this.#send({ kind: 'offer', anchor: this.#anchor, files: this.#snapshot.files });
+    this.#send({
+      kind: 'offer',
+      anchor: this.#anchor,
+      time: this.#time,
+      files: this.#snapshot.files,
+    });
   }
 
   #pump(): void {
@@ -142,5 +150,5 @@ export class FileSource {
 
 /** What a source says; the head is added by who sends it. */
 export type SourceBody =
-  | Pick<Extract<RestoreFrame, { kind: 'offer' }>, 'kind' | 'anchor' | 'files'>
+  | Pick<Extract<RestoreFrame, { kind: 'offer' }>, 'kind' | 'anchor' | 'time' | 'files'>
   | Pick<Extract<RestoreFrame, { kind: 'chunk' }>, 'kind' | 'file' | 'offset' | 'bytes'>;

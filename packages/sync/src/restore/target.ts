@@ -20,6 +20,8 @@ export class FileTarget {
   readonly from: ReplicaId;
   readonly offerId: number;
   readonly anchor: Anchor;
+  /** No record in the files has a later write time. */
+  readonly time: number;
   readonly #staging: Staging;
   readonly #ask: (file: number, offset: number, length: number) => void;
   readonly #onRotten: ((name: string) => void) | undefined;
@@ -44,6 +46,7 @@ export class FileTarget {
     this.from = offer.from;
     this.offerId = offer.offerId;
     this.anchor = offer.anchor;
+    this.time = offer.time;
     this.#staging = new Staging(place.fs, place.folder, offer.files, place.kept);
     this.#ask = ask;
     this.#onRotten = place.onRotten;
