@@ -118,12 +118,14 @@ test.each([0, 1, 2, 3, 4, 5, 6, 7])(
   PATIENCE,
 );
 
-const columns: readonly Column[] = Object.values(SqlType).map((type, i) => ({
-  name: `c${i}`,
-  type: i === 0 ? SqlType.TIMESTAMP : type,
-  bytes: 12,
-  colId: i + 1,
-}));
+const columns: readonly Column[] = Object.values(SqlType)
+  .filter((type) => type !== SqlType.JSON)
+  .map((type, i) => ({
+    name: `c${i}`,
+    type: i === 0 ? SqlType.TIMESTAMP : type,
+    bytes: 12,
+    colId: i + 1,
+  }));
 
 function schemaOf(width: number, precision: TableSchema['precision']): TableSchema {
   return {

@@ -96,7 +96,8 @@ function outcomeOf(run: () => unknown): string {
     return JSON.stringify(run(), function (this: object, key, value: unknown) {
       if (key === 'start' || key === 'end' || key === 'shape') return undefined;
       // The name of a result column is the text of its expression, whitespace included.
-      if (key === 'text' && 'expression' in this) return String(value).replaceAll(/\s/g, '');
+      if (key === 'text' && ('expression' in this || 'select' in this))
+        return String(value).replaceAll(/\s/g, '');
       if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');
       return typeof value === 'bigint' ? String(value) : value;
     });

@@ -29,6 +29,7 @@ test.each([
   ['alter database a keep 3', 'write *'],
   ['drop database a', 'write *'],
   ['compact vnodes in (2)', 'write *'],
+  ['compact database x', 'write x'],
   ['show databases', ''],
 ])('%s: %s', (sql, expected) => {
   const accesses = accessesOf(parseStatement(sql), 'own');

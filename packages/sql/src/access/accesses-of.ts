@@ -6,7 +6,7 @@
  */
 import { ALL_DATABASES, type Access } from '@tdnode/common';
 import type { TableName } from '../ast/name.ts';
-import type { SelectStatement } from '../ast/select.ts';
+import type { SelectStatement } from '../ast/query.ts';
 import type { Statement } from '../ast/statement.ts';
 import type { ChildTableEntry } from '../ast/table.ts';
 import { tablesOf } from './tables-of.ts';
@@ -41,6 +41,10 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       return to('write', statement.table);
     case 'createChildTables':
       return to('write', ...databasesOf(statement.entries));
+    case 'flushDatabase':
+    case 'compactDatabase':
+      return to('write', { db: statement.name });
+    case 'insertSelect':
     case 'createStream':
       return [...to('write', statement.table), ...reads(statement.select)];
     case 'describe':

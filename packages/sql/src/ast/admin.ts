@@ -1,8 +1,8 @@
 /** Statements that administer databases, users, accounts, dnodes and running work. */
-import type { Right } from '@tdnode/common';
+import type { Right, SqlDialect } from '@tdnode/common';
 import type { Literal, Option, TableName, Word } from './name.ts';
-import type { Expression } from './expression.ts';
-import type { SelectStatement } from './select.ts';
+import type { Expression } from './query.ts';
+import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 
 /** `create database [if not exists] d options`, `create topic …`: options in written order, repeats kept. */
@@ -51,10 +51,25 @@ export interface CheckDatabase extends Span {
   readonly name: string;
 }
 
+/** `flush database d`: writes the memtables of all replicas to segment files. */
+export interface FlushDatabase extends Span {
+  readonly kind: 'flushDatabase';
+  readonly name: string;
+}
+
+/** `compact database d`: flushes all replicas and rewrites their segment files. */
+export interface CompactDatabase extends Span {
+  readonly kind: 'compactDatabase';
+  readonly name: string;
+}
+
 /** What plain `show` lists. */
 export type ShowWhat =
   | 'accounts'
+  | 'cluster'
+  | 'cluster alive'
   | 'cluster dnodes'
+  | 'cluster streams'
   | 'cluster vnodes'
   | 'connections'
   | 'databases'
@@ -71,8 +86,10 @@ export type ShowWhat =
   | 'topics'
   | 'user privileges'
   | 'users'
+  | 'users full'
   | 'variables'
   | 'vgroups'
+  | 'views'
   | 'vnodes';
 
 /** `show what`: `db` of `show d.tables`, `like` of tables and stables, `table` of vgroups, `argument` of vnodes. */
@@ -110,14 +127,19 @@ export interface CreateUser extends Span {
   readonly kind: 'createUser';
   readonly name: string;
   readonly password: Word;
+  readonly dialect?: UserDialect;
 }
 
-/** `alter user u pass 'p'` or `alter user u privilege read`: exactly one of the two is there. */
+/** The dialect of a user's statements; `default` is the server's. */
+export type UserDialect = SqlDialect | 'default';
+
+/** `alter user u pass 'p'`, `… privilege read` or `… dialect 3`: exactly one of the three is there. */
 export interface AlterUser extends Span {
   readonly kind: 'alterUser';
   readonly name: string;
   readonly password: Word | undefined;
   readonly privilege: Word | undefined;
+  readonly dialect?: UserDialect;
 }
 
 /** `drop user name`. */
@@ -258,4 +280,13 @@ export interface Delete extends Span {
   readonly kind: 'delete';
   readonly table: TableName;
   readonly where: Expression;
+}
+
+/** `insert into t [(columns)] select …`; not in 2.1.2. */
+export interface InsertSelect extends Span {
+  readonly kind: 'insertSelect';
+  readonly table: TableName;
+  /** Undefined: all columns in their order. For a supertable also `tbname` and tags. */
+  readonly columns: readonly string[] | undefined;
+  readonly select: SelectStatement;
 }

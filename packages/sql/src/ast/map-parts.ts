@@ -1,14 +1,15 @@
-/** Expressions made anew from others, part by part. */
-import type { Expression } from './expression.ts';
+/** Walking and rebuilding expressions. The select of a subquery is not a part of the expression around it. */
+import type { Call, Expression, Over, SelectBranch, WindowClause } from './query.ts';
 
 /** The same expression with `of(part)` in the place of each of its parts, one level down. */
 export function mapParts(expression: Expression, of: (part: Expression) => Expression): Expression {
   switch (expression.kind) {
     case 'call':
-      return { ...expression, args: expression.args.map(of) };
+      return mapCall(expression, of);
     case 'unary':
     case 'isNull':
     case 'cast':
+    case 'inSubquery':
       return { ...expression, operand: of(expression.operand) };
     case 'binary': {
       const { kind, op, left, right, start, end } = expression;
@@ -36,4 +37,89 @@ export function mapParts(expression: Expression, of: (part: Expression) => Expre
     default:
       return expression;
   }
+}
+
+function mapCall(call: Call, of: (part: Expression) => Expression): Call {
+  const { args, filter, within, over } = call;
+  let mapped: Call = { ...call, args: args.map(of) };
+  if (filter !== undefined) mapped = { ...mapped, filter: of(filter) };
+  if (within !== undefined)
+    mapped = { ...mapped, within: { ...within, expression: of(within.expression) } };
+  if (over === undefined) return mapped;
+  const partitionBy = over.partitionBy.map(of);
+  const orderBy = over.orderBy.map((item) => ({ ...item, expression: of(item.expression) }));
+  return { ...mapped, over: { ...over, partitionBy, orderBy } };
+}
+
+const NONE: readonly Expression[] = [];
+
+/** What an expression is made of, one level down. */
+export function partsOf(expression: Expression): readonly Expression[] {
+  switch (expression.kind) {
+    case 'call': {
+      const { args, filter, within, over } = expression;
+      if ((filter ?? within ?? over) === undefined) return args;
+      return [...args, filter, within?.expression, ...partsOfOver(over)].filter(isWritten);
+    }
+    case 'unary':
+    case 'isNull':
+    case 'cast':
+    case 'inSubquery':
+      return [expression.operand];
+    case 'binary':
+      return [expression.left, expression.right];
+    case 'between':
+      return [expression.operand, expression.low, expression.high];
+    case 'in':
+      return [expression.operand, ...expression.items];
+    case 'case': {
+      const { subject, branches, otherwise } = expression;
+      const parts = branches.flatMap(({ when, result }) => [when, result]);
+      return [subject, ...parts, otherwise].filter(isWritten);
+    }
+    default:
+      return NONE;
+  }
+}
+
+/** Whether the expression or a part of it passes the test. */
+export function someExpression(
+  expression: Expression,
+  test: (part: Expression) => boolean,
+): boolean {
+  if (test(expression)) return true;
+  const parts = partsOf(expression);
+  for (let i = 0; i < parts.length; i++) if (someExpression(parts[i]!, test)) return true;
+  return false;
+}
+
+/** The expressions in all clauses of a select, without those of its subqueries. */
+export function expressionsOf(branch: SelectBranch): Expression[] {
+  const { items, from, where, groupBy, partitionBy, having, qualify, orderBy } = branch;
+  const found = items.map(({ expression }) => expression);
+  const add = (expression: Expression | undefined): void => {
+    if (expression !== undefined) found.push(expression);
+  };
+  for (const { join } of from) add(join?.on);
+  for (const { expression } of orderBy) add(expression);
+  for (const { over } of branch.namedWindows ?? []) partsOfOver(over).forEach(add);
+  [where, having, qualify].forEach(add);
+  for (const list of [groupBy, partitionBy, branch.distinctOn, branch.range]) list?.forEach(add);
+  partsOfWindow(branch.window).forEach(add);
+  return found;
+}
+
+function partsOfOver(over: Over | undefined): readonly Expression[] {
+  if (over === undefined) return NONE;
+  return [...over.partitionBy, ...over.orderBy.map(({ expression }) => expression)];
+}
+
+function partsOfWindow(window: WindowClause | undefined): readonly Expression[] {
+  if (window?.kind === 'session') return [window.column];
+  if (window?.kind === 'state') return [window.state];
+  return window?.kind === 'event' ? [window.opens, window.closes] : NONE;
+}
+
+function isWritten(part: Expression | undefined): part is Expression {
+  return part !== undefined;
 }

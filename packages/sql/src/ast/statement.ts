@@ -3,7 +3,7 @@
  * and hold what was written: ranges, types and names are judged by those who execute them.
  */
 import type * as admin from './admin.ts';
-import type { SelectStatement } from './select.ts';
+import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 import type * as table from './table.ts';
 
@@ -15,6 +15,7 @@ export type Statement =
   | DatabaseStatement
   | AdminStatement
   | admin.Explain
+  | admin.InsertSelect
   | admin.Delete;
 
 /** Statements on tables and stables. */
@@ -34,6 +35,8 @@ export type DatabaseStatement =
   | admin.DropDatabase
   | admin.UseDatabase
   | admin.SyncDatabase
+  | admin.FlushDatabase
+  | admin.CompactDatabase
   | admin.CheckDatabase;
 
 /** Statements that the mnode or this dnode answers: show, users, accounts, dnodes, kill. */

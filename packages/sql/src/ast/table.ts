@@ -1,6 +1,6 @@
 /** Statements that define tables: create, drop, alter, describe. */
 import type { ColumnDefinition, Literal, TableName } from './name.ts';
-import type { SelectStatement } from './select.ts';
+import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 
 /** `create stable s (…) tags (…)`, also spelt `create table`. */
@@ -76,6 +76,7 @@ export type AlterTableAction =
   | AddTag
   | DropTag
   | ModifyTag
+  | RenameColumn
   | RenameTag
   | SetTag
   | SetKeep;
@@ -116,9 +117,20 @@ export interface ModifyTag extends Span {
   readonly columns: readonly ColumnDefinition[];
 }
 
-/** `change tag old new`. */
+/** `rename column old [to] new`. */
+export interface RenameColumn extends Span {
+  readonly kind: 'renameColumn';
+  readonly name: string;
+  readonly newName: string;
+  /** The new name is written in backquotes: it need be no identifier. */
+  readonly quoted: boolean;
+}
+
+/** `rename tag old [to] new`, `change tag old new`. */
 export interface RenameTag extends Span {
   readonly kind: 'renameTag';
+  /** 2.1.2's `change` renames even a tag that a continuous query uses. */
+  readonly verb: 'rename' | 'change';
   readonly name: string;
   readonly newName: string;
   /** The new name is written in backquotes: it need be no identifier. */

@@ -12,7 +12,7 @@ import {
   isStringType,
   isUnsignedType,
   isWideType,
-  nullNumbers,
+  sqlTypes,
   storedNanoseconds,
   storedTicks,
   typeWidth,
@@ -62,8 +62,6 @@ export class ColumnBuffer {
   nulls = none.u8;
   /** The strings, one after the other. */
   text = none.u8;
-  /** Bytes of `text` in use. */
-  textBytes = 0;
   #capacity = 0;
 
   constructor(column: Column, isTime: boolean, precision: Precision = 'ms') {
@@ -82,7 +80,6 @@ export class ColumnBuffer {
   reset(): void {
     if (this.isBig) this.#holdIn(this.f64);
     this.isBig = false;
-    this.textBytes = 0;
     if (isStringType(this.type)) this.nulls.fill(0);
   }
 
@@ -113,11 +110,19 @@ export class ColumnBuffer {
         return this.#holdIn((this.f32 = grown(this.f32, new Float32Array(room))));
       case SqlType.BINARY:
       case SqlType.NCHAR:
+      case SqlType.VARBINARY:
+      case SqlType.JSON:
         this.nulls = grown(this.nulls, new Uint8Array(room >> 3));
         return this.#holdIn((this.u32 = grown(this.u32, new Uint32Array(room))));
-      default:
+      case SqlType.BIGINT:
+      case SqlType.UBIGINT:
+      case SqlType.TIMESTAMP:
+      case SqlType.DOUBLE:
         this.#holdIn((this.f64 = grown(this.f64, new Float64Array(room))));
         if (this.isBig) this.#holdIn((this.i64 = grown(this.i64, new BigInt64Array(room))));
+        return;
+      default:
+        this.type satisfies never;
     }
   }
 
@@ -169,7 +174,7 @@ export class ColumnBuffer {
     if (isStringType(this.type)) return ((this.nulls[row >> 3]! >> (row & 7)) & 1) === 1;
     if (this.isBig) return this.i64[row] === this.#bigNull();
     const value = numbersOf(this)[row]!;
-    return value === nullNumbers[this.type] || value !== value;
+    return value === sqlTypes[this.type].nullNumber || value !== value;
   }
 
   setNull(row: number): void {
@@ -179,7 +184,7 @@ export class ColumnBuffer {
     } else if (this.isBig) {
       this.i64[row] = this.#bigNull();
     } else {
-      this.setNumber(row, nullNumbers[this.type]);
+      this.setNumber(row, sqlTypes[this.type].nullNumber);
     }
   }
 
@@ -193,7 +198,6 @@ export class ColumnBuffer {
     if (to - from > 64) text.set(bytes.subarray(from, to), start);
     else for (let i = from, at = start; i < to; i++, at++) text[at] = bytes[i]!;
     this.u32[row + 1] = end;
-    this.textBytes = end;
   }
 
   /** A value of a 64-bit column that may be beyond ±2⁵³. */

@@ -2,11 +2,16 @@
  * The row groups of the statement at hand, and their memory for the next one. A table's clause finds its
  * group by the schema, the list of columns and the vgroup.
  */
-import { assert, invalidOperation } from '@tdnode/common';
+import { assert, invalidOperation, type SubmitWriter } from '@tdnode/common';
 import type { InsertCatalog, TableSchema } from './catalog.ts';
 import { readColumnList } from './column-list.ts';
-import type { PayloadWriter, SubmitPart } from './payload-writer.ts';
 import { RowGroup, type Layout } from './row-group.ts';
+
+/** The payload for one vgroup; valid until the next parse. */
+export interface SubmitPart {
+  readonly vgId: number;
+  readonly payload: Uint8Array<ArrayBuffer>;
+}
 
 /** Thrown when a table comes back with other columns: the statement is parsed again with all columns. */
 export const RepeatedTable = Symbol('a table with two lists of columns');
@@ -14,8 +19,8 @@ export const RepeatedTable = Symbol('a table with two lists of columns');
 /** Layouts and groups kept; when there are more, all are forgotten and made again. */
 const MAX_LAYOUTS = 1024;
 const MAX_GROUPS = 4096;
-/** Bytes of groups that may stay behind. */
-const MAX_KEPT_BYTES = 64 * 1024 * 1024;
+/** Bytes that all groups together may keep between statements. */
+const MAX_KEPT_BYTES = 16 * 1024 * 1024;
 /** vgIds below this make small keys. */
 const VG_IDS = 2 ** 20;
 
@@ -25,11 +30,13 @@ export class GroupPool {
   /** Groups that hold rows of this statement, in the order of their first row. */
   readonly used: RowGroup[] = [];
   #groups = new Map<number, RowGroup>();
+  #keptBytes = 0;
   #layouts = 0;
   /** Layout of all columns, by the schema's ordinal. */
   #whole: Layout[] = [];
   #listed = new Map<string, Layout>();
-  #last: RowGroup | undefined;
+  /** The group of this statement's previous clause, if that had no list of columns. */
+  #plain: RowGroup | undefined;
   #statement = 0;
   #allColumns = false;
   /** By table: the statement that it was seen in last, and the layout that it had there. */
@@ -44,6 +51,7 @@ export class GroupPool {
   begin(allColumns: boolean): void {
     this.#dropExcess();
     this.used.length = 0;
+    this.#plain = undefined;
     this.#allColumns = allColumns;
     this.#statement++;
     if (this.#statement === 2 ** 32) {
@@ -56,6 +64,21 @@ export class GroupPool {
   open(table: number, sql: Uint8Array, columns: number, end: number): RowGroup {
     const schema = this.#catalog.schema(table);
     const vgId = this.#catalog.vgId(table);
+    let group = this.#plain;
+    if (columns !== 0 || group?.layout.schema !== schema || group.vgId !== vgId)
+      group = this.#find(schema, vgId, sql, columns, end);
+    this.#noteTable(table, group);
+    group.openSegment(this.#catalog.uid(table));
+    return group;
+  }
+
+  #find(
+    schema: TableSchema,
+    vgId: number,
+    sql: Uint8Array,
+    columns: number,
+    end: number,
+  ): RowGroup {
     const whole = this.#wholeLayout(schema);
     const layout = columns === 0 ? whole : this.#listedLayout(schema, sql, columns, end);
     const group = this.#groupOf(this.#allColumns ? whole : layout, vgId);
@@ -64,13 +87,13 @@ export class GroupPool {
       this.used.push(group);
     }
     if (this.#allColumns) group.bind(layout.bound);
-    this.#noteTable(table, group);
-    group.openSegment(this.#catalog.uid(table));
+    this.#plain = columns === 0 ? group : undefined;
     return group;
   }
 
   /** Writes the used groups, those of a vgroup together. */
-  writeParts(writer: PayloadWriter): SubmitPart[] {
+  writeParts(writer: SubmitWriter): SubmitPart[] {
+    writer.clear(MAX_KEPT_BYTES);
     const parts: SubmitPart[] = [];
     const { used } = this;
     const done = new Set<number>();
@@ -81,33 +104,13 @@ export class GroupPool {
         done.add(vgId);
       }
       const from = writer.position;
-      let rows = 0;
-      let tsMin = Infinity;
-      let tsMax = -Infinity;
-      for (let j = i; j < used.length; j++) {
-        const group = used[j]!;
-        if (group.vgId !== vgId) continue;
-        writer.write(group);
-        rows += group.rows;
-        tsMin = Math.min(tsMin, writer.tsMin);
-        tsMax = Math.max(tsMax, writer.tsMax);
-      }
-      const { database } = used[i]!.layout.schema;
-      parts.push({
-        vgId,
-        rows,
-        tsMin,
-        tsMax,
-        database,
-        payload: writer.view(from, writer.position),
-      });
+      for (let j = i; j < used.length; j++) if (used[j]!.vgId === vgId) used[j]!.write(writer);
+      parts.push({ vgId, payload: writer.view(from) });
     }
     return parts;
   }
 
   #groupOf(layout: Layout, vgId: number): RowGroup {
-    const last = this.#last;
-    if (last !== undefined && last.layout === layout && last.vgId === vgId) return last;
     assert(vgId < VG_IDS, 'vgId within its bounds');
     const key = layout.id * VG_IDS + vgId;
     let group = this.#groups.get(key);
@@ -115,7 +118,6 @@ export class GroupPool {
       group = new RowGroup(layout, vgId);
       this.#groups.set(key, group);
     }
-    this.#last = group;
     return group;
   }
 
@@ -162,14 +164,14 @@ export class GroupPool {
   }
 
   #dropExcess(): void {
-    let kept = 0;
-    for (let i = 0; i < this.used.length; i++) kept += this.used[i]!.byteSize;
+    for (const group of this.used) this.#keptBytes += group.takeGrowth();
+    const kept = this.#keptBytes;
     if (this.#layouts < MAX_LAYOUTS && this.#groups.size < MAX_GROUPS && kept < MAX_KEPT_BYTES)
       return;
+    this.#keptBytes = 0;
     this.#groups = new Map();
     this.#layouts = 0;
     this.#whole = [];
     this.#listed = new Map();
-    this.#last = undefined;
   }
 }

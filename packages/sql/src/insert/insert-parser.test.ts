@@ -15,7 +15,7 @@ import type { InsertCatalog, TableSchema } from './catalog.ts';
 import { InsertParser, type InsertResult } from './insert-parser.ts';
 import { spelled } from './name-token.ts';
 
-const types = Object.values(SqlType);
+const types = Object.values(SqlType).filter((type) => type !== SqlType.JSON);
 const columns: Column[] = [
   { name: 'ts', type: SqlType.TIMESTAMP, bytes: 8, colId: 1 },
   ...types.map((type, i): Column => ({ name: `c${i}`, type, bytes: 12, colId: i + 2 })),
@@ -156,6 +156,16 @@ function literal(random: Random, type: SqlType): Literal {
     case SqlType.BINARY:
     case SqlType.NCHAR:
       return string(random, type);
+    case SqlType.VARBINARY:
+      return pick<Literal>(random, [
+        ["'plain'", 'plain'],
+        ["'\\x6F6b'", 'ok'],
+        ["'\\x'", ''],
+        [`'\\x${'61'.repeat(12)}'`, 'a'.repeat(12)],
+        [`'\\x${'61'.repeat(13)}'`, BAD],
+        ["'\\x6'", BAD],
+        ['12', BAD],
+      ]);
     case SqlType.TIMESTAMP:
       return pick<Literal>(random, [
         ["'1970-01-01 08:00:01.25'", 1250],
@@ -196,6 +206,7 @@ function read(group: SubmitGroup, column: SubmitColumn, row: number): Value {
     case SqlType.DOUBLE:
       return real64(view.getFloat64(row * 8, true));
     case SqlType.BINARY:
+    case SqlType.VARBINARY:
     case SqlType.NCHAR: {
       const nullsAt = (group.rows + 1) * 4;
       const text = nullsAt + ((group.rows + 7) >> 3);
@@ -356,7 +367,7 @@ test('rows of all tables of a stable in a vgroup are one group', () => {
     'insert into t0 (ts) values (1) t2 (ts) values (1)(2) t1 (ts) values (5) t4 (ts) values (1)',
   );
   if (result.kind !== 'rows') throw new Error('known tables');
-  expect(result.parts.map((part) => [part.vgId, part.rows])).toEqual([
+  expect(result.parts.map((part) => [part.vgId, readSubmit(part.payload)[0]!.rows])).toEqual([
     [2, 4],
     [3, 1],
   ]);

@@ -7,19 +7,30 @@
  *   table  := [name '.'] name        name := word | 'word' | "word" | `any name`
  *   columns := '(' name (',' name)* ')'        row := '(' value (',' value)* [','] ')'
  *
+ * A supertable takes rows if its columns include `tbname` (supertable-rows.ts).
+ *
  * A table that the catalog does not know is a need: the rest of the statement is only looked through for
  * more needs, and the caller parses again when it has fetched or created them. Errors are those of
  * TDengine 2.1: clauses before the bad one may have created their tables by then.
  */
-import { ErrorCode, TaosError, invalidOperation, syntaxError, type TimeZone } from '@tdnode/common';
+import {
+  ErrorCode,
+  SubmitWriter,
+  TaosError,
+  invalidOperation,
+  syntaxError,
+  type SqlDialect,
+  type TimeZone,
+} from '@tdnode/common';
 import { mayBeginStatement } from '../lexer/characters.ts';
+import { noTableComments } from '../parser/other-dialects.ts';
 import type { InsertCatalog, InsertNeeds } from './catalog.ts';
-import { GroupPool, RepeatedTable } from './group-pool.ts';
+import { GroupPool, RepeatedTable, type SubmitPart } from './group-pool.ts';
 import { NameToken, spelled, type InsertName } from './name-token.ts';
 import { NeedList } from './needs.ts';
-import { PayloadWriter, type SubmitPart } from './payload-writer.ts';
 import { RowReader } from './row-reader.ts';
-import { operationAt, skipComments, skipParentheses } from './skip.ts';
+import { operationAt, skipComments, skipParentheses, skipSeparators } from './skip.ts';
+import { SupertableRows, withoutTbname, type SupertableClause } from './supertable-rows.ts';
 import { TableOrder } from './table-order.ts';
 import { TagReader } from './tag-reader.ts';
 import { endOfName, isDigit, isNameByte, isWord } from './token.ts';
@@ -31,6 +42,8 @@ export interface InsertContext {
   /** Its ordinal in the catalog, or -1 while that is not known. */
   readonly database: number;
   readonly zone: TimeZone;
+  /** Decides the escapes in strings. Default 2. */
+  readonly dialect?: SqlDialect;
   /** The statement's time, ms. */
   readonly nowMs: number;
   /** Throws for a database to which this user may not write; undefined: he may write to all. */
@@ -44,9 +57,7 @@ export type InsertResult =
   | { readonly kind: 'rows'; readonly affectedRows: number; readonly parts: readonly SubmitPart[] }
   | { readonly kind: 'needs'; readonly needs: InsertNeeds };
 
-const LETTER_V = 118;
 const OPEN = 40;
-const COMMA = 44;
 const SEMICOLON = 59;
 /** The operating system's ENOENT, as TDengine passes it on. */
 const NO_SUCH_FILE = 2;
@@ -59,7 +70,7 @@ export class InsertParser {
   readonly #rows = new RowReader();
   readonly #tags: TagReader;
   readonly #groups: GroupPool;
-  readonly #writer = new PayloadWriter();
+  readonly #writer = new SubmitWriter();
   readonly #needs = new NeedList();
   #sql: Uint8Array = new Uint8Array(0);
   #end = 0;
@@ -79,8 +90,8 @@ export class InsertParser {
   readonly #order = new TableOrder();
   /** What the catalog had forgotten when `#order` was right. */
   #generation = -1;
-  /** The plain clause read last, also in the statement before. */
-  #before = -1;
+  /** Made for the first clause of a statement that inserts into a supertable. */
+  #supertableRows: SupertableRows | undefined;
 
   constructor(catalog: InsertCatalog) {
     this.#catalog = catalog;
@@ -93,6 +104,8 @@ export class InsertParser {
     this.#sql = withStop(sql);
     this.#end = this.#sql.length;
     this.#context = context;
+    this.#order.begin(this.#sql);
+    this.#rows.token.dialect = context.dialect ?? 2;
     try {
       return this.#parseWith(false);
     } catch (error) {
@@ -104,18 +117,19 @@ export class InsertParser {
   #parseWith(allColumns: boolean): InsertResult {
     this.#groups.begin(allColumns);
     this.#needs.clear();
+    this.#supertableRows = undefined;
     this.#lastDatabase = -1;
     let pos = this.#readHead();
     let clauses = 0;
     for (;;) {
-      pos = this.#blanks(pos);
-      if (clauses > 0 && this.#sql[pos] === COMMA) pos = this.#blanks(pos + 1);
+      pos = clauses > 0 ? skipSeparators(this.#sql, pos, this.#end) : this.#blanks(pos);
       if (pos >= this.#end) break;
       if (this.#sql[pos] === SEMICOLON) {
         this.#checkEnd(pos);
         break;
       }
       pos = this.#readClause(pos);
+      if (pos >= 0) pos = this.#readPredictedClauses(pos);
       clauses++;
       if (pos < 0) break;
     }
@@ -159,41 +173,39 @@ export class InsertParser {
 
   /** One table and its rows; returns the position behind, or -1 where looking for needs can go no further. */
   #readClause(start: number): number {
-    const expected = this.#behindExpected(start);
-    if (expected >= 0) {
-      this.#before = this.#order.next(this.#before);
-      return this.#readData(this.#before, 0, expected);
-    }
-    const behind = this.#readTableName(start);
-    const pos = this.#blanks(behind);
+    const pos = this.#blanks(this.#readTableName(start));
     const table = this.#database < 0 ? -1 : this.#catalog.findTable(this.#database, this.#name);
     if (pos >= this.#end) throw syntaxError('keyword VALUES or FILE is missing', start);
-    const isPlain = table >= 0 && (this.#sql[pos]! | 32) === LETTER_V;
-    if (!isPlain || this.#catalog.isStable(table)) return this.#readLongClause(table, pos);
-    this.#noteOrder(table, start, behind);
-    return this.#readData(table, 0, pos);
+    const values = table < 0 || this.#catalog.isStable(table) ? -1 : this.#keyword(pos, 'values');
+    if (values < 0) return this.#readLongClause(table, pos);
+    this.#noteOrder(table, start, values);
+    return this.#readRows(table, 0, values);
   }
 
-  /** Where the rows begin, if the table stands here that followed the last one before; else -1. */
-  #behindExpected(start: number): number {
-    if (this.#generation !== this.#catalog.generation) return -1;
+  /** Reads clauses for as long as each is for the table that followed the previous one last time; returns the position after them. */
+  #readPredictedClauses(start: number): number {
+    if (this.#generation !== this.#catalog.generation) return start;
     const { database, mayWrite } = this.#context;
     // Whether the user may write was asked for the database named last; for the session's it is asked with each name.
     const named = placeOf(this.#lastDatabase, true);
     const bare = mayWrite === undefined ? placeOf(database, false) : NOWHERE;
-    const end = this.#order.endOfNext(this.#before, this.#sql, start, named, bare);
-    if (end < 0) return -1;
-    const pos = this.#blanks(end);
-    return pos < this.#end && (this.#sql[pos]! | 32) === LETTER_V ? pos : -1;
+    const order = this.#order;
+    const sql = this.#sql;
+    const end = this.#end;
+    let pos = start;
+    while (pos >= 0) {
+      const values = order.match(skipSeparators(sql, pos, end), end, named, bare);
+      if (values < 0) break;
+      pos = this.#readRows(order.table, 0, values);
+    }
+    return pos;
   }
 
-  #noteOrder(table: number, start: number, behind: number): void {
+  #noteOrder(table: number, from: number, to: number): void {
     const { generation } = this.#catalog;
     if (this.#generation !== generation) this.#order.clear();
     this.#generation = generation;
-    const place = placeOf(this.#database, this.#isNamed);
-    this.#order.learn(this.#before, table, place, this.#sql, start, behind);
-    this.#before = table;
+    this.#order.learn(table, placeOf(this.#database, this.#isNamed), from, to);
   }
 
   /** The rest of a clause that is not just a known table and its rows. */
@@ -218,20 +230,42 @@ export class InsertParser {
       if (this.#database >= 0)
         this.#needs.addTable(this.#catalog.databaseName(this.#database), name);
     } else if (this.#catalog.isStable(table)) {
-      throw invalidOperation('insert data into super table is not supported');
+      return this.#readSupertableRows({ supertable: table, name, list: columns }, pos);
     }
     return this.#readData(table, columns, pos);
+  }
+
+  /** `values` and rows that each name their child table. */
+  #readSupertableRows(clause: Omit<SupertableClause, 'values'>, pos: number): number {
+    const values = this.#keyword(pos, 'values');
+    if (clause.list === 0 || values < 0) throw withoutTbname();
+    this.#supertableRows ??= new SupertableRows(this.#sql, this.#catalog, this.#needs, this.#tags);
+    const { sql, tables, next } = this.#supertableRows.split({ ...clause, values });
+    if (!this.#needs.isEmpty) return next;
+    for (const [table, rows] of tables) {
+      if (this.#context.skippedTables?.has(this.#catalog.uid(table)) === true) continue;
+      const group = this.#groups.open(table, sql, clause.list, this.#end);
+      this.#rows.begin(this.#context, group.layout.schema.precision);
+      for (let i = 0; i < rows.length; i += 2)
+        this.#rows.readRows(group, sql, rows[i]!, rows[i + 1]!);
+      group.closeSegment();
+    }
+    return next;
   }
 
   /** `values` and rows. */
   #readData(table: number, columns: number, pos: number): number {
     const values = this.#keyword(pos, 'values');
-    if (!this.#needs.isEmpty) return values < 0 ? -1 : this.#skipRows(values);
-    if (values < 0) {
-      if (this.#keyword(pos, 'file') >= 0) throw noFile(pos);
-      throw syntaxError('expected VALUES or FILE', pos);
-    }
-    if (this.#context.skippedTables?.has(this.#catalog.uid(table)) === true)
+    if (values >= 0) return this.#readRows(table, columns, values);
+    if (!this.#needs.isEmpty) return -1;
+    if (this.#keyword(pos, 'file') >= 0) throw noFile(pos);
+    if (this.#keyword(pos, 'comment') >= 0) throw noTableComments(pos);
+    throw syntaxError('expected VALUES or FILE', pos);
+  }
+
+  /** The rows after `values`. */
+  #readRows(table: number, columns: number, values: number): number {
+    if (!this.#needs.isEmpty || this.#context.skippedTables?.has(this.#catalog.uid(table)) === true)
       return this.#skipRows(values);
     const group = this.#groups.open(table, this.#sql, columns, this.#end);
     this.#rows.begin(this.#context, group.layout.schema.precision);
@@ -291,8 +325,7 @@ export class InsertParser {
   #skipRows(start: number): number {
     let pos = start;
     for (;;) {
-      let at = this.#blanks(pos);
-      if (at < this.#end && this.#sql[at] === COMMA) at = this.#blanks(at + 1);
+      const at = skipSeparators(this.#sql, pos, this.#end);
       if (at >= this.#end || this.#sql[at] !== OPEN) return pos;
       pos = skipParentheses(this.#sql, at, this.#end);
       if (pos < 0) return -1;
@@ -375,7 +408,6 @@ export class InsertParser {
       groups[i]!.settle();
       affectedRows += groups[i]!.rows;
     }
-    this.#writer.begin(groups);
     return { kind: 'rows', affectedRows, parts: this.#groups.writeParts(this.#writer) };
   }
 }

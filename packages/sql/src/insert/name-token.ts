@@ -71,7 +71,7 @@ export class NameToken implements InsertName {
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** As the parser of all other statements: not empty, text, no control characters. */
-function isAnyName(name: Uint8Array): boolean {
+export function isAnyName(name: Uint8Array): boolean {
   if (name.length === 0) return false;
   try {
     return !/\p{Cc}/u.test(strictUtf8.decode(name));

@@ -4,7 +4,14 @@
  * payload's order: a table once, its rows strictly ascending in time, of equal times the first one, the last one, or in each
  * column the last value that is not NULL, as `update` says. Rows that already are so (the normal case) are not touched.
  */
-import { invalidOperation } from '@tdnode/common';
+import {
+  invalidOperation,
+  isStringType,
+  mergedOrder,
+  orderByTime,
+  type EarlierRows,
+  type SubmitWriter,
+} from '@tdnode/common';
 import type { TableSchema } from './catalog.ts';
 import { ColumnBuffer } from './column-buffer.ts';
 
@@ -38,10 +45,10 @@ export class RowGroup {
   segments = 0;
   uids = new Float64Array(8);
   rowFrom = new Uint32Array(9);
-  /** Rows in payload order where they are not the rows as they came; `rows` long. */
+  /** Rows in payload order where they are not the rows as they came. */
   order: Uint32Array | undefined;
-  /** All rows in the order of tables and times, and behind which each time ends; where some are merged. */
-  #merging: { readonly sorted: Uint32Array; readonly ends: Uint32Array } | undefined;
+  #countedBytes = 0;
+  #earlier: EarlierRows | undefined;
   /** A segment is out of order, or a table has several. */
   #unsettled = false;
   /** The next row whose time is to be compared with the row before. */
@@ -65,13 +72,20 @@ export class RowGroup {
     return size;
   }
 
+  /** By how many bytes it has grown since the last call. */
+  takeGrowth(): number {
+    const before = this.#countedBytes;
+    this.#countedBytes = this.byteSize;
+    return this.#countedBytes - before;
+  }
+
   /** Forgets the rows of an earlier statement. */
   begin(statement: number): void {
     this.statement = statement;
     this.rows = 0;
     this.segments = 0;
     this.order = undefined;
-    this.#merging = undefined;
+    this.#earlier = undefined;
     this.#unsettled = false;
     for (const column of this.columns) column.reset();
     if (this.unbound.length > 0) this.bind(this.layout.bound);
@@ -134,64 +148,52 @@ export class RowGroup {
     if (this.#unsettled) this.#sort();
   }
 
+  /** Appends the settled rows to a payload. */
+  write(writer: SubmitWriter): void {
+    const { columns, order } = this;
+    const { schemaUid, schema } = this.layout.schema;
+    writer.beginGroup(schemaUid, schema.version, columns.length, this, 0, this.segments);
+    writer.times(this.time.column, this.time.f64, order);
+    for (let i = 1; i < columns.length; i++) {
+      const values = columns[i]!;
+      const { column } = values;
+      const rows =
+        this.#earlier === undefined
+          ? order
+          : mergedOrder(order!, 0, this.rows, this.#earlier, values);
+      if (isStringType(column.type))
+        writer.strings(column, values.u32, values.nulls, values.text, rows);
+      else writer.fixed(column, values.form, values.bytes, values.words, rows);
+    }
+  }
+
   #sort(): void {
-    const times = this.time.f64;
-    const tableOf = this.#tables();
-    const order = new Uint32Array(this.rows);
-    for (let row = 0; row < order.length; row++) order[row] = row;
+    const order = this.#joinSegments();
     const { update } = this.layout.schema;
-    // Of equal times the first one in order stays.
-    const age = update === 1 ? -1 : 1;
-    order.sort((a, b) => tableOf[a]! - tableOf[b]! || times[a]! - times[b]! || age * (a - b));
-    const sorted = update === 2 ? order.slice() : order;
-    const ends = update === 2 ? new Uint32Array(this.rows) : undefined;
-    let kept = 0;
-    let segments = 0;
-    let table = -1;
-    const uids = this.uids.slice();
-    for (let at = 0; at < sorted.length; at++) {
-      const row = sorted[at]!;
-      const isNext = tableOf[row] !== table;
-      const isRepeat = !isNext && times[row] === times[order[kept - 1]!];
-      if (ends !== undefined) ends[isRepeat ? kept - 1 : kept] = at + 1;
-      if (isRepeat) continue;
-      if (isNext) {
-        table = tableOf[row]!;
-        this.uids[segments] = uids[table]!;
-        this.rowFrom[segments++] = kept;
-      }
-      order[kept++] = row;
-    }
-    this.rowFrom[segments] = kept;
-    this.segments = segments;
-    if (ends !== undefined && kept < this.rows) this.#merging = { sorted, ends };
-    this.rows = kept;
-    this.order = order.subarray(0, kept);
+    this.#earlier = orderByTime(order, this.rowFrom, this.segments, this.time.f64, update);
+    this.rows = this.rowFrom[this.segments]!;
+    this.order = order;
   }
 
-  /** `order` for one column: of rows that are merged the last with a value. */
-  orderOf(column: ColumnBuffer): Uint32Array | undefined {
-    if (this.#merging === undefined) return this.order;
-    const { sorted, ends } = this.#merging;
-    const order = new Uint32Array(this.rows);
-    for (let row = 0, begin = 0; row < order.length; begin = ends[row++]!) {
-      let at = ends[row]! - 1;
-      while (at > begin && column.isNull(sorted[at]!)) at--;
-      order[row] = sorted[at]!;
-    }
-    return order;
-  }
-
-  /** Of each row, the first segment of its table. */
-  #tables(): Uint32Array {
-    const first = new Map<number, number>();
-    const tableOf = new Uint32Array(this.rows);
+  /** Makes one segment of each table's segments, and returns the rows in that order. */
+  #joinSegments(): Uint32Array {
+    const segmentsByUid = new Map<number, number[]>();
     for (let segment = 0; segment < this.segments; segment++) {
-      const uid = this.uids[segment]!;
-      const table = first.get(uid) ?? segment;
-      first.set(uid, table);
-      tableOf.fill(table, this.rowFrom[segment], this.rowFrom[segment + 1]);
+      const segments = segmentsByUid.get(this.uids[segment]!);
+      if (segments === undefined) segmentsByUid.set(this.uids[segment]!, [segment]);
+      else segments.push(segment);
     }
-    return tableOf;
+    const before = this.rowFrom.slice(0, this.segments + 1);
+    const order = new Uint32Array(this.rows);
+    let at = 0;
+    this.segments = 0;
+    for (const [uid, segments] of segmentsByUid) {
+      this.uids[this.segments] = uid;
+      this.rowFrom[this.segments++] = at;
+      for (const segment of segments)
+        for (let row = before[segment]!; row < before[segment + 1]!; row++) order[at++] = row;
+    }
+    this.rowFrom[this.segments] = at;
+    return order;
   }
 }

@@ -2,6 +2,11 @@
 import { invalidOperation, type TaosError } from '@tdnode/common';
 import { isBlank } from './token.ts';
 
+const SPACE = 32;
+const OPEN = 40;
+const COMMA = 44;
+/** The last byte that may begin a separator. */
+const SLASH = 47;
 const BACKQUOTE = 96;
 /** Bytes of the statement that an error quotes. */
 const QUOTED_BYTES = 63;
@@ -25,6 +30,17 @@ export function skipComments(sql: Uint8Array, pos: number, end: number): number 
   }
 }
 
+/** As `skipComments`, with at most one comma: what separates rows, and clauses. */
+export function skipSeparators(sql: Uint8Array, pos: number, end: number): number {
+  if (pos + 1 < end) {
+    const at = sql[pos] === SPACE ? pos + 1 : pos;
+    const byte = sql[at]!;
+    if (byte > SLASH || byte === OPEN) return at;
+  }
+  const at = skipComments(sql, pos, end);
+  return at < end && sql[at] === COMMA ? skipComments(sql, at + 1, end) : at;
+}
+
 /** The position behind the parenthesis that closes the one at `pos`, or -1 where none does. */
 export function skipParentheses(sql: Uint8Array, pos: number, end: number): number {
   let depth = 0;
@@ -42,7 +58,7 @@ export function skipParentheses(sql: Uint8Array, pos: number, end: number): numb
 }
 
 /** The position of the quotation mark that closes the one at `pos`; a doubled one counts as two strings. */
-function endOfQuoted(sql: Uint8Array, pos: number, end: number): number {
+export function endOfQuoted(sql: Uint8Array, pos: number, end: number): number {
   const quote = sql[pos]!;
   let at = pos + 1;
   const escape = quote === BACKQUOTE ? -1 : 92;

@@ -21,7 +21,7 @@ const schema: TableSchema = {
   database: 0,
 };
 
-const NAMES = ['t1', 't10', 't100', 't2', 'device_0001', 'device_0002', `long_${'x'.repeat(60)}`];
+const NAMES = ['t1', 't10', 't100', 't2', 'device_0001', 'device_0002', `long_${'x'.repeat(185)}`];
 
 /** Databases a and b with the same names; `shift` changes which table has which. */
 class Tables implements InsertCatalog {
@@ -68,8 +68,15 @@ test('in whatever order tables come, and whatever they are by then', () => {
       const at = below(8) === 0 ? below(NAMES.length) : first + k;
       const name = NAMES[at % NAMES.length]!;
       const place = ['a.', 'a.', 'b.', '', 'A.'][below(20) === 0 ? below(5) : i % 4]!;
-      const data = ['values (1, 2)', 'values(1,2)', '(ts, v) values (1, 3)', 'file'];
-      return `${place}${below(30) === 0 ? `${name}0` : name} ${data[below(40) === 0 ? 3 : below(3)]!}`;
+      const data = [
+        'values (1, 2)',
+        'values(1,2)',
+        '(ts, v) values (1, 3)',
+        'file',
+        'valuesx (1,2)',
+        `/*${' '.repeat(70)}*/ VALUES(1,2),`,
+      ];
+      return `${place}${below(30) === 0 ? `${name}0` : name} ${data[below(15) === 0 ? 3 + below(3) : below(3)]!}`;
     });
     const refused: string[] = [];
     const mayWrite = (db: string): void => {

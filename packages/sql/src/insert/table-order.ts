@@ -1,75 +1,131 @@
 /**
- * Which table follows which in statements with a row of each of many: gateways name their devices in the same order again and again.
- * Where the next name stands as it stood the last time, its text alone says which table it is, and nothing has to be looked up.
+ * Predicts the next table of a statement that has rows of many: gateways name their devices in the same order again and again. If a
+ * clause begins with the same text as the one that followed last time (`db.table values`), no name has to be parsed or looked up.
  *
- * Memory: a line of fixed size a table, found by the ordinal of the one before; a longer name, or a table whose line another one
- * has taken, is looked up as ever.
+ * Entries and their texts lie in the order in which tables were first seen, so a repeated order reads memory sequentially, whereas a
+ * hash of 100,000 names misses the processor's cache several times per lookup.
  */
 import { isNameByte } from './token.ts';
 
-const LINES = 8192;
-const TEXT_BYTES = 48;
+/** Longer clause heads, and tables beyond this much text, are looked up every time. */
+const MAX_HEAD_BYTES = 256;
+const MAX_TEXT_BYTES = 16 * 1024 * 1024;
 
-/** Fields of a line. */
-const BEFORE = 0;
-const TABLE = 1;
-const PLACE = 2;
+/** Fields of an entry. Entries are identified by the index of their first field. */
+const TABLE = 0;
+const PLACE = 1;
+const TEXT = 2;
 const LENGTH = 3;
-const FIELDS = 4;
+const CAPACITY = 4;
+const NEXT = 5;
+const FIELDS = 6;
 
-/** See the head of this file. */
+const NONE = -1;
+
+/** For each table, how its clause began and which table followed. */
 export class TableOrder {
-  #lines: Int32Array | undefined;
-  #texts = new Uint8Array(0);
+  #entries = new Int32Array(64 * FIELDS);
+  #entriesEnd = 0;
+  /** By table. Never cleared: a value counts only if that entry exists and names the table. */
+  #entryOf = new Int32Array(64);
+  #texts = new DataView(new ArrayBuffer(1024));
+  #textsEnd = 0;
+  /** The entry of the last clause, which may be in the previous statement. */
+  #current = NONE;
+  #sql: DataView = this.#texts;
 
-  /** Forgets everything. */
+  /** The table that `match` has found. */
+  get table(): number {
+    return this.#entries[this.#current + TABLE]!;
+  }
+
+  /** Forgets all tables. */
   clear(): void {
-    this.#lines?.fill(-1);
+    this.#entriesEnd = 0;
+    this.#textsEnd = 0;
+    this.#current = NONE;
   }
 
-  /** `text[from, to)` named `table`, behind table `before`; `place` says where names of this form are looked for. */
-  learn(
-    before: number,
-    table: number,
-    place: number,
-    text: Uint8Array,
-    from: number,
-    to: number,
-  ): void {
-    const length = to - from;
-    if (before < 0 || length > TEXT_BYTES) return;
-    if (this.#lines === undefined) {
-      this.#lines = new Int32Array(LINES * FIELDS).fill(-1);
-      this.#texts = new Uint8Array(LINES * TEXT_BYTES);
-    }
-    const line = before & (LINES - 1);
-    const at = line * FIELDS;
-    this.#lines[at + BEFORE] = before;
-    this.#lines[at + TABLE] = table;
-    this.#lines[at + PLACE] = place;
-    this.#lines[at + LENGTH] = length;
-    const start = line * TEXT_BYTES;
-    for (let i = 0; i < length; i++) this.#texts[start + i] = text[from + i]!;
+  /** Sets the statement that positions refer to. */
+  begin(sql: Uint8Array): void {
+    this.#sql = new DataView(sql.buffer, sql.byteOffset, sql.length);
   }
 
-  /** Where the name of the table that followed `before` ends, if it stands at `from` again and `place` is one of both; else -1. */
-  endOfNext(before: number, text: Uint8Array, from: number, place: number, other: number): number {
-    const lines = this.#lines;
-    const line = before & (LINES - 1);
-    const at = line * FIELDS;
-    if (lines === undefined || before < 0 || lines[at + BEFORE] !== before) return -1;
-    if (lines[at + PLACE] !== place && lines[at + PLACE] !== other) return -1;
-    const end = from + lines[at + LENGTH]!;
-    if (end >= text.length || isNameByte(text[end]!)) return -1;
+  /** If the predicted clause head is at `from` and belongs to one of the two places, the position after it; otherwise -1. */
+  match(from: number, end: number, place: number, otherPlace: number): number {
+    if (this.#current === NONE) return -1;
+    const entries = this.#entries;
+    const entry = entries[this.#current + NEXT]!;
+    if (entry === NONE) return -1;
+    if (entries[entry + PLACE] !== place && entries[entry + PLACE] !== otherPlace) return -1;
+    const to = from + entries[entry + LENGTH]!;
+    if (to >= end || !this.#hasText(entry, from, to) || isNameByte(this.#sql.getUint8(to)))
+      return -1;
+    this.#current = entry;
+    return to;
+  }
+
+  /** Records that the next clause, whose head is `[from, to)`, is for `table`. `place` says in which database such a name is found. */
+  learn(table: number, place: number, from: number, to: number): void {
+    const before = this.#current;
+    let entry = table < this.#entryOf.length ? this.#entryOf[table]! : this.#entriesEnd;
+    if (entry >= this.#entriesEnd || this.#entries[entry + TABLE] !== table)
+      entry = this.#add(table, place, from, to);
+    // The table was predicted, but its text may have changed.
+    else if (before !== NONE && this.#entries[before + NEXT] === entry)
+      this.#setHead(entry, place, from, to);
+    if (before !== NONE) this.#entries[before + NEXT] = entry;
+    this.#current = entry;
+  }
+
+  /** Compares four bytes at a time; a head has at least the six of `values`. */
+  #hasText(entry: number, from: number, to: number): boolean {
+    const sql = this.#sql;
     const texts = this.#texts;
-    let i = line * TEXT_BYTES + lines[at + LENGTH]! - 1;
-    // Names differ near their ends.
-    for (let k = end - 1; k >= from; k--, i--) if (texts[i] !== text[k]) return -1;
-    return end;
+    const shift = (this.#entries[entry + TEXT]! - from) | 0;
+    const last = (to - 4) | 0;
+    for (let at = from; at < last; at = (at + 4) | 0)
+      if (sql.getInt32(at, true) !== texts.getInt32((at + shift) | 0, true)) return false;
+    return sql.getInt32(last, true) === texts.getInt32((last + shift) | 0, true);
   }
 
-  /** The table that followed `before`, where `endOfNext` has found one. */
-  next(before: number): number {
-    return this.#lines![(before & (LINES - 1)) * FIELDS + TABLE]!;
+  #add(table: number, place: number, from: number, to: number): number {
+    const entry = this.#entriesEnd;
+    if (entry === this.#entries.length) this.#entries = grown(this.#entries, entry * 2);
+    this.#entries[entry + CAPACITY] = 0;
+    if (!this.#setHead(entry, place, from, to)) return NONE;
+    if (table >= this.#entryOf.length) this.#entryOf = grown(this.#entryOf, table * 2);
+    this.#entryOf[table] = entry;
+    this.#entries[entry + TABLE] = table;
+    this.#entries[entry + NEXT] = NONE;
+    this.#entriesEnd += FIELDS;
+    return entry;
   }
+
+  /** Returns false, and changes nothing, if there is no room for the text. */
+  #setHead(entry: number, place: number, from: number, to: number): boolean {
+    const entries = this.#entries;
+    const length = to - from;
+    if (length > entries[entry + CAPACITY]!) {
+      if (length > MAX_HEAD_BYTES || this.#textsEnd + length > MAX_TEXT_BYTES) return false;
+      if (this.#textsEnd + length > this.#texts.byteLength) {
+        const words = new Int32Array(this.#texts.buffer);
+        this.#texts = new DataView(grown(words, words.length * 2).buffer);
+      }
+      entries[entry + TEXT] = this.#textsEnd;
+      entries[entry + CAPACITY] = length;
+      this.#textsEnd += length;
+    }
+    entries[entry + PLACE] = place;
+    entries[entry + LENGTH] = length;
+    const start = entries[entry + TEXT]!;
+    for (let i = 0; i < length; i++) this.#texts.setUint8(start + i, this.#sql.getUint8(from + i));
+    return true;
+  }
+}
+
+function grown(values: Int32Array, length: number): Int32Array<ArrayBuffer> {
+  const longer = new Int32Array(length);
+  longer.set(values);
+  return longer;
 }

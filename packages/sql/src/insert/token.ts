@@ -8,7 +8,8 @@
  * In a row, a sign belongs to a number only when it touches it; `5.` is no number.
  */
 
-import { isEscapable } from '../lexer/quoted.ts';
+import type { SqlDialect } from '@tdnode/common';
+import { unescaped } from '../lexer/quoted.ts';
 
 /** Kinds of the tokens among values. */
 export const TokenKind = {
@@ -34,6 +35,8 @@ export class TokenReader {
   bytes: Uint8Array = new Uint8Array(0);
   from = 0;
   to = 0;
+  /** Decides the escapes in strings. */
+  dialect: SqlDialect = 2;
   #scratch = new Uint8Array(1024);
 
   /** Reads the token at `pos`; returns the position behind it. */
@@ -145,7 +148,11 @@ export class TokenReader {
     for (let at = pos + 1; at < end; at++) {
       let byte = sql[at]!;
       if (byte === 92) {
-        if (isEscapable(sql[at + 1])) byte = sql[++at]!;
+        const code = at + 1 < end ? unescaped(sql[at + 1]!, this.dialect) : -1;
+        if (code >= 0) {
+          byte = code;
+          at++;
+        }
       } else if (byte === delimiter) {
         if (at + 1 >= end || sql[at + 1] !== delimiter) {
           this.bytes = scratch;

@@ -10,10 +10,14 @@ import {
   durationTicks,
   isFloatType,
   isStringType,
-  isUnsignedType,
   parseNanosecondsBytes,
   parseTimestampBytes,
   ticksPerSecond,
+  sqlTypes,
+  typeName,
+  INVALID_HEX,
+  jsonTagOf,
+  varbinaryOf,
   type Column,
   type Precision,
   type TagValue,
@@ -41,35 +45,31 @@ export type Converted =
 
 const NULL_VALUE: Converted = { value: null };
 
-/** The largest value of each integer type; the smallest of a signed one is its negative. */
-const limits: { readonly [type: number]: bigint | undefined } = {
-  [SqlType.TINYINT]: 127n,
-  [SqlType.SMALLINT]: 32_767n,
-  [SqlType.INT]: 2_147_483_647n,
-  [SqlType.BIGINT]: 2n ** 63n - 1n,
-  [SqlType.UTINYINT]: 254n,
-  [SqlType.USMALLINT]: 65_534n,
-  [SqlType.UINT]: 4_294_967_294n,
-  [SqlType.UBIGINT]: 2n ** 64n - 2n,
-};
+/** The least and greatest value of an integer type; undefined for the others. */
+function integerRange(type: SqlType): readonly [bigint, bigint] | undefined {
+  const { family, range } = sqlTypes[type];
+  return family === 'signed' || family === 'unsigned' ? range : undefined;
+}
 
-/** Names of the types in messages. */
-const words: { readonly [type: number]: string | undefined } = {
-  [SqlType.TINYINT]: 'tinyint',
-  [SqlType.SMALLINT]: 'smallint',
-  [SqlType.INT]: 'int',
-  [SqlType.BIGINT]: 'bigint',
-  [SqlType.UTINYINT]: 'unsigned tinyint',
-  [SqlType.USMALLINT]: 'unsigned smallint',
-  [SqlType.UINT]: 'unsigned int',
-  [SqlType.UBIGINT]: 'unsigned bigint',
-};
+/** An integer type as TDengine's messages name it: `unsigned int`. */
+function wordOf(type: SqlType): string {
+  return typeName(type).toLowerCase().split(' ').reverse().join(' ');
+}
 
 /** Converts the token for a column; of a TIMESTAMP without a `+ duration` that may follow. */
 export function convert(token: TokenReader, column: Column, context: ValueContext): Converted {
   const isTime = column.type === SqlType.TIMESTAMP && token.kind > TokenKind.ILLEGAL;
   if (isTime && token.kind !== TokenKind.NULL) return toTimestamp(token, context);
-  return convertTimeless(token, column);
+  const converted = convertTimeless(token, column);
+  return converted.reason === undefined ? converted : (toInfinity(token, column.type) ?? converted);
+}
+
+/** The only way to write an infinity: a number that is too large for its type is refused. */
+function toInfinity(token: TokenReader, type: SqlType): Converted | undefined {
+  const mayBe = isFloatType(type) && token.kind === TokenKind.STRING && token.to - token.from <= 9;
+  return mayBe && /^[+-]?Infinity$/.test(token.text())
+    ? { value: Number(token.text()) }
+    : undefined;
 }
 
 /** Converts the token for a tag: as for a column, but `true` is the number 1, and quoted numbers take more forms. */
@@ -93,11 +93,9 @@ function quotedTagNumber(token: TokenReader, type: SqlType): Converted | undefin
     const stored = type === SqlType.FLOAT ? Math.fround(value) : value;
     return Number.isFinite(stored) ? { value: stored } : undefined;
   }
-  const most = limits[type];
-  if (most === undefined || !Number.isSafeInteger(value)) return undefined;
-  return value <= most && value >= (isUnsignedType(type) ? 0 : -most)
-    ? { value: value + 0 }
-    : undefined;
+  const range = integerRange(type);
+  if (range === undefined || !Number.isSafeInteger(value)) return undefined;
+  return value >= range[0] && value <= range[1] ? { value: value + 0 } : undefined;
 }
 
 const kindOfForm = {
@@ -113,12 +111,26 @@ const literalToken = new TokenReader();
 export function convertLiteral({ form, text }: Literal, tag: ValueType): Converted {
   const plain = form === 'integer' ? plainInteger(text, tag.type) : undefined;
   if (plain !== undefined) return { value: plain };
+  return convertTag(tokenOf({ form, text }), tag);
+}
+
+/** Converts a literal as the same value in `insert … values` is converted for that column. */
+export function convertInserted(
+  literal: Pick<Literal, 'form' | 'text'>,
+  column: Column,
+  context: ValueContext,
+): Converted {
+  return convert(tokenOf(literal), column, context);
+}
+
+/** Valid until the next call. */
+function tokenOf({ form, text }: Pick<Literal, 'form' | 'text'>): TokenReader {
   literalBytes.put(text);
   literalToken.kind = form === 'bool' ? truthOf(text) : kindOfForm[form];
   literalToken.bytes = literalBytes.bytes;
   literalToken.from = literalBytes.from;
   literalToken.to = literalBytes.to;
-  return convertTag(literalToken, tag);
+  return literalToken;
 }
 
 function truthOf(text: string): TokenKind {
@@ -132,6 +144,8 @@ function convertTimeless(token: TokenReader, column: ValueType): Converted {
   if (kind === TokenKind.NULL) return NULL_VALUE;
   if (column.type === SqlType.BINARY) return toBinary(token, column.bytes);
   if (column.type === SqlType.NCHAR) return toNchar(token, column.bytes);
+  if (column.type === SqlType.VARBINARY) return toVarbinary(token, column.bytes);
+  if (column.type === SqlType.JSON) return jsonTagOf(token.bytes.subarray(token.from, token.to));
   if (
     kind === TokenKind.STRING &&
     token.to - token.from === 4 &&
@@ -145,7 +159,15 @@ function convertTimeless(token: TokenReader, column: ValueType): Converted {
     case SqlType.FLOAT:
     case SqlType.DOUBLE:
       return toFloat(token, column.type);
-    default:
+    case SqlType.TINYINT:
+    case SqlType.SMALLINT:
+    case SqlType.INT:
+    case SqlType.BIGINT:
+    case SqlType.UTINYINT:
+    case SqlType.USMALLINT:
+    case SqlType.UINT:
+    case SqlType.UBIGINT:
+    case SqlType.TIMESTAMP:
       return toInteger(token, column.type);
   }
 }
@@ -153,6 +175,15 @@ function convertTimeless(token: TokenReader, column: ValueType): Converted {
 function toBinary(token: TokenReader, limit: number): Converted {
   if (token.to - token.from > limit) return { reason: 'string data overflow' };
   return { value: token.bytes.subarray(token.from, token.to) };
+}
+
+function toVarbinary(token: TokenReader, limit: number): Converted {
+  if (token.kind !== TokenKind.STRING)
+    return { reason: "invalid varbinary data (expected a string, such as '\\x7f82')" };
+  if (token.to - token.from > 2 * limit + 2) return { reason: 'string data overflow' };
+  const value = varbinaryOf(token.bytes.subarray(token.from, token.to));
+  if (value === undefined) return { reason: INVALID_HEX };
+  return value.length > limit ? { reason: 'string data overflow' } : { value };
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
@@ -275,10 +306,9 @@ const MAX_INTEGER_DIGITS = 512;
 
 function toInteger(token: TokenReader, type: SqlType): Converted {
   const exact = integerOf(token);
-  if (exact === undefined) return { reason: `invalid ${words[type]} data` };
-  const most = limits[type]!;
-  const least = isUnsignedType(type) ? 0n : -most;
-  if (exact < least || exact > most) return { reason: `${words[type]} data overflow` };
+  if (exact === undefined) return { reason: `invalid ${wordOf(type)} data` };
+  const [least, most] = sqlTypes[type].range!;
+  if (exact < least || exact > most) return { reason: `${wordOf(type)} data overflow` };
   return { value: narrow(exact) };
 }
 
@@ -287,7 +317,7 @@ const EXACT_LENGTH = 15;
 
 /** The value of most literals of integers; undefined: it is looked at closely. */
 function plainInteger(text: string, type: SqlType): number | undefined {
-  const most = limits[type];
+  const most = integerRange(type)?.[1];
   if (most === undefined || text.length > EXACT_LENGTH) return undefined;
   const value = Number(text) + 0; // -0 is 0
   return value >= 0 && value <= Number(most) ? value : undefined;

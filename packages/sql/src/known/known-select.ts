@@ -1,7 +1,6 @@
 /** One select whose tree serves others: they differ in literals of the where clause, and in the digits that the table's name ends with. */
-import { mapParts } from '../ast/map-parts.ts';
-import type { Expression } from '../ast/expression.ts';
-import type { FromTable, SelectBranch, SelectStatement } from '../ast/select.ts';
+import { expressionsOf, mapParts, someExpression } from '../ast/map-parts.ts';
+import type { Expression, FromTable, SelectBranch, SelectStatement } from '../ast/query.ts';
 import type { Statement } from '../ast/statement.ts';
 import { isDigit } from '../lexer/characters.ts';
 import type { PlainLiterals } from './plain-literals.ts';
@@ -27,6 +26,9 @@ export class KnownSelect {
     const [from, ...more] = branch?.from ?? [];
     if (branch === undefined || from?.kind !== 'table' || others.length + more.length > 0)
       return undefined;
+    const hasSubquery = (part: Expression): boolean =>
+      someExpression(part, (one) => 'select' in one);
+    if (statement.tail !== undefined || expressionsOf(branch).some(hasSubquery)) return undefined;
     return new KnownSelect(text, { select: statement, branch, from }, literals);
   }
 
@@ -103,7 +105,7 @@ interface KnownTree {
 }
 
 /** Where the literals of the where clause begin, and whether any column is written with its table. */
-function partsOf({ where, ...branch }: SelectBranch): {
+function partsOf(branch: SelectBranch): {
   readonly starts: ReadonlySet<number>;
   readonly hasQualifiers: boolean;
 } {
@@ -114,12 +116,8 @@ function partsOf({ where, ...branch }: SelectBranch): {
     if (part.kind === 'column' || part.kind === 'star') hasQualifiers ||= part.table !== undefined;
     return mapParts(part, visit);
   };
-  const { items, orderBy, groupBy, partitionBy, having, window } = branch;
-  for (const { expression } of [...items, ...orderBy]) visit(expression);
-  for (const key of [...groupBy, ...partitionBy]) visit(key);
-  if (having !== undefined) visit(having);
-  if (window?.kind === 'session' || window?.kind === 'state') visit(window.column);
-  starts.clear(); // those were of other clauses
-  if (where !== undefined) visit(where);
+  for (const expression of expressionsOf(branch)) visit(expression);
+  starts.clear(); // those were of all clauses
+  if (branch.where !== undefined) visit(branch.where);
   return { starts, hasQualifiers };
 }

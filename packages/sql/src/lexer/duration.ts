@@ -1,5 +1,5 @@
-/** Durations with a fraction, `1.5h`, as whole numbers of a smaller unit, so that nothing behind the parser sees fractions. */
-import type { DurationUnit } from '../ast/expression.ts';
+/** Durations with a fraction (`1.5h`) or in words (`1 day`) as whole numbers of one unit, which is all that the planner sees. */
+import type { DurationUnit } from '../ast/query.ts';
 
 /** Nanoseconds of the units that have a fixed length, longest first. */
 const UNITS: readonly (readonly [unit: DurationUnit, nanoseconds: bigint])[] = [
@@ -25,4 +25,56 @@ export function wholeDuration(
   const nanoseconds = (BigInt(whole + fraction) * length) / parts;
   const [wholeUnit, size] = UNITS.find(([, one]) => one <= length && nanoseconds % one === 0n)!;
   return { amount: Number(nanoseconds / size), unit: wholeUnit };
+}
+
+const UNIT_WORDS: ReadonlyMap<string, DurationUnit> = new Map(
+  Object.entries({
+    b: ['b', 'ns', 'nanosecond'],
+    u: ['u', 'us', 'microsecond'],
+    a: ['a', 'ms', 'millisecond'],
+    s: ['s', 'sec', 'second'],
+    m: ['m', 'min', 'minute'],
+    h: ['h', 'hour'],
+    d: ['d', 'day'],
+    w: ['w', 'week'],
+    n: ['n', 'mon', 'month'],
+    y: ['y', 'year'],
+  }).flatMap(([unit, words]) =>
+    words
+      .flatMap((word) => (word.length > 2 ? [word, `${word}s`] : [word]))
+      .map((word) => [word, unit as DurationUnit] as const),
+  ),
+);
+
+/** The unit that a word in lower case names: `h`, `hour`, `hours`. */
+export function unitOfWord(word: string): DurationUnit | undefined {
+  return UNIT_WORDS.get(word);
+}
+
+/** The duration of a text such as `10s`, `1.5 hours` or `1 day 2 hours`. Months and years cannot be mixed with other units. */
+export function durationOfText(text: string): ReturnType<typeof wholeDuration> {
+  const parts = [...text.toLowerCase().matchAll(/\s*(\d{1,18}(?:\.\d{1,18})?)\s*([a-z]+)\s*/gy)];
+  if (parts.reduce((length, [part]) => length + part.length, 0) !== text.length) return undefined;
+  let total: ReturnType<typeof wholeDuration>;
+  for (const [, number = '', word = ''] of parts) {
+    const unit = unitOfWord(word);
+    if (unit === undefined) return undefined;
+    const part = number.includes('.')
+      ? wholeDuration(number, unit)
+      : { amount: Number(number), unit };
+    total = part === undefined || total === undefined ? part : sumOf(total, part);
+    if (total === undefined) return undefined;
+  }
+  return total;
+}
+
+type Duration = NonNullable<ReturnType<typeof wholeDuration>>;
+
+function sumOf(a: Duration, b: Duration): Duration | undefined {
+  const [first, second] = [a, b].map(({ unit }) => UNITS.find(([known]) => known === unit)?.[1]);
+  if (first === undefined || second === undefined) return undefined;
+  const nanoseconds = BigInt(a.amount) * first + BigInt(b.amount) * second;
+  return first < second
+    ? { amount: Number(nanoseconds / first), unit: a.unit }
+    : { amount: Number(nanoseconds / second), unit: b.unit };
 }

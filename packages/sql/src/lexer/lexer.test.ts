@@ -93,24 +93,10 @@ test('operators of two characters, and those that are not the dialect’s', () =
     'GREATER',
     'GREATER_EQUAL',
   ]);
-  for (const odd of [
-    '!',
-    '#',
-    '`',
-    '`a``',
-    '$',
-    '@',
-    '?',
-    '&',
-    '|',
-    '^',
-    '<<',
-    '>>',
-    'é',
-    '＊',
-    '\\',
-    '[a',
-  ]) {
+  expect(tokens('|| & | ^ << >> ~ ->').join()).toBe(
+    'OPERATOR ||,OPERATOR &,OPERATOR |,OPERATOR ^,OPERATOR <<,OPERATOR >>,TILDE ~,ARROW ->',
+  );
+  for (const odd of ['!', '#', '`', '`a``', '$', '@', '?', 'é', '＊', '\\', '[a']) {
     expect(tokens(odd)[0], odd).toMatch(/^ILLEGAL/);
   }
   expect(tokens('[a b]')).toEqual(['ID [a b]']);

@@ -22,6 +22,9 @@ singles[0x2f] = TokenKind.SLASH;
 singles[0x25] = TokenKind.PERCENT;
 singles[0x2b] = TokenKind.PLUS;
 singles[0x2d] = TokenKind.MINUS;
+singles[0x26] = TokenKind.OPERATOR;
+singles[0x5e] = TokenKind.OPERATOR;
+singles[0x7e] = TokenKind.TILDE;
 
 /** Units that make a number a duration: b u a s m h d w n y, in either case. */
 const units = new Uint8Array(128);
@@ -127,7 +130,10 @@ export class Lexer {
       return;
     }
     const single = code < 128 ? singles[code]! : 0;
-    if (single !== 0) this.set(single, start + 1);
+    const next = this.text.charCodeAt(start + 1);
+    if (code === 0x2d && next === 0x3e) this.set(TokenKind.ARROW, start + 2);
+    else if (single !== 0) this.set(single, start + 1);
+    else if (code === 0x7c) this.set(TokenKind.OPERATOR, next === 0x7c ? start + 2 : start + 1);
     else if (code === 0x27 || code === 0x22) this.readString(start, code);
     else if (code === 0x5b) this.readBrackets(start);
     else if (code === 0x60) this.readQuotedName(start);
@@ -167,7 +173,7 @@ export class Lexer {
     else this.set(TokenKind.ID, close + 1);
   }
 
-  /** `=` and `==`, `<>` and `!=`, `<`, `<=`, `>`, `>=`. */
+  /** `=` and `==`, `<>` and `!=`, `<`, `<=`, `>`, `>=`, `<<`, `>>`. */
   private readComparison(start: number, code: number): void {
     const next = this.text.charCodeAt(start + 1);
     const long = start + 2;
@@ -176,8 +182,9 @@ export class Lexer {
     else if (code === 0x3c && next === 0x3e) this.set(TokenKind.NOT_EQUAL, long);
     else if (code === 0x3c && next === 0x3d) this.set(TokenKind.LESS_EQUAL, long);
     else if (code === 0x3e && next === 0x3d) this.set(TokenKind.GREATER_EQUAL, long);
-    else if (code === 0x3c && next !== 0x3c) this.set(TokenKind.LESS, start + 1);
-    else if (code === 0x3e && next !== 0x3e) this.set(TokenKind.GREATER, start + 1);
+    else if ((code === 0x3c || code === 0x3e) && next === code) this.set(TokenKind.OPERATOR, long);
+    else if (code === 0x3c) this.set(TokenKind.LESS, start + 1);
+    else if (code === 0x3e) this.set(TokenKind.GREATER, start + 1);
     else this.set(TokenKind.ILLEGAL, start + 1);
   }
 }

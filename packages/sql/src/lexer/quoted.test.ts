@@ -12,29 +12,52 @@ test('names and expressions keep backslashes and end at a quote that is not doub
 });
 
 test('in texts a backslash stands for itself, but before a quotation mark or another', () => {
-  expect(textOf(`'it\\'s'`)).toBe(`it's`);
-  expect(textOf(`'c:\\temp'`)).toBe('c:\\temp');
-  expect(textOf(`'c:\\\\temp'`)).toBe('c:\\temp');
-  expect(textOf(`'a''b'`)).toBe(`a'b`);
+  expect(textOf(`'it\\'s'`, 2)).toBe(`it's`);
+  expect(textOf(`'c:\\temp'`, 2)).toBe('c:\\temp');
+  expect(textOf(`'c:\\\\temp'`, 2)).toBe('c:\\temp');
+  expect(textOf(`'a''b'`, 2)).toBe(`a'b`);
 });
 
-test('an INSERT reads its bytes as the parser reads its text', () => {
-  const parts = fc.constantFrom('a', ' ', "''", '"', '\\t', "\\'", '\\"', '\\\\', '\\é');
-  const contents = fc.array(parts).map((all) => all.join(''));
-  const reader = new TokenReader();
-  fc.assert(
-    fc.property(contents, (content) => {
-      const token = `'${content}'`;
-      const sql = Buffer.from(token);
-      expect(reader.read(sql, 0, sql.length)).toBe(sql.length);
-      expect(reader.kind).toBe(TokenKind.STRING);
-      expect(Buffer.from(reader.bytes.subarray(reader.from, reader.to)).toString()).toBe(
-        textOf(token),
-      );
-    }),
-    { seed: 1 },
-  );
+test('dialect 3 has the escapes of TDengine 3', () => {
+  expect(textOf(String.raw`'a\nb\tc\rd'`, 3)).toBe('a\nb\tc\rd');
+  expect(textOf(String.raw`'\'\"\\n'`, 3)).toBe(String.raw`'"\n`);
+  expect(textOf(String.raw`'\%\_\x7f'`, 3)).toBe(String.raw`\%\_\x7f`);
+  expect(textOf(String.raw`'\q\é\😀'`, 3)).toBe('qé😀');
 });
+
+test.each([2, 3] as const)(
+  'an INSERT in dialect %i reads strings as the parser does',
+  (dialect) => {
+    const parts = fc.constantFrom(
+      'a',
+      ' ',
+      "''",
+      '"',
+      '\\t',
+      "\\'",
+      '\\"',
+      '\\\\',
+      '\\é',
+      '\\n',
+      '\\%',
+    );
+    const contents = fc.array(parts).map((all) => all.join(''));
+    const reader = new TokenReader();
+    reader.dialect = dialect;
+    fc.assert(
+      fc.property(contents, (content) => {
+        const token = `'${content}'`;
+        const sql = Buffer.from(token);
+        expect(reader.read(sql, 0, sql.length)).toBe(sql.length);
+        expect(reader.kind).toBe(TokenKind.STRING);
+        expect(Buffer.from(reader.bytes.subarray(reader.from, reader.to)).toString()).toBe(
+          textOf(token, dialect),
+        );
+      }),
+      { seed: 1 },
+    );
+  },
+);
 
 test('in regular expressions a backslash stands for itself, but before a quotation mark', () => {
   expect(patternOf(`'it\\'s%'`)).toBe(`it's%`);
@@ -42,10 +65,11 @@ test('in regular expressions a backslash stands for itself, but before a quotati
 });
 
 test('quoting is undone by its reader', () => {
-  const texts = fc.string({ unit: fc.constantFrom('a', 'B', ' ', "'", '"', '\\', 'é') });
+  const texts = fc.string({ unit: fc.constantFrom('a', 'n', '%', '\n', ' ', "'", '"', '\\', 'é') });
   fc.assert(
     fc.property(texts, (text) => {
-      expect(textOf(quoteEscaped(text))).toBe(text);
+      expect(textOf(quoteEscaped(text), 2)).toBe(text);
+      expect(textOf(quoteEscaped(text), 3)).toBe(text);
       const token = `"${text.replaceAll('\\', '').replaceAll('"', '""')}"`;
       expect(dequote(quote(dequote(token)))).toBe(dequote(token));
     }),

@@ -1,13 +1,20 @@
 /**
  * What stands between quotes. A text is read alike wherever it stands, as a value, a tag, a password or in a condition: a
- * doubled quote is one, and a backslash goes where it escapes something (`isEscapable`): `'it\'s'` is `it's`, `'c:\temp'`
- * what it looks like. Names and aliases keep backslashes and end at the first quote that is not doubled. In regular
+ * doubled quote is one, and in dialect 2 a backslash goes only where it escapes something: `'it\'s'` is `it's`, `'c:\temp'`
+ * what it looks like. Dialect 3 has more escapes (`unescaped`). Names and aliases keep backslashes and end at the first quote that is not doubled. In regular
  * expressions a backslash stands for itself, but before the quotation mark.
  */
+import type { SqlDialect } from '@tdnode/common';
 
-/** Whether a backslash before this character (its code) only escapes it: before `'`, `"` and another backslash. */
-export function isEscapable(code: number | undefined): boolean {
-  return code === 39 || code === 34 || code === 92;
+/**
+ * The character that a backslash and the character `code` stand for; -1 if both stay as they are. Quotes and backslashes are
+ * escaped in both dialects. Dialect 3 adds `\n`, `\r` and `\t`, keeps `\%` and `\_` for `like` and `\x` for VARBINARY,
+ * and drops any other backslash.
+ */
+export function unescaped(code: number, dialect: SqlDialect): number {
+  if (code === 39 || code === 34 || code === 92) return code;
+  if (dialect === 2 || code === 37 || code === 95 || code === 120) return -1;
+  return code === 110 ? 10 : code === 114 ? 13 : code === 116 ? 9 : code;
 }
 
 /** A quoted token's content with doubled quotes undone, backslashes kept. */
@@ -27,15 +34,16 @@ export function dequote(token: string): string {
 }
 
 /** The text that a quoted token stands for; `TokenReader` does the same to the bytes of an INSERT. */
-export function textOf(token: string): string {
+export function textOf(token: string, dialect: SqlDialect): string {
   const quote = token[0]!;
   const content = token.slice(1, -1);
   if (!content.includes('\\')) return content.includes(quote) ? dequote(token) : content;
   let result = '';
   for (let at = 0; at < content.length; at++) {
-    const isEscape = content[at] === '\\' && isEscapable(content.charCodeAt(at + 1));
-    if (isEscape || content[at] === quote) at++;
-    result += content[at] ?? '';
+    const isPair = content[at] === '\\' && at + 1 < content.length;
+    const code = isPair ? unescaped(content.charCodeAt(at + 1), dialect) : -1;
+    if (code >= 0 || content[at] === quote) at++;
+    result += code >= 0 ? String.fromCharCode(code) : (content[at] ?? '');
   }
   return result;
 }
@@ -65,7 +73,7 @@ export function quoteName(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
 }
 
-/** `text` as a token that `textOf` reads back. */
+/** `text` as a token that `textOf` reads back in either dialect. */
 export function quoteEscaped(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }

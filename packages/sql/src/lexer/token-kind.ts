@@ -32,6 +32,10 @@ export const TokenKind = {
   GREATER_EQUAL: 24,
   /** A name in backquotes. */
   QUOTED_NAME: 25,
+  /** `||`, `&`, `|`, `^`, `<<` or `>>`: they bind alike, and the token's text tells them apart. */
+  OPERATOR: 26,
+  TILDE: 27,
+  ARROW: 28,
 } as const;
 
 /** The first number of the keywords; everything below it is in `TokenKind`. */

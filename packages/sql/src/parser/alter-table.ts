@@ -5,6 +5,7 @@ import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseColumn, parseName, parseSigned, parseTableName, parseTag } from './name.ts';
+import { refuseComment } from './other-dialects.ts';
 
 /** alterTable ::= tableName action */
 export function parseAlterTable(cursor: Cursor, start: number, stable: boolean): ast.AlterTable {
@@ -13,7 +14,7 @@ export function parseAlterTable(cursor: Cursor, start: number, stable: boolean):
   return { kind: 'alterTable', stable, table, action, start, end: cursor.previousEnd };
 }
 
-/** action ::= add | drop | modify | change | set | 'keep' signed */
+/** action ::= add | drop | modify | change | rename | set | 'keep' signed */
 function parseAction(cursor: Cursor): ast.AlterTableAction {
   const start = cursor.start;
   switch (cursor.kind) {
@@ -32,7 +33,9 @@ function parseAction(cursor: Cursor): ast.AlterTableAction {
       return { kind: 'setKeep', days: parseSigned(cursor), start, end: cursor.previousEnd };
     }
     default:
-      return cursor.fail('add, drop, modify, change, set or keep');
+      if (cursor.atWord('rename')) return parseRename(cursor, start);
+      refuseComment(cursor);
+      return cursor.fail('add, drop, modify, change, rename, set or keep');
   }
 }
 
@@ -72,7 +75,32 @@ function parseChange(cursor: Cursor, start: number): ast.RenameTag {
   const name = parseName(cursor, 'a tag name');
   const quoted = cursor.kind === TokenKind.QUOTED_NAME;
   const newName = parseName(cursor, 'the new tag name');
-  return { kind: 'renameTag', name, newName, quoted, start, end: cursor.previousEnd };
+  return {
+    kind: 'renameTag',
+    verb: 'change',
+    name,
+    newName,
+    quoted,
+    start,
+    end: cursor.previousEnd,
+  };
+}
+
+/** rename ::= 'rename' ('column' | 'tag') name 'to'? name — a `to` at the end is the new name */
+function parseRename(cursor: Cursor, start: number): ast.RenameColumn | ast.RenameTag {
+  cursor.next();
+  if (cursor.atWord('to')) cursor.fail('column or tag (tables cannot be renamed)');
+  const isColumn = parseColumnOrTag(cursor) === 0;
+  const name = parseName(cursor, 'the name to change');
+  const hasTo = cursor.atWord('to');
+  if (hasTo) cursor.next();
+  const isEnd = cursor.kind === TokenKind.END || cursor.kind === TokenKind.SEMICOLON;
+  const quoted = cursor.kind === TokenKind.QUOTED_NAME;
+  const newName = hasTo && isEnd ? 'to' : parseName(cursor, 'the new name');
+  const rename = { name, newName, quoted, start, end: cursor.previousEnd };
+  return isColumn
+    ? { kind: 'renameColumn', ...rename }
+    : { kind: 'renameTag', verb: 'rename', ...rename };
 }
 
 /** set ::= 'set' 'tag' assignment (',' assignment)* */

@@ -72,11 +72,15 @@ function parseId(cursor: Cursor): string {
   return text;
 }
 
-/** compact ::= 'compact' 'vnodes' 'in' '(' literal (',' literal)* ')' */
-export function parseCompact(cursor: Cursor): ast.CompactVnodes {
+/** compact ::= 'compact' ('database' name | 'vnodes' 'in' '(' literal (',' literal)* ')') */
+export function parseCompact(cursor: Cursor): ast.CompactDatabase | ast.CompactVnodes {
   const start = cursor.start;
   cursor.next();
-  cursor.expectKeyword('vnodes');
+  if (cursor.optionalKeyword('database')) {
+    const name = parseName(cursor, 'a database name');
+    return { kind: 'compactDatabase', name, start, end: cursor.previousEnd };
+  }
+  if (!cursor.optionalKeyword('vnodes')) return cursor.fail('database or vnodes');
   cursor.expectKeyword('in');
   const vgIds = cursor.listInParens(parseLiteral);
   return { kind: 'compactVnodes', vgIds, start, end: cursor.previousEnd };

@@ -1,25 +1,35 @@
 /** Productions for the expressions with words inside: `cast` and `case`, which 2.1.2 does not have. */
-import type { Case, CaseBranch, Cast, Expression } from '../ast/expression.ts';
+import { syntaxError } from '@tdnode/common';
+import type { Case, CaseBranch, Cast, Expression } from '../ast/query.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseName, parseSigned } from './name.ts';
 
 type Parse = (cursor: Cursor) => Expression;
 
-/** cast ::= 'cast' '(' expression 'as' name ('(' signed ')' | 'unsigned')? ')' — the word is taken */
+/** cast ::= 'cast' '(' expression 'as' type ')' — the word is taken */
 export function parseCast(cursor: Cursor, start: number, parseExpression: Parse): Cast {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   const operand = cursor.nested(parseExpression);
   cursor.setHeight(cursor.height + 1);
   cursor.expectKeyword('as');
-  let type = parseName(cursor, 'a type');
-  let length: number | undefined;
-  if (cursor.optional(TokenKind.LEFT_PAREN)) {
-    length = parseSigned(cursor);
-    cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  } else if (cursor.optionalKeyword('unsigned')) type += ' unsigned';
+  const { type, length } = parseType(cursor);
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
   return { kind: 'cast', operand, type, length, start, end: cursor.previousEnd };
+}
+
+/** type ::= name ('(' signed ')' | 'unsigned' | 'precision')? */
+export function parseType(cursor: Cursor): Pick<Cast, 'type' | 'length'> {
+  const { start } = cursor;
+  const type = parseName(cursor, 'a type');
+  if (cursor.optionalKeyword('unsigned')) return { type: `${type} unsigned`, length: undefined };
+  if (type === 'double') cursor.optionalKeyword('precision');
+  if (!cursor.optional(TokenKind.LEFT_PAREN)) return { type, length: undefined };
+  const length = parseSigned(cursor);
+  if (cursor.kind === TokenKind.COMMA)
+    throw syntaxError(`the type ${type} is not supported, use double`, start);
+  cursor.expect(TokenKind.RIGHT_PAREN, ')');
+  return { type, length };
 }
 
 /** case ::= 'case' expression? ('when' expression 'then' expression)+ ('else' expression)? 'end' — the word is taken */

@@ -1,17 +1,27 @@
 /**
  * The parser's toolkit: a cursor over the tokens with the moves that every production is made of.
  *
- * Productions are functions `parseX(cursor)`, one token of lookahead, never going back. A production that does
+ * Productions are functions `parseX(cursor)`, one token of lookahead (two after unreserved words), never going back. A production that does
  * not fit throws 534 with the offending word and its position.
  */
-import { ErrorCode, TaosError, syntaxError } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  syntaxError,
+  withEscapedWildcards,
+  type SqlDialect,
+} from '@tdnode/common';
+import type { SelectStatement } from '../ast/query.ts';
 import { Keyword, fallsBackToName } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';
 import { Lexer } from '../lexer/lexer.ts';
+import { textOf } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 
-/** What a statement may cost before it is refused; the defaults fit whatever 2.1.2 accepts. */
+/** How a statement is read, and what it may cost before it is refused; the defaults fit whatever 2.1.2 accepts. */
 export interface ParseOptions {
+  /** Decides the escapes in strings. Default 2. */
+  readonly dialect?: SqlDialect;
   /** Characters; more is refused with 537. Default 1048576. */
   readonly maxSqlLength?: number;
   /** Tokens; more is refused with 534. Default 1048576. */
@@ -23,6 +33,16 @@ export interface ParseOptions {
    * build low trees. It makes recursion over trees safe. Default 512.
    */
   readonly maxHeight?: number;
+}
+
+/** One entry of a `with` clause. */
+export interface CommonTable {
+  readonly name: string;
+  readonly columns: readonly string[] | undefined;
+  readonly select: SelectStatement;
+  /** Its characters and its depth, with those of the entries that it refers to. */
+  readonly length: number;
+  readonly depth: number;
 }
 
 /** What productions are written with: look, expect, take. */
@@ -42,10 +62,21 @@ export class Cursor {
   operations = 0;
   /** Selects around the current token, without the outermost. */
   selects = 0;
+  /** The common table expressions in scope; a later one hides an earlier one of the same name. */
+  commonTables: readonly CommonTable[] = [];
+  /** Characters that references to common table expressions have added to the statement. */
+  inlinedLength = 0;
+  /** The longest chain of common table expressions that the select at hand refers to. */
+  inlinedDepth = 0;
+  /** Parses a select in parentheses. The select grammar sets it, since it depends on the expression grammar that needs it. */
+  parseSubquery: ((cursor: Cursor) => SelectStatement) | undefined = undefined;
 
   private readonly lexer: Lexer;
   private readonly maxDepth: number;
   private readonly maxHeight: number;
+  private readonly dialect: SqlDialect;
+  /** Whether only opening parentheses stand between `like` and the current token. */
+  private isAfterLike = false;
   private tokensLeft: number;
   private depth = 0;
 
@@ -57,6 +88,7 @@ export class Cursor {
       });
     }
     this.lexer = new Lexer(sql);
+    this.dialect = options.dialect ?? 2;
     this.maxDepth = options.maxDepth ?? 100;
     this.maxHeight = options.maxHeight ?? 512;
     this.tokensLeft = options.maxTokens ?? 1_048_576;
@@ -67,11 +99,33 @@ export class Cursor {
   next(): void {
     const lexer = this.lexer;
     this.previousEnd = lexer.end;
+    if (this.kind !== TokenKind.LEFT_PAREN) this.isAfterLike = this.kind === Keyword.like;
     lexer.advance();
     this.kind = lexer.kind;
     this.start = lexer.start;
     this.end = lexer.end;
     if (this.tokensLeft-- <= 0) this.fail('a shorter statement');
+  }
+
+  /** The token after the current one, with its text in lower case. It tells a word that is not reserved from a name. */
+  peek(): { readonly kind: number; readonly word: string } {
+    const lexer = new Lexer(this.lexer.text);
+    lexer.end = this.end;
+    lexer.advance();
+    return { kind: lexer.kind, word: this.slice(lexer.start, lexer.end).toLowerCase() };
+  }
+
+  /** A lexer that stands on the current token, for the few decisions that need to look further ahead. */
+  scout(): Lexer {
+    const lexer = new Lexer(this.lexer.text);
+    lexer.end = this.start;
+    lexer.advance();
+    return lexer;
+  }
+
+  /** Whether the current token is this unreserved word, and an opening parenthesis follows. */
+  atClause(word: string): boolean {
+    return this.atWord(word) && this.peek().kind === TokenKind.LEFT_PAREN;
   }
 
   /** The statement's characters `[start, end)`. */
@@ -82,6 +136,12 @@ export class Cursor {
   /** The current token's text. */
   text(): string {
     return this.lexer.text.slice(this.start, this.end);
+  }
+
+  /** The value of the current token, which is a string. */
+  stringValue(): string {
+    const value = textOf(this.text(), this.dialect);
+    return this.isAfterLike && this.dialect === 3 ? withEscapedWildcards(value) : value;
   }
 
   /** Takes a token of this kind, if it is the current one. */

@@ -112,12 +112,24 @@ export function parseCheckDatabase(cursor: Cursor): ast.CheckDatabase {
   return { kind: 'checkDatabase', name, start, end: cursor.previousEnd };
 }
 
+/** flush ::= 'flush' 'database' name */
+export function parseFlushDatabase(cursor: Cursor): ast.FlushDatabase {
+  return { ...parseCheckDatabase(cursor), kind: 'flushDatabase' };
+}
+
 /** option* — any order, repeats kept */
 export function parseOptions(cursor: Cursor, names: OptionNames): Option[] {
   const options: Option[] = [];
   for (;;) {
     const start = cursor.start;
-    const later = names.has(Keyword.blocks) ? parseLaterOption(cursor) : undefined;
+    const isOfDatabase = names.has(Keyword.blocks);
+    if (isOfDatabase && cursor.atWord('future')) {
+      cursor.next();
+      const values = [parseDays(cursor)];
+      options.push({ kind: 'option', name: 'future', values, start, end: cursor.previousEnd });
+      continue;
+    }
+    const later = isOfDatabase ? parseLaterOption(cursor) : undefined;
     if (later === 'idle') continue;
     if (later !== undefined) {
       const { name, value } = later;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Expression } from '../ast/expression.ts';
+import type { Expression } from '../ast/query.ts';
 import { Cursor } from './cursor.ts';
 import { parseExpression } from './expression.ts';
 

@@ -1,23 +1,22 @@
 /**
  * Productions for expressions, loosest binding first:
- * or, and, not, equality (= <> is like match between in), comparison (< <= > >=), sum (+ -), product (* / %), primary.
+ * or, and, not, equality (= <> is like match between in), comparison (< <= > >=), other operators (|| & | ^ << >>), sum (+ -),
+ * product (* / %), postfix (:: ->), primary.
  *
  * Operators group to the left, but for `and` and `or`, whose runs become balanced trees.
  */
 import { invalidOperation } from '@tdnode/common';
-import type {
-  BinaryOperator,
-  DurationLiteral,
-  DurationUnit,
-  Expression,
-} from '../ast/expression.ts';
-import { wholeDuration } from '../lexer/duration.ts';
+import type { BinaryOperator, Comparison, Expression, Subquery } from '../ast/query.ts';
 import { Keyword, fallsBackToName } from '../lexer/keyword.ts';
-import { patternOf, textOf } from '../lexer/quoted.ts';
+import { lowerOutsideQuotes, patternOf } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
-import { parseCase, parseCast } from './conversion.ts';
-import { integerOf, takeQuotedName } from './name.ts';
+import { parseCallClauses } from './call-clauses.ts';
+import { parseCall } from './call.ts';
+import { parseCase, parseCast, parseType } from './conversion.ts';
+import { parseDuration, parseIntervalLiteral } from './duration.ts';
+import { atSignedSubject, atSubquery } from './lookahead.ts';
+import { takeQuotedName } from './name.ts';
 
 /**
  * Conditions joined by `and` and `or` in one statement. Each is looked at for every row; the 65,480 bytes that a statement of
@@ -30,6 +29,8 @@ const MAX_CONDITIONS = 8192;
  * ready there in one piece, which takes some µs.
  */
 const MAX_OPERATIONS = 4096;
+
+const OPERANDS = { expression: parseExpression, comparison: parseComparison };
 
 function countOperation(cursor: Cursor): void {
   if (++cursor.operations > MAX_OPERATIONS)
@@ -113,9 +114,14 @@ function balance(
   return binary(op, balance(op, operands, from, middle), balance(op, operands, middle, to));
 }
 
-/** comparison ::= sum (('<' | '<=' | '>' | '>=') sum)* */
+/** comparison ::= operation (('<' | '<=' | '>' | '>=') operation)* */
 function parseComparison(cursor: Cursor): Expression {
-  return parseRun(cursor, parseSum, comparisonOperator);
+  return parseRun(cursor, parseOperation, comparisonOperator);
+}
+
+/** operation ::= sum (('||' | '&' | '|' | '^' | '<<' | '>>') sum)* */
+function parseOperation(cursor: Cursor): Expression {
+  return parseRun(cursor, parseSum, otherOperator);
 }
 
 /** sum ::= product (('+' | '-') product)* */
@@ -123,30 +129,52 @@ function parseSum(cursor: Cursor): Expression {
   return parseRun(cursor, parseProduct, sumOperator);
 }
 
-/** product ::= primary (('*' | '/' | '%') primary)* */
+/** product ::= postfix (('*' | '/' | '%') postfix)* */
 function parseProduct(cursor: Cursor): Expression {
-  return parseRun(cursor, parsePrimary, productOperator);
+  return parseRun(cursor, parsePostfix, productOperator);
+}
+
+/** postfix ::= primary ('::' type | '->' primary)* */
+function parsePostfix(cursor: Cursor): Expression {
+  let operand = parsePrimary(cursor);
+  for (;;) {
+    const { height } = cursor;
+    if (cursor.optional(TokenKind.ARROW)) operand = binary('->', operand, parsePrimary(cursor));
+    else if (cursor.kind === TokenKind.COLON && cursor.peek().kind === TokenKind.COLON) {
+      cursor.next();
+      cursor.next();
+      const { type, length } = parseType(cursor);
+      const { start } = operand;
+      operand = { kind: 'cast', operand, type, length, start, end: cursor.previousEnd };
+    } else return operand;
+    countOperation(cursor);
+    cursor.setHeight(Math.max(height, cursor.height) + 1);
+  }
 }
 
 /** operand (operator operand)*, grouped to the left */
 function parseRun(
   cursor: Cursor,
   parseOperand: (cursor: Cursor) => Expression,
-  operatorOf: (kind: number) => BinaryOperator | undefined,
+  operatorOf: (cursor: Cursor) => BinaryOperator | undefined,
 ): Expression {
   let left = parseOperand(cursor);
   for (;;) {
-    const op = operatorOf(cursor.kind);
+    const op = operatorOf(cursor);
     if (op === undefined) return left;
     if (operatorOf !== comparisonOperator) countOperation(cursor);
     const height = cursor.height;
     cursor.next();
-    left = binary(op, left, parseOperand(cursor));
+    const quantified =
+      operatorOf === comparisonOperator
+        ? parseQuantified(cursor, op as Comparison, left)
+        : undefined;
+    left = quantified ?? binary(op, left, parseOperand(cursor));
     cursor.setHeight(Math.max(height, cursor.height) + 1);
   }
 }
 
-function comparisonOperator(kind: number): BinaryOperator | undefined {
+function comparisonOperator({ kind }: Cursor): BinaryOperator | undefined {
   switch (kind) {
     case TokenKind.LESS:
       return '<';
@@ -161,12 +189,16 @@ function comparisonOperator(kind: number): BinaryOperator | undefined {
   }
 }
 
-function sumOperator(kind: number): BinaryOperator | undefined {
+function otherOperator(cursor: Cursor): BinaryOperator | undefined {
+  return cursor.kind === TokenKind.OPERATOR ? (cursor.text() as BinaryOperator) : undefined;
+}
+
+function sumOperator({ kind }: Cursor): BinaryOperator | undefined {
   if (kind === TokenKind.PLUS) return '+';
   return kind === TokenKind.MINUS ? '-' : undefined;
 }
 
-function productOperator(kind: number): BinaryOperator | undefined {
+function productOperator({ kind }: Cursor): BinaryOperator | undefined {
   if (kind === TokenKind.STAR) return '*';
   if (kind === TokenKind.SLASH) return '/';
   return kind === TokenKind.PERCENT ? '%' : undefined;
@@ -192,10 +224,10 @@ function parseEqualityTail(cursor: Cursor, left: Expression): Expression | undef
   switch (cursor.kind) {
     case TokenKind.EQUAL:
       cursor.next();
-      return binary('=', left, parseComparison(cursor));
+      return parseQuantified(cursor, '=', left) ?? binary('=', left, parseComparison(cursor));
     case TokenKind.NOT_EQUAL:
       cursor.next();
-      return binary('<>', left, parseComparison(cursor));
+      return parseQuantified(cursor, '<>', left) ?? binary('<>', left, parseComparison(cursor));
     case Keyword.is:
       return parseIsNull(cursor, left);
     case Keyword.not: {
@@ -208,7 +240,7 @@ function parseEqualityTail(cursor: Cursor, left: Expression): Expression | undef
   }
 }
 
-/** test ::= ('like' | 'match' | 'nmatch') comparison | between | in */
+/** test ::= ('like' | 'match' | 'nmatch' | 'regexp' | 'contains') comparison | between | in */
 function parseTest(cursor: Cursor, left: Expression): Expression | undefined {
   switch (cursor.kind) {
     case Keyword.like:
@@ -221,7 +253,12 @@ function parseTest(cursor: Cursor, left: Expression): Expression | undefined {
     case Keyword.in:
       return parseIn(cursor, left);
     default:
-      return cursor.atWord('nmatch') ? parseRegex(cursor, left, 'nmatch') : undefined;
+      if (cursor.atWord('nmatch')) return parseRegex(cursor, left, 'nmatch');
+      if (!(cursor.atWord('contains') || cursor.atWord('regexp'))) return undefined;
+      if (cursor.peek().kind !== TokenKind.STRING) return undefined;
+      if (cursor.atWord('regexp')) return parseRegex(cursor, left, 'match');
+      cursor.next();
+      return binary('contains', left, parseComparison(cursor));
   }
 }
 
@@ -236,39 +273,83 @@ function parseRegex(cursor: Cursor, left: Expression, op: BinaryOperator): Expre
   return binary(op, left, { kind: 'string', value, start, end });
 }
 
-/** isNull ::= 'is' 'not'? 'null' */
+/** isNull ::= 'is' 'not'? ('null' | BOOL | 'distinct' 'from' comparison) */
 function parseIsNull(cursor: Cursor, operand: Expression): Expression {
   cursor.expectKeyword('is');
   const negated = cursor.optionalKeyword('not');
+  const isTruth = cursor.kind === TokenKind.BOOL;
+  if (isTruth || cursor.optionalKeyword('distinct')) {
+    if (!isTruth) cursor.expectKeyword('from');
+    const other = isTruth ? parsePrimary(cursor) : parseComparison(cursor);
+    const test = binary('is distinct from', operand, other);
+    const { start, end } = test;
+    return negated === isTruth ? test : { kind: 'unary', op: 'not', operand: test, start, end };
+  }
   cursor.expectKeyword('null');
   return { kind: 'isNull', operand, negated, start: operand.start, end: cursor.previousEnd };
 }
 
-/** between ::= 'between' sum 'and' sum */
+/** between ::= 'between' operation 'and' operation */
 function parseBetween(cursor: Cursor, operand: Expression): Expression {
   cursor.expectKeyword('between');
-  const low = parseSum(cursor);
+  const low = parseOperation(cursor);
   const height = cursor.height;
   cursor.expectKeyword('and');
-  const high = parseSum(cursor);
+  const high = parseOperation(cursor);
   cursor.height = Math.max(height, cursor.height);
   return { kind: 'between', operand, low, high, start: operand.start, end: high.end };
 }
 
-/** in ::= 'in' arguments */
+/** in ::= 'in' (arguments | subquery) */
 function parseIn(cursor: Cursor, operand: Expression): Expression {
   cursor.expectKeyword('in');
+  if (atSubquery(cursor)) {
+    const { select, text, end } = parseSubquery(cursor);
+    return { kind: 'inSubquery', op: '=', operand, select, text, start: operand.start, end };
+  }
   const items = parseArguments(cursor);
   return { kind: 'in', operand, items, start: operand.start, end: cursor.previousEnd };
+}
+
+const NEGATED = { '=': '<>', '<>': '=', '<': '>=', '<=': '>', '>': '<=', '>=': '<' } as const;
+
+/** quantified ::= ('any' | 'some' | 'all') subquery — `a > all q` is `not (a <= any q)` */
+function parseQuantified(
+  cursor: Cursor,
+  op: Comparison,
+  operand: Expression,
+): Expression | undefined {
+  const isAll = cursor.atKeyword('all') && cursor.peek().kind === TokenKind.LEFT_PAREN;
+  if (!isAll && !cursor.atClause('any') && !cursor.atClause('some')) return undefined;
+  cursor.next();
+  const { select, text, end } = parseSubquery(cursor);
+  const { start } = operand;
+  const any = { kind: 'inSubquery', op, operand, select, text, start, end } as const;
+  return isAll
+    ? { kind: 'unary', op: 'not', operand: { ...any, op: NEGATED[op] }, start, end }
+    : any;
+}
+
+/** subquery ::= '(' query ')' */
+function parseSubquery(cursor: Cursor): Subquery {
+  const { start } = cursor;
+  if (cursor.parseSubquery === undefined) cursor.fail('a value (only select takes subqueries)');
+  countOperation(cursor);
+  const select = cursor.parseSubquery(cursor);
+  const end = cursor.previousEnd;
+  cursor.height = 0;
+  return {
+    kind: 'subquery',
+    select,
+    text: lowerOutsideQuotes(cursor.slice(start, end)),
+    start,
+    end,
+  };
 }
 
 /** arguments ::= '(' (expression (',' expression)*)? ')' */
 function parseArguments(cursor: Cursor): Expression[] {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
-  return parseRestOfArguments(cursor);
-}
-
-function parseRestOfArguments(cursor: Cursor): Expression[] {
   if (cursor.optional(TokenKind.RIGHT_PAREN)) return [];
   let height = 0;
   const parseArgument = (): Expression => {
@@ -282,13 +363,19 @@ function parseRestOfArguments(cursor: Cursor): Expression[] {
   return items;
 }
 
-/** primary ::= '(' expression ')' | ('+' | '-') primary | number | STRING | BOOL | 'null' | 'now' ('(' ')')? | case | cast | reference | call */
+/** primary ::= '(' expression ')' | 'exists'? subquery | ('+' | '-' | '~') postfix | interval | number | STRING | BOOL | 'null' | 'now' ('(' ')')? | case | cast | reference | call */
 function parsePrimary(cursor: Cursor): Expression {
   const { kind, start, end } = cursor;
   cursor.height = 0;
   switch (kind) {
     case TokenKind.LEFT_PAREN:
-      return parseParens(cursor);
+      return atSubquery(cursor) ? parseSubquery(cursor) : parseParens(cursor);
+    case Keyword.exists:
+      cursor.next();
+      return { ...parseSubquery(cursor), kind: 'exists', start };
+    case Keyword.interval:
+      return parseIntervalLiteral(cursor);
+    case TokenKind.TILDE:
     case TokenKind.PLUS:
     case TokenKind.MINUS:
       return parseSigned(cursor);
@@ -297,7 +384,7 @@ function parsePrimary(cursor: Cursor): Expression {
     case TokenKind.DURATION:
       return parseNumber(cursor);
     case TokenKind.STRING: {
-      const value = textOf(cursor.text());
+      const value = cursor.stringValue();
       cursor.next();
       return { kind: 'string', value, start, end };
     }
@@ -314,7 +401,7 @@ function parsePrimary(cursor: Cursor): Expression {
       if (cursor.optional(TokenKind.LEFT_PAREN)) cursor.expect(TokenKind.RIGHT_PAREN, ')');
       return { kind: 'now', start, end: cursor.previousEnd };
     case Keyword.select:
-      return cursor.fail('a value (subqueries are supported only in from)');
+      return cursor.fail('a value (a subquery needs parentheses)');
     default:
       return parseReferenceOrCall(cursor);
   }
@@ -329,12 +416,12 @@ function parseParens(cursor: Cursor): Expression {
   return { ...inner, start, end: cursor.previousEnd };
 }
 
-/** ('+' | '-') primary */
+/** ('+' | '-' | '~') postfix */
 function parseSigned(cursor: Cursor): Expression {
   const start = cursor.start;
-  const op = cursor.kind === TokenKind.MINUS ? '-' : '+';
+  const op = cursor.text() as '+' | '-' | '~';
   cursor.next();
-  const operand = cursor.nested(parsePrimary);
+  const operand = cursor.nested(parsePostfix);
   cursor.setHeight(cursor.height + 1);
   return { kind: 'unary', op, operand, start, end: operand.end };
 }
@@ -349,25 +436,13 @@ function parseNumber(cursor: Cursor): Expression {
   return { kind: 'number', form: kind === TokenKind.FLOAT ? 'float' : 'integer', text, start, end };
 }
 
-/** DURATION: digits and a unit; with a fraction it is a whole number of a smaller unit: `1.5s` is `1500a` */
-export function parseDuration(cursor: Cursor): DurationLiteral {
-  const { start, end } = cursor;
-  const text = cursor.text();
-  cursor.expect(TokenKind.DURATION, 'a duration such as 10s');
-  const unit = text.slice(-1).toLowerCase() as DurationUnit;
-  if (text.includes('.')) {
-    const whole = wholeDuration(text.slice(0, -1), unit);
-    if (whole === undefined) cursor.failAt(start, 'a duration of whole nanoseconds');
-    return { kind: 'duration', amount: whole.amount, unit: whole.unit, start, end };
-  }
-  return { kind: 'duration', amount: integerOf(text.slice(0, -1)), unit, start, end };
-}
-
 /** reference ::= (ID | QUOTED_NAME) ('.' (name | '*'))?    call ::= ID '(' '*' ')' | ID arguments */
 function parseReferenceOrCall(cursor: Cursor): Expression {
   const { kind, start, end } = cursor;
   const isQuoted = kind === TokenKind.QUOTED_NAME;
-  if (kind !== TokenKind.ID && !isQuoted && !fallsBackToName(kind)) cursor.fail('an expression');
+  const isIf = kind === Keyword.if && cursor.peek().kind === TokenKind.LEFT_PAREN;
+  if (kind !== TokenKind.ID && !isQuoted && !fallsBackToName(kind) && !isIf)
+    cursor.fail('an expression');
   const name = takeReferenceName(cursor);
   if (name === 'case' && !isQuoted && !endsColumn(cursor)) {
     countOperation(cursor);
@@ -376,9 +451,11 @@ function parseReferenceOrCall(cursor: Cursor): Expression {
   if (cursor.kind === TokenKind.LEFT_PAREN && !isQuoted) {
     countOperation(cursor);
     if (name === 'cast') return parseCast(cursor, start, parseExpression);
-    const { distinct, args } = parseCallArguments(cursor);
-    const call = { kind: 'call', name, args, start, end: cursor.previousEnd } as const;
-    return distinct ? { ...call, distinct } : call;
+    return parseCallClauses(cursor, parseCall(cursor, name, start, OPERANDS), parseExpression);
+  }
+  if (cursor.kind === TokenKind.STRING && !isQuoted && isTypedTime(name, cursor.text())) {
+    const operand = parsePrimary(cursor);
+    return { kind: 'cast', operand, type: name, length: undefined, start, end: operand.end };
   }
   if (!cursor.optional(TokenKind.DOT))
     return { kind: 'column', table: undefined, name, start, end };
@@ -389,6 +466,11 @@ function parseReferenceOrCall(cursor: Cursor): Expression {
   return { kind: 'column', table: name, name: column, start, end: cursor.previousEnd };
 }
 
+/** `timestamp '2026-03-29 08:00'` and `date '2026-03-29'`; before any other string the word is a column with an alias. */
+function isTypedTime(word: string, quoted: string): boolean {
+  return (word === 'timestamp' || word === 'date') && /^'\d{4}-\d/.test(quoted);
+}
+
 /** The current token as a name; a string keeps its quotes and so names nothing, as in 2.1.2 */
 function takeReferenceName(cursor: Cursor): string {
   if (cursor.kind === TokenKind.QUOTED_NAME) return takeQuotedName(cursor);
@@ -397,23 +479,9 @@ function takeReferenceName(cursor: Cursor): string {
   return name;
 }
 
-/** '(' '*' ')' | '(' 'distinct' expression ')' | arguments */
-function parseCallArguments(cursor: Cursor): {
-  readonly distinct: boolean;
-  readonly args: Expression[];
-} {
-  cursor.expect(TokenKind.LEFT_PAREN, '(');
-  const { start, end } = cursor;
-  if (!cursor.optional(TokenKind.STAR)) {
-    const distinct = cursor.optionalKeyword('distinct');
-    return { distinct, args: parseRestOfArguments(cursor) };
-  }
-  cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  return { distinct: false, args: [{ kind: 'star', table: undefined, start, end }] };
-}
-
 /** Whether what follows the word `case` says that it names a column. */
 function endsColumn(cursor: Cursor): boolean {
-  if (cursor.kind === TokenKind.LEFT_PAREN) return false;
-  return !cursor.atName() && !cursor.atKeyword('null');
+  if (cursor.kind === TokenKind.LEFT_PAREN || cursor.kind === TokenKind.TILDE) return false;
+  const startsValue = cursor.atName() || cursor.atKeyword('null') || cursor.atKeyword('exists');
+  return !startsValue && !atSignedSubject(cursor);
 }

@@ -1,9 +1,15 @@
 /** Productions for names, words, literals, column lists: the leaves that statements share. */
-import { ErrorCode, TaosError, invalidOperation, syntaxError } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  invalidOperation,
+  syntaxError,
+  unsupportedType,
+} from '@tdnode/common';
 import type { ColumnDefinition, Literal, TableName, Word } from '../ast/name.ts';
 import { isWord } from '../lexer/identifier.ts';
 import { isKeyword } from '../lexer/keyword.ts';
-import { dequote, dequoteName, textOf } from '../lexer/quoted.ts';
+import { dequote, dequoteName } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 
@@ -42,7 +48,7 @@ export function parseWord(cursor: Cursor, what = 'a word'): Word {
   const { start, end } = cursor;
   const quoted = cursor.kind === TokenKind.STRING;
   if (cursor.kind === TokenKind.QUOTED_NAME) cursor.fail(what);
-  const text = quoted ? textOf(cursor.text()) : cursor.text();
+  const text = quoted ? cursor.stringValue() : cursor.text();
   cursor.next();
   return { kind: 'word', text, quoted, start, end };
 }
@@ -152,7 +158,7 @@ function literalForm(cursor: Cursor, signed: boolean): Literal['form'] | undefin
 
 function literalText(cursor: Cursor, form: Literal['form']): string {
   const text = cursor.text();
-  if (form === 'string') return cursor.kind === TokenKind.ID ? text : textOf(text);
+  if (form === 'string') return cursor.kind === TokenKind.ID ? text : cursor.stringValue();
   return form === 'bool' || form === 'null' ? text.toLowerCase() : text;
 }
 
@@ -199,8 +205,8 @@ export function parseColumn(cursor: Cursor): ColumnDefinition {
   let length: number | undefined;
   if (cursor.optional(TokenKind.LEFT_PAREN)) {
     length = parseSigned(cursor);
-    if (cursor.kind === TokenKind.COMMA && (type === 'decimal' || type === 'numeric'))
-      throw syntaxError(`column ${name}: the type ${type} is not supported, use double`, start);
+    const refusal = cursor.kind === TokenKind.COMMA ? unsupportedType(type) : undefined;
+    if (refusal !== undefined) throw syntaxError(`column ${name}: ${refusal}`, start);
     cursor.expect(TokenKind.RIGHT_PAREN, ')');
   } else if (cursor.optionalKeyword('unsigned')) {
     type += ' unsigned';

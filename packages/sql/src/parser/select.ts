@@ -1,17 +1,19 @@
 /**
- * Productions for SELECT and its clauses. Clauses that cut rows into groups and windows come in any order, and so do
+ * Productions for queries and their clauses. Clauses that cut rows into groups and windows come in any order, and so do
  * `order by` and `having`: TDengine 2 and 3 differ in it, and tools write both.
  */
 import { invalidOperation } from '@tdnode/common';
-import type { ColumnReference, Expression } from '../ast/expression.ts';
-import type * as ast from '../ast/select.ts';
-import { Keyword } from '../lexer/keyword.ts';
-import type { KeywordName } from '../lexer/keyword.ts';
+import type * as ast from '../ast/query.ts';
 import { dequote, lowerOutsideQuotes } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import { parseOver } from './call-clauses.ts';
 import type { Cursor } from './cursor.ts';
-import { parseDuration, parseExpression } from './expression.ts';
-import { parseAfterDot, parseName, parseSigned, parseTableName } from './name.ts';
+import { parseExpression } from './expression.ts';
+import { atSetOperator, parseFrom } from './from.ts';
+import { parseBy, parseOrderItem } from './keys.ts';
+import { parseLimit, parseRowLimit } from './limit.ts';
+import { parseName } from './name.ts';
+import { atWindow, parseDurationClause, parseFill, parseWindow } from './windows.ts';
 
 /** Selects that a union may have. */
 const MAX_BRANCHES = 500;
@@ -19,43 +21,111 @@ const MAX_BRANCHES = 500;
 const MAX_ITEMS = 4096;
 /** Selects that may stand inside each other: each plans all columns of what it reads anew. */
 const MAX_INNER = 16;
-/** Keys of `group by`, `partition by` and `order by`: each is looked for among the items, and compared for every row. */
-const MAX_KEYS = 128;
 
-/** union ::= select ('union' 'all' select)* */
+/** query ::= with? select (setOperator select)* — after a select in parentheses: order? limit? */
 export function parseSelectStatement(cursor: Cursor): ast.SelectStatement {
-  const start = cursor.start;
+  const { start, commonTables } = cursor;
+  cursor.parseSubquery = parseSubquery;
+  if (cursor.atWord('with')) parseWith(cursor);
   const branches = [parseSelect(cursor)];
-  while (cursor.optionalKeyword('union')) {
-    cursor.expectKeyword('all');
+  const operators: ast.SetOperator[] = [];
+  while (atSetOperator(cursor)) {
+    const name = cursor.text().toLowerCase() as ast.SetOperator['name'];
+    cursor.next();
+    const all = cursor.optionalKeyword('all');
+    if (!all) cursor.optionalKeyword('distinct');
+    operators.push({ name, all });
     if (branches.length === MAX_BRANCHES)
       throw invalidOperation('too many selects in a union', `at most ${MAX_BRANCHES}`);
     branches.push(parseSelect(cursor));
   }
-  return { kind: 'select', branches, start, end: cursor.previousEnd };
+  let select: ast.SelectStatement = { kind: 'select', branches, start, end: cursor.previousEnd };
+  if (operators.some(({ name, all }) => name !== 'union' || !all))
+    select = { ...select, operators };
+  // A branch does not span the parentheses around it.
+  if (select.end > branches.at(-1)!.end) {
+    const tail = parseOrderAndLimit(cursor);
+    if (isArranged(tail)) select = { ...select, tail, end: cursor.previousEnd };
+  }
+  cursor.commonTables = commonTables;
+  return select;
 }
 
-/** select ::= '(' select ')' | branch */
+/** with ::= 'with' name names? 'as' subquery (',' name names? 'as' subquery)* */
+function parseWith(cursor: Cursor): void {
+  cursor.next();
+  if (cursor.atWord('recursive') && cursor.peek().kind === TokenKind.ID)
+    cursor.fail('a name (recursive queries are not supported)');
+  cursor.list(() => {
+    const { start, inlinedLength, inlinedDepth } = cursor;
+    const name = parseName(cursor);
+    const columns =
+      cursor.kind === TokenKind.LEFT_PAREN ? cursor.listInParens(parseName) : undefined;
+    cursor.expectKeyword('as');
+    cursor.inlinedDepth = 0;
+    const select = parseSubquery(cursor);
+    const length = cursor.previousEnd - start + cursor.inlinedLength - inlinedLength;
+    const depth = cursor.inlinedDepth + 1;
+    cursor.commonTables = [...cursor.commonTables, { name, columns, select, length, depth }];
+    cursor.inlinedLength = inlinedLength;
+    cursor.inlinedDepth = inlinedDepth;
+    if (cursor.commonTables.length > MAX_BRANCHES)
+      throw invalidOperation('too many nested subqueries', `with takes at most ${MAX_BRANCHES}`);
+  });
+}
+
+/** subquery ::= '(' query ')' */
+function parseSubquery(cursor: Cursor): ast.SelectStatement {
+  cursor.expect(TokenKind.LEFT_PAREN, '(');
+  if (++cursor.selects > MAX_INNER)
+    throw invalidOperation('too many nested subqueries', `at most ${MAX_INNER}`);
+  const select = cursor.nested(parseSelectStatement);
+  cursor.selects--;
+  cursor.expect(TokenKind.RIGHT_PAREN, ')');
+  return select;
+}
+
+/** select ::= '(' query ')' | branch — a query of several selects becomes `select * from (query)` */
 function parseSelect(cursor: Cursor): ast.SelectBranch {
   if (!cursor.optional(TokenKind.LEFT_PAREN)) return parseBranch(cursor);
-  const inner = cursor.nested(parseSelect);
+  const select = cursor.nested(parseSelectStatement);
   cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  return inner;
+  const { branches, tail, start, end } = select;
+  const only = branches[0]!;
+  if (branches.length === 1 && tail === undefined)
+    return isArranged(only) ? { ...only, enclosed: true } : only;
+  const expression: ast.Expression = { kind: 'star', table: undefined, start, end };
+  const items = [{ expression, alias: undefined, text: '*', start, end }];
+  const from = [{ kind: 'subquery', select, alias: undefined, start, end } as const];
+  return { distinct: false, items, ...emptyTail, from, start, end };
 }
 
-/** branch ::= 'select' 'distinct'? item (',' item)* ('from' from where? cut* (order | having)* slimit? limit?)? */
+function isArranged({ orderBy, limit }: Pick<ast.SelectBranch, 'orderBy' | 'limit'>): boolean {
+  return orderBy.length > 0 || limit !== undefined;
+}
+
+/** branch ::= 'select' ('distinct' ('on' '(' key, … ')')?)? 'tags'? item (',' item)* ('from' tail | order? limit?) */
 function parseBranch(cursor: Cursor): ast.SelectBranch {
   const start = cursor.start;
   cursor.expectKeyword('select');
-  const distinct = cursor.optionalKeyword('distinct');
+  let distinct = cursor.optionalKeyword('distinct');
+  let modifiers: Pick<ast.SelectBranch, 'distinctOn' | 'tagsOnly'> | undefined;
+  if (distinct && cursor.atClause('on')) {
+    cursor.next();
+    modifiers = { distinctOn: cursor.listInParens(parseKey) };
+    distinct = false;
+  }
+  if (cursor.optionalKeyword('tags')) modifiers = { ...modifiers, tagsOnly: true };
   let count = 0;
   const items = cursor.list((at) => {
     if (++count > MAX_ITEMS)
       throw invalidOperation('too many items in selection clause', `at most ${MAX_ITEMS}`);
     return parseItem(at);
   });
-  const tail = cursor.optionalKeyword('from') ? parseTail(cursor) : emptyTail;
-  return { distinct, items, ...tail, start, end: cursor.previousEnd };
+  const tail = cursor.optionalKeyword('from')
+    ? parseTail(cursor)
+    : { ...emptyTail, ...parseOrderAndLimit(cursor) };
+  return { distinct, items, start, end: cursor.previousEnd, ...tail, ...modifiers };
 }
 
 type Tail = Omit<ast.SelectBranch, 'distinct' | 'items' | 'start' | 'end'>;
@@ -74,49 +144,72 @@ const emptyTail: Tail = {
   limit: undefined,
 };
 
+/** tail ::= from where? cut* (order | having | namedWindows | qualify)* slimit? limit? */
 function parseTail(cursor: Cursor): Tail {
-  const { from, on } = parseFrom(cursor);
-  const asked = cursor.optionalKeyword('where') ? parseExpression(cursor) : undefined;
-  const where = [...on, asked].reduce(both, undefined);
+  const from = parseFrom(cursor);
+  const where = cursor.optionalKeyword('where') ? parseExpression(cursor) : undefined;
   const cuts = parseCuts(cursor);
   let orderBy: readonly ast.OrderItem[] = [];
-  let having: Expression | undefined;
+  let having: ast.Expression | undefined;
+  let more: Pick<Tail, 'namedWindows' | 'qualify'> | undefined;
   for (;;) {
     if (having === undefined && cursor.optionalKeyword('having')) having = parseExpression(cursor);
-    else if (orderBy.length === 0 && cursor.optionalKeyword('order'))
-      orderBy = parseBy(cursor, parseOrderItem);
-    else break;
+    else if (orderBy.length === 0 && cursor.atKeyword('order')) orderBy = parseOrder(cursor);
+    else if (more?.namedWindows === undefined && cursor.atWord('window')) {
+      cursor.next();
+      more = { ...more, namedWindows: cursor.list(parseNamedWindow) };
+    } else if (more?.qualify === undefined && cursor.atWord('qualify')) {
+      cursor.next();
+      more = { ...more, qualify: parseExpression(cursor) };
+    } else break;
   }
   const slimit = parseLimit(cursor, 'slimit', 'soffset');
-  const limit = parseLimit(cursor, 'limit', 'offset');
-  return { from, where, ...cuts, orderBy, having, slimit, limit };
+  const limit = parseRowLimit(cursor);
+  return { from, where, orderBy, having, slimit, limit, ...cuts, ...more };
 }
 
-type Cuts = Pick<Tail, 'window' | 'fill' | 'sliding' | 'groupBy' | 'partitionBy'>;
+type Cuts = Pick<
+  Tail,
+  'window' | 'fill' | 'sliding' | 'groupBy' | 'partitionBy' | 'range' | 'every'
+>;
 
-/** cut ::= window | fill | sliding | group | partition — each once at most, in any order */
+/** cut ::= window | fill | sliding | group | partition | range | every — each once at most, in any order */
 function parseCuts(cursor: Cursor): Cuts {
   let { window, fill, sliding, groupBy, partitionBy }: Cuts = emptyTail;
+  let points: Pick<Cuts, 'range' | 'every'> | undefined;
   for (;;) {
     if (atWindow(cursor) && !(window !== undefined && cursor.atKeyword('interval'))) {
       if (window !== undefined) throw invalidOperation('only one type time window allowed');
       window = parseWindow(cursor);
     } else if (fill === undefined && cursor.atKeyword('fill')) fill = parseFill(cursor);
-    else if (sliding === undefined && cursor.atKeyword('sliding')) sliding = parseSliding(cursor);
+    else if (sliding === undefined && cursor.atKeyword('sliding'))
+      sliding = parseDurationClause(cursor);
     else if (groupBy.length === 0 && cursor.optionalKeyword('group'))
       groupBy = parseBy(cursor, parseKey);
     else if (partitionBy.length === 0 && cursor.atWord('partition')) {
       cursor.next();
       partitionBy = parseBy(cursor, parseKey);
-    } else return { window, fill, sliding, groupBy, partitionBy };
+    } else if (points?.range === undefined && cursor.atClause('range')) {
+      cursor.next();
+      points = { ...points, range: cursor.listInParens(parseExpression) };
+    } else if (points?.every === undefined && cursor.atClause('every'))
+      points = { ...points, every: parseDurationClause(cursor) };
+    else return { window, fill, sliding, groupBy, partitionBy, ...points };
   }
+}
+
+/** namedWindow ::= name 'as' window */
+function parseNamedWindow(cursor: Cursor): ast.NamedWindow {
+  const name = parseName(cursor, 'the name of a window');
+  cursor.expectKeyword('as');
+  return { name, over: parseOver(cursor, parseExpression) };
 }
 
 /** item ::= '*' | expression ('as'? alias)? */
 function parseItem(cursor: Cursor): ast.SelectItem {
   const { start, end } = cursor;
   if (cursor.optional(TokenKind.STAR)) {
-    const expression: Expression = { kind: 'star', table: undefined, start, end };
+    const expression: ast.Expression = { kind: 'star', table: undefined, start, end };
     return { expression, alias: undefined, text: '*', start, end };
   }
   const expression = parseExpression(cursor);
@@ -126,193 +219,23 @@ function parseItem(cursor: Cursor): ast.SelectItem {
 }
 
 /** The head of a column without alias: a string's content, any other expression's text in lower case. */
-function headOf(cursor: Cursor, expression: Expression): string {
+function headOf(cursor: Cursor, expression: ast.Expression): string {
   if (expression.kind === 'string') return expression.value;
   return lowerOutsideQuotes(cursor.slice(expression.start, expression.end));
 }
 
 /** alias ::= name — a quoted one keeps its case */
 function parseAlias(cursor: Cursor): string | undefined {
-  if (!cursor.optionalKeyword('as') && !cursor.atName()) return undefined;
+  if (!cursor.optionalKeyword('as') && (!cursor.atName() || atSetOperator(cursor)))
+    return undefined;
   if (cursor.kind !== TokenKind.STRING) return parseName(cursor, 'an alias');
   const alias = dequote(cursor.text());
   cursor.next();
   return alias;
 }
 
-/** from ::= source (',' source | 'inner'? 'join' source 'on' expression)* — what is behind `on` is asked as if it stood in `where` */
-function parseFrom(cursor: Cursor): { readonly from: ast.FromItem[]; readonly on: Expression[] } {
-  const from = [parseSource(cursor)];
-  const on: Expression[] = [];
-  for (;;) {
-    if (cursor.optional(TokenKind.COMMA)) from.push(parseSource(cursor));
-    else if (cursor.atKeyword('join') || atJoinKind(cursor)) {
-      if (atJoinKind(cursor)) takeJoinKind(cursor);
-      cursor.expectKeyword('join');
-      from.push(parseSource(cursor));
-      cursor.expectWord('on');
-      on.push(parseExpression(cursor));
-    } else return { from, on };
-  }
-}
-
-const JOIN_KINDS = ['inner', 'left', 'right', 'full', 'cross', 'asof'];
-
-function atJoinKind(cursor: Cursor): boolean {
-  return cursor.kind === TokenKind.ID && JOIN_KINDS.some((word) => cursor.atWord(word));
-}
-
-/** Takes `inner`, `left` and the like; true before `join`, else it was a name. Throws 534 for joins that are not inner. */
-function takeJoinKind(cursor: Cursor): boolean {
-  const { start } = cursor;
-  const isInner = cursor.atWord('inner');
-  cursor.next();
-  if (!cursor.atKeyword('join') && !cursor.atWord('outer')) return false;
-  if (!isInner) cursor.failAt(start, 'an inner join (other joins are not supported)');
-  return true;
-}
-
-function both(left: Expression | undefined, right: Expression | undefined): Expression | undefined {
-  if (left === undefined || right === undefined) return left ?? right;
-  return { kind: 'binary', op: 'and', left, right, start: left.start, end: right.end };
-}
-
-/** source ::= subquery | table */
-function parseSource(cursor: Cursor): ast.FromItem {
-  return cursor.kind === TokenKind.LEFT_PAREN ? parseSubquery(cursor) : parseFromTable(cursor);
-}
-
-/** subquery ::= '(' union ')' alias? */
-function parseSubquery(cursor: Cursor): ast.FromSelect {
-  const start = cursor.start;
-  cursor.expect(TokenKind.LEFT_PAREN, '(');
-  if (++cursor.selects > MAX_INNER)
-    throw invalidOperation('too many nested subqueries', `at most ${MAX_INNER}`);
-  const select = cursor.nested(parseSelectStatement);
-  cursor.selects--;
-  cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  const alias = parseSourceAlias(cursor);
-  return { kind: 'subquery', select, alias, start, end: cursor.previousEnd };
-}
-
-/** table ::= tableName alias? */
-function parseFromTable(cursor: Cursor): ast.FromTable {
-  const { db, name, start } = parseTableName(cursor);
-  const alias = parseSourceAlias(cursor);
-  return { kind: 'table', db, name, alias, start, end: cursor.previousEnd };
-}
-
-/** sourceAlias ::= 'as'? name — words that begin clauses are none, nor is `inner` before `join` */
-function parseSourceAlias(cursor: Cursor): string | undefined {
-  if (cursor.optionalKeyword('as')) return parseName(cursor, 'an alias');
-  const isClause =
-    cursor.atKeyword('offset') ||
-    cursor.atKeyword('soffset') ||
-    cursor.atKeyword('join') ||
-    cursor.atWord('partition') ||
-    cursor.atWord('on');
-  if (!cursor.atName() || isClause) return undefined;
-  if (!atJoinKind(cursor)) return parseName(cursor);
-  const word = cursor.text().toLowerCase();
-  return takeJoinKind(cursor) ? undefined : word;
-}
-
-function atWindow(cursor: Cursor): boolean {
-  return (
-    cursor.atKeyword('interval') || cursor.atKeyword('session') || cursor.atKeyword('state_window')
-  );
-}
-
-/** window ::= interval | session | state */
-function parseWindow(cursor: Cursor): ast.WindowClause {
-  if (cursor.atKeyword('interval')) return parseInterval(cursor);
-  return cursor.atKeyword('session') ? parseSession(cursor) : parseState(cursor);
-}
-
-/** interval ::= 'interval' '(' DURATION (',' DURATION)? ')' */
-function parseInterval(cursor: Cursor): ast.IntervalWindow {
-  const start = cursor.start;
-  cursor.expectKeyword('interval');
-  cursor.expect(TokenKind.LEFT_PAREN, '(');
-  const width = parseDuration(cursor);
-  const offset = cursor.optional(TokenKind.COMMA) ? parseDuration(cursor) : undefined;
-  cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  return { kind: 'interval', width, offset, start, end: cursor.previousEnd };
-}
-
-/** session ::= 'session' '(' reference ',' DURATION ')' */
-function parseSession(cursor: Cursor): ast.SessionWindow {
-  const start = cursor.start;
-  cursor.expectKeyword('session');
-  cursor.expect(TokenKind.LEFT_PAREN, '(');
-  const column = parseReference(cursor);
-  cursor.expect(TokenKind.COMMA, ',');
-  const gap = parseDuration(cursor);
-  cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  return { kind: 'session', column, gap, start, end: cursor.previousEnd };
-}
-
-/** state ::= 'state_window' '(' name ')' */
-function parseState(cursor: Cursor): ast.StateWindow {
-  const start = cursor.start;
-  cursor.expectKeyword('state_window');
-  cursor.expect(TokenKind.LEFT_PAREN, '(');
-  const at = cursor.start;
-  const name = parseName(cursor, 'a column name');
-  const column: ColumnReference = {
-    kind: 'column',
-    table: undefined,
-    name,
-    start: at,
-    end: cursor.previousEnd,
-  };
-  cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  return { kind: 'state', column, start, end: cursor.previousEnd };
-}
-
-/** fill ::= 'fill' '(' (name | 'null') (',' value)* ')' */
-function parseFill(cursor: Cursor): ast.FillClause {
-  const start = cursor.start;
-  cursor.expectKeyword('fill');
-  cursor.expect(TokenKind.LEFT_PAREN, '(');
-  const mode = cursor.optionalKeyword('null') ? 'null' : parseName(cursor, 'a fill mode');
-  const values = cursor.optional(TokenKind.COMMA) ? cursor.list(parseFillValue) : [];
-  cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  return { mode, values, start, end: cursor.previousEnd };
-}
-
-/** value ::= ('+' | '-')? (INTEGER | FLOAT) | STRING | BOOL | 'null' */
-function parseFillValue(cursor: Cursor): Expression {
-  const at = cursor.start;
-  const value = parseExpression(cursor);
-  const plain = value.kind === 'unary' ? value.operand.kind : value.kind;
-  if (plain === 'number' || plain === 'string' || plain === 'bool' || plain === 'null')
-    return value;
-  return cursor.failAt(at, 'a value');
-}
-
-/** sliding ::= 'sliding' '(' DURATION ')' */
-function parseSliding(cursor: Cursor): ast.SelectBranch['sliding'] {
-  if (!cursor.optionalKeyword('sliding')) return undefined;
-  cursor.expect(TokenKind.LEFT_PAREN, '(');
-  const width = parseDuration(cursor);
-  cursor.expect(TokenKind.RIGHT_PAREN, ')');
-  return width;
-}
-
-/** 'by' item (',' item)* — behind `group`, `partition` and `order` */
-function parseBy<T>(cursor: Cursor, parse: (cursor: Cursor) => T): T[] {
-  cursor.expectKeyword('by');
-  let count = 0;
-  return cursor.list((at) => {
-    if (++count > MAX_KEYS)
-      throw invalidOperation('too many columns in group/order by', `at most ${MAX_KEYS}`);
-    return parse(at);
-  });
-}
-
 /** key ::= reference | expression — a literal by itself is a name: `order by 1`, `group by 'a'` */
-function parseKey(cursor: Cursor): Expression {
+function parseKey(cursor: Cursor): ast.Expression {
   const expression = parseExpression(cursor);
   const { kind, start, end } = expression;
   const isName = kind === 'string' || kind === 'number' || kind === 'bool' || kind === 'now';
@@ -321,40 +244,12 @@ function parseKey(cursor: Cursor): Expression {
   return { kind: 'column', table: undefined, name: name.toLowerCase(), start, end };
 }
 
-/** orderItem ::= key ('asc' | 'desc')? */
-function parseOrderItem(cursor: Cursor): ast.OrderItem {
-  const expression = parseKey(cursor);
-  const descending = cursor.optionalKeyword('desc');
-  if (!descending) cursor.optionalKeyword('asc');
-  return { expression, descending, start: expression.start, end: cursor.previousEnd };
+/** order ::= 'order' 'by' orderItem (',' orderItem)* */
+function parseOrder(cursor: Cursor): ast.OrderItem[] {
+  if (!cursor.optionalKeyword('order')) return [];
+  return parseBy(cursor, (at) => parseOrderItem(at, parseKey));
 }
 
-/** reference ::= name ('.' name)? */
-function parseReference(cursor: Cursor): ColumnReference {
-  const start = cursor.start;
-  const first = parseName(cursor, 'a column name');
-  if (cursor.kind !== TokenKind.DOT) {
-    return { kind: 'column', table: undefined, name: first, start, end: cursor.previousEnd };
-  }
-  const name = parseAfterDot(cursor);
-  return { kind: 'column', table: first, name, start, end: cursor.previousEnd };
-}
-
-/** limit ::= 'limit' signed ('offset' signed | ',' signed)? — `limit a, b` is `limit b offset a` */
-function parseLimit(
-  cursor: Cursor,
-  word: KeywordName,
-  offsetWord: KeywordName,
-): ast.LimitClause | undefined {
-  const start = cursor.start;
-  if (!cursor.optionalKeyword(word)) return undefined;
-  const first = parseSigned(cursor);
-  let limit = first;
-  let offset = 0;
-  if (cursor.optional(Keyword[offsetWord])) offset = parseSigned(cursor);
-  else if (cursor.optional(TokenKind.COMMA)) {
-    offset = first;
-    limit = parseSigned(cursor);
-  }
-  return { limit, offset, start, end: cursor.previousEnd };
+function parseOrderAndLimit(cursor: Cursor): Pick<ast.SelectBranch, 'orderBy' | 'limit'> {
+  return { orderBy: parseOrder(cursor), limit: parseRowLimit(cursor) };
 }

@@ -32,24 +32,34 @@ const LISTS = 'tables, stables, databases, dnodes, queries or another list';
 
 type ShowStatement = ast.Show | ast.ShowCreateDatabase | ast.ShowCreateTable | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | 'user' 'privileges' | 'cluster' ('dnodes' | 'vnodes') | 'tokens' | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'tokens' | 'users' 'full' | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
   if (cursor.optionalKeyword('create')) return parseShowCreate(cursor, start);
-  if (cursor.optionalKeyword('user')) return parseShowPrivileges(cursor, start);
+  if (cursor.optionalKeyword('user')) return parseShowUser(cursor, start);
   let db: string | undefined;
   if (cursor.atName()) {
     const from = cursor.start;
     db = parseName(cursor);
+    if (db === 'views' && cursor.kind !== TokenKind.DOT)
+      return parseViews(cursor, start, undefined);
     if (db === 'cluster' && cursor.kind !== TokenKind.DOT) return parseShowCluster(cursor, start);
     if (db === 'tokens' && cursor.kind !== TokenKind.DOT) return plainShow(cursor, start, 'tokens');
     if (!cursor.optional(TokenKind.DOT)) cursor.failAt(from, LISTS);
+  }
+  if (cursor.atWord('views')) {
+    cursor.next();
+    return parseViews(cursor, start, db);
   }
   const what = showByKind.get(cursor.kind);
   if (what === undefined) return cursor.fail(LISTS);
   if (db !== undefined && !belongsToDatabase(what)) cursor.fail('tables, stables or vgroups');
   cursor.next();
+  if (what === 'users' && cursor.text().toLowerCase() === 'full') {
+    cursor.next();
+    return plainShow(cursor, start, 'users full');
+  }
   if (db === undefined && belongsToDatabase(what) && cursor.optionalKeyword('from'))
     db = parseName(cursor, 'a database name');
   const like = parseLike(cursor, what);
@@ -61,15 +71,29 @@ export function parseShow(cursor: Cursor): ShowStatement {
   return { kind: 'show', what, db, like, table, argument, start, end: cursor.previousEnd };
 }
 
-/** `cluster` and `tokens` are no keywords: databases and tables may have that name. */
+/** views ::= 'views' ('like' pattern)? */
+function parseViews(cursor: Cursor, start: number, db: string | undefined): ast.Show {
+  const like = parseLike(cursor, 'tables');
+  return { ...plainShow(cursor, start, 'views'), db, like };
+}
+
+/** `cluster`, `tokens` and `views` are no keywords: databases and tables may have that name. */
 function parseShowCluster(cursor: Cursor, start: number): ast.Show {
+  if (cursor.kind === TokenKind.END || cursor.kind === TokenKind.SEMICOLON)
+    return plainShow(cursor, start, 'cluster');
+  if (cursor.atWord('alive')) {
+    cursor.next();
+    return plainShow(cursor, start, 'cluster alive');
+  }
+  if (cursor.optionalKeyword('streams')) return plainShow(cursor, start, 'cluster streams');
   const what = cursor.optionalKeyword('dnodes') ? 'cluster dnodes' : 'cluster vnodes';
   if (what === 'cluster vnodes') cursor.expectKeyword('vnodes');
   return plainShow(cursor, start, what);
 }
 
-/** privileges ::= 'user' 'privileges' */
-function parseShowPrivileges(cursor: Cursor, start: number): ast.Show {
+/** user ::= 'user' ('privileges' | 'databases') — no system database is ever listed, so the latter is `show databases` */
+function parseShowUser(cursor: Cursor, start: number): ast.Show {
+  if (cursor.optionalKeyword('databases')) return plainShow(cursor, start, 'databases');
   cursor.expectWord('privileges');
   return plainShow(cursor, start, 'user privileges');
 }

@@ -45,15 +45,11 @@ test('an option or type that is not supported is named', () => {
   });
 });
 
-test('only inner joins are there: a word before join is no alias, elsewhere it is', () => {
-  const joined = parseStatement('select * from a inner join b x on a.ts = x.ts where v > 1');
+test('a word before join is no alias, elsewhere it is', () => {
+  const joined = parseStatement('select * from a full outer join b x on a.ts = x.ts where v > 1');
   if (joined.kind !== 'select') throw new Error('a select is wanted');
-  expect(printStatement(joined)).toBe('select * from a, b as x where a.ts = x.ts and v > 1');
-  expect(refusal('select * from a left join b on a.ts = b.ts').detail).toBe(
-    'expected an inner join (other joins are not supported), found "left" at character 17',
-  );
-  expect(refusal('select * from a x full outer join b on a.ts = b.ts').detail).toBe(
-    'expected an inner join (other joins are not supported), found "full" at character 19',
+  expect(printStatement(joined)).toBe(
+    'select * from a full join b as x on a.ts = x.ts where v > 1',
   );
   const named = parseStatement('select * from a left, b right where left.ts = right.ts');
   if (named.kind !== 'select') throw new Error('a select is wanted');

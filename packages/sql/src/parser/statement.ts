@@ -1,6 +1,7 @@
 /** The start of the grammar: one statement, and behind its `;` none. */
-import type { Delete, Explain } from '../ast/admin.ts';
+import type { Delete, Explain, InsertSelect } from '../ast/admin.ts';
 import type { Statement } from '../ast/statement.ts';
+import { insertSelectForm } from '../insert/insert-select.ts';
 import { mayBeginStatement } from '../lexer/characters.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
@@ -10,7 +11,7 @@ import { Cursor } from './cursor.ts';
 import type { ParseOptions } from './cursor.ts';
 import * as database from './database.ts';
 import { parseExpression } from './expression.ts';
-import { parseTableName } from './name.ts';
+import { parseName, parseTableName } from './name.ts';
 import { statementInsteadOf } from './other-dialects.ts';
 import { parseGrant, parseRevoke } from './rights.ts';
 import { parseSelectStatement } from './select.ts';
@@ -23,16 +24,19 @@ import * as user from './user.ts';
  * Parses one statement. A second one behind `;` is refused: it would not be carried out. What cannot be one, a quotation
  * mark of the program that sent it, is passed over.
  *
- * `insert` and `import` come back as a marker that spans the rest of the text: their rows are parsed from
+ * `insert … values` and `import` come back as a marker that spans the rest of the text: their rows are parsed from
  * bytes elsewhere. Throws TaosError: 534 for what is not in the grammar, 537 for a text that is too long, and
  * in three places (see docs/sql-grammar.md) the 512 or 866 that 2.1.2 answers for a form that its grammar takes.
  */
 export function parseStatement(sql: string, options?: ParseOptions): Statement {
   const cursor = new Cursor(sql, options);
-  if (cursor.kind === Keyword.insert || cursor.kind === Keyword.import) {
+  const isInsert = cursor.kind === Keyword.insert || cursor.kind === Keyword.import;
+  const form = isInsert ? insertSelectForm(new TextEncoder().encode(sql)) : undefined;
+  if (isInsert && form === undefined)
     return { kind: 'insert', start: cursor.start, end: sql.length };
-  }
-  const statement = parseOne(cursor);
+  const statement = isInsert
+    ? parseInsertSelect(cursor, form === 'listedColumns')
+    : parseOne(cursor);
   const isEnded = cursor.kind === TokenKind.SEMICOLON;
   while (cursor.optional(TokenKind.SEMICOLON));
   if (!isEnded && cursor.kind !== TokenKind.END) cursor.fail('the end of the statement');
@@ -41,7 +45,7 @@ export function parseStatement(sql: string, options?: ParseOptions): Statement {
   return statement;
 }
 
-/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | compact | explain | delete | grant | revoke */
+/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke */
 function parseOne(cursor: Cursor): Statement {
   switch (cursor.kind) {
     case Keyword.select:
@@ -69,7 +73,9 @@ function parseOne(cursor: Cursor): Statement {
     case Keyword.explain:
       return parseExplain(cursor);
     default:
+      if (cursor.atWord('with')) return parseSelectStatement(cursor);
       if (cursor.atWord('check')) return database.parseCheckDatabase(cursor);
+      if (cursor.atWord('flush')) return database.parseFlushDatabase(cursor);
       if (cursor.atWord('compact')) return cluster.parseCompact(cursor);
       if (cursor.atWord('delete')) return parseDelete(cursor);
       if (cursor.atWord('grant')) return parseGrant(cursor);
@@ -191,4 +197,17 @@ function parseDelete(cursor: Cursor): Delete {
   cursor.expectKeyword('where');
   const where = parseExpression(cursor);
   return { kind: 'delete', table: name, where, start, end: cursor.previousEnd };
+}
+
+/** insertSelect ::= 'insert' 'into' tableName ('(' name (',' name)* ')')? union */
+function parseInsertSelect(cursor: Cursor, hasColumns: boolean): InsertSelect {
+  const start = cursor.start;
+  cursor.next();
+  cursor.expectKeyword('into');
+  const name = parseTableName(cursor);
+  const columns = hasColumns
+    ? cursor.listInParens((one) => parseName(one, 'a column name'))
+    : undefined;
+  const select = parseSelectStatement(cursor);
+  return { kind: 'insertSelect', table: name, columns, select, start, end: cursor.previousEnd };
 }

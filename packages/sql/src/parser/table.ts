@@ -12,6 +12,7 @@ import {
   parseTableName,
   parseTag,
 } from './name.ts';
+import { noTableComments, refuseComment } from './other-dialects.ts';
 import { parseSelectStatement } from './select.ts';
 
 type CreateStatement =
@@ -34,6 +35,7 @@ export function parseCreateTable(cursor: Cursor, start: number): CreateStatement
   if (cursor.atKeyword('as'))
     return parseStream(cursor, { ifNotExists, table, start }, { columns });
   if (!cursor.optionalKeyword('tags')) {
+    refuseComment(cursor);
     return { kind: 'createTable', ifNotExists, table, columns, start, end: cursor.previousEnd };
   }
   return parseTags(cursor, { ifNotExists, table, columns, start });
@@ -47,7 +49,9 @@ function parseTags(
   const { columns } = head;
   const tags = parseColumnList(cursor);
   if (cursor.atKeyword('as')) return parseStream(cursor, head, { columns, tags });
-  return { kind: 'createStable', ...head, tags, keep: parseKeep(cursor), end: cursor.previousEnd };
+  const keep = parseKeep(cursor);
+  refuseComment(cursor);
+  return { kind: 'createStable', ...head, tags, keep, end: cursor.previousEnd };
 }
 /** stream ::= 'as' union */
 function parseStream(
@@ -90,6 +94,8 @@ function parseMoreChildren(
     const entryStart = cursor.start;
     const ifNotExists = parseIfNotExists(cursor);
     const table = parseNewTableName(cursor);
+    if (table.name === 'comment' && cursor.kind === TokenKind.STRING)
+      throw noTableComments(entryStart);
     entries.push(parseUsing(cursor, { ifNotExists, table, start: entryStart }));
   }
   return { kind: 'createChildTables', entries, start, end: cursor.previousEnd };

@@ -1,4 +1,5 @@
 /** Productions for users and accounts. */
+import { parseSqlDialect } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import type { Cursor } from './cursor.ts';
 import { namesByKind, parseOptions } from './database.ts';
@@ -16,23 +17,43 @@ const accountOptions = namesByKind([
   'state',
 ]);
 
-/** createUser ::= name 'pass' word */
+/** createUser ::= name 'pass' word dialect? */
 export function parseCreateUser(cursor: Cursor, start: number): ast.CreateUser {
   const name = parseName(cursor, 'a user name');
   cursor.expectKeyword('pass');
   const password = parseWord(cursor, 'a password');
-  return { kind: 'createUser', name, password, start, end: cursor.previousEnd };
+  const dialect = cursor.atWord('dialect') ? { dialect: parseDialect(cursor) } : {};
+  return { kind: 'createUser', name, password, ...dialect, start, end: cursor.previousEnd };
 }
 
-/** alterUser ::= name ('pass' word | 'privilege' word) */
+/** dialect ::= 'dialect' ('2' | '3' | 'default') */
+function parseDialect(cursor: Cursor): ast.UserDialect {
+  cursor.expectWord('dialect');
+  const text = cursor.text().toLowerCase();
+  if (text !== '2' && text !== '3' && text !== 'default') cursor.fail('dialect 2, 3 or default');
+  cursor.next();
+  return text === 'default' ? text : parseSqlDialect(text);
+}
+
+/** alterUser ::= name ('pass' word | 'privilege' word | dialect) */
 export function parseAlterUser(cursor: Cursor, start: number): ast.AlterUser {
   const name = parseName(cursor, 'a user name');
   let password: ast.AlterUser['password'];
   let privilege: ast.AlterUser['privilege'];
+  let dialect: Pick<ast.AlterUser, 'dialect'> = {};
   if (cursor.optionalKeyword('pass')) password = parseWord(cursor, 'a password');
   else if (cursor.optionalKeyword('privilege')) privilege = parseWord(cursor, 'a privilege');
-  else cursor.fail('pass or privilege');
-  return { kind: 'alterUser', name, password, privilege, start, end: cursor.previousEnd };
+  else if (cursor.atWord('dialect')) dialect = { dialect: parseDialect(cursor) };
+  else cursor.fail('pass, privilege or dialect');
+  return {
+    kind: 'alterUser',
+    name,
+    password,
+    privilege,
+    ...dialect,
+    start,
+    end: cursor.previousEnd,
+  };
 }
 
 /** dropUser ::= name */

@@ -8,9 +8,10 @@
  * `insert into stable (tbname, ts, …) values (?, ?, …)` binds the name of the child table as a value.
  */
 import type { Literal, TableName } from '../ast/name.ts';
+import { isInsertSelect } from '../insert/insert-select.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
-import { Cursor } from '../parser/cursor.ts';
+import { Cursor, type ParseOptions } from '../parser/cursor.ts';
 import { parseName, parseTableName, parseTag } from '../parser/name.ts';
 
 /** What a prepared INSERT says of tables and columns. */
@@ -32,15 +33,15 @@ export interface PreparedInsert {
   readonly values: number;
 }
 
-/** Whether a statement is an INSERT, whatever else it may be. */
+/** Whether a statement is an INSERT of values, whatever else it may be. */
 export function isPreparedInsert(sql: string): boolean {
   const { kind } = new Cursor(sql);
-  return kind === Keyword.insert || kind === Keyword.import;
+  return (kind === Keyword.insert && !isInsertSelect(sql)) || kind === Keyword.import;
 }
 
 /** Reads a prepared INSERT; throws TaosError 534. */
-export function parsePreparedInsert(sql: string): PreparedInsert {
-  const cursor = new Cursor(sql);
+export function parsePreparedInsert(sql: string, options?: ParseOptions): PreparedInsert {
+  const cursor = new Cursor(sql, options);
   if (!cursor.optionalKeyword('import')) cursor.expectKeyword('insert');
   cursor.expectKeyword('into');
   const table = takePlaceholder(cursor) ? undefined : parseTableName(cursor);

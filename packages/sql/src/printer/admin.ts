@@ -30,6 +30,10 @@ export function printDatabaseStatement(statement: DatabaseStatement): string {
       return `use ${name}`;
     case 'syncDatabase':
       return `syncdb ${name} replica`;
+    case 'flushDatabase':
+      return `flush database ${name}`;
+    case 'compactDatabase':
+      return `compact database ${name}`;
     case 'checkDatabase':
       return `check database ${name}`;
   }
@@ -87,6 +91,10 @@ function printShow({ what, db, like, table, argument }: ast.Show): string {
   return `show ${prefix}${what}${pattern}${of}${argument === undefined ? '' : ` ${printWord(argument)}`}`;
 }
 
+function printDialect({ dialect }: ast.CreateUser | ast.AlterUser): string {
+  return dialect === undefined ? '' : ` dialect ${dialect}`;
+}
+
 function printSetting({ name, value }: ast.AlterLocal | ast.AlterDnode): string {
   return value === undefined ? printName(name) : `${printName(name)} ${printWord(value)}`;
 }
@@ -113,11 +121,11 @@ function printUserStatement(statement: UserStatement): string {
   const name = printName(statement.name);
   switch (statement.kind) {
     case 'createUser':
-      return `create user ${name}${printPassword(statement.password)}`;
+      return `create user ${name}${printPassword(statement.password)}${printDialect(statement)}`;
     case 'alterUser': {
       const { password, privilege } = statement;
       const right = privilege === undefined ? '' : ` privilege ${printWord(privilege)}`;
-      return `alter user ${name}${printPassword(password)}${right}`;
+      return `alter user ${name}${printPassword(password)}${right}${printDialect(statement)}`;
     }
     case 'dropUser':
       return `drop user ${name}`;

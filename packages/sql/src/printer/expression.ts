@@ -2,7 +2,7 @@
  * Expressions as SQL, with parentheses only where the grammar needs them: none inside a run of `and` or `or`,
  * however the tree groups it, because the parser groups it anew.
  */
-import type { Binary, Case, Expression } from '../ast/expression.ts';
+import type { Binary, Call, Case, Expression, FrameBound, OrderItem, Over } from '../ast/query.ts';
 import { quote, quoteEscaped } from '../lexer/quoted.ts';
 import { printName } from './name.ts';
 
@@ -13,9 +13,12 @@ const Level = {
   NOT: 3,
   EQUALITY: 4,
   COMPARISON: 5,
-  SUM: 6,
-  PRODUCT: 7,
-  PRIMARY: 8,
+  OPERATION: 6,
+  SUM: 7,
+  PRODUCT: 8,
+  SIGNED: 9,
+  POSTFIX: 10,
+  PRIMARY: 11,
 } as const;
 
 const levels: { readonly [Op in Binary['op']]: number } = {
@@ -26,6 +29,15 @@ const levels: { readonly [Op in Binary['op']]: number } = {
   like: Level.EQUALITY,
   match: Level.EQUALITY,
   nmatch: Level.EQUALITY,
+  contains: Level.EQUALITY,
+  'is distinct from': Level.EQUALITY,
+  '||': Level.OPERATION,
+  '&': Level.OPERATION,
+  '|': Level.OPERATION,
+  '^': Level.OPERATION,
+  '<<': Level.OPERATION,
+  '>>': Level.OPERATION,
+  '->': Level.POSTFIX,
   '<': Level.COMPARISON,
   '<=': Level.COMPARISON,
   '>': Level.COMPARISON,
@@ -56,7 +68,11 @@ export function printExpression(expression: Expression): string {
     case 'star':
       return qualified(expression.table, '*');
     case 'call':
-      return `${expression.name}(${expression.distinct ? 'distinct ' : ''}${printList(expression.args)})`;
+      return printCall(expression);
+    case 'subquery':
+      return expression.text;
+    case 'exists':
+      return `exists ${expression.text}`;
     case 'cast': {
       const { operand, type, length } = expression;
       return `cast(${printExpression(operand)} as ${type}${length === undefined ? '' : `(${length})`})`;
@@ -66,6 +82,44 @@ export function printExpression(expression: Expression): string {
     default:
       return printOperation(expression);
   }
+}
+
+function printCall({ name, distinct, args, ignoresNulls, within, filter, over }: Call): string {
+  const [first, ...others] = args;
+  // `position(a in b)`: its first argument ends before `in`.
+  const list =
+    name === 'position' && first !== undefined
+      ? `${printAt(first, Level.COMPARISON)}, ${printList(others)}`
+      : printList(args);
+  let text = `${name}(${distinct ? 'distinct ' : ''}${list}${ignoresNulls ? ' ignore nulls' : ''})`;
+  if (within !== undefined) text += ` within group (order by ${printOrderItem(within)})`;
+  if (filter !== undefined) text += ` filter (where ${printExpression(filter)})`;
+  return over === undefined ? text : `${text} over ${printOver(over)}`;
+}
+
+/** The window of a window function, in parentheses. */
+export function printOver({ base, partitionBy, orderBy, frame }: Over): string {
+  const parts = base === undefined ? [] : [printName(base)];
+  if (partitionBy.length > 0) parts.push(`partition by ${printList(partitionBy)}`);
+  if (orderBy.length > 0)
+    parts.push(`order by ${orderBy.map((item) => printOrderItem(item)).join(', ')}`);
+  if (frame !== undefined)
+    parts.push(`${frame.unit} between ${printBound(frame.from)} and ${printBound(frame.to)}`);
+  return `(${parts.join(' ')})`;
+}
+
+function printBound({ side, offset }: FrameBound): string {
+  if (side === 'current') return 'current row';
+  return `${offset === undefined ? 'unbounded' : printExpression(offset)} ${side}`;
+}
+
+/** A sort key with its direction. */
+export function printOrderItem(
+  { expression, descending, nulls }: OrderItem,
+  printKey: (key: Expression) => string = printExpression,
+): string {
+  const text = descending ? `${printKey(expression)} desc` : printKey(expression);
+  return nulls === undefined ? text : `${text} nulls ${nulls}`;
 }
 
 function printCase({ subject, branches, otherwise }: Case): string {
@@ -87,7 +141,10 @@ function qualified(table: string | undefined, name: string): string {
   return table === undefined ? name : `${printName(table)}.${name}`;
 }
 
-type Operation = Extract<Expression, { kind: 'unary' | 'binary' | 'between' | 'in' | 'isNull' }>;
+type Operation = Extract<
+  Expression,
+  { kind: 'unary' | 'binary' | 'between' | 'in' | 'inSubquery' | 'isNull' }
+>;
 
 function printOperation(expression: Operation): string {
   switch (expression.kind) {
@@ -102,12 +159,16 @@ function printOperation(expression: Operation): string {
       return `${left} ${expression.op} ${right}`;
     }
     case 'between': {
-      const low = printAt(expression.low, Level.SUM);
-      const high = printAt(expression.high, Level.SUM);
+      const low = printAt(expression.low, Level.OPERATION);
+      const high = printAt(expression.high, Level.OPERATION);
       return `${printAt(expression.operand, Level.EQUALITY)} between ${low} and ${high}`;
     }
     case 'in':
       return `${printAt(expression.operand, Level.EQUALITY)} in (${printList(expression.items)})`;
+    case 'inSubquery': {
+      const { operand, op, text } = expression;
+      return `${printAt(operand, levels[op])} ${op === '=' ? 'in' : `${op} any`} ${text}`;
+    }
     case 'isNull': {
       const test = expression.negated ? 'is not null' : 'is null';
       return `${printAt(expression.operand, Level.EQUALITY)} ${test}`;
@@ -126,7 +187,7 @@ function printRight({ op, right }: Binary, level: number): string {
 function printSigned(operand: Expression): string {
   return operand.kind === 'unary'
     ? `(${printExpression(operand)})`
-    : printAt(operand, Level.PRIMARY);
+    : printAt(operand, Level.POSTFIX);
 }
 
 /** In parentheses when it binds more loosely than its place allows. */
@@ -138,13 +199,14 @@ function printAt(expression: Expression, level: number): string {
 function levelOf(expression: Expression): number {
   switch (expression.kind) {
     case 'binary':
+    case 'inSubquery':
       return levels[expression.op];
     case 'between':
     case 'in':
     case 'isNull':
       return Level.EQUALITY;
     case 'unary':
-      return expression.op === 'not' ? Level.NOT : Level.PRIMARY;
+      return expression.op === 'not' ? Level.NOT : Level.SIGNED;
     default:
       return Level.PRIMARY;
   }

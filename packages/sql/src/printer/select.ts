@@ -2,36 +2,54 @@
  * SELECT as SQL. A select item prints as its `text`, because that text also heads its column: whoever builds an
  * item keeps `text` and `expression` in step.
  */
-import type * as ast from '../ast/select.ts';
-import type { ColumnReference, DurationLiteral, Expression } from '../ast/expression.ts';
+import type * as ast from '../ast/query.ts';
+import type { ColumnReference, DurationLiteral, Expression } from '../ast/query.ts';
 import { isIdentifier } from '../lexer/identifier.ts';
 import { quote, quoteEscaped } from '../lexer/quoted.ts';
-import { printExpression, printList } from './expression.ts';
+import { printExpression, printList, printOrderItem, printOver } from './expression.ts';
 import { printName, printTableName, printWordName } from './name.ts';
 
 /** SQL of a select with all its branches. */
-export function printSelect(select: ast.SelectStatement): string {
-  return select.branches.map(printBranch).join(' union all ');
+export function printSelect({ branches, operators, tail }: ast.SelectStatement): string {
+  const parts = branches.map((branch, i) => {
+    const isEnclosed = branch.enclosed ?? (tail !== undefined && i === branches.length - 1);
+    const text = isEnclosed ? `(${printBranch(branch)})` : printBranch(branch);
+    if (i === 0) return text;
+    const { name, all } = operators?.[i - 1] ?? { name: 'union', all: true };
+    return `${name}${all ? ' all' : ''} ${text}`;
+  });
+  const limit = tail?.limit && printLimit('limit', 'offset', tail.limit);
+  return joined([...parts, tail && printOrder(tail.orderBy), limit]);
+}
+
+function joined(clauses: readonly (string | false | undefined)[]): string {
+  return clauses.filter((clause) => typeof clause === 'string').join(' ');
 }
 
 function printBranch(branch: ast.SelectBranch): string {
-  const head = `select ${branch.distinct ? 'distinct ' : ''}${branch.items.map(printItem).join(', ')}`;
-  if (branch.from.length === 0) return head;
-  const clauses = [
-    head,
-    `from ${branch.from.map(printFrom).join(', ')}`,
+  return joined([
+    'select',
+    branch.distinct && 'distinct',
+    branch.distinctOn && `distinct on (${branch.distinctOn.map(printKey).join(', ')})`,
+    branch.tagsOnly && 'tags',
+    branch.items.map(printItem).join(', '),
+    branch.from.length > 0 && `from ${branch.from.map(printFrom).join('')}`,
     branch.where && `where ${printExpression(branch.where)}`,
     branch.window && printWindow(branch.window),
     branch.fill && printFill(branch.fill),
     branch.sliding && `sliding(${printDuration(branch.sliding)})`,
     branch.partitionBy.length > 0 && `partition by ${branch.partitionBy.map(printKey).join(', ')}`,
     branch.groupBy.length > 0 && `group by ${branch.groupBy.map(printKey).join(', ')}`,
-    branch.orderBy.length > 0 && `order by ${branch.orderBy.map(printOrderItem).join(', ')}`,
+    branch.range && `range(${printList(branch.range)})`,
+    branch.every && `every(${printDuration(branch.every)})`,
+    printOrder(branch.orderBy),
     branch.having && `having ${printExpression(branch.having)}`,
+    branch.namedWindows &&
+      `window ${branch.namedWindows.map(({ name, over }) => `${printName(name)} as ${printOver(over)}`).join(', ')}`,
+    branch.qualify && `qualify ${printExpression(branch.qualify)}`,
     branch.slimit && printLimit('slimit', 'soffset', branch.slimit),
     branch.limit && printLimit('limit', 'offset', branch.limit),
-  ];
-  return clauses.filter((clause) => typeof clause === 'string').join(' ');
+  ]);
 }
 
 function printItem({ expression, text, alias }: ast.SelectItem): string {
@@ -43,22 +61,50 @@ function printAlias(alias: string): string {
   return isIdentifier(alias) && alias === alias.toLowerCase() ? alias : quote(alias);
 }
 
-function printFrom(item: ast.FromItem): string {
-  const source = item.kind === 'table' ? printTableName(item) : `(${printSelect(item.select)})`;
-  return item.alias === undefined ? source : `${source} as ${printName(item.alias)}`;
+function printFrom(item: ast.FromItem, position: number): string {
+  const source = joined([
+    item.kind === 'table' ? printTableName(item) : `(${printSelect(item.select)})`,
+    item.alias !== undefined && `as ${printName(item.alias)}`,
+    item.kind === 'subquery' && item.columns && printNames(item.columns),
+  ]);
+  if (item.join === undefined) return position === 0 ? source : `, ${source}`;
+  const { side, mode, on, using, offsets, limit } = item.join;
+  return ` ${joined([
+    side !== 'inner' && side,
+    mode,
+    `join ${source}`,
+    on && `on ${printExpression(on)}`,
+    using.length > 0 && `using ${printNames(using)}`,
+    offsets.length > 0 && `window_offset(${printList(offsets)})`,
+    limit !== undefined && `jlimit ${limit}`,
+  ])}`;
+}
+
+function printNames(names: readonly string[]): string {
+  return `(${names.map((name) => printName(name)).join(', ')})`;
 }
 
 function printWindow(window: ast.WindowClause): string {
   switch (window.kind) {
     case 'interval': {
       const offset = window.offset === undefined ? '' : `, ${printDuration(window.offset)}`;
-      return `interval(${printDuration(window.width)}${offset})`;
+      return `interval(${printDuration(window.width)}${offset}${window.isLocal ? ', local' : ''})`;
     }
     case 'session':
       return `session(${printReference(window.column)}, ${printDuration(window.gap)})`;
     case 'state':
-      return `state_window(${printReference(window.column)})`;
+      return `state_window(${printKey(window.state)})${printTrueFor(window.trueFor)}`;
+    case 'event': {
+      const [opens, closes] = [window.opens, window.closes].map(printExpression);
+      return `event_window start with ${opens} end with ${closes}${printTrueFor(window.trueFor)}`;
+    }
+    case 'count':
+      return `count_window(${window.rows}, ${window.step})`;
   }
+}
+
+function printTrueFor(duration: DurationLiteral | undefined): string {
+  return duration === undefined ? '' : ` true_for(${printDuration(duration)})`;
 }
 
 function printDuration({ amount, unit }: DurationLiteral): string {
@@ -78,9 +124,10 @@ function printKey(expression: Expression): string {
   return expression.kind === 'column' ? printReference(expression) : printExpression(expression);
 }
 
-function printOrderItem({ expression, descending }: ast.OrderItem): string {
-  const reference = printKey(expression);
-  return descending ? `${reference} desc` : reference;
+function printOrder(items: readonly ast.OrderItem[]): string | false {
+  return (
+    items.length > 0 && `order by ${items.map((item) => printOrderItem(item, printKey)).join(', ')}`
+  );
 }
 
 function printLimit(word: string, offsetWord: string, { limit, offset }: ast.LimitClause): string {

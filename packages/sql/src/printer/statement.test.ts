@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Expression } from '../ast/expression.ts';
+import type { Expression } from '../ast/query.ts';
 import { parseStatement } from '../parser/statement.ts';
 import { printExpression } from './expression.ts';
 import { printStatement } from './statement.ts';
@@ -64,6 +64,19 @@ test.each([
   'kill query 1:2',
   'compact vnodes in (2)',
   'explain select 1',
+  'insert into d.t select * from u',
+  'insert /* c */ into `a``b` (ts, with) (select ts, v from u) union all select ts, v from w',
+  "insert into 'd.t'(select * from u)",
+  'flush database flush',
+  'compact database compact',
+  'alter table t rename column to to to',
+  'alter table t rename column a to',
+  'alter stable t rename tag a `B`',
+  'show cluster',
+  'show cluster alive',
+  'show user databases',
+  "show views.views like 'a%'",
+  'create table c using s tags (1) comment using s tags (2)',
   'delete from t where a = 1 or b = 2',
   'select distinct "A", \'b"\' as "X y", t.* from t where (a = 1 or b = 2) and (c = 1) = true',
   'select * from (select a from t union all (select b from u)) x, (select 1) where x.a > 1',

@@ -2,7 +2,7 @@
 import type { InsertStatement, Statement } from '../ast/statement.ts';
 import { printAdminStatement, printDatabaseStatement } from './admin.ts';
 import { printExpression } from './expression.ts';
-import { printTableName } from './name.ts';
+import { printName, printTableName } from './name.ts';
 import { printSelect } from './select.ts';
 import { printTableStatement } from './table.ts';
 
@@ -13,6 +13,11 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
       return printSelect(statement);
     case 'explain':
       return `explain ${statement.analyze ? 'analyze ' : ''}${printSelect(statement.select)}`;
+    case 'insertSelect': {
+      const { table, columns, select } = statement;
+      const list = columns === undefined ? '' : ` (${columns.map(printName).join(', ')})`;
+      return `insert into ${printTableName(table)}${list} ${printSelect(select)}`;
+    }
     case 'delete':
       return `delete from ${printTableName(statement.table)} where ${printExpression(statement.where)}`;
     case 'createStable':
@@ -28,6 +33,8 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'dropDatabase':
     case 'use':
     case 'syncDatabase':
+    case 'flushDatabase':
+    case 'compactDatabase':
     case 'checkDatabase':
       return printDatabaseStatement(statement);
     default:

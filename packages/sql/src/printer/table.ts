@@ -67,8 +67,10 @@ function printAction(action: ast.AlterTableAction): string {
       return `drop column ${printName(action.name)}`;
     case 'dropTag':
       return `drop tag ${printName(action.name)}`;
+    case 'renameColumn':
+      return `rename column ${printName(action.name)} to ${printDefined(action.newName, action.quoted)}`;
     case 'renameTag':
-      return `change tag ${printName(action.name)} ${printDefined(action.newName, action.quoted)}`;
+      return `${action.verb} tag ${printName(action.name)} ${printDefined(action.newName, action.quoted)}`;
     case 'setKeep':
       return `keep ${action.days}`;
     case 'setTag':

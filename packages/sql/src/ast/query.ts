@@ -1,0 +1,385 @@
+/**
+ * The syntax tree of queries and their expressions, which contain each other. Nodes are plain readonly unions with `kind`. Names are
+ * as catalogs hold them, texts are as written. An optional property is absent unless its syntax is used.
+ */
+import type { Span } from './span.ts';
+
+/** One or more selects joined by set operators. Common table expressions are already inlined as subqueries. */
+export interface SelectStatement extends Span {
+  readonly kind: 'select';
+  readonly branches: readonly SelectBranch[];
+  /** The operator before each branch but the first; absent if all are `union all`. `intersect` binds more tightly than the others. */
+  readonly operators?: readonly SetOperator[];
+  /** What follows a last branch that stands in parentheses. */
+  readonly tail?: Pick<SelectBranch, 'orderBy' | 'limit'>;
+  /**
+   * One object for all selects that differ in literals of their where clause, and the digits that their table's name ends with, alone, as
+   * far as that is known (`KnownSelects`). Such a select reads one table and has no subquery.
+   */
+  readonly shape?: object;
+}
+
+/** `union`, `except` or `intersect`; `all` keeps duplicates. */
+export interface SetOperator {
+  readonly name: 'union' | 'except' | 'intersect';
+  readonly all: boolean;
+}
+
+/** One select of a union, clause by clause. */
+export interface SelectBranch extends Span {
+  readonly distinct: boolean;
+  readonly items: readonly SelectItem[];
+  /** Empty: `select server_version()` and the like. */
+  readonly from: readonly FromItem[];
+  readonly where: Expression | undefined;
+  readonly window: WindowClause | undefined;
+  readonly sliding: DurationLiteral | undefined;
+  readonly fill: FillClause | undefined;
+  readonly groupBy: readonly Expression[];
+  /** Groups whose keys are not added to the answer; not in 2.1.2. */
+  readonly partitionBy: readonly Expression[];
+  readonly having: Expression | undefined;
+  readonly orderBy: readonly OrderItem[];
+  readonly slimit: LimitClause | undefined;
+  readonly limit: LimitClause | undefined;
+  /** `distinct on (…)`: the first row for each value of these. */
+  readonly distinctOn?: readonly Expression[];
+  /** `select tags …`: one row per table. */
+  readonly tagsOnly?: true;
+  /** `range(from, to)`: the times at which `interp` is evaluated, `every` apart. */
+  readonly range?: readonly Expression[];
+  readonly every?: DurationLiteral;
+  /** `window w as (…)`. */
+  readonly namedWindows?: readonly NamedWindow[];
+  /** A filter that is applied after window functions. */
+  readonly qualify?: Expression;
+  /** It stands in parentheses, so its `order by` and `limit` cannot be those of the whole union. */
+  readonly enclosed?: true;
+}
+
+/** One entry of the `window` clause. */
+export interface NamedWindow {
+  readonly name: string;
+  readonly over: Over;
+}
+
+/** One item between `select` and `from`. */
+export interface SelectItem extends Span {
+  readonly expression: Expression;
+  /** Case as TDengine prints it in the head. */
+  readonly alias: string | undefined;
+  /** The expression's raw text, lower-cased as TDengine heads a column without alias. */
+  readonly text: string;
+}
+
+/** One item behind `from`. */
+export type FromItem = FromTable | FromSelect;
+
+/** A table or stable, with its alias. */
+export interface FromTable extends Span {
+  readonly kind: 'table';
+  readonly db: string | undefined;
+  readonly name: string;
+  readonly alias: string | undefined;
+  readonly join?: JoinClause;
+}
+
+/** A nested select, with its alias. */
+export interface FromSelect extends Span {
+  readonly kind: 'subquery';
+  readonly select: SelectStatement;
+  readonly alias: string | undefined;
+  /** New names for its first columns. */
+  readonly columns?: readonly string[];
+  readonly join?: JoinClause;
+}
+
+/** How an item is joined to all that precedes it; after a comma there is no such clause. */
+export interface JoinClause {
+  readonly side: 'inner' | 'left' | 'right' | 'full' | 'cross';
+  readonly mode: 'semi' | 'anti' | 'asof' | 'window' | undefined;
+  readonly on: Expression | undefined;
+  readonly using: readonly string[];
+  /** `window_offset(from, to)`: durations, possibly signed. */
+  readonly offsets: readonly Expression[];
+  /** `jlimit`: the most matches of one row. */
+  readonly limit: number | undefined;
+}
+
+/** The clause that cuts rows into windows. */
+export type WindowClause = IntervalWindow | SessionWindow | StateWindow | EventWindow | CountWindow;
+
+/** `interval(width, offset)` with its `sliding`. */
+export interface IntervalWindow extends Span {
+  readonly kind: 'interval';
+  readonly width: DurationLiteral;
+  readonly offset: DurationLiteral | undefined;
+  /** `interval(6h, local)`: the windows follow the local clock, as days do. */
+  readonly isLocal?: true;
+}
+
+/** `session(column, gap)`. */
+export interface SessionWindow extends Span {
+  readonly kind: 'session';
+  readonly column: ColumnReference;
+  readonly gap: DurationLiteral;
+}
+
+/** `state_window(expression)`. */
+export interface StateWindow extends Span {
+  readonly kind: 'state';
+  readonly state: Expression;
+  /** `true_for`: shorter windows are left out. */
+  readonly trueFor?: DurationLiteral;
+}
+
+/** `event_window start with condition end with condition`. */
+export interface EventWindow extends Span {
+  readonly kind: 'event';
+  readonly opens: Expression;
+  readonly closes: Expression;
+  /** `true_for`: shorter windows are left out. */
+  readonly trueFor?: DurationLiteral;
+}
+
+/** `count_window(rows, step)`. */
+export interface CountWindow extends Span {
+  readonly kind: 'count';
+  readonly rows: number;
+  readonly step: number;
+}
+
+/** `fill(mode, values…)`. */
+export interface FillClause extends Span {
+  readonly mode: string;
+  readonly values: readonly Expression[];
+}
+
+/** One item of `order by`. */
+export interface OrderItem extends Span {
+  readonly expression: Expression;
+  readonly descending: boolean;
+  readonly nulls?: 'first' | 'last';
+}
+
+/** `limit … offset …`, and `slimit … soffset …`. */
+export interface LimitClause extends Span {
+  readonly limit: number;
+  readonly offset: number;
+}
+
+/** Any expression. */
+export type Expression =
+  | NumberLiteral
+  | StringLiteral
+  | BoolLiteral
+  | NullLiteral
+  | DurationLiteral
+  | NowLiteral
+  | ColumnReference
+  | Star
+  | Call
+  | Unary
+  | Binary
+  | Between
+  | InList
+  | IsNull
+  | Cast
+  | Case
+  | Subquery
+  | InSubquery;
+
+/** `12`, `1.5e3`, `0x1F`: `text` as written, without sign. */
+export interface NumberLiteral extends Span {
+  readonly kind: 'number';
+  readonly form: 'integer' | 'float' | 'hex' | 'binary';
+  readonly text: string;
+}
+
+/** `'…'` or `"…"`: `value` with doubled quotes and escapes undone as TDengine undoes them. */
+export interface StringLiteral extends Span {
+  readonly kind: 'string';
+  readonly value: string;
+}
+
+/** `true` or `false`. */
+export interface BoolLiteral extends Span {
+  readonly kind: 'bool';
+  readonly value: boolean;
+}
+
+/** `null`. */
+export interface NullLiteral extends Span {
+  readonly kind: 'null';
+}
+
+/** `10s`, `1n`: amount and unit. */
+export interface DurationLiteral extends Span {
+  readonly kind: 'duration';
+  readonly amount: number;
+  readonly unit: DurationUnit;
+}
+/** Units of a duration, smallest first; `n` months and `y` years have no fixed length. */
+export type DurationUnit = 'b' | 'u' | 'a' | 's' | 'm' | 'h' | 'd' | 'w' | 'n' | 'y';
+
+/** `now`: the time at which the statement began. */
+export interface NowLiteral extends Span {
+  readonly kind: 'now';
+}
+
+/** `a`, `t.a`, `_c0`, `tbname`: qualifier and name. */
+export interface ColumnReference extends Span {
+  readonly kind: 'column';
+  readonly table: string | undefined;
+  readonly name: string;
+}
+
+/** `*` or `t.*`. */
+export interface Star extends Span {
+  readonly kind: 'star';
+  readonly table: string | undefined;
+}
+
+/** `f(x, …)`: name lower-cased; `f()` has no arguments. */
+export interface Call extends Span {
+  readonly kind: 'call';
+  readonly name: string;
+  readonly args: readonly Expression[];
+  /** `f(distinct x)`. */
+  readonly distinct?: true;
+  /** `f(x ignore nulls)`. */
+  readonly ignoresNulls?: true;
+  /** `filter (where …)`. */
+  readonly filter?: Expression;
+  /** `within group (order by …)`. */
+  readonly within?: OrderItem;
+  readonly over?: Over;
+}
+
+/** `over (name partition by … order by … frame)`. */
+export interface Over {
+  /** An entry of the `window` clause that it builds on. */
+  readonly base: string | undefined;
+  readonly partitionBy: readonly Expression[];
+  readonly orderBy: readonly OrderItem[];
+  readonly frame: Frame | undefined;
+}
+
+/** `rows between … and …`, or `range between … and …`. */
+export interface Frame {
+  readonly unit: 'rows' | 'range';
+  readonly from: FrameBound;
+  readonly to: FrameBound;
+}
+
+/** One end of a frame. */
+export interface FrameBound {
+  readonly side: 'preceding' | 'current' | 'following';
+  /** Undefined: `unbounded`, or the current row. */
+  readonly offset: NumberLiteral | DurationLiteral | undefined;
+}
+
+/** `(select …)` as a value, and `exists (select …)`. */
+export interface Subquery extends Span {
+  readonly kind: 'subquery' | 'exists';
+  readonly select: SelectStatement;
+  /** The select in its parentheses, in lower case outside of quotes. */
+  readonly text: string;
+}
+
+/** `operand op any (select …)`; `in` is `= any`. */
+export interface InSubquery extends Span {
+  readonly kind: 'inSubquery';
+  readonly op: Comparison;
+  readonly operand: Expression;
+  readonly select: SelectStatement;
+  readonly text: string;
+}
+
+/** A sign, `~` or `not` before an operand. */
+export interface Unary extends Span {
+  readonly kind: 'unary';
+  readonly op: '-' | '+' | '~' | 'not';
+  readonly operand: Expression;
+}
+
+/** Operators that compare two values. */
+export type Comparison = '=' | '<>' | '<' | '<=' | '>' | '>=';
+
+/** Operators between two operands. */
+export type BinaryOperator =
+  | '+'
+  | '-'
+  | '*'
+  | '/'
+  | '%'
+  | Comparison
+  | 'and'
+  | 'or'
+  | 'like'
+  | 'match'
+  | 'nmatch'
+  | 'contains'
+  | 'is distinct from'
+  | '||'
+  | '&'
+  | '|'
+  | '^'
+  | '<<'
+  | '>>'
+  | '->';
+
+/** `left op right`. */
+export interface Binary extends Span {
+  readonly kind: 'binary';
+  readonly op: BinaryOperator;
+  readonly left: Expression;
+  readonly right: Expression;
+  /** Of `like`: `_` matches one byte of a BINARY value. Only the rewrites of dialect 2 set it. */
+  readonly isBytewise?: true;
+}
+
+/** `operand between low and high`, both included. */
+export interface Between extends Span {
+  readonly kind: 'between';
+  readonly operand: Expression;
+  readonly low: Expression;
+  readonly high: Expression;
+}
+
+/** `operand in (…)`. */
+export interface InList extends Span {
+  readonly kind: 'in';
+  readonly operand: Expression;
+  readonly items: readonly Expression[];
+}
+
+/** `operand is null`, or `is not null`. */
+export interface IsNull extends Span {
+  readonly kind: 'isNull';
+  readonly operand: Expression;
+  readonly negated: boolean;
+}
+
+/** `cast(operand as type)`, `cast(operand as type(length))`: type lower-cased, with ` unsigned` behind it where written. */
+export interface Cast extends Span {
+  readonly kind: 'cast';
+  readonly operand: Expression;
+  readonly type: string;
+  readonly length: number | undefined;
+}
+
+/** `case when a then x … else z end`, or `case subject when a then x … end`. */
+export interface Case extends Span {
+  readonly kind: 'case';
+  /** What the values behind `when` are compared with; undefined: they are conditions. */
+  readonly subject: Expression | undefined;
+  readonly branches: readonly CaseBranch[];
+  readonly otherwise: Expression | undefined;
+}
+
+/** `when condition then result`. */
+export interface CaseBranch {
+  readonly when: Expression;
+  readonly result: Expression;
+}

@@ -1,0 +1,54 @@
+/** Tells `insert … select`, which the statement parser reads, from `insert … values`, by the bytes before the first row. */
+import { endOfQuoted, skipComments, skipParentheses } from './skip.ts';
+import { endOfName, isWord } from './token.ts';
+
+const OPEN = 40;
+const CLOSE = 41;
+const COMMA = 44;
+const DOT = 46;
+
+/** Whether the query follows the table's name or a column list; undefined if this is no `insert … select`. */
+export function insertSelectForm(sql: Uint8Array): 'allColumns' | 'listedColumns' | undefined {
+  const end = sql.length;
+  const into = afterWord(sql, skipComments(sql, 0, end), 'insert');
+  const table = into < 0 ? -1 : afterWord(sql, into, 'into');
+  if (table < 0) return undefined;
+  let at = afterName(sql, table);
+  if (sql[at] === DOT) at = afterName(sql, at + 1);
+  at = skipComments(sql, at, end);
+  if (beginsQuery(sql, at)) return 'allColumns';
+  const afterList = sql[at] === OPEN ? skipParentheses(sql, at, end) : -1;
+  return afterList >= 0 && beginsQuery(sql, skipComments(sql, afterList, end))
+    ? 'listedColumns'
+    : undefined;
+}
+
+/** Whether the statement is an `insert … select`. */
+export function isInsertSelect(sql: Uint8Array | string): boolean {
+  return insertSelectForm(typeof sql === 'string' ? encoder.encode(sql) : sql) !== undefined;
+}
+
+const encoder = new TextEncoder();
+
+function beginsQuery(sql: Uint8Array, start: number): boolean {
+  let at = start;
+  while (sql[at] === OPEN) at = skipComments(sql, at + 1, sql.length);
+  const next = Math.max(afterWord(sql, at, 'select'), afterWord(sql, at, 'with'));
+  // In a column list, these words are names.
+  return next >= 0 && sql[next] !== COMMA && sql[next] !== CLOSE;
+}
+
+/** The start of the token after this word, or -1 if another token is at `at`. */
+function afterWord(sql: Uint8Array, at: number, word: string): number {
+  if (at >= sql.length || (sql[at]! | 32) !== word.charCodeAt(0)) return -1;
+  const end = endOfName(sql, at, sql.length);
+  return isWord(sql, at, end, word) ? skipComments(sql, end, sql.length) : -1;
+}
+
+function afterName(sql: Uint8Array, start: number): number {
+  const mark = sql[start];
+  if (mark !== 39 && mark !== 34 && mark !== 96) return endOfName(sql, start, sql.length);
+  let at = start;
+  while (sql[at] === mark) at = endOfQuoted(sql, at, sql.length) + 1;
+  return at;
+}

@@ -1,0 +1,86 @@
+/** Productions for function calls, with the standard forms that have words between their arguments. */
+import type { Call, Expression } from '../ast/query.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
+import type { Cursor } from './cursor.ts';
+
+type Parse = (cursor: Cursor) => Expression;
+
+/** The productions of arguments; a comparison ends before `in`. */
+export interface Operands {
+  readonly expression: Parse;
+  readonly comparison: Parse;
+}
+
+type Parts = Pick<Call, 'name' | 'args' | 'distinct'>;
+type NextArgument = (form?: keyof Operands) => Expression;
+
+/** call ::= ID '(' ('*' | 'distinct'? expression, … | extract | position | substring | trim)? nulls? ')' nulls? */
+export function parseCall(cursor: Cursor, name: string, start: number, operands: Operands): Call {
+  cursor.expect(TokenKind.LEFT_PAREN, '(');
+  let height = -1;
+  const next: NextArgument = (form = 'expression') => {
+    const argument = cursor.nested(operands[form]);
+    height = Math.max(height, cursor.height);
+    return argument;
+  };
+  const parts = parseParts(cursor, name, next);
+  const isInside = parseNullTreatment(cursor);
+  cursor.expect(TokenKind.RIGHT_PAREN, ')');
+  const ignoresNulls = isInside ?? parseNullTreatment(cursor);
+  cursor.setHeight(height + 1);
+  const { args, distinct } = parts;
+  let call: Call = { kind: 'call', name: parts.name, args, start, end: cursor.previousEnd };
+  if (distinct) call = { ...call, distinct };
+  return ignoresNulls === true ? { ...call, ignoresNulls } : call;
+}
+
+function parseParts(cursor: Cursor, name: string, next: NextArgument): Parts {
+  const { start, end } = cursor;
+  if (name === 'extract') return parseExtract(cursor, next);
+  if (cursor.optional(TokenKind.STAR))
+    return { name, args: [{ kind: 'star', table: undefined, start, end }] };
+  const distinct = cursor.optionalKeyword('distinct') ? { distinct: true as const } : undefined;
+  if (cursor.kind === TokenKind.RIGHT_PAREN) return { name, args: [], ...distinct };
+  if (name === 'trim') return { ...parseTrim(cursor, next), ...distinct };
+  const args = [next(name === 'position' ? 'comparison' : 'expression')];
+  if (name === 'position' && cursor.optionalKeyword('in')) args.push(next());
+  else if ((name === 'substring' || name === 'substr') && cursor.optionalKeyword('from')) {
+    args.push(next());
+    if (cursor.optionalKeyword('for')) args.push(next());
+  } else while (cursor.optional(TokenKind.COMMA)) args.push(next());
+  return { name, args, ...distinct };
+}
+
+/** extract ::= word 'from' expression */
+function parseExtract(cursor: Cursor, next: NextArgument): Parts {
+  const field = next('comparison');
+  cursor.expectKeyword('from');
+  const { start, end } = field;
+  const unit: Expression =
+    field.kind === 'column' ? { kind: 'string', value: field.name, start, end } : field;
+  return { name: 'date_part', args: [unit, next()] };
+}
+
+const TRIMS = { both: 'trim', leading: 'ltrim', trailing: 'rtrim' } as const;
+
+/** trim ::= ('both' | 'leading' | 'trailing')? expression? 'from' expression | expression, … */
+function parseTrim(cursor: Cursor, next: NextArgument): Parts {
+  const word = (['both', 'leading', 'trailing'] as const).find((one) => cursor.atWord(one));
+  const following: number[] = [TokenKind.RIGHT_PAREN, TokenKind.COMMA];
+  const side = following.includes(cursor.peek().kind) ? undefined : word;
+  if (side !== undefined) cursor.next();
+  const name = TRIMS[side ?? 'both'];
+  const args = cursor.atKeyword('from') ? [] : [next()];
+  if (cursor.optionalKeyword('from')) return { name, args: [next(), ...args] };
+  while (cursor.optional(TokenKind.COMMA)) args.push(next());
+  return { name, args };
+}
+
+/** nulls ::= ('ignore' | 'respect') 'nulls' — whether they are ignored; undefined if there is no such clause */
+function parseNullTreatment(cursor: Cursor): boolean | undefined {
+  const isIgnored = cursor.atKeyword('ignore');
+  if (!(isIgnored || cursor.atWord('respect')) || cursor.peek().word !== 'nulls') return undefined;
+  cursor.next();
+  cursor.next();
+  return isIgnored;
+}

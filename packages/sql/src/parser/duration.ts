@@ -1,0 +1,44 @@
+/** Productions for durations: `10s`, `'10s'` and `interval '1 day'`. */
+import type { DurationLiteral, DurationUnit } from '../ast/query.ts';
+import { durationOfText, unitOfWord, wholeDuration } from '../lexer/duration.ts';
+import { dequote } from '../lexer/quoted.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
+import type { Cursor } from './cursor.ts';
+import { integerOf } from './name.ts';
+
+/** duration ::= DURATION | STRING — with a fraction it is a whole number of a smaller unit: `1.5s` is `1500a` */
+export function parseDuration(cursor: Cursor): DurationLiteral {
+  const { start, end } = cursor;
+  const text = cursor.text();
+  if (cursor.optional(TokenKind.STRING)) return spelled(cursor, dequote(text), start);
+  cursor.expect(TokenKind.DURATION, 'a duration such as 10s');
+  const unit = text.slice(-1).toLowerCase() as DurationUnit;
+  if (text.includes('.')) {
+    const whole = wholeDuration(text.slice(0, -1), unit);
+    if (whole === undefined) cursor.failAt(start, 'a duration of whole nanoseconds');
+    return { kind: 'duration', amount: whole.amount, unit: whole.unit, start, end };
+  }
+  return { kind: 'duration', amount: integerOf(text.slice(0, -1)), unit, start, end };
+}
+
+/** intervalLiteral ::= 'interval' (STRING | (STRING | INTEGER) unit) */
+export function parseIntervalLiteral(cursor: Cursor): DurationLiteral {
+  const { start } = cursor;
+  const { kind } = cursor.peek();
+  if (kind !== TokenKind.STRING && kind !== TokenKind.INTEGER) cursor.fail('an expression');
+  cursor.next();
+  let text = kind === TokenKind.STRING ? dequote(cursor.text()) : cursor.text();
+  cursor.next();
+  if (/^[\d.]+$/.test(text) && unitOfWord(cursor.text().toLowerCase()) !== undefined) {
+    text += cursor.text();
+    cursor.next();
+  }
+  return spelled(cursor, text, start);
+}
+
+function spelled(cursor: Cursor, text: string, start: number): DurationLiteral {
+  const duration = durationOfText(text);
+  if (duration === undefined) cursor.failAt(start, "a duration such as 10s or '1 day'");
+  const { amount, unit } = duration;
+  return { kind: 'duration', amount, unit, start, end: cursor.previousEnd };
+}

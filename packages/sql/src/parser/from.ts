@@ -1,0 +1,149 @@
+/** Productions for the `from` clause: tables, subqueries, common table expressions and joins. */
+import { invalidOperation } from '@tdnode/common';
+import type * as ast from '../ast/query.ts';
+import { Keyword } from '../lexer/keyword.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
+import type { CommonTable, Cursor } from './cursor.ts';
+import { parseExpression } from './expression.ts';
+import { atFetch } from './limit.ts';
+import { parseName, parseSigned, parseTableName } from './name.ts';
+import { atWindow } from './windows.ts';
+
+/** Items of one `from` clause: joins are planned and run recursively. */
+const MAX_SOURCES = 256;
+/** Each reference to a common table expression is planned by itself, so chains of them could grow exponentially. */
+const MAX_INLINED_LENGTH = 1_048_576;
+const MAX_INLINED_DEPTH = 48;
+
+/** from ::= source (',' source | joinType 'join' source joinCondition)* */
+export function parseFrom(cursor: Cursor): ast.FromItem[] {
+  const from = [parseSource(cursor)];
+  for (;;) {
+    if (from.length > MAX_SOURCES)
+      throw invalidOperation('too many tables in from clause', `at most ${MAX_SOURCES}`);
+    if (cursor.optional(TokenKind.COMMA)) from.push(parseSource(cursor));
+    else if (atJoin(cursor)) from.push(parseJoin(cursor));
+    else return from;
+  }
+}
+
+const SIDES = ['inner', 'left', 'right', 'full', 'cross'] as const;
+const MODES = ['semi', 'anti', 'asof', 'window'] as const;
+
+function atJoin(cursor: Cursor): boolean {
+  if (cursor.atKeyword('join')) return true;
+  if (cursor.atWord('asof')) return ['join', 'left'].includes(cursor.peek().word);
+  if (!SIDES.some((side) => cursor.atWord(side))) return false;
+  return ['join', 'outer', ...MODES].includes(cursor.peek().word);
+}
+
+function takeOneOf<T extends string>(cursor: Cursor, words: readonly T[]): T | undefined {
+  const text = cursor.text().toLowerCase();
+  const word = words.find((one) => one === text);
+  if (word !== undefined) cursor.next();
+  return word;
+}
+
+/**
+ * joinType ::= 'asof'? ('inner' | 'left' | 'right' | 'full' | 'cross')? ('outer' | 'semi' | 'anti' | 'asof' | 'window')?
+ * joinCondition ::= ('on' expression | 'using' names)? ('window_offset' '(' offset ',' offset ')')? ('jlimit' signed)?
+ */
+function parseJoin(cursor: Cursor): ast.FromItem {
+  const { start } = cursor;
+  const early = takeOneOf(cursor, ['asof']);
+  const side = takeOneOf(cursor, SIDES) ?? 'inner';
+  const mode = early ?? takeOneOf(cursor, MODES);
+  if (mode === undefined && side !== 'inner' && side !== 'cross') takeOneOf(cursor, ['outer']);
+  cursor.expectKeyword('join');
+  const isOneSided = side === 'left' || side === 'right' || (side === 'inner' && mode === 'asof');
+  if (mode !== undefined && !isOneSided) cursor.failAt(start, `a left or right ${mode} join`);
+  const source = parseSource(cursor);
+  const isOfTime = mode === 'asof' || mode === 'window';
+  let on: ast.Expression | undefined;
+  let using: readonly string[] = [];
+  if (side !== 'cross' && cursor.optionalKeyword('using')) using = cursor.listInParens(parseName);
+  else if (side !== 'cross' && (!isOfTime || cursor.atWord('on'))) {
+    cursor.expectWord('on');
+    on = parseExpression(cursor);
+  }
+  let offsets: readonly ast.Expression[] = [];
+  if (mode === 'window') {
+    cursor.expectWord('window_offset');
+    offsets = cursor.listInParens(parseExpression);
+  }
+  const limit = isOfTime && takeOneOf(cursor, ['jlimit']) ? parseSigned(cursor) : undefined;
+  return { ...source, join: { side, mode, on, using, offsets, limit } };
+}
+
+/** source ::= tableName alias? | '(' query ')' (alias names?)? */
+function parseSource(cursor: Cursor): ast.FromItem {
+  if (cursor.kind === TokenKind.LEFT_PAREN) {
+    const { start } = cursor;
+    const select = cursor.parseSubquery!(cursor);
+    const alias = parseAlias(cursor);
+    const hasNames = alias !== undefined && cursor.kind === TokenKind.LEFT_PAREN;
+    const names = hasNames ? { columns: cursor.listInParens(parseName) } : {};
+    return { kind: 'subquery', select, alias, ...names, start, end: cursor.previousEnd };
+  }
+  const { db, name, start } = parseTableName(cursor);
+  const alias = parseAlias(cursor);
+  const end = cursor.previousEnd;
+  const common = db === undefined && cursor.commonTables.findLast((one) => one.name === name);
+  if (!common) return { kind: 'table', db, name, alias, start, end };
+  countInlined(cursor, common);
+  const { select, columns } = common;
+  return {
+    kind: 'subquery',
+    select,
+    alias: alias ?? name,
+    ...(columns && { columns }),
+    start,
+    end,
+  };
+}
+
+function countInlined(cursor: Cursor, { name, length, depth }: CommonTable): void {
+  cursor.inlinedLength += length;
+  cursor.inlinedDepth = Math.max(cursor.inlinedDepth, depth);
+  if (cursor.inlinedLength > MAX_INLINED_LENGTH || depth > MAX_INLINED_DEPTH)
+    throw invalidOperation(
+      'too many nested subqueries',
+      `with ${name} written out at each use, the statement exceeds ${MAX_INLINED_LENGTH} characters or ${MAX_INLINED_DEPTH} levels`,
+    );
+}
+
+/** alias ::= 'as'? name — an unreserved word that begins a clause is not an alias */
+function parseAlias(cursor: Cursor): string | undefined {
+  if (cursor.optionalKeyword('as')) return parseName(cursor, 'an alias');
+  return cursor.atName() && !atClause(cursor) ? parseName(cursor) : undefined;
+}
+
+function atClause(cursor: Cursor): boolean {
+  return (
+    cursor.atKeyword('offset') ||
+    cursor.atWord('partition') ||
+    cursor.atWord('on') ||
+    ['range', 'every', 'window_offset'].some((word) => cursor.atClause(word)) ||
+    (cursor.atWord('jlimit') && cursor.peek().kind === TokenKind.INTEGER) ||
+    atFetch(cursor) ||
+    atJoin(cursor) ||
+    atWindow(cursor) ||
+    atSetOperator(cursor) ||
+    ((cursor.atWord('window') || cursor.atWord('qualify')) && isOperandNext(cursor))
+  );
+}
+
+/** Whether the next token cannot follow an alias. */
+function isOperandNext(cursor: Cursor): boolean {
+  const { kind, word } = cursor.peek();
+  if (kind === TokenKind.LEFT_PAREN) return true;
+  return kind === TokenKind.ID && !['on', 'partition', 'inner'].includes(word);
+}
+
+/** Whether `union`, `except` or `intersect` begins here. */
+export function atSetOperator(cursor: Cursor): boolean {
+  if (cursor.atKeyword('union')) return true;
+  if (!cursor.atWord('except') && !cursor.atWord('intersect')) return false;
+  const next: number[] = [Keyword.select, Keyword.all, Keyword.distinct, TokenKind.LEFT_PAREN];
+  return next.includes(cursor.peek().kind);
+}

@@ -1,0 +1,76 @@
+/** The decisions in expressions that take more than two tokens of lookahead. */
+import { Keyword } from '../lexer/keyword.ts';
+import type { Lexer } from '../lexer/lexer.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
+import type { Cursor } from './cursor.ts';
+
+/** What can follow a query in parentheses, and cannot follow a value. */
+const QUERY_WORDS: ReadonlySet<string> = new Set([
+  'union',
+  'except',
+  'intersect',
+  'order',
+  'limit',
+]);
+/** What ends an expression, or belongs to a `case` that is further in or further out. */
+const NOT_IN_SUBJECT: ReadonlySet<string> = new Set([
+  'case',
+  'then',
+  'else',
+  'end',
+  'as',
+  'select',
+  'where',
+]);
+
+function wordOf({ text, start, end }: Lexer): string {
+  return text.slice(start, end).toLowerCase();
+}
+
+function isOver({ kind }: Lexer): boolean {
+  return kind === TokenKind.END || kind === TokenKind.SEMICOLON;
+}
+
+/** Moves past the current token, or past all that it encloses if it is an opening parenthesis. */
+function skip(lexer: Lexer): void {
+  let depth = 0;
+  do {
+    if (lexer.kind === TokenKind.LEFT_PAREN) depth++;
+    else if (lexer.kind === TokenKind.RIGHT_PAREN) depth--;
+    lexer.advance();
+  } while (depth > 0 && !isOver(lexer));
+}
+
+/** Whether a query in parentheses begins here: `(select`, `(with name`, or `((select …) union`. */
+export function atSubquery(cursor: Cursor): boolean {
+  if (cursor.kind !== TokenKind.LEFT_PAREN) return false;
+  const lexer = cursor.scout();
+  let depth = 0;
+  let innermost = lexer.start;
+  for (; lexer.kind === TokenKind.LEFT_PAREN; depth++) {
+    innermost = lexer.start;
+    lexer.advance();
+  }
+  const isQuery =
+    lexer.kind === Keyword.select ||
+    (wordOf(lexer) === 'with' &&
+      /^\(\s*with\s+(\w+|`[^`]+`)\s*(as\b|\()/i.test(cursor.slice(innermost, innermost + 512)));
+  if (!isQuery || depth === 1) return isQuery;
+  const after = cursor.scout();
+  after.advance();
+  skip(after);
+  return QUERY_WORDS.has(wordOf(after));
+}
+
+/** After the word `case`, at a sign: whether this is `case -a when …`, and not a sum with a column named case. */
+export function atSignedSubject(cursor: Cursor): boolean {
+  const { kind } = cursor;
+  if (kind !== TokenKind.MINUS && kind !== TokenKind.PLUS) return false;
+  for (const lexer = cursor.scout(); !isOver(lexer); skip(lexer)) {
+    const word = wordOf(lexer);
+    if (word === 'when') return true;
+    const isEnd = lexer.kind === TokenKind.COMMA || lexer.kind === TokenKind.RIGHT_PAREN;
+    if (isEnd || NOT_IN_SUBJECT.has(word)) break;
+  }
+  return false;
+}
