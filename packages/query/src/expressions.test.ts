@@ -451,7 +451,10 @@ test.each([
 });
 
 test.each<[string, string]>([
-  ['select count(*) from st group by g order by tbname', 'tbname may differ between the rows'],
+  [
+    'select count(*) from st group by g order by tbname',
+    'tbname is neither aggregated nor grouped',
+  ],
   [
     'select max(a), min(a), g from st',
     'max and min select different rows, and g must come from one row',
@@ -460,9 +463,8 @@ test.each<[string, string]>([
   [`select a from t1 where "a" > 2`, "'a' in quotes is a string; write the column as a"],
   [`select sum('a') from t1`, "'a' in quotes is a string; write the column as a"],
   ['select a from t1 where avg(a) > 5', 'use it in having'],
-  ['select median(a) from t1', 'there is no function median; percentile(x, 50) may do'],
+  ['select mean(a) from t1', 'there is no function mean; avg(x) may do'],
   ['select s + 1 from t1', 's is not numeric'],
-  ['select last_row(a), max(a) from t1', 'last_row and max need separate queries'],
   ['select a as 电 from t1', 'names with such characters need backquotes'],
   ['select sum(a) from t1 where ts > 0 interval(1s) fill(0)', 'or fill(value, 0)'],
   ['select a', 'columns require a from clause'],
@@ -472,14 +474,10 @@ test.each<[string, string]>([
   ["select a from t1 where s match '(a'", "a ( is not closed: '(a'"],
   ['select sum(abs(max(a))) from t1', 'aggregates cannot be nested'],
   ['select _wstart from t1', '_wstart requires a window clause'],
-  ['select a from st partition by tbname limit 1', 'is not supported for raw rows'],
   ['select a, f from t1 order by 3', 'the result has no column 3'],
   ['select distinct a from t1 order by f', 'with distinct, order by must use the selected columns'],
   ['select cast(a as nosuch) from t1', 'cast to nosuch is not supported'],
-  ['select ts - 1n from t1', 'months and years have no fixed length'],
-  ['select abs(diff(a)) from t1', 'compute those in a subquery'],
   ['select timediff(ts, ts, a) from t1', 'usage: timediff(time, time)'],
-  ['select timetruncate(ts, 1000 * 2) from t1', 'timetruncate(time, unit'],
   ['select to_iso8601(ts, s) from t1', 'to_iso8601(time, '],
   ["select histogram(a, 'linear_bin', 'null', 0) from t1", 'count must be from 1 to'],
 ])('refuses %s', async (sql, detail) => {

@@ -1,7 +1,8 @@
-/** Planning and running of SELECT: bind, split, operators, functions, merge. */
+/** Planning and running of SELECT: binder, logical plan, rules, physical plan, operators and functions. */
 export type {
   BlockCursor,
   ColumnStats,
+  RunBatch,
   Scan,
   ScanBlock,
   ScanSpec,
@@ -9,21 +10,14 @@ export type {
   TagTest,
 } from './scan.ts';
 export { TABLE_NAME } from './scan.ts';
-export { spellingsOf } from './plan/where.ts';
+export { spellingsOf } from './dialect/dialect-2-conditions.ts';
 export { KnownPlans } from './plan/known-plans.ts';
 export { planInSteps, planSelect } from './plan/plan-select.ts';
-export type {
-  Listing,
-  MergeSpec,
-  PlanColumn,
-  PlanEnvironment,
-  PlanTable,
-  PlanTarget,
-  QueryPlan,
-} from './plan/metadata.ts';
+export type { Listing, PlanColumn, PlanEnvironment, PlanTable } from './plan/metadata.ts';
+export { isPassedThrough, partsOfPlan, targetsOfPlan } from './physical/nodes.ts';
+export type { PlanTarget, QueryPlan } from './physical/nodes.ts';
 export type { Fragment } from './plan/fragment.ts';
 export { runFragment } from './exec/run-fragment.ts';
-export { mergeResults } from './exec/merge-results.ts';
 export { mayMergeAtOnce, mergeAtOnce } from './exec/merge-at-once.ts';
 export { runPlan } from './exec/run-plan.ts';
 export type { PlanHost } from './exec/plan-host.ts';
@@ -32,8 +26,9 @@ export type { StreamPlan } from './plan/plan-stream.ts';
 export type { WindowCutter } from './operators/window-cutter.ts';
 export { planDelete } from './plan/plan-delete.ts';
 export type { DeletePlan } from './plan/plan-delete.ts';
-export { explainPlan } from './plan/explain.ts';
+export { explainPlan } from './physical/explain.ts';
 export { decodeCounts } from './exec/counting-scan.ts';
 export type { ScanCounts } from './exec/counting-scan.ts';
-export { Pattern } from './scalar/pattern.ts';
+export { compileRe2, type Re2Pattern } from './scalar/re2.ts';
+export { QueryMemory } from './exec/query-memory.ts';
 export { stringVector } from './functions/cells.ts';

@@ -47,8 +47,8 @@ test.each<[string, Value[][]]>([
   [
     'select _wstart, _wend, _wduration, count(*) from t1 interval(10b) limit 2',
     [
-      [T, T + 10n, 10, 2],
-      [T + 10n, T + 20n, 10, 1],
+      [T, T + 10n, 10n, 2],
+      [T + 10n, T + 20n, 10n, 1],
     ],
   ],
   [

@@ -54,6 +54,33 @@ const at = (seconds: number): number => T + seconds * 1000;
 
 test.each<[string, Value[][]]>([
   ['select a from t1', [[1], [2], [null], [4], [5]]],
+  ['select a, max(f) from t1', [[4, 4.5]]],
+  ['select sum(g) from st', [[9]]],
+  [
+    'select top(a, 2), s from t1',
+    [
+      [at(3), 4, ''],
+      [at(4), 5, 'aa'],
+    ],
+  ],
+  ['select last_row(a), count(*) from t1', [[5, 5]]],
+  [
+    'select tbname, g, count(*) from st group by tbname',
+    [
+      ['t1', 1, 5, 't1'],
+      ['t2', 2, 2, 't2'],
+    ],
+  ],
+  ['select a from t2 where g = 2', [[10], [20]]],
+  ["select a from t1 where s like '123456789012345678901'", []],
+  ['select count(*) from t1 group by g', [[5, 1]]],
+  [
+    'select f, count(*) from t2 group by f',
+    [
+      [10, 1],
+      [20, 1],
+    ],
+  ],
   ['select a from t1 fill(prev)', [[1], [2], [null], [4], [5]]],
   ['select a from (select a, f from t1 where a > 0) order by f desc limit 2', [[4], [1]]],
   [
@@ -337,7 +364,6 @@ test.each<[string, number, string]>([
   ['select nosuch from t1', 512, `${INVALID}invalid column name`],
   ['select a from nosuch', 866, 'Table does not exist'],
   ['select x.a from t1', 512, `${INVALID}invalid column name`],
-  ['select a, max(f) from t1', 512, 'invalid SQL: Invalid operation'],
   [
     'select s + 1 from t1',
     512,
@@ -346,44 +372,20 @@ test.each<[string, number, string]>([
   ['select a from t1 where ts > 2024-03-30', 512, `${INVALID}invalid timestamp`],
   ['select a from t1 where 1 < a < 3', 512, `${INVALID}invalid expression`],
   ['select sum(s) from t1', 512, `${INVALID}not support column types`],
-  ['select sum(g) from st', 512, `${INVALID}function applied to tags not allowed`],
   ['select sum(*) from t1', 512, `${INVALID}invalid parameters`],
   ['select top(a, 101) from t1', 512, `${INVALID}parameter is out of range [0, 100]`],
-  ['select top(a, 2), a from t1', 512, `${INVALID}functions or others can not be mixed up`],
-  [
-    'select last_row(a), count(*) from t1',
-    512,
-    `${INVALID}functions or others can not be mixed up`,
-  ],
   [
     'select first(*) as x from t1',
     512,
     `${INVALID}multi-columns selection does not support alias column name`,
   ],
-  [
-    'select tbname, g, count(*) from st group by tbname',
-    512,
-    `${INVALID}only one selectivity function allowed in presence of tags function`,
-  ],
   ['select a from t1 where a = null', 512, `${INVALID}only support is [not] null`],
-  ['select a from t1 where g = 1', 512, `${INVALID}filter on tag not supported for normal table`],
   ['select a from t1 where ts > 1 / 0', 512, `${INVALID}invalid timestamp`],
-  [
-    "select a from t1 where s like '123456789012345678901'",
-    512,
-    `${INVALID}wildcard string should be less than 20 characters`,
-  ],
   ['select a from t1 limit 1 offset -1', 512, `${INVALID}soffset/offset can not be less than 0`],
   ['select a from t1 slimit 1', 512, `${INVALID}slimit/soffset only available for STable query`],
-  ['select a from st group by g', 512, `${INVALID}projection query on columns not allowed`],
-  ['select count(*) from t1 group by g', 512, `${INVALID}tags not allowed for table query`],
-  ['select count(*) from t1 group by f', 512, `${INVALID}not allowed column type for group by`],
+  ['select a from st group by g', 512, 'invalid SQL: Invalid operation'],
   ['select count(*) from t1 interval(9a)', 512, `${INVALID}interval cannot be less than 10 ms`],
-  [
-    'select count(*), ts from t1 interval(1s)',
-    512,
-    `${INVALID}column projection is not compatible with interval`,
-  ],
+  ['select count(*), ts from t1 interval(1s)', 512, 'invalid SQL: Invalid operation'],
   ['select a, tbname from st where nosuch > 10', 512, `${INVALID}illegal column name`],
   ['select nosuch(a) from t1', 512, 'invalid SQL: Invalid operation'],
 ])('refuses %s', async (sql, code, desc) => {

@@ -99,6 +99,28 @@ export interface BlockCursor {
   close(): void;
 }
 
+/** Runs of a batch, ascending by row. A run is rows of one table, ascending in time. Only the first `count` entries are valid. */
+export interface BatchRuns {
+  readonly count: number;
+  /** The table's position in the list that the scan was given. */
+  readonly table: readonly number[];
+  /** Rows `[from, to)` of the block, and the times of the first and the last. */
+  readonly from: readonly number[];
+  readonly to: readonly number[];
+  readonly tsFirst: readonly number[];
+  readonly tsLast: readonly number[];
+}
+
+/** Rows of many tables in one block. */
+export interface RunBatch {
+  /** Its times ascend only within a run, `tsFirst` and `tsLast` are the extremes, and its statistics' `first` and `last` mean nothing. */
+  readonly block: ScanBlock;
+  /** Whether the runs cover all rows of the block. */
+  readonly isWhole: boolean;
+  /** The wanted rows. Call it at most once. */
+  runs(): BatchRuns;
+}
+
 export interface Scan {
   /** The table with this uid, or undefined when this vnode has none such. */
   table(uid: number): ScanTable | undefined;
@@ -107,6 +129,11 @@ export interface Scan {
   /** How many child tables a stable has here. */
   childTableCount(stableUid: number): number;
   open(table: ScanTable, spec: ScanSpec): BlockCursor;
+  /**
+   * Reads child tables of one supertable together and in no particular order; `tids` ascend. It yields undefined where other work may
+   * run, and a batch is valid until the next step. Undefined or omitted: reading table by table is as fast.
+   */
+  openBatches?(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined;
   /** How many rows a table has in `[from, to]`; undefined: only reading tells. */
   countRows(table: ScanTable, from: number, to: number): number | undefined;
   /**

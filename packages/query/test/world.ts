@@ -11,6 +11,7 @@ import {
   planSelect,
   runFragment,
   runPlan,
+  targetsOfPlan,
 } from '../src/index.ts';
 import type { PlanColumn, PlanEnvironment, PlanHost, PlanTable, QueryPlan } from '../src/index.ts';
 import { ArrayScan } from './array-scan.ts';
@@ -68,6 +69,7 @@ export function environmentOf(world: World): PlanEnvironment {
     vgroups: () => vgroupsOf(world),
     db: 'd',
     user: 'root',
+    dialect: 2,
     version: '2.1.2.0',
     precision: 'ms',
     timeZone: { name: 'UTC', offsetMs: () => 0 },
@@ -133,7 +135,7 @@ async function expectSameAtOnce(
 ): Promise<void> {
   const plan = planAgain(sql, world);
   if (plan === undefined || !mayMergeAtOnce(plan)) return;
-  const parts = plan.targets.map(({ vgId, fragment }) =>
+  const parts = targetsOfPlan(plan).map(({ vgId, fragment }) =>
     [...runFragment(structuredClone(fragment), scanOf(world, vgId))].filter(
       (bytes) => bytes !== undefined,
     ),

@@ -4,20 +4,27 @@
  * group; else its rows, packed, cut into windows and groups, as ranges.
  */
 import type { TagValue, Vector } from '@tdnode/common';
-import { grownLength } from '../functions/aggregator.ts';
+import { grown, grownLength } from '../functions/aggregator.ts';
 import type { Aggregator } from '../functions/aggregator.ts';
-import { isNull } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
 import type { WantedRows } from '../operators/block-rows.ts';
 import { Gatherer } from '../operators/gather.ts';
+import { isSameRow } from '../operators/vectors.ts';
 import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { NO_INPUT, TIME_INPUT } from '../plan/fragment.ts';
-import type { AggregateFragment, FunctionCall, GroupKey, ScanPart } from '../plan/fragment.ts';
+import type {
+  AggregateFragment,
+  FunctionCall,
+  GroupKey,
+  RowWindow,
+  ScanPart,
+} from '../plan/fragment.ts';
 import type { ColumnStats, ScanBlock, ScanTable } from '../scan.ts';
 import { BlockRange } from './block-range.ts';
 import { Groups } from './groups.ts';
 import { nullsOnly } from './nulls-only.ts';
+import { Origins } from './origins.ts';
 import type { MemoryClaim } from './query-memory.ts';
 import { rowWindows } from './row-windows.ts';
 import type { RowWindows } from './row-windows.ts';
@@ -26,6 +33,7 @@ import { Stretches } from './stretches.ts';
 import { WindowBound } from './window-bound.ts';
 
 const NO_WINDOW = 0;
+const EMPTY = new Float64Array(0);
 
 /** Of a slot's state in a function: some numbers. */
 const STATE_BYTES = 24;
@@ -59,8 +67,10 @@ export class AggregateRun {
   readonly countsOnly: boolean;
   /** The end of a table at which all functions find their rows, where no filter is left; undefined: all of it must be read. */
   readonly edge: 'oldest' | 'newest' | undefined;
-  /** Tables by origin, for companions; filled only when they are wanted. */
-  readonly origins: ScanTable[] = [];
+  readonly origins: Origins;
+  /** Of windows that the rows make, by slot: the times of their first and last rows. */
+  #starts: Float64Array = EMPTY;
+  #ends: Float64Array = EMPTY;
   readonly #windows: WindowCutter | undefined;
   /** Windows made by the rows, a group each. */
   readonly #rowWindows: RowWindows[] = [];
@@ -83,7 +93,16 @@ export class AggregateRun {
     this.fragment = fragment;
     this.claim = claim;
     claim.set(0);
-    this.calls = fragment.functions;
+    // `ConsecutiveRows` adds the steps of a call as a column of their own.
+    this.calls =
+      fragment.lookBack === undefined
+        ? fragment.functions
+        : fragment.functions.map((call, i) =>
+            findFunction(call.name)!.consecutive === 'steps'
+              ? { ...call, input: fragment.scan.columns.length + i }
+              : call,
+          );
+    this.origins = new Origins(fragment.companions);
     this.groups = new Groups(fragment.groupBy.length);
     this.colIds = fragment.scan.columns.map((column) => column.colId);
     this.nullsOnly = nullsOnly(fragment);
@@ -106,7 +125,14 @@ export class AggregateRun {
 
   /** What companions know a table by; 0 where there are none. */
   originOf(table: ScanTable): number {
-    return this.fragment.companions.length > 0 ? this.origins.push(table) - 1 : 0;
+    return this.origins.ofTable(table);
+  }
+
+  /** The start and the end of a slot's window, where the rows make it. The end is NaN if the window is no part of the result. */
+  boundsOf(slot: number): readonly [start: number, end: number] {
+    const { slotGroup, slotWindow } = this.groups;
+    const isUnfinished = this.#rowWindows[slotGroup[slot]!]?.unfinished === slotWindow[slot];
+    return [this.#starts[slot]!, isUnfinished ? NaN : this.#ends[slot]!];
   }
 
   /**
@@ -139,7 +165,7 @@ export class AggregateRun {
 
   /** Throws when functions that keep values hold more than the query may. */
   checkHeld(): void {
-    let bytes = 0;
+    let bytes = this.origins.heldBytes;
     for (const aggregator of this.aggregators) bytes += aggregator.heldBytes?.() ?? 0;
     if (bytes === this.#heldBytes) return;
     this.#heldBytes = bytes;
@@ -177,7 +203,8 @@ export class AggregateRun {
   /** Takes the wanted rows of a block; returns the work done, in units. */
   addBlock(block: ScanBlock, rows: WantedRows, group: number, origin: number): number {
     this.#range.open(block, rows);
-    if (rows.isWhole && !this.groupsByColumn && !this.#hasRowWindows) {
+    if (this.origins.keepsRows) this.origins.keep(block, rows);
+    else if (rows.isWhole && !this.groupsByColumn && !this.#hasRowWindows) {
       const start = this.#onlyWindow(block);
       if (start !== undefined) return this.#addWhole(block, this.slot(group, start), origin);
     }
@@ -224,8 +251,23 @@ export class AggregateRun {
 
   #addRange(block: ScanBlock, rows: WantedRows, slot: number, origin: number): void {
     for (let i = 0; i < this.calls.length; i++) {
-      this.aggregators[i]!.add(slot, this.#input(i, block, rows), this.#range, origin);
+      this.#add(i, slot, this.#input(i, block, rows), origin);
     }
+  }
+
+  /** Gives the range to a call. A selector finds its row again by origin and time, so rows of equal time get origins of their own. */
+  #add(i: number, slot: number, input: Vector, origin: number): void {
+    const range = this.#range;
+    const aggregator = this.aggregators[i]!;
+    if (!this.origins.keepsRows || aggregator.origins === undefined)
+      return aggregator.add(slot, input, range, origin);
+    const { ts, from, to } = range;
+    for (; range.from < to; range.from = range.to) {
+      range.to = range.from + 1;
+      while (range.to < to && ts[range.to] !== ts[range.to - 1]) range.to++;
+      aggregator.add(slot, input, range, this.origins.ofRows(origin, range.from, range.to));
+    }
+    range.from = from;
   }
 
   /** Cuts the rows of the range, all of one group, into windows. */
@@ -234,9 +276,18 @@ export class AggregateRun {
       this.#addWindows(block, rows, group, origin);
       return;
     }
-    const windows = (this.#rowWindows[group] ??= rowWindows(this.fragment.window)!);
-    windows.cut(block, rows, this.#range, (start) => {
-      this.#addRange(block, rows, this.slot(group, start), origin);
+    const range = this.#range;
+    const windows = (this.#rowWindows[group] ??= rowWindows(this.fragment.window as RowWindow));
+    windows.cut(block, rows, range, (window, from, to) => {
+      if (from >= to) return;
+      const slot = this.slot(group, window);
+      this.#starts = grown(this.#starts, slot + 1, NaN);
+      this.#ends = grown(this.#ends, slot + 1, NaN);
+      if (Number.isNaN(this.#starts[slot])) this.#starts[slot] = range.timeAt(from);
+      this.#ends[slot] = range.timeAt(to - 1);
+      range.from = from;
+      range.to = to;
+      this.#addRange(block, rows, slot, origin);
     });
   }
 
@@ -248,20 +299,23 @@ export class AggregateRun {
     }
     const stretches = this.#stretches;
     if (windows === undefined) stretches.take(this.#range, this.slot(group, NO_WINDOW));
-    else stretches.cut(this.#range, windows, (start) => this.slot(group, start));
+    else stretches.cut(this.#range, windows, this, group);
     for (let i = 0; i < this.calls.length; i++)
       if (rows.selection !== undefined || !this.#addSums(i, block))
         this.#addStretches(i, this.#input(i, block, rows), origin);
   }
 
   #addStretches(i: number, input: Vector, origin: number): void {
+    if (this.aggregators[i]!.addRanges?.(input, this.#stretches) === true) return;
     const { bounds, slots, count } = this.#stretches;
-    const aggregator = this.aggregators[i]!;
     const range = this.#range;
+    const aggregator = this.aggregators[i]!;
+    const { keepsRows } = this.origins;
     for (let k = 0; k < count; k++) {
       range.from = bounds[k]!;
       range.to = bounds[k + 1]!;
-      aggregator.add(slots[k]!, input, range, origin);
+      if (keepsRows) this.#add(i, slots[k]!, input, origin);
+      else aggregator.add(slots[k]!, input, range, origin);
     }
   }
 
@@ -312,23 +366,13 @@ export class AggregateRun {
     for (let i = first; i < end;) {
       const row = selection === undefined ? i : selection[i]!;
       const to = runEnd(vectors, selection, i, end);
-      if (this.#hasKeys(vectors, row)) {
-        const its = this.groups.groupBeside(group, keys, vectors, row);
-        this.#range.from = i;
-        this.#range.to = to;
-        if (isPlain) this.#addRange(block, rows, this.slot(its, NO_WINDOW), origin);
-        else this.#addGroup(block, rows, its, origin);
-      }
+      const its = this.groups.groupBeside(group, keys, vectors, row);
+      this.#range.from = i;
+      this.#range.to = to;
+      if (isPlain) this.#addRange(block, rows, this.slot(its, NO_WINDOW), origin);
+      else this.#addGroup(block, rows, its, origin);
       i = to;
     }
-  }
-
-  /** False: one of a row's keys is NULL, and such rows are left out. */
-  #hasKeys(vectors: readonly Vector[], row: number): boolean {
-    const keys = this.#columnKeys;
-    for (let k = 0; k < keys.length; k++)
-      if (!keys[k]!.keepsNull && isNull(vectors[k]!, row)) return false;
-    return true;
   }
 }
 
@@ -339,8 +383,9 @@ function valueOfKey(key: GroupKey, table: ScanTable): TagValue {
 }
 
 function edgeOf(calls: readonly FunctionCall[]): AggregateRun['edge'] {
-  if (calls.every(({ name }) => name === 'last' || name === 'last_row')) return 'newest';
-  return calls.every(({ name }) => name === 'first') ? 'oldest' : undefined;
+  if (calls.every(({ name }) => name === 'last' || name === 'last_max' || name === 'last_row'))
+    return 'newest';
+  return calls.every(({ name }) => name === 'first' || name === 'first_max') ? 'oldest' : undefined;
 }
 
 type ColumnKey = Extract<GroupKey, { kind: 'column' }> & { readonly at: number };
@@ -365,13 +410,7 @@ function runEnd(
   return to;
 }
 
-function isSameRow(vectors: readonly Vector[], a: number, b: number): boolean {
-  for (let i = 0; i < vectors.length; i++) if (!sameValue(vectors[i]!, a, b)) return false;
-  return true;
-}
-
 const encoder = new TextEncoder();
-const EMPTY = new Float64Array(0);
 const NO_VECTOR: Vector = { kind: 'f64', data: EMPTY, nullCount: 0 };
 
 /** The vector a call takes from a block. */
@@ -386,15 +425,4 @@ function statsOf(call: FunctionCall, block: ScanBlock): ColumnStats | undefined 
   if (call.input !== TIME_INPUT) return block.stats(call.input);
   const { tsFirst, tsLast } = block;
   return { nullCount: 0, sum: NaN, min: tsFirst, max: tsLast, first: tsFirst, last: tsLast };
-}
-
-function sameValue(vector: Vector, a: number, b: number): boolean {
-  if (isNull(vector, a) || isNull(vector, b)) return isNull(vector, a) && isNull(vector, b);
-  if (vector.kind !== 'str') return vector.data[a] === vector.data[b];
-  const { offsets, bytes } = vector;
-  const length = offsets[a + 1]! - offsets[a]!;
-  if (offsets[b + 1]! - offsets[b]! !== length) return false;
-  for (let i = 0; i < length; i++)
-    if (bytes[offsets[a]! + i] !== bytes[offsets[b]! + i]) return false;
-  return true;
 }

@@ -35,6 +35,11 @@ export class BlockRange implements RowRange {
     return (this.#ts ??= this.#times());
   }
 
+  /** Ticks from row to row; 0: irregular or unknown. */
+  get stride(): number {
+    return this.#stride;
+  }
+
   /** Time of one row. */
   timeAt(row: number): number {
     if (this.#stride > 0) return this.#block!.tsFirst + row * this.#stride;

@@ -4,11 +4,20 @@
  */
 import { assert } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
+import { storedColumns } from '../plan/fragment.ts';
 import type { ScanColumn } from '../plan/fragment.ts';
-import { storedColumns } from '../plan/scan-columns.ts';
 import { evaluate } from '../scalar/evaluate.ts';
 import type { Program } from '../scalar/program.ts';
-import type { BlockCursor, ColumnStats, Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
+import type {
+  BlockCursor,
+  ColumnStats,
+  Scan,
+  ScanBlock,
+  ScanSpec,
+  ScanTable,
+  TextTest,
+  ValueRange,
+} from '../scan.ts';
 import { ScanOver } from './scan-over.ts';
 
 /** The scan with the computed ones of these columns; the scan itself where there is none. */
@@ -108,6 +117,26 @@ class ComputedBlock implements ScanBlock {
     if (!isTime || program.precision === 'ns') return undefined;
     const { tsFirst, tsLast } = this;
     return { nullCount: 0, sum: NaN, min: tsFirst, max: tsLast, first: tsFirst, last: tsLast };
+  }
+
+  test(i: number, range: ValueRange, bits: Int32Array): boolean {
+    const at = this.#storedAt(i);
+    return at >= 0 && this.#block.test?.(at, range, bits) === true;
+  }
+
+  lacks(i: number, text: Uint8Array): boolean {
+    const at = this.#storedAt(i);
+    return at >= 0 && this.#block.lacks?.(at, text) === true;
+  }
+
+  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
+    const at = this.#storedAt(i);
+    return at >= 0 && this.#block.mark?.(at, isWanted, mask) === true;
+  }
+
+  /** The position of column `i` in the block below; -1 if it is computed. */
+  #storedAt(i: number): number {
+    return this.#context.stored.indexOf(this.#context.spec.colIds[i]!);
   }
 
   #stored(colId: number): Vector {

@@ -1,7 +1,15 @@
 /** A scan that counts what is read through it: for `explain analyze`. */
 import { decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
-import type { BlockCursor, ColumnStats, Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
+import type {
+  BlockCursor,
+  ColumnStats,
+  RunBatch,
+  Scan,
+  ScanBlock,
+  ScanSpec,
+  ScanTable,
+} from '../scan.ts';
 import { ScanOver } from './scan-over.ts';
 
 /** What one fragment read. */
@@ -56,6 +64,20 @@ export class CountingScan extends ScanOver {
       },
       close: () => cursor.close(),
     };
+  }
+
+  openBatches(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined {
+    const batches = this.scan.openBatches?.(tids, spec);
+    if (batches === undefined) return undefined;
+    this.#tables += tids.length;
+    return this.#countedBatches(batches);
+  }
+
+  *#countedBatches(batches: Iterable<RunBatch | undefined>): Generator<RunBatch | undefined> {
+    for (const batch of batches) {
+      if (batch !== undefined) this.#blocks++;
+      yield batch && { ...batch, block: this.#counted(batch.block) };
+    }
   }
 
   override countRows(table: ScanTable, from: number, to: number): number | undefined {

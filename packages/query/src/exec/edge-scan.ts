@@ -25,7 +25,7 @@ export function readNewestRow(run: AggregateRun, table: ScanTable, scan: Scan): 
   newest.ts[0] = row.ts;
   const inputOf = ({ input }: FunctionCall): Vector =>
     input === TIME_INPUT ? times : row.columns[input]!;
-  for (const call of calls) if (call.name === 'last' && isNull(inputOf(call), 0)) return false;
+  for (const call of calls) if (call.name !== 'last_row' && isNull(inputOf(call), 0)) return false;
   const slot = run.slot(run.groupOf(table), 0);
   const origin = run.originOf(table);
   for (let i = 0; i < calls.length; i++)

@@ -85,12 +85,12 @@ export class Groups {
     return this.#groupOf(codes);
   }
 
-  /** The same, where each vector has a row of its own. */
-  groupAcross(vectors: readonly Vector[], rows: Int32Array): number {
+  /** The same, but -1 if there is no such group yet. */
+  find(vectors: readonly Vector[], row: number): number {
     const codes = this.#scratch;
     for (let k = 0; k < codes.length; k++)
-      codes[k] = this.#columns[k]!.codeAt(vectors[k]!, rows[k]!);
-    return this.#groupOf(codes);
+      codes[k] = this.#columns[k]!.knownCodeAt(vectors[k]!, row);
+    return this.#groupTable[this.#placeOf(codes)]! - 1;
   }
 
   /** The number of the group whose key is that of `group`, but for column `k` of each of `places`: that has row `row` of its vector. */
@@ -179,14 +179,19 @@ export class Groups {
     return { starts, slots };
   }
 
-  #groupOf(codes: Float64Array): number {
+  /** Where the group with these codes stands in the table, or would. */
+  #placeOf(codes: Float64Array): number {
     const table = this.#groupTable;
     const mask = table.length - 1;
     let at = hashCodes(codes) & mask;
-    for (let entry = table[at]!; entry !== 0; entry = table[at]!) {
-      if (this.#hasKey(entry - 1, codes)) return entry - 1;
-      at = (at + 1) & mask;
-    }
+    while (table[at] !== 0 && !this.#hasKey(table[at]! - 1, codes)) at = (at + 1) & mask;
+    return at;
+  }
+
+  #groupOf(codes: Float64Array): number {
+    const table = this.#groupTable;
+    const at = this.#placeOf(codes);
+    if (table[at] !== 0) return table[at]! - 1;
     const group = this.#count++;
     table[at] = group + 1;
     for (let k = 0; k < codes.length; k++) {

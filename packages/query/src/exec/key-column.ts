@@ -4,7 +4,7 @@
  */
 import { isNullString } from '@tdnode/common';
 import type { TagValue, Vector } from '@tdnode/common';
-import { wideValue } from '../functions/cells.ts';
+import { isNull, wideValue } from '../functions/cells.ts';
 import { Dictionary } from '../operators/dictionary.ts';
 
 const MAX_EXACT = 2 ** 53;
@@ -36,6 +36,19 @@ export class KeyColumn {
         this.#strings ??= new Dictionary();
         return this.#strings.number(vector.bytes, vector.offsets[row]!, vector.offsets[row + 1]!);
     }
+  }
+
+  /** The code of row `row` without numbering a new value: that gets a code which no numbered value has. */
+  knownCodeAt(vector: Vector, row: number): number {
+    if (vector.kind === 'f64' || isNull(vector, row)) return this.codeAt(vector, row);
+    if (vector.kind === 'str')
+      return (
+        this.#strings?.find(vector.bytes, vector.offsets[row]!, vector.offsets[row + 1]!) ?? -1
+      );
+    const value = BigInt(wideValue(vector.data[row]!, vector.unsigned));
+    return value >= -MAX_EXACT && value <= MAX_EXACT
+      ? Number(value)
+      : (this.#wide?.codes.get(value) ?? -FIRST_WIDE);
   }
 
   /** The code of a single value. */

@@ -1,7 +1,6 @@
 /** Limit and offset. */
-import { SqlType } from '@tdnode/common';
-import type { Batch, Vector } from '@tdnode/common';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import type { Batch } from '@tdnode/common';
+import { sliceBatch } from '../operators/vectors.ts';
 import type { RowLimit } from '../plan/metadata.ts';
 
 /** Applies limit and offset to a sequence of batches. */
@@ -24,18 +23,6 @@ export class LimitCut {
     this.#skip -= from;
     const to = Math.min(batch.rows, from + this.#left);
     this.#left -= to - from;
-    if (to <= from) return undefined;
-    if (from === 0 && to === batch.rows) return batch;
-    return { rows: to - from, columns: batch.columns.map((column) => cutVector(column, from, to)) };
+    return to <= from ? undefined : sliceBatch(batch, from, to);
   }
-}
-
-function cutVector(vector: Vector, from: number, to: number): Vector {
-  if (vector.kind === 'f64')
-    return { ...vector, data: vector.data.subarray(from, to), nullCount: -1 };
-  if (vector.kind === 'i64')
-    return { ...vector, data: vector.data.subarray(from, to), nullCount: -1 };
-  const builder = new ColumnBuilder(to - from, SqlType.BINARY);
-  builder.appendRange(vector, from, to);
-  return builder.finish();
 }

@@ -1,18 +1,16 @@
 /**
- * Merging partial states of aggregate fragments, and the rows of the answer: groups in order, windows in
- * order within a group, rows without any result dropped, limits per group, then the select list.
+ * Merging partial states of aggregate fragments, and the rows that they make: groups in order, and windows in
+ * order within a group.
  */
 import { batchRows, decodeBatch } from '@tdnode/common';
 import type { Batch, TagValue, Vector } from '@tdnode/common';
-import { grownLength } from '../functions/aggregator.ts';
+import { grown, grownLength } from '../functions/aggregator.ts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
-import { constantBytes } from '../operators/project.ts';
-import { windowCutter } from '../operators/window.ts';
-import type { AggregateMerge, AggregateShape, PlanColumn } from '../plan/metadata.ts';
-import { fillAnswer } from './fill-answer.ts';
-import type { AnswerGroup } from './fill-answer.ts';
+import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import type { AggregateMerge, AggregateShape } from '../physical/nodes.ts';
+import type { PlanColumn } from '../plan/metadata.ts';
 import { Groups } from './groups.ts';
 import type { GroupedSlots } from './groups.ts';
 import type { MemoryClaim, QueryMemory } from './query-memory.ts';
@@ -38,17 +36,24 @@ export class AggregateMerger {
   readonly #companions: TagValue[][] = [];
   readonly #memory: QueryMemory;
   readonly #claim: MemoryClaim;
+  /** Of windows that the rows make, by slot: their starts and ends. */
+  readonly #bounds: { starts: Float64Array; ends: Float64Array } | undefined;
   #grownSlots = 0;
   /** Of values that functions keep. */
   #heldBytes = 0;
 
-  constructor(shape: AggregateShape, merge: AggregateMerge, memory: QueryMemory) {
+  constructor(merge: AggregateMerge, memory: QueryMemory) {
+    const { shape } = merge;
     this.#memory = memory;
     this.#claim = memory.claim();
     this.#shape = shape;
     this.#merge = merge;
     this.#groups = new Groups(shape.groupBy.length);
-    let at = shape.groupBy.length + (shape.window === undefined ? 0 : 1);
+    const hasBounds = shape.window !== undefined && !hasFixedPlaces(shape.window);
+    this.#bounds = hasBounds
+      ? { starts: new Float64Array(0), ends: new Float64Array(0) }
+      : undefined;
+    let at = shape.groupBy.length + (hasBounds ? 3 : shape.window === undefined ? 0 : 1);
     const partialAt: number[] = [];
     this.#aggregators = shape.functions.map((call) => {
       const definition = findFunction(call.name)!;
@@ -92,8 +97,25 @@ export class AggregateMerger {
     const to = Math.min(batch.rows, from + STEP);
     for (let row = from; row < to; row++) {
       const group = this.#groups.groupAt(batch.columns, row);
-      this.#addRow(batch, states, this.#slot(group, windows?.[row] ?? 0), row);
+      const slot = this.#slot(group, windows?.[row] ?? 0);
+      if (this.#bounds !== undefined) this.#setBounds(this.#bounds, batch, slot, row);
+      this.#addRow(batch, states, slot, row);
     }
+  }
+
+  #setBounds(
+    bounds: { starts: Float64Array; ends: Float64Array },
+    { columns }: Batch,
+    slot: number,
+    row: number,
+  ): void {
+    const at = this.#shape.groupBy.length + 1;
+    (bounds.starts = grown(bounds.starts, slot + 1, NaN))[slot] = Number(
+      valueOf(columns[at]!, row) ?? NaN,
+    );
+    (bounds.ends = grown(bounds.ends, slot + 1, NaN))[slot] = Number(
+      valueOf(columns[at + 1]!, row) ?? NaN,
+    );
   }
 
   #addRow(batch: Batch, states: readonly Vector[][], slot: number, row: number): void {
@@ -125,11 +147,12 @@ export class AggregateMerger {
     this.#claim.set(this.#groups.byteSize + states + companions + this.#heldBytes);
   }
 
-  /** The answer's batches, and undefined wherever others may work; `expect` is told before many windows are filled in. */
-  *finish(
-    columns: readonly PlanColumn[],
-    expect?: (rows: number) => void,
-  ): Generator<Batch | undefined> {
+  /** The result's batches, and undefined wherever others may work. */
+  *finish(columns: readonly PlanColumn[]): Generator<Batch | undefined> {
+    const { groupBy, window } = this.#shape;
+    // Without keys and windows there is one group, even if it has no rows.
+    if (groupBy.length === 0 && window === undefined && !this.#merge.dropsEmptyRows)
+      this.#slot(this.#groups.group([]), 0);
     const slots = this.#groups.slots;
     if (slots === 0) return;
     const isLong = slots > STEP;
@@ -142,44 +165,26 @@ export class AggregateMerger {
     const source = new OutputSource(this.#aggregators, this.#groups, this.#companions, {
       slots,
       companionOf: this.#shape.companionOf,
-      window: this.#shape.window,
+      window,
+      bounds: this.#bounds,
     });
     if (isLong) yield undefined;
-    const groups = this.#wantedGroups(grouped, source);
-    if (this.#merge.fill === undefined) {
-      yield* this.#batches(groups, source, columns);
-      return;
-    }
-    yield* fillAnswer([...groups], this.#merge.fill, {
-      merge: this.#merge,
-      columns,
-      source,
-      groups: this.#groups,
-      memory: this.#memory,
-      expect,
-    });
-  }
-
-  /** The rows of the groups, limits applied, as batches. */
-  *#batches(
-    groups: Iterable<AnswerGroup>,
-    source: OutputSource,
-    columns: readonly PlanColumn[],
-  ): Generator<Batch | undefined> {
-    const { limit = Infinity, offset, outputs } = this.#merge;
-    const size = batchRows(columns.length, constantBytes(outputs));
+    const { outputs, order } = this.#merge;
+    const size = batchRows(columns.length);
     const take = (rows: readonly number[]): Batch => {
       const numbers = Uint32Array.from(rows);
-      const vectors = outputs.map((output, i) => source.column(output, columns[i]!, numbers));
-      return { rows: rows.length, columns: vectors };
+      return {
+        rows: rows.length,
+        columns: outputs.map((output, i) => source.column(output, columns[i]!, numbers)),
+      };
     };
+    const numbers = order.groups === 'appearance' ? undefined : this.#groups.ordered();
+    if (order.groups === 'descending') numbers?.reverse();
     let waiting: number[] = [];
-    let drawn = 0;
-    for (const { rows } of groups) {
-      if (++drawn % STEP === 0) yield undefined;
-      const to = Math.min(rows.length, offset + limit);
-      for (let i = offset; i < to; i++) {
-        if (waiting.push(rows[i]!) < size) continue;
+    for (let i = 0; i < this.#groups.count; i++) {
+      if ((i + 1) % STEP === 0) yield undefined;
+      for (const row of this.#rowsOfGroup(numbers?.[i] ?? i, grouped, source)) {
+        if (waiting.push(row) < size) continue;
         yield take(waiting);
         waiting = [];
       }
@@ -191,8 +196,7 @@ export class AggregateMerger {
   #linkWindows({ starts, slots }: GroupedSlots): void {
     const { window } = this.#shape;
     const linked = this.#aggregators.filter((aggregator) => aggregator.link !== undefined);
-    if (linked.length === 0 || window === undefined) return;
-    if (window.kind === 'session' || window.kind === 'state') return;
+    if (linked.length === 0 || !hasFixedPlaces(window)) return;
     const windows = windowCutter(window);
     if (windows.overlaps) return;
     const { slotWindow } = this.#groups;
@@ -204,35 +208,15 @@ export class AggregateMerger {
     }
   }
 
-  /** The groups that `slimit` leaves, in order, each with its rows (slots, or entries) in order. */
-  *#wantedGroups(grouped: GroupedSlots, source: OutputSource): Generator<AnswerGroup> {
-    const { groups, having, order } = this.#merge;
-    const passing = having === undefined ? undefined : source.passing(having, this.#groups.slots);
-    const end = groups.offset + (groups.limit ?? Infinity);
-    const numbers = order.groups === 'appearance' ? undefined : this.#groups.ordered();
-    if (order.groups === 'descending') numbers?.reverse();
-    let wanted = 0;
-    for (let i = 0; i < this.#groups.count && wanted < end; i++) {
-      const number = numbers?.[i] ?? i;
-      const rows = this.#rowsOfGroup(number, grouped, source, passing);
-      if (rows.length > 0 && wanted++ >= groups.offset) yield { number, rows };
-    }
-  }
-
   /** A group's rows: by window, entries of a slot by time or value. */
-  #rowsOfGroup(
-    group: number,
-    { starts, slots }: GroupedSlots,
-    source: OutputSource,
-    passing: Uint8Array | undefined,
-  ): number[] {
-    const { order, keepsEmptyRows } = this.#merge;
+  #rowsOfGroup(group: number, { starts, slots }: GroupedSlots, source: OutputSource): number[] {
+    const { order, dropsEmptyRows } = this.#merge;
     const [from, to] = [starts[group]!, starts[group + 1]!];
     const rows: number[] = [];
     for (let i = from; i < to; i++) {
       const slot = slots[order.windowsDescending ? to - 1 - (i - from) : i]!;
-      if (passing?.[slot] === 0) continue;
-      if (keepsEmptyRows || this.#hasResult(slot)) source.pushRows(slot, order, rows);
+      if (Number.isNaN(this.#bounds?.ends[slot])) continue;
+      if (!dropsEmptyRows || this.#hasResult(slot)) source.pushRows(slot, order, rows);
     }
     return rows;
   }

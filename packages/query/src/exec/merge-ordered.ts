@@ -1,11 +1,11 @@
 /** Merging streams of rows that are each in order; where a fragment had no memory for that, all rows are sorted here. */
 import { SqlType, batchRows, decodeBatch } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
-import type { OrderedMerge, PlanColumn } from '../plan/metadata.ts';
+import type { OrderedMerge } from '../physical/nodes.ts';
+import type { PlanColumn } from '../plan/metadata.ts';
 import { mergeInOrder } from '../sort/merge-in-order.ts';
 import { RowOrder } from '../sort/row-order.ts';
 import { sortRows } from '../sort/sort-rows.ts';
-import { LimitCut } from './limit-cut.ts';
 import type { RunningHost } from './plan-host.ts';
 import { saysUnordered } from './unordered.ts';
 
@@ -24,18 +24,13 @@ export async function* mergeOrdered(
   const areOrdered = await Promise.all(started.map((stream) => stream.start()));
   if (!areOrdered.every(Boolean)) {
     const shown = types.map((_, i) => i);
-    const sorting = { keys, types: [...types, SqlType.TIMESTAMP], shown, ...merge };
+    const sorting = { keys, types: [...types, SqlType.TIMESTAMP], shown, limit: merge.limit };
     yield* sortRows(inTurn(started), sorting, host);
     return;
   }
-  const cut = new LimitCut(merge);
-  const size = batchRows(types.length);
+  const size = Math.min(batchRows(types.length), Math.max(1, merge.limit ?? Infinity));
   const { pause } = host;
-  for await (const batch of mergeInOrder(started, new RowOrder(keys), { types, size, pause })) {
-    const part = cut.apply(batch);
-    if (part !== undefined) yield part;
-    if (cut.isDone) return;
-  }
+  yield* mergeInOrder(started, new RowOrder(keys), { types, size, pause });
 }
 
 /** A stream that has said whether its rows are in order. */

@@ -1,14 +1,12 @@
-/**
- * The coordinator's half of a query: makes the answer out of what the fragments send. Leaving the loop
- * early ends all streams.
- */
-import { assert } from '@tdnode/common';
+/** Makes rows out of what fragments send. Leaving the loop early ends all streams. */
+import { batchRows, decodeOwnBatch } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import type { AggregateMerge, ConstantMerge, QueryPlan } from '../plan/metadata.ts';
+import type { AggregateMerge, Gather, Values } from '../physical/nodes.ts';
+import type { PlanColumn } from '../plan/metadata.ts';
 import { AggregateMerger, STEP } from './merge-aggregate.ts';
 import { mergeOrdered } from './merge-ordered.ts';
-import { concatStreams, mergeDistinct } from './merge-rows.ts';
+import { answerOfOne } from './one-batch.ts';
 import type { RunningHost } from './plan-host.ts';
 
 /** Partial states that are merged before others get their turn where no clock says when: some ms of work. */
@@ -16,69 +14,74 @@ const ROWS_A_TURN = 8192;
 
 /** What a merge needs of its surroundings. */
 type MergeHost = Omit<RunningHost, 'open'>;
+type Stream = AsyncIterator<Uint8Array>;
 
-/** `streams[i]` carries the batches of `plan.targets[i]`. */
+/** Times in the result are as they are stored. */
 export async function* mergeResults(
-  plan: QueryPlan,
+  { merge, columns }: Pick<Gather, 'merge' | 'columns'>,
   streams: readonly AsyncIterable<Uint8Array>[],
   host: MergeHost,
 ): AsyncGenerator<Batch> {
   const iterators = streams.map((stream) => stream[Symbol.asyncIterator]());
-  const { merge } = plan;
   try {
-    switch (merge.kind) {
-      case 'constant':
-        yield* constantRows(plan, merge);
-        return;
-      case 'concat':
-        yield* concatStreams(iterators, merge);
-        return;
-      case 'ordered':
-        yield* mergeOrdered(iterators, merge, plan.columns, host);
-        return;
-      case 'distinct':
-        yield* mergeDistinct(iterators, merge, { column: plan.columns[0]!, memory: host.memory });
-        return;
-      case 'aggregate':
-        yield* mergeAggregate(plan, merge, iterators, host);
-        return;
-      case 'union':
-      case 'arranged':
-        assert(false, 'such a merge has plans, not streams');
+    if (merge.kind === 'ordered') yield* mergeOrdered(iterators, merge, columns, host);
+    else if (merge.kind === 'aggregate') yield* mergeAggregate(columns, merge, iterators, host);
+    else {
+      const started = start(iterators);
+      for (const [i, iterator] of iterators.entries())
+        for (let step = await started[i]!; !step.done; step = await iterator.next())
+          yield decodeOwnBatch(step.value);
     }
   } finally {
     for (const iterator of iterators) void iterator.return?.();
   }
 }
 
-/** Rows that the plan has itself, as one batch. */
-export function constantRows(plan: QueryPlan, merge: ConstantMerge): Batch[] {
-  if (merge.rows.length === 0) return [];
+/** All fragments run at once, but are read in their order: of equal candidates the same one wins every time. */
+function start(streams: readonly Stream[]): Promise<IteratorResult<Uint8Array>>[] {
+  const started = streams.map((stream) => stream.next());
+  // A later stream's failure is reported when it is read, not as an unhandled rejection.
+  for (const first of started) first.catch(() => undefined);
+  return started;
+}
+
+/** The rows that a plan has itself. */
+export function valueBatches({ rows, columns }: Values): Batch[] {
   const encoder = new TextEncoder();
-  const columns = plan.columns.map((column, i) => {
-    const builder = new ColumnBuilder(merge.rows.length, column.type);
-    for (const row of merge.rows) {
-      const value = row[i] ?? null;
-      builder.appendValue(typeof value === 'string' ? encoder.encode(value) : value, 1);
-    }
-    return builder.finish();
-  });
-  return [{ rows: merge.rows.length, columns }];
+  const size = batchRows(columns.length);
+  const batches: Batch[] = [];
+  for (let from = 0; from < rows.length; from += size) {
+    const part = rows.slice(from, from + size);
+    const vectors = columns.map(({ type }, i) => {
+      const builder = new ColumnBuilder(part.length, type);
+      for (const { [i]: value = null } of part)
+        builder.appendValue(typeof value === 'string' ? encoder.encode(value) : value, 1);
+      return builder.finish();
+    });
+    batches.push({ rows: part.length, columns: vectors });
+  }
+  return batches;
 }
 
 async function* mergeAggregate(
-  plan: QueryPlan,
+  columns: readonly PlanColumn[],
   merge: AggregateMerge,
-  iterators: readonly AsyncIterator<Uint8Array>[],
-  { pause, isDue, expect, memory }: MergeHost,
+  iterators: readonly Stream[],
+  { pause, isDue, memory }: MergeHost,
 ): AsyncGenerator<Batch> {
-  const merger = new AggregateMerger(merge.shape, merge, memory);
-  // All fragments run at once, but are merged in their order: of equal candidates the same one wins every time.
-  const started = iterators.map((iterator) => iterator.next());
-  for (const first of started) first.catch(() => undefined);
+  const started = start(iterators);
+  let second: IteratorResult<Uint8Array> | undefined;
+  if (iterators.length === 1) {
+    const first = await started[0]!;
+    second = first.done ? undefined : await iterators[0]!.next();
+    const direct = second?.done === true ? answerOfOne(merge, first.value) : undefined;
+    if (direct !== undefined) return yield* direct;
+  }
+  const merger = new AggregateMerger(merge, memory);
   let rows = 0;
   for (const [i, iterator] of iterators.entries()) {
-    for (let step = await started[i]!; !step.done; step = await iterator.next()) {
+    let step = await started[i]!;
+    for (; !step.done; step = second ?? (await iterator.next()), second = undefined) {
       for (const added of merger.add(step.value)) {
         rows += added;
         if (isDue === undefined ? rows < ROWS_A_TURN : rows < STEP || !isDue()) continue;
@@ -87,7 +90,7 @@ async function* mergeAggregate(
       }
     }
   }
-  for (const batch of merger.finish(plan.columns, expect))
+  for (const batch of merger.finish(columns))
     if (batch !== undefined) yield batch;
     else if (isDue?.() === true) await pause();
 }

@@ -4,11 +4,11 @@ import type { AggregateFragment, Condition } from '../plan/fragment.ts';
 
 /** By place in `scan.columns`: whether it is a text of which only NULLs matter. Undefined: none is. */
 export function nullsOnly(fragment: AggregateFragment): readonly boolean[] | undefined {
-  const { scan, functions, groupBy, window, filter } = fragment;
+  const { scan, functions, groupBy, companions, window, filter } = fragment;
   if (!scan.columns.some(({ type }) => isStringType(type))) return undefined;
   const read = new Set<number>();
   for (const { name, input } of functions) if (name !== 'count') read.add(input);
-  for (const key of groupBy) if (key.kind === 'column') read.add(key.index);
+  for (const key of [...groupBy, ...companions]) if (key.kind === 'column') read.add(key.index);
   if (window?.kind === 'state') read.add(window.index);
   if (filter !== undefined) addRead(filter, read);
   const only = scan.columns.map(({ type }, i) => isStringType(type) && !read.has(i));

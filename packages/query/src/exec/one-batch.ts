@@ -1,50 +1,106 @@
 /**
- * The answer of an aggregate whose partial states all stand in one batch, each slot once: nothing is to be merged there, the columns
- * only have to be named. So are most answers about one table, or a few in one vgroup.
+ * The result of an aggregate whose partial states are all in one batch. That holds each slot once, so nothing has to be merged: its
+ * rows only have to be put in order. Most queries on one vgroup are of this kind.
  */
 import { decodeOwnBatch } from '@tdnode/common';
-import type { Batch, Vector } from '@tdnode/common';
+import type { Batch, TagValue, Vector } from '@tdnode/common';
+import { valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
-import type { AggregateMerge } from '../plan/metadata.ts';
-import { LimitCut } from './limit-cut.ts';
+import { sameRowsEnd, takeBatch } from '../operators/vectors.ts';
+import { hasFixedPlaces } from '../operators/window.ts';
+import type { AggregateMerge } from '../physical/nodes.ts';
+import { compareKeys } from './key-column.ts';
 
-/** Undefined: there is more to do than that. */
+/** Groups that are sorted without a pause. */
+const MAX_GROUPS = 1024;
+
+/** Rows `[from, to)`, which have the same key. */
+interface KeyRun {
+  readonly key: readonly TagValue[];
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Undefined: the batch needs the general merge. */
 export function answerOfOne(
   merge: AggregateMerge,
   bytes: Uint8Array,
 ): readonly Batch[] | undefined {
-  const { shape, outputs, order, having, fill, groups } = merge;
-  const isPlain =
-    shape.groupBy.length === 0 &&
-    shape.companions.length === 0 &&
-    having === undefined &&
-    fill === undefined &&
-    groups.limit === undefined &&
-    groups.offset === 0 &&
-    !order.windowsDescending;
-  if (!isPlain) return undefined;
+  const { shape, outputs, order } = merge;
+  const { groupBy, window } = shape;
+  if (shape.companions.length > 0 || (window !== undefined && !hasFixedPlaces(window)))
+    return undefined;
   const batch = decodeOwnBatch(bytes);
   const { rows, columns: states } = batch;
-  const hasWindows = shape.window !== undefined;
-  if (hasWindows ? !isAscending(states[0]!, rows) : rows > 1) return undefined;
+  const starts = window === undefined ? undefined : states[groupBy.length]!;
+  if (starts !== undefined && starts.kind !== 'f64') return undefined;
   const results = resultsOf(merge, states, rows);
   if (results === undefined || !haveAll(results, rows)) return undefined;
   const columns: Vector[] = [];
   for (const output of outputs) {
     if (output.kind === 'function') columns.push(results[output.index]!);
-    else if (output.kind === 'window' && (output.part ?? 'start') === 'start')
-      columns.push(states[0]!);
+    else if (output.kind === 'group') columns.push(states[output.index]!);
+    else if (output.kind === 'start' && starts !== undefined) columns.push(starts);
     else return undefined;
   }
-  const cut = new LimitCut(merge).apply({ ...batch, columns });
-  return cut === undefined ? [] : [cut];
+  if (groupBy.length === 0 && !order.windowsDescending && isAscending(starts?.data, 0, rows))
+    return [{ ...batch, columns }];
+  const runs = orderedRuns(states.slice(0, groupBy.length), rows, order.groups);
+  return (
+    runs && [takeBatch({ columns }, orderedRows(runs, rows, starts?.data, order.windowsDescending))]
+  );
 }
 
-/** Windows of one group, in order: none comes twice. */
-function isAscending(starts: Vector, rows: number): boolean {
-  if (starts.kind !== 'f64') return false;
-  const { data } = starts;
-  for (let row = 1; row < rows; row++) if (!(data[row - 1]! < data[row]!)) return false;
+/** The rows of each group, in the wanted order of groups; undefined: a group's rows are apart, or there are too many groups. */
+function orderedRuns(
+  keys: readonly Vector[],
+  rows: number,
+  order: AggregateMerge['order']['groups'],
+): readonly KeyRun[] | undefined {
+  const runs: KeyRun[] = [];
+  for (let from = 0; from < rows;) {
+    const to = keys.length === 0 ? rows : sameRowsEnd(keys, from, rows);
+    const key = keys.map((vector) => valueOf(vector, from));
+    if (runs.push({ key, from, to }) > MAX_GROUPS) return undefined;
+    from = to;
+  }
+  const sorted = runs.toSorted(compareRuns);
+  for (let i = 1; i < sorted.length; i++)
+    if (compareRuns(sorted[i - 1]!, sorted[i]!) === 0) return undefined;
+  if (order === 'appearance') return runs;
+  return order === 'descending' ? sorted.reverse() : sorted;
+}
+
+function compareRuns(a: KeyRun, b: KeyRun): number {
+  for (let k = 0; k < a.key.length; k++) {
+    const difference = compareKeys(a.key[k] ?? null, b.key[k] ?? null);
+    if (difference !== 0) return difference;
+  }
+  return 0;
+}
+
+/** The row numbers run after run, and in a run by window. */
+function orderedRows(
+  runs: readonly KeyRun[],
+  rows: number,
+  starts: Float64Array | undefined,
+  descending: boolean,
+): Uint32Array {
+  const order = new Uint32Array(rows);
+  let at = 0;
+  for (const { from, to } of runs) {
+    const first = at;
+    for (let row = from; row < to; row++) order[at++] = row;
+    if (!isAscending(starts, from, to))
+      order.subarray(first, at).sort((a, b) => starts![a]! - starts![b]!);
+    if (descending) order.subarray(first, at).reverse();
+  }
+  return order;
+}
+
+function isAscending(starts: Float64Array | undefined, from: number, to: number): boolean {
+  if (starts === undefined) return true;
+  for (let row = from + 1; row < to; row++) if (starts[row - 1]! > starts[row]!) return false;
   return true;
 }
 
@@ -54,7 +110,7 @@ function resultsOf(
   rows: number,
 ): readonly Vector[] | undefined {
   const results: Vector[] = [];
-  let at = shape.window === undefined ? 0 : 1;
+  let at = shape.groupBy.length + (shape.window === undefined ? 0 : 1);
   for (const { name } of shape.functions) {
     const { partialColumns, resultOf } = findFunction(name)!;
     const result = resultOf?.(states.slice(at, at + partialColumns), rows);
@@ -65,8 +121,9 @@ function resultsOf(
   return results;
 }
 
-/** Whether the first function has a result in every row; a row in which none has is no row of the answer. */
-function haveAll([first]: readonly Vector[], rows: number): boolean {
+/** Whether the first function has a result in every row; a row in which none has one may have to be dropped. */
+function haveAll(results: readonly Vector[], rows: number): boolean {
+  const first = results[0];
   if (first?.kind !== 'f64') return false;
   const { data } = first;
   for (let row = 0; row < rows; row++) if (data[row] !== data[row]) return false;

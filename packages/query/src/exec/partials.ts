@@ -2,11 +2,10 @@
 import { batchRows, encodeBatch, SqlType } from '@tdnode/common';
 import type { TagValue, Vector } from '@tdnode/common';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import type { CompanionSource } from '../plan/fragment.ts';
-import type { ScanTable } from '../scan.ts';
+import { sliceVector } from '../operators/vectors.ts';
+import { hasFixedPlaces } from '../operators/window.ts';
+import type { GroupKey } from '../plan/fragment.ts';
 import type { AggregateRun } from './aggregate-run.ts';
-
-const encoder = new TextEncoder();
 
 /** Yields the partial states as batches; `isPiece`: there are more of the same slots. */
 export function* emitPartials(run: AggregateRun, isPiece = false): Generator<Uint8Array> {
@@ -16,58 +15,46 @@ export function* emitPartials(run: AggregateRun, isPiece = false): Generator<Uin
   const entrySlots = aggregators[0]!.entrySlots?.(slots);
   const rows = entrySlots?.length ?? slots;
   const states = aggregators.flatMap((aggregator) => aggregator.partial(slots, isPiece));
-  const { companionOf } = fragment;
-  const origins = companionOf < 0 ? undefined : aggregators[companionOf]!.origins?.(slots);
-  const size = batchRows(fragment.groupBy.length + states.length + fragment.companions.length + 1);
+  const { companionOf, groupBy, companions, window } = fragment;
+  const selector = companions.length === 0 ? undefined : aggregators[companionOf];
+  const [origins, times] = [selector?.origins?.(slots), selector?.times?.(slots)];
+  const slotOf = (row: number): number => (entrySlots === undefined ? row : entrySlots[row]!);
+  const size = batchRows(groupBy.length + states.length + companions.length + 3);
   for (let from = 0; from < rows; from += size) {
     const to = Math.min(rows, from + size);
-    const columns: Vector[] = [];
-    fragment.groupBy.forEach((key, k) => {
-      const type = key.kind === 'tbname' ? SqlType.BINARY : key.type;
+    const column = (type: SqlType, valueAt: (row: number) => TagValue): Vector => {
       const builder = new ColumnBuilder(to - from, type);
-      for (let row = from; row < to; row++) {
-        const slot = entrySlots === undefined ? row : entrySlots[row]!;
-        builder.appendValue(groups.key(groups.slotGroup[slot]!, k), 1);
+      for (let row = from; row < to; row++) builder.appendValue(valueAt(row), 1);
+      return builder.finish();
+    };
+    const columns = groupBy.map((key, k) => {
+      const builder = new ColumnBuilder(to - from, typeOf(key));
+      const { slotGroup } = groups;
+      for (let row = from, end = from; row < to; row = end) {
+        const group = slotGroup[slotOf(row)]!;
+        while (end < to && slotGroup[slotOf(end)] === group) end++;
+        builder.appendValue(groups.key(group, k), end - row);
       }
-      columns.push(builder.finish());
+      return builder.finish();
     });
-    if (fragment.window !== undefined) {
+    if (window !== undefined) {
       const starts = new Float64Array(to - from);
-      for (let row = from; row < to; row++) {
-        starts[row - from] = groups.slotWindow[entrySlots === undefined ? row : entrySlots[row]!]!;
-      }
+      for (let row = from; row < to; row++) starts[row - from] = groups.slotWindow[slotOf(row)]!;
       columns.push({ kind: 'f64', data: starts, nullCount: 0 });
+      if (!hasFixedPlaces(window))
+        for (const side of [0, 1])
+          columns.push(column(SqlType.DOUBLE, (row) => run.boundsOf(slotOf(row))[side]!));
     }
     for (const state of states) columns.push(sliceVector(state, from, to));
-    for (const companion of fragment.companions) {
-      columns.push(companionColumn(companion, run.origins, origins!.subarray(from, to)));
-    }
+    companions.forEach((source, c) =>
+      columns.push(
+        column(typeOf(source), (row) => run.origins.value(c, origins![row]!, times![row]!)),
+      ),
+    );
     yield encodeBatch({ rows: to - from, columns });
   }
 }
 
-function sliceVector(vector: Vector, from: number, to: number): Vector {
-  if (vector.kind === 'f64') return { ...vector, data: vector.data.subarray(from, to) };
-  if (vector.kind === 'i64') return { ...vector, data: vector.data.subarray(from, to) };
-  const builder = new ColumnBuilder(to - from, SqlType.BINARY);
-  builder.appendRange(vector, from, to);
-  return builder.finish();
-}
-
-function companionColumn(
-  source: CompanionSource,
-  tables: readonly ScanTable[],
-  origins: Int32Array,
-): Vector {
-  const type = source.kind === 'tbname' ? SqlType.BINARY : source.type;
-  const builder = new ColumnBuilder(origins.length, type);
-  for (const origin of origins) {
-    const table = tables[origin];
-    builder.appendValue(table === undefined ? null : companionValue(source, table), 1);
-  }
-  return builder.finish();
-}
-
-function companionValue(source: CompanionSource, table: ScanTable): TagValue {
-  return source.kind === 'tbname' ? encoder.encode(table.name) : table.tag(source.colId);
+function typeOf(key: GroupKey): SqlType {
+  return key.kind === 'tbname' ? SqlType.BINARY : key.type;
 }

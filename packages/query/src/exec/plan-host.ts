@@ -1,6 +1,6 @@
 /** The seam between a plan that runs and the thread it runs in. */
 import type { ScratchFile, SharedPool } from '@tdnode/common';
-import type { PlanTarget } from '../plan/metadata.ts';
+import type { PlanTarget } from '../physical/nodes.ts';
 import type { QueryMemory } from './query-memory.ts';
 
 /** What runs inside a plan knows of it. */

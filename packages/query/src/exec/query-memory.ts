@@ -39,9 +39,10 @@ export class QueryMemory {
     if (tooMuch !== undefined) return tooMuch;
     const share = held > SHORT_BYTES ? SHARE_OF_LONG : 1;
     if (this.#pool?.change(this.#bytes, held, share) === false) {
-      const { takenBytes, sizeBytes } = this.#pool;
+      const { takenBytes, limitBytes, sizeBytes } = this.#pool;
+      const bound = limitBytes < sizeBytes ? 'what memoryLimit leaves them' : 'queryBufferSize';
       return refused(
-        `the queries of this dnode hold ${takenBytes} of ${sizeBytes} bytes (queryBufferSize), and this one would hold ${held}: retry when others have finished, or use fewer groups`,
+        `the queries of this dnode hold ${takenBytes} of ${limitBytes} bytes (${bound}), and this one would hold ${held}: retry when others have finished, or use fewer groups`,
       );
     }
     this.#bytes = held;

@@ -1,67 +1,72 @@
 /**
- * Windows that the rows themselves make: sessions (no gap longer than so much) and states (neighbouring rows with the
- * same value). Of one table only: what is open at the end of a block goes on in the next one.
- * Rows whose state is NULL do not end a state and are in no window.
+ * Windows that the rows themselves make: sessions, states, events and counts. A cutter follows one group of one table, and what is
+ * open at the end of a block goes on in the next one. Windows are numbered, because rows of a subquery may share their times.
  */
 import { timeArithmetic } from '@tdnode/common';
 import type { TagValue, TimeArithmetic } from '@tdnode/common';
 import { isNull, valueOf } from '../functions/cells.ts';
 import type { WantedRows } from '../operators/block-rows.ts';
-import type { SessionWindow, StateWindow, Window } from '../plan/fragment.ts';
+import type {
+  CountWindow,
+  EventWindow,
+  RowWindow,
+  SessionWindow,
+  StateWindow,
+} from '../plan/fragment.ts';
 import type { ScanBlock } from '../scan.ts';
 import type { BlockRange } from './block-range.ts';
 
-/** Cuts the wanted rows of a block; `take` is called with `range` set to the rows of a window and its start. */
+/** Takes the rows `[from, to)` of the range for the window with this number. They may be none. */
+type Take = (window: number, from: number, to: number) => void;
+
+/** Cuts the wanted rows of blocks into windows. */
 export interface RowWindows {
-  cut(block: ScanBlock, rows: WantedRows, range: BlockRange, take: (start: number) => void): void;
+  cut(block: ScanBlock, rows: WantedRows, range: BlockRange, take: Take): void;
+  /** The number of a window that lacks its end, and is no part of the result. */
+  readonly unfinished?: number | undefined;
 }
 
-/** The cutter of windows that depend on rows; undefined for all others. */
-export function rowWindows(window: Window | undefined): RowWindows | undefined {
-  if (window?.kind === 'session') return new Sessions(window);
-  return window?.kind === 'state' ? new States(window) : undefined;
+export function rowWindows(window: RowWindow): RowWindows {
+  switch (window.kind) {
+    case 'session':
+      return new Sessions(window);
+    case 'state':
+      return new States(window);
+    case 'event':
+      return new Events(window);
+    case 'count':
+      return new Counts(window);
+  }
 }
 
 class Sessions implements RowWindows {
   readonly #gap: number;
   readonly #times: TimeArithmetic;
-  #start = NaN;
-  #last = -Infinity;
+  #window = 0;
+  #last = NaN;
 
   constructor(window: SessionWindow) {
     this.#gap = window.gap;
     this.#times = timeArithmetic(window.precision);
   }
 
-  cut(
-    _block: ScanBlock,
-    _rows: WantedRows,
-    range: BlockRange,
-    take: (start: number) => void,
-  ): void {
-    const { ts } = range;
-    const times = this.#times;
-    const end = range.to;
-    for (let i = range.from; i < end; i++) {
-      const time = ts[i]!;
-      if (times.between(this.#last, time) > this.#gap) {
-        if (i > range.from) {
-          range.to = i;
-          take(this.#start);
-          range.from = i;
-        }
-        this.#start = time;
+  cut(_block: ScanBlock, _rows: WantedRows, { ts, from, to }: BlockRange, take: Take): void {
+    let start = from;
+    for (let i = from; i < to; i++) {
+      if (this.#last === this.#last && this.#times.between(this.#last, ts[i]!) > this.#gap) {
+        take(this.#window++, start, i);
+        start = i;
       }
-      this.#last = time;
+      this.#last = ts[i]!;
     }
-    range.to = end;
-    take(this.#start);
+    take(this.#window, start, to);
   }
 }
 
+/** Rows whose state is NULL do not end a state, and are in no window. */
 class States implements RowWindows {
   readonly #index: number;
-  #start = NaN;
+  #window = 0;
   /** Undefined: no state yet. */
   #state: TagValue | undefined;
 
@@ -69,41 +74,82 @@ class States implements RowWindows {
     this.#index = window.index;
   }
 
-  cut(block: ScanBlock, rows: WantedRows, range: BlockRange, take: (start: number) => void): void {
+  cut(block: ScanBlock, rows: WantedRows, { from, to }: BlockRange, take: Take): void {
     const vector = block.column(this.#index);
-    const end = range.to;
-    let from = range.from;
-    const takeTo = (to: number): void => {
-      if (to === from) return;
-      range.from = from;
-      range.to = to;
-      take(this.#start);
-    };
-    for (let i = from; i < end; i++) {
+    let start = from;
+    for (let i = from; i < to; i++) {
       const row = rowAt(rows, i);
       if (isNull(vector, row)) {
-        takeTo(i);
-        from = i + 1;
+        take(this.#window, start, i);
+        start = i + 1;
         continue;
       }
       const value = valueOf(vector, row);
       if (isSame(value, this.#state)) continue;
-      takeTo(i);
-      from = i;
-      this.#open(value, range.timeAt(i));
+      take(this.#window++, start, i);
+      start = i;
+      this.#state = value instanceof Uint8Array ? value.slice() : value;
     }
-    takeTo(end);
-  }
-
-  #open(value: TagValue, start: number): void {
-    this.#state = value instanceof Uint8Array ? value.slice() : value;
-    this.#start = start;
+    take(this.#window, start, to);
   }
 }
 
-function isSame(a: TagValue | undefined, b: TagValue | undefined): boolean {
+function isSame(a: TagValue, b: TagValue | undefined): boolean {
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b) === 0;
-  return a === b;
+  // One block may have a value as a number, and the next as a 64-bit integer.
+  return typeof a !== typeof b && typeof b !== 'object' && b !== undefined
+    ? String(a) === String(b)
+    : a === b;
+}
+
+class Events implements RowWindows {
+  unfinished: number | undefined;
+  readonly #window: EventWindow;
+  #count = 0;
+
+  constructor(window: EventWindow) {
+    this.#window = window;
+  }
+
+  cut(block: ScanBlock, rows: WantedRows, { from, to }: BlockRange, take: Take): void {
+    const [opens, closes] = [block.column(this.#window.opens), block.column(this.#window.closes)];
+    let start = from;
+    for (let i = from; i < to; i++) {
+      const row = rowAt(rows, i);
+      if (this.unfinished === undefined) {
+        if (valueOf(opens, row) !== 1) continue;
+        this.unfinished = this.#count++;
+        start = i;
+      }
+      if (valueOf(closes, row) !== 1) continue;
+      take(this.unfinished, start, i + 1);
+      this.unfinished = undefined;
+    }
+    if (this.unfinished !== undefined) take(this.unfinished, start, to);
+  }
+}
+
+/** The last windows have fewer rows. */
+class Counts implements RowWindows {
+  readonly #window: CountWindow;
+  #seen = 0;
+
+  constructor(window: CountWindow) {
+    this.#window = window;
+  }
+
+  cut(_block: ScanBlock, _rows: WantedRows, { from, to }: BlockRange, take: Take): void {
+    const { rows, step } = this.#window;
+    const shift = from - this.#seen;
+    const first = Math.max(0, Math.floor((this.#seen - rows) / step) + 1);
+    this.#seen += to - from;
+    for (let window = first; window * step < this.#seen; window++)
+      take(
+        window,
+        Math.max(from, window * step + shift),
+        Math.min(to, window * step + rows + shift),
+      );
+  }
 }
 
 /** The row of the block that the range's index stands for. */

@@ -1,4 +1,4 @@
-/** Running an aggregate fragment: table by table, block by block, and at the end the partial states. */
+/** Running an aggregate fragment: table by table or in batches of many tables, and at the end the partial states. */
 import type { Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
@@ -6,12 +6,20 @@ import { TIME_INPUT } from '../plan/fragment.ts';
 import type { AggregateFragment } from '../plan/fragment.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
 import { AggregateRun, inputOf } from './aggregate-run.ts';
+import { BatchAggregate, isSameCondition, takesBatches } from './batch-aggregate.ts';
+import { ConsecutiveRows } from './consecutive-rows.ts';
 import { readNewestRow } from './edge-scan.ts';
 import { emitPartials } from './partials.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
 import { tablesOfFragment } from './table-list.ts';
 import type { FilteredTable } from './table-list.ts';
+
+/** Tables that are read together: at least enough to pay for the setup, and at most what keeps their list small. */
+const LEAST_TABLES = 16;
+const CHUNK_TABLES = 16_384;
+/** The work of a scan's step without rows, such as reading an index page. */
+const STEP_UNITS = 10_000;
 
 /** Yields encoded partial states, undefined after each slice. What holds much sends it before its last row is read. */
 export function* runAggregate(
@@ -22,22 +30,83 @@ export function* runAggregate(
   const first = new AggregateRun(fragment, memory.claim());
   const slice = new Slice();
   const finder = new BlockRowsFinder(fragment.scan, undefined, first.countsOnly);
+  const context = { scan, slice, finder };
+  const tables = tablesOfFragment(fragment, scan, slice);
+  const run = yield* (takesBatches(fragment) ? runInChunks : runTables)(first, tables, context);
+  yield* emitPartials(run, run !== first);
+}
+
+/** Reads table after table. Returns the run that goes on. */
+function* runTables(
+  first: AggregateRun,
+  tables: Iterable<FilteredTable | undefined>,
+  context: TableContext,
+): Generator<Uint8Array | undefined, AggregateRun> {
   let run = first;
-  for (const filtered of tablesOfFragment(fragment, scan, slice))
+  for (const filtered of tables)
     if (filtered === undefined) yield undefined;
-    else if (!isKnown(run, filtered, scan))
-      run = yield* runTable(run, filtered, { scan, slice, finder });
+    else if (!isKnown(run, filtered, context.scan)) run = yield* runTable(run, filtered, context);
     else {
-      if (slice.spend(BLOCK_UNITS)) yield undefined;
+      if (context.slice.spend(BLOCK_UNITS)) yield undefined;
       if (run.isFull) run = yield* beginAnew(run);
     }
-  yield* emitPartials(run, run !== first);
+  return run;
+}
+
+/** Offers the tables to the scan many at a time. */
+function* runInChunks(
+  first: AggregateRun,
+  tables: Iterable<FilteredTable | undefined>,
+  context: TableContext,
+): Generator<Uint8Array | undefined, AggregateRun> {
+  let run = first;
+  const chunk: FilteredTable[] = [];
+  for (const filtered of tables)
+    if (filtered === undefined) yield undefined;
+    else if (chunk.push(filtered) === CHUNK_TABLES)
+      run = yield* runChunk(run, chunk.splice(0), context);
+  return yield* runChunk(run, chunk, context);
+}
+
+/** Reads the tables that share the first one's condition in batches, if the scan offers that, and the others one by one. */
+function* runChunk(
+  first: AggregateRun,
+  chunk: readonly FilteredTable[],
+  context: TableContext,
+): Generator<Uint8Array | undefined, AggregateRun> {
+  const isAlike = ({ condition }: FilteredTable): boolean =>
+    isSameCondition(condition, chunk[0]!.condition);
+  const tables = chunk.filter(isAlike);
+  const { fragment, colIds, nullsOnly } = first;
+  const spec = {
+    colIds,
+    from: fragment.scan.from,
+    to: fragment.scan.to,
+    descending: false,
+    nullsOnly,
+  };
+  const tids = tables.map(({ table }) => table.tid);
+  const batches = tids.length < LEAST_TABLES ? undefined : context.scan.openBatches?.(tids, spec);
+  if (batches === undefined) return yield* runTables(first, chunk, context);
+  const aggregate = new BatchAggregate(fragment, tables);
+  let run = first;
+  for (const batch of batches) {
+    if (context.slice.spend(batch === undefined ? STEP_UNITS : aggregate.add(run, batch)))
+      yield undefined;
+    run.checkHeld();
+    if (run.isFull) run = yield* beginAnew(run);
+  }
+  return yield* runTables(
+    run,
+    chunk.filter((table) => !isAlike(table)),
+    context,
+  );
 }
 
 /** Takes what the vnode knows of a table without reading it; false: it must be read. Of a million small tables this is all there is. */
 function isKnown(run: AggregateRun, { table, condition }: FilteredTable, scan: Scan): boolean {
   if (condition !== undefined) return false;
-  if (run.edge === 'newest') return readNewestRow(run, table, scan);
+  if (run.edge === 'newest') return !run.origins.keepsRows && readNewestRow(run, table, scan);
   if (!run.countsOnly || run.bound !== undefined) return false;
   const { from, to } = run.fragment.scan;
   const rows = scan.countRows(table, from, to);
@@ -62,6 +131,9 @@ function* runTable(
   let origin = run.originOf(filtered.table);
   const reading = filtered.condition === undefined ? run.edge : undefined;
   const scanned = run.wantedPart(filtered.table);
+  const { lookBack } = run.fragment;
+  const consecutive = lookBack && new ConsecutiveRows(run.fragment, lookBack, filtered, slice);
+  if (consecutive !== undefined) yield* consecutive.begin(scan);
   finder.turnTo(scanned, filtered.condition);
   const cursor = scan.open(filtered.table, {
     colIds: run.colIds,
@@ -78,7 +150,8 @@ function* runTable(
       let { units } = rows;
       if (rows.count > 0) {
         group ??= run.groupOf(filtered.table);
-        units += run.addBlock(block, rows, group, origin);
+        const whole = consecutive === undefined ? block : yield* consecutive.add(run, block, rows);
+        units += run.addBlock(whole, rows, group, origin);
         run.checkHeld();
       }
       if (slice.spend(units + BLOCK_UNITS)) yield undefined;
@@ -91,7 +164,8 @@ function* runTable(
   } finally {
     cursor.close();
   }
-  return run;
+  if (consecutive !== undefined) yield* consecutive.end(run);
+  return run.isFull ? yield* beginAnew(run) : run;
 }
 
 /** Sends what a run holds; the rows to come are taken by another. */

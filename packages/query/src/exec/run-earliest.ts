@@ -109,7 +109,7 @@ class Pool {
       selection[i] = rows.selection === undefined ? rows.from + at : rows.selection[at]!;
     }
     if (this.#projector.room < count) this.#prune();
-    const vectors = this.#projector.vectorsOf(block, rows.from, rows.to);
+    const vectors = this.#projector.vectorsOf(block);
     const values = this.#projector.valuesOf(filtered.table);
     this.#projector.append({ selection, from: 0, to: count }, vectors, values);
     return count;

@@ -4,6 +4,7 @@ import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
 import { column, environmentOf, query, scanOf } from '../../test/world.ts';
 import type { World } from '../../test/world.ts';
+import { targetsOfPlan } from '../physical/nodes.ts';
 import { planSelect } from '../plan/plan-select.ts';
 import { runFragment } from './run-fragment.ts';
 
@@ -30,7 +31,10 @@ function start(sql: string): {
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   const scan = scanOf(world, 2);
   return {
-    work: runFragment(planSelect(statement, environmentOf(world)).targets[0]!.fragment, scan),
+    work: runFragment(
+      targetsOfPlan(planSelect(statement, environmentOf(world)))[0]!.fragment,
+      scan,
+    ),
     scan,
   };
 }
@@ -162,7 +166,7 @@ test('fragments share a pool, and give back what they held', () => {
   const large = { ...world, tables: [{ name: 't0', tags: [0], vgId: 2, rows }] };
   const statement = parseStatement('select count(*) from st interval(10a)');
   if (statement.kind !== 'select') throw new Error('a select is wanted');
-  const { fragment } = planSelect(statement, environmentOf(large)).targets[0]!;
+  const { fragment } = targetsOfPlan(planSelect(statement, environmentOf(large)))[0]!;
   /** Runs to its first batch: everything is held then. */
   const begin = (): Generator<Uint8Array | undefined> => {
     const work = runFragment(fragment, scanOf(large, 2), pool);

@@ -1,27 +1,24 @@
 /**
- * Running `interp`: for each table the row at a point of time, or what lies between its neighbours there; with windows,
- * at the start of each window from the first row to the last. A point before the first or after the last row has no value.
+ * Running `interp`: for each table and point of time, the row there, or what lies between its neighbours. The points are a grid, or
+ * the start of each window from the first row to the last.
  */
 import { isFloatType, precisionOfTicks, timeArithmetic } from '@tdnode/common';
 import type { TagValue, TimeArithmetic, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import { windowCutter } from '../operators/window.ts';
+import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import { TIME_INPUT } from '../plan/fragment.ts';
 import type { AggregateFragment, FunctionCall, Interpolation } from '../plan/fragment.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
-import { isOnLines } from './fill-rows.ts';
+import { isOnNumberLine } from '../functions/types.ts';
 import { AggregateRun, inputOf } from './aggregate-run.ts';
 import { emitPartials } from './partials.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
 import { tablesOfFragment } from './table-list.ts';
 import type { FilteredTable } from './table-list.ts';
-
-const MIN_TIME = Number.MIN_SAFE_INTEGER;
-const MAX_TIME = Number.MAX_SAFE_INTEGER;
 
 /** One row of a table: its time and the functions' inputs. */
 interface Sample {
@@ -49,26 +46,68 @@ export function* runInterp(
       yield undefined;
       continue;
     }
-    const origin = run.origins.push(filtered.table) - 1;
+    const origin = run.originOf(filtered.table);
     const points = new Points(run, interpolation, { filtered, origin });
-    if (interpolation.at === undefined) yield* atWindows(run, points, { scan, slice, filtered });
-    else yield* atPoint(run, points, { scan, slice, filtered, at: interpolation.at });
+    if (interpolation.points === undefined)
+      yield* atWindows(run, points, { scan, slice, filtered });
+    else yield* atGrid(run, points, interpolation.points, { scan, slice, filtered });
   }
   yield* emitPartials(run);
 }
 
-/** The rows next to the point: the last one not after it, the first one not before it. */
-function* atPoint(
+/** Reads the rows from the first point to the last, and one more on each side. */
+function* atGrid(
   run: AggregateRun,
   points: Points,
-  place: Place & { readonly at: number },
+  grid: NonNullable<Interpolation['points']>,
+  place: Place,
 ): Generator<undefined> {
-  const { at } = place;
-  const before = yield* firstSample(run, place, { from: MIN_TIME, to: at, descending: true });
-  if (before === undefined) return;
-  if (before.time === at) return points.take(0, at, before, before);
-  const after = yield* firstSample(run, place, { from: at, to: MAX_TIME, descending: false });
-  if (after !== undefined) points.take(0, at, before, after);
+  const { scan, window } = run.fragment;
+  const times = arithmeticOf(run.calls[0]!);
+  let at = grid.from;
+  let before = yield* firstSample(run, place, {
+    from: scan.from,
+    to: Math.min(scan.to, times.add(at, -1)),
+    descending: true,
+  });
+  const takeUpTo = function* (after: Sample | undefined): Generator<undefined> {
+    const last = Math.min(grid.to, after?.time ?? Infinity);
+    for (; at <= last; at = times.add(at, grid.step)) {
+      points.take(window === undefined ? 0 : at, at, before, after);
+      if (place.slice.spend(BLOCK_UNITS)) yield undefined;
+    }
+  };
+  const range = { from: Math.max(scan.from, at), to: Math.min(scan.to, grid.to) };
+  const finder = new BlockRowsFinder({ columns: scan.columns, ...range }, place.filtered.condition);
+  const cursor = place.scan.open(place.filtered.table, {
+    colIds: run.colIds,
+    descending: false,
+    ...range,
+  });
+  try {
+    for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
+      const { count, selection, from, units } = finder.find(block);
+      const rowAt = (i: number): number => (selection === undefined ? from + i : selection[i]!);
+      const ts = block.ts();
+      // Only the rows next to a point are looked at.
+      for (let i = 0; i < count && at <= grid.to; i++) {
+        if (ts[rowAt(i)]! < at) continue;
+        if (i > 0) before = sampleOf(run, block, rowAt(i - 1));
+        yield* takeUpTo(sampleOf(run, block, rowAt(i)));
+      }
+      if (count > 0) before = sampleOf(run, block, rowAt(count - 1));
+      if (place.slice.spend(units + block.rows + BLOCK_UNITS)) yield undefined;
+    }
+  } finally {
+    cursor.close();
+  }
+  if (at > grid.to) return;
+  const after = yield* firstSample(run, place, {
+    from: Math.max(scan.from, times.add(grid.to, 1)),
+    to: scan.to,
+    descending: false,
+  });
+  if ((before ?? after) !== undefined) yield* takeUpTo(after);
 }
 
 function* firstSample(
@@ -99,7 +138,7 @@ function* atWindows(run: AggregateRun, points: Points, place: Place): Generator<
   const { table, condition } = place.filtered;
   const { fragment } = run;
   const { window } = fragment;
-  if (window === undefined || window.kind === 'session' || window.kind === 'state') return;
+  if (!hasFixedPlaces(window)) return;
   const windows = windowCutter(window);
   const finder = new BlockRowsFinder(fragment.scan, condition);
   const { from, to } = fragment.scan;
@@ -168,30 +207,44 @@ class Points {
     this.take(last, last, before, after);
   }
 
-  /** The value at a time between two rows, or at `after`'s own. */
-  take(window: number, at: number, before: Sample | undefined, after: Sample): void {
-    const { mode, values } = this.#interpolation;
-    const isRow = after.time === at;
-    if (!isRow && (mode === 'none' || before === undefined)) return;
+  /** The values at a time, given the last row before it and the first one at or after it. */
+  take(window: number, at: number, before: Sample | undefined, after: Sample | undefined): void {
+    const isRow = after?.time === at;
+    if (!isRow && !this.#canFill(before !== undefined, after !== undefined)) return;
     const run = this.#run;
     const slot = run.slot(run.groupOf(this.#filtered.table), window);
     const range = { ts: new Float64Array([at]), from: 0, to: 1 };
     run.calls.forEach((call, i) => {
-      let value: TagValue = after.values[i]!;
-      if (!isRow) {
-        if (call.input === TIME_INPUT) value = at;
-        else if (mode === 'prev') value = before!.values[i]!;
-        else if (mode === 'null') value = null;
-        else if (mode === 'value') value = values[i] ?? null;
-        else if (mode === 'linear') {
-          value = !isOnLines(call.type)
-            ? null
-            : linear(at, before!, after, { index: i, times: arithmeticOf(call) });
-          if (typeof value === 'number' && !isFloatType(call.type)) value = Math.trunc(value);
-        }
-      }
+      const value = isRow ? after.values[i]! : this.#filled(i, at, before, after);
       run.aggregators[i]!.add(slot, single(call.type, value), range, this.#origin);
     });
+  }
+
+  #canFill(hasBefore: boolean, hasAfter: boolean): boolean {
+    const { mode, extends: isExtended } = this.#interpolation;
+    if (mode === 'none') return false;
+    if (!isExtended || mode === 'linear') return hasBefore && hasAfter;
+    return mode === 'prev' ? hasBefore : mode !== 'next' || hasAfter;
+  }
+
+  #filled(
+    index: number,
+    at: number,
+    before: Sample | undefined,
+    after: Sample | undefined,
+  ): TagValue {
+    const { mode, values } = this.#interpolation;
+    const call = this.#run.calls[index]!;
+    // `_isfilled` is the call that has a parameter.
+    if (call.parameters.length > 0) return 1;
+    if (call.input === TIME_INPUT) return at;
+    if (mode === 'prev' || mode === 'next')
+      return (mode === 'prev' ? before : after)!.values[index]!;
+    if (mode !== 'linear') return values[index] ?? null;
+    const value = isOnNumberLine(call.type)
+      ? linear(at, before!, after!, { index, times: arithmeticOf(call) })
+      : null;
+    return value !== null && !isFloatType(call.type) ? Math.trunc(value) : value;
   }
 }
 

@@ -142,7 +142,7 @@ function* mergeReaders(
     const reader = heap.pop();
     if (reader === undefined) break;
     reader.values ??= projector.valuesOf(reader.filtered.table);
-    reader.vectors ??= projector.vectorsOf(reader.block!, 0, reader.block!.rows);
+    reader.vectors ??= projector.vectorsOf(reader.block!);
     const end = reader.runEnd(heap.peek()?.time ?? far, Math.min(projector.room, left));
     const rows = { selection: reader.selection, from: reader.at, to: end };
     projector.append(rows, reader.vectors, reader.values);

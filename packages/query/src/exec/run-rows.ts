@@ -15,8 +15,9 @@ interface Run {
   readonly projector: Projector;
   readonly slice: Slice;
   readonly finder: BlockRowsFinder;
-  /** Rows still wanted. */
+  /** Rows still wanted: in all, and of the table at hand. */
   left: number;
+  leftOfTable: number;
 }
 
 /** Yields encoded batches, or undefined at the end of a slice. */
@@ -31,6 +32,7 @@ export function* runRows(
     slice: new Slice(),
     finder: new BlockRowsFinder(fragment.scan),
     left: fragment.limit ?? Infinity,
+    leftOfTable: 0,
   };
   for (const table of orderedTables(fragment, scan, { memory, slice: run.slice })) {
     if (run.left <= 0) break;
@@ -52,8 +54,11 @@ function* runTable(
   finder.turnTo(fragment.scan, filtered.condition);
   const cursor = scan.open(filtered.table, { colIds, from, to, descending });
   const values = projector.valuesOf(filtered.table);
+  run.leftOfTable = Math.min(run.left, fragment.tableLimit ?? Infinity);
   try {
-    for (let block = cursor.next(); block !== undefined && run.left > 0; block = cursor.next()) {
+    while (run.leftOfTable > 0) {
+      const block = cursor.next();
+      if (block === undefined) break;
       const rows = finder.find(block);
       if (rows.count > 0) yield* appendRows(run, block, { ...rows, descending }, values);
       if (slice.spend(rows.units + block.rows * (columns.length + 1))) yield undefined;
@@ -70,15 +75,16 @@ function* appendRows(
   values: readonly TagValue[],
 ): Generator<Uint8Array | undefined> {
   const { projector } = run;
-  const vectors = projector.vectorsOf(block, rows.from, rows.to);
+  const vectors = projector.vectorsOf(block);
   const selection = rows.descending ? reversed(rows) : rows.selection;
   const base = selection === undefined ? rows.from : 0;
   let at = 0;
-  while (at < rows.count && run.left > 0) {
-    const take = Math.min(projector.room, rows.count - at, run.left);
+  while (at < rows.count && run.leftOfTable > 0) {
+    const take = Math.min(projector.room, rows.count - at, run.leftOfTable);
     projector.append({ selection, from: base + at, to: base + at + take }, vectors, values);
     at += take;
     run.left -= take;
+    run.leftOfTable -= take;
     if (projector.room === 0) yield projector.take();
   }
 }

@@ -52,18 +52,15 @@ function* runTable(run: Run, filtered: FilteredTable): Generator<Uint8Array | un
   const values = projector.valuesOf(filtered.table);
   const colIds = columns.map((column) => column.colId);
   const cursor = scan.open(filtered.table, { colIds, from, to, descending: false });
-  let skip = fragment.offset;
   let left = fragment.limit ?? Infinity;
   try {
     for (let block = cursor.next(); block !== undefined && left > 0; block = cursor.next()) {
       const rows = finder.find(block);
       const made = seriesOfBlock(fragment, series, block, rows);
-      const first = Math.min(skip, made.count);
-      const end = Math.min(made.count, first + left);
-      skip -= first;
-      left -= end - first;
-      const vectors = projector.vectorsOf(made.block, 0, block.rows);
-      for (let at = first; at < end;) {
+      const end = Math.min(made.count, left);
+      left -= end;
+      const vectors = projector.vectorsOf(made.block);
+      for (let at = 0; at < end;) {
         const stop = Math.min(end, at + projector.room);
         projector.append({ selection: made.selection, from: at, to: stop }, vectors, values);
         at = stop;

@@ -20,7 +20,7 @@ export function* runTags(
   const held = memory.claim();
   const slice = new Slice();
   const projector = new Projector(fragment.outputs, []);
-  const seen = fragment.distinct ? new Set<string>() : undefined;
+  const seen = fragment.distinct ? new Set<string | null>() : undefined;
   let left = fragment.limit ?? Infinity;
   for (const filtered of orderedTables(fragment, scan, { memory, slice })) {
     if (left <= 0) break;
@@ -31,7 +31,7 @@ export function* runTags(
     const { table } = filtered;
     if (seen !== undefined) {
       const key = keyOf(fragment, table);
-      if (key === undefined || seen.has(key)) continue;
+      if (seen.has(key)) continue;
       seen.add(key);
       held.set(seen.size * VALUE_BYTES);
     }
@@ -44,13 +44,10 @@ export function* runTags(
 
 const ONE_ROW = { selection: undefined, from: 0, to: 1 };
 
-/** The single output's value as a key; undefined for NULL, which is left out. */
-function keyOf(fragment: TagsFragment, table: ScanTable): string | undefined {
-  const output = fragment.outputs[0]!;
-  if (output.kind === 'tbname') return table.name;
-  if (output.kind !== 'tag') return '';
-  const value = table.tag(output.colId);
-  if (value === null) return undefined;
+/** The value of the single output, a tag, as a key. */
+function keyOf({ outputs: [output] }: TagsFragment, table: ScanTable): string | null {
+  const value = output?.kind === 'tag' ? table.tag(output.colId) : null;
+  if (value === null) return null;
   return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : String(value);
 }
 

@@ -281,8 +281,11 @@ const large: World = {
 };
 
 test.each([
-  ['sorting an inner answer', 'select * from (select ts, a from st) order by ts desc'],
-  ['a function that needs all rows at once', 'select twa(a) from (select ts, a from t0)'],
+  ['sorting an inner answer', 'select * from (select ts, a from st) order by a desc'],
+  [
+    'a function that needs all rows at once',
+    'select twa(a) from (select ts, a from t0 limit 100000)',
+  ],
 ])('memory: %s is refused beyond the budget', async (_what, sql) => {
   await expect(query(sql, large)).rejects.toMatchObject({ code: 1803 });
 });

@@ -4,6 +4,7 @@ import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
 import { column, environmentOf, query, scanOf, text } from '../../test/world.ts';
 import type { Value, World } from '../../test/world.ts';
+import { targetsOfPlan } from '../physical/nodes.ts';
 import { planSelect } from '../plan/plan-select.ts';
 import { runFragment } from './run-fragment.ts';
 
@@ -48,7 +49,7 @@ test.each([
 test('no slice computes more than a million values', () => {
   const statement = parseStatement(`select ${thousand((i) => `max(a+${i})`)} from t`);
   if (statement.kind !== 'select') throw new Error('a select is wanted');
-  const [target] = planSelect(statement, environmentOf(world)).targets;
+  const [target] = targetsOfPlan(planSelect(statement, environmentOf(world)));
   let stops = 0;
   for (const batch of runFragment(target!.fragment, scanOf(world, 2)))
     if (batch === undefined) stops++;

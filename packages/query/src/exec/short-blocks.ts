@@ -2,9 +2,8 @@
  * A scan whose blocks are cut into short ones, for fragments that compute thousands of values of each row: all of them for a whole block
  * would take hundreds of MB, and their engine for a quarter of a second.
  */
-import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
-import { ColumnBuilder } from '../operators/column-builder.ts';
+import { sliceVector } from '../operators/vectors.ts';
 import type { Fragment } from '../plan/fragment.ts';
 import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
 import { ScanOver } from './scan-over.ts';
@@ -25,8 +24,6 @@ function computedValues(fragment: Fragment): number {
   if (!('scan' in fragment)) return 0;
   let count = 0;
   for (const { program } of fragment.scan.columns) if (program !== undefined) count++;
-  if (fragment.kind === 'rows')
-    for (const { kind } of fragment.outputs) if (kind === 'arithmetic') count++;
   return count;
 }
 
@@ -94,20 +91,11 @@ class PartOfBlock implements ScanBlock {
 
   /** Thousands of expressions read the same few columns. */
   column(i: number): Vector {
-    return (this.#columns[i] ??= this.#part(i));
-  }
-
-  #part(i: number): Vector {
-    const vector = this.#block.column(i);
-    const [from, to] = [this.#from, this.#from + this.rows];
-    const nullCount = vector.nullCount === 0 ? 0 : -1;
-    if (vector.kind === 'f64')
-      return { ...vector, data: vector.data.subarray(from, to), nullCount };
-    if (vector.kind === 'i64')
-      return { ...vector, data: vector.data.subarray(from, to), nullCount };
-    const texts = new ColumnBuilder(this.rows, SqlType.BINARY);
-    texts.appendRange(vector, from, to);
-    return texts.finish();
+    return (this.#columns[i] ??= sliceVector(
+      this.#block.column(i),
+      this.#from,
+      this.#from + this.rows,
+    ));
   }
 
   /** They are of all rows of the block. */

@@ -2,7 +2,12 @@
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import type { BlockRange } from './block-range.ts';
 
-/** See the head of this file. Its arrays are used again for the next block. */
+/** Numbers the pairs of group and window start. */
+interface Slots {
+  slot(group: number, start: number): number;
+}
+
+/** Its arrays are used again for the next block. */
 export class Stretches {
   /** The k-th stretch is `[bounds[k], bounds[k + 1])`. */
   bounds = new Int32Array(64);
@@ -16,16 +21,24 @@ export class Stretches {
     this.#add(range.to, slot);
   }
 
-  /** Cuts the range into windows that do not overlap; `slotOf` knows a window by its start. */
-  cut(range: BlockRange, windows: WindowCutter, slotOf: (start: number) => number): void {
+  /** Cuts the range into windows that do not overlap. */
+  cut(range: BlockRange, windows: WindowCutter, slots: Slots, group: number): void {
     const end = range.to;
     let from = range.from;
     let start = windows.first(range.timeAt(from));
     this.bounds[0] = from;
     this.count = 0;
+    const { step = NaN } = windows;
+    const rows = step / range.stride;
+    if (Number.isInteger(rows) && Number.isInteger(range.stride) && rows < end) {
+      // Every window but the first and the last has the same number of rows.
+      let to = range.firstAt(start + step, from, end);
+      for (; to < end; to += rows | 0, start += step) this.#add(to, slots.slot(group, start));
+      return this.#add(end, slots.slot(group, start));
+    }
     while (true) {
       const to = range.firstAt(windows.end(start), from, end);
-      this.#add(to, slotOf(start));
+      this.#add(to, slots.slot(group, start));
       if (to === end) return;
       from = to;
       start = windows.next(start);

@@ -7,6 +7,7 @@ import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
 import { column, environmentOf, scanOf } from '../../test/world.ts';
 import type { World } from '../../test/world.ts';
+import { targetsOfPlan } from '../physical/nodes.ts';
 import { planSelect } from '../plan/plan-select.ts';
 import type { ScanBlock } from '../scan.ts';
 import { runFragment } from './run-fragment.ts';
@@ -56,7 +57,7 @@ async function mostBetweenPauses(sql: string): Promise<number> {
 function mostBlocksASlice(sql: string): number {
   const statement = parseStatement(sql);
   if (statement.kind !== 'select') throw new Error('a select is wanted');
-  const [target] = planSelect(statement, environmentOf(world)).targets;
+  const [target] = targetsOfPlan(planSelect(statement, environmentOf(world)));
   const scan = scanOf(world, target!.vgId);
   let read = 0;
   let most = 0;

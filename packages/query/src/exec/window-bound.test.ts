@@ -4,6 +4,7 @@ import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
 import { column, environmentOf, scanOf } from '../../test/world.ts';
 import type { World } from '../../test/world.ts';
+import { targetsOfPlan } from '../physical/nodes.ts';
 import { planSelect } from '../plan/plan-select.ts';
 import { CountingScan } from './counting-scan.ts';
 import { runFragment } from './run-fragment.ts';
@@ -22,7 +23,7 @@ const world: World = {
 function rowsRead(sql: string): number {
   const statement = parseStatement(sql);
   if (statement.kind !== 'select') throw new Error('a select is wanted');
-  const [target] = planSelect(statement, environmentOf(world)).targets;
+  const [target] = targetsOfPlan(planSelect(statement, environmentOf(world)));
   const scan = new CountingScan(scanOf(world, 2));
   for (const _ of runFragment(target!.fragment, scan)) continue;
   return scan.counts().rows;

@@ -20,13 +20,24 @@ export interface RowRange {
   to: number;
 }
 
+/** Consecutive ranges of rows: the k-th is `[bounds[k], bounds[k + 1])`, and belongs to `slots[k]`. */
+export interface SlotRanges {
+  readonly bounds: Int32Array;
+  readonly slots: Int32Array;
+  readonly count: number;
+}
+
 export interface Aggregator {
   /** Makes room for slots `[0, slots)`. */
   grow(slots: number): void;
   /** Takes rows of one table. `origin` stands for that table in `origins`. */
   add(slot: number, input: Vector, range: RowRange, origin: number): void;
+  /** Does what `add` does for each range, in one loop. Returns false, and does nothing, where it has no such loop. */
+  addRanges?(input: Vector, ranges: SlotRanges): boolean;
   /** Takes rows by the sum of their values, whole numbers without NULL; left out: that says too little. */
   addSum?(slot: number, sum: number, rows: number): void;
+  /** Of a function of spans: takes a value that held for so many ticks. */
+  addSpan?(slot: number, value: number, ticks: number): void;
   /** Takes a whole block by its statistics; false: not possible, `add` its rows instead. */
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock, origin: number): boolean;
   /**
@@ -93,6 +104,8 @@ export interface FunctionDoc {
 
 export interface FunctionDefinition {
   readonly name: string;
+  /** Other names for the same function. */
+  readonly aliases?: readonly string[];
   /** Takes values of one of its rows, so that time and tags of that row may be asked for. */
   readonly isSelector: boolean;
   /** Calls of one family may stand together; `entries` stands alone. */
@@ -107,6 +120,10 @@ export interface FunctionDefinition {
   readonly parse?: (texts: readonly (string | number)[]) => readonly number[];
   /** It reckons with the times of its rows, which those of an inner select may not have. */
   readonly needsTime?: boolean;
+  /** Its aggregator takes ranges with rows of several tables, in any order of time. */
+  readonly ignoresOrder?: boolean;
+  /** It takes the steps between a table's consecutive values, or each value with how long it held, instead of rows. */
+  readonly consecutive?: 'steps' | 'spans';
   /** Whether it may run over a stable; `by-name`: only grouped by tbname. */
   readonly onStables: 'yes' | 'no' | 'by-name';
   readonly doc: FunctionDoc;

@@ -3,7 +3,7 @@ import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import type { Aggregator, FunctionDefinition, RowRange, SlotRanges } from './aggregator.ts';
 import { asNumbers, countValues, sumDense, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 
@@ -22,6 +22,17 @@ class Average implements Aggregator {
     const dense = input.nullCount === 0;
     this.#sums[slot]! += dense ? sumDense(data, from, to) : sumNumbers(data, from, to);
     this.#counts[slot]! += dense ? to - from : countValues(input, from, to);
+  }
+
+  addRanges(input: Vector, { bounds, slots, count }: SlotRanges): boolean {
+    if (input.kind !== 'f64' || input.nullCount !== 0) return false;
+    const [sums, counts, data] = [this.#sums, this.#counts, input.data];
+    for (let k = 0; k < count; k++) {
+      const slot = slots[k]!;
+      sums[slot]! += sumDense(data, bounds[k]!, bounds[k + 1]!);
+      counts[slot]! += bounds[k + 1]! - bounds[k]!;
+    }
+    return true;
   }
 
   addSum(slot: number, sum: number, rows: number): void {
@@ -77,6 +88,7 @@ export const avg: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onStables: 'yes',
+  ignoresOrder: true,
   doc: {
     usage: 'avg(column)',
     says: 'Arithmetic mean, as DOUBLE.',

@@ -55,6 +55,14 @@ export class Cells {
     }
   }
 
+  /** Whether the slot's value is less than that of a row. Neither may be NULL. */
+  isBelow(slot: number, vector: Vector, row: number): boolean {
+    const value = valueOf(vector, row)!;
+    return value instanceof Uint8Array
+      ? Buffer.compare(this.#bytes[slot]!, value) < 0
+      : this.number(slot) < value;
+  }
+
   /** Slots `[0, slots)`, or the slots listed in `order`, as a vector. */
   toVector(slots: number, order?: Uint32Array): Vector {
     if (this.#isString) return stringVector(this.#bytes, slots);

@@ -5,7 +5,7 @@ import { NO_INPUT } from '../plan/fragment.ts';
 import type { FunctionCall } from '../plan/fragment.ts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import type { Aggregator, FunctionDefinition, RowRange, SlotRanges } from './aggregator.ts';
 import { countValues } from './ranges.ts';
 
 class Count implements Aggregator {
@@ -23,6 +23,13 @@ class Count implements Aggregator {
   add(slot: number, input: Vector, range: RowRange): void {
     const { from, to } = range;
     this.#counts[slot]! += this.#allRows ? to - from : countValues(input, from, to);
+  }
+
+  addRanges(input: Vector, { bounds, slots, count }: SlotRanges): boolean {
+    if (!this.#allRows && input.nullCount !== 0) return false;
+    const counts = this.#counts;
+    for (let k = 0; k < count; k++) counts[slots[k]!]! += bounds[k + 1]! - bounds[k]!;
+    return true;
   }
 
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock): boolean {
@@ -58,9 +65,10 @@ export const count: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onStables: 'yes',
+  ignoresOrder: true,
   doc: {
     usage: 'count(*), count(column)',
-    says: 'Number of rows, or of non-NULL values. `count(tbname)` counts tables.',
+    says: 'Number of rows, or of non-NULL values. In dialect 2, `count` of `tbname` or of a tag counts tables.',
     statistics: 'row counts',
     example: 'select count(*), count(a) from st',
   },

@@ -16,7 +16,7 @@ export const csum = seriesFunction({
   },
   start({ type }) {
     let sum: number | bigint = 0;
-    const whole = isUnsignedType(type) ? 'BIGINT UNSIGNED' : 'BIGINT';
+    const whole = isUnsignedType(type) ? SqlType.UBIGINT : SqlType.BIGINT;
     if (isFloatType(type)) return { next: (value) => (sum = Number(sum) + Number(value)) };
     return {
       next(value) {

@@ -1,5 +1,5 @@
 /** `diff(column)`: how much a value differs from the one before it. */
-import { isFloatType, isUnsignedType, SqlType } from '@tdnode/common';
+import { isFloatType, isUnsignedType, SqlType, typeWidth } from '@tdnode/common';
 import { seriesFunction } from './series.ts';
 import { isNumeric } from './types.ts';
 import { wholeResult } from './whole-result.ts';
@@ -35,14 +35,14 @@ export const diff = seriesFunction({
 
 /** Differences of these may be twice as large as their values. */
 function isSmall(type: SqlType): boolean {
-  return type === SqlType.TINYINT || type === SqlType.SMALLINT;
+  return typeWidth(type) < typeWidth(SqlType.INT);
 }
 
 /** Exact for integers, or refused; FLOAT is rounded to 32 bits. */
 function subtraction(type: SqlType): (a: number | bigint, b: number | bigint) => number | bigint {
   if (type === SqlType.FLOAT) return (a, b) => Math.fround(Number(a) - Number(b));
   if (isFloatType(type)) return (a, b) => Number(a) - Number(b);
-  const whole = type === SqlType.BIGINT ? 'BIGINT' : 'INT';
+  const whole = type === SqlType.BIGINT ? SqlType.BIGINT : SqlType.INT;
   const limit = 2 ** (type === SqlType.BIGINT ? 52 : 31);
   return (a, b) => {
     const difference = typeof a === 'number' && typeof b === 'number' ? a - b : NaN;

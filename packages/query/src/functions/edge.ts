@@ -1,4 +1,4 @@
-/** The state of `first`, `last` and `last_row`: a value with the time and the table of its row. */
+/** The state of `first`, `last`, `last_row`, `first_max` and `last_max`: a value with the time and the table of its row. */
 import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '../plan/fragment.ts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
@@ -11,13 +11,16 @@ export type EdgeRule = 'first' | 'last' | 'last_row';
 
 export class Edge implements Aggregator {
   readonly #rule: EdgeRule;
+  /** Of rows with the same time, the largest value is kept instead of the one that came first. */
+  readonly #prefersMax: boolean;
   readonly #values: Cells;
   /** NaN: no row yet. */
   #times: Float64Array = new Float64Array(0);
   #origins: Int32Array = new Int32Array(0);
 
-  constructor(call: FunctionCall, rule: EdgeRule) {
+  constructor(call: FunctionCall, rule: EdgeRule, prefersMax = false) {
     this.#rule = rule;
+    this.#prefersMax = prefersMax;
     this.#values = new Cells(call.type);
   }
 
@@ -29,13 +32,12 @@ export class Edge implements Aggregator {
 
   add(slot: number, input: Vector, range: RowRange, origin: number): void {
     const { ts, from, to } = range;
-    // The range's own edge tells whether any of its rows could be kept.
-    if (!this.#improves(slot, this.#rule === 'first' ? ts[from]! : ts[to - 1]!)) return;
-    const row = this.#edgeRow(input, from, to);
-    if (row < 0 || !this.#improves(slot, ts[row]!)) return;
-    this.#values.set(slot, input, row);
-    this.#times[slot] = ts[row]!;
-    this.#origins[slot] = origin;
+    const step = this.#rule === 'first' ? 1 : -1;
+    for (let row = step > 0 ? from : to - 1; row >= from && row < to; row += step) {
+      if (!this.#mayImprove(slot, ts[row]!)) return;
+      if (this.#rule === 'last_row' || !isNull(input, row))
+        this.#offer(slot, input, row, ts[row]!, origin);
+    }
   }
 
   addStats(
@@ -45,10 +47,12 @@ export class Edge implements Aggregator {
     origin: number,
   ): boolean {
     const time = this.#rule === 'first' ? block.tsFirst : block.tsLast;
-    if (!this.#improves(slot, time)) return true;
+    if (!this.#mayImprove(slot, time)) return true;
     if (stats === undefined) return false;
     if (stats.nullCount > 0) return stats.nullCount >= block.rows && this.#rule !== 'last_row';
-    this.#values.setNumber(slot, this.#rule === 'first' ? stats.first : stats.last);
+    const value = this.#rule === 'first' ? stats.first : stats.last;
+    if (time === this.#times[slot] && value <= this.#values.number(slot)) return true;
+    this.#values.setNumber(slot, value);
     this.#times[slot] = time;
     this.#origins[slot] = origin;
     return true;
@@ -62,11 +66,8 @@ export class Edge implements Aggregator {
     const [values, times] = partial;
     if (times?.kind !== 'f64') return false;
     const time = times.data[row]!;
-    if (time !== time || !this.#improves(slot, time)) return false;
-    this.#values.set(slot, values!, row);
-    this.#times[slot] = time;
-    this.#origins[slot] = origin;
-    return true;
+    if (time !== time || !this.#mayImprove(slot, time)) return false;
+    return this.#offer(slot, values!, row, time, origin);
   }
 
   hasResult(slot: number): boolean {
@@ -86,19 +87,19 @@ export class Edge implements Aggregator {
     return this.#origins.subarray(0, slots);
   }
 
-  #edgeRow(input: Vector, from: number, to: number): number {
-    if (this.#rule === 'last_row') return to - 1;
-    if (this.#rule === 'first') {
-      for (let i = from; i < to; i++) if (!isNull(input, i)) return i;
-    } else {
-      for (let i = to - 1; i >= from; i--) if (!isNull(input, i)) return i;
-    }
-    return -1;
-  }
-
-  #improves(slot: number, time: number): boolean {
+  #mayImprove(slot: number, time: number): boolean {
     const before = this.#times[slot]!;
     if (before !== before) return true;
+    if (time === before) return this.#prefersMax;
     return this.#rule === 'first' ? time < before : time > before;
+  }
+
+  /** Keeps a row that may improve the slot, unless it has the same time and no larger value. */
+  #offer(slot: number, vector: Vector, row: number, time: number, origin: number): boolean {
+    if (time === this.#times[slot] && !this.#values.isBelow(slot, vector, row)) return false;
+    this.#values.set(slot, vector, row);
+    this.#times[slot] = time;
+    this.#origins[slot] = origin;
+    return true;
   }
 }

@@ -34,7 +34,7 @@ export class Extreme implements Aggregator {
       return;
     }
     const row = this.#isMax ? maxIndex(input, from, to) : minIndex(input, from, to);
-    if (row < 0 || !this.#take(slot, valueAt(input, row))) return;
+    if (row < 0 || !this.#take(slot, valueAt(input, row), range.ts[row]!)) return;
     this.#times[slot] = range.ts[row]!;
     this.#origins[slot] = origin;
   }
@@ -44,7 +44,7 @@ export class Extreme implements Aggregator {
     if (stats.nullCount >= block.rows) return true;
     const best = this.#isMax ? stats.max : stats.min;
     if (!this.#tracksRow) this.#take(slot, best);
-    else if (this.#improves(slot, best)) return false;
+    else if (this.#improves(slot, best, block.tsFirst)) return false;
     return true;
   }
 
@@ -55,8 +55,9 @@ export class Extreme implements Aggregator {
   merge(slot: number, partial: readonly Vector[], row: number, origin: number): boolean {
     const [values, times] = partial;
     const value = valueAt(values!, row);
-    if (value !== value || !this.#take(slot, value)) return false;
-    if (times?.kind === 'f64') this.#times[slot] = times.data[row]!;
+    const time = times?.kind === 'f64' ? times.data[row]! : NaN;
+    if (value !== value || !this.#take(slot, value, time)) return false;
+    this.#times[slot] = time;
     this.#origins[slot] = origin;
     return true;
   }
@@ -78,14 +79,16 @@ export class Extreme implements Aggregator {
     return this.#origins.subarray(0, slots);
   }
 
-  #improves(slot: number, value: number | bigint): boolean {
+  /** Of equal values the earliest counts, in whichever order the tables come. */
+  #improves(slot: number, value: number | bigint, time: number): boolean {
     const before = this.#values.number(slot);
     if (before !== before) return true;
-    return this.#isMax ? value > before : value < before;
+    if (value > before) return this.#isMax;
+    return value < before ? !this.#isMax : this.#tracksRow && time < this.#times[slot]!;
   }
 
-  #take(slot: number, value: number | bigint): boolean {
-    if (!this.#improves(slot, value)) return false;
+  #take(slot: number, value: number | bigint, time = NaN): boolean {
+    if (!this.#improves(slot, value, time)) return false;
     this.#values.setNumber(slot, value);
     return true;
   }

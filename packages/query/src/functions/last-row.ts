@@ -11,7 +11,7 @@ export const lastRow: FunctionDefinition = {
   onStables: 'yes',
   doc: {
     usage: 'last_row(column), last_row(*)',
-    says: 'Value in the newest row, even if NULL. Without `where` it cannot be combined with other functions.',
+    says: 'Value in the newest row, even if NULL.',
     statistics: 'newest row',
     example: 'select last_row(a) from t1',
   },

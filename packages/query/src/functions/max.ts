@@ -1,8 +1,9 @@
 /** `max(column)`: the greatest value. */
-import { SqlType } from '@tdnode/common';
+import { isStringType } from '@tdnode/common';
 import type { FunctionDefinition } from './aggregator.ts';
 import { Extreme } from './extreme.ts';
-import { isNumeric } from './types.ts';
+import { TextExtreme } from './text-extreme.ts';
+import { isOrdered } from './types.ts';
 
 export const max: FunctionDefinition = {
   name: 'max',
@@ -11,15 +12,16 @@ export const max: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onStables: 'yes',
+  ignoresOrder: true,
   doc: {
     usage: 'max(column)',
-    says: 'Largest value or timestamp. As the only function, it may be accompanied by the timestamp, tags and `tbname` of its row.',
+    says: 'Largest number, timestamp, BOOL or string (in byte order). Columns selected beside it are those of its row.',
     statistics: 'block maxima',
     example: 'select max(a), tbname from st',
   },
   partialColumns: 2,
-  accepts: (type) => isNumeric(type) || type === SqlType.TIMESTAMP,
+  accepts: isOrdered,
   result: (type, bytes) => ({ type, bytes }),
-  create: (call) => new Extreme(call, true),
+  create: (call) => (isStringType(call.type) ? new TextExtreme(true) : new Extreme(call, true)),
   resultOf: ([values]) => values,
 };

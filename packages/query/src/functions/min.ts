@@ -1,8 +1,9 @@
 /** `min(column)`: the least value. */
-import { SqlType } from '@tdnode/common';
+import { isStringType } from '@tdnode/common';
 import type { FunctionDefinition } from './aggregator.ts';
 import { Extreme } from './extreme.ts';
-import { isNumeric } from './types.ts';
+import { TextExtreme } from './text-extreme.ts';
+import { isOrdered } from './types.ts';
 
 export const min: FunctionDefinition = {
   name: 'min',
@@ -11,15 +12,16 @@ export const min: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onStables: 'yes',
+  ignoresOrder: true,
   doc: {
     usage: 'min(column)',
-    says: 'Smallest value or timestamp. A selector, like `max`.',
+    says: 'Smallest number, timestamp, BOOL or string (in byte order). A selector, like `max`.',
     statistics: 'block minima',
     example: 'select min(a), tbname from st',
   },
   partialColumns: 2,
-  accepts: (type) => isNumeric(type) || type === SqlType.TIMESTAMP,
+  accepts: isOrdered,
   result: (type, bytes) => ({ type, bytes }),
-  create: (call) => new Extreme(call, false),
+  create: (call) => (isStringType(call.type) ? new TextExtreme(false) : new Extreme(call, false)),
   resultOf: ([values]) => values,
 };

@@ -1,6 +1,6 @@
 /**
- * `percentile(column, p)`: exact, by the values themselves, with linear interpolation between neighbours. Of one
- * table only, as all its values are kept until the end (within the query's memory budget).
+ * `percentile(column, p)`: exact, by the values themselves, with linear interpolation between neighbours. All
+ * values are kept until the end (within the query's memory budget).
  */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
@@ -13,12 +13,14 @@ import { isNumeric } from './types.ts';
 import { bytesOf, numbersOf, ValueLists } from './value-lists.ts';
 
 class Percentile implements Aggregator {
-  readonly #share: number;
+  readonly #percent: number;
+  readonly #isNearest: boolean;
   readonly #isWhole: boolean;
   readonly #lists = new ValueLists();
 
-  constructor(call: FunctionCall) {
-    this.#share = call.parameters[0]! / 100;
+  constructor(call: FunctionCall, isNearest: boolean) {
+    this.#percent = call.parameters[0]!;
+    this.#isNearest = isNearest;
     this.#isWhole = call.isWhole;
   }
 
@@ -76,7 +78,11 @@ class Percentile implements Aggregator {
   }
 
   #percentile(values: Float64Array): number {
-    const place = this.#share * (values.length - 1);
+    if (this.#isNearest) {
+      const nearest = Math.floor((values.length * this.#percent) / 100 + 0.5);
+      return nearest === 0 ? NaN : neighbours(values, nearest - 1)[0];
+    }
+    const place = (this.#percent / 100) * (values.length - 1);
     const rank = Math.floor(place);
     const [low, high] = neighbours(values, rank);
     return low + (high - low) * (place - rank);
@@ -89,7 +95,7 @@ export const percentile: FunctionDefinition = {
   family: 'aggregate',
   isExpandable: false,
   parameters: ['percent'],
-  onStables: 'no',
+  onStables: 'yes',
   doc: {
     usage: 'percentile(column, p)',
     says: 'Exact p-th percentile, 0 ≤ p ≤ 100, interpolated between neighbouring values. Holds 8 bytes per value in memory.',
@@ -99,5 +105,18 @@ export const percentile: FunctionDefinition = {
   partialColumns: 1,
   accepts: isNumeric,
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
-  create: (call) => new Percentile(call),
+  create: (call) => new Percentile(call, false),
+};
+
+export const percentileNearest: FunctionDefinition = {
+  ...percentile,
+  name: 'percentile_nearest',
+  doc: {
+    usage: 'percentile_nearest(column, p)',
+    says: 'Of n values in ascending order, the one at position n × p / 100, rounded, as DOUBLE; NULL if that is 0. Holds 8 bytes per value in memory.',
+    statistics: 'none',
+    example: 'select percentile_nearest(a, 50), percentile_nearest(a, 10) from t1',
+  },
+  // One value does not stand for all of a slot's values: its own rank can round to 0.
+  create: (call) => new Percentile({ ...call, isWhole: false }, true),
 };

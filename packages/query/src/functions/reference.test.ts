@@ -56,12 +56,12 @@ const world: World = {
 const clauses: readonly (readonly [title: string, says: string, sql: string])[] = [
   [
     'interval',
-    'Fixed-width time windows; empty ones return no row. Units: b (ns), u, a (ms), s, m, h, d, w, n (month), y. A second duration is the offset; `sliding(…)` sets the step.',
+    'Fixed-width time windows; empty ones return no row. Units: b (ns), u, a (ms), s, m, h, d, w, n (month), y. A second duration is the offset; `sliding(…)` sets the step. Days and longer units follow the local clock; with a last argument `local`, as in `interval(6h, local)`, so do widths from an hour up.',
     'select count(*), avg(f) from st interval(2s)',
   ],
   [
     'fill',
-    'Returns a row for every window in the time range. The lower bound is required; without an upper bound, filling ends at the later of now and the last row. Modes: `none`, `null`, `prev`, `next`, `linear`, `value, …` (one per column, the last repeats; string columns need strings).',
+    'Returns a row for every window in the time range. The lower bound is required; without an upper bound, filling ends at the later of now and the last row. Modes: `none`, `null`, `prev`, `next`, `linear`, [`locf`](queries.md#gaps), `value, …` (one per column, the last repeats; string columns need strings). `null_f` and `value_f` also fill a range without any row. With the suffix `_open`, as in `prev_open`, the lower bound is optional; without one, each group starts at its first window.',
     'select sum(a) from t1 where ts >= 1609459200000 and ts <= 1609459204000 interval(1s) fill(linear)',
   ],
   [
@@ -81,7 +81,7 @@ const clauses: readonly (readonly [title: string, says: string, sql: string])[] 
   ],
   [
     'state_window',
-    'Windows of consecutive rows with the same value in an integer, BOOL or string column. Supertables as for `session`.',
+    'Windows of consecutive rows with the same value of a column or an expression. Supertables as for `session`.',
     'select s, count(*), last(a) from t1 state_window(s)',
   ],
 ];
@@ -117,7 +117,7 @@ async function page(): Promise<string> {
     'Generated from the function tables in `packages/query`. Tests run every example on this data:',
     exampleTables(),
     '# Aggregate, selector and time-series functions',
-    'Arguments may be expressions (`sum(a * f)`), and results may be used in expressions (`round(avg(f), 1)`). NULL is skipped unless stated otherwise. Empty input returns no row, even for `count`. A *tick* is one unit of the database precision. *Statistics* names the block statistics that spare decoding.',
+    'Arguments may be expressions (`sum(a * f)`), and results may be used in expressions (`round(avg(f), 1)`). NULL is skipped unless stated otherwise. In dialect 2, empty input returns no row, even for `count`. A *tick* is one unit of the database precision. *Statistics* names the block statistics that spare decoding.',
     '| function | on supertables | statistics |\n|---|---|---|',
   ];
   const rows = allFunctions.map(
@@ -125,22 +125,37 @@ async function page(): Promise<string> {
       `| [${name}](#${name.replaceAll(' ', '-')}) | ${STABLES[onStables]} | ${doc.statistics} |`,
   );
   parts[parts.length - 1] += `\n${rows.join('\n')}`;
-  for (const { name, doc } of allFunctions) {
-    parts.push(`## ${name}`, `\`${doc.usage}\``, doc.says, ...(await example(doc.example)));
+  for (const { name, aliases, doc } of allFunctions) {
+    parts.push(
+      `## ${name}`,
+      `\`${doc.usage}\``,
+      described(doc.says, aliases),
+      ...(await example(doc.example)),
+    );
   }
   parts.push(
     '# Scalar functions',
-    'Scalar functions are allowed in any expression. NULL input gives NULL. Operators: `+ - * / %`, `= <> < <= > >=`, `and or not`, `between`, `in`, `is null`, `like`, and `match` (regular expression). A time plus or minus a duration is a time.',
-    "`now()`, `today()` and `timezone()` return the statement's start time, the preceding midnight, and the session time zone.",
+    'Scalar functions are allowed in any expression. NULL input gives NULL unless stated otherwise. See also the [operators](queries.md#rows-and-expressions) and [window functions](queries.md#window-functions).',
+    "`now()`, `today()` and `timezone()` return the statement's start time, the preceding midnight, and the session time zone. Date and time functions use that zone, and take a timestamp, a number of ticks or a time string; an invalid string gives NULL.",
   );
-  for (const { name, doc } of scalarFunctions) {
+  for (const { name, aliases, doc } of scalarFunctions) {
     if (doc !== undefined)
-      parts.push(`## ${name}`, `\`${doc.usage}\``, doc.says, ...(await example(doc.example)));
+      parts.push(
+        `## ${name}`,
+        `\`${doc.usage}\``,
+        described(doc.says, aliases),
+        ...(await example(doc.example)),
+      );
   }
   parts.push('# Groups and windows');
   for (const [title, says, sql] of clauses)
     parts.push(`## ${title}`, says, ...(await example(sql)));
   return `${parts.join('\n\n')}\n`;
+}
+
+function described(says: string, aliases: readonly string[] = []): string {
+  if (aliases.length === 0) return says;
+  return `${says} Also named ${aliases.map((name) => `\`${name}\``).join(' and ')}.`;
 }
 
 async function example(sql: string): Promise<string[]> {

@@ -20,9 +20,17 @@ const cases: [string, readonly SqlType[]][] = [
   ['sum', [...numeric, ...wide]],
   ['avg', numeric],
   ['stddev', numeric],
+  ['stddev_samp', numeric],
+  ['var_pop', [SqlType.TINYINT, SqlType.FLOAT]],
+  ['var_samp', [SqlType.TINYINT, SqlType.FLOAT]],
+  ['median', numeric],
+  ['bit_and', [SqlType.TINYINT, SqlType.UINT, ...wide]],
+  ['bit_or', [SqlType.TINYINT, SqlType.UINT, ...wide]],
+  ['bool_and', [SqlType.BOOL]],
+  ['bool_or', [SqlType.BOOL]],
   ['spread', numeric],
-  ['min', [...numeric, ...wide]],
-  ['max', [...numeric, ...wide]],
+  ['min', [...numeric, ...wide, SqlType.BINARY, SqlType.BOOL]],
+  ['max', [...numeric, ...wide, SqlType.NCHAR, SqlType.BOOL]],
   ['first', [...numeric, ...wide, SqlType.BINARY, SqlType.BOOL]],
   ['last', [...numeric, ...wide, SqlType.NCHAR]],
   ['last_row', [...numeric, ...wide, SqlType.BINARY]],
@@ -66,6 +74,14 @@ function valuesOf(type: SqlType): fc.Arbitrary<TagValue> {
 /** What a function takes: sums that do not fit are refused, be it those of a part of the rows. */
 function inputOf(name: string, type: SqlType): fc.Arbitrary<TagValue> {
   const values = valuesOf(type);
+  // Two bits stay fixed, so that the result is never the pattern reserved for NULL.
+  if (name === 'bit_and' || name === 'bit_or') {
+    return values.map((value) => {
+      if (value === null) return null;
+      const fixed = (BigInt(value as number | bigint) | 1n) & ~2n;
+      return typeof value === 'bigint' ? fixed : Number(fixed);
+    });
+  }
   return name === 'sum'
     ? values.map((value) => (typeof value === 'bigint' ? value / BigInt(ROWS_MAX) : value))
     : values;

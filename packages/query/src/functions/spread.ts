@@ -6,8 +6,10 @@ import type { FunctionCall } from '../plan/fragment.ts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown } from './aggregator.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { valueOf } from './cells.ts';
+import { Extreme } from './extreme.ts';
 import { asNumbers, maxNumber, minNumber } from './ranges.ts';
-import { isNumeric } from './types.ts';
+import { isOnNumberLine } from './types.ts';
 
 class Spread implements Aggregator {
   /** Infinity: nothing yet. */
@@ -76,6 +78,57 @@ class Spread implements Aggregator {
   }
 }
 
+/** Nanosecond timestamps other than a table's key are 64-bit integers, which doubles would round. */
+class TickSpread implements Aggregator {
+  readonly #ends: readonly [least: Extreme, greatest: Extreme];
+
+  constructor(call: FunctionCall) {
+    this.#ends = [new Extreme(call, false), new Extreme(call, true)];
+  }
+
+  grow(slots: number): void {
+    for (const end of this.#ends) end.grow(slots);
+  }
+
+  add(slot: number, input: Vector, range: RowRange): void {
+    for (const end of this.#ends) end.add(slot, input, range, 0);
+  }
+
+  /** Statistics are doubles too. */
+  addStats(): boolean {
+    return false;
+  }
+
+  partial(slots: number): Vector[] {
+    return this.#ends.map((end) => end.result(slots));
+  }
+
+  merge(slot: number, partial: readonly Vector[], row: number): boolean {
+    this.#ends.forEach((end, i) => end.merge(slot, [partial[i]!], row, 0));
+    return false;
+  }
+
+  hasResult(slot: number): boolean {
+    return this.#ends[0].hasResult(slot);
+  }
+
+  result(slots: number): Vector {
+    const [least, greatest] = this.partial(slots) as [Vector, Vector];
+    const ticks = (vector: Vector, slot: number): bigint =>
+      BigInt(valueOf(vector, slot) as number | bigint);
+    const data = new Float64Array(slots).map((_, slot) =>
+      this.hasResult(slot) ? Number(ticks(greatest, slot) - ticks(least, slot)) : NaN,
+    );
+    return { kind: 'f64', data, nullCount: -1 };
+  }
+}
+
+function hasNanosecondTicks({ type, input, ticksPerSecond }: FunctionCall): boolean {
+  return (
+    type === SqlType.TIMESTAMP && input !== TIME_INPUT && precisionOfTicks(ticksPerSecond) === 'ns'
+  );
+}
+
 export const spread: FunctionDefinition = {
   name: 'spread',
   isSelector: false,
@@ -83,6 +136,7 @@ export const spread: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onStables: 'yes',
+  ignoresOrder: true,
   doc: {
     usage: 'spread(column)',
     says: 'Largest minus smallest value or timestamp, as DOUBLE.',
@@ -90,7 +144,7 @@ export const spread: FunctionDefinition = {
     example: 'select spread(a), spread(ts) from t1',
   },
   partialColumns: 2,
-  accepts: (type) => isNumeric(type) || type === SqlType.TIMESTAMP,
+  accepts: isOnNumberLine,
   result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
-  create: (call) => new Spread(call),
+  create: (call) => (hasNanosecondTicks(call) ? new TickSpread(call) : new Spread(call)),
 };

@@ -1,5 +1,5 @@
 /**
- * `stddev(column)`: of the whole population. State: count, mean and sum of squared distances from the mean;
+ * Standard deviation and variance, of a population or a sample. State: count, mean and sum of squared distances from the mean;
  * two states merge as Chan, Golub and LeVeque give it, so that large means do not eat the digits.
  */
 import { SqlType } from '@tdnode/common';
@@ -9,10 +9,17 @@ import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { asNumbers, countValues, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 
-class StandardDeviation implements Aggregator {
+class Dispersion implements Aggregator {
+  readonly #isSample: boolean;
+  readonly #takesRoot: boolean;
   #counts: Float64Array = new Float64Array(0);
   #means: Float64Array = new Float64Array(0);
   #squares: Float64Array = new Float64Array(0);
+
+  constructor(isSample: boolean, takesRoot: boolean) {
+    this.#isSample = isSample;
+    this.#takesRoot = takesRoot;
+  }
 
   grow(slots: number): void {
     this.#counts = grown(this.#counts, slots, 0);
@@ -59,7 +66,9 @@ class StandardDeviation implements Aggregator {
   result(slots: number): Vector {
     const data = new Float64Array(slots);
     for (let slot = 0; slot < slots; slot++) {
-      data[slot] = Math.sqrt(this.#squares[slot]! / this.#counts[slot]!);
+      const divisor = this.#counts[slot]! - (this.#isSample ? 1 : 0);
+      const variance = divisor > 0 ? this.#squares[slot]! / divisor : NaN;
+      data[slot] = this.#takesRoot ? Math.sqrt(variance) : variance;
     }
     return { kind: 'f64', data, nullCount: -1 };
   }
@@ -118,21 +127,34 @@ function squaresOf(data: Float64Array, from: number, to: number, mean: number): 
   return squares;
 }
 
-export const stddev: FunctionDefinition = {
-  name: 'stddev',
-  isSelector: false,
-  family: 'aggregate',
-  isExpandable: false,
-  parameters: [],
-  onStables: 'yes',
-  doc: {
-    usage: 'stddev(column)',
-    says: 'Population standard deviation, as DOUBLE.',
-    statistics: 'none',
-    example: 'select stddev(a) from t1',
-  },
-  partialColumns: 3,
-  accepts: isNumeric,
-  result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
-  create: () => new StandardDeviation(),
-};
+function define(
+  [name, ...aliases]: readonly [string, ...string[]],
+  of: 'Population' | 'Sample',
+  measure: 'standard deviation' | 'variance',
+): FunctionDefinition {
+  return {
+    name,
+    aliases,
+    isSelector: false,
+    family: 'aggregate',
+    isExpandable: false,
+    parameters: [],
+    onStables: 'yes',
+    ignoresOrder: true,
+    doc: {
+      usage: `${name}(column)`,
+      says: `${of} ${measure}, as DOUBLE${of === 'Sample' ? '; NULL for a single value' : ''}.`,
+      statistics: 'none',
+      example: `select ${name}(a) from t1`,
+    },
+    partialColumns: 3,
+    accepts: isNumeric,
+    result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
+    create: () => new Dispersion(of === 'Sample', measure === 'standard deviation'),
+  };
+}
+
+export const stddev = define(['stddev', 'stddev_pop', 'std'], 'Population', 'standard deviation');
+export const stddevSamp = define(['stddev_samp'], 'Sample', 'standard deviation');
+export const varPop = define(['var_pop', 'variance'], 'Population', 'variance');
+export const varSamp = define(['var_samp'], 'Sample', 'variance');

@@ -140,7 +140,7 @@ class IntegerSum implements Aggregator {
       if (sum !== sum) data[slot] = this.#unsigned ? -1n : -(2n ** 63n);
       else {
         const whole = BigInt(sum) + (this.#carried.get(slot) ?? 0n);
-        data[slot] = wholeResult('sum', whole, this.#unsigned ? 'BIGINT UNSIGNED' : 'BIGINT');
+        data[slot] = wholeResult('sum', whole, this.#unsigned ? SqlType.UBIGINT : SqlType.BIGINT);
       }
     }
     return { kind: 'i64', data, unsigned: this.#unsigned, nullCount: -1 };
@@ -191,6 +191,7 @@ export const sum: FunctionDefinition = {
   isExpandable: false,
   parameters: [],
   onStables: 'yes',
+  ignoresOrder: true,
   doc: {
     usage: 'sum(column)',
     says: 'Sum: BIGINT for integers (overflow is an error), DOUBLE for floating-point values.',

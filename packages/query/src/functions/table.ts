@@ -2,12 +2,15 @@
 import type { FunctionDefinition } from './aggregator.ts';
 import { apercentile } from './apercentile.ts';
 import { avg } from './avg.ts';
+import { bitAnd, bitOr, boolAnd, boolOr } from './bits.ts';
 import { bottom } from './bottom.ts';
+import { increase, timeInState, twaStep } from './consecutive.ts';
 import { countDistinct } from './count-distinct.ts';
 import { count } from './count.ts';
 import { csum } from './csum.ts';
 import { derivative } from './derivative.ts';
 import { diff } from './diff.ts';
+import { firstMax, lastMax } from './edge-max.ts';
 import { elapsed } from './elapsed.ts';
 import { first } from './first.ts';
 import { histogram } from './histogram.ts';
@@ -19,14 +22,15 @@ import { last } from './last.ts';
 import { leastsquares } from './leastsquares.ts';
 import { mavg } from './mavg.ts';
 import { max } from './max.ts';
+import { median } from './median.ts';
 import { min } from './min.ts';
 import { mode } from './mode.ts';
-import { percentile } from './percentile.ts';
+import { percentile, percentileNearest } from './percentile.ts';
 import { rate } from './rate.ts';
 import { sample, tail, unique } from './some-rows.ts';
 import { spread } from './spread.ts';
 import { statecount, stateduration } from './state-series.ts';
-import { stddev } from './stddev.ts';
+import { stddev, stddevSamp, varPop, varSamp } from './stddev.ts';
 import { sum } from './sum.ts';
 import { top } from './top.ts';
 import { twa } from './twa.ts';
@@ -35,6 +39,10 @@ import { twa } from './twa.ts';
 export const allFunctions: readonly FunctionDefinition[] = [
   apercentile,
   avg,
+  bitAnd,
+  bitOr,
+  boolAnd,
+  boolOr,
   bottom,
   count,
   countDistinct,
@@ -43,32 +51,44 @@ export const allFunctions: readonly FunctionDefinition[] = [
   diff,
   elapsed,
   first,
+  firstMax,
   histogram,
   hyperloglog,
+  increase,
   interp,
   irate,
   last,
+  lastMax,
   lastRow,
   leastsquares,
   mavg,
   max,
+  median,
   min,
   mode,
   percentile,
+  percentileNearest,
   rate,
   sample,
   spread,
   statecount,
   stateduration,
   stddev,
+  stddevSamp,
   sum,
   tail,
+  timeInState,
   top,
   twa,
+  twaStep,
   unique,
+  varPop,
+  varSamp,
 ];
 const byName = new Map<string, FunctionDefinition>(
-  allFunctions.map((definition) => [definition.name, definition]),
+  allFunctions.flatMap((one) =>
+    [one.name, ...(one.aliases ?? [])].map((name) => [name, one] as const),
+  ),
 );
 
 /** The function's declaration, or undefined when there is none such. */

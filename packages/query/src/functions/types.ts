@@ -1,7 +1,45 @@
 /** Which column types functions take. */
-import { isStringType, SqlType } from '@tdnode/common';
+import { SqlType, sqlTypes } from '@tdnode/common';
 
 /** Integers, FLOAT, DOUBLE: what can be added up. */
 export function isNumeric(type: SqlType): boolean {
-  return !isStringType(type) && type !== SqlType.BOOL && type !== SqlType.TIMESTAMP;
+  switch (sqlTypes[type].family) {
+    case 'signed':
+    case 'unsigned':
+    case 'float':
+      return true;
+    case 'bool':
+    case 'string':
+    case 'bytes':
+    case 'json':
+    case 'timestamp':
+      return false;
+  }
+}
+
+/** Signed and unsigned integers. */
+export function isIntegral(type: SqlType): boolean {
+  const { family } = sqlTypes[type];
+  return family === 'signed' || family === 'unsigned';
+}
+
+/** Types whose values have an order. */
+export function isOrdered(type: SqlType): boolean {
+  switch (sqlTypes[type].family) {
+    case 'signed':
+    case 'unsigned':
+    case 'float':
+    case 'bool':
+    case 'string':
+    case 'bytes':
+    case 'timestamp':
+      return true;
+    case 'json':
+      return false;
+  }
+}
+
+/** Numbers and timestamps: values with a distance between them, which can be ranged over and interpolated. */
+export function isOnNumberLine(type: SqlType): boolean {
+  return isNumeric(type) || type === SqlType.TIMESTAMP;
 }

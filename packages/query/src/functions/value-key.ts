@@ -9,8 +9,14 @@ export function keyBytes(key: Key): number {
   return 40 + (typeof key === 'string' ? key.length : 0);
 }
 
+/** Up to this length a Buffer costs more than the conversion. */
+const SHORT_BYTES = 64;
+
 export function keyOf(value: Exclude<TagValue, null>): Key {
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');
+  if (value instanceof Uint8Array)
+    return value.length <= SHORT_BYTES
+      ? String.fromCharCode.apply(undefined, value as unknown as number[])
+      : Buffer.from(value).toString('latin1');
   const number = Number(value);
   return typeof value !== 'bigint' || Number.isSafeInteger(number) ? number : value;
 }

@@ -84,7 +84,9 @@ export class ColumnBuilder {
       for (let i = 0; i < count; i++) wide[this.#rows++] = value;
     } else {
       const number = typeof value === 'number' ? value : NaN;
-      for (let i = 0; i < count; i++) this.appendNumber(number);
+      if (count > 1 && this.#wide === undefined)
+        this.#numbers.fill(number, this.#rows, (this.#rows += count));
+      else for (let i = 0; i < count; i++) this.appendNumber(number);
     }
   }
 

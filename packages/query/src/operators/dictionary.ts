@@ -22,16 +22,27 @@ export class Dictionary {
   /** The number of `source[from, to)`; a new one is copied. */
   number(source: Uint8Array, from: number, to: number): number {
     const hash = hashBytes(source, from, to);
+    const at = this.#placeOf(hash, source, from, to);
+    if (this.#table[at] !== 0) return this.#table[at]! - 1;
+    this.#table[at] = this.#size + 1;
+    return this.#add(hash, source.subarray(from, to));
+  }
+
+  /** The number of `source[from, to)`, or -1 if it has none. */
+  find(source: Uint8Array, from: number, to: number): number {
+    return this.#table[this.#placeOf(hashBytes(source, from, to), source, from, to)]! - 1;
+  }
+
+  /** Where the string stands in the table, or would. */
+  #placeOf(hash: number, source: Uint8Array, from: number, to: number): number {
     const table = this.#table;
     const mask = table.length - 1;
     let at = hash & mask;
     for (let entry = table[at]!; entry !== 0; entry = table[at]!) {
-      if (this.#hashes[entry - 1] === hash && this.#is(entry - 1, source, from, to))
-        return entry - 1;
+      if (this.#hashes[entry - 1] === hash && this.#is(entry - 1, source, from, to)) break;
       at = (at + 1) & mask;
     }
-    table[at] = this.#size + 1;
-    return this.#add(hash, source.subarray(from, to));
+    return at;
   }
 
   /** A string; a view that nobody may change. */

@@ -1,11 +1,9 @@
 /** Output rows of a projection: one builder a column, filled from blocks, handed out as full batches. */
 import { BATCH_BYTES, batchRows, encodeBatch, isStringType, SqlType } from '@tdnode/common';
 import type { TagValue, Vector } from '@tdnode/common';
-import type { RowOutput, ScanColumn, TagOutput } from '../plan/fragment.ts';
+import type { RowOutput, ScanColumn } from '../plan/fragment.ts';
 import type { ScanBlock, ScanTable } from '../scan.ts';
-import type { AggregateOutput } from '../plan/metadata.ts';
 import { valueOfTable as computedOfTable } from '../scalar/evaluate.ts';
-import { evaluateArithmetic } from './arithmetic.ts';
 import { ColumnBuilder } from './column-builder.ts';
 
 const encoder = new TextEncoder();
@@ -18,7 +16,7 @@ export interface BlockRows {
 }
 
 /** Type of an output of a rows fragment. */
-export function outputType(output: RowOutput | TagOutput, columns: readonly ScanColumn[]): SqlType {
+export function outputType(output: RowOutput, columns: readonly ScanColumn[]): SqlType {
   switch (output.kind) {
     case 'time':
       return SqlType.TIMESTAMP;
@@ -29,9 +27,6 @@ export function outputType(output: RowOutput | TagOutput, columns: readonly Scan
     case 'tbname':
       return SqlType.BINARY;
     case 'constant':
-      return typeof output.value === 'string' ? SqlType.BINARY : SqlType.DOUBLE;
-    case 'arithmetic':
-      return SqlType.DOUBLE;
     case 'computed':
       return output.type;
   }
@@ -41,18 +36,16 @@ export function outputType(output: RowOutput | TagOutput, columns: readonly Scan
 const TEXT_ROWS = 256;
 
 /** Bytes of texts that each row has without reading anything. */
-export function constantBytes(
-  outputs: readonly (RowOutput | TagOutput | AggregateOutput)[],
-): number {
+export function constantBytes(outputs: readonly RowOutput[]): number {
   let bytes = 0;
   for (const output of outputs)
-    if (output.kind === 'constant' && typeof output.value === 'string')
-      bytes += Buffer.byteLength(output.value);
+    if (output.kind === 'constant' && output.value instanceof Uint8Array)
+      bytes += output.value.length;
   return bytes;
 }
 
 export class Projector {
-  readonly #outputs: readonly (RowOutput | TagOutput)[];
+  readonly #outputs: readonly RowOutput[];
   readonly #builders: readonly ColumnBuilder[];
   /** Of texts, where batches are made: these end when they have enough bytes. */
   readonly #texts: readonly ColumnBuilder[];
@@ -60,11 +53,7 @@ export class Projector {
   #rows = 0;
 
   /** `capacity`: rows that must fit; left out: batches are made. */
-  constructor(
-    outputs: readonly (RowOutput | TagOutput)[],
-    columns: readonly ScanColumn[],
-    capacity?: number,
-  ) {
+  constructor(outputs: readonly RowOutput[], columns: readonly ScanColumn[], capacity?: number) {
     this.#outputs = outputs;
     const rows = capacity ?? batchRows(outputs.length, constantBytes(outputs));
     this.#capacity = rows;
@@ -92,9 +81,9 @@ export class Projector {
     return this.#outputs.map((output) => valueOfTable(output, table));
   }
 
-  /** What a block gives to the outputs, decoded, good for its rows `[from, to)`. */
-  vectorsOf(block: ScanBlock, from: number, to: number): readonly (Vector | undefined)[] {
-    return this.#outputs.map((output) => vectorOfBlock(output, block, from, to));
+  /** What a block gives to the outputs, decoded. */
+  vectorsOf(block: ScanBlock): readonly (Vector | undefined)[] {
+    return this.#outputs.map((output) => vectorOfBlock(output, block));
   }
 
   /** Appends rows of a block; at most `room`. */
@@ -128,7 +117,7 @@ export class Projector {
   }
 }
 
-function valueOfTable(output: RowOutput | TagOutput, table: ScanTable): TagValue {
+function valueOfTable(output: RowOutput, table: ScanTable): TagValue {
   switch (output.kind) {
     case 'computed':
       return computedOfTable(output.program, table);
@@ -137,27 +126,18 @@ function valueOfTable(output: RowOutput | TagOutput, table: ScanTable): TagValue
     case 'tbname':
       return encoder.encode(table.name);
     case 'constant':
-      return typeof output.value === 'string' ? encoder.encode(output.value) : output.value;
+      return output.value;
     default:
       return null;
   }
 }
 
-function vectorOfBlock(
-  output: RowOutput | TagOutput,
-  block: ScanBlock,
-  from: number,
-  to: number,
-): Vector | undefined {
+function vectorOfBlock(output: RowOutput, block: ScanBlock): Vector | undefined {
   switch (output.kind) {
     case 'time':
       return { kind: 'f64', data: block.ts(), nullCount: 0 };
     case 'column':
       return block.column(output.index);
-    case 'arithmetic': {
-      const data = evaluateArithmetic(output.expression, (index) => block.column(index), from, to);
-      return { kind: 'f64', data, nullCount: -1 };
-    }
     default:
       return undefined;
   }

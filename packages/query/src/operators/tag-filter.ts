@@ -1,8 +1,6 @@
 /**
  * The part of a filter that a table decides alone: tests of tags and names are answered by its values, and
  * what is left tests columns only.
- *
- * NULL tags differ from NULL columns: `<>` passes them.
  */
 import { matchesLike } from '@tdnode/common';
 import type { TagValue } from '@tdnode/common';
@@ -53,7 +51,7 @@ function testTable(operand: Operand, test: Test, table: ScanTable): boolean {
   if (operand.source === 'tag') return testTag(test, table.tag(operand.colId));
   if (test.kind === 'names') return namesOf(test).has(table.name);
   if (test.kind !== 'like') return false;
-  return matchText(test.pattern, encoder.encode(table.name), false);
+  return matchText(test.pattern, encoder.encode(table.name), test.characters);
 }
 
 /** Lists of names, for a look-up a table, however long they are. */
@@ -72,10 +70,10 @@ function testTag(test: Test, value: TagValue): boolean {
     case 'null':
       return (value === null) !== test.negated;
     case 'range':
-      if (value === null || value instanceof Uint8Array) return test.negated;
+      if (value === null || value instanceof Uint8Array) return false;
       return (value >= test.low && value <= test.high) !== test.negated;
     case 'text':
-      if (!(value instanceof Uint8Array)) return test.negated;
+      if (!(value instanceof Uint8Array)) return false;
       return sameBytes(value, test.bytes) !== test.negated;
     case 'like':
       return value instanceof Uint8Array && matchText(test.pattern, value, test.characters);

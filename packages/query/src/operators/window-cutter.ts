@@ -6,6 +6,8 @@ export interface WindowCutter {
   end(start: number): number;
   /** Start of the window after the one that begins at `start`. */
   next(start: number): number;
+  /** Ticks from one start to the next, where that is constant and stored times are ticks. */
+  readonly step?: number;
   /** Whether windows share times, so that a row may lie in several. */
   readonly overlaps: boolean;
 }

@@ -2,26 +2,16 @@
  * Cutting ascending times into windows. Fixed windows begin every `step` ticks; those of days and months by the
  * clock of a zone (clock-windows.ts).
  */
-import { storedNanoseconds, ticksOfStored, timeArithmetic } from '@tdnode/common';
+import { storedNanoseconds, ticksOfStored } from '@tdnode/common';
 import type { FixedWindow, IntervalWindow, Window } from '../plan/fragment.ts';
 import { clockCutter } from './clock-windows.ts';
 import type { WindowCutter } from './window-cutter.ts';
 
 /** Whether the windows lie where they do whatever rows there are. */
-export function hasFixedPlaces(window: Window | undefined): window is IntervalWindow {
-  return window !== undefined && window.kind !== 'session' && window.kind !== 'state';
-}
-
-/** A part of the windows as a function of their starts: times as they are stored, durations in ticks. */
-export function windowPart(
-  window: IntervalWindow,
-  part: 'start' | 'end' | 'duration',
-): (start: number) => number {
-  const windows = windowCutter(window);
-  if (part === 'start') return (start) => start;
-  if (part === 'end') return (start) => windows.end(start);
-  const times = timeArithmetic(window.precision);
-  return (start) => times.between(start, windows.end(start));
+export function hasFixedPlaces(
+  window: { readonly kind: Window['kind'] } | undefined,
+): window is IntervalWindow {
+  return window?.kind === 'fixed' || window?.kind === 'days' || window?.kind === 'calendar';
 }
 
 /** The cutter of a window clause. */
@@ -33,6 +23,7 @@ function fixedCutter(window: FixedWindow): WindowCutter {
   if (window.precision === 'ns') return nanosecondCutter(window);
   const { width, step, phase } = window;
   return {
+    step,
     overlaps: step !== width,
     first(ts) {
       const before = ts - phase - width;

@@ -5,6 +5,16 @@
 import type { Precision, SqlType, TagValue } from '@tdnode/common';
 import type { Program } from '../scalar/program.ts';
 
+/** The ends of all time, as stored times. */
+export const MIN_TIME = Number.MIN_SAFE_INTEGER;
+export const MAX_TIME = Number.MAX_SAFE_INTEGER;
+
+/** Stored times, both ends included; `from > to`: no time at all. */
+export interface TimeRange {
+  readonly from: number;
+  readonly to: number;
+}
+
 export type Fragment =
   | RowsFragment
   | SeriesFragment
@@ -33,12 +43,9 @@ export type TableSelector =
   | { readonly kind: 'children'; readonly stableUid: number };
 
 /** What a fragment reads of each table. */
-export interface ScanPart {
+export interface ScanPart extends TimeRange {
   /** Columns besides the time column; `index` in expressions and conditions counts in here. */
   readonly columns: readonly ScanColumn[];
-  /** Ticks, both ends included. */
-  readonly from: number;
-  readonly to: number;
 }
 
 export interface ScanColumn {
@@ -47,6 +54,16 @@ export interface ScanColumn {
   readonly type: SqlType;
   /** What a computed column is made of. */
   readonly program?: Program;
+}
+
+/** The stored columns that these, computed or not, are read from; each once. */
+export function storedColumns(columns: readonly ScanColumn[]): number[] {
+  const stored = new Set<number>();
+  for (const { colId, program } of columns) {
+    if (program === undefined) stored.add(colId);
+    else for (const step of program.steps) if (step.kind === 'column') stored.add(step.colId);
+  }
+  return [...stored];
 }
 
 /** Rows, projected. Without order they come table by table; ordered, the last output is the key. */
@@ -59,6 +76,8 @@ export interface RowsFragment extends FragmentBase {
   readonly descending: boolean;
   /** At most so many rows are wanted from this fragment. */
   readonly limit: number | undefined;
+  /** The same of each table; unless the order is `time`. */
+  readonly tableLimit: number | undefined;
 }
 
 /** Functions of neighbouring rows, each table by itself, with outputs of the same rows. */
@@ -69,24 +88,20 @@ export interface SeriesFragment extends FragmentBase {
   /** Types of their values. */
   readonly types: readonly SqlType[];
   readonly outputs: readonly (RowOutput | { readonly kind: 'series'; readonly index: number })[];
-  /** Rows of each table that are wanted: at most `limit`, without the first `offset`. */
+  /** At most so many rows are wanted of each table. */
   readonly limit: number | undefined;
-  readonly offset: number;
 }
 
 export type RowOutput =
   | { readonly kind: 'time' }
   | { readonly kind: 'column'; readonly index: number }
-  | { readonly kind: 'tag'; readonly colId: number; readonly type: SqlType }
-  | { readonly kind: 'tbname' }
-  | { readonly kind: 'constant'; readonly value: number | bigint | string }
-  | { readonly kind: 'arithmetic'; readonly expression: Arithmetic };
+  | TagOutput;
 
 /** One row a table, tags and names only. */
 export interface TagsFragment extends FragmentBase {
   readonly kind: 'tags';
   readonly outputs: readonly TagOutput[];
-  /** Each different value of the single output once, NULL left out. */
+  /** Repeated values of the single output, a tag, may be left out. */
   readonly distinct: boolean;
   /** `name`: ascending (or descending) by table name, which is the last output then. */
   readonly order: 'none' | 'name';
@@ -97,7 +112,7 @@ export interface TagsFragment extends FragmentBase {
 export type TagOutput =
   | { readonly kind: 'tag'; readonly colId: number; readonly type: SqlType }
   | { readonly kind: 'tbname' }
-  | { readonly kind: 'constant'; readonly value: number | bigint | string }
+  | { readonly kind: 'constant'; readonly value: TagValue; readonly type: SqlType }
   | { readonly kind: 'computed'; readonly program: Program; readonly type: SqlType };
 
 /** `count(tbname)`: the number of tables, as the partial state of one `count`. */
@@ -107,8 +122,8 @@ export interface CountTablesFragment extends FragmentBase {
 }
 
 /**
- * Partial aggregation. Columns of its batches: group keys, window start (if windowed), partial columns of
- * each function in order, companions. One row a (group, window), or one an entry where the function is
+ * Partial aggregation. Columns of its batches: group keys, window start (for windows that depend on the rows: number, start and
+ * end), partial columns of each function in order, companions. One row a (group, window), or one an entry where the function is
  * `top` or `bottom`.
  */
 export interface AggregateFragment extends FragmentBase {
@@ -123,8 +138,18 @@ export interface AggregateFragment extends FragmentBase {
   readonly companionOf: number;
   /** The functions are `interp` and take values at points of time. */
   readonly interp: Interpolation | undefined;
+  /** Calls continue from each table's last value before the scanned range. */
+  readonly lookBack: LookBackRange | undefined;
   /** Of each group only these windows are wanted; more may come. Undefined, or not there: all. */
   readonly windowLimit?: WindowLimit | undefined;
+}
+
+/** How far values are held beyond the rows of a scan. */
+export interface LookBackRange {
+  /** No earlier row is looked at. */
+  readonly from: number;
+  /** The last value holds up to and including this time; undefined: it ends with its row. */
+  readonly heldTo: number | undefined;
 }
 
 /** The first windows with a result, by time or from the newest on. */
@@ -136,8 +161,10 @@ export interface WindowLimit {
 
 /** How `interp` finds the value at a point of time that has no row. */
 export interface Interpolation {
-  /** The point; undefined: the start of each window. */
-  readonly at: number | undefined;
+  /** The points, `step` ticks apart; undefined: the start of each window. */
+  readonly points: (TimeRange & { readonly step: number }) | undefined;
+  /** Points before the first row and after the last have values too, if the mode needs no row on that side. */
+  readonly extends: boolean;
   readonly mode: FillMode;
   /** `value`: the value of each function. */
   readonly values: readonly (FilledValue | null)[];
@@ -159,6 +186,8 @@ export interface FunctionCall {
   readonly isWhole: boolean;
   /** Somebody wants the time or the table of the row this selector takes. */
   readonly tracksRow: boolean;
+  /** A window in which a table has no value takes its last known one. */
+  readonly carries?: boolean;
 }
 
 export const TIME_INPUT = -1;
@@ -167,19 +196,14 @@ export const NO_INPUT = -2;
 export type GroupKey =
   | { readonly kind: 'tag'; readonly colId: number; readonly type: SqlType }
   | { readonly kind: 'tbname' }
-  /** Rows where it is NULL are a group of their own, or of none. */
-  | {
-      readonly kind: 'column';
-      readonly index: number;
-      readonly type: SqlType;
-      readonly keepsNull: boolean;
-    };
+  | { readonly kind: 'column'; readonly index: number; readonly type: SqlType };
 
-export type CompanionSource =
-  | { readonly kind: 'tag'; readonly colId: number; readonly type: SqlType }
-  | { readonly kind: 'tbname' };
+export type CompanionSource = GroupKey;
 
-export type Window = IntervalWindow | SessionWindow | StateWindow;
+export type Window = IntervalWindow | RowWindow;
+
+/** Windows that depend on the rows. All rows of a group must come from one table. */
+export type RowWindow = SessionWindow | StateWindow | EventWindow | CountWindow;
 
 /** Windows whose places do not depend on the rows. */
 export type IntervalWindow = FixedWindow | DayWindow | CalendarWindow;
@@ -196,6 +220,21 @@ export interface StateWindow {
   readonly kind: 'state';
   /** Index in `scan.columns`. */
   readonly index: number;
+}
+
+/** From a row where one condition holds to the next where the other does, which may be the same row. */
+export interface EventWindow {
+  readonly kind: 'event';
+  /** Indexes in `scan.columns`. */
+  readonly opens: number;
+  readonly closes: number;
+}
+
+/** A window of `rows` rows begins every `step` rows. */
+export interface CountWindow {
+  readonly kind: 'count';
+  readonly rows: number;
+  readonly step: number;
 }
 
 /** Windows `[start, start + width)` whose starts are `phase` modulo `step`; ticks. `step ≤ width`. */
@@ -243,7 +282,7 @@ export type Operand =
   | { readonly source: 'tbname' };
 
 export type Test =
-  /** Within `[low, high]`; negated: outside. NULL never passes, except that a tag's NULL is outside. */
+  /** Within `[low, high]`; negated: outside. NULL never passes. */
   | {
       readonly kind: 'range';
       readonly low: number | bigint;
@@ -255,14 +294,3 @@ export type Test =
   | { readonly kind: 'like'; readonly pattern: Uint8Array; readonly characters: boolean }
   | { readonly kind: 'null'; readonly negated: boolean }
   | { readonly kind: 'names'; readonly names: readonly string[] };
-
-/** Arithmetic in doubles over numeric inputs: scan columns of a row, or results of functions. */
-export type Arithmetic =
-  | { readonly kind: 'input'; readonly index: number }
-  | { readonly kind: 'number'; readonly value: number }
-  | {
-      readonly kind: 'binary';
-      readonly op: '+' | '-' | '*' | '/' | '%';
-      readonly left: Arithmetic;
-      readonly right: Arithmetic;
-    };

@@ -1,5 +1,5 @@
 /** Having: what passes and what does not, over every operator and kind of result, and what is refused. */
-import { SqlType, TaosError } from '@tdnode/common';
+import { SqlType } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { column, query, text, type Value, type World } from '../../test/world.ts';
 
@@ -53,6 +53,10 @@ test.each<[string, string[]]>([
   ["last(s) like 'c%'", ['c']],
   ['count(*) > 1 + 1', ['a']],
   ['min(v) > -1 and (count(v) = 1 or count(v) = 4)', ['a', 'b']],
+  ['count(*) > max(v) - 1', ['a']],
+  ['1 < count(*)', ['a', 'b']],
+  ['count(*) + 1 in (2, 3)', ['b', 'c']],
+  ["first(s) > 'b' and g < 2", ['b']],
 ])('having %s', async (clause, names) => {
   expect(await groups(clause)).toEqual(names);
 });
@@ -85,20 +89,14 @@ test('windows of a group are judged one by one', async () => {
   ]);
 });
 
-test.each<[string, string]>([
-  ['select count(*) from st having count(*) > 1', 'having only works with group by'],
-  ['v > 1', 'invalid having clause'],
-  ['count(*)', 'invalid expression in having clause'],
-  ['count(*) > max(v)', 'invalid having clause'],
-  ['1 < count(*)', 'invalid having clause'],
-  ['count(*) + 1 > 2', 'invalid having clause'],
-  ['count(*) in (1, 2)', 'invalid having clause'],
-  ["first(s) > 'a'", 'invalid operator for binary column in having clause'],
-])('refuses %s', async (clause, reason) => {
-  const sql = clause.startsWith('select')
-    ? clause
-    : `select count(*) from st group by tbname having ${clause}`;
-  const error = await query(sql, world).catch((thrown: unknown) => thrown);
-  expect(error).toBeInstanceOf(TaosError);
-  expect((error as TaosError).message).toBe(`invalid SQL: invalid operation: ${reason}`);
+test.each([
+  ['v > 1', /v is neither aggregated nor grouped/],
+  ['count(*)', /having requires conditions/],
+  ['rank() over () = 1', /allowed only in the select list, qualify and order by/],
+])('refuses %s', async (clause, detail) => {
+  const sql = `select count(*) from st group by tbname having ${clause}`;
+  await expect(query(sql, world)).rejects.toMatchObject({
+    code: 512,
+    detail: expect.stringMatching(detail),
+  });
 });

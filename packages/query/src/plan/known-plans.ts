@@ -1,112 +1,153 @@
 /**
- * Plans of selects that come again with other literals in their where clause, or of another device (`shape` of the statement says so):
- * only that clause is planned anew. Nothing is kept but the plan, and a table that has changed since is planned as if it were new.
+ * The plan cache. A select that comes again with other literals in its where clause, or for another child table (the statement's
+ * `shape` says so), has only that clause planned anew. A table that has changed since is planned as if it were new.
  */
-import { assert } from '@tdnode/common';
+import { expressionsOf, partsOf, someExpression } from '@tdnode/sql';
 import type { Expression, SelectBranch, SelectStatement } from '@tdnode/sql';
-import { hasFixedPlaces } from '../operators/window.ts';
-import { needsProgram } from './bind-items.ts';
-import { targetsOf } from './branch.ts';
-import { filledRange } from './fill.ts';
-import type { AggregateFragment, Fragment, RowsFragment, TableSelector } from './fragment.ts';
-import type { MergeSpec, PlanEnvironment, PlanTable, QueryPlan } from './metadata.ts';
-import { ScanColumns } from './scan-columns.ts';
-import { tableScope } from './scope.ts';
-import type { Scope } from './scope.ts';
-import { bindWhere, filterOf } from './where.ts';
-import type { Where } from './where.ts';
+import { plainSite } from '../bind/context.ts';
+import { bindConjuncts } from '../bind/expression.ts';
+import { fillRangeOf } from '../bind/fill.ts';
+import { bindTable } from '../bind/from.ts';
+import type { Relation } from '../bind/from.ts';
+import { expandedSelect } from '../bind/items.ts';
+import { bindContext } from '../bind/query.ts';
+import { bareName, definitionOf } from '../bind/syntax.ts';
+import { DIALECTS } from '../dialect/dialects.ts';
+import { isSeries } from '../dialect/shared.ts';
+import { isVolatile } from '../logical/expr.ts';
+import type { ScanNode } from '../logical/nodes.ts';
+import { FragmentColumns } from '../physical/fragment-columns.ts';
+import { selectorOf, targetsOf } from '../physical/lowering.ts';
+import type { Gather, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
+import { scanFilterOf } from '../physical/scan-filter.ts';
+import type { AggregateFragment, RowsFragment } from './fragment.ts';
+import type { PlanEnvironment, PlanTable } from './metadata.ts';
 
 interface KnownPlan {
   readonly plan: QueryPlan;
   readonly fragment: RowsFragment | AggregateFragment;
-  readonly scope: Scope;
-  readonly zone: string;
+  readonly relation: Relation<ScanNode>;
+  /** With positions and aliases resolved. */
+  readonly groupBy: readonly Expression[];
+  readonly settings: string;
 }
 
-/** See the head of this file. */
+/** Plans by the shape of their statement. */
 export class KnownPlans {
   readonly #known = new WeakMap<object, KnownPlan>();
 
   /** The plan that `planSelect` would make; undefined: nothing like it is known. Throws TaosError for what cannot be asked. */
   find({ shape, branches }: SelectStatement, environment: PlanEnvironment): QueryPlan | undefined {
     const known = shape && this.#known.get(shape);
-    const [branch] = branches;
-    const [from] = branch?.from ?? [];
+    const branch = branches[0];
+    const from = branch?.from[0];
     if (known === undefined || from?.kind !== 'table') return undefined;
-    const { plan, fragment, scope, zone } = known;
+    const { plan, fragment, relation, groupBy, settings } = known;
+    const { node, scope } = relation;
     const table = environment.table(from.db, from.name);
-    if (table === undefined || !isLikeTable(table, scope.table)) return undefined;
-    if (environment.precision !== plan.precision || environment.timeZone.name !== zone)
+    if (
+      table === undefined ||
+      !isLikeTable(table, node.table) ||
+      settings !== settingsOf(environment)
+    )
       return undefined;
-    const columns = new ScanColumns();
-    const where = bindWhere(branch!.where, {
-      scope,
-      environment,
-      scanIndex: ({ column }) => columns.index(column),
-    });
-    // Those of the where clause are the first, in its order.
+    const context = bindContext(environment, DIALECTS[environment.dialect]);
+    const where = context.dialect.where({ where: branch!.where, groupBy }, scope);
+    const conditions = bindConjuncts(
+      where,
+      plainSite(context, scope, 'illegal column name'),
+      'where',
+    );
     const { columns: read } = fragment.scan;
-    if (!columns.list.every(({ colId }, i) => colId === read[i]?.colId)) return undefined;
-    const { from: first, to } = where;
-    const scan = { columns: read, from: first, to };
-    const tables: TableSelector =
-      table.kind === 'stable' ? fragment.tables : { kind: 'one', uid: table.uid };
+    const columns = new FragmentColumns(node.sources, context.exprs, read);
+    const filter = scanFilterOf(conditions, scope.time?.expr, columns);
+    // A condition that is computed row by row has its literals in a column of the scan.
+    if (columns.list.length > read.length || conditions.some(isVolatile)) return undefined;
+    const scan = { columns: read, from: filter.from, to: filter.to };
     const targets = targetsOf(table, environment, {
       ...fragment,
-      tables,
-      filter: filterOf(where),
+      tables: selectorOf(table),
+      filter: filter.condition,
       scan,
     });
-    return { ...plan, merge: mergeOver(plan.merge, where, environment), targets };
+    const refreshed = (old: PhysicalNode): PhysicalNode => {
+      if (old.kind === 'gather') return { ...old, targets };
+      if (old.kind === 'fill')
+        return {
+          ...old,
+          input: refreshed(old.input),
+          range: fillRangeOf(filter, old.window, environment.now, old.range.allowsOpenStart),
+        };
+      return 'input' in old ? { ...old, input: refreshed(old.input) } : old;
+    };
+    return { ...plan, root: refreshed(plan.root) };
   }
 
   /** Remembers the plan of a select, if only the filter and the range of time in it come from the where clause. */
   keep({ shape, branches }: SelectStatement, environment: PlanEnvironment, plan: QueryPlan): void {
     const [branch] = branches;
     const [from] = branch?.from ?? [];
-    const fragment = plan.targets[0]?.fragment;
-    if (shape === undefined || from?.kind !== 'table' || fragment === undefined) return;
-    if (!isOfWhere(fragment, plan) || partsOfBranch(branch!).some(needsProgram)) return;
-    const scope = tableScope(from, environment);
+    if (shape === undefined || branch === undefined || from?.kind !== 'table') return;
+    const fragment = onlyGather(plan.root)?.targets[0]?.fragment;
+    if (
+      fragment?.kind !== 'rows' &&
+      (fragment?.kind !== 'aggregate' || (fragment.interp ?? fragment.lookBack) !== undefined)
+    )
+      return;
+    if (!isRepeatable(branch)) return;
+    const relation = bindTable(from, environment);
+    const select = expandedSelect(branch, relation.scope, environment.keepColumnName, false);
+    const groupBy = isSeries(select) ? [] : select.groupBy;
     this.#known.set(shape, {
       plan,
       fragment: { ...fragment, shape: {} },
-      scope,
-      zone: environment.timeZone.name,
+      relation,
+      groupBy,
+      settings: settingsOf(environment),
     });
   }
 }
 
-/** The merge for another range of time: that is where windows are filled in. */
-function mergeOver(merge: MergeSpec, where: Where, environment: PlanEnvironment): MergeSpec {
-  if (merge.kind !== 'aggregate' || merge.fill === undefined) return merge;
-  const { window } = merge.shape;
-  assert(hasFixedPlaces(window), 'only such windows are filled in');
-  return { ...merge, fill: { ...merge.fill, ...filledRange(where, window, environment) } };
+function settingsOf({ precision, timeZone, dialect }: PlanEnvironment): string {
+  return precision + dialect + timeZone.name;
 }
 
-/** The same table whose schema has not changed since, or another child table of the same stable. */
+/** The same table whose schema has not changed since, or another child table of the same supertable. */
 function isLikeTable(table: PlanTable, known: PlanTable): boolean {
   if (table.uid === known.uid)
     return table.vgId === known.vgId && table.schema.version === known.schema.version;
   return table.kind === 'child' && known.kind === 'child' && table.schema === known.schema;
 }
 
-/** Whether the where clause decides on nothing but filter and range; `interp` looks for its point there, too. */
-function isOfWhere(
-  fragment: Fragment,
-  { local, merge }: QueryPlan,
-): fragment is RowsFragment | AggregateFragment {
-  if (local !== undefined || (fragment.kind !== 'rows' && fragment.kind !== 'aggregate'))
-    return false;
-  if (fragment.scan.columns.some(({ program }) => program !== undefined)) return false;
-  if (fragment.kind === 'rows') return merge.kind === 'concat' || merge.kind === 'ordered';
-  return merge.kind === 'aggregate' && fragment.interp === undefined;
+/** The leaf of a plan without branches. Aggregates at the coordinator may have the range of time in their own fragment. */
+function onlyGather(node: PhysicalNode): Gather | undefined {
+  if (node.kind === 'gather') return node;
+  const hasRange =
+    node.kind === 'aggregate' && (node.fragment.interp ?? node.fragment.lookBack) !== undefined;
+  return 'input' in node && !hasRange ? onlyGather(node.input) : undefined;
 }
 
-/** All expressions but the where clause: what one computes may change with the moment. */
-function partsOfBranch(branch: SelectBranch): readonly Expression[] {
-  const { items, groupBy, partitionBy, orderBy, having } = branch;
-  const listed = [...items, ...orderBy].map(({ expression }) => expression);
-  return [...listed, ...groupBy, ...partitionBy, ...(having === undefined ? [] : [having])];
+const CHANGING_NAMES: ReadonlySet<string | undefined> = new Set([
+  'current_date',
+  'current_timestamp',
+  '_qstart',
+  '_qend',
+]);
+
+/** Whether the other clauses mean the same every time, and add nothing to the scan's filter. */
+function isRepeatable(branch: SelectBranch): boolean {
+  const changes = (part: Expression): boolean =>
+    part.kind === 'now' ||
+    (part.kind === 'call' &&
+      part.over === undefined &&
+      (part.args.length === 0 || part.name === 'rand')) ||
+    CHANGING_NAMES.has(bareName(part));
+  const mentionsKeys = (part: Expression): boolean =>
+    part.kind === 'column' ||
+    (definitionOf(part) === undefined && partsOf(part).some(mentionsKeys));
+  const { where, having, qualify } = branch;
+  if (qualify !== undefined || (having !== undefined && mentionsKeys(having))) return false;
+  return !expressionsOf(branch).some(
+    (expression) => expression !== where && someExpression(expression, changes),
+  );
 }

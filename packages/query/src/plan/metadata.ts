@@ -1,17 +1,10 @@
 /**
  * What the planner must know of the world: metadata of the tables named in the statement, the clock, the
- * time zone. Structural types only, so that this package needs neither rpc nor mnode.
+ * time zone; and the terms that logical and physical plans share. Structural types only, so that this package needs neither rpc
+ * nor mnode.
  */
-import type { Precision, Schema, SqlType, TableKind, TimeZone } from '@tdnode/common';
-import type { Program } from '../scalar/program.ts';
-import type {
-  AggregateFragment,
-  Arithmetic,
-  Condition,
-  FilledValue,
-  FillMode,
-  Fragment,
-} from './fragment.ts';
+import type { Precision, Schema, SqlDialect, SqlType, TableKind, TimeZone } from '@tdnode/common';
+import type { TimeRange } from './fragment.ts';
 
 /** A table or stable as the mnode describes it. */
 export interface PlanTable {
@@ -43,6 +36,7 @@ export interface PlanEnvironment {
   /** The session's database, or undefined. */
   readonly db: string | undefined;
   readonly user: string;
+  readonly dialect: SqlDialect;
   /** What `server_version()` and `client_version()` answer. */
   readonly version: string;
   /** Precision of the database of the tables. */
@@ -65,198 +59,43 @@ export interface PlanColumn {
   readonly isReckoned?: boolean;
 }
 
-/** Where one fragment runs. */
-export interface PlanTarget {
-  readonly vgId: number;
-  readonly fragment: Fragment;
-}
-
-/** How the coordinator makes the answer out of the fragments' batches. */
-export interface QueryPlan {
-  readonly columns: readonly PlanColumn[];
-  readonly precision: Precision;
-  readonly targets: readonly PlanTarget[];
-  readonly merge: MergeSpec;
-  readonly memoryBudgetBytes: number;
-  /** In place of `targets`: a fragment that runs at the coordinator. */
-  readonly local?: LocalRows;
-}
-
-/** A fragment over rows that no vnode has as they are. */
-export interface LocalRows {
-  readonly fragment: Fragment;
-  readonly source: RowSource;
-  /** What the fragment wants: rows as they come, or by time. */
-  readonly order: 'none' | 'ascending' | 'descending';
-  /** Times wanted, ticks, both ends included. */
-  readonly from: number;
-  readonly to: number;
-}
-
-export type RowSource = NestedSource | JoinSource;
-
-/** The answer of an inner select; its column `i` has the colId `i + 1`. */
-export interface NestedSource {
-  readonly kind: 'plan';
-  readonly plan: QueryPlan;
-  /** Number of the column that times the rows; undefined: none, rows are numbered. */
-  readonly timeAt: number | undefined;
-}
-
-/** Rows of several inputs that have the same time and the same keys, side by side. */
-export interface JoinSource {
-  readonly kind: 'join';
-  readonly inputs: readonly JoinInput[];
-  /** What the joined rows consist of; column `i` has the colId `colIds[i]`. The first is the time. */
-  readonly columns: readonly JoinColumn[];
-  readonly descending: boolean;
-}
-
-/** Rows in time order; column 0 is the time. */
-export interface JoinInput {
-  readonly plan: QueryPlan;
-  /** Numbers of the columns that must be equal; one list entry a key, undefined where the input has not this key. */
-  readonly keys: readonly (number | undefined)[];
-  /** No two rows have the same time. */
-  readonly hasUniqueTimes: boolean;
-}
-
-export interface JoinColumn {
-  readonly colId: number;
-  readonly input: number;
-  /** Number of the column in the input. */
-  readonly index: number;
-  readonly type: SqlType;
-}
-
-export type MergeSpec =
-  | UnionMerge
-  | ArrangedMerge
-  | ConstantMerge
-  | ConcatMerge
-  | OrderedMerge
-  | DistinctMerge
-  | AggregateMerge;
-
-/** The answers of other plans, one after the other. */
-export interface UnionMerge {
-  readonly kind: 'union';
-  readonly branches: readonly QueryPlan[];
-}
-
-/** The answer of another plan, sorted by any of its columns, cut, and without those that were only sorted by. */
-export interface ArrangedMerge extends RowLimit {
-  readonly kind: 'arranged';
-  readonly plan: QueryPlan;
-  readonly keys: readonly SortKey[];
-  /** Numbers of the columns that make the answer. */
-  readonly shown: readonly number[];
-}
-
-export interface SortKey {
-  /** Number in the inner answer. */
-  readonly column: number;
-  readonly descending: boolean;
-}
-
-/** Rows known without asking anybody: `select server_version()`. */
-export interface ConstantMerge {
-  readonly kind: 'constant';
-  readonly rows: readonly (readonly (number | bigint | string | null)[])[];
-}
-
-/** Rows in any order. */
-export interface ConcatMerge extends RowLimit {
-  readonly kind: 'concat';
-}
-
-/** Streams ordered by their last column, which is not part of the answer. */
-export interface OrderedMerge extends RowLimit {
-  readonly kind: 'ordered';
-  readonly descending: boolean;
-}
-
-/** One column without NULL and without repetition, ascending. */
-export interface DistinctMerge extends RowLimit {
-  readonly kind: 'distinct';
-  readonly descending: boolean;
-}
-
-/** Partial states, merged by group and window. */
-export interface AggregateMerge extends RowLimit {
-  readonly kind: 'aggregate';
-  readonly shape: AggregateShape;
-  readonly outputs: readonly AggregateOutput[];
-  readonly order: AggregateOrder;
-  /** Rows that stay; its columns are the results of `shape.functions`. Undefined: all. */
-  readonly having: Condition | undefined;
-  /** Windows and values to be put in; undefined: none. */
-  readonly fill: FillSpec | undefined;
-  /** Rows without any result stay (grouped by a column); else they are dropped. */
-  readonly keepsEmptyRows: boolean;
-  /** `slimit`, `soffset`: which groups. */
-  readonly groups: RowLimit;
-}
-
-/** The fill clause: every window from that of `from` to that of `to` has a row in each group that has any. */
-export interface FillSpec {
-  readonly mode: Exclude<FillMode, 'none'>;
-  /** Ticks, both ends included. */
-  readonly from: number;
-  readonly to: number;
-  /** No upper bound is written: `to` is now, and windows go on to the last row where that is later. */
-  readonly isOpen: boolean;
-  /** `value`: the value of each output; NULL where it has none. */
-  readonly values: readonly (FilledValue | null)[];
-}
-
-/** What the fragments of an aggregate have in common. */
-export type AggregateShape = Pick<
-  AggregateFragment,
-  'functions' | 'groupBy' | 'window' | 'companions' | 'companionOf' | 'memoryBudgetBytes'
->;
-
-/** What rows are ordered by; `value`: the column that `top` ranks. */
-export interface Ordering {
-  readonly by: 'none' | 'time' | 'name' | 'group' | 'value';
-  readonly descending: boolean;
-}
-
-export interface AggregateOrder {
-  /** Groups ascend or descend by key, or stand in order of appearance (one table grouped by a column). */
-  readonly groups: 'ascending' | 'descending' | 'appearance';
-  readonly windowsDescending: boolean;
-  /** Rows of `top` and `bottom`: by time or by value; later keys break ties. */
-  readonly entries: readonly Ordering[];
-}
-
-/** Where a column of an aggregate's answer comes from. */
-export type AggregateOutput =
-  /** A window's start, or another part of it; of windows of fixed places only. */
-  | { readonly kind: 'window'; readonly part?: WindowPart }
-  | { readonly kind: 'function'; readonly index: number }
-  | { readonly kind: 'group'; readonly index: number }
-  | { readonly kind: 'companion'; readonly index: number }
-  /** Time of the row a selector took (first column of `top`). */
-  | { readonly kind: 'time' }
-  | { readonly kind: 'constant'; readonly value: number | bigint | string }
-  | { readonly kind: 'arithmetic'; readonly expression: Arithmetic }
-  /** The program's column `i` is operand `i`. */
-  | {
-      readonly kind: 'computed';
-      readonly program: Program;
-      readonly operands: readonly OutputOperand[];
-    };
-
-export type WindowPart = 'start' | 'end' | 'duration';
-
-export interface OutputOperand {
-  readonly output: AggregateOutput;
-  readonly column: PlanColumn;
-}
-
 export interface RowLimit {
   /** Undefined: all. */
   readonly limit: number | undefined;
   readonly offset: number;
 }
+
+/** The order of an aggregate's rows. */
+export interface AggregateOrder {
+  readonly groups: 'ascending' | 'descending' | 'appearance';
+  readonly windowsDescending: boolean;
+  /** The entries of `top` and its like in one window; later keys break ties. Empty: by time. */
+  readonly entries: readonly { readonly by: 'time' | 'value'; readonly descending: boolean }[];
+}
+
+/** The times whose windows are filled. */
+export interface FillRange extends TimeRange {
+  /** No upper bound is written: `to` is now, and windows go on to the last row where that is later. */
+  readonly isOpen: boolean;
+  /** `fill(null_open)` and its like: `from` may be `MIN_TIME`, and then each group starts at its first window. */
+  readonly allowsOpenStart: boolean;
+}
+
+/** The rows that a window function sees. Offsets are from the current row, negative before it, and infinite if unbounded. */
+export interface Frame {
+  /** `range`: offsets are in values of the last sort key, and 0 includes all rows with equal keys. */
+  readonly unit: 'rows' | 'range';
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * `anti`: the left rows without a match. `single`: a left join that fails if a row has several matches. `mark`: each left row once,
+ * with whether it has a match.
+ */
+export type JoinType = 'inner' | 'left' | 'full' | 'anti' | 'single' | 'mark';
+
+/** Which right rows are near a left row: the nearest with `left op right`, or those within offsets in ticks. */
+export type TimeMatch =
+  | { readonly kind: 'asof'; readonly op: '>=' | '>' | '=' | '<' | '<=' }
+  | { readonly kind: 'window'; readonly from: number; readonly to: number };

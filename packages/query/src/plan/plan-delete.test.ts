@@ -85,3 +85,10 @@ test('refuses a table that is not there, and a time that is none', () => {
 test('a delete without where does not parse', () => {
   expect(() => parseStatement('delete from t')).toThrow('Syntax error in SQL');
 });
+
+test.each(['2024-03-30', '2024/03/30', '30/03/2024', '2024-03'])(
+  'the unquoted date %s is refused, since it computes to a time in 1970',
+  (date) => {
+    expect(() => plan(`delete from t where ts > ${date}`)).toThrow('invalid timestamp');
+  },
+);

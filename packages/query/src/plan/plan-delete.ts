@@ -1,40 +1,65 @@
 /** `delete from t where ts …`: which table, which times. */
 import { invalidOperation } from '@tdnode/common';
 import type { Delete, Expression } from '@tdnode/sql';
+import { plainSite } from '../bind/context.ts';
+import { bindConjuncts } from '../bind/expression.ts';
+import { bindTable } from '../bind/from.ts';
+import type { Relation } from '../bind/from.ts';
+import { bindContext } from '../bind/query.ts';
+import { DIALECTS } from '../dialect/dialects.ts';
+import { splitByTime } from '../logical/ranges.ts';
+import type { TimeSplit } from '../logical/ranges.ts';
+import type { TimeRange } from './fragment.ts';
 import type { PlanEnvironment, PlanTable } from './metadata.ts';
-import { tableScope } from './scope.ts';
-import { bindWhere } from './where.ts';
 
-export interface DeletePlan {
+export interface DeletePlan extends TimeRange {
   readonly table: PlanTable;
-  /** Ticks, both ends included; `from > to`: nothing. */
-  readonly from: number;
-  readonly to: number;
   /** The vgroups that hold rows of the table. */
   readonly vgIds: readonly number[];
 }
 
 /** Plans a DELETE; refuses conditions on anything but the time. */
 export function planDelete(
-  { table: from, where }: Delete,
+  { table: name, where }: Delete,
   environment: PlanEnvironment,
 ): DeletePlan {
-  const { db, name, start, end } = from;
-  const scope = tableScope({ kind: 'table', db, name, alias: undefined, start, end }, environment);
-  if (!isExact(where)) throw invalidOperation(ONLY_TIME);
-  const bound = bindWhere(where, { scope, environment, scanIndex: () => 0 });
-  if (bound.condition !== undefined) throw invalidOperation(ONLY_TIME);
-  const { table, isStable } = scope;
-  const vgIds = isStable ? environment.vgroups(table.db) : [table.vgId];
-  return { table, from: bound.from, to: bound.to, vgIds };
+  const relation = bindTable({ alias: undefined, ...name }, environment);
+  const { from, to, rest } = timeRangeOf(where, relation, environment);
+  if (rest.length > 0 || !isOfTime(where, relation))
+    throw invalidOperation(
+      'delete takes =, <, <=, >, >= and between on the timestamp, joined by and',
+    );
+  const { table } = relation.node;
+  return {
+    table,
+    from,
+    to,
+    vgIds: table.kind === 'stable' ? environment.vgroups(table.db) : [table.vgId],
+  };
 }
 
-const ONLY_TIME = 'delete takes =, <, <=, >, >= and between on the timestamp, joined by and';
-
-/** Whether the range says all that is written: a select takes `ts <> x` and does not look at it. */
-function isExact(where: Expression): boolean {
-  if (where.kind === 'between') return true;
+/** A condition that is always true, such as `1 = 1`, leaves no trace in the range, but must not delete everything. */
+function isOfTime(where: Expression, relation: Relation): boolean {
+  const isTime = (part: Expression): boolean => relation.scope.find(part)?.role === 'time';
+  if (where.kind === 'between') return isTime(where.operand);
   if (where.kind !== 'binary') return false;
-  if (where.op === 'and') return isExact(where.left) && isExact(where.right);
-  return where.op !== 'or' && where.op !== '<>';
+  return where.op === 'and'
+    ? isOfTime(where.left, relation) && isOfTime(where.right, relation)
+    : isTime(where.left) || isTime(where.right);
+}
+
+/** The range of time that a condition on a table leaves, and its other parts. */
+export function timeRangeOf(
+  where: Expression | undefined,
+  { scope }: Relation,
+  environment: PlanEnvironment,
+): TimeSplit {
+  const context = bindContext(environment, DIALECTS[environment.dialect]);
+  const site = plainSite(context, scope, 'illegal column name');
+  const conditions = bindConjuncts(where && context.dialect.condition(where, scope), site, 'where');
+  return splitByTime(
+    conditions,
+    scope.times.map(({ expr }) => expr),
+    environment.precision,
+  );
 }

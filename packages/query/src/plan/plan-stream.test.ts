@@ -100,7 +100,9 @@ test.each<[string, string]>([
     'order by, limit, having and distinct not allowed in continuous query',
   ],
   ['select top(a, 2) from t interval(1m)', 'functions not allowed in select clause'],
-  ['select last_row(a) from t interval(1m)', 'functions or others can not be mixed up'],
+  ['select last_row(a) from t interval(1m)', 'functions not allowed in select clause'],
+  ['select time_in_state(a > 1) from t interval(1m)', 'functions not allowed in select clause'],
+  ['select max(a) - lag(max(a)) over () from t interval(1m)', 'subqueries and window functions'],
   ['select avg(a) from t interval(1m) fill(prev)', 'fill option not supported in stream computing'],
   ['select avg(a) from t, st interval(1m)', 'invalid table name'],
   [

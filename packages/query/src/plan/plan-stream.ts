@@ -6,14 +6,17 @@
  * refused, as TDengine refuses it.
  */
 import { invalidOperation, ticksOfStored, type Column } from '@tdnode/common';
-import type { Expression, SelectBranch, SelectItem, SelectStatement } from '@tdnode/sql';
-import { findFunction } from '../functions/table.ts';
-import { windowCutter } from '../operators/window.ts';
+import { expressionsOf, someExpression } from '@tdnode/sql';
+import type { Expression, FromTable, SelectBranch, SelectItem, SelectStatement } from '@tdnode/sql';
+import { bindTable } from '../bind/from.ts';
+import type { Scope } from '../bind/scope.ts';
+import { callsOf, columnNamed, windowPartOf } from '../bind/syntax.ts';
+import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
+import { MAX_TIME, MIN_TIME } from './fragment.ts';
 import type { PlanColumn, PlanEnvironment } from './metadata.ts';
+import { timeRangeOf } from './plan-delete.ts';
 import { planSelect } from './plan-select.ts';
-import { tableScope, type Scope } from './scope.ts';
-import { MAX_TIME, MIN_TIME, bindWhere } from './where.ts';
 
 /** See the head of this file. */
 export interface StreamPlan {
@@ -24,6 +27,8 @@ export interface StreamPlan {
    * of that table and its tags stand behind the results. Undefined: it writes one table.
    */
   readonly tags: readonly Column[] | undefined;
+  /** A call such as `last(*)` has a result for each column of the source, so `columns` changes with those. */
+  readonly hasStar: boolean;
   readonly windows: WindowCutter;
   /** Stored times that its `where` lets pass, both ends included; undefined: no bound. */
   readonly from: number | undefined;
@@ -32,6 +37,8 @@ export interface StreamPlan {
   readonly fillsNull: boolean;
   /** Its results depend on neighbouring windows, so that windows that are run together differ from single ones. */
   readonly looksAround: boolean;
+  /** A late row changes the window of the table's next row too, however much later that is. */
+  readonly looksBack: boolean;
   /** The select over rows of stored times `[from, to)`; it may give windows that are not whole. */
   readonly selectOf: (from: number, to: number) => SelectStatement;
 }
@@ -46,38 +53,71 @@ const NOT_IN_STREAMS: ReadonlySet<string> = new Set(['entries', 'series', 'inter
 /** Plans a continuous query; throws TaosError for what cannot be one. `environment.now` is its time of creation. */
 export function planStream(select: SelectStatement, environment: PlanEnvironment): StreamPlan {
   const branch = onlyBranch(select);
-  const scope = tableScope(onlyTable(branch), environment);
+  const source = bindTable(onlyTable(branch), environment);
+  const { scope } = source;
   const fillsNull = isFilledWithNull(branch);
   const tags = branch.partitionBy.length > 0 ? tagsOfParts(branch, scope) : undefined;
-  const bare: SelectBranch =
-    tags === undefined ? { ...branch, fill: undefined } : withParts(branch, tags);
-  const plan = planSelect({ ...select, branches: [bare] }, environment);
-  if (plan.merge.kind !== 'aggregate') throw invalidOperation(NEEDS_INTERVAL);
-  const { window, functions } = plan.merge.shape;
-  if (window === undefined || window.kind === 'session' || window.kind === 'state')
-    throw invalidOperation(NEEDS_INTERVAL);
-  const refused = functions.find(({ name }) => NOT_IN_STREAMS.has(findFunction(name)!.family));
+  const bare =
+    tags === undefined
+      ? withStart({ ...branch, fill: undefined }, environment)
+      : withParts(branch, tags);
+  const functions = callsOf(branch).map(({ definition }) => definition);
+  if (functions.length === 0)
+    throw invalidOperation('column projection is not compatible with interval');
+  const refused = functions.find(
+    ({ family, consecutive }) => NOT_IN_STREAMS.has(family) || consecutive === 'spans',
+  );
   if (refused !== undefined)
     throw invalidOperation('functions not allowed in select clause', refused.name);
-  const [time] = plan.merge.outputs;
-  if (time?.kind !== 'window' || (time.part ?? 'start') !== 'start')
-    throw invalidOperation('invalid column name', 'the start of the window comes first: _wstart');
-  const { from, to } = bindWhere(branch.where, { scope, environment, scanIndex: () => 0 });
+  const plan = planSelect({ ...select, branches: [bare] }, environment);
+  let node = plan.root;
+  while (node.kind === 'project') node = node.input;
+  const window =
+    'merge' in node && node.merge.kind === 'aggregate' ? node.merge.shape.window : undefined;
+  if (!hasFixedPlaces(window)) throw invalidOperation(NEEDS_INTERVAL);
+  const { from, to } = timeRangeOf(branch.where, source, environment);
   return {
     columns: namesOf(tags === undefined ? plan.columns : withoutParts(plan.columns, tags)),
     tags,
+    hasStar: branch.items.some(expandsStar),
     windows: windowCutter(window),
     from: from === MIN_TIME ? undefined : from,
     to: to === MAX_TIME ? undefined : to,
     fillsNull,
     looksAround: functions.some(({ name }) => name === 'twa' || name === 'elapsed'),
-    selectOf: (first, end) => bounded(select, bare, { column: scope.time.name, first, end }),
+    looksBack: functions.some(({ consecutive }) => consecutive !== undefined),
+    selectOf: (first, end) => bounded(select, bare, { column: scope.time!.name, first, end }),
   };
 }
 
 const NEEDS_INTERVAL = 'time interval is required';
 
-function onlyBranch({ branches }: SelectStatement): SelectBranch {
+/** The start of the window is the first column. Dialect 2 adds it by itself, unless a part of the window is named. */
+function withStart(branch: SelectBranch, { dialect }: PlanEnvironment): SelectBranch {
+  const { items, start, end } = branch;
+  if (windowPartOf(items[0]!.expression) === 'start') return branch;
+  if (
+    items.some(({ expression }) =>
+      someExpression(expression, (part) => windowPartOf(part) !== undefined),
+    )
+  )
+    throw invalidOperation('invalid column name', 'the start of the window comes first: _wstart');
+  if (dialect === 2) return branch;
+  return {
+    ...branch,
+    items: [
+      { expression: columnNamed('_wstart', branch), alias: 'ts', text: '_wstart', start, end },
+      ...items,
+    ],
+  };
+}
+
+function expandsStar({ expression }: SelectItem): boolean {
+  if (expression.kind !== 'call' || expression.name === 'count') return false;
+  return expression.args.some(({ kind }) => kind === 'star');
+}
+
+function onlyBranch({ branches, tail }: SelectStatement): SelectBranch {
   const [branch, ...more] = branches;
   if (branch === undefined || more.length > 0)
     throw invalidOperation('a continuous query is one select, without union');
@@ -89,13 +129,21 @@ function onlyBranch({ branches }: SelectStatement): SelectBranch {
       'the target table has one row per window: partition by tbname creates a supertable with one table per source table',
     );
   const { orderBy, slimit, limit, having, distinct } = branch;
-  const isPlain = orderBy.length === 0 && slimit === undefined && limit === undefined;
+  const isPlain =
+    orderBy.length === 0 && tail === undefined && slimit === undefined && limit === undefined;
   if (!isPlain || having !== undefined || distinct)
     throw invalidOperation('order by, limit, having and distinct not allowed in continuous query');
+  const isNested = (part: Expression): boolean =>
+    'select' in part || (part.kind === 'call' && part.over !== undefined);
+  if (
+    (branch.qualify ?? branch.distinctOn) !== undefined ||
+    expressionsOf(branch).some((one) => someExpression(one, isNested))
+  )
+    throw invalidOperation('subqueries and window functions not allowed in continuous query');
   return branch;
 }
 
-function onlyTable({ from }: SelectBranch): Parameters<typeof tableScope>[0] {
+function onlyTable({ from }: SelectBranch): FromTable {
   const [table, second] = from;
   if (table?.kind !== 'table' || second !== undefined)
     throw invalidOperation(
@@ -109,7 +157,7 @@ function onlyTable({ from }: SelectBranch): Parameters<typeof tableScope>[0] {
 function tagsOfParts({ partitionBy, fill }: SelectBranch, scope: Scope): readonly Column[] {
   const [key, second] = partitionBy;
   const isByTable = key?.kind === 'column' && key.name === 'tbname' && second === undefined;
-  if (!isByTable || !scope.isStable)
+  if (!isByTable || !scope.isSupertable)
     throw invalidOperation(
       'group by not allowed in continuous query',
       'only partition by tbname of a supertable is supported; for a group of tables, use a separate query with where',
@@ -119,7 +167,7 @@ function tagsOfParts({ partitionBy, fill }: SelectBranch, scope: Scope): readonl
       'fill option not supported in stream computing',
       'fill cannot be combined with partition by',
     );
-  return scope.table.schema.tags;
+  return scope.table!.schema.tags;
 }
 
 /** The start of the window, the results, the name of the table, its tags. */

@@ -6,18 +6,28 @@ import {
   formatTimestamp,
   isFloatType,
   isStringType,
+  MAX_TIMESTAMP_BYTES,
   shortestFloat,
-  isUnsignedType,
   SqlType,
+  TimestampFormatter,
   typeName,
   typeWidth,
+  sqlTypes,
+  invalidOperation,
+  INVALID_HEX,
+  unsupportedType,
+  varbinaryOf,
 } from '@tdnode/common';
 import type { TagValue, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
+import { isIntegral } from '../functions/types.ts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
+import { jsonValueOf } from './json-value.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import { TextBuilder, mapTexts } from './text-builder.ts';
 import { afterCharacters, NCHAR_WIDTH } from './texts.ts';
 import { ticksOfText } from './times.ts';
+import { isText, typeOf } from './value-types.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -30,21 +40,40 @@ const byName = new Map<string, SqlType>([
   ['integer', SqlType.INT],
 ]);
 
-/** The type that `cast(… as name(length))` means; undefined: there is none such. */
+/** The type that `cast(… as name(length))` means; undefined: there is none such. Throws TaosError if the cast is not supported. */
 export function castType(
   name: string,
   length: number | undefined,
   from: ValueType,
 ): ValueType | undefined {
   const type = byName.get(name);
+  const refusal = type === undefined ? unsupportedType(name) : refusalOf(from, type);
+  if (refusal !== undefined) throw invalidOperation('invalid parameters', `cast: ${refusal}`);
   if (type === undefined) return undefined;
   if (!isStringType(type))
     return length === undefined ? { type, bytes: typeWidth(type) } : undefined;
   if (length !== undefined) return length > 0 ? { type, bytes: length } : undefined;
   if (!isStringType(from.type)) return { type, bytes: TEXT_BYTES };
   // NCHAR counts characters, BINARY bytes.
-  const isWider = from.type === SqlType.NCHAR && type === SqlType.BINARY;
+  const isWider = from.type === SqlType.NCHAR && type !== SqlType.NCHAR;
   return { type, bytes: isWider ? from.bytes * NCHAR_WIDTH : from.bytes };
+}
+
+function refusalOf(from: ValueType, to: SqlType): string | undefined {
+  if (to === SqlType.JSON) return 'to_json converts a string literal to JSON';
+  const isRefused =
+    from.type === SqlType.VARBINARY ? !isStringType(to) : to === SqlType.VARBINARY && !isText(from);
+  return isRefused ? 'VARBINARY converts only to and from BINARY and NCHAR' : undefined;
+}
+
+/** The bytes that a string literal stands for as VARBINARY. Throws TaosError for invalid hex digits. */
+export function varbinaryLiteral(literal: Uint8Array): Uint8Array {
+  const bytes = varbinaryOf(literal);
+  if (bytes !== undefined) return bytes;
+  throw invalidOperation(
+    'invalid parameters',
+    `'${decoder.decode(literal.subarray(0, 40))}' is ${INVALID_HEX}`,
+  );
 }
 
 /** Takes everything; its result is what the statement says, so that the planner sets it. */
@@ -56,7 +85,7 @@ export const cast: ScalarFunction = {
     example: "select cast(f as int), cast('12' as bigint), cast(a as varchar(8)) from t1 limit 1",
   },
   arity: [1, 1],
-  result: ([x]) => x,
+  result: ([x]) => typeOf(x!),
   evaluate([x], evaluation) {
     const { from, to, type } = evaluation;
     const { vector } = x!;
@@ -78,9 +107,23 @@ function rounded(numbers: Float64Array, from: number, to: number): Vector {
   return { kind: 'f64', data, nullCount: -1 };
 }
 
+/** A JSON string without its quotes, a boolean as a number if one is wanted, and any other value as its text. */
+function fromJson(text: Uint8Array, target: SqlType): number | Uint8Array {
+  const value = jsonValueOf(text);
+  if (typeof value === 'boolean' && !isStringType(target)) return Number(value);
+  return value instanceof Uint8Array ? value : text;
+}
+
 function converted({ type: source, vector }: Argument, row: number, target: Evaluation): TagValue {
-  const value = valueOf(vector, row);
-  if (value === null) return null;
+  const given = valueOf(vector, row);
+  if (given === null) return null;
+  const value = source === SqlType.JSON ? fromJson(given as Uint8Array, target.type) : given;
+  if (source === SqlType.VARBINARY || target.type === SqlType.VARBINARY) {
+    const bytes = value as Uint8Array;
+    if (target.type !== SqlType.NCHAR) return bytes.subarray(0, target.bytes);
+    // Decoding changes exactly those bytes that are not UTF-8.
+    if (!Buffer.from(Buffer.from(bytes).toString()).equals(bytes)) return null;
+  }
   if (isStringType(target.type)) return textOf(value, source, target);
   if (!(value instanceof Uint8Array)) return numberIn(target.type, value);
   const text = decoder.decode(value).trim();
@@ -101,11 +144,7 @@ function numberIn(type: SqlType, value: number | bigint): number | bigint | null
   }
   if (typeof value === 'number' && !Number.isFinite(value)) return null;
   const whole = typeof value === 'number' ? Math.trunc(value) : value;
-  const bits = BigInt(typeWidth(type) * 8);
-  // The last value of each type means NULL.
-  const isUnsigned = isUnsignedType(type);
-  const low = isUnsigned ? 0n : -(2n ** (bits - 1n)) + 1n;
-  const high = isUnsigned ? 2n ** bits - 2n : 2n ** (bits - 1n) - 1n;
+  const [low, high] = sqlTypes[type].range!;
   if (whole < low || whole > high) return null;
   return Number.isSafeInteger(Number(whole)) ? Number(whole) + 0 : BigInt(whole);
 }
@@ -121,7 +160,58 @@ function textOf(value: Exclude<TagValue, null>, source: SqlType, target: Evaluat
 }
 
 function printed(value: number | bigint, source: SqlType, { precision, zone }: Evaluation): string {
-  if (source === SqlType.BOOL) return value === 0 ? 'false' : 'true';
-  if (source === SqlType.TIMESTAMP) return formatTimestamp(value, precision, zone);
-  return source === SqlType.FLOAT ? shortestFloat(Number(value)) : String(value);
+  switch (sqlTypes[source].family) {
+    case 'bool':
+      return value === 0 ? 'false' : 'true';
+    case 'timestamp':
+      return formatTimestamp(value, precision, zone);
+    case 'float':
+      return source === SqlType.FLOAT ? shortestFloat(Number(value)) : String(value);
+    case 'signed':
+    case 'unsigned':
+    case 'string':
+    case 'bytes':
+    case 'json':
+      return String(value);
+  }
+}
+
+/** The type of `asText`. */
+export function textType(value: ValueType): ValueType {
+  if (isText(value)) return typeOf(value);
+  return { type: SqlType.BINARY, bytes: isStringType(value.type) ? value.bytes : TEXT_BYTES };
+}
+
+/** The argument's values as `cast` prints them; strings stay as they are. */
+export function asText({ type, vector }: Argument, evaluation: Evaluation): Vector {
+  if (type === SqlType.JSON)
+    return mapTexts(vector, evaluation, (builder, bytes, start, end) => {
+      const text = fromJson(bytes.subarray(start, end), SqlType.BINARY) as Uint8Array;
+      builder.append(text, 0, text.length);
+    });
+  if (vector.kind === 'str') return vector;
+  const { from, to, zone, precision } = evaluation;
+  const builder = new TextBuilder(from, to, (to - from) * 16);
+  const formatter = new TimestampFormatter(zone, precision, 'local');
+  const scratch = new Uint8Array(Math.max(TEXT_BYTES, MAX_TIMESTAMP_BYTES));
+  const isInteger = isIntegral(type);
+  for (let i = from; i < to; i++) {
+    const value = valueOf(vector, i) as number | bigint | null;
+    if (value === null) {
+      builder.endNull();
+      continue;
+    }
+    if (typeof value === 'number' && isInteger) builder.appendInteger(value, 1);
+    else if (type !== SqlType.TIMESTAMP)
+      builder.append(
+        scratch,
+        0,
+        encoder.encodeInto(printed(value, type, evaluation), scratch).written,
+      );
+    else if (typeof value === 'number')
+      builder.append(scratch, 0, formatter.write(scratch, 0, value));
+    else builder.append(scratch, 0, formatter.writeWide(scratch, 0, value));
+    builder.end();
+  }
+  return builder.finish();
 }

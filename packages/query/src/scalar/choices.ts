@@ -1,9 +1,10 @@
 /** `case`: of several results that of the first condition which holds. */
 import type { Vector } from '@tdnode/common';
-import { isFloatType, isStringType } from '@tdnode/common';
+import { isFloatType, isNullString, isStringType } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import type { Argument, ScalarFunction, ValueType } from './scalar-function.ts';
+import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
+import { TextBuilder } from './text-builder.ts';
 import { commonType, isBool, isNumber } from './value-types.ts';
 
 /** Arguments: condition, result, condition, result, …, and at last the result where none holds. */
@@ -22,9 +23,10 @@ export const choose: ScalarFunction = {
       return undefined;
     return commonType(resultsOf(args));
   },
-  evaluate(args, { from, to, type }) {
+  evaluate(args, evaluation) {
+    const { from, to } = evaluation;
     const results = resultsOf(args);
-    const chosen = new Uint16Array(to).fill(results.length - 1);
+    const chosen = new Uint32Array(to).fill(results.length - 1);
     // From the last condition to the first: the first one counts.
     for (let c = results.length - 2; c >= 0; c--) {
       const condition = asNumbers(args[c * 2]!.vector, from, to);
@@ -33,26 +35,48 @@ export const choose: ScalarFunction = {
         if (value === value && value !== 0) chosen[i] = c;
       }
     }
-    const vectors = results.map(({ vector }) => vector);
-    // A DOUBLE may be made of 64-bit integers and fractions.
-    if (isFloatType(type) || vectors.every((vector) => vector.kind === 'f64'))
-      return pickNumbers(vectors, chosen, from);
-    const builder = new ColumnBuilder(to, type);
-    builder.appendValue(null, from);
-    for (let i = from; i < to; i++) {
-      const vector = vectors[chosen[i]!]!;
-      if (isStringType(type) && vector.kind !== 'str') builder.appendValue(null, 1);
-      else builder.appendRow(vector, i);
-    }
-    return builder.finish();
+    return pick(
+      results.map(({ vector }) => vector),
+      chosen,
+      evaluation,
+    );
   },
 };
+
+/** For each row, the value of the vector whose index `chosen` gives. */
+export function pick(
+  vectors: readonly Vector[],
+  chosen: Uint32Array,
+  { from, to, type }: Evaluation,
+): Vector {
+  if (isStringType(type)) return pickTexts(vectors, chosen, from);
+  // A DOUBLE may be made of 64-bit integers and fractions.
+  if (isFloatType(type) || vectors.every((vector) => vector.kind === 'f64'))
+    return pickNumbers(vectors, chosen, from);
+  const builder = new ColumnBuilder(to, type);
+  builder.appendValue(null, from);
+  for (let i = from; i < to; i++) builder.appendRow(vectors[chosen[i]!]!, i);
+  return builder.finish();
+}
+
+function pickTexts(vectors: readonly Vector[], chosen: Uint32Array, from: number): Vector {
+  const builder = new TextBuilder(from, chosen.length, (chosen.length - from) * 16);
+  for (let i = from; i < chosen.length; i++) {
+    const vector = vectors[chosen[i]!]!;
+    if (vector.kind !== 'str' || isNullString(vector, i)) builder.endNull();
+    else {
+      builder.append(vector.bytes, vector.offsets[i]!, vector.offsets[i + 1]!);
+      builder.end();
+    }
+  }
+  return builder.finish();
+}
 
 function resultsOf<T extends Argument | ValueType>(args: readonly T[]): T[] {
   return args.filter((_, i) => i % 2 === 1 || i === args.length - 1);
 }
 
-function pickNumbers(vectors: readonly Vector[], chosen: Uint16Array, from: number): Vector {
+function pickNumbers(vectors: readonly Vector[], chosen: Uint32Array, from: number): Vector {
   const numbers = vectors.map((vector) => asNumbers(vector, from, chosen.length));
   const data = new Float64Array(chosen.length);
   for (let i = from; i < data.length; i++) data[i] = numbers[chosen[i]!]![i]!;

@@ -25,7 +25,7 @@ const ANSWERS: { readonly [op: string]: readonly [number, number, number, number
 function areComparable([a, b]: readonly ValueType[]): boolean {
   const [left, right] = [a!, b!];
   if (isNullLiteral(left) || isNullLiteral(right)) return true;
-  if (isText(left) && isText(right)) return true;
+  if (left.type === right.type || (isText(left) && isText(right))) return true;
   if (isTime(left) || isTime(right)) return isTime(left) && isTime(right);
   return (isNumber(left) || isBool(left)) && (isNumber(right) || isBool(right));
 }
@@ -61,7 +61,7 @@ function compareNumbers(
 }
 
 /** 0, 1, 2: less, equal, greater; 3: one is NULL. Integers are compared exactly. */
-function orderOf(left: Vector, right: Vector, row: number): number {
+export function orderOf(left: Vector, right: Vector, row: number): number {
   if (isNull(left, row) || isNull(right, row)) return 3;
   if (left.kind !== 'str' && right.kind !== 'str') {
     const x = left.kind === 'f64' ? left.data[row]! : wideValue(left.data[row]!, left.unsigned);
@@ -130,6 +130,20 @@ const isNullTest: ScalarFunction = {
   },
 };
 
+/** `<>` that treats NULL as a value, and so is never NULL itself. */
+const isDistinctFrom: ScalarFunction = {
+  name: 'is distinct from',
+  arity: [2, 2],
+  result: (args) => (areComparable(args) ? BOOL : undefined),
+  evaluate([a, b], { from, to }) {
+    const [left, right] = [a!.vector, b!.vector];
+    const data = new Float64Array(to);
+    for (let i = from; i < to; i++)
+      data[i] = orderOf(left, right, i) === 1 || (isNull(left, i) && isNull(right, i)) ? 0 : 1;
+    return flags(data);
+  },
+};
+
 /** `x in (…)` with literals only: a look-up a row, however long the list is. */
 const isIn: ScalarFunction = {
   name: 'in',
@@ -193,10 +207,12 @@ function bytesOf({ constant }: Argument): Uint8Array {
   return constant instanceof Uint8Array ? constant : EMPTY;
 }
 
-const like = form('like', (pattern) => {
-  const bytes = bytesOf(pattern);
-  return (text, from, to) => matchesLike(bytes, { bytes: text, from, to }, true);
-});
+function like(name: string, characters: boolean): ScalarFunction {
+  return form(name, (pattern) => {
+    const bytes = bytesOf(pattern);
+    return (text, from, to) => matchesLike(bytes, { bytes: text, from, to }, characters);
+  });
+}
 
 const match = form('match', (pattern, { compiled }) => {
   const machine = compiled(() => new Pattern(new TextDecoder().decode(bytesOf(pattern))));
@@ -209,7 +225,9 @@ export const comparisons: readonly ScalarFunction[] = [
   junction('or'),
   not,
   isNullTest,
+  isDistinctFrom,
   isIn,
-  like,
+  like('like', true),
+  like('bytewise like', false),
   match,
 ];

@@ -1,9 +1,13 @@
 /** Functions of numbers. What has no value (the root of -1, the logarithm of 0) is NULL. */
-import { isFloatType, SqlType } from '@tdnode/common';
+import { isFloatType, SqlType, sqlTypes } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
+import { valueOf } from '../functions/cells.ts';
 import { asNumbers } from '../functions/ranges.ts';
+import { isIntegral } from '../functions/types.ts';
+import { ColumnBuilder } from '../operators/column-builder.ts';
+import { integerRemainder } from './integers.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
-import { DOUBLE, isNumber } from './value-types.ts';
+import { DOUBLE, isNumber, typeOf } from './value-types.ts';
 
 /** A function of one number that gives a DOUBLE. */
 function ofOne(name: string, says: string, apply: (x: number) => number): ScalarFunction {
@@ -47,7 +51,7 @@ function mapPairs(
 }
 
 const sameType = ([x]: readonly ValueType[]): ValueType | undefined =>
-  isNumber(x!) ? x : undefined;
+  isNumber(x!) ? typeOf(x!) : undefined;
 
 const abs: ScalarFunction = {
   name: 'abs',
@@ -88,19 +92,52 @@ function roundHalf(x: number): number {
   return Math.abs(x - whole) >= 0.5 ? whole + Math.sign(x) : whole;
 }
 
+/** 10²⁰ is more than twice any integer. */
+const MAX_INTEGER_DIGITS = 20;
+
+/** Rounds or truncates to tens, hundreds and so on. A result that the type cannot hold is NULL. */
+function roundIntegers(
+  x: Argument,
+  digits: Argument,
+  { from, to, type }: Evaluation,
+  truncates = false,
+): Vector {
+  const places = asNumbers(digits.vector, from, to);
+  const [min, max] = sqlTypes[type].range!;
+  const builder = new ColumnBuilder(to, type);
+  builder.appendValue(null, from);
+  for (let i = from; i < to; i++) {
+    const value = valueOf(x.vector, i) as number | bigint | null;
+    if (value === null || Number.isNaN(places[i])) builder.appendValue(null, 1);
+    else if (places[i]! > -1) builder.appendValue(value, 1);
+    else {
+      const unit = 10n ** BigInt(Math.min(MAX_INTEGER_DIGITS, -Math.trunc(places[i]!)));
+      const half = truncates ? 0n : (value < 0 ? -unit : unit) / 2n;
+      const rounded = ((BigInt(value) + half) / unit) * unit;
+      const exact =
+        typeof value === 'number' && Number.isSafeInteger(Number(rounded))
+          ? Number(rounded)
+          : rounded;
+      builder.appendValue(rounded < min || rounded > max ? null : exact, 1);
+    }
+  }
+  return builder.finish();
+}
+
 const round: ScalarFunction = {
   name: 'round',
   doc: {
     usage: 'round(x), round(x, digits)',
-    says: 'Rounds to an integer or to the given decimal places; halves round away from 0.',
+    says: 'Rounds to an integer or to the given decimal places; halves round away from 0. Negative digits round to tens, hundreds and so on; an integer that outgrows its type becomes NULL.',
     example: 'select round(f), round(f / 3, 2) from t1 limit 2',
   },
   arity: [1, 2],
-  result: (args) => (args.every(isNumber) ? args[0] : undefined),
+  result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
   evaluate(args, evaluation) {
     const [x, digits] = args;
     const { from, to, type } = evaluation;
-    if (!isFloatType(type)) return x!.vector;
+    if (!isFloatType(type))
+      return digits === undefined ? x!.vector : roundIntegers(x!, digits, evaluation);
     if (digits === undefined) return mapNumbers(x!.vector, from, to, roundHalf);
     return mapPairs(args, evaluation, (value, places) => {
       if (places !== places) return NaN;
@@ -136,6 +173,7 @@ function logarithm(x: number, base: number): number {
 
 const pow: ScalarFunction = {
   name: 'pow',
+  aliases: ['power'],
   doc: {
     usage: 'pow(x, y)',
     says: 'x to the power of y.',
@@ -146,18 +184,134 @@ const pow: ScalarFunction = {
   evaluate: (args, evaluation) => mapPairs(args, evaluation, (x, y) => x ** y),
 };
 
+const atan2: ScalarFunction = {
+  name: 'atan2',
+  doc: {
+    usage: 'atan2(y, x)',
+    says: 'Angle of the point (x, y), from -π to π.',
+    example: 'select degrees(atan2(1, -1)) from t1 limit 1',
+  },
+  arity: [2, 2],
+  result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
+  evaluate: (args, evaluation) => mapPairs(args, evaluation, Math.atan2),
+};
+
+const div0: ScalarFunction = {
+  name: 'div0',
+  doc: {
+    usage: 'div0(x, y)',
+    says: 'x / y, and 0 if y is 0.',
+    example: 'select a, div0(f, a - 1) from t1 limit 2',
+  },
+  arity: [2, 2],
+  result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
+  evaluate: (args, evaluation) =>
+    mapPairs(args, evaluation, (x, y) => (y === 0 && x === x ? 0 : x / y)),
+};
+
+const pi: ScalarFunction = {
+  name: 'pi',
+  doc: { usage: 'pi()', says: 'The number π.', example: 'select f * pi() from t1 limit 1' },
+  arity: [0, 0],
+  result: () => DOUBLE,
+  evaluate: (_, { to }) => ({
+    kind: 'f64',
+    data: new Float64Array(to).fill(Math.PI),
+    nullCount: 0,
+  }),
+};
+
+const mod: ScalarFunction = {
+  name: 'mod',
+  doc: {
+    usage: 'mod(x, y)',
+    says: 'Remainder of x / y with the sign of x, as DOUBLE; NULL if y is 0. Integers are divided exactly.',
+    example: 'select a, mod(a, 3) from t1',
+  },
+  arity: [2, 2],
+  result: (args) => (args.every(isNumber) ? DOUBLE : undefined),
+  evaluate(args, evaluation) {
+    if (!args.every(({ type }) => isIntegral(type)))
+      return mapPairs(args, evaluation, (x, y) => (x % y) + 0);
+    const data = asNumbers(integerRemainder(args, evaluation), evaluation.from, evaluation.to);
+    return { kind: 'f64', data, nullCount: -1 };
+  },
+};
+
+const sign: ScalarFunction = {
+  name: 'sign',
+  doc: {
+    usage: 'sign(x)',
+    says: '-1, 0 or 1, in the input type.',
+    example: 'select a, sign(a - 2) from t1',
+  },
+  arity: [1, 1],
+  result: sameType,
+  evaluate: ([x], { from, to }) => mapNumbers(x!.vector, from, to, (value) => Math.sign(value) + 0),
+};
+
+/** Parsed, because `10 ** n` is not always the nearest double. */
+const POWERS_OF_TEN = Float64Array.from({ length: 309 }, (_, n) => Number(`1e${n}`));
+
+/** Cuts the decimal form of a number: 0.29 keeps both digits, although its double is a little less. */
+function truncateDecimals(x: number, places: number, isFloat: boolean): number {
+  if (places !== places) return NaN;
+  const scale = POWERS_OF_TEN[Math.min(308, Math.abs(Math.trunc(places)))]!;
+  const size = Math.abs(x);
+  const nearest = Math.round(places < 0 ? size / scale : size * scale);
+  if (nearest > Number.MAX_SAFE_INTEGER) return x;
+  let cut = places < 0 ? nearest * scale : nearest / scale;
+  if ((isFloat ? Math.fround(cut) : cut) > size)
+    cut = places < 0 ? (nearest - 1) * scale : (nearest - 1) / scale;
+  return Math.sign(x) * (isFloat ? Math.fround(cut) : cut) + 0;
+}
+
+const truncate: ScalarFunction = {
+  name: 'truncate',
+  aliases: ['trunc'],
+  doc: {
+    usage: 'truncate(x), truncate(x, digits)',
+    says: 'Rounds towards 0, to an integer or to the given decimal places, in the input type. Negative digits cut to tens, hundreds and so on.',
+    example: 'select truncate(f), truncate(f / 7, 2) from t1 limit 2',
+  },
+  arity: [1, 2],
+  result: (args) => (args.every(isNumber) ? typeOf(args[0]!) : undefined),
+  evaluate(args, evaluation) {
+    const [x, digits] = args;
+    const { from, to, type } = evaluation;
+    if (!isFloatType(type))
+      return digits === undefined ? x!.vector : roundIntegers(x!, digits, evaluation, true);
+    if (digits === undefined)
+      return mapNumbers(x!.vector, from, to, (value) => Math.trunc(value) + 0);
+    const isFloat = type === SqlType.FLOAT;
+    return mapPairs(args, evaluation, (value, places) => truncateDecimals(value, places, isFloat));
+  },
+};
+
 export const mathematics: readonly ScalarFunction[] = [
   abs,
   ofOne('acos', 'Arc cosine, in radians.', Math.acos),
   ofOne('asin', 'Arc sine, in radians.', Math.asin),
   ofOne('atan', 'Arc tangent, in radians.', Math.atan),
-  toWhole('ceil', 'Rounds up, in the input type.', Math.ceil),
+  atan2,
+  { ...toWhole('ceil', 'Rounds up, in the input type.', Math.ceil), aliases: ['ceiling'] },
   ofOne('cos', 'Cosine of x radians.', Math.cos),
+  ofOne('degrees', 'Converts radians to degrees.', (x) => x * (180 / Math.PI)),
+  div0,
+  ofOne('exp', 'e to the power of x.', Math.exp),
   toWhole('floor', 'Rounds down, in the input type.', Math.floor),
+  ofOne('ln', 'Natural logarithm.', Math.log),
   log,
+  ofOne('log10', 'Logarithm to base 10.', Math.log10),
+  ofOne('log2', 'Logarithm to base 2.', Math.log2),
+  mod,
+  pi,
   pow,
+  ofOne('radians', 'Converts degrees to radians.', (x) => x * (Math.PI / 180)),
   round,
+  sign,
   ofOne('sin', 'Sine of x radians.', Math.sin),
   ofOne('sqrt', 'Square root.', Math.sqrt),
   ofOne('tan', 'Tangent of x radians.', Math.tan),
+  truncate,
 ];

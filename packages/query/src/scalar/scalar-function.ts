@@ -14,6 +14,12 @@ export interface ValueType {
   readonly bytes: number;
 }
 
+/** What planning knows of an argument. */
+export interface ArgumentType extends ValueType {
+  /** The value of a literal, strings as UTF-8. Undefined for any other expression. */
+  readonly value?: TagValue;
+}
+
 export interface Argument {
   readonly type: SqlType;
   readonly vector: Vector;
@@ -40,13 +46,17 @@ export interface ScalarDoc {
 
 export interface ScalarFunction {
   readonly name: string;
+  /** Other names for the same function. */
+  readonly aliases?: readonly string[];
   /** Undefined: an operator. */
   readonly doc?: ScalarDoc;
   /** Least and greatest number of arguments. */
   readonly arity: readonly [least: number, most: number];
   /** From this argument on all are literals: they count for all rows alike. Undefined: none need be. */
   readonly literalsFrom?: number;
-  /** What it makes of such arguments; undefined: it does not take them. */
-  result(args: readonly ValueType[]): ValueType | undefined;
+  /** Equal arguments may give different results: calls must not be folded, shared, or kept in a cached plan. */
+  readonly isVolatile?: true;
+  /** The result type, or undefined if it does not take these types. Throws TaosError for an invalid literal. */
+  result(args: readonly ArgumentType[]): ValueType | undefined;
   evaluate(args: readonly Argument[], evaluation: Evaluation): Vector;
 }

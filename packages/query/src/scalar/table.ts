@@ -2,22 +2,47 @@
 import { cast } from './cast.ts';
 import { choose } from './choices.ts';
 import { comparisons } from './comparisons.ts';
+import { conditionals } from './conditionals.ts';
+import { dateParts } from './date-parts.ts';
+import { integerOperators } from './integers.ts';
+import { withJson } from './json-comparisons.ts';
+import { jsonFunctions } from './json.ts';
 import { mathematics } from './mathematics.ts';
+import { rand } from './rand.ts';
+import { regexpMatches } from './re2.ts';
 import type { ScalarFunction } from './scalar-function.ts';
+import { substrings } from './substrings.ts';
 import { sums } from './sums.ts';
+import { textConstruction } from './text-construction.ts';
 import { texts } from './texts.ts';
+import { timeBuckets } from './time-buckets.ts';
 import { times } from './times.ts';
+import { toChar } from './to-char.ts';
+import { toTimestamp } from './to-timestamp.ts';
 
 const all: readonly ScalarFunction[] = [
   ...mathematics,
+  rand,
   ...texts,
+  ...substrings,
+  ...textConstruction,
   ...times,
+  ...dateParts,
+  ...timeBuckets,
+  toChar,
+  toTimestamp,
+  ...conditionals,
   cast,
   choose,
-  ...comparisons,
+  regexpMatches,
+  ...comparisons.map(withJson),
+  ...jsonFunctions,
   ...sums,
+  ...integerOperators,
 ];
-const byName = new Map<string, ScalarFunction>(all.map((one) => [one.name, one]));
+const byName = new Map<string, ScalarFunction>(
+  all.flatMap((one) => [one.name, ...(one.aliases ?? [])].map((name) => [name, one] as const)),
+);
 
 /** Those that have a page in the reference, by name ascending. */
 export const scalarFunctions: readonly ScalarFunction[] = all

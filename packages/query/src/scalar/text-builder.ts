@@ -2,6 +2,8 @@
 import type { StrVector, Vector } from '@tdnode/common';
 import { isNullString } from '@tdnode/common';
 
+const [MINUS, ZERO] = [45, 48];
+
 export class TextBuilder {
   readonly #offsets: Uint32Array;
   readonly #nulls: Uint8Array;
@@ -23,14 +25,38 @@ export class TextBuilder {
   /** Adds bytes to the row at hand. */
   append(source: Uint8Array, from: number, to: number): void {
     const end = this.#length + to - from;
-    if (end > this.#bytes.length) {
-      const grown = new Uint8Array(Math.max(end, this.#bytes.length * 2));
-      grown.set(this.#bytes.subarray(0, this.#length));
-      this.#bytes = grown;
-    }
+    if (end > this.#bytes.length) this.#grow(end);
     const bytes = this.#bytes;
     for (let i = from, at = this.#length; i < to; i++, at++) bytes[at] = source[i]!;
     this.#length = end;
+  }
+
+  /** Adds the lowest eight bits of a number. */
+  appendByte(byte: number): void {
+    if (this.#length === this.#bytes.length) this.#grow(this.#length + 1);
+    this.#bytes[this.#length++] = byte;
+  }
+
+  /** Adds a safe integer in decimal, padded with zeros to at least `digits` digits. */
+  appendInteger(value: number, digits: number): void {
+    if (value < 0) this.appendByte(MINUS);
+    let rest = Math.abs(value);
+    let count = 1;
+    for (let power = 10; power <= rest; power *= 10) count++;
+    const end = this.#length + Math.max(count, digits);
+    if (end > this.#bytes.length) this.#grow(end);
+    for (let at = end - 1; at >= this.#length; at--) {
+      const tenth = Math.floor(rest / 10);
+      this.#bytes[at] = ZERO + (rest - tenth * 10);
+      rest = tenth;
+    }
+    this.#length = end;
+  }
+
+  #grow(bytes: number): void {
+    const grown = new Uint8Array(Math.max(bytes, this.#bytes.length * 2));
+    grown.set(this.#bytes.subarray(0, this.#length));
+    this.#bytes = grown;
   }
 
   /** Changes the case of those of the last `count` bytes that are among the 26 letters from `first` on. */

@@ -3,18 +3,17 @@ import { isNullString, SqlType } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { mapTexts, measureTexts, TextBuilder } from './text-builder.ts';
-import { BIGINT, isNumber, isText } from './value-types.ts';
+import { BIGINT, isNumber, isText, typeOf } from './value-types.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
-const BLANK = 32;
 /** Bytes of a character of NCHAR, as TDengine counts them. */
 export const NCHAR_WIDTH = 4;
 
 const toBigint = (args: readonly ValueType[]): ValueType | undefined =>
   args.every(isText) ? BIGINT : undefined;
 const sameText = ([text]: readonly ValueType[]): ValueType | undefined =>
-  isText(text!) ? text : undefined;
+  isText(text!) ? typeOf(text!) : undefined;
 
 /** Bytes that begin no character. */
 function isContinuation(byte: number): boolean {
@@ -43,11 +42,11 @@ const length: ScalarFunction = {
   name: 'length',
   doc: {
     usage: 'length(text)',
-    says: 'Length in bytes; NCHAR counts four per character, as in TDengine.',
+    says: 'Length of a string or a VARBINARY in bytes; NCHAR counts four per character, as in TDengine.',
     example: 'select s, length(s) from t1 limit 1',
   },
   arity: [1, 1],
-  result: toBigint,
+  result: (args) => (args[0]!.type === SqlType.VARBINARY ? BIGINT : toBigint(args)),
   evaluate: ([text], rows) =>
     text!.type === SqlType.NCHAR
       ? measureTexts(text!.vector, rows, (...part) => characters(...part) * NCHAR_WIDTH)
@@ -78,23 +77,8 @@ function changeCase(name: 'lower' | 'upper', says: string): ScalarFunction {
   };
 }
 
-/** `ltrim`, `rtrim`: without the blanks at one end. */
-function trim(name: 'ltrim' | 'rtrim', says: string): ScalarFunction {
-  return {
-    name,
-    doc: { usage: `${name}(text)`, says, example: `select ${name}('  a  ') from t1 limit 1` },
-    arity: [1, 1],
-    result: sameText,
-    evaluate: ([text], rows) =>
-      mapTexts(text!.vector, rows, (builder, bytes, start, end) => {
-        if (name === 'ltrim') while (start < end && bytes[start] === BLANK) start++;
-        else while (end > start && bytes[end - 1] === BLANK) end--;
-        builder.append(bytes, start, end);
-      }),
-  };
-}
-
-function joinedType(args: readonly ValueType[]): ValueType | undefined {
+/** The type of these strings put together; undefined if one is not a string. */
+export function joinedType(args: readonly ValueType[]): ValueType | undefined {
   if (!args.every(isText)) return undefined;
   const type = args.some((text) => text.type === SqlType.NCHAR) ? SqlType.NCHAR : SqlType.BINARY;
   return { type, bytes: args.reduce((sum, { bytes }) => sum + bytes, 0) };
@@ -152,13 +136,15 @@ const concatWs: ScalarFunction = {
 
 const substr: ScalarFunction = {
   name: 'substr',
+  aliases: ['substring'],
   doc: {
     usage: 'substr(text, position), substr(text, position, length)',
     says: 'Substring, in characters. Position 1 is the first, -1 the last.',
     example: "select substr('current', 2, 3), substr('current', -3) from t1 limit 1",
   },
   arity: [2, 3],
-  result: ([text, ...numbers]) => (isText(text!) && numbers.every(isNumber) ? text : undefined),
+  result: ([text, ...numbers]) =>
+    isText(text!) && numbers.every(isNumber) ? typeOf(text!) : undefined,
   evaluate([text, position, count], { from, to }) {
     const { vector } = text!;
     const positions = asNumbers(position!.vector, from, to);
@@ -205,8 +191,6 @@ export const texts: readonly ScalarFunction[] = [
   concatWs,
   length,
   changeCase('lower', 'Converts to lower case.'),
-  trim('ltrim', 'Removes leading spaces.'),
-  trim('rtrim', 'Removes trailing spaces.'),
   substr,
   changeCase('upper', 'Converts to upper case.'),
 ];

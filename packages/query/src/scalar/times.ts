@@ -11,6 +11,8 @@ import {
 } from '@tdnode/common';
 import type { Precision, TimeZone, Vector } from '@tdnode/common';
 import { isNull, valueOf } from '../functions/cells.ts';
+import { ColumnBuilder } from '../operators/column-builder.ts';
+import { literalChoice, literalOf } from './literals.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { TextBuilder } from './text-builder.ts';
 import { BIGINT, isNumber, isText, isTime, TIMESTAMP } from './value-types.ts';
@@ -34,8 +36,14 @@ function takesTimes(args: readonly ValueType[]): boolean {
 }
 
 /** An argument's ticks, texts read as times. */
-function ticksOf({ vector }: Argument, { from, to, precision, zone }: Evaluation): Vector {
+export function ticksOf({ vector, constant }: Argument, evaluation: Evaluation): Vector {
   if (vector.kind !== 'str') return vector;
+  const { from, to, precision, zone } = evaluation;
+  if (constant instanceof Uint8Array) {
+    const builder = new ColumnBuilder(to, SqlType.TIMESTAMP);
+    builder.appendValue(ticksOfText(decoder.decode(constant), precision, zone) ?? null, to);
+    return builder.finish();
+  }
   const data = new BigInt64Array(to);
   const numbers = new Float64Array(to);
   for (let i = from; i < to; i++) {
@@ -159,10 +167,12 @@ const toIso8601: ScalarFunction = {
   },
   arity: [1, 2],
   literalsFrom: 1,
-  result: ([time, zone]) =>
-    (isTime(time!) || isNumber(time!)) && (zone === undefined || isText(zone))
-      ? { type: SqlType.BINARY, bytes: 64 }
-      : undefined,
+  result([time, zone]) {
+    if (!(isTime(time!) || isNumber(time!)) || (zone !== undefined && !isText(zone)))
+      return undefined;
+    if (zone?.value instanceof Uint8Array) zoneOfOffset(decoder.decode(zone.value));
+    return { type: SqlType.BINARY, bytes: 64 };
+  },
   evaluate([time, zone], evaluation) {
     const { from, to, precision } = evaluation;
     const name = zone?.constant instanceof Uint8Array ? decoder.decode(zone.constant) : undefined;
@@ -191,17 +201,26 @@ function zoneOfOffset(text: string): TimeZone {
   return timeZone(`GMT${match[1] === '+' ? '-' : '+'}${match[2]}:${match[3] ?? '00'}`);
 }
 
+const UNIX_FLAG = 'the second argument of to_unixtimestamp';
+
 const toUnixTimestamp: ScalarFunction = {
   name: 'to_unixtimestamp',
   doc: {
-    usage: 'to_unixtimestamp(text)',
-    says: 'Parses a time string to ticks since 1970; NULL if it is invalid.',
+    usage: 'to_unixtimestamp(text), to_unixtimestamp(text, 1)',
+    says: 'Parses a time string to ticks since 1970; NULL if it is invalid. The result is a BIGINT, or a TIMESTAMP with a second argument of 1.',
     example:
       "select to_unixtimestamp('2021-01-01T00:00:00Z'), to_unixtimestamp('soon') from t1 limit 1",
   },
-  arity: [1, 1],
-  result: ([text]) => (isText(text!) ? BIGINT : undefined),
-  evaluate: ([text], evaluation) => ticksOf(text!, evaluation),
+  arity: [1, 2],
+  literalsFrom: 1,
+  result([text, flag]) {
+    if (!isText(text!) || (flag !== undefined && !isNumber(flag))) return undefined;
+    return literalChoice(flag?.value ?? 0, 1, UNIX_FLAG) === 1 ? TIMESTAMP : BIGINT;
+  },
+  evaluate([text, flag], evaluation) {
+    if (flag !== undefined) literalChoice(literalOf(flag, UNIX_FLAG), 1, UNIX_FLAG);
+    return ticksOf(text!, evaluation);
+  },
 };
 
 export const times: readonly ScalarFunction[] = [

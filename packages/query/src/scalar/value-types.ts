@@ -1,9 +1,11 @@
 /** Classes of argument types, and the types of results. */
-import { isFloatType, isStringType, SqlType } from '@tdnode/common';
-import type { ValueType } from './scalar-function.ts';
+import { isFloatType, isUnsignedType, SqlType, isTextType } from '@tdnode/common';
+import { isIntegral, isNumeric } from '../functions/types.ts';
+import type { ArgumentType, ValueType } from './scalar-function.ts';
 
 export const DOUBLE: ValueType = { type: SqlType.DOUBLE, bytes: 8 };
 export const BIGINT: ValueType = { type: SqlType.BIGINT, bytes: 8 };
+export const UBIGINT: ValueType = { type: SqlType.UBIGINT, bytes: 8 };
 export const BOOL: ValueType = { type: SqlType.BOOL, bytes: 1 };
 export const TIMESTAMP: ValueType = { type: SqlType.TIMESTAMP, bytes: 8 };
 /** The literal NULL, which fits everywhere. */
@@ -14,13 +16,29 @@ export function isNullLiteral({ bytes, type }: ValueType): boolean {
 }
 
 export function isNumber(value: ValueType): boolean {
-  const { type } = value;
-  if (isNullLiteral(value)) return true;
-  return !isStringType(type) && type !== SqlType.BOOL && type !== SqlType.TIMESTAMP;
+  return isNumeric(value.type) || isNullLiteral(value);
+}
+
+export function isInteger(value: ValueType): boolean {
+  return isIntegral(value.type) || isNullLiteral(value);
+}
+
+/** Whether all are unsigned. Beside a BIGINT UNSIGNED, an integer literal that is not negative counts as unsigned. */
+export function areUnsigned(args: readonly ArgumentType[]): boolean {
+  const hasWide = args.some(({ type }) => type === SqlType.UBIGINT);
+  return args.every(
+    ({ type, value }) =>
+      isUnsignedType(type) || (hasWide && isIntegral(type) && Number(value) >= 0),
+  );
+}
+
+/** The type of an argument without its literal value, which is not that of the result. */
+export function typeOf({ type, bytes }: ValueType): ValueType {
+  return { type, bytes };
 }
 
 export function isText(value: ValueType): boolean {
-  return isStringType(value.type) || isNullLiteral(value);
+  return isTextType(value.type) || isNullLiteral(value);
 }
 
 export function isTime(value: ValueType): boolean {

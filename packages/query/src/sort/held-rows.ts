@@ -2,8 +2,8 @@
 import { BATCH_BYTES, decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Batch, SqlType } from '@tdnode/common';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import type { SortKey } from '../plan/metadata.ts';
-import { compareCells } from './row-order.ts';
+import type { SortColumn } from '../physical/nodes.ts';
+import { compareCells, compareDoubles } from './row-order.ts';
 import { sortInTurns } from './sort-in-turns.ts';
 
 /** Of a row that is put into order: its batch, its place there and twice its number; and of each key, which is laid out for it. */
@@ -12,7 +12,7 @@ const KEY_BYTES = 8;
 
 /** What is known of the rows. */
 export interface RowShape {
-  readonly keys: readonly SortKey[];
+  readonly keys: readonly SortColumn[];
   readonly types: readonly SqlType[];
 }
 
@@ -41,7 +41,7 @@ export class HeldRows {
     return this.#batchBytes + this.rows * (ORDER_BYTES + this.#shape.keys.length * KEY_BYTES);
   }
 
-  /** Adds a copy of the batch: what a stream hands out holds until its next step only. */
+  /** Adds a compact copy of the batch, which may be a view of a much larger one. */
   add(batch: Batch): void {
     const bytes = encodeBatch(batch);
     this.#batches.push(decodeBatch(bytes));
@@ -115,6 +115,5 @@ export class HeldRows {
 
 /** NULL, which is NaN, comes first. */
 function compareNumbers(numbers: Float64Array): (a: number, b: number) => number {
-  for (let i = 0; i < numbers.length; i++) if (numbers[i] !== numbers[i]) numbers[i] = -Infinity;
-  return (a, b) => (numbers[a]! < numbers[b]! ? -1 : numbers[a]! > numbers[b]! ? 1 : 0);
+  return (a, b) => compareDoubles(numbers[a]!, numbers[b]!);
 }

@@ -3,13 +3,13 @@ import { isNullString } from '@tdnode/common';
 import type { Batch, StrVector, Vector } from '@tdnode/common';
 import { compareKeys } from '../exec/key-column.ts';
 import { valueOf } from '../functions/cells.ts';
-import type { SortKey } from '../plan/metadata.ts';
+import type { SortColumn } from '../physical/nodes.ts';
 
 /** See the head of this file. */
 export class RowOrder {
-  readonly #keys: readonly SortKey[];
+  readonly #keys: readonly SortColumn[];
 
-  constructor(keys: readonly SortKey[]) {
+  constructor(keys: readonly SortColumn[]) {
     this.#keys = keys;
   }
 
@@ -20,6 +20,30 @@ export class RowOrder {
       if (difference !== 0) return descending ? -difference : difference;
     }
     return 0;
+  }
+
+  /** Compares two rows of one batch. */
+  within(batch: Batch): (i: number, j: number) => number {
+    const [key, second] = this.#keys;
+    const vector = key && batch.columns[key.column];
+    if (second !== undefined || vector?.kind !== 'f64')
+      return (i, j) => this.compare(batch, i, batch, j);
+    const { data } = vector;
+    return key!.descending
+      ? (i, j) => compareDoubles(data[j]!, data[i]!)
+      : (i, j) => compareDoubles(data[i]!, data[j]!);
+  }
+
+  /** Whether the rows `[from, to)` are in this order. */
+  isSorted(batch: Batch, from: number, to: number): boolean {
+    const key = this.#keys[0];
+    if (key === undefined) return true;
+    const vector = batch.columns[key.column]!;
+    for (let row = from + 1; row < to; row++) {
+      if (vector.kind === 'f64') row = strictRunEnd(vector.data, key.descending ? -1 : 1, row, to);
+      if (row < to && this.compare(batch, row - 1, batch, row) > 0) return false;
+    }
+    return true;
   }
 
   /** End of the rows `[from, to)` of `a` that come before row `j` of `b`; `isFirst`: or with it. */
@@ -47,17 +71,25 @@ export class RowOrder {
   }
 }
 
+/** The first row in `[from, to)` that is not greater than the row before it (with a sign of -1: smaller), or `to`. */
+function strictRunEnd(data: Float64Array, sign: number, from: number, to: number): number {
+  let row = from;
+  while (row < to && sign * data[row]! > sign * data[row - 1]!) row++;
+  return row;
+}
+
 /** Compares a cell of a column with another of the same column, whatever form their vectors have. */
 export function compareCells(a: Vector, i: number, b: Vector, j: number): number {
-  if (a.kind === 'f64' && b.kind === 'f64') {
-    const x = a.data[i]!;
-    const y = b.data[j]!;
-    if (x < y) return -1;
-    if (x > y) return 1;
-    return x === y ? 0 : Number(x === x) - Number(y === y);
-  }
+  if (a.kind === 'f64' && b.kind === 'f64') return compareDoubles(a.data[i]!, b.data[j]!);
   if (a.kind === 'str' && b.kind === 'str') return compareStrings(a, i, b, j);
   return compareKeys(valueOf(a, i), valueOf(b, j));
+}
+
+/** NULL, which is NaN, comes first. */
+export function compareDoubles(x: number, y: number): number {
+  if (x < y) return -1;
+  if (x > y) return 1;
+  return x === y ? 0 : Number(x === x) - Number(y === y);
 }
 
 function compareStrings(a: StrVector, i: number, b: StrVector, j: number): number {

@@ -98,7 +98,7 @@ test('rows by some keys, whatever memory there is', async () => {
     fc.asyncProperty(
       fc.array(fc.array(cells, { maxLength: 30 }), { maxLength: 12 }),
       fc.uniqueArray(key, { minLength: 1, maxLength: 3, selector: ({ column }) => column }),
-      fc.record({ limit: fc.option(fc.nat(50), { nil: undefined }), offset: fc.nat(20) }),
+      fc.record({ limit: fc.option(fc.nat(50), { nil: undefined }) }),
       fc.constantFrom(4_000, 20_000, MIB),
       async (parts, keys, limit, budgetBytes) => {
         let at = 0;
@@ -112,8 +112,7 @@ test('rows by some keys, whatever memory there is', async () => {
           }
           return a[3] - b[3];
         });
-        const end = limit.limit === undefined ? undefined : limit.offset + limit.limit;
-        expect(found).toEqual(sorted.slice(limit.offset, end).map(([, , , n]) => n));
+        expect(found).toEqual(sorted.slice(0, limit.limit).map(([, , , n]) => n));
         expect(thread.onDisk.takenBytes).toBe(0);
         assertNothingOpen(thread.fs);
       },
@@ -125,7 +124,7 @@ const random = seededRandom(1);
 const many = Array.from({ length: 200 }, (_, b) =>
   batchOf(Array.from({ length: 100 }, (_row, i): Row => [random.next(), null, null, b * 100 + i])),
 );
-const byNumber = { keys: [{ column: 0, descending: false }], limit: undefined, offset: 0 };
+const byNumber = { keys: [{ column: 0, descending: false }], limit: undefined };
 
 test('more runs than are merged at a time', async () => {
   const inMemory = await numbers(new Thread(100 * MIB).sort(many, byNumber));

@@ -6,7 +6,6 @@ import { batchRows, MAX_BATCH_ROWS } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import { LimitCut } from '../exec/limit-cut.ts';
 import type { RunningHost } from '../exec/plan-host.ts';
-import type { RowLimit } from '../plan/metadata.ts';
 import { HeldRows, type RowShape } from './held-rows.ts';
 import { SortedRuns } from './sorted-runs.ts';
 
@@ -17,7 +16,9 @@ const SPARE_ROWS = 16 * MAX_BATCH_ROWS;
 const SHARE_OF_RUN = 1 / 4;
 
 /** What is to be done with the rows. */
-export interface Sorting extends RowShape, RowLimit {
+export interface Sorting extends RowShape {
+  /** The most rows that are handed out. */
+  readonly limit: number | undefined;
   /** Numbers of the columns that are handed out. */
   readonly shown: readonly number[];
 }
@@ -28,10 +29,10 @@ export async function* sortRows(
   sorting: Sorting,
   host: Pick<RunningHost, 'pause' | 'memory' | 'newFile'>,
 ): AsyncGenerator<Batch> {
-  const { types, limit, offset } = sorting;
+  const { types, limit } = sorting;
   const { memory, newFile, pause } = host;
   const size = batchRows(types.length);
-  const most = limit === undefined ? Infinity : limit + offset;
+  const most = limit ?? Infinity;
   const held = new HeldRows(sorting, pause);
   const claim = memory.claim();
   const memoryBytes = memory.budgetBytes * SHARE_OF_RUN;
@@ -47,19 +48,20 @@ export async function* sortRows(
       }
     }
     if (runs === undefined || runs.isEmpty) {
-      for await (const batch of held.sorted({ from: offset, to: most, size }))
+      for await (const batch of held.sorted({ from: 0, to: most, size }))
         yield shownOf(batch, sorting);
       return;
     }
     await runs.add(held, most);
     claim.set(runs.mergeBytes);
-    const cut = new LimitCut(sorting);
+    const cut = new LimitCut({ limit, offset: 0 });
     for await (const batch of runs.merged(size)) {
       const part = cut.apply(batch);
       if (part !== undefined) yield shownOf(part, sorting);
       if (cut.isDone) return;
     }
   } finally {
+    claim.set(0);
     runs?.close();
   }
 }

@@ -1,0 +1,120 @@
+/** Calls of aggregates and series functions: which function, over which values, with which constants. */
+import { invalidOperation, syntaxError } from '@tdnode/common';
+import type { Call, Expression } from '@tdnode/sql';
+import type { FunctionDefinition } from '../functions/aggregator.ts';
+import { findFunction } from '../functions/table.ts';
+import type { Expr } from '../logical/expr.ts';
+import type { ValueType } from '../scalar/scalar-function.ts';
+import { BIGINT, NULL } from '../scalar/value-types.ts';
+import { foldNumber } from './constant.ts';
+import type { Site } from './context.ts';
+import { bindConjuncts, bindExpression } from './expression.ts';
+import { bindParameters, checkCount } from './parameters.ts';
+
+/** A call with its arguments bound. */
+export interface BoundCall {
+  readonly definition: FunctionDefinition;
+  /** Undefined: `count(*)`. */
+  readonly input: Expr | undefined;
+  readonly parameters: readonly number[];
+  readonly result: ValueType;
+}
+
+/** Binds a call of a function in `functions/table.ts`; `site` is that of its arguments. */
+export function bindAggregateCall(written: Call, site: Site): BoundCall {
+  const call = withoutWithinGroup(written);
+  const { context, scope } = site;
+  if (call.distinct && (call.name !== 'count' || call.args.length !== 1))
+    throw invalidOperation('invalid parameters', 'only count takes distinct, of one expression');
+  const definition = findFunction(call.distinct ? 'count distinct' : call.name)!;
+  if (call.ignoresNulls && SEES_NULL.has(call.name))
+    throw invalidOperation('invalid parameters', `${call.name} takes no ignore nulls: use where`);
+  const [argument, ...constants] = call.args;
+  if (call.name === 'count' && call.args.length !== 1)
+    throw invalidOperation('invalid parameters', 'use count(*) or count(column)');
+  checkCount(definition, constants.length);
+  if (argument === undefined)
+    throw invalidOperation('invalid parameters', `${definition.name} requires a column`);
+  if (definition.needsTime === true && scope.time === undefined)
+    throw invalidOperation(
+      `${definition.name} needs timestamps, and the subquery returns none`,
+      'also select a timestamp column in the subquery',
+    );
+  const input = withFilter(bindArgument(argument, definition, site), call, definition, site);
+  const parameters = bindParameters(definition, constants, context.environment);
+  const { type, bytes } = input ?? BIGINT;
+  return { definition, input, parameters, result: definition.result(type, bytes) };
+}
+
+/** `percentile_cont(0.9) within group (order by x)` is `percentile(x, 90)`. */
+function withoutWithinGroup(call: Call): Call {
+  const { name, args, within, start, end } = call;
+  if (name !== 'percentile_cont' && within === undefined) return call;
+  const share = args.length === 1 ? Number(foldNumber(args[0]!)?.value) : NaN;
+  if (name !== 'percentile_cont' || within === undefined || !(share >= 0 && share <= 1))
+    throw invalidOperation(
+      'invalid parameters',
+      'usage: percentile_cont(0.5) within group (order by x), with a fraction from 0 to 1',
+    );
+  const text = String((within.descending ? 1 - share : share) * 100);
+  return {
+    ...call,
+    name: 'percentile',
+    args: [within.expression, { kind: 'number', form: 'float', text, start, end }],
+  };
+}
+
+function bindArgument(
+  argument: Expression,
+  definition: FunctionDefinition,
+  site: Site,
+): Expr | undefined {
+  const { scope } = site;
+  const isCount = definition.name === 'count';
+  if (argument.kind === 'star') {
+    if (!isCount && definition.parameters.length > (definition.optional ?? 0))
+      throw syntaxError('* is not a column here', argument.start);
+    if (!isCount)
+      throw invalidOperation('invalid parameters', `${definition.name} requires a column`);
+    if (argument.table === undefined) return undefined;
+    const member = scope.members.find(({ qualifier }) => qualifier === argument.table);
+    if (member === undefined)
+      throw invalidOperation('illegal column name', `${argument.table} is not in the from clause`);
+    // In an outer join, only the rows that this table has count.
+    return scope.members.length > 1 ? member.names.get('_c0')?.expr : undefined;
+  }
+  const quoted = scope.quotedName(argument);
+  if (quoted !== undefined)
+    throw invalidOperation(isCount ? 'illegal column name' : 'invalid parameters', quoted);
+  const input = bindExpression(argument, site);
+  if (isCount && input.kind === 'constant' && input.value !== null) return undefined;
+  const isTime = scope.times.some(({ expr }) => expr === input);
+  if (!definition.accepts(input.type, isTime))
+    throw invalidOperation(
+      definition.refusal?.(input.type) ?? 'not support column types',
+      `${definition.name} does not take ${input.kind === 'field' ? input.name : 'this expression'}`,
+    );
+  return input;
+}
+
+/** Functions for which a row whose value is NULL is not the same as no row. */
+const SEES_NULL: ReadonlySet<string> = new Set(['last_row', 'tail', 'unique', 'interp', 'elapsed']);
+
+/** `f(x) filter (where c)` is `f(case when c then x end)`. */
+function withFilter(
+  input: Expr | undefined,
+  { filter }: Call,
+  { name }: FunctionDefinition,
+  site: Site,
+): Expr | undefined {
+  const { exprs } = site.context;
+  const condition = exprs.and(bindConjuncts(filter, site, 'filter'));
+  if (condition === undefined) return input;
+  if (SEES_NULL.has(name))
+    throw invalidOperation('invalid parameters', `${name} takes no filter: use where`);
+  return exprs.call('case', [
+    condition,
+    input ?? exprs.constant(1, BIGINT),
+    exprs.constant(null, NULL),
+  ]);
+}

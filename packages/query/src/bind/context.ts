@@ -1,0 +1,61 @@
+/** What the parts of the binder pass to each other. */
+import type { Expression, SelectStatement } from '@tdnode/sql';
+import type { Expr, Exprs, Field } from '../logical/expr.ts';
+import type { LogicalNode } from '../logical/nodes.ts';
+import type { PlanEnvironment } from '../plan/metadata.ts';
+import type { Dialect, Visibility } from './explicit-select.ts';
+import type { Scope } from './scope.ts';
+
+/** What binding one statement needs. */
+export interface BindContext {
+  readonly environment: PlanEnvironment;
+  readonly exprs: Exprs;
+  readonly dialect: Dialect;
+  /** Binds a subquery. Its `where` may use the names of `outer`. */
+  readonly bindQuery: (select: SelectStatement, outer?: Scope) => BoundQuery;
+}
+
+/** A query as a logical plan. */
+export interface BoundQuery {
+  readonly node: LogicalNode;
+  readonly columns: readonly ResultField[];
+  /** The conditions of a correlated subquery, over the outer fields and fields of `node`. The caller must apply them. */
+  readonly correlation: readonly Expr[];
+  /** The conditions are over the rows below the query's aggregate or limit; see `dependent-join.ts`. */
+  readonly isDependent?: true;
+  /** Of a correlated aggregate without groups; `node` then is only the aggregate. */
+  readonly onlyRow: OnlyRow | undefined;
+}
+
+/** An aggregate without groups has a row even where no input row matches, so its other clauses are evaluated with the outer rows. */
+export interface OnlyRow {
+  /** Adds the aggregate's results, and those of the subqueries after it, to each outer row. */
+  readonly join: (outer: LogicalNode, condition: Expr | undefined) => LogicalNode;
+  /** Over these rows: the first column, and whether `having` and `limit` keep the row, which is never NULL. */
+  readonly value: Expr;
+  readonly exists: Expr;
+}
+
+/** One column of a query's result. */
+export interface ResultField {
+  readonly field: Field;
+  readonly name: string;
+  readonly visibility: Visibility;
+  /** A computed DOUBLE, whose last digits are noise. */
+  readonly isComputed: boolean;
+}
+
+/** The place of an expression in its select: what names, aggregates and subqueries mean there. */
+export interface Site {
+  readonly context: BindContext;
+  readonly scope: Scope;
+  /** The reason in the error for an unknown name. */
+  readonly reason: string;
+  /** The meaning of a part that depends on the place; undefined: the ordinary one. */
+  readonly special: (part: Expression) => Expr | undefined;
+}
+
+/** A place where only the scope's columns and scalar functions may be used. */
+export function plainSite(context: BindContext, scope: Scope, reason: string): Site {
+  return { context, scope, reason, special: () => undefined };
+}

@@ -1,0 +1,123 @@
+/**
+ * Scalar subqueries that compare outer columns otherwise than for equality, so that no grouping of the inner rows answers them. Each
+ * outer row is numbered and joined to its inner rows, and the aggregate or the limit is applied per number.
+ */
+import { invalidOperation } from '@tdnode/common';
+import type { TaosError } from '@tdnode/common';
+import { newField } from '../logical/expr.ts';
+import type { Expr, Exprs, Field } from '../logical/expr.ts';
+import { isUnlimited, joined, limited, sorted } from '../logical/nodes.ts';
+import type { AggregateNode, LimitNode, LogicalNode } from '../logical/nodes.ts';
+import { fieldsOf } from '../logical/properties.ts';
+import { findFunction } from '../functions/table.ts';
+import { BIGINT, BOOL, NULL, TIMESTAMP } from '../scalar/value-types.ts';
+
+/** A subquery's value, and what adds the fields that it needs to the outer rows. */
+export interface DependentJoin {
+  readonly value: Expr;
+  readonly join: (left: LogicalNode) => LogicalNode;
+}
+
+/** Why a subquery cannot be evaluated for each outer row. */
+export function unsupportedCorrelation(): TaosError {
+  return invalidOperation(
+    'invalid expression',
+    'this subquery can use outer columns only in equalities; other comparisons need a scalar subquery with plain aggregates or limit 1',
+  );
+}
+
+/** `node` is the subquery without its `condition` on outer columns, and `column` its result. Throws TaosError for other shapes. */
+export function dependentJoin(
+  node: LogicalNode,
+  column: Expr,
+  condition: Expr | undefined,
+  exprs: Exprs,
+): DependentJoin {
+  if (node.kind !== 'project') throw unsupportedCorrelation();
+  const value = node.outputs.find(({ field }) => field === column)!.expr;
+  const pairs = new Pairs(condition, exprs);
+  const { input } = node;
+  if (input.kind === 'aggregate' && hasOneRow(input))
+    return { value, join: (left) => aggregatePerRow(left, input, pairs, exprs) };
+  if (input.kind === 'limit' && takesFirstRow(input))
+    return { value: pairs.ifMatched(value), join: (left) => firstPerRow(left, input, pairs) };
+  throw unsupportedCorrelation();
+}
+
+/** The left join of outer and inner rows. */
+class Pairs {
+  readonly rowNumber: Field = newField('row', BIGINT);
+  readonly #matched = newField('matched', BOOL);
+  readonly #condition: Expr | undefined;
+  readonly #exprs: Exprs;
+
+  constructor(condition: Expr | undefined, exprs: Exprs) {
+    this.#condition = condition;
+    this.#exprs = exprs;
+  }
+
+  /** The value, or `otherwise` for an outer row without inner rows. */
+  ifMatched(value: Expr, otherwise: Expr = this.#exprs.constant(null, NULL)): Expr {
+    return this.#exprs.call('case', [this.#matched, value, otherwise], value);
+  }
+
+  of(left: LogicalNode, inner: LogicalNode): LogicalNode {
+    const outputs = [
+      ...fieldsOf(inner).map((field) => ({ field, expr: field })),
+      { field: this.#matched, expr: this.#exprs.boolean(true) },
+    ];
+    const right: LogicalNode = { kind: 'project', input: inner, outputs };
+    return { ...joined('left', left, right, this.#condition), rowNumber: this.rowNumber };
+  }
+}
+
+function hasOneRow({ keys, window, calls, companions, lookBack }: AggregateNode): boolean {
+  const isPlain = calls.every(({ name }) =>
+    ['aggregate', 'last_row'].includes(findFunction(name)!.family),
+  );
+  return isPlain && keys.length + companions.length === 0 && (window ?? lookBack) === undefined;
+}
+
+function takesFirstRow({ keys, rows, groups }: LimitNode): boolean {
+  return keys.length === 0 && isUnlimited(groups) && rows.limit === 1 && rows.offset === 0;
+}
+
+function aggregatePerRow(
+  left: LogicalNode,
+  aggregate: AggregateNode,
+  pairs: Pairs,
+  exprs: Exprs,
+): LogicalNode {
+  const outer = fieldsOf(left);
+  const keys = [pairs.rowNumber, ...outer].map((expr) => ({
+    field: newField(expr.name, expr),
+    expr,
+  }));
+  const calls = aggregate.calls.map((call) => ({
+    ...call,
+    input: pairs.ifMatched(call.input ?? exprs.constant(1, BIGINT)),
+  }));
+  const input: LogicalNode = {
+    ...aggregate,
+    input: pairs.of(left, aggregate.input),
+    keys,
+    calls,
+    time: aggregate.time && pairs.ifMatched(aggregate.time, exprs.constant(0, TIMESTAMP)),
+    order: { ...aggregate.order, groups: 'ascending' },
+    followsTables: false,
+  };
+  const outputs = [
+    ...outer.map((field, i) => ({ field, expr: keys[i + 1]!.field })),
+    ...calls.map(({ field }) => ({ field, expr: field })),
+  ];
+  return { kind: 'project', input, outputs };
+}
+
+function firstPerRow(left: LogicalNode, { input, rows }: LimitNode, pairs: Pairs): LogicalNode {
+  const { rowNumber } = pairs;
+  const ordered =
+    input.kind === 'sort'
+      ? sorted(pairs.of(left, input.input), [{ expr: rowNumber, descending: false }, ...input.keys])
+      : pairs.of(left, input);
+  return limited(ordered, [rowNumber], rows);
+}

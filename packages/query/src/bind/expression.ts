@@ -1,0 +1,347 @@
+/** From the syntax of an expression to its typed form. */
+import {
+  durationTicks,
+  invalidOperation,
+  isCalendarUnit,
+  localToUtcMs,
+  MS_PER_DAY,
+  SqlType,
+  ticksPerSecond,
+  timeArithmetic,
+} from '@tdnode/common';
+import { someExpression } from '@tdnode/sql';
+import type {
+  Binary,
+  Call,
+  Case,
+  Cast,
+  ColumnReference,
+  DurationLiteral,
+  Expression,
+  InList,
+  Unary,
+} from '@tdnode/sql';
+import { findFunction } from '../functions/table.ts';
+import { conjunctsOf } from '../logical/expr.ts';
+import type { Expr } from '../logical/expr.ts';
+import { MIRRORED, timeConstant } from '../logical/ranges.ts';
+import { castType } from '../scalar/cast.ts';
+import { findScalar } from '../scalar/table.ts';
+import { BIGINT, DOUBLE, isNumber, NULL, TIMESTAMP } from '../scalar/value-types.ts';
+import {
+  constantBeside,
+  literalBeside,
+  textConstant,
+  typeOfNumber,
+  varbinaryConstant,
+} from './comparison.ts';
+import { foldNumber } from './constant.ts';
+import type { BindContext, Site } from './context.ts';
+import { noFunction } from './other-names.ts';
+import { ARITHMETIC_REASON, bareInvalid } from './refuse.ts';
+import { sessionValue } from './session-values.ts';
+import { mentionsColumns } from './syntax.ts';
+
+const ARITHMETIC: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%']);
+const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
+
+/** Binds an expression. Throws TaosError for what has no meaning. */
+export function bindExpression(expression: Expression, site: Site): Expr {
+  const special = site.special(expression);
+  if (special !== undefined) return special;
+  const { context } = site;
+  const { exprs } = context;
+  switch (expression.kind) {
+    case 'number':
+      return numberConstant(foldNumber(expression)!.value, expression.form === 'float', context);
+    case 'string':
+      return textConstant(expression.value, context);
+    case 'bool':
+      return exprs.boolean(expression.value);
+    case 'null':
+      return exprs.constant(null, NULL);
+    case 'now':
+      return timeConstant(context.environment.now, exprs);
+    case 'duration':
+      return exprs.constant(ticksOfDuration(expression, context), BIGINT);
+    case 'column':
+      return bindColumn(expression, site);
+    case 'unary':
+      return bindUnary(expression, site);
+    case 'binary':
+      return bindBinary(expression, site);
+    case 'between': {
+      const value = bindExpression(expression.operand, site);
+      const [low, high] = [expression.low, expression.high].map((one) =>
+        bindBeside(one, value, site),
+      );
+      return exprs.call('and', [exprs.call('>=', [value, low!]), exprs.call('<=', [value, high!])]);
+    }
+    case 'in':
+      return bindIn(expression, site);
+    case 'isNull': {
+      const operand = bindExpression(expression.operand, site);
+      return expression.negated ? exprs.isNotNull(operand) : exprs.call('is null', [operand]);
+    }
+    case 'cast':
+      return bindCast(expression, site);
+    case 'case':
+      return bindCase(expression, site);
+    case 'call':
+      return bindCall(expression, site);
+    case 'star':
+      throw bareInvalid('* is not a value');
+    default:
+      throw invalidOperation('invalid expression', 'a subquery is not allowed here');
+  }
+}
+
+/** Binds a condition, as the parts that all have to hold. `clause` names it in errors. */
+export function bindConjuncts(
+  condition: Expression | undefined,
+  site: Site,
+  clause: string,
+): Expr[] {
+  if (condition === undefined) return [];
+  const bound = bindExpression(condition, site);
+  const isCondition = (expr: Expr): boolean =>
+    expr.type === SqlType.BOOL &&
+    (expr.kind !== 'call' ||
+      (expr.name !== 'and' && expr.name !== 'or') ||
+      expr.args.every(({ type }) => type === SqlType.BOOL));
+  const conjuncts = conjunctsOf(bound);
+  if (!conjuncts.every(isCondition))
+    throw invalidOperation('invalid expression', `${clause} requires conditions`);
+  return conjuncts.filter((one) => one.kind !== 'constant' || one.value !== 1);
+}
+
+/** Ticks of a duration of fixed length. */
+export function ticksOfDuration(
+  { amount, unit }: DurationLiteral,
+  { environment }: BindContext,
+): number {
+  if (isCalendarUnit(unit))
+    throw invalidOperation('invalid parameters', 'months and years have no fixed length');
+  return durationTicks(amount, unit, environment.precision);
+}
+
+/** Integers beyond 64 bits are doubles. */
+function numberConstant(value: number | bigint, isFloat: boolean, { exprs }: BindContext): Expr {
+  const isOut = typeof value === 'bigint' && (value <= -(2n ** 63n) || value >= 2n ** 64n - 1n);
+  return isFloat || isOut
+    ? exprs.constant(Number(value), DOUBLE)
+    : exprs.constant(value, typeOfNumber(value));
+}
+
+function bindColumn(reference: ColumnReference, { context, scope, reason }: Site): Expr {
+  const { table, name } = reference;
+  const isClock = table === undefined && (name === 'current_date' || name === 'current_timestamp');
+  if (isClock && !scope.has(reference))
+    return name === 'current_date'
+      ? today(context)
+      : timeConstant(context.environment.now, context.exprs);
+  return scope.resolve(reference, reason).expr;
+}
+
+function today({ environment, exprs }: BindContext): Expr {
+  const { timeZone, now, precision } = environment;
+  const ms = timeArithmetic(precision).toMs(now);
+  const local = ms + timeZone.offsetMs(ms);
+  const midnight = localToUtcMs(timeZone, Math.floor(local / MS_PER_DAY) * MS_PER_DAY);
+  const perMs = ticksPerSecond(precision) / 1000;
+  return exprs.constant(
+    precision === 'ns' ? BigInt(midnight) * BigInt(perMs) : midnight * perMs,
+    TIMESTAMP,
+  );
+}
+
+function bindUnary({ op, operand }: Unary, site: Site): Expr {
+  const { context } = site;
+  const value = bindExpression(operand, site);
+  if (op === '+') return value;
+  if (op !== '-') return context.exprs.call(op, [value]);
+  if (value.kind !== 'constant' || !isNumber(value) || value.value instanceof Uint8Array)
+    return arithmetic('negative', [value], context);
+  return value.value === null
+    ? value
+    : numberConstant(-value.value, value.type === SqlType.DOUBLE, context);
+}
+
+function bindBinary(expression: Binary, site: Site): Expr {
+  const { op, left, right } = expression;
+  const { exprs } = site.context;
+  if (ARITHMETIC.has(op)) return bindArithmetic(expression, site);
+  if (op === 'nmatch') return exprs.call('not', [bindPattern('match', expression, site)]);
+  if (op === 'like' || op === 'match') return bindPattern(op, expression, site);
+  if (!MIRRORED.has(op) && op !== 'is distinct from')
+    return exprs.call(op, [bindExpression(left, site), bindExpression(right, site)]);
+  if (ORDERED.has(op) && left.kind === 'binary' && MIRRORED.has(left.op))
+    throw invalidOperation('invalid expression', 'a < b < c is written a < b and b < c');
+  return exprs.call(op, bindCompared(left, right, site));
+}
+
+function bindArithmetic(expression: Binary, site: Site): Expr {
+  const { op, left, right } = expression;
+  const { context, scope } = site;
+  const isMoved = right.kind === 'duration' && (op === '+' || op === '-');
+  const writtenTime =
+    isMoved && left.kind === 'string' ? literalBeside(left, TIMESTAMP, context) : undefined;
+  const first = writtenTime ?? bindExpression(left, site);
+  if (isMoved && isCalendarUnit(right.unit) && first.type === SqlType.TIMESTAMP) {
+    const months = right.amount * (right.unit === 'y' ? 12 : 1) * (op === '+' ? 1 : -1);
+    return context.exprs.call('add months', [first, context.exprs.constant(months, BIGINT)]);
+  }
+  const args = [first, bindExpression(right, site)];
+  if (findScalar(op)?.result(args) === undefined) {
+    const other = args.find((arg) => arg.kind === 'field' && !isNumber(arg));
+    const cause = other?.kind === 'field' ? `: ${other.name} is not numeric` : '';
+    throw invalidOperation(
+      ARITHMETIC_REASON,
+      scope.quotedName(left) ??
+        scope.quotedName(right) ??
+        `${op} requires numbers, or a time and a duration${cause}`,
+    );
+  }
+  return arithmetic(op, args, context);
+}
+
+function arithmetic(op: string, args: readonly Expr[], { exprs, dialect }: BindContext): Expr {
+  const isExact =
+    dialect.hasExactIntegers && findScalar(`integer ${op}`)?.result(args) !== undefined;
+  return exprs.call(isExact ? `integer ${op}` : op, args);
+}
+
+/** The pattern is a constant, so that a bad one is refused before anything runs. */
+function bindPattern(op: 'like' | 'match', { left, right, isBytewise }: Binary, site: Site): Expr {
+  const { context } = site;
+  const text = bindExpression(left, site);
+  const pattern =
+    literalBeside(right, { type: SqlType.BINARY, bytes: 1 }, context) ??
+    bindExpression(right, site);
+  if (pattern.kind !== 'constant' || !(pattern.value instanceof Uint8Array))
+    throw invalidOperation('invalid parameters', `${op} requires a string`);
+  if (findScalar(op)?.result([text, pattern]) === undefined)
+    throw invalidOperation('illegal column name', `${op} takes strings only`);
+  const name = isBytewise && text.type === SqlType.BINARY ? 'bytewise like' : op;
+  return context.exprs.call(name, [text, pattern]);
+}
+
+/** Binds both sides of a comparison. */
+function bindCompared(left: Expression, right: Expression, site: Site): [Expr, Expr] {
+  const hasLeftColumns = mentionsColumns(left);
+  const hasNoColumns = !hasLeftColumns && !mentionsColumns(right);
+  // Only a comparison whose result is written out is taken for a mistake.
+  const isLiteral =
+    hasNoColumns && !someExpression(left, isLookUp) && !someExpression(right, isLookUp);
+  const quoted = isLiteral
+    ? (site.scope.quotedName(left) ?? site.scope.quotedName(right))
+    : undefined;
+  if (quoted !== undefined) throw invalidOperation('invalid expression', quoted);
+  const first = hasLeftColumns || hasNoColumns ? bindExpression(left, site) : undefined;
+  if (first !== undefined && first.kind !== 'constant')
+    return [first, bindBeside(right, first, site)];
+  const second = bindExpression(right, site);
+  const isSecondTyped = second.kind !== 'constant' || second.type === SqlType.TIMESTAMP;
+  if (first === undefined || isSecondTyped) return [bindBeside(left, second, site), second];
+  return [first, bindBeside(right, first, site)];
+}
+
+/** A subquery, or a function such as `database()`. */
+function isLookUp(part: Expression): boolean {
+  return 'select' in part || (part.kind === 'call' && part.args.length === 0);
+}
+
+/** Binds an expression that is compared with `other`. */
+function bindBeside(expression: Expression, other: Expr, site: Site): Expr {
+  const { context } = site;
+  if (other.kind === 'constant' && other.value === null) return bindExpression(expression, site);
+  const bound = literalBeside(expression, other, context) ?? bindExpression(expression, site);
+  return bound.kind === 'constant' ? constantBeside(bound, other, context) : bound;
+}
+
+function bindIn({ operand, items }: InList, site: Site): Expr {
+  const { exprs } = site.context;
+  const value = bindExpression(operand, site);
+  if (items.length === 0) return exprs.boolean(false);
+  const list = items.map((item) => bindBeside(item, value, site));
+  const constants = list.filter(({ kind }) => kind === 'constant');
+  const tests = list.flatMap((item) =>
+    item.kind === 'constant' ? [] : exprs.call('=', [value, item]),
+  );
+  if (constants.length > 0) tests.unshift(exprs.call('in', [value, ...constants]));
+  const anyOf = (some: readonly Expr[]): Expr =>
+    some.length === 1
+      ? some[0]!
+      : exprs.call('or', [
+          anyOf(some.slice(0, some.length >> 1)),
+          anyOf(some.slice(some.length >> 1)),
+        ]);
+  return anyOf(tests);
+}
+
+/** PostgreSQL's names of types. */
+const TYPE_NAMES: ReadonlyMap<string, string> = new Map([
+  ['text', 'nchar'],
+  ['real', 'float'],
+  ['boolean', 'bool'],
+  ['timestamptz', 'timestamp'],
+]);
+
+function bindCast({ operand, type, length }: Cast, site: Site): Expr {
+  const { exprs } = site.context;
+  const value = bindExpression(operand, site);
+  if (type === 'date' && length === undefined) return exprs.call('date', [value]);
+  const wanted = castType(TYPE_NAMES.get(type) ?? type, length, value);
+  if (wanted === undefined)
+    throw invalidOperation('invalid parameters', `cast to ${type} is not supported`);
+  const isSpelled =
+    wanted.type === SqlType.VARBINARY && operand.kind === 'string' && value.kind === 'constant';
+  return exprs.call('cast', [isSpelled ? varbinaryConstant(value, site.context) : value], wanted);
+}
+
+function bindCase({ subject, branches, otherwise }: Case, site: Site): Expr {
+  const { exprs } = site.context;
+  const value = subject && bindExpression(subject, site);
+  const args = branches.flatMap(({ when, result }) => [
+    value === undefined
+      ? bindExpression(when, site)
+      : exprs.call('=', [value, bindBeside(when, value, site)]),
+    bindExpression(result, site),
+  ]);
+  args.push(otherwise === undefined ? exprs.constant(null, NULL) : bindExpression(otherwise, site));
+  return exprs.call('case', args);
+}
+
+function bindCall(call: Call, site: Site): Expr {
+  const { name, args } = call;
+  const { context } = site;
+  if (call.over !== undefined)
+    throw invalidOperation(
+      'invalid expression',
+      `the window function ${name} is allowed only in the select list, qualify and order by`,
+    );
+  const constant =
+    args.length > 0 ? undefined : name === 'today' ? today(context) : sessionValue(name, context);
+  if (constant !== undefined) return constant;
+  if (findScalar(name)?.doc === undefined) {
+    if (site.scope.members.length > 0) throw bareInvalid(noFunction(name));
+    throw invalidOperation(
+      'invalid function',
+      findFunction(name) === undefined ? noFunction(name) : `${name} requires a from clause`,
+    );
+  }
+  if ((call.distinct ?? call.filter ?? call.within ?? call.ignoresNulls) !== undefined)
+    throw invalidOperation(
+      'invalid parameters',
+      `${name} is not an aggregate, and takes no distinct, filter, within group or ignore nulls`,
+    );
+  const bound = args.map((argument, i) =>
+    name === 'time_bucket' &&
+    i === 0 &&
+    argument.kind === 'duration' &&
+    isCalendarUnit(argument.unit)
+      ? textConstant(`${argument.amount} ${argument.unit === 'n' ? 'months' : 'years'}`, context)
+      : bindExpression(argument, site),
+  );
+  return context.exprs.call(findScalar(name)!.name, bound);
+}

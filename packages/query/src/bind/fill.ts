@@ -1,0 +1,224 @@
+/** The fill clause: how it fills, over which times, and with which values. */
+import {
+  invalidOperation,
+  sqlTypes,
+  ticksPerSecond,
+  timeArithmetic,
+  isStringType,
+  type SqlType,
+  type TagValue,
+  type TaosError,
+} from '@tdnode/common';
+import { convertLiteral, type Expression, type FillClause } from '@tdnode/sql';
+import { fieldsIn, newField, readsOnly } from '../logical/expr.ts';
+import type { Expr, Exprs, Field, Named } from '../logical/expr.ts';
+import type { AggregateNode, FillNode } from '../logical/nodes.ts';
+import { fieldsOf } from '../logical/properties.ts';
+import { narrowed } from '../logical/ranges.ts';
+import { MAX_TIME, MIN_TIME } from '../plan/fragment.ts';
+import type { FilledValue, FillMode, IntervalWindow, TimeRange } from '../plan/fragment.ts';
+import type { FillRange } from '../plan/metadata.ts';
+import { varbinaryLiteral } from '../scalar/cast.ts';
+import { foldNumber } from './constant.ts';
+
+/** More windows than this are refused, as in TDengine. */
+export const WINDOWS_MAX = 1_000_000;
+const SHORTEST_MONTH_MS = 28 * 86_400_000;
+/** What numbers have at most; their range is that of their type. */
+const NUMBER_BYTES = 8;
+const encoder = new TextEncoder();
+
+/** What a fill clause asks for. */
+export interface FillOptions {
+  readonly mode: FillMode;
+  /** `null_f` and `value_f`: a range without rows is filled too. */
+  readonly isForced: boolean;
+  /** `locf`: a window without a value takes the last known one, also from before the range. */
+  readonly carries: boolean;
+  /** `null_open`, `prev_open` and so on: the range needs no lower bound. */
+  readonly allowsOpenStart: boolean;
+  readonly values: readonly Expression[];
+}
+
+const MODES: ReadonlySet<string> = new Set(['none', 'null', 'value', 'prev', 'next', 'linear']);
+
+export function fillOptionsOf(clause: FillClause | undefined): FillOptions {
+  const written = clause?.mode.toLowerCase() ?? 'none';
+  const isForced = written === 'null_f' || written === 'value_f';
+  const allowsOpenStart = written.endsWith('_open');
+  const mode =
+    written === 'locf' ? 'null' : isForced ? written.slice(0, -2) : written.replace(/_open$/u, '');
+  const values = clause?.values ?? [];
+  if (!MODES.has(mode))
+    throw invalidOperation(
+      'invalid fill option',
+      'use fill(none), fill(null), fill(prev), fill(next), fill(linear), fill(locf) or fill(value, 0)',
+    );
+  if (mode === 'value' && values.length === 0)
+    throw invalidOperation('value is expected', 'use fill(value, 0)');
+  return { mode: mode as FillMode, isForced, carries: written === 'locf', allowsOpenStart, values };
+}
+
+/** Where windows are filled in: in the time that the where clause leaves, up to now where that has no end. */
+export function fillRangeOf(
+  range: TimeRange,
+  window: IntervalWindow,
+  now: number,
+  allowsOpenStart: boolean,
+): FillRange {
+  const { from } = range;
+  const isOpen = range.to === MAX_TIME;
+  const to = isOpen ? now : range.to;
+  const isAllowed = allowsOpenStart && (from === MIN_TIME || from === to);
+  if (!isAllowed && !isSmallRange(from, to, window))
+    throw invalidOperation('start(end) time of query range required or time range too large');
+  return { from, to, isOpen, allowsOpenStart };
+}
+
+function isSmallRange(from: number, to: number, window: IntervalWindow): boolean {
+  if (from > to) return true; // nothing will be found, and nothing filled
+  if (from === MIN_TIME) return false;
+  const { precision } = window;
+  const width =
+    window.kind !== 'calendar'
+      ? window.width
+      : (window.months * SHORTEST_MONTH_MS * ticksPerSecond(precision)) / 1000;
+  return Math.floor(timeArithmetic(precision).between(from, to) / width) < WINDOWS_MAX;
+}
+
+/**
+ * The filling of one aggregate. Whole result columns are filled, not the calls in them: `avg(a) + 1` under `fill(value, 0)` is 0.
+ * What depends only on the window and the group is computed afterwards.
+ */
+export class Filling {
+  /** Restates an expression over the aggregate in terms of the filled rows. */
+  readonly lift: (expr: Expr) => Expr;
+  readonly #aggregate: AggregateNode;
+  readonly #options: FillOptions;
+  readonly #fields: ReadonlySet<Field>;
+  readonly #fixed: ReadonlySet<Field>;
+  readonly #outputs: Named[] = [];
+  readonly #filled = new Map<Field, { mode: FillMode; value: TagValue }>();
+  readonly #byExpr = new Map<Expr, Field>();
+
+  constructor(aggregate: AggregateNode, options: FillOptions, exprs: Exprs) {
+    const { keys, window } = aggregate;
+    this.#aggregate = aggregate;
+    this.#options = options;
+    this.#fields = new Set(fieldsOf(aggregate));
+    this.#fixed = new Set([...keys.map(({ field }) => field), window!.start, window!.end]);
+    this.lift = exprs.mapper((part) => {
+      if (readsOnly(part, this.#fixed)) return part;
+      if (!readsOnly(part, this.#fields)) return undefined;
+      // `nulls first` and `nulls last` ask whether the filled value is NULL.
+      if (part.kind === 'call' && part.name === 'is null') return undefined;
+      const { values } = options;
+      // A value that was written for a column of another type must not fail here.
+      const isNumeric = values.length > 0 && !isStringType(part.type);
+      return this.#byExpr.get(part) ?? this.#add(part, isNumeric ? values.at(-1) : undefined);
+    });
+  }
+
+  /** The select list, filled. Its items take the values of the clause by position, and the last value stands for all further ones. */
+  items(items: readonly Expr[], written: ReadonlySet<Expr>): Expr[] {
+    const { values } = this.#options;
+    const isFixed = (item: Expr): boolean => readsOnly(item, this.#fixed);
+    const listed = items.flatMap((item, i) => (written.has(item) ? [] : [i]));
+    // Expressions that need no value take one only if the clause has a value for them too.
+    const needing = listed.filter((i) => items[i]!.kind !== 'call' || !isFixed(items[i]!));
+    const takers = values.length < listed.length ? needing : listed;
+    const own = items.map((item, i) =>
+      isFixed(item) || !readsOnly(item, this.#fields)
+        ? undefined
+        : this.#add(item, values[Math.min(takers.indexOf(i), values.length - 1)]),
+    );
+    return items.map((item, i) => own[i] ?? this.lift(item));
+  }
+
+  /** The node, once all expressions are lifted. */
+  build(range: FillRange, shape: IntervalWindow): FillNode {
+    const aggregate = this.#aggregate;
+    const passed = [...this.#fields].map((field) => ({ field, expr: field }));
+    return {
+      kind: 'fill',
+      input: { kind: 'project', input: aggregate, outputs: [...passed, ...this.#outputs] },
+      keys: aggregate.keys.map(({ field }) => field),
+      window: { ...aggregate.window!, shape },
+      range,
+      isForced: this.#options.isForced,
+      filled: this.#filled,
+    };
+  }
+
+  #add(expr: Expr, written: Expression | undefined): Field {
+    const field = newField(fieldsIn([expr])[0]!.name, expr);
+    // What goes with a selector's row is not made up.
+    const isCompanion = this.#aggregate.companions.some((companion) => companion.field === expr);
+    const mode = isCompanion ? 'null' : this.#options.mode;
+    const value = mode === 'value' && written !== undefined ? fillValue(written, expr.type) : null;
+    this.#outputs.push({ field, expr });
+    this.#filled.set(field, { mode, value });
+    if (!this.#byExpr.has(expr)) this.#byExpr.set(expr, field);
+    return field;
+  }
+}
+
+/**
+ * A value of the clause in a column of a type, as the result holds it; refused where the type does not hold it. A text
+ * fills columns of texts; numbers leave them NULL, since one number often stands for columns of both kinds.
+ */
+export function fillValue(expression: Expression, type: SqlType): FilledValue | null {
+  if (expression.kind === 'null') return null;
+  switch (sqlTypes[type].family) {
+    case 'bytes':
+      return expression.kind === 'string'
+        ? varbinaryLiteral(encoder.encode(expression.value))
+        : null;
+    case 'json':
+      return expression.kind === 'string' ? encoder.encode(JSON.stringify(expression.value)) : null;
+    case 'string':
+      return expression.kind === 'string' ? encoder.encode(expression.value) : null;
+    case 'bool':
+      return boolOf(expression);
+    case 'float':
+      return inRange(String(numberOf(expression)), 'float', type);
+    case 'signed':
+    case 'unsigned':
+      return inRange(String(integerOf(expression)), 'integer', type);
+    case 'timestamp':
+      return narrowed(integerOf(expression));
+  }
+}
+
+/** A fraction is truncated, as in 2.1.2. */
+function integerOf(expression: Expression): bigint {
+  const number = numberOf(expression);
+  return typeof number === 'bigint' ? number : BigInt(Math.trunc(number));
+}
+
+function boolOf(expression: Expression): number {
+  const text = expression.kind === 'string' ? expression.value.toLowerCase() : '';
+  if (text === 'true' || text === 'false') return text === 'true' ? 1 : 0;
+  return Number(numberOf(expression)) === 0 ? 0 : 1;
+}
+
+/** A finite number, exact where it is whole. */
+function numberOf(expression: Expression): number | bigint {
+  if (expression.kind === 'bool') return expression.value ? 1 : 0;
+  const text = expression.kind === 'string' ? expression.value.trim() : undefined;
+  if (text !== undefined && /^[+-]?\d+$/.test(text)) return BigInt(text.replace('+', ''));
+  const value = text === undefined ? foldNumber(expression)?.value : Number(text);
+  if (text === '' || value === undefined || !Number.isFinite(Number(value))) throw overflow();
+  return value;
+}
+
+function inRange(text: string, form: 'integer' | 'float', type: SqlType): FilledValue {
+  const literal = { kind: 'literal', form, text, start: 0, end: 0 } as const;
+  const converted = convertLiteral(literal, { type, bytes: NUMBER_BYTES });
+  if (converted.reason !== undefined || converted.value === null) throw overflow();
+  return converted.value;
+}
+
+function overflow(): TaosError {
+  return invalidOperation('illegal value or data overflow');
+}

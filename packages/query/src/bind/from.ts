@@ -1,0 +1,145 @@
+/** One item of the `from` clause: a stored table, a table of `information_schema`, or a subquery. */
+import { ErrorCode, invalidOperation, SqlType, TaosError, ticksPerSecond } from '@tdnode/common';
+import type { FromItem, FromSelect, FromTable } from '@tdnode/sql';
+import { newField } from '../logical/expr.ts';
+import type { Expr } from '../logical/expr.ts';
+import type { LogicalNode, ScanNode, Source } from '../logical/nodes.ts';
+import type { Listing, PlanEnvironment, PlanTable } from '../plan/metadata.ts';
+import type { BindContext, ResultField } from './context.ts';
+import { Scope } from './scope.ts';
+import type { ScopeColumn, ScopeMember } from './scope.ts';
+
+/** Rows, and the names that a select knows them by. */
+export interface Relation<Node extends LogicalNode = LogicalNode> {
+  readonly node: Node;
+  readonly scope: Scope;
+}
+
+/** Bytes of `tbname` in a result's head. */
+const TBNAME_BYTES = 193;
+
+/** `isJoined`: the `from` clause has other items too. */
+export function bindSource(item: FromItem, context: BindContext, isJoined: boolean): Relation {
+  if (item.kind === 'subquery') return bindSubquery(item, context, isJoined);
+  const { environment } = context;
+  const listing = environment.listing?.(item.db, item.name);
+  return listing === undefined
+    ? bindTable(item, environment)
+    : bindListing(listing, item.alias ?? item.name, environment);
+}
+
+/** The scan of a stored table; 866 if there is none of that name. */
+export function bindTable(
+  from: Pick<FromTable, 'db' | 'name' | 'alias' | 'start'>,
+  environment: PlanEnvironment,
+): Relation<ScanNode> {
+  const table = environment.table(from.db, from.name);
+  if (table === undefined)
+    throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+      detail: `there is no table ${from.db === undefined ? '' : `${from.db}.`}${from.name}`,
+      position: from.start,
+    });
+  const sources = new Map<Expr, Source>();
+  const member = tableMember(table, from.alias ?? from.name, sources);
+  const node: ScanNode = {
+    kind: 'scan',
+    table,
+    sources,
+    tagsOnly: false,
+    filter: undefined,
+    order: undefined,
+    limit: undefined,
+    tableLimit: undefined,
+  };
+  return { node, scope: new Scope([member], table) };
+}
+
+function tableMember(table: PlanTable, qualifier: string, sources: Map<Expr, Source>): ScopeMember {
+  const names = new Map<string, ScopeColumn>();
+  const add = (head: Listing['columns'][number], source: Source): ScopeColumn => {
+    const column = { name: head.name, expr: newField(head.name, head), role: source.kind };
+    sources.set(column.expr, source);
+    names.set(head.name, column);
+    return column;
+  };
+  const { schema, kind } = table;
+  add({ name: 'tbname', type: SqlType.BINARY, bytes: TBNAME_BYTES }, { kind: 'tbname' });
+  const tags =
+    kind === 'normal' ? [] : schema.tags.map((tag) => add(tag, { kind: 'tag', colId: tag.colId }));
+  const columns = schema.columns.map((column, i) =>
+    add(column, i === 0 ? { kind: 'time' } : { kind: 'column', colId: column.colId }),
+  );
+  nameTime(names, columns[0]!);
+  return { qualifier, names, star: kind === 'stable' ? [...columns, ...tags] : columns };
+}
+
+function nameTime(names: Map<string, ScopeColumn>, time: ScopeColumn): void {
+  names.set('_c0', time);
+  if (!names.has('_rowts')) names.set('_rowts', time);
+}
+
+function bindListing(
+  { columns, rows }: Listing,
+  qualifier: string,
+  { precision }: PlanEnvironment,
+): Relation {
+  const fields = columns.map((column) => newField(column.name, column));
+  const perMs = ticksPerSecond(precision) / 1000;
+  const inTicks = (value: Listing['rows'][number][number], i: number): typeof value | bigint =>
+    fields[i]!.type === SqlType.TIMESTAMP && typeof value === 'number'
+      ? BigInt(value) * BigInt(perMs)
+      : value;
+  const node: LogicalNode = {
+    kind: 'values',
+    fields,
+    rows: perMs === 1 ? rows : rows.map((row) => row.map(inTicks)),
+  };
+  const results = fields.map((field) => ({
+    field,
+    name: field.name,
+    visibility: 'listed' as const,
+  }));
+  return { node, scope: new Scope([resultMember(results, qualifier, false)]) };
+}
+
+function bindSubquery(
+  { select, alias, columns: names = [] }: FromSelect,
+  context: BindContext,
+  isJoined: boolean,
+): Relation {
+  const { node, columns } = context.bindQuery(select);
+  if (names.length > columns.length)
+    throw invalidOperation(
+      'invalid column name',
+      `${alias} has ${columns.length} columns, and ${names.length} names are given`,
+    );
+  const named = columns.map((column, i) =>
+    i < names.length ? { ...column, name: names[i]!, visibility: 'listed' as const } : column,
+  );
+  return { node, scope: new Scope([resultMember(named, alias, isJoined)]) };
+}
+
+/** The names of a query's result. Of equal names the first counts; joins match on a window's start even if it is `weak`. */
+export function resultMember(
+  columns: readonly Omit<ResultField, 'isComputed'>[],
+  qualifier: string | undefined,
+  isJoined: boolean,
+): ScopeMember {
+  const timeAt = columns.findIndex(({ field }) => field.type === SqlType.TIMESTAMP);
+  const star = columns.map(({ field, name, visibility }, i): ScopeColumn => ({
+    name: visibility === 'nameless' ? '' : name,
+    expr: field,
+    role: i === timeAt ? 'time' : 'column',
+  }));
+  const isWeak = (i: number): boolean => columns[i]!.visibility === 'weak' && !isJoined;
+  const byRank = [
+    ...star.filter((_, i) => !isWeak(i)),
+    ...star.filter((_, i) => isWeak(i)),
+  ].reverse();
+  // Names outside of backquotes are in lower case, so a column is found by that spelling too.
+  const names = new Map(byRank.map((column) => [column.name.toLowerCase(), column]));
+  for (const column of byRank) names.set(column.name, column);
+  names.delete('_c0');
+  if (timeAt >= 0) nameTime(names, star[timeAt]!);
+  return { qualifier, names, star };
+}

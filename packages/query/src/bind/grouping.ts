@@ -1,0 +1,188 @@
+/** The aggregate stage of a select: from its input rows to a row per group and window. */
+import { invalidOperation, isCalendarUnit } from '@tdnode/common';
+import { findFunction } from '../functions/table.ts';
+import { fieldsIn } from '../logical/expr.ts';
+import type { Expr, Field } from '../logical/expr.ts';
+import { filtered } from '../logical/nodes.ts';
+import type { AggregateNode, LogicalNode } from '../logical/nodes.ts';
+import { fieldsOf } from '../logical/properties.ts';
+import type { TimeSplit } from '../logical/ranges.ts';
+import { hasFixedPlaces } from '../operators/window.ts';
+import type { AggregateOrder } from '../plan/metadata.ts';
+import { BIGINT } from '../scalar/value-types.ts';
+import { Aggregation } from './aggregation.ts';
+import type { BindContext } from './context.ts';
+import type { ExplicitSelect } from './explicit-select.ts';
+import { ticksOfDuration } from './expression.ts';
+import { fillOptionsOf } from './fill.ts';
+import type { Relation } from './from.ts';
+import {
+  bindInterp,
+  bindLookBack,
+  bindPoints,
+  carrying,
+  checkJoinedSeries,
+  windowOfPoints,
+} from './look-around.ts';
+import { isTagOrName } from './scope.ts';
+import type { Scope } from './scope.ts';
+import type { SelectBinder } from './select-binder.ts';
+import { bindWindowShape } from './time-window.ts';
+
+/** One select while it is bound. */
+export interface SelectParts {
+  readonly select: ExplicitSelect;
+  readonly from: Relation;
+  readonly binder: SelectBinder;
+  readonly context: BindContext;
+}
+
+/** Binds the keys and the window clause. `outerKeys` are those of a correlated subquery. */
+export function startAggregation(
+  { select, from, binder, context }: SelectParts,
+  outerKeys: readonly Expr[],
+): Aggregation {
+  const { scope, node } = from;
+  const groups = select.groupBy.map((key) =>
+    binder.key(key, 'invalid column name in group by clause'),
+  );
+  const keys = [...outerKeys, ...binder.partitionKeys, ...groups];
+  const points = bindPoints(select, context);
+  const shape =
+    points === undefined ? bindWindowShape(select, binder.rows) : windowOfPoints(points, context);
+  const determined = determinedBy(keys, scope, select.window !== undefined || keys.length > 0);
+  // The aggregates of a window join are those of each left row.
+  if (
+    node.kind === 'join' &&
+    node.rowNumber !== undefined &&
+    keys.length === 0 &&
+    shape === undefined
+  ) {
+    keys.push(node.rowNumber);
+    for (const field of fieldsOf(node.left)) determined.add(field);
+  }
+  return new Aggregation(
+    { keys, shape, inputs: new Set(fieldsOf(node)), determined },
+    context.exprs,
+  );
+}
+
+/** The tags and names of tables from which all rows of a group come. */
+function determinedBy(
+  keys: readonly Expr[],
+  { members, table }: Scope,
+  isGrouped: boolean,
+): Set<Expr> {
+  const determined = new Set<Expr>();
+  for (const { names } of members) {
+    const name = names.get('tbname');
+    const isOneTable =
+      table !== undefined && table.kind !== 'stable' && (isGrouped || table.kind === 'child');
+    if (name?.role !== 'tbname' || !(isOneTable || keys.includes(name.expr))) continue;
+    for (const column of names.values()) if (isTagOrName(column)) determined.add(column.expr);
+  }
+  return determined;
+}
+
+/** The fields of a stored table that are its tags or its name; undefined for joins and subqueries. */
+export function tagsOf({ members, table }: Scope): ReadonlySet<Field> | undefined {
+  if (table === undefined) return undefined;
+  return new Set(
+    fieldsIn([...members[0]!.names.values()].filter(isTagOrName).map(({ expr }) => expr)),
+  );
+}
+
+/** Groups come in the order of their keys, except those that the columns of a table, join or subquery make. */
+export function groupOrderOf(keys: readonly Expr[], scope: Scope): AggregateOrder {
+  const tags = scope.isSupertable ? undefined : tagsOf(scope);
+  const isSorted =
+    scope.isSupertable || keys.every((key) => key.kind === 'field' && tags?.has(key));
+  return { groups: isSorted ? 'ascending' : 'appearance', windowsDescending: false, entries: [] };
+}
+
+/** The aggregate node. `rowsWhere` gives the input under some conditions; `where` is split into its time range and the rest. */
+export function finishAggregation(
+  { select, from: { scope, node: source }, context }: SelectParts,
+  aggregation: Aggregation,
+  where: TimeSplit & { readonly all: readonly Expr[] },
+  rowsWhere: (conditions: readonly Expr[]) => LogicalNode,
+): AggregateNode {
+  const { exprs, environment } = context;
+  const tags = tagsOf(scope);
+  const time = select.tagsOnly ? undefined : scope.time?.expr;
+  const built = aggregation.build(
+    rowsWhere([]),
+    time,
+    (expr) => expr.kind === 'field' && tags?.has(expr) === true,
+  );
+  const fill = fillOptionsOf(select.fill);
+  const isInterp = built.calls.some(({ name }) => name === 'interp');
+  if (
+    select.range !== undefined &&
+    !built.calls.some(({ name, parameters }) => name === 'interp' && parameters.length === 0)
+  )
+    throw invalidOperation('invalid parameters', 'range and every require interp');
+  if (select.fill !== undefined && !isInterp) checkFill(select, built, fill.mode !== 'none');
+  const node = fill.carries ? { ...built, calls: carrying(built.calls) } : built;
+  const interp = isInterp ? bindInterp(node, bindPoints(select, context), where, fill) : undefined;
+  const lookBack = bindLookBack(node, where, environment.now, tags);
+  if (source.kind === 'join') checkJoinedSeries(node, source);
+  // These read around the range themselves.
+  const ownsRange = lookBack !== undefined || (interp?.points !== undefined && !interp.extends);
+  const needsTime =
+    node.window !== undefined ||
+    node.calls.some(({ name }) => findFunction(name)!.needsTime === true);
+  const isPerLeftRow =
+    source.kind === 'join' && node.keys.some(({ expr }) => expr === source.rowNumber);
+  const input = rowsWhere(ownsRange ? where.rest : where.all);
+  return {
+    ...node,
+    input:
+      needsTime && time !== undefined && tags === undefined
+        ? filtered(input, [exprs.isNotNull(time)], exprs)
+        : input,
+    dropsEmptyRows: (select.dropsEmptyRows && !isPerLeftRow) || isInterp,
+    order: groupOrderOf(
+      node.keys.map(({ expr }) => expr),
+      scope,
+    ),
+    followsTables: tags !== undefined && interp?.extends !== true,
+    interp,
+    lookBack,
+  };
+}
+
+function checkFill(
+  { having }: ExplicitSelect,
+  { window, calls }: AggregateNode,
+  fills: boolean,
+): void {
+  if (!hasFixedPlaces(window?.shape))
+    throw invalidOperation('fill only available for interval query');
+  if (!fills) return;
+  if (calls.some(({ name }) => findFunction(name)!.family === 'entries'))
+    throw invalidOperation('top/bottom not support fill');
+  if (having !== undefined)
+    throw invalidOperation(
+      'fill would restore the windows that having removes: filter the filled result with where in an outer query',
+    );
+}
+
+/** The condition of `true_for`, if the window clause has one. */
+export function trueForOf(
+  { select: { window }, context }: SelectParts,
+  aggregation: Aggregation | undefined,
+): Expr[] {
+  const least = window !== undefined && 'trueFor' in window ? window.trueFor : undefined;
+  if (least === undefined || aggregation?.window === undefined) return [];
+  if (isCalendarUnit(least.unit))
+    throw invalidOperation('invalid parameters', 'true_for takes a duration of fixed length');
+  const { exprs } = context;
+  const { start, end } = aggregation.window;
+  return [
+    exprs.call('>=', [
+      exprs.call('-', [end, start]),
+      exprs.constant(ticksOfDuration(least, context), BIGINT),
+    ]),
+  ];
+}

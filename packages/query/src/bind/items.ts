@@ -1,0 +1,202 @@
+/** The select list as one item per result column, each with its name, and keys that name items as their expressions. */
+import { invalidOperation } from '@tdnode/common';
+import { someExpression } from '@tdnode/sql';
+import type { Call, Expression, SelectBranch, SelectItem } from '@tdnode/sql';
+import type { ExplicitItem, ExplicitSelect } from './explicit-select.ts';
+import { bareInvalid } from './refuse.ts';
+import type { Scope, ScopeColumn } from './scope.ts';
+import {
+  bareName,
+  definitionOf,
+  isAggregated,
+  mentionsColumns,
+  ordinalOf,
+  windowPartOf,
+} from './syntax.ts';
+
+/** The select as it is written, with its items expanded. A dialect takes it from there. */
+export function expandedSelect(
+  branch: SelectBranch,
+  scope: Scope,
+  keepColumnName: boolean,
+  isValue: boolean,
+): ExplicitSelect {
+  const isGrouped = branch.distinct || isAggregated(branch);
+  const items = branch.items.flatMap((item) => expand(item, scope, keepColumnName, isGrouped));
+  const keysOf = (keys: readonly Expression[]): Expression[] =>
+    keys.map((key) => keyOf(key, items, scope));
+  return {
+    limitKeys: [],
+    groupOrder: [],
+    groupLimit: undefined,
+    dropsEmptyRows: false,
+    isValue,
+    ...branch,
+    items,
+    groupBy: isGroupByAll(branch, scope) ? allKeys(items) : keysOf(branch.groupBy),
+    partitionBy: keysOf(branch.partitionBy),
+  };
+}
+
+function isGroupByAll({ groupBy: [key, other] }: SelectBranch, scope: Scope): boolean {
+  return (
+    key?.kind === 'column' && other === undefined && bareName(key) === 'all' && !scope.has(key)
+  );
+}
+
+/** `group by all`: the items that have columns and no aggregate. */
+function allKeys(items: readonly ExplicitItem[]): Expression[] {
+  const isLater = (part: Expression): boolean =>
+    definitionOf(part) !== undefined ||
+    windowPartOf(part) !== undefined ||
+    (part.kind === 'call' && part.over !== undefined);
+  return items
+    .map(({ expression }) => expression)
+    .filter((expression) => mentionsColumns(expression) && !someExpression(expression, isLater));
+}
+
+/** In `group by` and `partition by`, a column goes before an alias of the same name. */
+function keyOf(key: Expression, items: readonly ExplicitItem[], scope: Scope): Expression {
+  if (key.kind !== 'column' || scope.has(key)) return key;
+  const at = ordinalOf(key);
+  const item =
+    at === undefined
+      ? items.find(({ alias }) => alias !== undefined && alias === bareName(key))
+      : items[at];
+  return item?.expression ?? key;
+}
+
+/** The item that a key of `order by` names by position or by name; there a result column goes before an input column. */
+export function itemOfKey(
+  key: Expression,
+  items: readonly ExplicitItem[],
+): ExplicitItem | undefined {
+  const at = ordinalOf(key);
+  if (at === undefined) {
+    const name = bareName(key);
+    if (name === undefined) return undefined;
+    return (
+      items.find(({ alias }) => alias === name) ??
+      items.find((item) => item.name === name && item.expression.kind !== 'string')
+    );
+  }
+  return items.filter(({ visibility }) => visibility === 'listed')[at] ?? items[at];
+}
+
+function expand(
+  item: SelectItem,
+  scope: Scope,
+  keepColumnName: boolean,
+  isGrouped: boolean,
+): ExplicitItem[] {
+  const { expression, alias, text } = item;
+  if (expression.kind === 'star')
+    return starOf(expression.table, scope).map((column) =>
+      explicit(item, scope.pin(column, item), column.name, column.role === 'tag'),
+    );
+  if (expression.kind === 'call' && definitionOf(expression)?.isExpandable === true)
+    return expandCall(item, expression, scope, keepColumnName);
+  const column = scope.find(expression);
+  const name = alias ?? (column === undefined || column.role === 'tbname' ? text : column.name);
+  return [
+    explicit(
+      item,
+      expression,
+      name,
+      column === undefined ? isComputed(expression, isGrouped) : column.role === 'tag',
+    ),
+  ];
+}
+
+function starOf(qualifier: string | undefined, scope: Scope): readonly ScopeColumn[] {
+  const star = scope.star(qualifier);
+  if (star !== undefined) return star;
+  if (qualifier === undefined)
+    throw invalidOperation(
+      'invalid expression in select clause',
+      'columns require a from clause: select * from ...',
+    );
+  throw invalidOperation('invalid column name', `${qualifier} is not in the from clause`);
+}
+
+/** `last(*)` and `last(a, b)` are one call per column. */
+function expandCall(
+  item: SelectItem,
+  call: Call,
+  scope: Scope,
+  keepColumnName: boolean,
+): ExplicitItem[] {
+  const [first, second] = call.args;
+  if (first === undefined) throw invalidOperation('illegal column name');
+  const computed = definitionOf(call)?.isSelector !== true;
+  if (second === undefined && first.kind !== 'star') {
+    const bare = keepColumnName ? scope.find(first)?.name : undefined;
+    return [explicit(item, call, item.alias ?? bare ?? item.text, computed)];
+  }
+  if (item.alias !== undefined)
+    throw invalidOperation('multi-columns selection does not support alias column name');
+  const args = call.args.flatMap((argument) => {
+    if (argument.kind !== 'star') return [argument];
+    const columns = starOf(argument.table, scope).filter(
+      ({ role }) => role !== 'tag' || scope.table === undefined,
+    );
+    return columns.map((column) => scope.pin(column, argument));
+  });
+  return args.map((argument) => {
+    if (argument.kind !== 'column' && !someExpression(argument, ({ kind }) => kind === 'column'))
+      throw bareInvalid(`${call.name} takes columns`);
+    const column = scope.find(argument)?.name ?? '';
+    return explicit(
+      item,
+      { ...call, args: [argument] },
+      keepColumnName ? column : `${call.name}(${column})`,
+      computed,
+    );
+  });
+}
+
+/** Results of arithmetic and of aggregates, as opposed to values that a selector or a scalar function passes on. */
+function isComputed(expression: Expression, isGrouped: boolean): boolean {
+  const definition = definitionOf(expression);
+  if (definition !== undefined) return !definition.isSelector;
+  return (
+    isGrouped ||
+    !someExpression(
+      expression,
+      ({ kind }) => kind === 'call' || kind === 'cast' || kind === 'case' || kind === 'subquery',
+    )
+  );
+}
+
+function explicit(
+  item: SelectItem,
+  expression: Expression,
+  name: string,
+  computed: boolean,
+): ExplicitItem {
+  const { alias, text, start, end } = item;
+  return {
+    expression,
+    alias,
+    text,
+    start,
+    end,
+    name: shortened(name),
+    visibility: 'listed',
+    isComputed: computed,
+  };
+}
+
+/** Bytes of a column's name; 2.1.2 cuts what is longer. */
+const NAME_BYTES_MAX = 64;
+/** A UTF-16 unit takes so many bytes at most. */
+const UNIT_BYTES_MAX = 3;
+
+function shortened(name: string): string {
+  if (name.length * UNIT_BYTES_MAX <= NAME_BYTES_MAX) return name;
+  const bytes = new TextEncoder().encode(name);
+  if (bytes.length <= NAME_BYTES_MAX) return name;
+  let end = NAME_BYTES_MAX;
+  while ((bytes[end]! & 0xc0) === 0x80) end--; // never inside a character
+  return new TextDecoder().decode(bytes.subarray(0, end));
+}

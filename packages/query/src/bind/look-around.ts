@@ -1,0 +1,173 @@
+/** Aggregates that need rows outside of the queried range of time: `interp`, `increase`, functions of held values, and `fill(locf)`. */
+import { invalidOperation, timeArithmetic } from '@tdnode/common';
+import type { Expression, SelectBranch } from '@tdnode/sql';
+import { findFunction } from '../functions/table.ts';
+import { fieldsIn, readsOnly } from '../logical/expr.ts';
+import type { Expr, Field } from '../logical/expr.ts';
+import type {
+  AggregateCall,
+  AggregateNode,
+  LogicalNode,
+  LookBack,
+  ScanNode,
+} from '../logical/nodes.ts';
+import { separatesTables } from '../logical/properties.ts';
+import { storedOf } from '../logical/ranges.ts';
+import { hasFixedPlaces } from '../operators/window.ts';
+import { MAX_TIME, MIN_TIME } from '../plan/fragment.ts';
+import type { FixedWindow, Interpolation, TimeRange } from '../plan/fragment.ts';
+import { TIMESTAMP } from '../scalar/value-types.ts';
+import { constantBeside, literalBeside } from './comparison.ts';
+import { plainSite } from './context.ts';
+import type { BindContext } from './context.ts';
+import { bindExpression, ticksOfDuration } from './expression.ts';
+import { fillValue, WINDOWS_MAX } from './fill.ts';
+import type { FillOptions } from './fill.ts';
+import { Scope } from './scope.ts';
+
+type Points = NonNullable<Interpolation['points']>;
+
+/** The times of `range(…) every(…)`; undefined if the select has no such clause. */
+export function bindPoints(
+  { range, every, window }: SelectBranch,
+  context: BindContext,
+): Points | undefined {
+  if (range === undefined && every === undefined) return undefined;
+  const [from, to = from, surplus] = range?.map((time) => timeOf(time, context)) ?? [];
+  if (
+    from === undefined ||
+    to === undefined ||
+    surplus !== undefined ||
+    window !== undefined ||
+    (every === undefined && from !== to)
+  )
+    throw invalidOperation(
+      'invalid parameters',
+      'usage: interp(x) ... range(from, to) every(1s), or range(time), without a window clause',
+    );
+  const step = every === undefined ? 1 : ticksOfDuration(every, context);
+  if (!(step >= 1))
+    throw invalidOperation('invalid parameters', 'every takes a duration of at least one tick');
+  if (timeArithmetic(context.environment.precision).between(from, to) / step >= WINDOWS_MAX)
+    throw invalidOperation(
+      'start(end) time of query range required or time range too large',
+      `interp takes at most ${WINDOWS_MAX} points`,
+    );
+  return { from, to, step };
+}
+
+/** Each point of `interp` is the start of a window. */
+export function windowOfPoints({ step }: Points, { environment }: BindContext): FixedWindow {
+  return { kind: 'fixed', width: step, step, phase: 0, precision: environment.precision };
+}
+
+function timeOf(expression: Expression, context: BindContext): number {
+  const site = plainSite(context, new Scope([]), 'invalid timestamp');
+  const bound = literalBeside(expression, TIMESTAMP, context) ?? bindExpression(expression, site);
+  const time = bound.kind === 'constant' ? constantBeside(bound, TIMESTAMP, context) : bound;
+  if (time.kind !== 'constant' || time.value === null || time.value instanceof Uint8Array)
+    throw invalidOperation('invalid timestamp', 'range takes constant times');
+  return storedOf(
+    typeof time.value === 'number' ? Math.ceil(time.value) : time.value,
+    context.environment.precision,
+  );
+}
+
+/** At which times `interp` takes values, and how where there is no row. `range` is that of the where clause. */
+export function bindInterp(
+  { calls, window }: AggregateNode,
+  points: Points | undefined,
+  range: TimeRange,
+  fill: FillOptions,
+): Interpolation {
+  const { mode } = fill;
+  if (fill.carries)
+    throw invalidOperation(
+      'invalid fill option',
+      'interp takes fill(prev) for the last known value',
+    );
+  const values = calls.map(({ input, parameters }, i) => {
+    if (mode !== 'value' || input === undefined || parameters.length > 0) return null;
+    const position = calls.slice(0, i).filter((call) => call.parameters.length === 0).length;
+    return fillValue(fill.values[Math.min(position, fill.values.length - 1)]!, input.type);
+  });
+  if (points !== undefined) return { points, extends: true, mode, values };
+  const { from, to } = range;
+  const hasTime =
+    window === undefined ? from === to : from > MIN_TIME && (to < MAX_TIME || mode !== 'none');
+  if (!hasTime) throw invalidOperation('point interpolation query needs timestamp');
+  if (window !== undefined && !hasFixedPlaces(window.shape))
+    throw invalidOperation('invalid parameters', 'interp takes interval windows only');
+  return {
+    points: window === undefined ? { from, to, step: 1 } : undefined,
+    extends: false,
+    mode,
+    values,
+  };
+}
+
+/** Functions whose result for a value that stays the same is that of one row with this value. */
+const CARRYING: ReadonlySet<string> = new Set(
+  'first last last_row min max avg spread stddev mode median percentile apercentile bool_and bool_or'.split(
+    ' ',
+  ),
+);
+
+/** The calls under `fill(locf)`. */
+export function carrying(calls: readonly AggregateCall[]): AggregateCall[] {
+  return calls.map((call) => (CARRYING.has(call.name) ? { ...call, carries: true } : call));
+}
+
+/** Undefined if no call looks before the range. `tags`: the fields that are constant in each series of rows. */
+export function bindLookBack(
+  { calls, window, keys }: AggregateNode,
+  range: TimeRange,
+  now: number,
+  tags: ReadonlySet<Field> | undefined,
+): LookBack | undefined {
+  const holding = calls.find(
+    ({ name, carries }) => carries || findFunction(name)!.consecutive === 'spans',
+  );
+  if (
+    holding === undefined &&
+    !calls.some(({ name }) => findFunction(name)!.consecutive !== undefined)
+  )
+    return undefined;
+  const { from, to } = range;
+  if (holding === undefined) return { from, to, heldTo: undefined };
+  const what = holding.carries ? 'fill(locf)' : holding.name;
+  if (window !== undefined && !hasFixedPlaces(window.shape))
+    throw invalidOperation('invalid parameters', `${what} takes interval windows only`);
+  if (tags !== undefined && !keys.every(({ expr }) => readsOnly(expr, tags)))
+    throw invalidOperation('invalid parameters', `${what} can only be grouped by tbname and tags`);
+  const isHeld = to < MAX_TIME || calls.some(({ carries }) => carries);
+  return { from, to, heldTo: isHeld ? Math.min(to, now) : undefined };
+}
+
+/**
+ * Over a join each group is one series. Where a call follows a stored table from row to row, its groups must therefore be whole
+ * tables: other groups would lose the steps between them, or mix the values of several tables.
+ */
+export function checkJoinedSeries({ calls, keys }: AggregateNode, join: LogicalNode): void {
+  const values = keys.map(({ expr }) => expr);
+  const scans = joinedScans(join);
+  const isTag = (field: Expr): boolean =>
+    scans.some(({ sources }) => ['tag', 'tbname'].includes(sources.get(field)?.kind ?? ''));
+  for (const { name, input } of calls) {
+    if (input === undefined || findFunction(name)!.consecutive === undefined) continue;
+    const read = scans.filter(({ sources }) => fieldsIn([input]).some((one) => sources.has(one)));
+    if (read.length === 0) continue;
+    if (read.some((scan) => separatesTables(scan, values)) && fieldsIn(values).every(isTag))
+      continue;
+    throw invalidOperation(
+      'invalid parameters',
+      `over a join, ${name} needs one table in each group, and no other keys than tbname and tags: compute it in a subquery, and join that`,
+    );
+  }
+}
+
+function joinedScans(node: LogicalNode): ScanNode[] {
+  if (node.kind === 'join') return [...joinedScans(node.left), ...joinedScans(node.right)];
+  if (node.kind === 'filter') return joinedScans(node.input);
+  return node.kind === 'scan' ? [node] : [];
+}

@@ -1,0 +1,99 @@
+/** Constant arguments of functions, behind the column: what each kind takes, as a number. */
+import { durationTicks, invalidOperation } from '@tdnode/common';
+import type { Expression } from '@tdnode/sql';
+import type { FunctionDefinition, ParameterKind } from '../functions/aggregator.ts';
+import { STATE_OPERATORS } from '../functions/state-series.ts';
+import { foldNumber } from './constant.ts';
+import type { PlanEnvironment } from '../plan/metadata.ts';
+
+/** Most entries that `top` and its like give or leave out, and most rows of a moving mean or a sample. */
+const MAX_ENTRIES = 100;
+const MAX_ROWS = 1000;
+
+/** Refuses a call with too many constant arguments, or too few. */
+export function checkCount(
+  { parameters, optional = 0, doc }: FunctionDefinition,
+  count: number,
+): void {
+  if (count <= parameters.length && count >= parameters.length - optional) return;
+  throw invalidOperation('invalid parameters', `usage: ${doc.usage}`);
+}
+
+/** The arguments as numbers; those left out at the end are left out. */
+export function bindParameters(
+  { parameters, parse, doc }: FunctionDefinition,
+  args: readonly Expression[],
+  environment: PlanEnvironment,
+): readonly number[] {
+  if (parse !== undefined) return parse(args.map((arg) => literalOf(arg, doc.usage)));
+  return args.map((arg, i) => parameterOf(parameters[i]!, arg, environment));
+}
+
+function literalOf(argument: Expression, usage: string): string | number {
+  if (argument.kind === 'string') return argument.value;
+  const number = foldNumber(argument);
+  if (number === undefined) throw invalidOperation('invalid parameters', `usage: ${usage}`);
+  return Number(number.value);
+}
+
+function parameterOf(
+  kind: ParameterKind,
+  argument: Expression,
+  environment: PlanEnvironment,
+): number {
+  if (kind === 'duration') return ticksOf(argument, environment);
+  if (kind === 'operator') return operatorOf(argument);
+  if (kind === 'algorithm') return algorithmOf(argument);
+  const constant = foldNumber(argument);
+  const value = constant === undefined ? NaN : Number(constant.value);
+  switch (kind) {
+    case 'entries':
+      return within(value, 1, MAX_ENTRIES);
+    case 'skipped':
+      return within(value, 0, MAX_ENTRIES);
+    case 'rows':
+      return within(value, 1, MAX_ROWS);
+    case 'flag':
+      if (value !== 0 && value !== 1) throw invalidOperation('invalid parameters', '0 or 1');
+      return value;
+    case 'percent':
+      if (!(value >= 0 && value <= 100)) throw outOfRange(0, 100);
+      return value;
+    case 'number':
+      if (value !== value) throw invalidOperation('invalid parameters');
+      if (typeof constant?.value === 'bigint')
+        throw invalidOperation('invalid parameters', `${constant.value} has more than 53 bits`);
+      return value;
+  }
+}
+
+function within(value: number, least: number, most: number): number {
+  const whole = Math.trunc(value);
+  if (whole >= least && whole <= most) return whole;
+  throw outOfRange(least, most);
+}
+
+function outOfRange(least: number, most: number): Error {
+  // 2.1.2 says 100 of everything.
+  return invalidOperation('parameter is out of range [0, 100]', `from ${least} to ${most}`);
+}
+
+function ticksOf(argument: Expression, { precision }: PlanEnvironment): number {
+  const ticks =
+    argument.kind === 'duration' ? durationTicks(argument.amount, argument.unit, precision) : NaN;
+  if (ticks > 0) return ticks;
+  throw invalidOperation('invalid parameters', 'a duration such as 1s, no shorter than a tick');
+}
+
+function operatorOf(argument: Expression): number {
+  const name = argument.kind === 'string' ? argument.value.toLowerCase() : '';
+  const at = STATE_OPERATORS.indexOf(name);
+  if (at >= 0) return at;
+  throw invalidOperation('invalid parameters', `one of '${STATE_OPERATORS.join("', '")}'`);
+}
+
+function algorithmOf(argument: Expression): number {
+  const name = argument.kind === 'string' ? argument.value.toLowerCase() : '';
+  if (name === 'default' || name === 't-digest') return 0;
+  throw invalidOperation('invalid parameters', "'default' or 't-digest'");
+}

@@ -1,0 +1,172 @@
+/** A whole query: its selects, and the set operations between them. */
+import { invalidOperation, isFloatType, SqlType } from '@tdnode/common';
+import type { SelectBranch, SelectStatement, SetOperator } from '@tdnode/sql';
+import { Exprs, newField } from '../logical/expr.ts';
+import type { Expr } from '../logical/expr.ts';
+import { aggregated, limited, sorted } from '../logical/nodes.ts';
+import type { PlanEnvironment } from '../plan/metadata.ts';
+import type { ValueType } from '../scalar/scalar-function.ts';
+import { commonType, isNullLiteral } from '../scalar/value-types.ts';
+import { plainSite } from './context.ts';
+import type { BindContext, BoundQuery } from './context.ts';
+import { rowLimitOf } from './explicit-select.ts';
+import type { Dialect } from './explicit-select.ts';
+import { bindExpression } from './expression.ts';
+import { resultMember } from './from.ts';
+import { Scope } from './scope.ts';
+import { bindSelect } from './select.ts';
+import { ordinalOf } from './syntax.ts';
+import { sortKeysOf } from './window-call.ts';
+
+type Arrangement = Pick<SelectBranch, 'orderBy' | 'limit'>;
+
+const UNION_ALL: SetOperator = { name: 'union', all: true };
+
+/** The context for binding one statement. */
+export function bindContext(environment: PlanEnvironment, dialect: Dialect): BindContext {
+  const context: BindContext = {
+    environment,
+    exprs: new Exprs(environment.precision, environment.timeZone.name),
+    dialect,
+    bindQuery: (select, outer) => {
+      const steps = bindInSteps(select, context, outer);
+      for (;;) {
+        const { done, value } = steps.next();
+        if (done === true) return value;
+      }
+    },
+  };
+  return context;
+}
+
+/** Binds a query, one select per step; yields the number of columns that the step bound. */
+export function* bindInSteps(
+  select: SelectStatement,
+  context: BindContext,
+  outer?: Scope,
+): Generator<number, BoundQuery> {
+  const { branches, operators, tail } = select;
+  const last = branches.at(-1)!;
+  if (branches.length === 1 && tail === undefined) return bindSelect(last, context, outer);
+  const isLastOwn =
+    tail !== undefined ||
+    last.enclosed === true ||
+    (operators === undefined && context.dialect.arrangesLastBranch);
+  const queries: BoundQuery[] = [];
+  for (const branch of branches) {
+    const query = bindSelect(
+      branch === last && !isLastOwn ? { ...last, orderBy: [], limit: undefined } : branch,
+      context,
+    );
+    queries.push(query);
+    yield query.columns.length;
+  }
+  const whole = combined(queries, operators ?? branches.slice(1).map(() => UNION_ALL), context);
+  const arrangement = isLastOwn ? tail : last;
+  return arrangement === undefined ? whole : arranged(whole, arrangement, context);
+}
+
+/** `intersect` first, then the others from left to right. A run of unions is one operation. */
+function combined(
+  queries: readonly BoundQuery[],
+  operators: readonly SetOperator[],
+  context: BindContext,
+): BoundQuery {
+  const terms = [queries[0]!];
+  const between: SetOperator[] = [];
+  for (const [i, operator] of operators.entries()) {
+    const next = queries[i + 1]!;
+    if (operator.name === 'intersect')
+      terms.push(setOperation(operator, [terms.pop()!, next], context));
+    else {
+      terms.push(next);
+      between.push(operator);
+    }
+  }
+  let run = [terms[0]!];
+  const united = (): BoundQuery =>
+    run.length === 1 ? run[0]! : setOperation(UNION_ALL, run, context);
+  for (const [i, operator] of between.entries()) {
+    const next = terms[i + 1]!;
+    if (operator.name === 'except') run = [setOperation(operator, [united(), next], context)];
+    else run.push(next);
+    const following = between[i + 1];
+    const endsDistinctRun = following?.name !== 'union' || following.all;
+    if (operator.name === 'union' && !operator.all && endsDistinctRun)
+      run = [withoutDuplicates(united())];
+  }
+  return united();
+}
+
+function setOperation(
+  { name, all }: SetOperator,
+  queries: readonly BoundQuery[],
+  { exprs }: BindContext,
+): BoundQuery {
+  const [first] = queries as readonly [BoundQuery];
+  const other = queries.find(({ columns }) => columns.length !== first.columns.length);
+  if (other !== undefined)
+    throw invalidOperation(
+      'columns in select clause not identical',
+      `one select has ${first.columns.length} columns, another has ${other.columns.length}`,
+    );
+  const columns = first.columns.map((column, i) => {
+    const type = commonType(queries.map((query) => query.columns[i]!.field));
+    if (type === undefined)
+      throw invalidOperation(
+        'columns in select clause not identical',
+        `the values of ${column.name} have no common type`,
+      );
+    return { ...column, field: newField(column.name, type) };
+  });
+  const fields = columns.map(({ field }) => field);
+  const inputs = queries.map(({ node, columns: own }) => ({
+    node,
+    columns: own.map(({ field }, i) => converted(field, fields[i]!, exprs)),
+  }));
+  return {
+    node: { kind: 'set', operator: name, all, fields, inputs },
+    columns,
+    correlation: [],
+    onlyRow: undefined,
+  };
+}
+
+/** Strings have one representation, and so have integers, so most conversions need no work. */
+function converted(value: Expr, wanted: ValueType, exprs: Exprs): Expr {
+  if (isNullLiteral(value)) return exprs.constant(null, wanted);
+  const needsCast =
+    isFloatType(wanted.type) && (value.type === SqlType.BIGINT || value.type === SqlType.UBIGINT);
+  return needsCast ? exprs.call('cast', [value], wanted) : value;
+}
+
+function withoutDuplicates(query: BoundQuery): BoundQuery {
+  const keys = query.columns.map(({ field }) => ({
+    field: newField(field.name, field),
+    expr: field,
+  }));
+  const columns = query.columns.map((column, i) => ({ ...column, field: keys[i]!.field }));
+  return { ...query, node: aggregated(query.node, keys, []), columns };
+}
+
+/** `order by` and `limit` of a whole set operation, whose keys name result columns. */
+function arranged(
+  query: BoundQuery,
+  { orderBy, limit }: Arrangement,
+  context: BindContext,
+): BoundQuery {
+  const { node, columns } = query;
+  const site = plainSite(
+    context,
+    new Scope([resultMember(columns, undefined, false)]),
+    'invalid column name',
+  );
+  const keys = orderBy.flatMap((item) => {
+    const at = ordinalOf(item.expression);
+    const expr = at === undefined ? bindExpression(item.expression, site) : columns[at]?.field;
+    if (expr === undefined)
+      throw invalidOperation('invalid column name', `the result has no column ${at! + 1}`);
+    return sortKeysOf(item, expr, context.exprs);
+  });
+  return { ...query, node: limited(sorted(node, keys), [], rowLimitOf(limit)) };
+}

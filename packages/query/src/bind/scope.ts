@@ -1,0 +1,147 @@
+/** What the names in a select mean. A scope has one member for each item of the `from` clause. */
+import { invalidOperation } from '@tdnode/common';
+import { printName, type ColumnReference, type Expression, type Span } from '@tdnode/sql';
+import type { Expr } from '../logical/expr.ts';
+import type { Source } from '../logical/nodes.ts';
+import type { PlanTable } from '../plan/metadata.ts';
+
+/** A column as a select sees it. The `time` of a subquery is its first timestamp column. */
+export interface ScopeColumn {
+  readonly name: string;
+  readonly expr: Expr;
+  readonly role: Source['kind'];
+}
+
+/** The names of one item of the `from` clause. */
+export interface ScopeMember {
+  /** What may stand before its names. */
+  readonly qualifier: string | undefined;
+  readonly names: ReadonlyMap<string, ScopeColumn>;
+  /** What `*` stands for, in order. */
+  readonly star: readonly ScopeColumn[];
+}
+
+/** No written name starts with a control character. */
+const PINNED = '\0';
+
+/** The names that one select can use. */
+export class Scope {
+  readonly members: readonly ScopeMember[];
+  /** The stored table, if the `from` clause is nothing else. */
+  readonly table: PlanTable | undefined;
+  /** The columns that `join … using` has merged. They hide the members' columns of the same name, unless those are qualified. */
+  readonly merged: readonly ScopeColumn[];
+  readonly #pinned: ScopeColumn[] = [];
+
+  constructor(
+    members: readonly ScopeMember[],
+    table?: PlanTable,
+    merged: readonly ScopeColumn[] = [],
+  ) {
+    this.members = members;
+    this.table = table;
+    this.merged = merged;
+  }
+
+  get isSupertable(): boolean {
+    return this.table?.kind === 'stable';
+  }
+
+  /** The time column of each member that has one. */
+  get times(): ScopeColumn[] {
+    return this.members.flatMap(({ names }) => names.get('_c0') ?? []);
+  }
+
+  /** The column that windows and time-series functions go by. */
+  get time(): ScopeColumn | undefined {
+    const first = this.members.find(({ names }) => names.has('_c0'))?.names.get('_c0');
+    return this.merged.find(({ name }) => name === first?.name) ?? first;
+  }
+
+  /** What the expression names; undefined if it is no name, or an unknown or ambiguous one. */
+  find(expression: Expression | undefined): ScopeColumn | undefined {
+    if (expression?.kind !== 'column') return undefined;
+    const found = this.#matches(expression);
+    return found.length === 1 ? found[0] : undefined;
+  }
+
+  /** Whether at least one member has the name. */
+  has(reference: ColumnReference): boolean {
+    return this.#matches(reference).length > 0;
+  }
+
+  /** What the reference names; refuses with `reason` if it is unknown or ambiguous. */
+  resolve(reference: ColumnReference, reason: string): ScopeColumn {
+    const found = this.#matches(reference);
+    if (found.length === 1) return found[0]!;
+    const { table, name } = reference;
+    if (found.length > 1)
+      throw invalidOperation(reason, `several tables have a column ${name}: write table.${name}`);
+    if (table !== undefined && this.star(table) === undefined)
+      throw invalidOperation(reason, `${table} is not in the from clause`);
+    if (this.members.length === 0)
+      throw invalidOperation(
+        'invalid expression in select clause',
+        `columns require a from clause: select ${name} from ...`,
+      );
+    const owner =
+      table ?? this.table?.name ?? (this.members.length > 1 ? 'the join' : 'the subquery');
+    throw invalidOperation(reason, `${owner} has no column ${name}`);
+  }
+
+  /** A reference that names this column whatever other columns and aliases are called. */
+  pin(column: ScopeColumn, { start, end }: Span): ColumnReference {
+    const name = PINNED + String(this.#pinned.push(column) - 1);
+    return { kind: 'column', table: undefined, name, start, end };
+  }
+
+  /** What `*` or `q.*` stands for: columns, then the tags of a supertable. Undefined if `q` is unknown. */
+  star(qualifier: string | undefined): readonly ScopeColumn[] | undefined {
+    const members = this.members.filter(
+      (member) => qualifier === undefined || member.qualifier === qualifier,
+    );
+    if (members.length === 0) return undefined;
+    const columns = members.flatMap(({ star }) => star);
+    if (qualifier !== undefined || this.merged.length === 0) return columns;
+    const isMerged = ({ name }: ScopeColumn): boolean =>
+      this.merged.some((one) => one.name === name);
+    return [...this.merged, ...columns.filter((column) => !isMerged(column))];
+  }
+
+  /** A hint for someone who wrote a column's name as a string. */
+  quotedName(expression: Expression): string | undefined {
+    if (expression.kind !== 'string') return undefined;
+    const { value, start, end } = expression;
+    for (const name of [value, value.toLowerCase()]) {
+      if (
+        !name.startsWith(PINNED) &&
+        this.has({ kind: 'column', table: undefined, name, start, end })
+      )
+        return `'${value}' in quotes is a string; write the column as ${printName(name)}`;
+    }
+    return undefined;
+  }
+
+  #matches({ table, name }: ColumnReference): ScopeColumn[] {
+    const direct = name.startsWith(PINNED)
+      ? this.#pinned[Number(name.slice(1))]
+      : table === undefined && this.merged.find((one) => one.name === name);
+    if (direct) return [direct];
+    const found: ScopeColumn[] = [];
+    for (const { qualifier, names } of this.members) {
+      const column = table === undefined || table === qualifier ? names.get(name) : undefined;
+      if (column !== undefined) found.push(column);
+    }
+    return found;
+  }
+}
+
+/** Whether the column is a tag or the table's name. */
+export function isTagOrName(column: ScopeColumn | undefined): boolean {
+  return column?.role === 'tag' || column?.role === 'tbname';
+}
+
+/** Whether the expression is a reference that `Scope.pin` made. */
+export function isPinned(expression: Expression): boolean {
+  return expression.kind === 'column' && expression.name.startsWith(PINNED);
+}

@@ -1,0 +1,213 @@
+/** What the expressions of one select mean: those over its input rows, and those over its result rows. */
+import { invalidOperation } from '@tdnode/common';
+import type { Call, ColumnReference, Expression, OrderItem } from '@tdnode/sql';
+import { findFunction } from '../functions/table.ts';
+import type { Expr } from '../logical/expr.ts';
+import type { SortKey } from '../logical/nodes.ts';
+import { timeConstant } from '../logical/ranges.ts';
+import { MAX_TIME, MIN_TIME } from '../plan/fragment.ts';
+import type { TimeRange } from '../plan/fragment.ts';
+import { BOOL, TIMESTAMP } from '../scalar/value-types.ts';
+import { bindAggregateCall } from './aggregate-call.ts';
+import type { Aggregation } from './aggregation.ts';
+import type { BindContext, Site } from './context.ts';
+import type { ExplicitSelect } from './explicit-select.ts';
+import { bindConjuncts, bindExpression } from './expression.ts';
+import { itemOfKey } from './items.ts';
+import { MIXED_UP } from './refuse.ts';
+import { isPinned } from './scope.ts';
+import type { Scope } from './scope.ts';
+import { Subqueries } from './subquery.ts';
+import { bareName, definitionOf, hasAggregate, ordinalOf, windowPartOf } from './syntax.ts';
+import { sortKeysOf, WindowCalls } from './window-call.ts';
+
+/** Where a name may be an alias of the select list: nowhere, if no column has that name, or in any case. */
+type Aliases = 'none' | 'last' | 'first';
+
+/** The parameter of the `interp` call that stands for `_isfilled`. */
+const IS_FILLED = [1];
+
+/** Binds the expressions of one select, and collects the aggregates, window functions and subqueries in them. */
+export class SelectBinder {
+  /** The place of expressions over the input rows. */
+  readonly rows: Site;
+  readonly rowSubqueries = new Subqueries();
+  readonly resultSubqueries = new Subqueries((expr) => this.lift(expr));
+  readonly windows: WindowCalls;
+  /** Set before result expressions are bound: the aggregate, the keys of `partition by`, and the time range of `where`. */
+  aggregation: Aggregation | undefined;
+  partitionKeys: readonly Expr[] = [];
+  range: TimeRange = { from: MIN_TIME, to: MAX_TIME };
+  /** Whether an expression needs the rows' times. */
+  usesTime = false;
+  readonly #select: ExplicitSelect;
+  readonly #context: BindContext;
+  readonly #scope: Scope;
+  /** The values of items and keys, so that an alias or a position means the very same one. */
+  readonly #bound = new Map<Expression, Expr>();
+
+  constructor(select: ExplicitSelect, scope: Scope, context: BindContext) {
+    this.#select = select;
+    this.#scope = scope;
+    this.#context = context;
+    this.windows = new WindowCalls(select.namedWindows);
+    this.rows = this.#site('invalid column name', (part) => this.#ofRows(part, this.rows, 'none'));
+  }
+
+  /** Restates an expression over the input rows in terms of the result rows. */
+  lift(expr: Expr): Expr {
+    return this.aggregation === undefined ? expr : this.aggregation.lift(expr);
+  }
+
+  /** A key of `group by` or `partition by`. */
+  key(expression: Expression, reason: string): Expr {
+    return this.#once(expression, () => bindExpression(expression, { ...this.rows, reason }));
+  }
+
+  /** An item of the select list. */
+  item(expression: Expression): Expr {
+    return this.lift(
+      this.#once(expression, () => bindExpression(expression, this.#results('none', true))),
+    );
+  }
+
+  /** The conditions of `having`, or of `qualify`. */
+  conditions(condition: Expression | undefined, clause: 'having' | 'qualify'): Expr[] {
+    return bindConjuncts(condition, this.#results('first', clause === 'qualify'), clause).map(
+      (one) => this.lift(one),
+    );
+  }
+
+  /** A key of `order by` or `distinct on`. With time windows, the time column stands for the window's start, unless it is a partition key. */
+  orderKey(key: Expression): Expr {
+    const item = itemOfKey(key, this.#select.items);
+    if (item !== undefined) return this.item(item.expression);
+    const position = ordinalOf(key);
+    if (position !== undefined)
+      throw invalidOperation('invalid column name', `the result has no column ${position + 1}`);
+    const start = this.aggregation?.window?.start;
+    const column = isPinned(key) ? undefined : this.#scope.find(key);
+    const isTime = column?.role === 'time' && !this.partitionKeys.includes(column.expr);
+    if (start !== undefined && isTime) return start;
+    return this.lift(this.#once(key, () => bindExpression(key, this.#results('last', true))));
+  }
+
+  order(items: readonly OrderItem[]): SortKey[] {
+    return items.flatMap((item) =>
+      sortKeysOf(item, this.orderKey(item.expression), this.#context.exprs),
+    );
+  }
+
+  #once(expression: Expression, bind: () => Expr): Expr {
+    let expr = this.#bound.get(expression);
+    if (expr === undefined) this.#bound.set(expression, (expr = bind()));
+    return expr;
+  }
+
+  #site(reason: string, special: Site['special']): Site {
+    return { context: this.#context, scope: this.#scope, reason, special };
+  }
+
+  #results(aliases: Aliases, allowsWindows: boolean): Site {
+    const site: Site = this.#site('invalid column name', (part) => {
+      if (part.kind === 'column') return this.#ofName(part, aliases);
+      if ('select' in part)
+        return this.rowSubqueries.known(part) ?? this.resultSubqueries.bind(part, site);
+      if (part.kind !== 'call') return undefined;
+      if (part.over === undefined) return this.#ofCall(part, aliases);
+      if (!allowsWindows) return undefined;
+      return this.windows.bind(
+        part,
+        part.over,
+        this.#results(aliases === 'none' ? 'none' : 'last', false),
+        (expr) => this.lift(expr),
+      );
+    });
+    return site;
+  }
+
+  #ofRows(part: Expression, site: Site, aliases: Aliases): Expr | undefined {
+    if ('select' in part) return this.rowSubqueries.bind(part, site);
+    if (part.kind !== 'column' || aliases === 'none' || this.#scope.has(part)) return undefined;
+    const aliased = this.#aliased(part);
+    return aliased && bindExpression(aliased, this.rows);
+  }
+
+  #aliased(reference: ColumnReference): Expression | undefined {
+    const name = bareName(reference);
+    return name === undefined
+      ? undefined
+      : this.#select.items.find(({ alias }) => alias === name)?.expression;
+  }
+
+  #ofName(reference: ColumnReference, aliases: Aliases): Expr | undefined {
+    const isColumn = this.#scope.has(reference);
+    const aliased =
+      aliases === 'first' || (aliases === 'last' && !isColumn)
+        ? this.#aliased(reference)
+        : undefined;
+    if (aliased !== undefined) return this.item(aliased);
+    return isColumn ? undefined : this.#pseudoColumn(reference);
+  }
+
+  #pseudoColumn(reference: ColumnReference): Expr | undefined {
+    const { exprs } = this.#context;
+    const { aggregation, range } = this;
+    const name = bareName(reference);
+    const bound = (time: number): Expr =>
+      Math.abs(time) === MAX_TIME ? exprs.constant(null, TIMESTAMP) : timeConstant(time, exprs);
+    if (name === '_qstart') return bound(range.from);
+    if (name === '_qend') return bound(range.to);
+    if (name === '_qduration') return exprs.call('-', [bound(range.to), bound(range.from)]);
+    if (name === '_isfilled' && aggregation !== undefined && this.#select.range !== undefined)
+      return aggregation.call({
+        definition: findFunction('interp')!,
+        input: exprs.boolean(false),
+        parameters: IS_FILLED,
+        result: BOOL,
+      });
+    const part = windowPartOf(reference);
+    if (part === undefined) return undefined;
+    if (aggregation?.window === undefined)
+      throw invalidOperation('invalid column name', `${name} requires a window clause`);
+    const { start, end } = aggregation.window;
+    return part === 'duration' ? exprs.call('-', [end, start]) : aggregation.window[part];
+  }
+
+  #ofCall(call: Call, aliases: Aliases): Expr | undefined {
+    const definition = definitionOf(call);
+    if (definition === undefined) return undefined;
+    const { aggregation } = this;
+    if (definition.family === 'series' && aggregation !== undefined)
+      return this.#seriesOfWindows(call, aggregation);
+    if (call.args.some(hasAggregate))
+      throw invalidOperation('not support column types', 'aggregates cannot be nested');
+    if (this.#scope.members.length === 0) return undefined;
+    const site: Site = this.#site('illegal column name', (part) =>
+      this.#ofRows(part, site, aliases),
+    );
+    const bound = bindAggregateCall(call, site);
+    this.usesTime ||= definition.needsTime === true;
+    if (aggregation !== undefined) return aggregation.call(bound);
+    return this.windows.addSeries(call, bound, this.partitionKeys, this.#scope.time!.expr);
+  }
+
+  /** `diff(max(x)) … interval(1d)`: a series over the windows of each group. */
+  #seriesOfWindows(call: Call, { window, keyFields }: Aggregation): Expr {
+    if (window === undefined || !call.args.some(hasAggregate)) {
+      if (this.#select.window?.kind === 'interval')
+        throw invalidOperation('column projection is not compatible with interval');
+      throw invalidOperation(
+        MIXED_UP,
+        `${call.name} returns a row per input row: aggregate or filter it in an outer query`,
+      );
+    }
+    const bound = bindAggregateCall(call, this.#results('none', false));
+    return this.windows.addSeries(
+      call,
+      { ...bound, input: bound.input && this.lift(bound.input) },
+      keyFields,
+      window.start,
+    );
+  }
+}

@@ -1,0 +1,328 @@
+/**
+ * One select as a logical plan. Its stages are: from, where, aggregate, fill, having, window functions, qualify, the limits of
+ * groups, distinct, order by, limit, and the select list.
+ */
+import { invalidOperation, SqlType } from '@tdnode/common';
+import type { SelectBranch } from '@tdnode/sql';
+import { fieldsIn, newField, readsOnly } from '../logical/expr.ts';
+import type { Expr, Exprs, Field, Named } from '../logical/expr.ts';
+import { aggregated, filtered, limited, NO_LIMIT, sorted } from '../logical/nodes.ts';
+import type { AggregateNode, LogicalNode, SortKey } from '../logical/nodes.ts';
+import { fieldsOf } from '../logical/properties.ts';
+import { splitByTime } from '../logical/ranges.ts';
+import { hasFixedPlaces } from '../operators/window.ts';
+import type { BindContext, BoundQuery, ResultField } from './context.ts';
+import { unsupportedCorrelation } from './dependent-join.ts';
+import { rowLimitOf } from './explicit-select.ts';
+import type { ExplicitItem } from './explicit-select.ts';
+import { Filling, fillOptionsOf, fillRangeOf } from './fill.ts';
+import type { Relation } from './from.ts';
+import {
+  finishAggregation,
+  groupOrderOf,
+  startAggregation,
+  tagsOf,
+  trueForOf,
+} from './grouping.ts';
+import type { SelectParts } from './grouping.ts';
+import { expandedSelect } from './items.ts';
+import { bindFrom } from './join.ts';
+import { hasOneRow, onlyRowOf } from './only-row.ts';
+import type { Scope } from './scope.ts';
+import { SelectBinder } from './select-binder.ts';
+import { both, isAggregated } from './syntax.ts';
+import { timeAxisOf } from './time-axis.ts';
+import { bindWhere } from './where.ts';
+import type { BoundWhere } from './where.ts';
+
+/** The expressions that are evaluated after the aggregate. */
+interface Results {
+  readonly items: readonly Expr[];
+  readonly qualify: readonly Expr[];
+  readonly groupOrder: readonly SortKey[];
+  readonly limitKeys: readonly Expr[];
+  readonly distinctOn: readonly Expr[];
+  readonly orderBy: readonly SortKey[];
+}
+
+/** Binds a select; its `where` may use the names of `outer`. Throws TaosError. */
+export function bindSelect(branch: SelectBranch, context: BindContext, outer?: Scope): BoundQuery {
+  const { environment, exprs, dialect } = context;
+  const from = bindFrom(branch.from, context);
+  const { scope, on } = from;
+  const written =
+    on === undefined
+      ? branch
+      : { ...branch, where: branch.where === undefined ? on : both(on, branch.where) };
+  const expanded = expandedSelect(written, scope, environment.keepColumnName, outer !== undefined);
+  const select = dialect.explicit(expanded, scope);
+  const binder = new SelectBinder(select, scope, context);
+  const parts: SelectParts = { select, from, binder, context };
+  const where = bindWhere(select.where, binder.rows, outer);
+  const split = splitByTime(
+    where.conditions,
+    timeAxisOf(from, where.conditions),
+    environment.precision,
+  );
+  const source = binder.rowSubqueries.pending()(select.tagsOnly ? tagScan(from) : from.node);
+  binder.range = split;
+  binder.partitionKeys = select.partitionBy.map((key) => binder.key(key, 'invalid column name'));
+  const isGrouped = isAggregated(select) && scope.members.length > 0;
+  if (!isGrouped) refuseWindowClauses(select);
+  if (isGrouped)
+    binder.aggregation = startAggregation(parts, where.equalities?.map(({ own }) => own) ?? []);
+  const { aggregation } = binder;
+  const items = select.items.map(({ expression }) => binder.item(expression));
+  const having = [...trueForOf(parts, aggregation), ...binder.conditions(select.having, 'having')];
+  const results = bindResults(parts, items);
+  const joinSubqueries = binder.rowSubqueries.pending();
+  const rowsWhere = (conditions: readonly Expr[]): LogicalNode =>
+    joinSubqueries(filtered(source, conditions, exprs));
+  const correlation = correlationOf(where, parts);
+  if (select.tagsOnly)
+    checkTagsOnly(parts, [
+      ...where.conditions,
+      ...where.correlated,
+      ...binder.rowSubqueries.ties,
+      ...(isGrouped
+        ? []
+        : [...binder.resultSubqueries.ties, ...items, ...results.orderBy.map(({ expr }) => expr)]),
+    ]);
+  if (aggregation === undefined) {
+    const hasTime =
+      binder.usesTime && scope.table === undefined ? [exprs.isNotNull(scope.time!.expr)] : [];
+    const stages = binder.windows.finish((expr) => expr, correlation.keys);
+    const rows = binder.resultSubqueries.pending()(rowsWhere([...where.conditions, ...hasTime]));
+    return finish(parts, stages(rows), results, correlation);
+  }
+  const aggregate = finishAggregation(
+    parts,
+    aggregation,
+    { all: where.conditions, ...split },
+    rowsWhere,
+  );
+  if (select.tagsOnly) checkTagsOnly(parts, inputsOf(aggregate));
+  if (correlation.keys.length > 0 && hasOneRow(select, aggregate))
+    return {
+      node: aggregate,
+      columns: select.items.map((item, i) => resultField(item, items[i]!)),
+      correlation: correlation.conditions,
+      onlyRow: onlyRowOf(parts, aggregate, items[0]!, having),
+    };
+  const filled = bindFill(parts, aggregate, results, correlation.keys);
+  const groups = filtered(binder.resultSubqueries.pending()(filled.node), having, exprs);
+  return finish(parts, filled.windows(groups), filled.results, correlation);
+}
+
+function inputsOf({ keys, companions, calls }: AggregateNode): Expr[] {
+  return [...keys, ...companions]
+    .map(({ expr }) => expr)
+    .concat(calls.flatMap(({ input }) => input ?? []));
+}
+
+function refuseWindowClauses({ sliding, fill, every }: SelectBranch): void {
+  if (sliding !== undefined) throw invalidOperation('sliding cannot be used without interval');
+  if (fill !== undefined) throw invalidOperation('fill only available for interval query');
+  if (every !== undefined)
+    throw invalidOperation('invalid parameters', 'range and every require interp');
+}
+
+function tagScan({ node, scope }: Relation): LogicalNode {
+  if (node.kind !== 'scan')
+    throw invalidOperation('invalid table name', 'select tags reads one table or supertable');
+  const tags: ReadonlySet<Expr> = tagsOf(scope)!;
+  return {
+    ...node,
+    sources: new Map([...node.sources].filter(([field]) => tags.has(field))),
+    tagsOnly: true,
+  };
+}
+
+function checkTagsOnly({ from, select }: SelectParts, used: readonly Expr[]): void {
+  const tags = tagsOf(from.scope)!;
+  const stored = new Set(fieldsOf(from.node));
+  const column = fieldsIn(used).find((field) => stored.has(field) && !tags.has(field));
+  if (column !== undefined || select.window !== undefined)
+    throw invalidOperation(
+      'only tag query not compatible with normal column filter',
+      `a query of tags has a row per table, and no ${column?.name ?? 'time'}`,
+    );
+}
+
+function bindResults({ select, binder }: SelectParts, items: readonly Expr[]): Results {
+  return {
+    items,
+    qualify: binder.conditions(select.qualify, 'qualify'),
+    groupOrder: binder.order(select.groupOrder),
+    limitKeys: select.limitKeys.map((key) => binder.lift(binder.key(key, 'invalid column name'))),
+    distinctOn: select.distinctOn?.map((key) => binder.orderKey(key)) ?? [],
+    orderBy: binder.order(select.orderBy),
+  };
+}
+
+/** How a correlated subquery is tied to the enclosing select. */
+interface Correlation {
+  /** The stages of the select apply to each value of these by itself. */
+  readonly keys: readonly Expr[];
+  /** What the result must keep for the conditions. */
+  readonly kept: readonly Expr[];
+  readonly conditions: readonly Expr[];
+  /** The conditions are not applied, and belong below the aggregate or the limit. */
+  readonly isDependent?: true;
+}
+
+function correlationOf(
+  where: BoundWhere,
+  { select, from, binder, context }: SelectParts,
+): Correlation {
+  if (where.correlated.length === 0) return { keys: [], kept: [], conditions: [] };
+  const isLimited =
+    (select.limit ?? select.slimit ?? select.groupLimit ?? select.distinctOn) !== undefined;
+  if (binder.aggregation === undefined && binder.windows.isEmpty && !isLimited) {
+    const own = new Set(fieldsOf(from.node));
+    return {
+      keys: [],
+      kept: fieldsIn(where.correlated).filter((field) => own.has(field)),
+      conditions: where.correlated,
+    };
+  }
+  if (select.slimit !== undefined)
+    throw invalidOperation('invalid expression', 'a subquery with slimit cannot use outer columns');
+  if (where.equalities === undefined) {
+    const hasOneStage = binder.aggregation === undefined || !isLimited;
+    const hasOthers = select.distinct || (select.groupLimit ?? select.distinctOn) !== undefined;
+    if (!hasOneStage || hasOthers || !binder.windows.isEmpty) throw unsupportedCorrelation();
+    return { keys: [], kept: [], conditions: where.correlated, isDependent: true };
+  }
+  const equalities = where.equalities.map(({ own, outer }) => ({ own: binder.lift(own), outer }));
+  const keys = equalities.map(({ own }) => own);
+  return {
+    keys,
+    kept: keys,
+    conditions: equalities.map(({ own, outer }) => context.exprs.call('=', [own, outer])),
+  };
+}
+
+function bindFill(
+  { select, binder, context }: SelectParts,
+  aggregate: AggregateNode,
+  results: Results,
+  outerKeys: readonly Expr[],
+): {
+  readonly node: LogicalNode;
+  readonly results: Results;
+  readonly windows: (below: LogicalNode) => LogicalNode;
+} {
+  const options = fillOptionsOf(select.fill);
+  const { window, interp } = aggregate;
+  if (
+    options.mode === 'none' ||
+    interp !== undefined ||
+    window === undefined ||
+    !hasFixedPlaces(window.shape)
+  )
+    return { node: aggregate, results, windows: binder.windows.finish((expr) => expr, outerKeys) };
+  const { exprs, environment } = context;
+  const range = fillRangeOf(binder.range, window.shape, environment.now, options.allowsOpenStart);
+  const filling = new Filling(aggregate, options, exprs);
+  const duration = exprs.call('-', [window.end, window.start]);
+  const items = filling.items(
+    results.items,
+    new Set([window.start, window.end, duration, ...binder.aggregation!.keyFields]),
+  );
+  const lifted = mapResults({ ...results, items: [] }, filling.lift);
+  const windows = binder.windows.finish(filling.lift, outerKeys);
+  return { node: filling.build(range, window.shape), results: { ...lifted, items }, windows };
+}
+
+function mapResults(results: Results, map: (expr: Expr) => Expr): Results {
+  const mapKeys = (keys: readonly SortKey[]): SortKey[] =>
+    keys.map(({ expr, descending }) => ({ expr: map(expr), descending }));
+  return {
+    items: results.items.map(map),
+    qualify: results.qualify.map(map),
+    groupOrder: mapKeys(results.groupOrder),
+    limitKeys: results.limitKeys.map(map),
+    distinctOn: results.distinctOn.map(map),
+    orderBy: mapKeys(results.orderBy),
+  };
+}
+
+/** The stages from `qualify` on. */
+function finish(
+  parts: SelectParts,
+  input: LogicalNode,
+  results: Results,
+  correlation: Correlation,
+): BoundQuery {
+  const { select, from, context } = parts;
+  const { exprs } = context;
+  const ordered = sorted(filtered(input, results.qualify, exprs), results.groupOrder);
+  const cut = limited(
+    ordered,
+    [...correlation.keys, ...results.limitKeys],
+    rowLimitOf(select.groupLimit),
+    rowLimitOf(select.slimit),
+  );
+  const distinct = select.distinct
+    ? distinctOf(cut, [...correlation.kept, ...results.items], from.scope, exprs)
+    : undefined;
+  const lift = distinct?.lift ?? ((expr: Expr): Expr => expr);
+  let node = sorted(
+    distinct?.node ?? cut,
+    results.orderBy.map(({ expr, descending }) => ({ expr: lift(expr), descending })),
+  );
+  const outerKeys = correlation.keys.map(lift);
+  if (results.distinctOn.length > 0)
+    node = limited(node, [...outerKeys, ...results.distinctOn], { ...NO_LIMIT, limit: 1 });
+  node = limited(node, outerKeys, rowLimitOf(select.limit));
+  const columns = select.items.map((item, i) => resultField(item, results.items[i]!));
+  const kept = correlation.kept.map((expr) => ({ field: newField('key', expr), expr }));
+  const outputs: Named[] = [
+    ...columns.map(({ field }, i) => ({ field, expr: lift(results.items[i]!) })),
+    ...kept.map(({ field, expr }) => ({ field, expr: lift(expr) })),
+  ];
+  const outside = exprs.mapper((part) => kept.find(({ expr }) => expr === part)?.field);
+  return {
+    node: { kind: 'project', input: node, outputs },
+    columns,
+    correlation: correlation.conditions.map(outside),
+    onlyRow: undefined,
+    ...(correlation.isDependent && { isDependent: true }),
+  };
+}
+
+/** One row for each combination of values, and how to restate an expression over such rows. */
+function distinctOf(
+  input: LogicalNode,
+  values: readonly Expr[],
+  scope: Scope,
+  exprs: Exprs,
+): { readonly node: LogicalNode; readonly lift: (expr: Expr) => Expr } {
+  const fields = new Map<Expr, Field>(
+    values.map((expr) => [expr, newField(expr.kind === 'field' ? expr.name : 'value', expr)]),
+  );
+  const keys = Array.from(fields, ([expr, field]) => ({ field, expr }));
+  const node = { ...aggregated(input, keys, []), order: groupOrderOf([...fields.keys()], scope) };
+  const map = exprs.mapper((part) => fields.get(part));
+  const own = new Set(fields.values());
+  const lift = (expr: Expr): Expr => {
+    const lifted = map(expr);
+    if (!readsOnly(lifted, own))
+      throw invalidOperation(
+        'invalid column name',
+        'with distinct, order by must use the selected columns',
+      );
+    return lifted;
+  };
+  return { node, lift };
+}
+
+function resultField({ name, visibility, isComputed }: ExplicitItem, expr: Expr): ResultField {
+  return {
+    field: newField(name, expr),
+    name,
+    visibility,
+    isComputed: isComputed && expr.type === SqlType.DOUBLE,
+  };
+}

@@ -1,0 +1,88 @@
+/** Questions about the syntax of a select, and makers of small syntax trees. */
+import { someExpression } from '@tdnode/sql';
+import type { Call, ColumnReference, Expression, SelectBranch, Span } from '@tdnode/sql';
+import type { FunctionDefinition } from '../functions/aggregator.ts';
+import { findFunction } from '../functions/table.ts';
+
+/** The definition of a call that takes many rows and has no `over`: an aggregate, or `diff` and its like. */
+export function definitionOf(expression: Expression): FunctionDefinition | undefined {
+  if (expression.kind !== 'call' || expression.over !== undefined) return undefined;
+  return findFunction(expression.name === 'percentile_cont' ? 'percentile' : expression.name);
+}
+
+/** The calls of such functions in the select list, `having`, `qualify` and `order by`. */
+export function callsOf(select: SelectBranch): { call: Call; definition: FunctionDefinition }[] {
+  const calls: { call: Call; definition: FunctionDefinition }[] = [];
+  const visit = (part: Expression): boolean => {
+    const definition = definitionOf(part);
+    if (definition !== undefined && part.kind === 'call') calls.push({ call: part, definition });
+    return false;
+  };
+  for (const { expression } of [...select.items, ...select.orderBy])
+    someExpression(expression, visit);
+  for (const { over } of select.namedWindows ?? [])
+    for (const { expression } of over.orderBy) someExpression(expression, visit);
+  for (const clause of [select.having, select.qualify])
+    if (clause !== undefined) someExpression(clause, visit);
+  return calls;
+}
+
+/** Whether the result has a row per group or window, not per input row. */
+export function isAggregated(select: SelectBranch): boolean {
+  if (select.groupBy.length > 0 || (select.window ?? select.having ?? select.range) !== undefined)
+    return true;
+  return callsOf(select).some(({ definition }) => definition.family !== 'series');
+}
+
+/** Whether the expression contains an aggregate, or `diff` or its like. */
+export function hasAggregate(expression: Expression): boolean {
+  return someExpression(expression, (part) => definitionOf(part) !== undefined);
+}
+
+export function mentionsColumns(expression: Expression): boolean {
+  return someExpression(expression, isColumnOrStar);
+}
+
+function isColumnOrStar({ kind }: Expression): boolean {
+  return kind === 'column' || kind === 'star';
+}
+
+/** The name, if the expression is a name without a qualifier. */
+export function bareName(expression: Expression): string | undefined {
+  return expression.kind === 'column' && expression.table === undefined
+    ? expression.name
+    : undefined;
+}
+
+/** The position, from 0, that a key such as `order by 2` names; in backquotes a number is a column's name. */
+export function ordinalOf(key: Expression): number | undefined {
+  const name = bareName(key);
+  const isNumber = name !== undefined && /^\d+$/.test(name) && key.end - key.start === name.length;
+  return isNumber ? Number(name) - 1 : undefined;
+}
+
+const WINDOW_PARTS: ReadonlyMap<string | undefined, 'start' | 'end' | 'duration'> = new Map([
+  ['_wstart', 'start'],
+  ['_irowts', 'start'],
+  ['_wend', 'end'],
+  ['_wstop', 'end'],
+  ['_wduration', 'duration'],
+]);
+
+/** The part of a time window that a pseudo column names. */
+export function windowPartOf(expression: Expression): 'start' | 'end' | 'duration' | undefined {
+  return WINDOW_PARTS.get(bareName(expression));
+}
+
+export function columnNamed(name: string, { start, end }: Span): ColumnReference {
+  return { kind: 'column', table: undefined, name, start, end };
+}
+
+export function nullTest(operand: Expression, negated: boolean): Expression {
+  return { kind: 'isNull', operand, negated, start: operand.start, end: operand.end };
+}
+
+export function both(left: Expression | undefined, right: Expression): Expression {
+  if (left === undefined) return right;
+  return { kind: 'binary', op: 'and', left, right, start: left.start, end: right.end };
+}

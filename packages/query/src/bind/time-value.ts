@@ -1,0 +1,121 @@
+/** Times in conditions: string literals, ticks, and `now`, plus or minus durations. */
+import { addMonths, durationTicks, invalidOperation, ticksOfStored } from '@tdnode/common';
+import type { Expression } from '@tdnode/sql';
+import { ticksOfText } from '../scalar/times.ts';
+import { foldNumber } from './constant.ts';
+import type { PlanEnvironment } from '../plan/metadata.ts';
+import { bareInvalid } from './refuse.ts';
+
+/** Ticks of a time expression, whole and exact; refuses everything else. */
+export function timeTicks(expression: Expression, environment: PlanEnvironment): number | bigint {
+  const ticks = literalTicks(expression, environment) ?? movedTicks(expression, environment);
+  if (ticks === undefined)
+    throw bareInvalid('a time is a string, a number of ticks, or now; durations may be added');
+  return ticks;
+}
+
+/** `20-08-12` as a bound means no year 20, of which everything is later. */
+const SHORT_YEAR = /^\s*\d{1,3}-/;
+
+/** Dates that read as arithmetic: year first, year last, two-digit years, and a month alone. */
+const BARE_DATE =
+  /^(?:[12]\d{3}([-/])\d\d?\1\d\d?|\d\d?([-/])\d\d?\2(?:19|20)\d\d|\d\d([-/])\d\d\3\d\d|(?:19|20)\d\d[-/](?:0\d|1[0-2]))$/;
+
+/** Refuses `2024-03-30` or `2024/03/30` without quotes: it computes to a time in 1970, and everything is later. */
+export function refuseBareDate(expression: Expression): void {
+  if (expression.kind !== 'binary') return;
+  const date = chainText(expression);
+  if (BARE_DATE.test(date))
+    throw invalidOperation(
+      'invalid timestamp',
+      /^\d{4}-\d+-/.test(date)
+        ? `a date needs quotes: '${date}'`
+        : `${date} is arithmetic; write a date in quotes, such as '2026-03-29'`,
+    );
+  refuseBareDate(expression.left);
+  refuseBareDate(expression.right);
+}
+
+/** The text of numbers joined from left to right; `?` stands for anything else. */
+function chainText(expression: Expression): string {
+  if (expression.kind === 'number') return expression.text;
+  if (expression.kind !== 'binary' || expression.right.kind !== 'number') return '?';
+  return chainText(expression.left) + expression.op + expression.right.text;
+}
+
+function literalTicks(
+  expression: Expression,
+  environment: PlanEnvironment,
+): number | bigint | undefined {
+  const { precision, timeZone } = environment;
+  if (expression.kind === 'string') {
+    if (SHORT_YEAR.test(expression.value))
+      throw invalidOperation('invalid timestamp', 'a year has four digits');
+    const ticks = ticksOfText(expression.value, precision, timeZone);
+    if (ticks === undefined)
+      throw invalidOperation(
+        'invalid timestamp',
+        `'${expression.value}' is not a timestamp such as '2026-03-29 08:00:00'`,
+      );
+    return ticks;
+  }
+  refuseBareDate(expression);
+  const exact = precision === 'ns' ? foldWhole(expression) : undefined;
+  if (exact !== undefined) return exact;
+  const number = foldNumber(expression);
+  if (number === undefined) return undefined;
+  const ticks = Math.floor(Number(number.value));
+  if (!Number.isFinite(ticks)) throw invalidOperation('invalid timestamp');
+  return ticks;
+}
+
+/** Whole numbers, and their sums and differences: ticks in ns are beyond what doubles count. */
+function foldWhole(expression: Expression): bigint | undefined {
+  if (expression.kind === 'number')
+    return /^(\d+|0x[0-9a-f]+)$/i.test(expression.text) ? BigInt(expression.text) : undefined;
+  if (expression.kind === 'unary') {
+    const operand = expression.op === 'not' ? undefined : foldWhole(expression.operand);
+    return operand !== undefined && expression.op === '-' ? -operand : operand;
+  }
+  if (expression.kind !== 'binary' || (expression.op !== '+' && expression.op !== '-'))
+    return undefined;
+  const left = foldWhole(expression.left);
+  const right = foldWhole(expression.right);
+  if (left === undefined || right === undefined) return undefined;
+  return expression.op === '+' ? left + right : left - right;
+}
+
+/** `now`, and any time with durations added. */
+function movedTicks(
+  expression: Expression,
+  environment: PlanEnvironment,
+): number | bigint | undefined {
+  const { precision, now } = environment;
+  if (expression.kind === 'now') return precision === 'ns' ? ticksOfStored(now) : now;
+  if (expression.kind !== 'binary' || (expression.op !== '+' && expression.op !== '-'))
+    return undefined;
+  if (expression.right.kind !== 'duration') return undefined;
+  const { left } = expression;
+  const isWritten = left.kind === 'string' || left.kind === 'number';
+  const base = (isWritten ? literalTicks : movedTicks)(left, environment);
+  if (base === undefined) return undefined;
+  const { unit } = expression.right;
+  const amount = expression.op === '+' ? expression.right.amount : -expression.right.amount;
+  if (unit === 'n' || unit === 'y')
+    return movedByMonths(base, unit === 'y' ? amount * 12 : amount, environment);
+  const ticks = durationTicks(amount, unit, precision);
+  return typeof base === 'bigint' ? base + BigInt(ticks) : base + ticks;
+}
+
+function movedByMonths(
+  base: number | bigint,
+  months: number,
+  { precision, timeZone }: PlanEnvironment,
+): number | bigint {
+  if (typeof base === 'number') return addMonths(base, months, precision, timeZone);
+  const rest = base % 1_000_000n;
+  return (
+    BigInt(addMonths(Number((base - rest) / 1_000_000n), months, 'ms', timeZone)) * 1_000_000n +
+    rest
+  );
+}

@@ -1,0 +1,168 @@
+/** The clauses that cut rows into time windows, in ticks. */
+import {
+  durationTicks,
+  invalidOperation,
+  isCalendarUnit,
+  isFloatType,
+  MS_PER_DAY,
+  SqlType,
+  ticksPerSecond,
+} from '@tdnode/common';
+import type { DurationLiteral, Expression, SelectBranch, WindowClause } from '@tdnode/sql';
+import type { Expr } from '../logical/expr.ts';
+import type { WindowShape } from '../logical/nodes.ts';
+import type { IntervalWindow } from '../plan/fragment.ts';
+import type { PlanEnvironment } from '../plan/metadata.ts';
+import type { BindContext, Site } from './context.ts';
+import { bindConjuncts, bindExpression } from './expression.ts';
+
+/** Most windows that one row may be in. */
+const MAX_OVERLAP = 100;
+
+type IntervalClause = Extract<WindowClause, { kind: 'interval' }>;
+
+/** The windows of a select; undefined if it has no window clause. */
+export function bindWindowShape(
+  { window, sliding }: SelectBranch,
+  site: Site,
+): WindowShape | undefined {
+  if (sliding !== undefined && window?.kind !== 'interval')
+    throw invalidOperation('sliding cannot be used without interval');
+  if (window === undefined) return undefined;
+  const { scope, context } = site;
+  const { environment, exprs } = context;
+  if (scope.time === undefined)
+    throw invalidOperation(
+      'interval query not supported, since the result of sub query not include valid timestamp column',
+    );
+  switch (window.kind) {
+    case 'interval':
+      return bindInterval(window, sliding, context);
+    case 'session': {
+      if (scope.resolve(window.column, 'invalid column name').role !== 'time')
+        throw invalidOperation(
+          'invalid column name',
+          `session takes the time column, ${scope.time.name}`,
+        );
+      if (isCalendarUnit(window.gap.unit))
+        throw invalidOperation('gap should be fixed time window');
+      const gap = ticksOf(window.gap, environment);
+      if (!(gap > 0)) throw invalidOperation('invalid time window');
+      return { kind: 'session', gap, precision: environment.precision };
+    }
+    case 'state': {
+      const state = bindExpression(window.state, site);
+      // A subquery's DOUBLE may be a state: in dialect 2, `a % 2` is one.
+      const isMeasured = isFloatType(state.type) && site.scope.table !== undefined;
+      const isContinuous = isMeasured || state.type === SqlType.TIMESTAMP;
+      if (isContinuous && window.state.kind === 'column')
+        throw invalidOperation(
+          'invalid column name',
+          'a state is an integer, a boolean, a string, or an expression such as a > 0',
+        );
+      return { kind: 'state', state };
+    }
+    case 'event': {
+      const conditionOf = (written: Expression): Expr =>
+        exprs.and(bindConjuncts(written, site, 'event_window')) ?? exprs.boolean(true);
+      return {
+        kind: 'event',
+        opens: conditionOf(window.opens),
+        closes: conditionOf(window.closes),
+      };
+    }
+    case 'count': {
+      const { rows, step } = window;
+      if (rows < 1 || rows >= 2 ** 31 || step < 1 || step > rows)
+        throw invalidOperation(
+          'invalid parameters',
+          `count_window(${rows}, ${step}) needs 1 <= step <= rows < 2147483648`,
+        );
+      return { kind: 'count', rows, step };
+    }
+  }
+}
+
+function bindInterval(
+  window: IntervalClause,
+  sliding: DurationLiteral | undefined,
+  context: BindContext,
+): IntervalWindow {
+  const { environment, dialect } = context;
+  if (isCalendarUnit(window.width.unit)) return bindCalendar(window, sliding, environment);
+  const width = ticksOf(window.width, environment);
+  if (window.offset !== undefined && isCalendarUnit(window.offset.unit))
+    throw invalidOperation(OFFSET_TOO_LONG, 'fixed-length windows cannot have an offset in months');
+  const offset = window.offset === undefined ? 0 : ticksOf(window.offset, environment);
+  if (width < dialect.minWindowTicks)
+    throw invalidOperation(
+      dialect.minWindowTicks === 1
+        ? 'interval cannot be less than one tick'
+        : 'interval cannot be less than 10 ms',
+    );
+  if (offset >= width) throw invalidOperation(OFFSET_TOO_LONG);
+  const step = sliding === undefined ? width : bindSliding(sliding, width, context);
+  const { precision, timeZone } = environment;
+  if (window.isLocal && Math.min(width, step) < ticksPerSecond(precision) * 3600)
+    throw invalidOperation('invalid time window', 'local windows are at least an hour long');
+  // Days begin by the clock, also where more of them begin at its other hours.
+  if (window.isLocal || isOfDays(window.width) || isOfDays(sliding))
+    return { kind: 'days', width, step, offset, zone: timeZone.name, precision };
+  return { kind: 'fixed', width, step, phase: offset, precision };
+}
+
+function isOfDays(duration: DurationLiteral | undefined): boolean {
+  return duration?.unit === 'd' || duration?.unit === 'w';
+}
+
+const OFFSET_TOO_LONG = 'interval offset should be shorter than interval';
+
+function bindCalendar(
+  window: IntervalClause,
+  sliding: DurationLiteral | undefined,
+  environment: PlanEnvironment,
+): IntervalWindow {
+  if (sliding !== undefined) {
+    throw invalidOperation('does not support sliding when interval is natural month/year');
+  }
+  const months = monthsOf(window.width);
+  if (months < 1) throw invalidOperation('interval cannot be less than 10 ms');
+  const isCalendarOffset = window.offset !== undefined && isCalendarUnit(window.offset.unit);
+  const offsetMonths = isCalendarOffset ? monthsOf(window.offset) : 0;
+  const offset =
+    window.offset === undefined || isCalendarOffset ? 0 : ticksOf(window.offset, environment);
+  const ticksPerMs = ticksPerSecond(environment.precision) / 1000;
+  // No month is shorter than 28 days.
+  if (offsetMonths >= months || offset >= months * 28 * MS_PER_DAY * ticksPerMs) {
+    throw invalidOperation(OFFSET_TOO_LONG);
+  }
+  return {
+    kind: 'calendar',
+    months,
+    offsetMonths,
+    offset,
+    zone: environment.timeZone.name,
+    precision: environment.precision,
+  };
+}
+
+function monthsOf(duration: DurationLiteral): number {
+  return duration.unit === 'y' ? duration.amount * 12 : duration.amount;
+}
+
+function bindSliding(
+  sliding: DurationLiteral,
+  width: number,
+  { environment, dialect }: BindContext,
+): number {
+  const step = ticksOf(sliding, environment);
+  if (step < dialect.minWindowTicks) throw invalidOperation('sliding value too small');
+  if (step > width) throw invalidOperation('sliding value no larger than the interval value');
+  if (step * MAX_OVERLAP < width)
+    throw invalidOperation('sliding value can not less than 1% of interval value');
+  return step;
+}
+
+function ticksOf(duration: DurationLiteral, environment: PlanEnvironment): number {
+  return durationTicks(duration.amount, duration.unit, environment.precision);
+}

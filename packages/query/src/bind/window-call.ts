@@ -1,0 +1,220 @@
+/** Window functions: calls with `over`, and `diff` and its like, which are window functions over the time of each partition. */
+import { invalidOperation, SqlType } from '@tdnode/common';
+import type { Call, FrameBound, NamedWindow, OrderItem, Over } from '@tdnode/sql';
+import { findFunction } from '../functions/table.ts';
+import { isOnNumberLine } from '../functions/types.ts';
+import { newField } from '../logical/expr.ts';
+import type { Expr, Exprs, Field } from '../logical/expr.ts';
+import type { LogicalNode, SortKey, WindowCall } from '../logical/nodes.ts';
+import type { Frame } from '../plan/metadata.ts';
+import { findScalar } from '../scalar/table.ts';
+import { findWindowFunction } from '../window/functions.ts';
+import { bindAggregateCall } from './aggregate-call.ts';
+import type { BoundCall } from './aggregate-call.ts';
+import { foldNumber } from './constant.ts';
+import type { Site } from './context.ts';
+import { bindExpression, ticksOfDuration } from './expression.ts';
+import { noFunction } from './other-names.ts';
+import { bareInvalid } from './refuse.ts';
+
+/** The partitions and their order. */
+interface Layout {
+  readonly partitionBy: readonly Expr[];
+  readonly orderBy: readonly SortKey[];
+  readonly dropsEmptyRows: boolean;
+}
+
+const UP_TO_PEERS: Frame = { unit: 'range', from: -Infinity, to: 0 };
+
+/** The keys of one `order by` item. NULL sorts before all values, so the other placement takes a key of its own. */
+export function sortKeysOf({ descending, nulls }: OrderItem, expr: Expr, exprs: Exprs): SortKey[] {
+  const key = {
+    expr: expr.type === SqlType.JSON ? exprs.call('json sort key', [expr]) : expr,
+    descending,
+  };
+  if (nulls === undefined || (nulls === 'last') === descending) return [key];
+  return [{ expr: exprs.call('is null', [expr]), descending }, key];
+}
+
+/** Collects the window functions of one select, and builds a node for each layout. */
+export class WindowCalls {
+  readonly #named: readonly NamedWindow[];
+  readonly #fields = new Map<Call, Field>();
+  readonly #nodes = new Map<string, Layout & { readonly calls: WindowCall[] }>();
+
+  constructor(named: readonly NamedWindow[] = []) {
+    this.#named = named;
+  }
+
+  get isEmpty(): boolean {
+    return this.#nodes.size === 0;
+  }
+
+  /** Binds a call with `over`; `site` is that of its arguments and keys, and `lift` restates them over the rows at hand. */
+  bind(call: Call, over: Over, site: Site, lift: (expr: Expr) => Expr): Field {
+    const known = this.#fields.get(call);
+    if (known !== undefined) return known;
+    const { partitionBy, orderBy, frame } = this.#resolved(over, 0);
+    const layout = {
+      partitionBy: partitionBy.map((key) => lift(bindExpression(key, site))),
+      orderBy: orderBy.flatMap((item) =>
+        sortKeysOf(item, lift(bindExpression(item.expression, site)), site.context.exprs),
+      ),
+      dropsEmptyRows: false,
+    };
+    const key = orderBy.length === 1 ? layout.orderBy.at(-1)!.expr : undefined;
+    const bound = bindFunction(call, layout.orderBy.at(-1)?.expr, site);
+    const framed = {
+      ...bound,
+      args: bound.args.map(lift),
+      frame: frame === undefined ? UP_TO_PEERS : bindFrame(frame, key, site),
+    };
+    return this.#add(call, layout, framed);
+  }
+
+  /** Adds a call of a series function without `over`. */
+  addSeries(call: Call, bound: BoundCall, partitionBy: readonly Expr[], time: Expr): Field {
+    const layout = {
+      partitionBy,
+      orderBy: [{ expr: time, descending: false }],
+      dropsEmptyRows: true,
+    };
+    return this.#fields.get(call) ?? this.#add(call, layout, callOf(bound));
+  }
+
+  /** Lifts all arguments and keys, and returns what puts the calls' nodes on an input. `outerKeys` go before each layout's own. */
+  finish(
+    lift: (expr: Expr) => Expr,
+    outerKeys: readonly Expr[],
+  ): (below: LogicalNode) => LogicalNode {
+    // Rows are dropped last, so that the other functions see them all.
+    const layouts = [...this.#nodes.values()].toSorted(
+      (a, b) => Number(a.dropsEmptyRows) - Number(b.dropsEmptyRows),
+    );
+    const parts = layouts.map(({ partitionBy, orderBy, calls, dropsEmptyRows }) => ({
+      partitionBy: [...new Set([...outerKeys, ...partitionBy.map(lift)])],
+      orderBy: orderBy.map(({ expr, descending }) => ({ expr: lift(expr), descending })),
+      calls: calls.map((call) => ({ ...call, args: call.args.map(lift) })),
+      dropsEmptyRows,
+    }));
+    return (below) =>
+      parts.reduce<LogicalNode>(
+        (node, part) => ({ kind: 'window', input: node, limit: undefined, ...part }),
+        below,
+      );
+  }
+
+  #add(written: Call, layout: Layout, call: WindowCall): Field {
+    const { partitionBy, orderBy, dropsEmptyRows } = layout;
+    const key = [
+      partitionBy.map(({ id }) => id),
+      orderBy.map(({ expr, descending }) => (descending ? -expr.id : expr.id)),
+      dropsEmptyRows,
+    ].join(';');
+    const node = this.#nodes.get(key) ?? { calls: [], ...layout };
+    this.#nodes.set(key, node);
+    node.calls.push(call);
+    this.#fields.set(written, call.field);
+    return call.field;
+  }
+
+  #resolved(over: Over, depth: number): Over {
+    if (over.base === undefined) return over;
+    const named = this.#named.find(({ name }) => name === over.base);
+    if (named === undefined || depth > this.#named.length)
+      throw invalidOperation(
+        'invalid expression',
+        `the window clause does not define ${over.base}`,
+      );
+    const base = this.#resolved(named.over, depth + 1);
+    if (over.partitionBy.length > 0 || (over.orderBy.length > 0 && base.orderBy.length > 0))
+      throw invalidOperation(
+        'invalid expression',
+        `the partitions and the order of window ${over.base} cannot be replaced`,
+      );
+    return {
+      ...base,
+      orderBy: [...base.orderBy, ...over.orderBy],
+      frame: over.frame ?? base.frame,
+    };
+  }
+}
+
+function callOf({ definition: { name }, input, parameters, result }: BoundCall): WindowCall {
+  const field = newField(`${name}(${input?.kind === 'field' ? input.name : '…'})`, result);
+  return { field, name, args: input === undefined ? [] : [input], parameters, frame: UP_TO_PEERS };
+}
+
+function bindFunction(call: Call, lastKey: Expr | undefined, site: Site): WindowCall {
+  const { name } = call;
+  const own = findWindowFunction(name);
+  if (own !== undefined) {
+    const args = call.args.map((argument) => bindExpression(argument, site));
+    const bound =
+      (call.distinct ?? call.filter ?? call.within) === undefined
+        ? own.bind(args, call.ignoresNulls === true)
+        : undefined;
+    if (bound === undefined) throw invalidOperation('invalid parameters', `usage: ${own.usage}`);
+    const { result, parameters } = bound;
+    return {
+      field: newField(`${name}()`, result),
+      name,
+      args: bound.args.map((at) => args[at]!),
+      parameters,
+      frame: UP_TO_PEERS,
+    };
+  }
+  if (findFunction(name) === undefined)
+    throw bareInvalid(
+      findScalar(name) === undefined ? noFunction(name) : `${name} is not a window function`,
+    );
+  const bound = bindAggregateCall(call, site);
+  const { family, onStables, consecutive } = bound.definition;
+  if (family === 'series' && lastKey?.type !== SqlType.TIMESTAMP)
+    throw invalidOperation(
+      'invalid parameters',
+      `${name} needs a window that is ordered by a time`,
+    );
+  const isFramed =
+    (family === 'aggregate' || family === 'last_row') &&
+    onStables === 'yes' &&
+    consecutive === undefined;
+  if (family !== 'series' && !isFramed)
+    throw invalidOperation('invalid parameters', `${name} cannot be used as a window function`);
+  return callOf(bound);
+}
+
+/** `key`: the only sort key, if there is just one. */
+function bindFrame(
+  { unit, from, to }: NonNullable<Over['frame']>,
+  key: Expr | undefined,
+  { context }: Site,
+): Frame {
+  const offsetOf = ({ side, offset }: FrameBound): number => {
+    if (side === 'current') return 0;
+    const sign = side === 'preceding' ? -1 : 1;
+    if (offset === undefined) return sign * Infinity;
+    const size =
+      offset.kind === 'duration'
+        ? ticksOfDuration(offset, context)
+        : Number(foldNumber(offset)?.value);
+    if (unit === 'rows' && (offset.kind === 'duration' || !Number.isInteger(size)))
+      throw invalidOperation(
+        'invalid parameters',
+        'a frame of rows takes whole numbers; use range for a duration',
+      );
+    if (unit === 'range' && (key === undefined || !isOnNumberLine(key.type)))
+      throw invalidOperation(
+        'invalid parameters',
+        'a range with an offset needs one sort key, a number or a time',
+      );
+    return sign * size + 0;
+  };
+  const frame = { unit, from: offsetOf(from), to: offsetOf(to) };
+  if (frame.from === Infinity || frame.to === -Infinity)
+    throw invalidOperation(
+      'invalid parameters',
+      'a frame cannot start at unbounded following, or end at unbounded preceding',
+    );
+  return frame;
+}

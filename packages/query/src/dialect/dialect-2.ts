@@ -1,0 +1,72 @@
+/** Dialect 2: the meanings of TDengine 2.1. Each of its oddities is a rewrite here, so that the rest of the planner knows none. */
+import { invalidOperation } from '@tdnode/common';
+import { someExpression } from '@tdnode/sql';
+import type { Dialect, ExplicitSelect } from '../bind/explicit-select.ts';
+import { isTagOrName } from '../bind/scope.ts';
+import type { Scope } from '../bind/scope.ts';
+import { callsOf, isAggregated, windowPartOf } from '../bind/syntax.ts';
+import { withAddedColumns, withFoldedItems } from './dialect-2-columns.ts';
+import { havingOf, rewriteCondition, whereOf } from './dialect-2-conditions.ts';
+import { withGroupOrder } from './dialect-2-order.ts';
+import { asTagQuery, withoutGroupsOfDistinctTag } from './dialect-2-tags.ts';
+import { withSeriesPartitions } from './shared.ts';
+
+export const dialect2: Dialect = {
+  explicit(original, scope) {
+    const written = withoutGroupsOfDistinctTag(original, scope);
+    refuseMixedSeries(written, scope);
+    const select = withSeriesPartitions(withFoldedItems(written, scope));
+    const where = whereOf(select, scope);
+    const having = select.having && havingOf(select.having);
+    const ordered = withGroupOrder(asTagQuery({ ...select, where, having }, scope), scope);
+    const { items } = withAddedColumns({ ...written, items: ordered.items }, scope);
+    // Plain rows have nothing to fill, and 2.1 accepts the clause there.
+    const fill = isAggregated(select) ? select.fill : undefined;
+    return { ...ordered, items, fill, dropsEmptyRows: dropsEmptyRows(select, scope) };
+  },
+  where: whereOf,
+  condition: rewriteCondition,
+  hasExactIntegers: false,
+  arrangesLastBranch: true,
+  minWindowTicks: 10,
+};
+
+/** A group or window in which no function has a result has no row, not even with `count(*)`, unless the rows' own values make it. */
+function dropsEmptyRows(
+  { groupBy, partitionBy, window, items, isValue }: ExplicitSelect,
+  scope: Scope,
+): boolean {
+  if (isValue) return false;
+  const keys = [...partitionBy, ...groupBy].map((key) => scope.find(key));
+  if (keys.length > 0 && (scope.table === undefined || !keys.every(isTagOrName))) return false;
+  if (window === undefined || window.kind === 'interval') return true;
+  if (window.kind !== 'session') return false;
+  if (scope.isSupertable && keys.length > 0 && !keys.some((key) => key?.role === 'tbname'))
+    return false;
+  return !items.some(({ expression }) =>
+    someExpression(expression, (part) => (windowPartOf(part) ?? 'start') !== 'start'),
+  );
+}
+
+/** Functions of one device's consecutive rows would mix the devices of a supertable. Dialect 3 merges them by time. */
+function refuseMixedSeries(select: ExplicitSelect, scope: Scope): void {
+  if (!scope.isSupertable || select.partitionBy.length > 0) return;
+  if (select.groupBy.some((key) => scope.find(key)?.role === 'tbname')) return;
+  const { window } = select;
+  if (window !== undefined && window.kind !== 'interval') return;
+  const definition = callsOf(select).find(
+    (call) => call.definition.onStables !== 'yes',
+  )?.definition;
+  if (definition === undefined || (definition.family === 'series' && window !== undefined)) return;
+  if (definition.family === 'series' || definition.onStables === 'no')
+    throw invalidOperation(
+      'function not support for super table query',
+      'use partition by tbname to compute a series per table',
+    );
+  const name = definition.name.toUpperCase();
+  throw invalidOperation(
+    select.groupBy.length === 0
+      ? `${name} not allowed to apply to super table directly`
+      : `${name} only support group by tbname for super table query`,
+  );
+}

@@ -1,0 +1,30 @@
+/** Dialect 3: standard SQL meanings, as TDengine 3 has them. */
+import type { Dialect, ExplicitSelect } from '../bind/explicit-select.ts';
+import type { Scope } from '../bind/scope.ts';
+import { isAggregated, mentionsColumns } from '../bind/syntax.ts';
+import { usesOnlyTags, withLimits, withSeriesPartitions } from './shared.ts';
+
+export const dialect3: Dialect = {
+  explicit(written, scope) {
+    const select = withSeriesPartitions(written);
+    const { partitionBy, groupBy } = select;
+    const limited = withLimits(select, partitionBy.length > 0 ? partitionBy : groupBy, scope);
+    return listsTags(select, scope) ? { ...limited, tagsOnly: true } : limited;
+  },
+  where: ({ where }) => where,
+  condition: (condition) => condition,
+  hasExactIntegers: true,
+  arrangesLastBranch: false,
+  minWindowTicks: 1,
+};
+
+/** `select distinct` of tags lists those of all tables, also of empty ones, unless it has a condition on the rows. */
+function listsTags(select: ExplicitSelect, scope: Scope): boolean {
+  const { distinct, items, where, partitionBy, qualify } = select;
+  if (!distinct || !scope.isSupertable || isAggregated(select)) return false;
+  const listed = items.map(({ expression }) => expression);
+  return (
+    listed.some(mentionsColumns) &&
+    [...listed, where, qualify, ...partitionBy].every((one) => usesOnlyTags(one, scope))
+  );
+}

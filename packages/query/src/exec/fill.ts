@@ -1,0 +1,212 @@
+/**
+ * The fill operator: a row for every window of each group, and values for what is missing.
+ *
+ * Values come from windows of the same group; where these have none, NULL stays. `prev`, `next` and `value` also fill the NULLs of
+ * windows that have a row; `linear` leaves those.
+ */
+import {
+  batchRows,
+  invalidOperation,
+  isFloatType,
+  isStringType,
+  SqlType,
+  timeArithmetic,
+} from '@tdnode/common';
+import type { Batch, TagValue, Vector } from '@tdnode/common';
+import { WINDOWS_MAX } from '../bind/fill.ts';
+import { isNull, valueOf } from '../functions/cells.ts';
+import { isOnNumberLine } from '../functions/types.ts';
+import { ColumnBuilder } from '../operators/column-builder.ts';
+import { concatBatches, isSameRow, NO_ROW, takeRows } from '../operators/vectors.ts';
+import { windowCutter } from '../operators/window.ts';
+import type { Fill, FillRole } from '../physical/nodes.ts';
+import { MIN_TIME } from '../plan/fragment.ts';
+import type { QueryMemory } from './query-memory.ts';
+import { ticksOf } from './ticks-of-answer.ts';
+import { timesOf } from './time-order.ts';
+
+/** Windows that are listed between two checks of the memory. */
+const WINDOWS_A_STEP = 4096;
+
+/** The filled rows of all input batches. `expect` is told how many rows there will be, and may throw. */
+export function* fillRows(
+  node: Fill,
+  input: readonly Batch[],
+  memory: QueryMemory,
+  expect?: (rows: number) => void,
+): Generator<Batch> {
+  const { roles, window, range, columns, isForced } = node;
+  const all = concatBatches(input, columns);
+  const keys = all.columns.filter((_, i) => roles[i]!.kind === 'key');
+  const times = timesOf(
+    all.columns[roles.findIndex(({ kind }) => kind === 'start')]!,
+    all.rows,
+    window.precision,
+  );
+  const bounds = [0];
+  for (let row = 1; row <= all.rows; row++)
+    if (row === all.rows || !isSameRow(keys, row - 1, row)) bounds.push(row);
+  if (all.rows === 0 && isForced && keys.length === 0) bounds.push(0);
+  if (bounds.length === 1) return;
+  const last = range.isOpen
+    ? times.reduce((latest, time) => Math.max(latest, time), range.to)
+    : range.to;
+  const claim = memory.claim();
+  const starts: number[] = [];
+  const hasOpenStart = range.from === MIN_TIME;
+  const first = hasOpenStart ? times.reduce((a, b) => Math.min(a, b)) : range.from;
+  const counted = (): void => {
+    if (hasOpenStart && starts.length > WINDOWS_MAX)
+      throw invalidOperation(
+        'start(end) time of query range required or time range too large',
+        `more than ${WINDOWS_MAX} windows follow the first row: narrow the time range, or use fill(none)`,
+      );
+    expect?.(starts.length * (bounds.length - 1));
+    claim.set(starts.length * (columns.length + 2) * 8);
+  };
+  const windows = windowCutter(window);
+  for (let start = windows.first(first); start <= last; start = windows.next(start))
+    if (starts.push(start) % WINDOWS_A_STEP === 0) counted();
+  counted();
+  const filler = new Filler(node, all, times, Float64Array.from(starts));
+  for (let group = 1; group < bounds.length; group++)
+    yield* filler.add(bounds[group - 1]!, bounds[group]!);
+  yield* filler.finish();
+  claim.set(0);
+}
+
+/** Makes the rows group by group, and collects those of short groups into one batch. */
+class Filler {
+  readonly #node: Fill;
+  readonly #input: Batch;
+  readonly #times: Float64Array;
+  readonly #starts: Float64Array;
+  readonly #size: number;
+  #waiting: Batch[] = [];
+  #waitingRows = 0;
+
+  constructor(node: Fill, input: Batch, times: Float64Array, starts: Float64Array) {
+    this.#node = node;
+    this.#input = input;
+    this.#times = times;
+    this.#starts = starts;
+    const textBytes = node.columns.reduce(
+      (sum, { type, bytes }) => sum + (isStringType(type) ? bytes : 0),
+      0,
+    );
+    this.#size = batchRows(node.columns.length, textBytes);
+  }
+
+  /** Takes the group that has the input rows `[from, to)`. */
+  *add(from: number, to: number): Generator<Batch> {
+    const starts = this.#starts;
+    const own = new Int32Array(starts.length).fill(NO_ROW);
+    for (let at = 0, row = from; at < starts.length; at++) {
+      while (row < to && this.#times[row]! < starts[at]!) row++;
+      if (row < to && this.#times[row] === starts[at]) own[at] = row;
+    }
+    const makers = this.#node.roles.map((role, i) => this.#maker(role, i, own, from));
+    const skipped = this.#node.range.from === MIN_TIME ? own.indexOf(from) : 0;
+    for (let first = Math.max(0, skipped); first < starts.length;) {
+      const end = Math.min(starts.length, first + this.#size - this.#waitingRows);
+      const start = first;
+      this.#waiting.push({ rows: end - start, columns: makers.map((make) => make(start, end)) });
+      this.#waitingRows += end - start;
+      first = end;
+      if (this.#waitingRows === this.#size) yield* this.finish();
+    }
+  }
+
+  *finish(): Generator<Batch> {
+    if (this.#waitingRows > 0) yield concatBatches(this.#waiting, this.#node.columns);
+    this.#waiting = [];
+    this.#waitingRows = 0;
+  }
+
+  /** What makes a column for the windows `[from, to)` of a group. `own` has the input row of each window, `first` is the group's first. */
+  #maker(
+    role: FillRole,
+    column: number,
+    own: Int32Array,
+    first: number,
+  ): (from: number, to: number) => Vector {
+    const { window, columns } = this.#node;
+    const vector = this.#input.columns[column]!;
+    if (role.kind === 'key')
+      return (from, to) => takeRows(vector, new Int32Array(to - from).fill(first));
+    if (role.kind !== 'filled') {
+      const windows = windowCutter(window);
+      return (from, to) => {
+        const starts = this.#starts.subarray(from, to);
+        const times: Vector = {
+          kind: 'f64',
+          data: role.kind === 'start' ? starts : starts.map((start) => windows.end(start)),
+          nullCount: 0,
+        };
+        return window.precision === 'ns' ? ticksOf(times, to - from) : times;
+      };
+    }
+    const { mode, value } = role;
+    const { type } = columns[column]!;
+    if (mode === 'linear' && isOnNumberLine(type)) return this.#linear(vector, type, own);
+    if (mode === 'value')
+      return (from, to) =>
+        built(type, from, to, (at) =>
+          own[at]! < 0 || isNull(vector, own[at]!) ? value : valueOf(vector, own[at]!),
+        );
+    const rows =
+      mode === 'prev' || mode === 'next'
+        ? nearest(own, mode === 'prev' ? 1 : -1, (at) =>
+            isNull(vector, own[at]!) ? NO_ROW : own[at]!,
+          )
+        : own;
+    return (from, to) => takeRows(vector, rows.subarray(from, to));
+  }
+
+  /** Windows without a row lie on the line between the windows on both sides, if these have values. */
+  #linear(vector: Vector, type: SqlType, own: Int32Array): (from: number, to: number) => Vector {
+    const [befores, afters] = [nearest(own, 1, (at) => at), nearest(own, -1, (at) => at)];
+    const starts = this.#starts;
+    const times = timeArithmetic(this.#node.window.precision);
+    return (from, to) =>
+      built(type, from, to, (at) => {
+        const before = befores[at]!;
+        const after = afters[at]!;
+        if (before === NO_ROW || after === NO_ROW) return null;
+        const first = valueOf(vector, own[before]!);
+        if (before === after) return first;
+        const share =
+          times.between(starts[before]!, starts[at]!) /
+          times.between(starts[before]!, starts[after]!);
+        return onLine(first, valueOf(vector, own[after]!), share, type);
+      });
+  }
+}
+
+/** For each window, `pick` of the nearest window with a row, itself included, that it does not give `NO_ROW` for; earlier ones with `step` 1. */
+function nearest(own: Int32Array, step: 1 | -1, pick: (at: number) => number): Int32Array {
+  const found = new Int32Array(own.length);
+  let last = NO_ROW;
+  for (let at = step === 1 ? 0 : own.length - 1; at >= 0 && at < own.length; at += step) {
+    const picked = own[at] === NO_ROW ? NO_ROW : pick(at);
+    if (picked !== NO_ROW) last = picked;
+    found[at] = last;
+  }
+  return found;
+}
+
+function built(type: SqlType, from: number, to: number, valueAt: (at: number) => TagValue): Vector {
+  const builder = new ColumnBuilder(to - from, type);
+  for (let at = from; at < to; at++) builder.appendValue(valueAt(at), 1);
+  return builder.finish();
+}
+
+function onLine(first: TagValue, last: TagValue, share: number, type: SqlType): TagValue {
+  if (first === null || last === null || first instanceof Uint8Array || last instanceof Uint8Array)
+    return null;
+  if (typeof first === 'bigint' || typeof last === 'bigint')
+    return BigInt(first) + BigInt(Math.trunc(Number(BigInt(last) - BigInt(first)) * share));
+  const value = first + (last - first) * share;
+  if (type === SqlType.FLOAT) return Math.fround(value);
+  return isFloatType(type) ? value : Math.trunc(value);
+}

@@ -1,0 +1,268 @@
+/**
+ * The hash join, which is also the asof, window and nested loop join. The right rows are held, partitioned by key and sorted by time,
+ * so that the candidates of each left row are one run of them. Left rows stream through, and keep their order.
+ */
+import { batchRows, invalidOperation } from '@tdnode/common';
+import type { Batch, Precision, Vector } from '@tdnode/common';
+import { asNumbers } from '../functions/ranges.ts';
+import { batchBytes, concatBatches, NO_ROW, takeRows } from '../operators/vectors.ts';
+import type { HashJoin } from '../physical/nodes.ts';
+import type { Program } from '../scalar/program.ts';
+import { JoinCandidates } from './join-candidates.ts';
+import type { Runs } from './join-candidates.ts';
+import { narrowToMatches } from './nearest-matches.ts';
+import { allPartitions } from './partitions.ts';
+import type { RunningHost } from './plan-host.ts';
+import { evaluateOver } from './row-steps.ts';
+
+/** The joined rows. The left input starts when the right one has ended. */
+export async function* hashJoin(
+  node: HashJoin,
+  left: AsyncIterable<Batch>,
+  right: AsyncIterable<Batch>,
+  precision: Precision,
+  host: RunningHost,
+): AsyncGenerator<Batch> {
+  const { rightKeys: keys, near, type } = node;
+  const claim = host.memory.claim();
+  const order = near === undefined ? [] : [{ column: near.right, descending: false }];
+  const held = await allPartitions(
+    right,
+    node.right.columns,
+    { keys, order, contiguous: [] },
+    claim,
+    host,
+  );
+  if (held.rows.rows === 0 && type === 'inner') return;
+  const probe = new Probe(node, held.rows, new JoinCandidates(node, held, precision));
+  for await (const batch of left)
+    for (const joined of probe.join(batch)) {
+      host.expect?.(probe.pairs);
+      if (joined.rows > 0) yield joined;
+      if (host.isDue?.() ?? probe.isDue()) await host.pause();
+    }
+  for (const rest of probe.unmatchedRight()) yield rest;
+  claim.set(0);
+}
+
+/** Pairs between two pauses where no clock says when. */
+const PAIRS_A_PAUSE = 65_536;
+
+/** Joins left batches to the held rows, a limited number of pairs at a time. */
+class Probe {
+  /** Pairs that were looked at. */
+  pairs = 0;
+  readonly #node: HashJoin;
+  readonly #right: Batch;
+  readonly #candidates: JoinCandidates;
+  /** Of a full join: which right rows have had a match. */
+  readonly #matched: Uint8Array | undefined;
+  /** The matches that a left row needs to be decided. */
+  readonly #enough: number;
+  readonly #rightRowBytes: number;
+  #pausedAt = 0;
+  #leftRows = 0;
+  /** The matches of the left row whose pairs are being decided, and whether its condition has been NULL. */
+  #matches = 0;
+  #sawNull = false;
+
+  constructor(node: HashJoin, right: Batch, candidates: JoinCandidates) {
+    const { type, limit = Infinity } = node;
+    this.#node = node;
+    this.#right = right;
+    this.#candidates = candidates;
+    this.#matched = type === 'full' ? new Uint8Array(right.rows) : undefined;
+    this.#enough = type === 'mark' || type === 'anti' ? 1 : limit;
+    this.#rightRowBytes = batchBytes(right) / Math.max(1, right.rows);
+  }
+
+  isDue(): boolean {
+    const isDue = this.pairs - this.#pausedAt >= PAIRS_A_PAUSE;
+    if (isDue) this.#pausedAt = this.pairs;
+    return isDue;
+  }
+
+  /** The rows that a left batch makes; batches may be empty. */
+  *join(left: Batch): Generator<Batch> {
+    const runs = this.#candidates.of(left);
+    const { from, to } = runs;
+    const size = batchRows(
+      this.#node.outputs.length,
+      batchBytes(left) / left.rows + this.#rightRowBytes,
+    );
+    const { type, condition } = this.#node;
+    const isDecidedByKeys = condition === undefined;
+    if (!isDecidedByKeys) yield* this.#findNearest(left, runs, condition, size);
+    const takesFirst =
+      isDecidedByKeys && this.#enough === 1 && (type === 'left' || type === 'inner');
+    if (takesFirst && left.rows <= size) {
+      yield this.#withFirstCandidates(left, from, to);
+      this.#leftRows += left.rows;
+      return;
+    }
+    const [leftRows, rightRows, isLast] = [
+      new Int32Array(size),
+      new Int32Array(size),
+      new Uint8Array(size),
+    ];
+    for (let row = 0; row < left.rows;) {
+      // A row whose pairs continue from the last round may have matches enough by now.
+      if (this.#matches > 0 && this.#matches >= this.#enough) from[row] = to[row]!;
+      let count = 0;
+      for (; row < left.rows && count < size; row++) {
+        let next = from[row]!;
+        const end = isDecidedByKeys ? Math.min(to[row]!, next + this.#enough) : to[row]!;
+        do {
+          leftRows[count] = row;
+          rightRows[count] = next < end ? next : NO_ROW;
+          isLast[count++] = Number(++next >= end);
+        } while (next < end && count < size);
+        from[row] = next;
+        if (next < end) break;
+      }
+      this.pairs += count;
+      yield this.#decide(left, leftRows.subarray(0, count), rightRows.subarray(0, count), isLast);
+    }
+    this.#leftRows += left.rows;
+  }
+
+  /** Of an asof join, narrows the runs to the nearest rows that meet the condition. The batches are empty. */
+  *#findNearest(left: Batch, runs: Runs, condition: Program, size: number): Generator<Batch> {
+    const match = this.#node.near?.match;
+    if (match?.kind !== 'asof' || match.op === '=') return;
+    const steps = narrowToMatches(runs, {
+      limit: this.#enough,
+      isBackwards: match.op.startsWith('>'),
+      size,
+      test: (leftRows, rightRows) => this.#test(condition, left, leftRows, rightRows),
+    });
+    for (const pairs of steps) {
+      this.pairs += pairs;
+      yield { rows: 0, columns: [] };
+    }
+  }
+
+  #test(
+    condition: Program,
+    left: Batch,
+    leftRows: Int32Array,
+    rightRows: Int32Array,
+  ): Float64Array {
+    const pairs = leftRows.length;
+    const column = (at: number): Vector => this.#column(at, left, leftRows, rightRows);
+    return asNumbers(evaluateOver(condition, pairs, column), 0, pairs);
+  }
+
+  /** The right rows of a full join that matched nothing. */
+  *unmatchedRight(): Generator<Batch> {
+    const matched = this.#matched;
+    if (matched === undefined) return;
+    const noRows = concatBatches([], this.#node.left.columns);
+    const size = batchRows(this.#node.outputs.length, this.#rightRowBytes);
+    for (let row = 0; row < matched.length;) {
+      const rows = new Int32Array(size);
+      let count = 0;
+      for (; row < matched.length && count < size; row++)
+        if (matched[row] === 0) rows[count++] = row;
+      if (count > 0)
+        yield this.#output(
+          noRows,
+          new Int32Array(count).fill(NO_ROW),
+          rows.subarray(0, count),
+          undefined,
+        );
+    }
+  }
+
+  /** Each left row with the first of its candidates, where nothing else decides: the plain asof join. Reuses both arrays. */
+  #withFirstCandidates(left: Batch, from: Int32Array, to: Int32Array): Batch {
+    const keepsUnmatched = this.#node.type === 'left';
+    let count = 0;
+    for (let row = 0; row < left.rows; row++) {
+      const isMatched = from[row]! < to[row]!;
+      if (!isMatched && !keepsUnmatched) continue;
+      from[count] = isMatched ? from[row]! : NO_ROW;
+      to[count++] = row;
+    }
+    this.pairs += left.rows;
+    return this.#output(left, to.subarray(0, count), from.subarray(0, count), undefined);
+  }
+
+  /** Tests the pairs, and keeps those that the type of join keeps, in the same arrays. */
+  #decide(left: Batch, leftRows: Int32Array, rightRows: Int32Array, isLast: Uint8Array): Batch {
+    const { type, condition, isNullAware } = this.#node;
+    const pairs = leftRows.length;
+    const flags = condition && this.#test(condition, left, leftRows, rightRows);
+    const marks = type === 'mark' ? new Float64Array(pairs) : undefined;
+    const keepsMatches = type !== 'mark' && type !== 'anti';
+    let count = 0;
+    for (let i = 0; i < pairs; i++) {
+      const leftRow = leftRows[i]!;
+      const rightRow = rightRows[i]!;
+      const flag = rightRow === NO_ROW ? 0 : flags === undefined ? 1 : flags[i]!;
+      if (flag !== flag) this.#sawNull = true;
+      if (flag === 1 && ++this.#matches <= this.#enough && keepsMatches) {
+        if (type === 'single' && this.#matches > 1)
+          throw invalidOperation(
+            'invalid expression',
+            'a subquery that is used as a value returned more than one row',
+          );
+        if (this.#matched !== undefined) this.#matched[rightRow] = 1;
+        leftRows[count] = leftRow;
+        rightRows[count++] = rightRow;
+      }
+      if (isLast[i] === 0) continue;
+      if (marks !== undefined) {
+        const isUnknown =
+          this.#sawNull || (isNullAware && this.#candidates.meetsNull(left, leftRow));
+        marks[count] = this.#matches > 0 ? 1 : isUnknown ? NaN : 0;
+      }
+      if (marks !== undefined || (this.#matches === 0 && type !== 'inner')) {
+        leftRows[count] = leftRow;
+        rightRows[count++] = NO_ROW;
+      }
+      this.#matches = 0;
+      this.#sawNull = false;
+    }
+    return this.#output(
+      left,
+      leftRows.subarray(0, count),
+      rightRows.subarray(0, count),
+      marks?.subarray(0, count),
+    );
+  }
+
+  #column(at: number, left: Batch, leftRows: Int32Array, rightRows: Int32Array): Vector {
+    const width = left.columns.length;
+    return at < width
+      ? takeRows(left.columns[at]!, leftRows)
+      : takeRows(this.#right.columns[at - width]!, rightRows);
+  }
+
+  #output(
+    left: Batch,
+    leftRows: Int32Array,
+    rightRows: Int32Array,
+    marks: Float64Array | undefined,
+  ): Batch {
+    const isEachOnce = leftRows.length === left.rows && isCounting(leftRows);
+    const columns = this.#node.outputs.map((output): Vector => {
+      if (output === 'mark') return { kind: 'f64', data: marks!, nullCount: -1 };
+      if (output === 'rowNumber')
+        return {
+          kind: 'f64',
+          data: Float64Array.from(leftRows, (row) => this.#leftRows + row),
+          nullCount: 0,
+        };
+      return isEachOnce && output < left.columns.length
+        ? left.columns[output]!
+        : this.#column(output, left, leftRows, rightRows);
+    });
+    return { rows: leftRows.length, columns };
+  }
+}
+
+function isCounting(rows: Int32Array): boolean {
+  for (let i = 0; i < rows.length; i++) if (rows[i] !== i) return false;
+  return true;
+}

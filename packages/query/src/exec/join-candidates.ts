@@ -1,0 +1,161 @@
+/** For each left row of a hash join, the run of right rows that have its keys and are near it in time. */
+import { timeArithmetic } from '@tdnode/common';
+import type { Batch, Precision, Vector } from '@tdnode/common';
+import { isNull } from '../functions/cells.ts';
+import { sameRowsEnd } from '../operators/vectors.ts';
+import type { HashJoin } from '../physical/nodes.ts';
+import type { Partitions } from './partitions.ts';
+import { NULL_TIME, timesOf } from './time-order.ts';
+
+/** The candidates of row `i` are the right rows `[from[i], to[i])`. */
+export interface Runs {
+  readonly from: Int32Array;
+  readonly to: Int32Array;
+}
+
+export class JoinCandidates {
+  readonly #node: HashJoin;
+  readonly #right: Partitions;
+  readonly #precision: Precision;
+  readonly #times: Float64Array;
+  readonly #hasNullKey: boolean;
+
+  constructor(node: HashJoin, right: Partitions, precision: Precision) {
+    const { rows, columns } = right.rows;
+    this.#node = node;
+    this.#right = right;
+    this.#precision = precision;
+    this.#times =
+      node.near === undefined
+        ? new Float64Array(0)
+        : timesOf(columns[node.near.right]!, rows, precision);
+    this.#hasNullKey =
+      node.isNullAware &&
+      right.bounds.some((row) => row < rows && isNull(columns[node.rightKeys[0]!]!, row));
+  }
+
+  of(left: Batch): Runs {
+    const { bounds, groups } = this.#right;
+    const keys = this.#node.leftKeys.map((at) => left.columns[at]!);
+    const runs = { from: new Int32Array(left.rows), to: new Int32Array(left.rows) };
+    const { from, to } = runs;
+    for (let row = 0; row < left.rows;) {
+      const group = hasNull(keys, row) ? -1 : groups.find(keys, row);
+      const first = group < 0 ? 0 : bounds[group]!;
+      const end = group < 0 ? 0 : bounds[group + 1]!;
+      for (const next = sameRowsEnd(keys, row, left.rows); row < next; row++) {
+        from[row] = first;
+        to[row] = end;
+      }
+    }
+    this.#narrow(left, runs);
+    return runs;
+  }
+
+  /** Whether comparing this left row with all right rows involves a NULL. */
+  meetsNull(left: Batch, row: number): boolean {
+    return (
+      this.#hasNullKey ||
+      (this.#right.rows.rows > 0 && isNull(left.columns[this.#node.leftKeys[0]!]!, row))
+    );
+  }
+
+  #narrow(left: Batch, runs: Runs): void {
+    const { near, condition, limit = Infinity } = this.#node;
+    if (near === undefined) return;
+    const { match } = near;
+    const times = this.#times;
+    const own = timesOf(left.columns[near.left]!, left.rows, this.#precision);
+    // A further condition may reject the nearest rows.
+    const most = (condition === undefined ? Math.min(limit, times.length) : times.length) | 0;
+    for (let row = 0; row < own.length; row++)
+      if (own[row] === NULL_TIME || most === 0) runs.to[row] = runs.from[row]!;
+    const op = match.kind === 'asof' ? match.op : undefined;
+    if (op === '>=' || op === '>') keepLatest(times, own, op === '>=', most, runs);
+    else if (op === '<=' || op === '<') keepEarliest(times, own, op === '<', most, runs);
+    else if (match.kind !== 'window') keepBetween(times, own, own, runs);
+    else {
+      const arithmetic = timeArithmetic(this.#precision);
+      const shifted = (offset: typeof match.from): Float64Array =>
+        own.map((time) => (time === NULL_TIME ? time : arithmetic.add(time, offset)));
+      keepBetween(times, shifted(match.from), shifted(match.to), runs);
+    }
+  }
+}
+
+/** Narrows each run to the last `most` rows before the left row's time. */
+function keepLatest(
+  times: Float64Array,
+  own: Float64Array,
+  takesEqual: boolean,
+  most: number,
+  { from, to }: Runs,
+): void {
+  for (let row = 0, hint = 0; row < own.length; row++) {
+    to[row] = hint = search(times, own[row]!, takesEqual, from[row]!, to[row]!, hint);
+    if (hint - most > from[row]!) from[row] = hint - most;
+  }
+}
+
+/** Narrows each run to the first `most` rows from the left row's time on. */
+function keepEarliest(
+  times: Float64Array,
+  own: Float64Array,
+  skipsEqual: boolean,
+  most: number,
+  { from, to }: Runs,
+): void {
+  for (let row = 0, hint = 0; row < own.length; row++) {
+    from[row] = hint = search(times, own[row]!, skipsEqual, from[row]!, to[row]!, hint);
+    if (hint + most < to[row]!) to[row] = hint + most;
+  }
+}
+
+/** Narrows each run to the times from `first` to `last`, both included. */
+function keepBetween(
+  times: Float64Array,
+  first: Float64Array,
+  last: Float64Array,
+  { from, to }: Runs,
+): void {
+  for (let row = 0, hint = 0; row < first.length; row++) {
+    from[row] = hint = search(times, first[row]!, false, from[row]!, to[row]!, hint);
+    to[row] = search(times, last[row]!, true, hint, to[row]!, hint);
+  }
+}
+
+function hasNull(vectors: readonly Vector[], row: number): boolean {
+  for (let i = 0; i < vectors.length; i++) if (isNull(vectors[i]!, row)) return true;
+  return false;
+}
+
+/**
+ * The first row in `[from, to)` whose time is not before `time`; with `skipsEqual`, is after it. Left rows mostly ascend in time, so
+ * the search gallops from `hint`, the result for the row before.
+ */
+function search(
+  times: Float64Array,
+  time: number,
+  skipsEqual: boolean,
+  from: number,
+  to: number,
+  hint: number,
+): number {
+  let low = from;
+  let high = to;
+  if (
+    hint > from &&
+    hint <= to &&
+    (times[hint - 1]! < time || (skipsEqual && times[hint - 1] === time))
+  ) {
+    let step = 1;
+    for (low = hint; low + step <= to && times[low + step - 1]! < time; step *= 2) low += step;
+    if (low + step <= to && times[low + step - 1]! > time) high = low + step - 1;
+  }
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (times[middle]! < time || (skipsEqual && times[middle] === time)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

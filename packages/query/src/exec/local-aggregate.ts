@@ -1,0 +1,76 @@
+/** Runs an aggregate's fragment at the coordinator. It yields partial states as a vnode would, and the same merge takes them. */
+import type { Batch, Precision } from '@tdnode/common';
+import { batchBytes } from '../operators/vectors.ts';
+import type { Aggregate } from '../physical/nodes.ts';
+import { PartitionScan } from './partition-scan.ts';
+import { arrange, partitionsOf, PIECE_ROWS } from './partitions.ts';
+import type { Partitions } from './partitions.ts';
+import type { RunningHost } from './plan-host.ts';
+import { runFragment } from './run-fragment.ts';
+import { timesOf } from './time-order.ts';
+
+/** The partial states of an aggregate over the rows of its input. */
+export async function* localPartials(
+  node: Aggregate,
+  input: AsyncIterable<Batch>,
+  precision: Precision,
+  host: RunningHost,
+): AsyncGenerator<Uint8Array> {
+  const { fragment, partitioning, time } = node;
+  const numbering = new RowNumbering();
+  const pieces =
+    partitioning === undefined
+      ? piecesOf(node, input, host)
+      : partitionsOf(input, node.input.columns, partitioning, host);
+  for await (const { rows, bounds } of pieces) {
+    const times =
+      time === undefined
+        ? numbering.next(rows.rows)
+        : timesOf(rows.columns[time]!, rows.rows, precision);
+    for (const bytes of runFragment(fragment, new PartitionScan(rows, bounds, times), host.pool)) {
+      if (bytes === undefined) await host.pause();
+      else yield bytes;
+    }
+  }
+}
+
+/** Positions that stand for the times of rows that have none. */
+class RowNumbering {
+  #numbers = new Float64Array(0);
+  #given = 0;
+
+  /** The positions of the next rows, which hold until the next call. */
+  next(count: number): Float64Array {
+    if (this.#numbers.length < count) this.#numbers = new Float64Array(count);
+    const [numbers, first] = [this.#numbers, this.#given];
+    for (let i = 0; i < count; i++) numbers[i] = first + i;
+    this.#given += count;
+    return numbers.subarray(0, count);
+  }
+}
+
+/** The input in pieces. Each is sorted by time if that matters, and stands for one table. */
+async function* piecesOf(
+  { input: { columns }, time }: Aggregate,
+  input: AsyncIterable<Batch>,
+  host: RunningHost,
+): AsyncGenerator<Partitions> {
+  const partitioning = {
+    keys: [],
+    order: time === undefined ? [] : [{ column: time, descending: false }],
+  };
+  const claim = host.memory.claim();
+  const held: Batch[] = [];
+  let [rows, bytes] = [0, 0];
+  for await (const batch of input) {
+    held.push(batch);
+    rows += batch.rows;
+    bytes += 2 * batchBytes(batch);
+    if (rows < PIECE_ROWS && claim.fits(bytes)) continue;
+    yield await arrange(held, columns, partitioning, host);
+    [rows, bytes] = [0, 0];
+    claim.set(0);
+  }
+  if (rows > 0) yield await arrange(held, columns, partitioning, host);
+  claim.set(0);
+}

@@ -1,0 +1,91 @@
+/** Where the rows that a selector took come from, so that other values of those rows can be sent with its results. */
+import type { TagValue, Vector } from '@tdnode/common';
+import { valueOf } from '../functions/cells.ts';
+import { lowerBound } from '../functions/ranges.ts';
+import type { WantedRows } from '../operators/block-rows.ts';
+import { batchBytes, takeRows } from '../operators/vectors.ts';
+import type { CompanionSource } from '../plan/fragment.ts';
+import type { ScanBlock, ScanTable } from '../scan.ts';
+
+/** A table; with companions that are columns, also some of its rows, whose times differ. */
+interface Origin {
+  readonly table: ScanTable;
+  readonly rows?: KeptRows;
+  readonly from?: number;
+  readonly to?: number;
+}
+
+/** The wanted rows of a block: their times, and each companion that is a column. */
+interface KeptRows {
+  readonly ts: Float64Array;
+  readonly columns: readonly (Vector | undefined)[];
+  /** The number that a range has for the first of them. */
+  readonly base: number;
+}
+
+const ORIGIN_BYTES = 64;
+const encoder = new TextEncoder();
+
+/** The origins of one aggregate run, by number. */
+export class Origins {
+  /** Whether any companion is a column, so that rows have to be kept. */
+  readonly keepsRows: boolean;
+  heldBytes = 0;
+  readonly #companions: readonly CompanionSource[];
+  readonly #list: Origin[] = [];
+  #rows: KeptRows | undefined;
+
+  constructor(companions: readonly CompanionSource[]) {
+    this.#companions = companions;
+    this.keepsRows = companions.some(({ kind }) => kind === 'column');
+  }
+
+  /** The number of a table; 0 if there are no companions. */
+  ofTable(table: ScanTable): number {
+    return this.#companions.length > 0 ? this.#list.push({ table }) - 1 : 0;
+  }
+
+  /** Copies the wanted rows of a block, which `ofRows` then refers to. */
+  keep(block: ScanBlock, { selection, from, count }: WantedRows): void {
+    const rows =
+      selection?.subarray(0, count) ?? Uint32Array.from({ length: count }, (_, i) => from + i);
+    const times = block.ts();
+    const columns = this.#companions.map((source) =>
+      source.kind === 'column' ? takeRows(block.column(source.index), rows) : undefined,
+    );
+    this.#rows = {
+      ts: Float64Array.from(rows, (row) => times[row]!),
+      columns,
+      base: selection === undefined ? from : 0,
+    };
+    this.heldBytes +=
+      count * 8 +
+      batchBytes({ rows: count, columns: columns.filter((vector) => vector !== undefined) });
+  }
+
+  /** The number of the rows `[from, to)` of the last kept block, whose table has the number `table`. */
+  ofRows(table: number, from: number, to: number): number {
+    const rows = this.#rows!;
+    this.heldBytes += ORIGIN_BYTES;
+    return (
+      this.#list.push({
+        table: this.#list[table]!.table,
+        rows,
+        from: from - rows.base,
+        to: to - rows.base,
+      }) - 1
+    );
+  }
+
+  /** Companion `index` of the row that has this origin and time. */
+  value(index: number, origin: number, time: number): TagValue {
+    const source = this.#companions[index]!;
+    const { table, rows, from = 0, to = 0 } = this.#list[origin] ?? {};
+    if (table === undefined) return null;
+    if (source.kind === 'tbname') return encoder.encode(table.name);
+    if (source.kind === 'tag') return table.tag(source.colId);
+    return rows === undefined
+      ? null
+      : valueOf(rows.columns[index]!, lowerBound(rows.ts, time, from, to));
+  }
+}

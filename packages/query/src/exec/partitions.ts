@@ -1,0 +1,249 @@
+/**
+ * Rows arranged in memory so that each partition is contiguous and sorted: what window functions, hash joins and order-dependent
+ * aggregates work on. Input whose partitions already arrive together is taken in pieces. Other input that does not fit is sorted on
+ * disk first. One partition must fit into the query's memory.
+ */
+import type { Batch, Vector } from '@tdnode/common';
+import { grownInts } from '../functions/aggregator.ts';
+import {
+  batchBytes,
+  concatColumn,
+  isSameRow,
+  sameRowsEnd,
+  sliceBatch,
+  takeRows,
+} from '../operators/vectors.ts';
+import type { Partitioning } from '../physical/nodes.ts';
+import type { PlanColumn } from '../plan/metadata.ts';
+import { RowOrder } from '../sort/row-order.ts';
+import { sortInTurns } from '../sort/sort-in-turns.ts';
+import { sortRows } from '../sort/sort-rows.ts';
+import { Groups } from './groups.ts';
+import type { RunningHost } from './plan-host.ts';
+import type { MemoryClaim } from './query-memory.ts';
+
+/** Whole partitions. `rows` is not limited to the length of a batch. */
+export interface Partitions {
+  readonly rows: Batch;
+  /** Partition `p` is the rows `[bounds[p], bounds[p + 1])`. */
+  readonly bounds: Uint32Array;
+  /** Finds the number of a partition by its keys. */
+  readonly groups: Groups;
+}
+
+/** Rows that are worth arranging together, and that are worked through between two pauses. */
+export const PIECE_ROWS = 32_768;
+
+/** Arranging holds the rows twice, and some numbers per row; so do the operators that follow. */
+function bytesToArrange(batch: Batch): number {
+  return 2 * batchBytes(batch) + 24 * batch.rows;
+}
+
+/** The partitions of all rows, some at a time. */
+export async function* partitionsOf(
+  input: AsyncIterable<Batch>,
+  columns: readonly PlanColumn[],
+  partitioning: Partitioning,
+  host: RunningHost,
+): AsyncGenerator<Partitions> {
+  const { keys, contiguous } = partitioning;
+  const source = input[Symbol.asyncIterator]();
+  const claim = host.memory.claim();
+  const canSpill = host.newFile !== undefined && keys.length > 0 && contiguous.length === 0;
+  let held: Batch[] = [];
+  let [rows, bytes] = [0, 0];
+  try {
+    for (let step = await source.next(); step.done !== true; step = await source.next()) {
+      let batch = step.value;
+      const cut = rows < PIECE_ROWS / 2 ? 0 : lastRunStart(batch, contiguous);
+      if (cut > 0) {
+        held.push(sliceBatch(batch, 0, cut));
+        yield await arrange(held, columns, partitioning, host);
+        [held, rows, bytes, batch] = [[], 0, 0, sliceBatch(batch, cut, batch.rows)];
+      }
+      held.push(batch);
+      rows += batch.rows;
+      bytes += bytesToArrange(batch);
+      if (!canSpill) claim.set(bytes);
+      else if (!claim.fits(bytes)) {
+        claim.set(0);
+        const sorted = sortRows(followedBy(held, source), byKeys(keys, columns), host);
+        yield* partitionsOf(sorted, columns, { ...partitioning, contiguous: keys }, host);
+        return;
+      }
+    }
+    if (rows > 0) yield await arrange(held, columns, partitioning, host);
+  } finally {
+    claim.set(0);
+    await source.return?.();
+  }
+}
+
+/** All rows at once; `claim` holds them. Throws 1803 if they do not fit. */
+export async function allPartitions(
+  input: AsyncIterable<Batch>,
+  columns: readonly PlanColumn[],
+  partitioning: Partitioning,
+  claim: MemoryClaim,
+  host: RunningHost,
+): Promise<Partitions> {
+  const held: Batch[] = [];
+  let bytes = 0;
+  for await (const batch of input) {
+    held.push(batch);
+    claim.set((bytes += bytesToArrange(batch)));
+  }
+  const partitions = await arrange(held, columns, partitioning, host);
+  claim.set(batchBytes(partitions.rows) + partitions.groups.byteSize + 16 * partitions.rows.rows);
+  return partitions;
+}
+
+/** Where the last run of equal values in these columns starts; 0 if there are no columns, or only one run. */
+function lastRunStart({ rows, columns }: Batch, keys: readonly number[]): number {
+  if (keys.length === 0) return 0;
+  const vectors = keys.map((at) => columns[at]!);
+  if (isSameRow(vectors, 0, rows - 1)) return 0;
+  let start = rows - 1;
+  while (isSameRow(vectors, start - 1, start)) start--;
+  return start;
+}
+
+function byKeys(
+  keys: readonly number[],
+  columns: readonly PlanColumn[],
+): Parameters<typeof sortRows>[1] {
+  const types = columns.map(({ type }) => type);
+  return {
+    keys: keys.map((column) => ({ column, descending: false })),
+    types,
+    shown: types.map((_, i) => i),
+    limit: undefined,
+  };
+}
+
+async function* followedBy(first: Batch[], rest: AsyncIterator<Batch>): AsyncGenerator<Batch> {
+  for (let batch = first.shift(); batch !== undefined; batch = first.shift()) yield batch;
+  for (let step = await rest.next(); step.done !== true; step = await rest.next()) yield step.value;
+}
+
+/** Partitions stand in the order of their first rows, and the sort is stable. Empties `batches`. */
+export async function arrange(
+  batches: Batch[],
+  heads: readonly PlanColumn[],
+  { keys, order }: Pick<Partitioning, 'keys' | 'order'>,
+  { pause }: Pick<RunningHost, 'pause'>,
+): Promise<Partitions> {
+  const count = batches.reduce((sum, { rows }) => sum + rows, 0);
+  const breathe = async (): Promise<void> => (count > PIECE_ROWS ? pause() : undefined);
+  const columns: Vector[] = [];
+  for (const [at, { type }] of heads.entries()) {
+    columns.push(concatColumn(batches, at, type));
+    await breathe();
+  }
+  batches.length = 0;
+  const rows = { rows: count, columns };
+  const groups = new Groups(keys.length);
+  const vectors = keys.map((at) => columns[at]!);
+  const rowOrder = new RowOrder(order);
+  const asGiven = await boundsAsGiven(rows, vectors, groups, rowOrder, breathe);
+  if (asGiven !== undefined) return { rows, bounds: asGiven, groups };
+  const groupOf = new Uint32Array(count);
+  for (let from = 0; from < count; from += PIECE_ROWS) {
+    numberGroups(vectors, groups, groupOf, from, Math.min(count, from + PIECE_ROWS));
+    await breathe();
+  }
+  const { bounds, selection } = byGroup(groupOf, groups.count);
+  if (order.length > 0) await sortPartitions(rows, rowOrder, bounds, selection, pause);
+  for (const [at, vector] of columns.entries()) {
+    columns[at] = takeRows(vector, selection);
+    await breathe();
+  }
+  return { rows, bounds, groups };
+}
+
+/**
+ * The bounds of the partitions if each is already contiguous and sorted, as the tables of a scan are. Otherwise undefined, and
+ * `groups` has the keys of the rows before the first one that is out of place.
+ */
+async function boundsAsGiven(
+  rows: Batch,
+  keys: readonly Vector[],
+  groups: Groups,
+  order: RowOrder,
+  breathe: () => Promise<void>,
+): Promise<Uint32Array | undefined> {
+  let starts: Int32Array = new Int32Array(0);
+  for (let row = 0, last = -1; row < rows.rows;) {
+    for (const to = Math.min(rows.rows, row + PIECE_ROWS); row < to;) {
+      const group = groups.groupAt(keys, row);
+      const end = sameRowsEnd(keys, row, to);
+      if (group < last || !order.isSorted(rows, group === last ? row - 1 : row, end))
+        return undefined;
+      if (group > last) (starts = grownInts(starts, group + 1))[group] = row;
+      last = group;
+      row = end;
+    }
+    await breathe();
+  }
+  const bounds = new Uint32Array(groups.count + 1);
+  bounds.set(starts.subarray(0, groups.count));
+  bounds[groups.count] = rows.rows;
+  return bounds;
+}
+
+function numberGroups(
+  vectors: readonly Vector[],
+  groups: Groups,
+  groupOf: Uint32Array,
+  from: number,
+  to: number,
+): void {
+  for (let row = from; row < to; row++)
+    groupOf[row] =
+      row > 0 && isSameRow(vectors, row - 1, row)
+        ? groupOf[row - 1]!
+        : groups.groupAt(vectors, row);
+}
+
+/** A counting sort of the rows by their group. */
+function byGroup(
+  groupOf: Uint32Array,
+  groups: number,
+): { bounds: Uint32Array; selection: Uint32Array } {
+  const bounds = new Uint32Array(groups + 1);
+  for (let row = 0; row < groupOf.length; row++) bounds[groupOf[row]! + 1]!++;
+  for (let group = 0; group < groups; group++) bounds[group + 1]! += bounds[group]!;
+  const ends = bounds.slice(0, groups);
+  const selection = new Uint32Array(groupOf.length);
+  for (let row = 0; row < groupOf.length; row++) selection[ends[groupOf[row]!]!++] = row;
+  return { bounds, selection };
+}
+
+async function sortPartitions(
+  rows: Batch,
+  order: RowOrder,
+  bounds: Uint32Array,
+  selection: Uint32Array,
+  pause: () => Promise<void>,
+): Promise<void> {
+  const compare = order.within(rows);
+  for (let p = 0, paused = 0; p + 1 < bounds.length; p++) {
+    const part = selection.subarray(bounds[p], bounds[p + 1]);
+    if (!isInOrder(part, compare)) {
+      const sorted = await sortInTurns(
+        part.length,
+        (a, b) => compare(part[a]!, part[b]!) || a - b,
+        pause,
+      );
+      part.set(sorted.map((at) => part[at]!));
+    }
+    if (bounds[p + 1]! - paused < PIECE_ROWS) continue;
+    paused = bounds[p + 1]!;
+    await pause();
+  }
+}
+
+function isInOrder(rows: Uint32Array, compare: (a: number, b: number) => number): boolean {
+  for (let i = 1; i < rows.length; i++) if (compare(rows[i - 1]!, rows[i]!) > 0) return false;
+  return true;
+}

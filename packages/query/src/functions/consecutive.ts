@@ -1,0 +1,127 @@
+/**
+ * Aggregates of consecutive rows. `exec/consecutive-rows.ts` follows each table, also from before the queried range, and hands them
+ * steps or spans. What they keep is a sum, so they merge over tables and vnodes like any other.
+ */
+import { SqlType } from '@tdnode/common';
+import type { Vector } from '@tdnode/common';
+import { grown } from './aggregator.ts';
+import type { Aggregator, FunctionDefinition } from './aggregator.ts';
+import { sum } from './sum.ts';
+import { isNumeric } from './types.ts';
+
+/** The sum of each held value times its duration, and the sum of the durations. */
+class Spans implements Aggregator {
+  readonly #resultOf: (area: number, ticks: number) => number;
+  #areas: Float64Array = new Float64Array(0);
+  /** NaN: no value was known. */
+  #ticks: Float64Array = new Float64Array(0);
+
+  constructor(resultOf: (area: number, ticks: number) => number) {
+    this.#resultOf = resultOf;
+  }
+
+  grow(slots: number): void {
+    this.#areas = grown(this.#areas, slots, 0);
+    this.#ticks = grown(this.#ticks, slots, NaN);
+  }
+
+  /** A row by itself has no duration. */
+  add(): void {}
+
+  addStats(): boolean {
+    return true;
+  }
+
+  addSpan(slot: number, value: number, ticks: number): void {
+    this.#plus(slot, value * ticks, ticks);
+  }
+
+  partial(slots: number): Vector[] {
+    return [this.#areas, this.#ticks].map((data) => ({
+      kind: 'f64',
+      data: data.subarray(0, slots),
+      nullCount: -1,
+    }));
+  }
+
+  merge(slot: number, [areas, ticks]: readonly Vector[], row: number): boolean {
+    if (areas?.kind === 'f64' && ticks?.kind === 'f64' && !Number.isNaN(ticks.data[row]))
+      this.#plus(slot, areas.data[row]!, ticks.data[row]!);
+    return false;
+  }
+
+  hasResult(slot: number): boolean {
+    return !Number.isNaN(this.#ticks[slot]);
+  }
+
+  result(slots: number): Vector {
+    const data = this.#ticks
+      .subarray(0, slots)
+      .map((ticks, slot) =>
+        Number.isNaN(ticks) ? NaN : this.#resultOf(this.#areas[slot]!, ticks),
+      );
+    return { kind: 'f64', data, nullCount: -1 };
+  }
+
+  #plus(slot: number, area: number, ticks: number): void {
+    this.#areas[slot]! += area;
+    this.#ticks[slot] = (this.#ticks[slot] || 0) + ticks;
+  }
+}
+
+const shared = {
+  isSelector: false,
+  family: 'aggregate',
+  isExpandable: false,
+  parameters: [],
+  needsTime: true,
+  onStables: 'yes',
+  result: () => ({ type: SqlType.DOUBLE, bytes: 8 }),
+} as const;
+
+export const increase: FunctionDefinition = {
+  ...shared,
+  name: 'increase',
+  consecutive: 'steps',
+  doc: {
+    usage: 'increase(counter)',
+    says: "How much a counter has grown, as DOUBLE. Each row adds its difference from the table's previous value, even if that lies in an earlier window or before the range. A smaller value is a reset, and adds itself. Tables of a group are added up.",
+    statistics: 'none',
+    example: 'select increase(a) from t1 interval(10s)',
+  },
+  partialColumns: sum.partialColumns,
+  accepts: isNumeric,
+  create: (call) => sum.create({ ...call, type: SqlType.DOUBLE }),
+};
+
+export const timeInState: FunctionDefinition = {
+  ...shared,
+  name: 'time_in_state',
+  consecutive: 'spans',
+  parameters: ['duration'],
+  optional: 1,
+  doc: {
+    usage: 'time_in_state(condition), time_in_state(condition, unit)',
+    says: 'How long the condition held, as DOUBLE, in ticks or a unit such as `1h`. A row holds until the next one that is not NULL, across windows and from before the range. The last row holds to the end of the range, if that has one, but not beyond now. Tables of a group are added up.',
+    statistics: 'none',
+    example: 'select time_in_state(a > 1, 1s) from t1 interval(10s)',
+  },
+  partialColumns: 2,
+  accepts: (type) => type === SqlType.BOOL,
+  create: ({ parameters: [unit = 1] }) => new Spans((area) => area / unit),
+};
+
+export const twaStep: FunctionDefinition = {
+  ...shared,
+  name: 'twa_step',
+  consecutive: 'spans',
+  doc: {
+    usage: 'twa_step(column)',
+    says: 'Time-weighted average of a value that is reported on change: rows hold as for `time_in_state`, while `twa` draws lines between them.',
+    statistics: 'none',
+    example: 'select twa_step(a) from t1 interval(10s)',
+  },
+  partialColumns: 2,
+  accepts: (type) => isNumeric(type) || type === SqlType.BOOL,
+  create: () => new Spans((area, ticks) => area / ticks),
+};

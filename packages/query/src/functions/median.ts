@@ -1,0 +1,17 @@
+/** `median(column)`: the exact 50th percentile, over any number of tables. */
+import type { FunctionDefinition } from './aggregator.ts';
+import { percentile } from './percentile.ts';
+
+export const median: FunctionDefinition = {
+  ...percentile,
+  name: 'median',
+  parameters: [],
+  onStables: 'yes',
+  doc: {
+    usage: 'median(column)',
+    says: 'The middle value, or the mean of the two middle values, as DOUBLE. Holds 8 bytes per value in memory.',
+    statistics: 'none',
+    example: 'select median(a) from st',
+  },
+  create: (call) => percentile.create({ ...call, parameters: [50] }),
+};

@@ -1,0 +1,284 @@
+/**
+ * The planner's one form of expression: typed trees over the fields of plan nodes. Equal expressions of one statement are the same
+ * object, so they are compared with `===` and used as keys of maps.
+ */
+import { invalidOperation, SqlType } from '@tdnode/common';
+import type { Precision, TagValue } from '@tdnode/common';
+import { keyOf } from '../functions/value-key.ts';
+import type { Key } from '../functions/value-key.ts';
+import { plannedName } from '../scalar/json-comparisons.ts';
+import { valueOfTable } from '../scalar/evaluate.ts';
+import type { Program, Step } from '../scalar/program.ts';
+import type { ValueType } from '../scalar/scalar-function.ts';
+import { findScalar } from '../scalar/table.ts';
+import { BOOL, isText } from '../scalar/value-types.ts';
+
+export type Expr = Field | Constant | Call;
+
+/** A column that a plan node produces. It keeps its identity through all nodes that pass it on. */
+export interface Field extends ValueType {
+  readonly kind: 'field';
+  readonly id: number;
+  /** For `explain` and messages only. */
+  readonly name: string;
+}
+
+/** Times are ticks, also in nanoseconds. */
+export interface Constant extends ValueType {
+  readonly kind: 'constant';
+  readonly id: number;
+  readonly value: TagValue;
+}
+
+/** A scalar function or an operator. */
+export interface Call extends ValueType {
+  readonly kind: 'call';
+  readonly id: number;
+  readonly name: string;
+  readonly args: readonly Expr[];
+  readonly height: number;
+  /** Two evaluations may differ, so the expression must not be duplicated. */
+  readonly isVolatile: boolean;
+}
+
+/** An expression and the field that holds its value. */
+export interface Named {
+  readonly field: Field;
+  readonly expr: Expr;
+}
+
+/** Ids are unique in the thread, because cached plans keep their fields. */
+let lastId = 0;
+
+/** A field that no other node has. */
+export function newField(name: string, { type, bytes }: ValueType): Field {
+  return { kind: 'field', id: ++lastId, name, type, bytes };
+}
+
+/** A computed column is made for a whole block of rows: a longer text in each would take hundreds of MB. */
+const MAX_TEXT_BYTES = 65_536;
+const NO_TABLE = { name: '', tag: (): null => null };
+
+/** A call that was made, and what stands for it: itself or its value. */
+interface KnownCall {
+  readonly call: Call;
+  readonly result: Expr;
+}
+
+/** Makes the expressions of one statement. Calls are type-checked, and folded if their arguments are constant. */
+export class Exprs {
+  readonly precision: Precision;
+  readonly zone: string;
+  /** By value, and calls by a hash of their arguments: building string keys took a quarter of the time of binding a condition. */
+  readonly #constants = new Map<Key | null, Constant[]>();
+  readonly #calls = new Map<number, KnownCall[]>();
+
+  constructor(precision: Precision, zone: string) {
+    this.precision = precision;
+    this.zone = zone;
+  }
+
+  constant(value: TagValue, { type, bytes }: ValueType): Expr {
+    const known = listAt(this.#constants, value instanceof Uint8Array ? keyOf(value) : value);
+    for (let i = 0; i < known.length; i++)
+      if (known[i]!.type === type && known[i]!.bytes === bytes) return known[i]!;
+    const constant: Constant = { kind: 'constant', id: ++lastId, type, bytes, value };
+    known.push(constant);
+    return constant;
+  }
+
+  boolean(value: boolean): Expr {
+    return this.constant(value ? 1 : 0, BOOL);
+  }
+
+  /** With `wanted` the result has that type and the arguments are not checked. Throws TaosError. */
+  call(written: string, args: readonly Expr[], wanted?: ValueType): Expr {
+    const name = plannedName(written, args);
+    const { type, bytes } = wanted ?? resultOf(written, args);
+    let hash = 0;
+    let height = 1;
+    let hasVolatile = false;
+    let isConstant = true;
+    for (let i = 0; i < args.length; i++) {
+      const arg = args[i]!;
+      hash = (Math.imul(hash, 0x01000193) + arg.id) & 0x3fffffff;
+      isConstant &&= arg.kind === 'constant';
+      if (arg.kind !== 'call') continue;
+      height = Math.max(height, arg.height + 1);
+      hasVolatile ||= arg.isVolatile;
+    }
+    const known = listAt(this.#calls, hash);
+    for (let i = 0; i < known.length; i++) {
+      const { call: other, result } = known[i]!;
+      const isAlike = other.name === name && other.type === type && other.bytes === bytes;
+      if (isAlike && areSame(other.args, args)) return result;
+    }
+    const isOwnVolatile = findScalar(name)?.isVolatile === true;
+    const call: Call = {
+      kind: 'call',
+      id: ++lastId,
+      name,
+      args,
+      type,
+      bytes,
+      height,
+      isVolatile: isOwnVolatile || hasVolatile,
+    };
+    if (isOwnVolatile) return call;
+    const result = isConstant
+      ? this.constant(valueOfTable(this.program(call, noLeaf), NO_TABLE), call)
+      : call;
+    known.push({ call, result });
+    return result;
+  }
+
+  /** The conjunction as a balanced tree; undefined if there are no conditions. */
+  and(conditions: readonly Expr[]): Expr | undefined {
+    if (conditions.length <= 1) return conditions[0];
+    const middle = (conditions.length + 1) >> 1;
+    const halves = [conditions.slice(0, middle), conditions.slice(middle)];
+    return this.call(
+      'and',
+      halves.map((half) => this.and(half)!),
+      BOOL,
+    );
+  }
+
+  isNotNull(expr: Expr): Expr {
+    return this.call('not', [this.call('is null', [expr])]);
+  }
+
+  /** A function that rebuilds expressions from the top down, with `replace(part)` wherever that gives a replacement. */
+  mapper(replace: (part: Expr) => Expr | undefined): (expr: Expr) => Expr {
+    const done = new Map<Expr, Expr>();
+    const map = (expr: Expr): Expr => {
+      let mapped = done.get(expr) ?? replace(expr);
+      if (mapped === undefined && expr.kind === 'call') {
+        const args = expr.args.map(map);
+        if (args.some((arg, i) => arg !== expr.args[i])) mapped = this.call(expr.name, args, expr);
+      }
+      done.set(expr, mapped ?? expr);
+      return mapped ?? expr;
+    };
+    return map;
+  }
+
+  /** A function that replaces these fields by their expressions. */
+  inliner(definitions: readonly Named[]): (expr: Expr) => Expr {
+    const byField = new Map<Expr, Expr>(definitions.map(({ field, expr }) => [field, expr]));
+    return this.mapper((part) => byField.get(part));
+  }
+
+  /** The executable form. `leafOf` tells which parts are read instead of computed, and must know every field. */
+  program(expr: Expr, leafOf: (part: Expr) => Step | undefined): Program {
+    const steps: Step[] = [];
+    const places = new Map<Expr, number>();
+    const add = (part: Expr): number => {
+      let at = places.get(part);
+      if (at === undefined) places.set(part, (at = steps.push(leafOf(part) ?? stepOf(part)) - 1));
+      return at;
+    };
+    const stepOf = (part: Expr): Step => {
+      const { type, bytes } = part;
+      if (part.kind === 'constant') return { kind: 'constant', type, value: part.value };
+      if (part.kind === 'field') throw new Error(`assertion failed: no input has ${part.name}`);
+      return { kind: 'call', name: part.name, args: part.args.map(add), type, bytes };
+    };
+    add(expr);
+    return { steps, precision: this.precision, zone: this.zone };
+  }
+}
+
+function listAt<K, T>(lists: Map<K, T[]>, key: K): T[] {
+  let list = lists.get(key);
+  if (list === undefined) lists.set(key, (list = []));
+  return list;
+}
+
+function areSame(a: readonly Expr[], b: readonly Expr[]): boolean {
+  return a.length === b.length && a.every((expr, i) => expr === b[i]);
+}
+
+function noLeaf(): undefined {
+  return undefined;
+}
+
+function resultOf(name: string, args: readonly Expr[]): ValueType {
+  const definition = findScalar(name);
+  if (definition === undefined) throw new Error(`assertion failed: there is no function ${name}`);
+  const { arity, literalsFrom } = definition;
+  const areLiterals =
+    literalsFrom === undefined || args.slice(literalsFrom).every(({ kind }) => kind === 'constant');
+  if (args.length < arity[0] || args.length > arity[1] || !areLiterals)
+    throw invalidOperation('invalid parameters', `usage: ${definition.doc?.usage ?? name}`);
+  const result = definition.result(args);
+  if (result === undefined)
+    throw invalidOperation(
+      'not support column types',
+      `${name} does not accept these argument types`,
+    );
+  if (isText(result) && result.bytes > MAX_TEXT_BYTES)
+    throw invalidOperation(
+      'invalid parameters',
+      `the result of ${name} can have ${result.bytes} bytes, the limit is ${MAX_TEXT_BYTES}`,
+    );
+  return result;
+}
+
+export function isVolatile(expr: Expr): boolean {
+  return expr.kind === 'call' && expr.isVolatile;
+}
+
+/** The fields that the expressions read, each once, in order of appearance. */
+export function fieldsIn(exprs: readonly Expr[]): Field[] {
+  const seen = new Set<Expr>();
+  const fields: Field[] = [];
+  const visit = (expr: Expr): void => {
+    if (seen.has(expr)) return;
+    seen.add(expr);
+    if (expr.kind === 'field') fields.push(expr);
+    else if (expr.kind === 'call') expr.args.forEach(visit);
+  };
+  exprs.forEach(visit);
+  return fields;
+}
+
+/** Whether the expression reads no other fields than these. */
+export function readsOnly(expr: Expr, fields: { has(field: Field): boolean }): boolean {
+  return fieldsIn([expr]).every((field) => fields.has(field));
+}
+
+/** The operands of a run of `and` (or `or`), each once. */
+export function operandsOf(name: 'and' | 'or', expr: Expr | undefined): Expr[] {
+  if (expr === undefined) return [];
+  if (!isJunction(name, expr)) return [expr];
+  const operands = new Set<Expr>();
+  addOperands(name, expr, operands);
+  return [...operands];
+}
+
+function addOperands(name: 'and' | 'or', expr: Expr, operands: Set<Expr>): void {
+  if (!isJunction(name, expr)) operands.add(expr);
+  else for (let i = 0; i < 2; i++) addOperands(name, (expr as Call).args[i]!, operands);
+}
+
+/** Whether the expression is `and` (or `or`) of two conditions; the operators take numbers too. */
+export function isJunction(name: 'and' | 'or', expr: Expr): boolean {
+  return (
+    expr.kind === 'call' &&
+    expr.name === name &&
+    expr.args[0]!.type === SqlType.BOOL &&
+    expr.args[1]!.type === SqlType.BOOL
+  );
+}
+
+/** The conditions that all have to hold. */
+export function conjunctsOf(expr: Expr | undefined): Expr[] {
+  return operandsOf('and', expr);
+}
+
+/** The operand of `x is not null`. */
+export function notNullOperand(expr: Expr): Expr | undefined {
+  const inner = expr.kind === 'call' && expr.name === 'not' ? expr.args[0] : undefined;
+  return inner?.kind === 'call' && inner.name === 'is null' ? inner.args[0] : undefined;
+}

@@ -1,0 +1,44 @@
+/** The equalities in a join's condition that have a left value on one side and a right value on the other. */
+import { isFloatType, isWideType, SqlType } from '@tdnode/common';
+import { conjunctsOf, fieldsIn, isVolatile } from './expr.ts';
+import type { Expr } from './expr.ts';
+import type { JoinNode } from './nodes.ts';
+import { fieldsOf } from './properties.ts';
+
+export interface JoinKey {
+  readonly left: Expr;
+  readonly right: Expr;
+  readonly condition: Expr;
+}
+
+/** The keys among the parts of a condition, and the other parts. */
+export function joinKeysOf(
+  join: JoinNode,
+  condition: Expr | undefined = join.condition,
+): { readonly keys: JoinKey[]; readonly rest: Expr[] } {
+  const rightFields = new Set(fieldsOf(join.right));
+  const sideOf = (expr: Expr): 'left' | 'right' | undefined => {
+    const sides = new Set(
+      fieldsIn([expr]).map((field) => (rightFields.has(field) ? 'right' : 'left')),
+    );
+    return sides.size === 1 ? [...sides][0] : undefined;
+  };
+  const keys: JoinKey[] = [];
+  const rest: Expr[] = [];
+  for (const part of conjunctsOf(condition)) {
+    const sides = part.kind === 'call' && part.name === '=' && !isVolatile(part) ? part.args : [];
+    const [left, right] = ['left', 'right'].map((side) =>
+      sides.find((expr) => sideOf(expr) === side),
+    );
+    if (left !== undefined && right !== undefined && hashAlike(left.type, right.type))
+      keys.push({ left, right, condition: part });
+    else rest.push(part);
+  }
+  return { keys, rest };
+}
+
+/** Integers beyond 2⁵³ have other hash codes than the doubles that equal them. */
+function hashAlike(a: SqlType, b: SqlType): boolean {
+  const isWide = (type: SqlType): boolean => isWideType(type) && type !== SqlType.DOUBLE;
+  return !(isFloatType(a) && isWide(b)) && !(isFloatType(b) && isWide(a));
+}

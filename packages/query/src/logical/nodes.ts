@@ -1,0 +1,318 @@
+/**
+ * The logical plan: a tree of relational operators with standard SQL meaning, whatever the dialect. The binder builds it, rules
+ * rewrite it, and `physical/` decides what runs where. `properties.ts` derives each node's fields, nullability and order.
+ */
+import type { TagValue } from '@tdnode/common';
+import type {
+  CountWindow,
+  FillMode,
+  Interpolation,
+  IntervalWindow,
+  SessionWindow,
+  TimeRange,
+  WindowLimit,
+} from '../plan/fragment.ts';
+import type {
+  AggregateOrder,
+  FillRange,
+  Frame,
+  JoinType,
+  PlanTable,
+  RowLimit,
+  TimeMatch,
+} from '../plan/metadata.ts';
+import type { Expr, Exprs, Field, Named } from './expr.ts';
+
+export type LogicalNode =
+  | ScanNode
+  | ValuesNode
+  | FilterNode
+  | ProjectNode
+  | AggregateNode
+  | WindowNode
+  | FillNode
+  | JoinNode
+  | SortNode
+  | LimitNode
+  | SetNode;
+
+/** Where a table has the values of a field. */
+export type Source =
+  | { readonly kind: 'time' | 'tbname' }
+  | { readonly kind: 'column' | 'tag'; readonly colId: number };
+
+/** The rows of a table or supertable. The binder sets only the first three properties; rules push the others into it. */
+export interface ScanNode {
+  readonly kind: 'scan';
+  readonly table: PlanTable;
+  readonly sources: ReadonlyMap<Expr, Source>;
+  /** One row per table instead, with its tags and name. */
+  readonly tagsOnly: boolean;
+  readonly filter: Expr | undefined;
+  /** By the time or by the table's name. */
+  readonly order: SortKey | undefined;
+  /** No more rows than these are needed: in all, and of each table. */
+  readonly limit: number | undefined;
+  readonly tableLimit: number | undefined;
+}
+
+/** Rows that are known at planning. */
+export interface ValuesNode {
+  readonly kind: 'values';
+  readonly fields: readonly Field[];
+  readonly rows: readonly (readonly (TagValue | string)[])[];
+}
+
+export interface FilterNode {
+  readonly kind: 'filter';
+  readonly input: LogicalNode;
+  readonly condition: Expr;
+}
+
+/** Its outputs replace the fields of its input. An output may pass a field on as itself. */
+export interface ProjectNode {
+  readonly kind: 'project';
+  readonly input: LogicalNode;
+  readonly outputs: readonly Named[];
+}
+
+/** One row per group and time window; one per entry for `top` and its like. Without keys and windows, there is always one group. */
+export interface AggregateNode {
+  readonly kind: 'aggregate';
+  readonly input: LogicalNode;
+  readonly keys: readonly Named[];
+  readonly window: TimeWindow | undefined;
+  readonly calls: readonly AggregateCall[];
+  /** Values of the row that the first selector takes. */
+  readonly companions: readonly Named[];
+  /** What orders the rows of a group; undefined: their arrival. */
+  readonly time: Expr | undefined;
+  /** A row in which no call has a result is left out; a count of 0 is no result. */
+  readonly dropsEmptyRows: boolean;
+  readonly order: AggregateOrder;
+  readonly windowLimit: WindowLimit | undefined;
+  /** Functions of consecutive rows follow each table of a group by itself, not the group's rows merged by time. */
+  readonly followsTables: boolean;
+  readonly interp: Interpolation | undefined;
+  /** Only rows of this range are aggregated, but calls may use the last row before it. */
+  readonly lookBack: LookBack | undefined;
+}
+
+export interface LookBack extends TimeRange {
+  /** The time up to which the last value is held; undefined: it ends with the last row. */
+  readonly heldTo: number | undefined;
+}
+
+export interface AggregateCall {
+  readonly field: Field;
+  readonly name: string;
+  /** Undefined: `count(*)`. */
+  readonly input: Expr | undefined;
+  readonly parameters: readonly number[];
+  /** A window without a value takes the last known one. */
+  readonly carries: boolean;
+}
+
+/** How the rows of a group are cut by time. Windows that depend on the rows start and end with a row. */
+export interface TimeWindow {
+  readonly shape: WindowShape;
+  readonly start: Field;
+  readonly end: Field;
+}
+
+export type WindowShape =
+  | IntervalWindow
+  | SessionWindow
+  | CountWindow
+  | { readonly kind: 'state'; readonly state: Expr }
+  | { readonly kind: 'event'; readonly opens: Expr; readonly closes: Expr };
+
+/** Window functions with one partitioning and order. It adds their results to the fields of its input. */
+export interface WindowNode {
+  readonly kind: 'window';
+  readonly input: LogicalNode;
+  readonly partitionBy: readonly Expr[];
+  readonly orderBy: readonly SortKey[];
+  readonly calls: readonly WindowCall[];
+  /** A row in which every result is NULL is left out, as `diff` and its like have it. */
+  readonly dropsEmptyRows: boolean;
+  /** No more rows than these are needed of each partition. */
+  readonly limit: number | undefined;
+}
+
+export interface WindowCall {
+  readonly field: Field;
+  readonly name: string;
+  readonly args: readonly Expr[];
+  readonly parameters: readonly number[];
+  readonly frame: Frame;
+}
+
+/** Adds a row for each missing window of each group. Its input has each group's windows together and ascending. */
+export interface FillNode {
+  readonly kind: 'fill';
+  readonly input: LogicalNode;
+  readonly keys: readonly Field[];
+  readonly window: TimeWindow & { readonly shape: IntervalWindow };
+  readonly range: FillRange;
+  /** Without keys, there are rows even if the input has none. */
+  readonly isForced: boolean;
+  /** Other fields are NULL in added rows. */
+  readonly filled: ReadonlyMap<Field, { readonly mode: FillMode; readonly value: TagValue }>;
+}
+
+/** The fields of both inputs, for the pairs of rows that meet the condition. Rows keep the order of the left input. */
+export interface JoinNode {
+  readonly kind: 'join';
+  readonly type: JoinType;
+  readonly left: LogicalNode;
+  readonly right: LogicalNode;
+  readonly condition: Expr | undefined;
+  /** Asof and window joins: only rows that are near in time are candidates. */
+  readonly near:
+    | { readonly left: Expr; readonly right: Expr; readonly match: TimeMatch }
+    | undefined;
+  /** The most matches of one left row. */
+  readonly limit: number | undefined;
+  /** `mark`: whether the left row has a match; with `test`, the three-valued `or` of that over its matches. */
+  readonly mark: { readonly field: Field; readonly test: Expr | undefined } | undefined;
+  /** The number of the left row. */
+  readonly rowNumber: Field | undefined;
+  /** Both inputs are sorted by these times, which the condition requires to be equal. */
+  readonly merge:
+    | { readonly left: Expr; readonly right: Expr; readonly descending: boolean }
+    | undefined;
+}
+
+/** NULL sorts before all values. */
+export interface SortKey {
+  readonly expr: Expr;
+  readonly descending: boolean;
+}
+
+/** A stable sort. */
+export interface SortNode {
+  readonly kind: 'sort';
+  readonly input: LogicalNode;
+  readonly keys: readonly SortKey[];
+  /** No more rows than these are needed. */
+  readonly limit: number | undefined;
+}
+
+/** Keeps `rows` of each group of rows with equal keys, and `groups` of the groups in order of appearance. */
+export interface LimitNode {
+  readonly kind: 'limit';
+  readonly input: LogicalNode;
+  readonly keys: readonly Expr[];
+  readonly rows: RowLimit;
+  readonly groups: RowLimit;
+}
+
+/** `union all` of any number of inputs, or `except` or `intersect` of two. */
+export interface SetNode {
+  readonly kind: 'set';
+  readonly operator: 'union' | 'except' | 'intersect';
+  readonly all: boolean;
+  readonly fields: readonly Field[];
+  readonly inputs: readonly SetInput[];
+}
+
+export interface SetInput {
+  readonly node: LogicalNode;
+  /** One for each field of the operation. */
+  readonly columns: readonly Expr[];
+}
+
+export const NO_LIMIT: RowLimit = { limit: undefined, offset: 0 };
+
+/** The rows of the input that meet all conditions. */
+export function filtered(
+  input: LogicalNode,
+  conditions: readonly Expr[],
+  exprs: Exprs,
+): LogicalNode {
+  const condition = exprs.and(conditions);
+  return condition === undefined ? input : { kind: 'filter', input, condition };
+}
+
+export function sorted(input: LogicalNode, keys: readonly SortKey[]): LogicalNode {
+  return keys.length === 0 ? input : { kind: 'sort', input, keys, limit: undefined };
+}
+
+export function limited(
+  input: LogicalNode,
+  keys: readonly Expr[],
+  rows: RowLimit,
+  groups: RowLimit = NO_LIMIT,
+): LogicalNode {
+  return isUnlimited(rows) && isUnlimited(groups)
+    ? input
+    : { kind: 'limit', input, keys, rows, groups };
+}
+
+export function isUnlimited({ limit, offset }: RowLimit): boolean {
+  return limit === undefined && offset === 0;
+}
+
+/** An aggregate with standard meaning and no windows. */
+export function aggregated(
+  input: LogicalNode,
+  keys: readonly Named[],
+  calls: readonly AggregateCall[],
+): AggregateNode {
+  return {
+    kind: 'aggregate',
+    input,
+    keys,
+    window: undefined,
+    calls,
+    companions: [],
+    time: undefined,
+    dropsEmptyRows: false,
+    order: { groups: 'appearance', windowsDescending: false, entries: [] },
+    windowLimit: undefined,
+    followsTables: false,
+    interp: undefined,
+    lookBack: undefined,
+  };
+}
+
+export function joined(
+  type: JoinType,
+  left: LogicalNode,
+  right: LogicalNode,
+  condition: Expr | undefined,
+): JoinNode {
+  return {
+    kind: 'join',
+    type,
+    left,
+    right,
+    condition,
+    near: undefined,
+    limit: undefined,
+    mark: undefined,
+    rowNumber: undefined,
+    merge: undefined,
+  };
+}
+
+/** The node with `map(input)` for each of its inputs; the node itself if none changes. */
+export function mapInputs(
+  node: LogicalNode,
+  map: (input: LogicalNode) => LogicalNode,
+): LogicalNode {
+  if (node.kind === 'scan' || node.kind === 'values') return node;
+  if (node.kind === 'join') {
+    const [left, right] = [map(node.left), map(node.right)];
+    return left === node.left && right === node.right ? node : { ...node, left, right };
+  }
+  if (node.kind === 'set') {
+    const inputs = node.inputs.map((input) => ({ node: map(input.node), columns: input.columns }));
+    return inputs.every((input, i) => input.node === node.inputs[i]!.node)
+      ? node
+      : { ...node, inputs };
+  }
+  const input = map(node.input);
+  return input === node.input ? node : { ...node, input };
+}

@@ -1,0 +1,169 @@
+/** Comparisons with constants as closed ranges, and the range of time that conditions leave. */
+import { isFloatType, storedNanoseconds, ticksOfStored } from '@tdnode/common';
+import type { Precision } from '@tdnode/common';
+import { MAX_TIME, MIN_TIME } from '../plan/fragment.ts';
+import type { TimeRange } from '../plan/fragment.ts';
+import { TIMESTAMP } from '../scalar/value-types.ts';
+import { conjunctsOf, isJunction, notNullOperand } from './expr.ts';
+import type { Expr, Exprs } from './expr.ts';
+
+type Numeric = number | bigint;
+
+/** `operand` lies within `[low, high]`; negated: outside of it. */
+export interface Range {
+  readonly operand: Expr;
+  readonly low: Numeric;
+  readonly high: Numeric;
+  readonly negated: boolean;
+}
+
+/** Each comparison with its operands exchanged. */
+export const MIRRORED: ReadonlyMap<string, string> = new Map(
+  Object.entries({ '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' }),
+);
+
+/** The range of a comparison with a number or time; undefined for any other condition. */
+export function rangeOf(condition: Expr): Range | undefined {
+  if (condition.kind !== 'call' || !MIRRORED.has(condition.name)) return undefined;
+  const { name, args } = condition;
+  const isMirrored = args[0]!.kind === 'constant';
+  const operand = args[isMirrored ? 1 : 0]!;
+  const constant = args[isMirrored ? 0 : 1]!;
+  const op = isMirrored ? MIRRORED.get(name) : name;
+  if (
+    constant.kind !== 'constant' ||
+    constant.value === null ||
+    constant.value instanceof Uint8Array
+  )
+    return undefined;
+  const { below, floor, ceiling, above } = isFloatType(operand.type)
+    ? doublesAround(Number(constant.value))
+    : integersAround(constant.value);
+  if (op === '=' || op === '<>')
+    return { operand, low: ceiling, high: floor, negated: op === '<>' };
+  const low = op === '>' ? above : op === '>=' ? ceiling : -Infinity;
+  const high = op === '<' ? below : op === '<=' ? floor : Infinity;
+  return { operand, low, high, negated: false };
+}
+
+/** The nearest values of a type: less than a constant, at most, at least, and greater. */
+type Neighbours = Readonly<Record<'below' | 'floor' | 'ceiling' | 'above', Numeric>>;
+
+function integersAround(value: Numeric): Neighbours {
+  if (typeof value === 'number' && !Number.isFinite(value))
+    return { below: value, floor: value, ceiling: value, above: value };
+  if (typeof value === 'number' && Math.abs(value) < Number.MAX_SAFE_INTEGER) {
+    const floor = Math.floor(value) + 0;
+    const ceiling = Math.ceil(value) + 0;
+    return { below: ceiling - 1, floor, ceiling, above: floor + 1 };
+  }
+  const whole = BigInt(value);
+  const same = narrowed(whole);
+  return { below: narrowed(whole - 1n), floor: same, ceiling: same, above: narrowed(whole + 1n) };
+}
+
+/** An integer as a number if that is exact. */
+export function narrowed(value: bigint): Numeric {
+  return Number.isSafeInteger(Number(value)) ? Number(value) : value;
+}
+
+function doublesAround(value: number): Neighbours {
+  return {
+    below: nextDouble(value, -1),
+    floor: value,
+    ceiling: value,
+    above: nextDouble(value, 1),
+  };
+}
+
+const scratch = new Float64Array(1);
+const scratchBits = new BigInt64Array(scratch.buffer);
+
+function nextDouble(value: number, direction: 1 | -1): number {
+  if (value === 0) return direction * Number.MIN_VALUE;
+  if (!Number.isFinite(value)) return value;
+  scratch[0] = value;
+  scratchBits[0]! += BigInt(value > 0 ? direction : -direction);
+  return scratch[0];
+}
+
+export const ALL_TIME: TimeRange = { from: MIN_TIME, to: MAX_TIME };
+
+/** A range of time, and the conditions that it does not express. */
+export interface TimeSplit extends TimeRange {
+  readonly rest: readonly Expr[];
+}
+
+/** The stored times outside of which the conditions fail. All of `times` count as the same time. */
+export function splitByTime(
+  conditions: readonly Expr[],
+  times: readonly Expr[],
+  precision: Precision,
+): TimeSplit {
+  let { from, to } = ALL_TIME;
+  const rest: Expr[] = [];
+  for (const condition of conditions) {
+    const range = rangeOf(condition);
+    const isExact = range !== undefined && !range.negated && times.includes(range.operand);
+    const part = isExact
+      ? { from: storedOf(range.low, precision), to: storedOf(range.high, precision) }
+      : hullOf(condition, times, precision);
+    from = Math.max(from, part.from);
+    to = Math.min(to, part.to);
+    if (!isExact) rest.push(condition);
+  }
+  return { from, to, rest };
+}
+
+/** The range around all alternatives of `or` or `in`. */
+function hullOf(condition: Expr, times: readonly Expr[], precision: Precision): TimeRange {
+  if (condition.kind !== 'call') return ALL_TIME;
+  let parts: readonly TimeRange[] = [];
+  if (condition.name === 'in' && times.includes(condition.args[0]!)) {
+    parts = condition.args.flatMap((item) => {
+      if (item.kind !== 'constant' || item.value === null || item.value instanceof Uint8Array)
+        return [];
+      const time = storedOf(
+        typeof item.value === 'number' ? Math.floor(item.value) : item.value,
+        precision,
+      );
+      return [{ from: time, to: time }];
+    });
+  } else if (isJunction('or', condition)) {
+    const hullOfSide = (at: number): TimeRange =>
+      splitByTime(conjunctsOf(condition.args[at]), times, precision);
+    // The right side first: a long run of `or` nests to the left, and mostly says nothing of time.
+    const right = hullOfSide(1);
+    if (right.from > MIN_TIME || right.to < MAX_TIME) parts = [hullOfSide(0), right];
+  }
+  if (parts.length === 0) return ALL_TIME;
+  return parts.reduce((a, b) => ({ from: Math.min(a.from, b.from), to: Math.max(a.to, b.to) }));
+}
+
+/** The stored time of ticks, within the range that rows can have. */
+export function storedOf(ticks: Numeric, precision: Precision): number {
+  const isWide = precision === 'ns' && Number.isFinite(Number(ticks));
+  return Math.min(
+    MAX_TIME,
+    Math.max(MIN_TIME, isWide ? storedNanoseconds(BigInt(ticks)) : Number(ticks)),
+  );
+}
+
+/** A stored time as a constant. */
+export function timeConstant(time: number, exprs: Exprs): Expr {
+  return exprs.constant(exprs.precision === 'ns' ? ticksOfStored(time) : time, TIMESTAMP);
+}
+
+/** The conditions that keep a time within a range. */
+export function withinRange(time: Expr, { from, to }: TimeRange, exprs: Exprs): Expr[] {
+  return [
+    ...(from > MIN_TIME ? [exprs.call('>=', [time, timeConstant(from, exprs)])] : []),
+    ...(to < MAX_TIME ? [exprs.call('<=', [time, timeConstant(to, exprs)])] : []),
+  ];
+}
+
+/** Whether the condition only says that one of these is not NULL. */
+export function isNotNullOf(condition: Expr, operands: readonly Expr[]): boolean {
+  const operand = notNullOperand(condition);
+  return operand !== undefined && operands.includes(operand);
+}

@@ -1,0 +1,187 @@
+/** Copies of rows of vectors: a run, a selection, or several vectors in one. Nothing is allocated per value. */
+import { isNullString, isStringType, isUnsignedType, NULL_BIGINT } from '@tdnode/common';
+import type { Batch, SqlType, StrVector, Vector } from '@tdnode/common';
+import { isNull } from '../functions/cells.ts';
+
+/** Among the rows of a selection: NULL. */
+export const NO_ROW = -1;
+
+/** Row numbers, of which `NO_ROW` may be one. */
+export type Selection = Int32Array | Uint32Array;
+
+/** Rows `[from, to)`. Numbers share the memory of the vector. */
+export function sliceVector(vector: Vector, from: number, to: number): Vector {
+  const nullCount = vector.nullCount === 0 ? 0 : -1;
+  if (vector.kind === 'f64')
+    return { kind: 'f64', data: vector.data.subarray(from, to), nullCount };
+  if (vector.kind === 'i64')
+    return {
+      kind: 'i64',
+      data: vector.data.subarray(from, to),
+      unsigned: vector.unsigned,
+      nullCount,
+    };
+  return concatStrings([{ vector, from, to }]);
+}
+
+/** Rows `[from, to)` of a batch. */
+export function sliceBatch(batch: Batch, from: number, to: number): Batch {
+  if (from === 0 && to === batch.rows) return batch;
+  return { rows: to - from, columns: batch.columns.map((vector) => sliceVector(vector, from, to)) };
+}
+
+/** The selected rows. */
+export function takeRows(vector: Vector, rows: Selection): Vector {
+  const count = rows.length;
+  if (vector.kind === 'str') return takeStrings(vector, rows);
+  if (vector.kind === 'f64') {
+    const data = new Float64Array(count);
+    const source = vector.data;
+    for (let i = 0; i < count; i++) data[i] = rows[i]! < 0 ? NaN : source[rows[i]!]!;
+    return { kind: 'f64', data, nullCount: -1 };
+  }
+  const { unsigned, data: source } = vector;
+  const data = new BigInt64Array(count).fill(unsigned ? -1n : NULL_BIGINT);
+  for (let i = 0; i < count; i++) if (rows[i]! >= 0) data[i] = source[rows[i]!]!;
+  return { kind: 'i64', data, unsigned, nullCount: -1 };
+}
+
+/** The selected rows of a batch. */
+export function takeBatch({ columns }: Pick<Batch, 'columns'>, rows: Selection): Batch {
+  return { rows: rows.length, columns: columns.map((vector) => takeRows(vector, rows)) };
+}
+
+function takeStrings(vector: StrVector, rows: Selection): StrVector {
+  const { offsets: starts, bytes: source } = vector;
+  const count = rows.length;
+  const offsets = new Uint32Array(count + 1);
+  const nulls = new Uint8Array((count + 7) >> 3);
+  let nullCount = 0;
+  for (let i = 0, end = 0; i < count; i++) {
+    const row = rows[i]!;
+    if (row < 0 || isNullString(vector, row)) {
+      nulls[i >> 3]! |= 1 << (i & 7);
+      nullCount++;
+    } else end += starts[row + 1]! - starts[row]!;
+    offsets[i + 1] = end;
+  }
+  const bytes = new Uint8Array(offsets[count]!);
+  for (let i = 0, at = 0; i < count; i++) {
+    const end = offsets[i + 1]!;
+    if (at < end) for (let from = starts[rows[i]!]!; at < end;) bytes[at++] = source[from++]!;
+  }
+  return { kind: 'str', offsets, bytes, nulls: nullCount > 0 ? nulls : undefined, nullCount };
+}
+
+/** Column `at` of all batches as one vector. */
+export function concatColumn(batches: readonly Batch[], at: number, type: SqlType): Vector {
+  const parts = batches.map(({ rows, columns }) => ({ vector: columns[at]!, from: 0, to: rows }));
+  if (isStringType(type)) return concatStrings(parts as readonly Run<StrVector>[]);
+  const rows = batches.reduce((sum, batch) => sum + batch.rows, 0);
+  let end = 0;
+  if (parts.every(({ vector }) => vector.kind === 'f64')) {
+    const data = new Float64Array(rows);
+    for (const { vector, to } of parts)
+      if (vector.kind === 'f64') data.set(vector.data.subarray(0, to), (end += to) - to);
+    return { kind: 'f64', data, nullCount: -1 };
+  }
+  const unsigned = isUnsignedType(type);
+  const data = new BigInt64Array(rows).fill(unsigned ? -1n : NULL_BIGINT);
+  for (const { vector, to } of parts) {
+    if (vector.kind !== 'str')
+      for (let row = 0; row < to; row++)
+        if (!isNull(vector, row)) data[end + row] = BigInt(vector.data[row]!);
+    end += to;
+  }
+  return { kind: 'i64', data, unsigned, nullCount: -1 };
+}
+
+/** All batches as one, of any length. */
+export function concatBatches(
+  batches: readonly Batch[],
+  columns: readonly { readonly type: SqlType }[],
+): Batch {
+  if (batches.length === 1) return batches[0]!;
+  const rows = batches.reduce((sum, batch) => sum + batch.rows, 0);
+  return { rows, columns: columns.map(({ type }, at) => concatColumn(batches, at, type)) };
+}
+
+interface Run<V extends Vector> {
+  readonly vector: V;
+  readonly from: number;
+  readonly to: number;
+}
+
+function concatStrings(runs: readonly Run<StrVector>[]): StrVector {
+  const rows = runs.reduce((sum, { from, to }) => sum + to - from, 0);
+  const offsets = new Uint32Array(rows + 1);
+  const bytes = new Uint8Array(
+    runs.reduce(
+      (sum, { vector, from, to }) => sum + vector.offsets[to]! - vector.offsets[from]!,
+      0,
+    ),
+  );
+  const nulls = new Uint8Array((rows + 7) >> 3);
+  let nullCount = 0;
+  let at = 0;
+  for (const { vector, from, to } of runs) {
+    const shift = offsets[at]! - vector.offsets[from]!;
+    bytes.set(vector.bytes.subarray(vector.offsets[from], vector.offsets[to]), offsets[at]);
+    for (let row = from; row < to; row++, at++) {
+      offsets[at + 1] = vector.offsets[row + 1]! + shift;
+      if (!isNullString(vector, row)) continue;
+      nulls[at >> 3]! |= 1 << (at & 7);
+      nullCount++;
+    }
+  }
+  return { kind: 'str', offsets, bytes, nulls: nullCount > 0 ? nulls : undefined, nullCount };
+}
+
+/** Whether two rows have the same values in all vectors; NULL equals NULL. */
+export function isSameRow(vectors: readonly Vector[], a: number, b: number): boolean {
+  for (let i = 0; i < vectors.length; i++) if (!isSameValue(vectors[i]!, a, b)) return false;
+  return true;
+}
+
+/** The end of the run of rows that have the values of row `from`, at most `to`. */
+export function sameRowsEnd(vectors: readonly Vector[], from: number, to: number): number {
+  // In growing steps, so that a column with long runs is not read far beyond the change in another.
+  for (let end = from + 1, step = 1; end < to; end += step, step *= 4) {
+    const limit = Math.min(to, end + step);
+    let stop = limit;
+    for (let i = 0; i < vectors.length; i++) stop = firstOther(vectors[i]!, from, end, stop);
+    if (stop < limit) return stop;
+  }
+  return to;
+}
+
+/** The first row in `[from, to)` whose value differs from that of `row`, or `to`. */
+function firstOther(vector: Vector, row: number, from: number, to: number): number {
+  let at = from;
+  if (vector.kind === 'f64' && !isNull(vector, row)) {
+    const { data } = vector;
+    const value = data[row]!;
+    while (at < to && data[at] === value) at++;
+  } else while (at < to && isSameValue(vector, row, at)) at++;
+  return at;
+}
+
+function isSameValue(vector: Vector, a: number, b: number): boolean {
+  if (isNull(vector, a) || isNull(vector, b)) return isNull(vector, a) && isNull(vector, b);
+  if (vector.kind !== 'str') return vector.data[a] === vector.data[b];
+  const { offsets, bytes } = vector;
+  const first = offsets[a]!;
+  const second = offsets[b]!;
+  const length = offsets[a + 1]! - first;
+  if (offsets[b + 1]! - second !== length) return false;
+  for (let i = 0; i < length; i++) if (bytes[first + i] !== bytes[second + i]) return false;
+  return true;
+}
+
+/** Bytes that a batch holds, roughly. */
+export function batchBytes({ rows, columns }: Batch): number {
+  let bytes = 0;
+  for (const vector of columns)
+    bytes += rows * 8 + (vector.kind === 'str' ? vector.offsets[rows]! - vector.offsets[0]! : 0);
+  return bytes;
+}

@@ -1,0 +1,118 @@
+/** An aggregate node as a fragment and its merge, wherever the fragment runs. */
+import { ticksPerSecond } from '@tdnode/common';
+import { findFunction } from '../functions/table.ts';
+import type { Expr } from '../logical/expr.ts';
+import type { AggregateCall, AggregateNode, WindowShape } from '../logical/nodes.ts';
+import { hasFixedPlaces } from '../operators/window.ts';
+import { NO_INPUT, TIME_INPUT } from '../plan/fragment.ts';
+import type { FunctionCall, GroupKey, Window } from '../plan/fragment.ts';
+import { BIGINT } from '../scalar/value-types.ts';
+import type { FragmentColumns } from './fragment-columns.ts';
+import type { AggregateMerge, AggregateOutput } from './nodes.ts';
+
+type Call = Omit<AggregateCall, 'field'>;
+
+/** The calls that have to be computed for these fields. */
+export function neededCalls(
+  { calls, companions, dropsEmptyRows }: AggregateNode,
+  fields: readonly Expr[],
+): AggregateCall[] {
+  const wanted = new Set(fields);
+  const hasCompanion = companions.some(({ field }) => wanted.has(field));
+  return calls.filter(({ field, name, carries }) => {
+    const { isSelector, family, consecutive } = findFunction(name)!;
+    // These decide which rows there are.
+    const makesRows =
+      dropsEmptyRows ||
+      carries ||
+      family === 'entries' ||
+      family === 'interp' ||
+      consecutive === 'spans';
+    return makesRows || wanted.has(field) || (isSelector && hasCompanion);
+  });
+}
+
+/** Whether the aggregate must see all rows of a group in the order of time, as one table has them. */
+export function needsWholeGroups(
+  { window, interp, lookBack, followsTables }: AggregateNode,
+  calls: readonly Call[],
+): boolean {
+  if (window !== undefined && !hasFixedPlaces(window.shape)) return true;
+  if ((interp ?? lookBack) !== undefined && !followsTables) return true;
+  return calls.some(({ name }) => findFunction(name)!.onStables !== 'yes');
+}
+
+/** The merge for these fields. `isWhole`: one fragment has all rows of a group. */
+export function aggregateMergeOf(
+  node: AggregateNode,
+  fields: readonly Expr[],
+  columns: FragmentColumns,
+  groupBy: readonly GroupKey[],
+  isWhole: boolean,
+): AggregateMerge {
+  const { keys, window, time, order, dropsEmptyRows } = node;
+  const needed = neededCalls(node, fields);
+  // Something must be counted for a group to be there.
+  const calls: readonly Call[] =
+    needed.length > 0
+      ? needed
+      : [{ name: 'count', input: undefined, parameters: [], carries: false }];
+  const companions = node.companions.filter(
+    ({ field, expr }) => expr !== time && fields.includes(field),
+  );
+  const places = new Map<Expr | undefined, AggregateOutput>([
+    [window?.start, { kind: 'start' }],
+    [window?.end, { kind: 'end' }],
+  ]);
+  for (const { field } of node.companions) places.set(field, { kind: 'time' });
+  keys.forEach(({ field }, index) => places.set(field, { kind: 'group', index }));
+  needed.forEach(({ field }, index) => places.set(field, { kind: 'function', index }));
+  companions.forEach(({ field }, index) => places.set(field, { kind: 'companion', index }));
+  const outputs = fields.map((field) => places.get(field)!);
+  const tracksRow =
+    companions.length > 0 ||
+    outputs.some(({ kind }) => kind === 'time') ||
+    calls.some(({ name }) => findFunction(name)!.family === 'entries');
+  const companionOf = tracksRow
+    ? calls.findIndex(({ name }) => findFunction(name)!.isSelector)
+    : -1;
+  const shape = {
+    functions: calls.map((call, i) => functionCallOf(call, columns, isWhole, i === companionOf)),
+    groupBy,
+    window: window && windowOf(window.shape, columns),
+    companions: companions.map(({ expr }) => columns.groupKey(expr)),
+    companionOf,
+  };
+  return { kind: 'aggregate', shape, outputs, order, dropsEmptyRows };
+}
+
+/** `tracksRow`: the time or other values of the row that it takes are wanted. */
+export function functionCallOf(
+  { name, input, parameters, carries }: Call,
+  columns: FragmentColumns,
+  isWhole: boolean,
+  tracksRow: boolean,
+): FunctionCall {
+  return {
+    name,
+    input:
+      input === undefined
+        ? NO_INPUT
+        : columns.sources.get(input)?.kind === 'time'
+          ? TIME_INPUT
+          : columns.index(input),
+    type: (input ?? BIGINT).type,
+    parameters,
+    ticksPerSecond: ticksPerSecond(columns.exprs.precision),
+    isWhole,
+    tracksRow,
+    carries,
+  };
+}
+
+function windowOf(shape: WindowShape, columns: FragmentColumns): Window {
+  if (shape.kind === 'state') return { kind: 'state', index: columns.index(shape.state) };
+  return shape.kind === 'event'
+    ? { kind: 'event', opens: columns.index(shape.opens), closes: columns.index(shape.closes) }
+    : shape;
+}

@@ -1,0 +1,149 @@
+/** A plan as lines of text, for `explain`: one operator per line, with its inputs indented below it. */
+import type { FillMode } from '../plan/fragment.ts';
+import type { Frame, RowLimit, TimeMatch } from '../plan/metadata.ts';
+import type { Program } from '../scalar/program.ts';
+import { FragmentText } from './fragment-text.ts';
+import { inputsOf } from './nodes.ts';
+import type {
+  Gather,
+  HashJoin,
+  MergeJoin,
+  Partitioning,
+  PhysicalNode,
+  PlanTarget,
+  QueryPlan,
+  SortColumn,
+} from './nodes.ts';
+import { programText } from './program-text.ts';
+
+/** What was measured of a target, as text; undefined: nothing. */
+export type Measured = (target: PlanTarget) => string | undefined;
+
+/** The lines of a plan. */
+export function explainPlan({ root }: QueryPlan, measured: Measured = () => undefined): string[] {
+  const lines: string[] = [];
+  const visit = (node: PhysicalNode, indent: string): void => {
+    lines.push(indent + operatorText(node));
+    for (const input of inputsOf(node)) visit(input, `${indent}  `);
+    if (node.kind !== 'gather') return;
+    for (const target of node.targets) {
+      lines.push(
+        `${indent}  vgroup ${target.vgId}: ${FragmentText.ofTable(target.fragment, node.table).toString()}`,
+      );
+      const counts = measured(target);
+      if (counts !== undefined) lines.push(`${indent}    ${counts}`);
+    }
+  };
+  visit(root, '');
+  return lines;
+}
+
+/** A column's name; a computed one is called by its position. */
+function nameOf({ columns }: Pick<PhysicalNode, 'columns'>, at: number): string {
+  return columns[at]!.name || `#${at + 1}`;
+}
+
+function textOver(input: Pick<PhysicalNode, 'columns'>, program: Program): string {
+  return programText(program, (step) => nameOf(input, step.colId));
+}
+
+function operatorText(node: PhysicalNode): string {
+  switch (node.kind) {
+    case 'gather':
+      return `Gather ${mergeText(node.merge)}`;
+    case 'values':
+      return `Values ${node.rows.length} rows`;
+    case 'filter':
+      return `Filter ${textOver(node.input, node.condition)}`;
+    case 'project':
+      return `Project ${node.outputs.map((output) => (typeof output === 'number' ? nameOf(node.input, output) : textOver(node.input, output))).join(', ')}`;
+    case 'limit': {
+      const counts = [limitText(node.rows, 'rows'), limitText(node.groups, 'groups')].filter(
+        (text) => text !== '',
+      );
+      return `Limit ${counts.join(', ')}${node.keys.length === 0 ? '' : `, by ${namesOf(node.input, node.keys)}`}`;
+    }
+    case 'fill': {
+      const modes = new Set<FillMode>(
+        node.roles.flatMap((role) => (role.kind === 'filled' ? [role.mode] : [])),
+      );
+      return `Fill ${[...modes].join(', ')}`.trimEnd();
+    }
+    case 'sort':
+      return `Sort by ${orderText(node.input, node.keys)}${node.limit === undefined ? '' : `, the first ${node.limit}`}`;
+    case 'aggregate':
+      return `Aggregate ${FragmentText.ofColumns(node.fragment, (at) => nameOf(node.input, at)).work()}${node.partitioning === undefined ? '' : ', group by group'}`;
+    case 'window': {
+      const calls = node.calls.map(
+        ({ name, args, frame }) => `${name}(${namesOf(node.input, args)})${frameText(frame)}`,
+      );
+      return `Window ${calls.join(', ')}${partitioningText(node.input, node.partitioning)}`;
+    }
+    case 'hashJoin':
+      return hashJoinText(node);
+    case 'mergeJoin':
+      return `Merge join${node.descending ? ' descending' : ''} on ${keysText({ ...node, leftKeys: [0, ...node.leftKeys], rightKeys: [0, ...node.rightKeys] }).join(' and ')}`;
+    case 'set':
+      return `${node.operator[0]!.toUpperCase()}${node.operator.slice(1)}${node.all ? ' all' : ''}`;
+  }
+}
+
+function mergeText(merge: Gather['merge']): string {
+  if (merge.kind === 'concat') return 'rows';
+  if (merge.kind === 'aggregate') return 'partial aggregates';
+  return `rows, merged ${merge.descending ? 'descending' : 'ascending'}`;
+}
+
+function namesOf(input: PhysicalNode, columns: readonly number[]): string {
+  return columns.map((at) => nameOf(input, at)).join(', ');
+}
+
+function orderText(input: PhysicalNode, keys: readonly SortColumn[]): string {
+  return keys
+    .map(({ column, descending }) => nameOf(input, column) + (descending ? ' desc' : ''))
+    .join(', ');
+}
+
+function limitText({ limit, offset }: RowLimit, unit: string): string {
+  if (limit === undefined && offset === 0) return '';
+  return `${limit ?? 'all'} ${unit}${offset === 0 ? '' : ` after ${offset}`}`;
+}
+
+function frameText({ unit, from, to }: Frame): string {
+  return unit === 'range' && from === -Infinity && to === 0 ? '' : ` ${unit} ${from}..${to}`;
+}
+
+function partitioningText(input: PhysicalNode, { keys, order }: Partitioning): string {
+  return (
+    (keys.length === 0 ? '' : `, partition by ${namesOf(input, keys)}`) +
+    (order.length === 0 ? '' : `, order by ${orderText(input, order)}`)
+  );
+}
+
+function keysText({ left, right, leftKeys, rightKeys }: HashJoin | MergeJoin): string[] {
+  return leftKeys.map((key, i) => `${nameOf(left, key)} = ${nameOf(right, rightKeys[i]!)}`);
+}
+
+function hashJoinText(node: HashJoin): string {
+  const { type, left, right, near, condition, limit } = node;
+  const conditions = keysText(node);
+  if (near !== undefined)
+    conditions.push(nearText(nameOf(left, near.left), nameOf(right, near.right), near.match));
+  if (condition !== undefined)
+    conditions.push(textOver({ columns: [...left.columns, ...right.columns] }, condition));
+  const name =
+    near?.match.kind === 'asof'
+      ? 'Asof'
+      : near === undefined
+        ? node.leftKeys.length > 0
+          ? 'Hash'
+          : 'Nested loop'
+        : 'Window';
+  return `${name} join (${type})${conditions.length === 0 ? '' : ` on ${conditions.join(' and ')}`}${limit === undefined ? '' : `, at most ${limit} per row`}`;
+}
+
+function nearText(left: string, right: string, match: TimeMatch): string {
+  return match.kind === 'asof'
+    ? `${left} ${match.op} ${right}`
+    : `${right} - ${left} in [${match.from}, ${match.to}]`;
+}

@@ -1,0 +1,229 @@
+/**
+ * From the logical plan to the physical one, from the root down. Each node is asked for the values that its reader needs, so unused
+ * columns are never read, and expressions are computed as near to the data as possible.
+ */
+import { fieldsIn } from '../logical/expr.ts';
+import type { Expr, Exprs } from '../logical/expr.ts';
+import type {
+  FillNode,
+  FilterNode,
+  LimitNode,
+  LogicalNode,
+  ProjectNode,
+  SetNode,
+  SortNode,
+  ValuesNode,
+  WindowNode,
+} from '../logical/nodes.ts';
+import type { PlanEnvironment } from '../plan/metadata.ts';
+import { canInline } from '../rules/lift-projection.ts';
+import { lowerAggregate } from './lower-aggregate.ts';
+import { lowerJoin } from './lower-join.ts';
+import { columnsOf, Layout, overFields, partitioningOf, projected } from './lowering.ts';
+import type { Lowering, PushDown } from './lowering.ts';
+import type { FillRole, PhysicalNode } from './nodes.ts';
+import { pushAggregate } from './push-aggregate.ts';
+import { pushScan } from './push-scan.ts';
+import { pushSeries } from './push-series.ts';
+import { pushTableCount } from './push-table-count.ts';
+
+const PUSH_DOWNS: readonly PushDown[] = [pushAggregate, pushTableCount, pushSeries];
+
+/** The physical planning of one statement. */
+export function loweringOf(environment: PlanEnvironment, exprs: Exprs): Lowering {
+  const lowering: Lowering = {
+    environment,
+    exprs,
+    lower: (node, wanted) => lower(node, wanted, lowering),
+  };
+  return lowering;
+}
+
+function lower(node: LogicalNode, wanted: readonly Expr[], lowering: Lowering): PhysicalNode {
+  for (const push of PUSH_DOWNS) {
+    const pushed = push(node, wanted, lowering);
+    if (pushed !== undefined) return pushed;
+  }
+  const { exprs } = lowering;
+  switch (node.kind) {
+    case 'scan':
+      return pushScan(node, wanted, lowering);
+    case 'values':
+      return overFields(wanted, exprs, (fields) => lowerValues(node, fields));
+    case 'project':
+      return lowerProject(node, wanted, lowering);
+    case 'filter':
+      return overFields(wanted, exprs, (fields) => lowerFilter(node, fields, lowering));
+    case 'sort':
+      return lowerSort(node, wanted, lowering);
+    case 'limit':
+      return lowerLimit(node, wanted, lowering);
+    case 'aggregate':
+      return overFields(wanted, exprs, (fields) => lowerAggregate(node, fields, lowering));
+    case 'window':
+      return lowerWindow(node, wanted, lowering);
+    case 'fill':
+      return lowerFill(node, wanted, lowering);
+    case 'join':
+      return overFields(wanted, exprs, (fields) => lowerJoin(node, fields, lowering));
+    case 'set':
+      return lowerSet(node, wanted, lowering);
+  }
+}
+
+function lowerValues({ fields: all, rows }: ValuesNode, fields: readonly Expr[]): PhysicalNode {
+  const layout = new Layout(all);
+  const places = fields.map((field) => layout.add(field));
+  return {
+    kind: 'values',
+    rows: rows.map((row) => places.map((at) => row[at] ?? null)),
+    columns: columnsOf(fields),
+  };
+}
+
+function lowerProject(
+  node: ProjectNode,
+  wanted: readonly Expr[],
+  { exprs, lower: lowerInput }: Lowering,
+): PhysicalNode {
+  const inline = exprs.inliner(node.outputs);
+  const ask = (values: readonly Expr[]): PhysicalNode => lowerInput(node.input, values.map(inline));
+  return canInline(node) ? ask(wanted) : overFields(wanted, exprs, ask);
+}
+
+function lowerFilter(
+  { input, condition }: FilterNode,
+  fields: readonly Expr[],
+  lowering: Lowering,
+): PhysicalNode {
+  const layout = new Layout([...fields, ...fieldsIn([condition])]);
+  const program = layout.program(condition, lowering.exprs);
+  return {
+    kind: 'filter',
+    input: lowering.lower(input, layout.exprs),
+    condition: program,
+    shown: fields.map((_, i) => i),
+    columns: columnsOf(fields),
+  };
+}
+
+function lowerSort(
+  { input, keys: sortKeys, limit }: SortNode,
+  wanted: readonly Expr[],
+  lowering: Lowering,
+): PhysicalNode {
+  const layout = new Layout();
+  const shown = wanted.map((expr) => layout.add(expr));
+  const keys = layout.sortColumns(sortKeys);
+  return {
+    kind: 'sort',
+    input: lowering.lower(input, layout.exprs),
+    keys,
+    shown,
+    limit,
+    columns: columnsOf(wanted),
+  };
+}
+
+function lowerLimit(
+  { input, keys: groupKeys, rows, groups }: LimitNode,
+  wanted: readonly Expr[],
+  lowering: Lowering,
+): PhysicalNode {
+  const layout = new Layout(wanted);
+  const keys = groupKeys.map((key) => layout.add(key));
+  const columns = keys.length === 0 ? wanted : layout.exprs;
+  const limit: PhysicalNode = {
+    kind: 'limit',
+    input: lowering.lower(input, columns),
+    keys,
+    rows,
+    groups,
+    columns: columnsOf(columns),
+  };
+  return keys.length === 0 ? limit : projected(limit, layout, wanted, lowering.exprs);
+}
+
+function lowerWindow(node: WindowNode, wanted: readonly Expr[], lowering: Lowering): PhysicalNode {
+  const { input, partitionBy, orderBy, dropsEmptyRows } = node;
+  const { exprs } = lowering;
+  const read = new Set<Expr>(fieldsIn(wanted));
+  const needed = node.calls.filter(({ field }) => dropsEmptyRows || read.has(field));
+  for (const { field } of needed) read.delete(field);
+  const layout = new Layout([...read]);
+  const partitioning = partitioningOf(input, partitionBy, orderBy, layout);
+  const calls = needed.map(({ name, args, parameters, frame }) => ({
+    name,
+    args: args.map((arg) => layout.add(arg)),
+    parameters,
+    frame,
+  }));
+  const rows = lowering.lower(input, [...layout.exprs]);
+  for (const { field } of needed) layout.add(field);
+  const columns = columnsOf(layout.exprs);
+  const window: PhysicalNode = { kind: 'window', input: rows, partitioning, calls, columns };
+  if (!dropsEmptyRows) return projected(window, layout, wanted, exprs);
+  const isEmpty = exprs.and(needed.map(({ field }) => exprs.call('is null', [field])))!;
+  const condition = layout.program(exprs.call('not', [isEmpty]), exprs);
+  return projected(
+    { kind: 'filter', input: window, condition, shown: columns.map((_, i) => i), columns },
+    layout,
+    wanted,
+    exprs,
+  );
+}
+
+function lowerFill(
+  { input, keys, window, range, isForced, filled }: FillNode,
+  wanted: readonly Expr[],
+  lowering: Lowering,
+): PhysicalNode {
+  const layout = new Layout([...fieldsIn(wanted), window.start, ...keys]);
+  const roles = layout.exprs.map((field): FillRole => {
+    if (field === window.start || field === window.end)
+      return { kind: field === window.start ? 'start' : 'end' };
+    if (keys.some((key) => key === field)) return { kind: 'key' };
+    const { mode, value } = (field.kind === 'field' && filled.get(field)) || {
+      mode: 'null',
+      value: null,
+    };
+    return { kind: 'filled', mode, value };
+  });
+  const fill: PhysicalNode = {
+    kind: 'fill',
+    input: lowering.lower(input, layout.exprs),
+    window: window.shape,
+    range,
+    isForced,
+    roles,
+    columns: columnsOf(layout.exprs),
+  };
+  return projected(fill, layout, wanted, lowering.exprs);
+}
+
+function lowerSet(node: SetNode, wanted: readonly Expr[], lowering: Lowering): PhysicalNode {
+  const { operator, all, fields } = node;
+  const build = (values: readonly Expr[]): PhysicalNode => {
+    const inputs = node.inputs.map((_, i) => lowerSetInput(node, i, values, lowering));
+    return { kind: 'set', operator, all, inputs, columns: columnsOf(values) };
+  };
+  // Rows are compared by all of their columns.
+  return operator === 'union'
+    ? overFields(wanted, lowering.exprs, build)
+    : projected(build(fields), new Layout(fields), wanted, lowering.exprs);
+}
+
+/** One input of a set operation, for some of the operation's fields. */
+export function lowerSetInput(
+  { fields, inputs }: SetNode,
+  index: number,
+  wanted: readonly Expr[],
+  lowering: Lowering,
+): PhysicalNode {
+  const { node, columns } = inputs[index]!;
+  const layout = new Layout(fields);
+  return lowering.lower(
+    node,
+    wanted.map((field) => columns[layout.add(field)]!),
+  );
+}

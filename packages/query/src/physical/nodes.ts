@@ -1,0 +1,240 @@
+/**
+ * The physical plan: a tree of operators that run at the coordinator, whose leaves gather fragments from vnodes. It is plain data
+ * and can be sent to another thread. Columns are known by position, and times between operators are ticks.
+ */
+import type { Precision, TagValue } from '@tdnode/common';
+import type { AggregateFragment, FillMode, Fragment, IntervalWindow } from '../plan/fragment.ts';
+import type {
+  AggregateOrder,
+  FillRange,
+  Frame,
+  JoinType,
+  PlanColumn,
+  PlanTable,
+  RowLimit,
+  TimeMatch,
+} from '../plan/metadata.ts';
+import type { Program } from '../scalar/program.ts';
+
+/** A planned query. */
+export interface QueryPlan {
+  readonly columns: readonly PlanColumn[];
+  readonly precision: Precision;
+  readonly root: PhysicalNode;
+  readonly memoryBudgetBytes: number;
+}
+
+export type PhysicalNode =
+  | Gather
+  | Values
+  | Filter
+  | Project
+  | Limit
+  | Fill
+  | Sort
+  | Aggregate
+  | WindowFunctions
+  | HashJoin
+  | MergeJoin
+  | SetOperation;
+
+interface Operator {
+  readonly columns: readonly PlanColumn[];
+}
+
+interface UnaryOperator extends Operator {
+  readonly input: PhysicalNode;
+}
+
+/** Where one fragment runs. */
+export interface PlanTarget {
+  readonly vgId: number;
+  readonly fragment: Fragment;
+}
+
+/** Runs a fragment in vnodes and merges what they send. */
+export interface Gather extends Operator {
+  readonly kind: 'gather';
+  readonly table: PlanTable;
+  readonly targets: readonly PlanTarget[];
+  readonly merge: { readonly kind: 'concat' } | OrderedMerge | AggregateMerge;
+}
+
+/** Streams that are ordered by their last column, which is not passed on. */
+export interface OrderedMerge {
+  readonly kind: 'ordered';
+  readonly descending: boolean;
+  /** No more rows than these are needed. */
+  readonly limit: number | undefined;
+}
+
+/** Partial states, merged by group and window. */
+export interface AggregateMerge {
+  readonly kind: 'aggregate';
+  readonly shape: AggregateShape;
+  readonly outputs: readonly AggregateOutput[];
+  readonly order: AggregateOrder;
+  readonly dropsEmptyRows: boolean;
+}
+
+/** What the fragments of an aggregate have in common. */
+export type AggregateShape = Pick<
+  AggregateFragment,
+  'functions' | 'groupBy' | 'window' | 'companions' | 'companionOf'
+>;
+
+/** Where a column of an aggregate's result comes from. */
+export type AggregateOutput =
+  /** The bounds of the window, and the time of the row that a selector took. */
+  | { readonly kind: 'start' | 'end' | 'time' }
+  | { readonly kind: 'function' | 'group' | 'companion'; readonly index: number };
+
+export interface Values extends Operator {
+  readonly kind: 'values';
+  readonly rows: readonly (readonly (TagValue | string)[])[];
+}
+
+/** In programs of operators, the colId of a column is its position in the input. */
+export interface Filter extends UnaryOperator {
+  readonly kind: 'filter';
+  readonly condition: Program;
+  /** The input columns that are passed on. */
+  readonly shown: readonly number[];
+}
+
+export interface Project extends UnaryOperator {
+  readonly kind: 'project';
+  readonly outputs: readonly (number | Program)[];
+}
+
+export interface Limit extends UnaryOperator {
+  readonly kind: 'limit';
+  readonly keys: readonly number[];
+  readonly rows: RowLimit;
+  readonly groups: RowLimit;
+}
+
+export interface Fill extends UnaryOperator {
+  readonly kind: 'fill';
+  readonly window: IntervalWindow;
+  readonly range: FillRange;
+  readonly isForced: boolean;
+  /** What each column is. */
+  readonly roles: readonly FillRole[];
+}
+
+export type FillRole =
+  | { readonly kind: 'key' | 'start' | 'end' }
+  | { readonly kind: 'filled'; readonly mode: FillMode; readonly value: TagValue };
+
+export interface SortColumn {
+  readonly column: number;
+  readonly descending: boolean;
+}
+
+export interface Sort extends UnaryOperator {
+  readonly kind: 'sort';
+  readonly keys: readonly SortColumn[];
+  readonly shown: readonly number[];
+  readonly limit: number | undefined;
+}
+
+/** How an operator wants its rows: those with equal `keys` together, and sorted among themselves. */
+export interface Partitioning {
+  readonly keys: readonly number[];
+  readonly order: readonly SortColumn[];
+  /** Some of the keys whose equal values arrive together, so that not all rows need be held. */
+  readonly contiguous: readonly number[];
+}
+
+/** Runs an aggregate fragment at the coordinator. The colId of a column, or of a tag, is its position in the input. */
+export interface Aggregate extends UnaryOperator {
+  readonly kind: 'aggregate';
+  readonly fragment: AggregateFragment;
+  readonly merge: AggregateMerge;
+  /** The column that orders the rows; undefined: they are numbered as they arrive. */
+  readonly time: number | undefined;
+  /** Each partition is presented as one table. Undefined: the functions can take their rows in pieces. */
+  readonly partitioning: Partitioning | undefined;
+}
+
+/** Appends the result of each call to the input columns. */
+export interface WindowFunctions extends UnaryOperator {
+  readonly kind: 'window';
+  readonly partitioning: Partitioning;
+  readonly calls: readonly WindowFunctionCall[];
+}
+
+export interface WindowFunctionCall {
+  readonly name: string;
+  readonly args: readonly number[];
+  readonly parameters: readonly number[];
+  readonly frame: Frame;
+}
+
+interface Join extends Operator {
+  readonly left: PhysicalNode;
+  readonly right: PhysicalNode;
+  /** Columns that must be equal, and not NULL. */
+  readonly leftKeys: readonly number[];
+  readonly rightKeys: readonly number[];
+  /** Positions among the left columns followed by the right ones, or one of the join's own columns. */
+  readonly outputs: readonly (number | 'mark' | 'rowNumber')[];
+}
+
+/** Holds the right input in memory, and streams the left one. */
+export interface HashJoin extends Join {
+  readonly kind: 'hashJoin';
+  readonly type: JoinType;
+  /** Over the left columns followed by the right ones. A mark is NULL if no pair passes and one gives NULL. */
+  readonly condition: Program | undefined;
+  readonly near:
+    | { readonly left: number; readonly right: number; readonly match: TimeMatch }
+    | undefined;
+  readonly limit: number | undefined;
+  /** A NULL in the only key makes the mark NULL instead of false, as `in` has it. */
+  readonly isNullAware: boolean;
+}
+
+/** An inner join of two streams that are sorted by their first column, a time. */
+export interface MergeJoin extends Join {
+  readonly kind: 'mergeJoin';
+  readonly outputs: readonly number[];
+  readonly descending: boolean;
+  /** Whether no two rows of the left, and of the right, have the same time. */
+  readonly areUnique: readonly [left: boolean, right: boolean];
+}
+
+export interface SetOperation extends Operator {
+  readonly kind: 'set';
+  readonly operator: 'union' | 'except' | 'intersect';
+  readonly all: boolean;
+  readonly inputs: readonly PhysicalNode[];
+}
+
+/** The operators that a node reads from. */
+export function inputsOf(node: PhysicalNode): readonly PhysicalNode[] {
+  if ('input' in node) return [node.input];
+  if ('left' in node) return [node.left, node.right];
+  return node.kind === 'set' ? node.inputs : [];
+}
+
+/** All targets of a plan, in the same order for a copy of the plan. */
+export function targetsOfPlan({ root }: QueryPlan): readonly PlanTarget[] {
+  const targetsOf = (node: PhysicalNode): readonly PlanTarget[] =>
+    node.kind === 'gather' ? node.targets : inputsOf(node).flatMap(targetsOf);
+  return targetsOf(root);
+}
+
+/** The plans whose results, one after the other, are the result of this one. */
+export function partsOfPlan(plan: QueryPlan): readonly QueryPlan[] {
+  const { root } = plan;
+  if (root.kind !== 'set' || root.operator !== 'union') return [plan];
+  return root.inputs.map((input) => ({ ...plan, root: input }));
+}
+
+/** Whether the coordinator does no more than pass on what vnodes send, or what the plan holds. */
+export function isPassedThrough({ root }: QueryPlan): boolean {
+  const node = root.kind === 'limit' && root.keys.length === 0 ? root.input : root;
+  return node.kind === 'values' || (node.kind === 'gather' && node.merge.kind === 'concat');
+}

@@ -1,0 +1,76 @@
+/** An aggregate over a scan runs in the vnodes, which send partial states. */
+import { fieldsIn } from '../logical/expr.ts';
+import type { Expr } from '../logical/expr.ts';
+import type { AggregateCall, AggregateNode, ScanNode } from '../logical/nodes.ts';
+import { fieldOfScan, separatesTables } from '../logical/properties.ts';
+import type { AggregateFragment } from '../plan/fragment.ts';
+import { aggregateMergeOf, neededCalls, needsWholeGroups } from './aggregate-shape.ts';
+import { gathered, overFields, selectorOf } from './lowering.ts';
+import type { PushDown } from './lowering.ts';
+import { openScan } from './push-scan.ts';
+
+export const pushAggregate: PushDown = (node, wanted, lowering) => {
+  if (node.kind !== 'aggregate' || node.input.kind !== 'scan') return undefined;
+  const scan = node.input;
+  if (!canPush(node, scan, neededCalls(node, fieldsIn(wanted)))) return undefined;
+  return overFields(wanted, lowering.exprs, (fields) => {
+    const { keys, windowLimit, interp, lookBack } = node;
+    const { columns, filter } = openScan(scan, lowering);
+    const groupBy = keys.map(({ expr }) => columns.groupKey(expr));
+    const merge = aggregateMergeOf(node, fields, columns, groupBy, scan.table.kind !== 'stable');
+    const from = Math.max(filter.from, lookBack?.from ?? -Infinity);
+    const to = Math.min(filter.to, lookBack?.to ?? Infinity);
+    const fragment: AggregateFragment = {
+      kind: 'aggregate',
+      tables: selectorOf(scan.table),
+      filter: filter.condition,
+      scan: { columns: columns.list, from, to },
+      memoryBudgetBytes: lowering.environment.memoryBudgetBytes,
+      windowLimit,
+      interp,
+      lookBack: lookBack && { from: filter.from, heldTo: lookBack.heldTo },
+      ...merge.shape,
+    };
+    return gathered(scan, fragment, merge, fields, lowering);
+  });
+};
+
+function canPush(node: AggregateNode, scan: ScanNode, calls: readonly AggregateCall[]): boolean {
+  const { keys, window, time, interp, lookBack, followsTables } = node;
+  // A subquery's order decides the order in which groups appear.
+  if (scan.tagsOnly || (scan.order !== undefined && keys.length > 0)) return false;
+  if (time !== fieldOfScan(scan, 'time') && (window !== undefined || usesTime(node, calls)))
+    return false;
+  const isTag = (expr: Expr): boolean =>
+    ['tag', 'tbname'].includes(scan.sources.get(expr)?.kind ?? '');
+  const needsTagKeys = interp !== undefined || (lookBack !== undefined && !followsTables);
+  if (needsTagKeys && !keys.every(({ expr }) => isTag(expr))) return false;
+  // Among a subquery's rows of equal time, their order decides what `last` and its like take.
+  const hasTies = !followsTables && usesTime(node, calls);
+  return (
+    !(hasTies || needsWholeGroups(node, calls)) ||
+    separatesTables(
+      scan,
+      keys.map(({ expr }) => expr),
+    )
+  );
+}
+
+/** Functions whose result is the same in whatever order their rows come. */
+const ORDER_FREE: ReadonlySet<string> = new Set([
+  'count',
+  'count distinct',
+  'sum',
+  'avg',
+  'min',
+  'max',
+  'spread',
+  'stddev',
+  'apercentile',
+  'percentile',
+]);
+
+/** Whether the result may depend on the times or the order of the rows. */
+export function usesTime({ companions }: AggregateNode, calls: readonly AggregateCall[]): boolean {
+  return companions.length > 0 || calls.some(({ name }) => !ORDER_FREE.has(name));
+}

@@ -1,0 +1,143 @@
+/**
+ * A scan's filter as the vnodes apply it: a range of time, and tests that tag indexes and block statistics can decide. Whatever has
+ * no such form is computed for each table or row.
+ */
+import { isStringType } from '@tdnode/common';
+import { conjunctsOf, isJunction, notNullOperand, operandsOf } from '../logical/expr.ts';
+import type { Call, Expr } from '../logical/expr.ts';
+import { isPerTable } from '../logical/properties.ts';
+import { isNotNullOf, rangeOf, splitByTime } from '../logical/ranges.ts';
+import type { Condition, Operand, Test, TimeRange } from '../plan/fragment.ts';
+import type { FragmentColumns } from './fragment-columns.ts';
+
+export interface ScanFilter extends TimeRange {
+  readonly condition: Condition | undefined;
+}
+
+/** A tag's `in` list of up to so many values is looked up in the tag's index, value by value. */
+const MAX_LOOKUPS = 64;
+const NEVER: Condition = { kind: 'constant', value: false };
+
+export function scanFilterOf(
+  conditions: readonly Expr[],
+  time: Expr | undefined,
+  columns: FragmentColumns,
+): ScanFilter {
+  const times = time === undefined ? [] : [time];
+  const { from, to, rest } = splitByTime(conditions, times, columns.exprs.precision);
+  const parts = rest
+    .filter((one) => !isNotNullOf(one, times))
+    .map((one) => conditionOf(one, columns));
+  return { from, to, condition: from > to ? NEVER : parts.length === 0 ? undefined : allOf(parts) };
+}
+
+function conditionOf(expr: Expr, columns: FragmentColumns): Condition {
+  if (expr.kind === 'constant') return { kind: 'constant', value: expr.value === 1 };
+  if (isJunction('or', expr))
+    return { kind: 'or', parts: operandsOf('or', expr).map((one) => conditionOf(one, columns)) };
+  if (isJunction('and', expr))
+    return allOf(conjunctsOf(expr).map((one) => conditionOf(one, columns)));
+  const test = expr.kind === 'call' ? testOf(expr, columns) : undefined;
+  if (test !== undefined) return test;
+  if (isPerTable(columns, expr)) return { kind: 'table', program: columns.program(expr) };
+  return {
+    kind: 'test',
+    operand: { source: 'column', index: columns.index(expr) },
+    test: { kind: 'range', low: 1, high: 1, negated: false },
+  };
+}
+
+/** Several ranges of one column become one, which is tested in one pass. */
+function allOf(parts: readonly Condition[]): Condition {
+  if (parts.length === 1) return parts[0]!;
+  const merged: Condition[] = [];
+  const ranges = new Map<
+    number,
+    { readonly at: number; readonly test: Extract<Test, { kind: 'range' }> }
+  >();
+  for (const part of parts) {
+    if (
+      part.kind !== 'test' ||
+      part.operand.source !== 'column' ||
+      part.test.kind !== 'range' ||
+      part.test.negated
+    ) {
+      merged.push(part);
+      continue;
+    }
+    const { operand, test: own } = part;
+    const { at, test: other } = ranges.get(operand.index) ?? { at: merged.length, test: own };
+    const test = {
+      ...own,
+      low: other.low > own.low ? other.low : own.low,
+      high: other.high < own.high ? other.high : own.high,
+    };
+    ranges.set(operand.index, { at, test });
+    merged[at] = { kind: 'test', operand, test };
+  }
+  return merged.length === 1 ? merged[0]! : { kind: 'and', parts: merged };
+}
+
+/** The test of a column, a tag or the table's name against constants; undefined for any other call. */
+function testOf(call: Call, columns: FragmentColumns): Condition | undefined {
+  const range = rangeOf(call);
+  const negatedNull = notNullOperand(call);
+  const first = call.args[0]!;
+  const second = call.args[1];
+  const isMirrored = first.kind === 'constant' && (call.name === '=' || call.name === '<>');
+  const subject = range?.operand ?? negatedNull ?? (isMirrored ? second : first);
+  const source = subject && columns.sources.get(subject);
+  if (subject === undefined || source === undefined) return undefined;
+  if (source.kind === 'tbname') return nameTestOf(call, isMirrored ? [first] : call.args.slice(1));
+  const tested = (test: Test): Condition => {
+    const operand: Operand =
+      source.kind === 'tag'
+        ? { source: 'tag', colId: source.colId }
+        : { source: 'column', index: columns.index(subject) };
+    return { kind: 'test', operand, test };
+  };
+  if (range !== undefined)
+    return tested({ kind: 'range', low: range.low, high: range.high, negated: range.negated });
+  if (negatedNull !== undefined || call.name === 'is null')
+    return tested({ kind: 'null', negated: negatedNull !== undefined });
+  if (call.name === 'in' && source.kind === 'tag' && call.args.length <= MAX_LOOKUPS)
+    return {
+      kind: 'or',
+      parts: call.args
+        .slice(1)
+        .map((item) => conditionOf(columns.exprs.call('=', [subject, item]), columns)),
+    };
+  const bytes = isStringType(subject.type) ? bytesOf(isMirrored ? first : second) : undefined;
+  if (bytes === undefined) return undefined;
+  const like = likeTestOf(call.name, bytes);
+  if (like !== undefined) return tested(like);
+  return call.name === '=' || call.name === '<>'
+    ? tested({ kind: 'text', bytes, negated: call.name === '<>' })
+    : undefined;
+}
+
+function nameTestOf({ name }: Call, constants: readonly Expr[]): Condition | undefined {
+  const texts = constants.flatMap((one) => bytesOf(one) ?? []);
+  const [pattern] = texts;
+  if (pattern === undefined || texts.length < constants.length) return undefined;
+  const operand = { source: 'tbname' } as const;
+  const like = likeTestOf(name, pattern);
+  if (like !== undefined) return { kind: 'test', operand, test: like };
+  if (name !== '=' && name !== 'in') return undefined;
+  return {
+    kind: 'test',
+    operand,
+    test: { kind: 'names', names: texts.map((text) => decoder.decode(text)) },
+  };
+}
+
+function likeTestOf(name: string, pattern: Uint8Array): Test | undefined {
+  if (name !== 'like' && name !== 'bytewise like') return undefined;
+  return { kind: 'like', pattern, characters: name === 'like' };
+}
+
+const decoder = new TextDecoder();
+
+function bytesOf(expr: Expr | undefined): Uint8Array | undefined {
+  return expr?.kind === 'constant' && expr.value instanceof Uint8Array ? expr.value : undefined;
+}

@@ -1,0 +1,17 @@
+/** A filter over a scan becomes the scan's filter, which the vnodes apply. */
+import { conjunctsOf, isVolatile } from '../logical/expr.ts';
+import { filtered } from '../logical/nodes.ts';
+import { partition } from './rule.ts';
+import type { Rule } from './rule.ts';
+
+export const filterIntoScan: Rule = (node, exprs) => {
+  if (node.kind !== 'filter' || node.input.kind !== 'scan') return undefined;
+  const { input } = node;
+  const [kept, pushed] = partition(conjunctsOf(node.condition), isVolatile);
+  if (pushed.length === 0) return undefined;
+  return filtered(
+    { ...input, filter: exprs.and([...conjunctsOf(input.filter), ...pushed]) },
+    kept,
+    exprs,
+  );
+};

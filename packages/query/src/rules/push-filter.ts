@@ -1,0 +1,64 @@
+/** Moves conditions below sorts, set operations, and operators that treat each value of their keys by itself. */
+import { conjunctsOf, isVolatile } from '../logical/expr.ts';
+import type { Expr, Exprs } from '../logical/expr.ts';
+import { filtered } from '../logical/nodes.ts';
+import type { FilterNode, LogicalNode } from '../logical/nodes.ts';
+import { dependsOnlyOn, partition } from './rule.ts';
+import type { Rule } from './rule.ts';
+
+export const pushFilter: Rule = (node, exprs) => {
+  if (node.kind !== 'filter') return undefined;
+  const { input, condition } = node;
+  switch (input.kind) {
+    case 'filter':
+      return filtered(
+        input.input,
+        [...conjunctsOf(input.condition), ...conjunctsOf(condition)],
+        exprs,
+      );
+    case 'sort':
+      return { ...input, input: { kind: 'filter', input: input.input, condition } };
+    case 'set': {
+      if (isVolatile(condition)) return undefined;
+      const inputs = input.inputs.map(({ node: one, columns }) => {
+        const inline = exprs.inliner(
+          input.fields.map((field, i) => ({ field, expr: columns[i]! })),
+        );
+        return { node: filtered(one, [inline(condition)], exprs), columns };
+      });
+      return { ...input, inputs };
+    }
+    case 'aggregate': {
+      // Functions of consecutive rows would see other neighbours.
+      if (input.lookBack !== undefined || input.interp !== undefined) return undefined;
+      const keys = input.keys.filter(({ expr }) => !isVolatile(expr));
+      const inline = exprs.inliner(keys);
+      const fields = keys.map(({ field }) => field);
+      return belowKeys(node, fields, exprs, (pushed) => ({
+        ...input,
+        input: filtered(input.input, pushed.map(inline), exprs),
+      }));
+    }
+    case 'window':
+      return belowKeys(node, input.partitionBy, exprs, (pushed) => ({
+        ...input,
+        input: filtered(input.input, pushed, exprs),
+      }));
+    default:
+      return undefined;
+  }
+};
+
+function belowKeys(
+  { condition }: FilterNode,
+  keys: readonly Expr[],
+  exprs: Exprs,
+  push: (conditions: readonly Expr[]) => LogicalNode,
+): LogicalNode | undefined {
+  const fields = new Set(keys);
+  const [pushed, kept] = partition(
+    conjunctsOf(condition),
+    (one) => !isVolatile(one) && dependsOnlyOn(one, fields),
+  );
+  return pushed.length === 0 ? undefined : filtered(push(pushed), kept, exprs);
+}

@@ -1,0 +1,46 @@
+/** Applies the rules to a logical plan, from the leaves up, until none applies. */
+import type { Exprs } from '../logical/expr.ts';
+import { mapInputs } from '../logical/nodes.ts';
+import type { LogicalNode } from '../logical/nodes.ts';
+import { boundTimeJoin } from './bound-time-join.ts';
+import { chooseMergeJoin } from './choose-merge-join.ts';
+import { filterIntoJoin, pushJoinCondition } from './filter-into-join.ts';
+import { filterIntoScan } from './filter-into-scan.ts';
+import { liftProjection } from './lift-projection.ts';
+import { limitIntoInput } from './limit-into-input.ts';
+import { pushFilter } from './push-filter.ts';
+import { removeSort } from './remove-sort.ts';
+import type { Rule } from './rule.ts';
+import { sortIntoAggregate } from './sort-into-aggregate.ts';
+import { sortIntoJoin } from './sort-into-join.ts';
+import { sortIntoScan } from './sort-into-scan.ts';
+
+/** By the kind of node that they start at, in the order in which they are tried. */
+const RULES: { readonly [Kind in LogicalNode['kind']]?: readonly Rule[] } = {
+  filter: [liftProjection, filterIntoScan, boundTimeJoin, filterIntoJoin, pushFilter],
+  project: [liftProjection],
+  aggregate: [liftProjection],
+  window: [liftProjection],
+  join: [pushJoinCondition, chooseMergeJoin],
+  sort: [liftProjection, removeSort, sortIntoScan, sortIntoAggregate, sortIntoJoin],
+  limit: [liftProjection, limitIntoInput],
+};
+
+/** Returns a function that rewrites plans of one statement. It remembers the nodes that it has finished. */
+export function rewriter(exprs: Exprs): (node: LogicalNode) => LogicalNode {
+  const done = new Map<LogicalNode, LogicalNode>();
+  const rewrite = (original: LogicalNode): LogicalNode => {
+    const known = done.get(original);
+    if (known !== undefined) return known;
+    let node = mapInputs(original, rewrite);
+    for (const rule of RULES[node.kind] ?? []) {
+      const changed = rule(node, exprs);
+      if (changed === undefined) continue;
+      node = rewrite(changed);
+      break;
+    }
+    done.set(original, node).set(node, node);
+    return node;
+  };
+  return rewrite;
+}

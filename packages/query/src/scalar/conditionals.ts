@@ -1,0 +1,189 @@
+/** Functions that return one of their arguments: `coalesce`, `nullif`, `if`, `greatest` and their relatives. */
+import { SqlType, timeZone, isTextType } from '@tdnode/common';
+import type { TagValue, Vector } from '@tdnode/common';
+import { isNull } from '../functions/cells.ts';
+import { asNumbers } from '../functions/ranges.ts';
+import { asText, textType } from './cast.ts';
+import { pick } from './choices.ts';
+import { orderOf } from './comparisons.ts';
+import { badArgument, literalText } from './literals.ts';
+import type {
+  Argument,
+  ArgumentType,
+  Evaluation,
+  ScalarFunction,
+  ValueType,
+} from './scalar-function.ts';
+import { ticksOf, ticksOfText } from './times.ts';
+import {
+  areUnsigned,
+  commonType,
+  isBool,
+  isInteger,
+  isNullLiteral,
+  isNumber,
+  isText,
+  isTime,
+  TIMESTAMP,
+  typeOf,
+  UBIGINT,
+} from './value-types.ts';
+
+/** Results of `orderOf`. */
+const [LESS, EQUAL, GREATER, UNKNOWN] = [0, 1, 2, 3];
+
+/** Beside a timestamp, strings and integers are times. Beside a string, numbers and JSON values are strings. */
+function unifiedType(args: readonly ArgumentType[]): ValueType | undefined {
+  const known = args.filter((arg) => !isNullLiteral(arg));
+  if (known.some(isTime)) {
+    if (!known.every((arg) => isTime(arg) || isText(arg) || isInteger(arg))) return undefined;
+    for (const { value } of known) checkTime(value);
+    return TIMESTAMP;
+  }
+  if (known.some(({ type }) => type === SqlType.VARBINARY)) return commonType(known);
+  if (known.some(isText)) return commonType(known.map(textType));
+  if (known.some(({ type }) => type === SqlType.UBIGINT) && areUnsigned(known)) return UBIGINT;
+  return commonType(known);
+}
+
+function checkTime(literal: TagValue | undefined): void {
+  if (!(literal instanceof Uint8Array)) return;
+  const text = literalText(literal);
+  if (ticksOfText(text, 'ms', timeZone('UTC')) === undefined)
+    throw badArgument(`'${text}' is used with a timestamp, but is not a time`);
+}
+
+/** The arguments' values, converted as `unifiedType` says. */
+function unified(args: readonly Argument[], evaluation: Evaluation): Vector[] {
+  if (args.some(({ type }) => type === SqlType.TIMESTAMP)) {
+    for (const { constant } of args) checkTime(constant);
+    return args.map((arg) => ticksOf(arg, evaluation));
+  }
+  const hasText = args.some(({ type }) => isTextType(type));
+  return args.map((arg) => (hasText ? asText(arg, evaluation) : arg.vector));
+}
+
+function nulls(rows: number): Vector {
+  return { kind: 'f64', data: new Float64Array(rows).fill(NaN), nullCount: -1 };
+}
+
+const coalesce: ScalarFunction = {
+  name: 'coalesce',
+  aliases: ['ifnull', 'nvl'],
+  doc: {
+    usage: 'coalesce(x, y, …)',
+    says: 'The first argument that is not NULL. Beside a timestamp, strings and integers are read as times; beside a string, numbers become strings. The same holds for `if`, `nvl2`, `nullif`, `greatest` and `least`.',
+    example: 'select a, coalesce(a, 0) from t1',
+  },
+  arity: [1, Infinity],
+  result: unifiedType,
+  evaluate(args, evaluation) {
+    const { from, to } = evaluation;
+    const vectors = unified(args, evaluation);
+    const chosen = new Uint32Array(to);
+    for (let i = from; i < to; i++) {
+      let at = 0;
+      while (at < vectors.length - 1 && isNull(vectors[at]!, i)) at++;
+      chosen[i] = at;
+    }
+    return pick(vectors, chosen, evaluation);
+  },
+};
+
+const nvl2: ScalarFunction = {
+  name: 'nvl2',
+  doc: {
+    usage: 'nvl2(x, y, z)',
+    says: 'y if x is not NULL, otherwise z.',
+    example: "select a, nvl2(a, 'measured', 'missing') from t1",
+  },
+  arity: [3, 3],
+  result: ([, ...results]) => unifiedType(results),
+  evaluate([x, ...results], evaluation) {
+    const { from, to } = evaluation;
+    const { vector } = x!;
+    const chosen = new Uint32Array(to);
+    for (let i = from; i < to; i++) chosen[i] = isNull(vector, i) ? 1 : 0;
+    return pick(unified(results, evaluation), chosen, evaluation);
+  },
+};
+
+const iif: ScalarFunction = {
+  name: 'iif',
+  aliases: ['if'],
+  doc: {
+    usage: 'iif(condition, x, y)',
+    says: 'x if the condition is true; y if it is false or NULL.',
+    example: "select a, iif(a > 3, 'high', 'low') from t1",
+  },
+  arity: [3, 3],
+  result: ([condition, ...results]) =>
+    isBool(condition!) || isNumber(condition!) ? unifiedType(results) : undefined,
+  evaluate([condition, ...results], evaluation) {
+    const { from, to } = evaluation;
+    const values = asNumbers(condition!.vector, from, to);
+    const chosen = new Uint32Array(to);
+    for (let i = from; i < to; i++) chosen[i] = Math.abs(values[i]!) > 0 ? 0 : 1;
+    return pick(unified(results, evaluation), chosen, evaluation);
+  },
+};
+
+const nullif: ScalarFunction = {
+  name: 'nullif',
+  doc: {
+    usage: 'nullif(x, y)',
+    says: 'NULL if x equals y, otherwise x.',
+    example: 'select a, nullif(a, 4) from t1',
+  },
+  arity: [2, 2],
+  result: (args) => unifiedType(args) && typeOf(args[0]!),
+  evaluate(args, evaluation) {
+    const { from, to } = evaluation;
+    const [x, y] = args;
+    const [left, other] = unified(args, evaluation);
+    // As in a comparison, a literal beside a FLOAT is rounded to a FLOAT.
+    const right: Vector =
+      x!.type === SqlType.FLOAT && typeof y!.constant === 'number'
+        ? { kind: 'f64', data: new Float64Array(to).fill(Math.fround(y!.constant)), nullCount: 0 }
+        : other!;
+    const chosen = new Uint32Array(to);
+    for (let i = from; i < to; i++) chosen[i] = orderOf(left!, right, i) === EQUAL ? 1 : 0;
+    return pick([x!.vector, nulls(to)], chosen, evaluation);
+  },
+};
+
+function extreme(name: string, better: number, says: string): ScalarFunction {
+  return {
+    name,
+    doc: {
+      usage: `${name}(x, y, …)`,
+      says: `${says} NULL if any is NULL, as in TDengine 3; PostgreSQL skips NULL.`,
+      example: `select a, f, ${name}(a, f, 3) from t1`,
+    },
+    arity: [1, Infinity],
+    result: (args) =>
+      args.some(({ type }) => type === SqlType.JSON) ? undefined : unifiedType(args),
+    evaluate(args, evaluation) {
+      const { from, to } = evaluation;
+      const vectors = unified(args, evaluation);
+      const chosen = new Uint32Array(to);
+      for (let at = 1; at < vectors.length; at++) {
+        const vector = vectors[at]!;
+        for (let i = from; i < to; i++) {
+          const order = orderOf(vector, vectors[chosen[i]!]!, i);
+          if (order === better || (order === UNKNOWN && isNull(vector, i))) chosen[i] = at;
+        }
+      }
+      return pick(vectors, chosen, evaluation);
+    },
+  };
+}
+
+export const conditionals: readonly ScalarFunction[] = [
+  coalesce,
+  nvl2,
+  iif,
+  nullif,
+  extreme('greatest', GREATER, 'The largest argument.'),
+  extreme('least', LESS, 'The smallest argument.'),
+];

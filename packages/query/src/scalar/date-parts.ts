@@ -1,0 +1,158 @@
+/** `date_part` and its short forms such as `hour`: one field of a time, by the clock of the evaluation's zone. */
+import { civilDay, civilFromDays, civilMonth, isTextType, MS_PER_DAY } from '@tdnode/common';
+import type { TagValue, Vector } from '@tdnode/common';
+import {
+  dayOfWeek,
+  dayOfYear,
+  daysSinceMonday,
+  ISO_WEEKS,
+  weekOfYear,
+  yearOf,
+} from './calendar.ts';
+import { instantsOf, isTimeLike, ticksPerMs } from './instants.ts';
+import { badArgument, literalChoice, literalOf, literalText } from './literals.ts';
+import type { Argument, Evaluation, ScalarFunction } from './scalar-function.ts';
+import { BIGINT, DOUBLE, isInteger } from './value-types.ts';
+
+type Part = (time: Argument, evaluation: Evaluation) => Vector;
+
+/** A field of the local date, computed once for each run of rows in one day. */
+function ofDate(field: (day: number) => number): Part {
+  return (time, evaluation) => {
+    const { from, to, zone } = evaluation;
+    const { ms } = instantsOf(time, evaluation);
+    let lastDay = NaN;
+    let value = NaN;
+    for (let i = from; i < to; i++) {
+      const instant = ms[i]!;
+      if (instant !== instant) continue;
+      const day = Math.floor((instant + zone.offsetMs(instant)) / MS_PER_DAY);
+      if (day !== lastDay) value = field(day);
+      lastDay = day;
+      ms[i] = value;
+    }
+    return { kind: 'f64', data: ms, nullCount: -1 };
+  };
+}
+
+/** Whole units of `unitUs` microseconds since the last multiple of `periodMs` on the local clock. */
+function ofClock(periodMs: number, unitUs: number): Part {
+  return (time, evaluation) => {
+    const { from, to, zone } = evaluation;
+    const perMs = ticksPerMs(evaluation);
+    const { ms, ticks } = instantsOf(time, evaluation);
+    for (let i = from; i < to; i++) {
+      const instant = ms[i]!;
+      if (instant !== instant) continue;
+      const local = instant + zone.offsetMs(instant);
+      const elapsed = local - Math.floor(local / periodMs) * periodMs;
+      ms[i] = Math.floor((elapsed * 1000 + Math.floor((ticks[i]! * 1000) / perMs)) / unitUs);
+    }
+    return { kind: 'f64', data: ms, nullCount: -1 };
+  };
+}
+
+const epoch: Part = (time, evaluation) => {
+  const { from, to } = evaluation;
+  const perMs = ticksPerMs(evaluation);
+  const { ms, ticks } = instantsOf(time, evaluation);
+  for (let i = from; i < to; i++) ms[i] = (ms[i]! * perMs + ticks[i]!) / (perMs * 1000);
+  return { kind: 'f64', data: ms, nullCount: -1 };
+};
+
+const PARTS = {
+  year: ofDate(yearOf),
+  isoyear: ofDate((day) => yearOf(day - daysSinceMonday(day) + 3)),
+  quarter: ofDate((day) => Math.ceil(civilMonth(civilFromDays(day)) / 3)),
+  month: ofDate((day) => civilMonth(civilFromDays(day))),
+  week: ofDate((day) => weekOfYear(day, ISO_WEEKS)),
+  day: ofDate((day) => civilDay(civilFromDays(day))),
+  dow: ofDate(dayOfWeek),
+  isodow: ofDate((day) => daysSinceMonday(day) + 1),
+  doy: ofDate(dayOfYear),
+  hour: ofClock(MS_PER_DAY, 3600e6),
+  minute: ofClock(3_600_000, 60e6),
+  second: ofClock(60_000, 1e6),
+  millisecond: ofClock(60_000, 1000),
+  microsecond: ofClock(60_000, 1),
+  epoch,
+} as const;
+
+/** The entry for a unit, which may be in upper case or in the plural; throws if there is none. */
+export function findUnit<T>(name: string, units: Readonly<Record<string, T>>, unit: TagValue): T {
+  const text = literalText(unit);
+  const key = text.trim().toLowerCase().replace(/s$/, '');
+  if (Object.hasOwn(units, key)) return units[key]!;
+  throw badArgument(`${name} has no unit '${text}'; use one of ${Object.keys(units).join(', ')}`);
+}
+
+const datePart: ScalarFunction = {
+  name: 'date_part',
+  doc: {
+    usage: "date_part('unit', time)",
+    says: 'A field of the time: `year`, `quarter`, `month`, `day`, `doy` (1 to 366), `week` and `isoyear` (ISO 8601), `dow` (Sunday is 0), `isodow` (Monday is 1), `hour`, `minute` or `second`. `millisecond` and `microsecond` include the seconds. `epoch` is the seconds since 1970, with their fraction.',
+    example: "select date_part('isodow', ts), date_part('epoch', ts) from t1 limit 1",
+  },
+  arity: [2, 2],
+  result([unit, time]) {
+    if (!isTextType(unit!.type) || !isTimeLike(time!)) return undefined;
+    if (unit!.value === undefined) return DOUBLE;
+    return findUnit('date_part', PARTS, unit!.value) === epoch ? DOUBLE : BIGINT;
+  },
+  evaluate([unit, time], evaluation) {
+    const part = findUnit('date_part', PARTS, literalOf(unit!, 'the unit of date_part'));
+    return part(time!, evaluation);
+  },
+};
+
+const WEEK_MODE = 'the mode of week';
+
+const week: ScalarFunction = {
+  name: 'week',
+  doc: {
+    usage: 'week(time), week(time, mode)',
+    says: 'Week of the year. Weeks start on Sunday in the even modes (the default is 0) and on Monday in the odd ones. Week 1 is the first with four days in the year in modes 1, 3, 4 and 6, otherwise the first that starts in the year. Earlier days are in week 0 in modes 0, 1, 4 and 5, otherwise in the last week of the previous year.',
+    example: 'select week(ts), week(ts, 3) from t1 limit 1',
+  },
+  arity: [1, 2],
+  literalsFrom: 1,
+  result([time, mode]) {
+    if (!isTimeLike(time!) || (mode !== undefined && !isInteger(mode))) return undefined;
+    if (mode?.value !== undefined) literalChoice(mode.value, 7, WEEK_MODE);
+    return BIGINT;
+  },
+  evaluate([time, mode], evaluation) {
+    const chosen = mode === undefined ? 0 : literalChoice(literalOf(mode, WEEK_MODE), 7, WEEK_MODE);
+    return ofDate((day) => weekOfYear(day, chosen))(time!, evaluation);
+  },
+};
+
+function shortForm(name: string, part: Part, says: string): ScalarFunction {
+  return {
+    name,
+    doc: { usage: `${name}(time)`, says, example: `select ts, ${name}(ts) from t2 limit 1` },
+    arity: [1, 1],
+    result: ([time]) => (isTimeLike(time!) ? BIGINT : undefined),
+    evaluate: ([time], evaluation) => part(time!, evaluation),
+  };
+}
+
+export const dateParts: readonly ScalarFunction[] = [
+  datePart,
+  week,
+  shortForm('year', PARTS.year, 'The year.'),
+  shortForm('quarter', PARTS.quarter, 'Quarter of the year, 1 to 4.'),
+  shortForm('month', PARTS.month, 'Month, 1 to 12.'),
+  shortForm('weekofyear', PARTS.week, 'ISO 8601 week, 1 to 53.'),
+  { ...shortForm('day', PARTS.day, 'Day of the month, 1 to 31.'), aliases: ['dayofmonth'] },
+  shortForm('dayofyear', PARTS.doy, 'Day of the year, 1 to 366.'),
+  shortForm('weekday', ofDate(daysSinceMonday), '0 for Monday to 6 for Sunday.'),
+  shortForm(
+    'dayofweek',
+    ofDate((day) => dayOfWeek(day) + 1),
+    '1 for Sunday to 7 for Saturday.',
+  ),
+  shortForm('hour', PARTS.hour, 'Hour, 0 to 23.'),
+  shortForm('minute', PARTS.minute, 'Minute, 0 to 59.'),
+  shortForm('second', PARTS.second, 'Second, 0 to 59.'),
+];

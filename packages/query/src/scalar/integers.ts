@@ -1,0 +1,218 @@
+/**
+ * Exact integer arithmetic and bit operators. A block is computed in doubles, and again in big integers only if an
+ * operand or a result leaves ±2⁵³. A result that its type cannot hold is an error.
+ */
+import { invalidOperation, isUnsignedType, SqlType, sqlTypes, typeName } from '@tdnode/common';
+import type { Vector } from '@tdnode/common';
+import { valueAt } from '../functions/extreme.ts';
+import { ColumnBuilder } from '../operators/column-builder.ts';
+import type { Argument, ArgumentType, Evaluation, ScalarFunction } from './scalar-function.ts';
+import { areUnsigned, BIGINT, isInteger, UBIGINT } from './value-types.ts';
+
+interface Operation {
+  readonly symbol: string;
+  /** Fills `out` from row `from` on. A value outside the safe integers makes the block take the exact path. */
+  readonly doubles: (x: Float64Array, y: Float64Array, out: Float64Array, from: number) => void;
+  readonly exact: (x: bigint, y: bigint) => bigint | null;
+}
+
+const TWO_32 = 2 ** 32;
+const POWERS_OF_TWO = Float64Array.from({ length: 64 }, (_, i) => Number(1n << BigInt(i)));
+
+const add: Operation = {
+  symbol: '+',
+  doubles(x, y, out, from) {
+    for (let i = from; i < out.length; i++) out[i] = x[i]! + y[i]!;
+  },
+  exact: (x, y) => x + y,
+};
+
+const subtract: Operation = {
+  symbol: '-',
+  doubles(x, y, out, from) {
+    for (let i = from; i < out.length; i++) out[i] = x[i]! - y[i]!;
+  },
+  exact: (x, y) => x - y,
+};
+
+// Adding 0 turns -0 into 0.
+const multiply: Operation = {
+  symbol: '*',
+  doubles(x, y, out, from) {
+    for (let i = from; i < out.length; i++) out[i] = x[i]! * y[i]! + 0;
+  },
+  exact: (x, y) => x * y,
+};
+
+const remainder: Operation = {
+  symbol: '%',
+  doubles(x, y, out, from) {
+    for (let i = from; i < out.length; i++) out[i] = (x[i]! % y[i]!) + 0;
+  },
+  exact: (x, y) => (y === 0n ? null : x % y),
+};
+
+function bitwise(symbol: '&' | '|' | '^'): Operation {
+  // x | y is (x & y) | (x ^ y), so two masks select the operator without a branch in the loop.
+  const common = symbol === '^' ? 0 : -1;
+  const differing = symbol === '&' ? 0 : -1;
+  return {
+    symbol,
+    doubles(x, y, out, from) {
+      for (let i = from; i < out.length; i++) {
+        const a = x[i]!;
+        const b = y[i]!;
+        const upperA = Math.floor(a / TWO_32);
+        const upperB = Math.floor(b / TWO_32);
+        const upper = (upperA & upperB & common) | ((upperA ^ upperB) & differing);
+        const lower = (a & b & common) | ((a ^ b) & differing);
+        out[i] = a !== a || b !== b ? NaN : upper * TWO_32 + (lower >>> 0);
+      }
+    },
+    exact: (x, y) => (symbol === '&' ? x & y : symbol === '|' ? x | y : x ^ y),
+  };
+}
+
+function shift(symbol: '<<' | '>>'): Operation {
+  const isLeft = symbol === '<<';
+  return {
+    symbol,
+    doubles(x, y, out, from) {
+      for (let i = from; i < out.length; i++) {
+        const count = y[i]!;
+        if (count >= 0 && count < 64) {
+          const factor = POWERS_OF_TWO[count | 0]!;
+          out[i] = isLeft ? x[i]! * factor : Math.floor(x[i]! / factor);
+        } else out[i] = count === count ? Infinity : NaN;
+      }
+    },
+    exact(x, y) {
+      if (y < 0n)
+        throw invalidOperation('invalid parameters', `${x} ${symbol} ${y}: the shift is negative`);
+      const count = y > 64n ? 64n : y;
+      return isLeft ? x << count : x >> count;
+    },
+  };
+}
+
+/** The block in doubles; undefined if that would not be exact. */
+function inDoubles(
+  operation: Operation,
+  left: Vector,
+  right: Vector,
+  { from, to }: Evaluation,
+): Vector | undefined {
+  if (left.kind !== 'f64' || right.kind !== 'f64') return undefined;
+  const data = new Float64Array(to);
+  operation.doubles(left.data, right.data, data, from);
+  for (let i = from; i < to; i++)
+    if (Math.abs(data[i]!) > Number.MAX_SAFE_INTEGER) return undefined;
+  return { kind: 'f64', data, nullCount: -1 };
+}
+
+function inBigIntegers(
+  [left, right]: readonly [Vector, Vector],
+  { from, to, type }: Evaluation,
+  exact: Operation['exact'],
+  describe: (x: bigint, y: bigint) => string,
+): Vector {
+  const [min, max] = sqlTypes[type].range!;
+  const builder = new ColumnBuilder(to, type);
+  builder.appendValue(null, from);
+  for (let i = from; i < to; i++) {
+    const x = valueAt(left, i);
+    const y = valueAt(right, i);
+    const value = x !== x || y !== y ? null : exact(BigInt(x), BigInt(y));
+    if (value !== null && (value < min || value > max)) {
+      throw invalidOperation(
+        'integer out of range',
+        `${describe(BigInt(x), BigInt(y))} overflows ${typeName(type)}`,
+      );
+    }
+    const number = value === null ? NaN : Number(value);
+    if (Math.abs(number) > Number.MAX_SAFE_INTEGER) builder.appendValue(value, 1);
+    else builder.appendNumber(number);
+  }
+  return builder.finish();
+}
+
+function binary(name: string, operation: Operation, keepsUnsigned = true): ScalarFunction {
+  const describe = (x: bigint, y: bigint): string => `${x} ${operation.symbol} ${y}`;
+  return {
+    name,
+    arity: [2, 2],
+    result: (args) => integerResult(args, keepsUnsigned),
+    evaluate: ([a, b], evaluation) =>
+      inDoubles(operation, a!.vector, b!.vector, evaluation) ??
+      inBigIntegers([a!.vector, b!.vector], evaluation, operation.exact, describe),
+  };
+}
+
+function integerResult(
+  args: readonly ArgumentType[],
+  keepsUnsigned: boolean,
+): ArgumentType | undefined {
+  if (!args.every(isInteger)) return undefined;
+  return keepsUnsigned && areUnsigned(args) ? UBIGINT : BIGINT;
+}
+
+/** `minuend - x`, which both unary operators are. */
+function subtractFrom(
+  minuend: bigint,
+  symbol: string,
+  { vector }: Argument,
+  evaluation: Evaluation,
+): Vector {
+  const { from, to } = evaluation;
+  if (vector.kind === 'f64' && minuend < Number.MAX_SAFE_INTEGER) {
+    const data = new Float64Array(to).fill(Number(minuend), from);
+    const result = inDoubles(subtract, { kind: 'f64', data, nullCount: 0 }, vector, evaluation);
+    if (result !== undefined) return result;
+  }
+  return inBigIntegers(
+    [vector, vector],
+    evaluation,
+    (x) => minuend - x,
+    (x) => `${symbol}(${x})`,
+  );
+}
+
+const negative: ScalarFunction = {
+  name: 'integer negative',
+  arity: [1, 1],
+  result: (args) => integerResult(args, false),
+  evaluate: ([x], evaluation) => subtractFrom(0n, '-', x!, evaluation),
+};
+
+/** An unsigned value is inverted within the width of its type, as in DuckDB. */
+const invert: ScalarFunction = {
+  name: '~',
+  arity: [1, 1],
+  result: (args) => integerResult(args, true),
+  evaluate([x], evaluation) {
+    const bits = BigInt(sqlTypes[x!.type].width * 8);
+    return subtractFrom(isUnsignedType(x!.type) ? (1n << bits) - 1n : -1n, '~', x!, evaluation);
+  },
+};
+
+/** The exact remainder of two integer arguments, in a type that always holds it. */
+export function integerRemainder(args: readonly Argument[], evaluation: Evaluation): Vector {
+  const type = isUnsignedType(args[0]!.type) ? SqlType.UBIGINT : SqlType.BIGINT;
+  return modulo.evaluate(args, { ...evaluation, type });
+}
+
+const modulo = binary('integer %', remainder);
+
+export const integerOperators: readonly ScalarFunction[] = [
+  binary('integer +', add),
+  binary('integer -', subtract, false),
+  binary('integer *', multiply),
+  modulo,
+  negative,
+  binary('&', bitwise('&')),
+  binary('|', bitwise('|')),
+  binary('^', bitwise('^')),
+  binary('<<', shift('<<')),
+  binary('>>', shift('>>')),
+  invert,
+];

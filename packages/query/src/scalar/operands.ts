@@ -1,0 +1,102 @@
+/** Row-by-row access to the arguments of a string function whose result is NULL if any argument is. */
+import { isNullString } from '@tdnode/common';
+import type { StrVector, Vector } from '@tdnode/common';
+import { asNumbers } from '../functions/ranges.ts';
+import type { Argument, Evaluation } from './scalar-function.ts';
+import { TextBuilder } from './text-builder.ts';
+
+/** One argument in the current row: a range of bytes, or an integer. Reused for all rows. */
+export class Operand {
+  readonly #strings: StrVector | undefined;
+  readonly #numbers: Float64Array | undefined;
+  readonly bytes: Uint8Array;
+  start = 0;
+  end = 0;
+  integer = 0;
+
+  constructor({ vector }: Argument, { from, to }: Evaluation) {
+    this.#strings = vector.kind === 'str' ? vector : undefined;
+    this.#numbers = vector.kind === 'str' ? undefined : asNumbers(vector, from, to);
+    this.bytes = this.#strings?.bytes ?? new Uint8Array(0);
+  }
+
+  get length(): number {
+    return this.end - this.start;
+  }
+
+  /** Moves to a row; false if the value there is NULL. */
+  load(row: number): boolean {
+    const strings = this.#strings;
+    if (strings === undefined) {
+      this.integer = Math.trunc(this.#numbers![row]!);
+      return this.integer === this.integer;
+    }
+    this.start = strings.offsets[row]!;
+    this.end = strings.offsets[row + 1]!;
+    return !isNullString(strings, row);
+  }
+
+  /** Whether `part` occurs at byte `at`. */
+  hasAt(part: Operand, at: number): boolean {
+    const { length } = part;
+    if (at < this.start || at + length > this.end) return false;
+    for (let i = 0; i < length; i++)
+      if (this.bytes[at + i] !== part.bytes[part.start + i]) return false;
+    return true;
+  }
+
+  /** The first byte from `from` on at which `part` occurs, or -1. */
+  find(part: Operand, from: number): number {
+    for (let at = from; at + part.length <= this.end; at++) if (this.hasAt(part, at)) return at;
+    return -1;
+  }
+
+  /** The start of the last occurrence of `part` that ends at `before` or earlier, or -1. */
+  findLast(part: Operand, before: number): number {
+    for (let at = before - part.length; at >= this.start; at--) if (this.hasAt(part, at)) return at;
+    return -1;
+  }
+
+  /** How often a non-empty `part` occurs without overlapping. */
+  count(part: Operand): number {
+    let count = 0;
+    for (let at = this.find(part, this.start); at >= 0; at = this.find(part, at + part.length))
+      count++;
+    return count;
+  }
+}
+
+function loadAll(operands: readonly Operand[], row: number): boolean {
+  for (let i = 0; i < operands.length; i++) if (!operands[i]!.load(row)) return false;
+  return true;
+}
+
+/** Appends the result of one row. Operands beyond the function's arguments repeat the first. */
+export type RowWriter = (builder: TextBuilder, a: Operand, b: Operand, c: Operand) => void;
+
+/** A string for each row. */
+export function writeRows(args: readonly Argument[], rows: Evaluation, write: RowWriter): Vector {
+  const operands = args.map((arg) => new Operand(arg, rows));
+  const [a, b = a, c = a] = operands;
+  const builder = new TextBuilder(rows.from, rows.to, (rows.to - rows.from) * 16);
+  for (let i = rows.from; i < rows.to; i++) {
+    if (loadAll(operands, i)) {
+      write(builder, a!, b!, c!);
+      builder.end();
+    } else builder.endNull();
+  }
+  return builder.finish();
+}
+
+/** A number for each row. */
+export function measureRows(
+  args: readonly Argument[],
+  rows: Evaluation,
+  measure: (a: Operand, b: Operand) => number,
+): Vector {
+  const operands = args.map((arg) => new Operand(arg, rows));
+  const [a, b = a] = operands;
+  const data = new Float64Array(rows.to);
+  for (let i = rows.from; i < rows.to; i++) data[i] = loadAll(operands, i) ? measure(a!, b!) : NaN;
+  return { kind: 'f64', data, nullCount: -1 };
+}

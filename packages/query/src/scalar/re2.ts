@@ -1,0 +1,65 @@
+/** Regular expressions in RE2 syntax, which Prometheus and InfluxDB use. Matching takes time linear in the text. */
+import { invalidOperation, isNullString, SqlType } from '@tdnode/common';
+import { RE2JS, RE2JSException } from 're2js';
+import type { ScalarFunction } from './scalar-function.ts';
+import { isText } from './value-types.ts';
+
+/** Bytes of a pattern, and instructions of its program, in which repetitions are written out. */
+const MAX_PATTERN_BYTES = 16_000;
+const MAX_PROGRAM_SIZE = 50_000;
+
+/** A compiled pattern. */
+export interface Re2Pattern {
+  /** Whether some part of the text matches. */
+  test(text: string): boolean;
+}
+
+/** Throws 512 for a pattern that is invalid or too large. */
+export function compileRe2(pattern: string): Re2Pattern {
+  const refuse = (why: string): Error =>
+    invalidOperation(
+      'invalid regular expression',
+      `regular expression ${pattern.slice(0, 200)}: ${why}`,
+    );
+  if (Buffer.byteLength(pattern) > MAX_PATTERN_BYTES)
+    throw refuse(`longer than ${MAX_PATTERN_BYTES} bytes`);
+  let compiled: RE2JS;
+  try {
+    compiled = RE2JS.compile(pattern);
+  } catch (error) {
+    throw error instanceof RE2JSException ? refuse(error.message) : error;
+  }
+  if (compiled.programSize() > MAX_PROGRAM_SIZE)
+    throw refuse('too large once its repetitions are written out');
+  return compiled;
+}
+
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** The SQL function. */
+export const regexpMatches: ScalarFunction = {
+  name: 'regexp_matches',
+  doc: {
+    usage: 'regexp_matches(text, pattern)',
+    says: 'Whether a part of the text matches a regular expression in RE2 syntax, of up to 16,000 bytes. The `match` operator takes POSIX syntax.',
+    example: "select s, regexp_matches(s, '(?i)^[a-m]') from t1 limit 2",
+  },
+  arity: [2, 2],
+  literalsFrom: 1,
+  result: (args) => (args.every(isText) ? { type: SqlType.BOOL, bytes: 1 } : undefined),
+  evaluate([text, pattern], { from, to, compiled }) {
+    const { vector } = text!;
+    const source = pattern!.constant;
+    const data = new Float64Array(to).fill(NaN);
+    if (vector.kind === 'str' && source instanceof Uint8Array) {
+      const machine = compiled(() => compileRe2(decoder.decode(source)));
+      const { bytes, offsets } = vector;
+      for (let i = from; i < to; i++)
+        if (!isNullString(vector, i))
+          data[i] = machine.test(decoder.decode(bytes.subarray(offsets[i], offsets[i + 1])))
+            ? 1
+            : 0;
+    }
+    return { kind: 'f64', data, nullCount: -1 };
+  },
+};
