@@ -1,17 +1,26 @@
 export { Store } from './store/store.ts';
 export type { StoreView } from './store/store.ts';
 export type { StoreOptions, StoreStats } from './store/options.ts';
-export type { BlockCursor, ColumnStats, CursorSpec, LastRow, ScanBlock } from './cursor/scan.ts';
+export type {
+  BlockCursor,
+  ColumnStats,
+  CursorSpec,
+  LastRow,
+  RunBatch,
+  ScanBlock,
+} from './cursor/scan.ts';
 export { BelievedTime } from './retention/believed-time.ts';
 export type { ClockReading, TimeState } from './retention/believed-time.ts';
 export { OpenFiles } from './manifest/open-files.ts';
+export { PageCache } from './segment/page-cache.ts';
+export type { SegmentFormat } from './segment/segment-types.ts';
 export type { PinnedSegment, PinnedSegments } from './manifest/pinned-segments.ts';
-export { readHoles, writeHoles } from './heal/holes.ts';
+export { contains, readHoles, writeHoles } from './heal/holes.ts';
 export type { PatchRequest, StoreHealer } from './heal/store-healer.ts';
-export { encodeManifest } from './manifest/format.ts';
+export { decodeManifest, encodeManifest } from './manifest/format.ts';
 export { segmentName, type Hole, type Manifest } from './manifest/manifest.ts';
 export { checkStore, storeSummary } from './integrity/check.ts';
 export type { AffectedRows, StoreCheck, StoreDamage, StoreFileCheck } from './integrity/check.ts';
-export { repairStore } from './integrity/repair.ts';
+export { isManifestRebuildable, repairStore } from './integrity/repair.ts';
 export type { StoreKnowledge, StoreRepair } from './integrity/repair.ts';
 export type { KnownDelete } from './integrity/deletes.ts';

@@ -11,10 +11,9 @@ import {
   isWideType,
   readSubmit,
   silentLogger,
-  submitGroupBytes,
   typeWidth,
   vectorValue,
-  writeSubmitGroup,
+  encodeSubmit,
   type Clock,
   type Column,
   type DbOptions,
@@ -22,7 +21,13 @@ import {
   type Logger,
   type SubmitColumnSource,
 } from '@tdnode/common';
-import { Store, type BlockCursor, type CursorSpec } from '../src/index.ts';
+import {
+  PageCache,
+  Store,
+  type BlockCursor,
+  type CursorSpec,
+  type SegmentFormat,
+} from '../src/index.ts';
 
 export type Value = null | number | bigint | string;
 export type Row = ReadonlyMap<number, Value>;
@@ -94,9 +99,7 @@ export function encodeWrite(write: Write): Uint8Array {
     segments: write.segments.length,
     columns,
   };
-  const bytes = new Uint8Array(submitGroupBytes(source));
-  writeSubmitGroup(source, bytes, 0);
-  return bytes;
+  return encodeSubmit(source);
 }
 
 function encodeColumn({ colId, type }: Column, values: readonly Value[]): SubmitColumnSource {
@@ -210,6 +213,9 @@ export class StoreModel {
   readonly dropped = new Set<number>();
   /** How many compactions came to their end. */
   compactions = 0;
+  /** Of the files that are written from now on. */
+  format: SegmentFormat = 2;
+  readonly cache = new PageCache();
   #fs: FileSystem;
 
   constructor(fs: FileSystem, clock: Clock, options: DbOptions, columns: Column[]) {
@@ -231,6 +237,8 @@ export class StoreModel {
       options: this.options,
       clock: this.clock,
       logger,
+      cache: this.cache,
+      segmentFormat: () => this.format,
       columnsOf: (tid) => (this.dropped.has(tid) ? undefined : this.columns),
     });
   }

@@ -3,7 +3,7 @@
  * is still impossible here is reported by `UnknownEncoding`, which the segment reader turns into a corruption.
  */
 import { inflateRawSync } from 'node:zlib';
-import { SqlType } from '@tdnode/common';
+import { SqlType, isStringType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { AlignedBytes } from './aligned-bytes.ts';
 import { COLUMN_HEADER, Encoding, FLAG_DEFLATED, FLAG_INT64, FLAG_NULLS } from './column-format.ts';
@@ -12,6 +12,7 @@ import { unscaleDoubles, unscaler } from './decimals.ts';
 import { bitmapBytes, restoreNulls } from './nulls.ts';
 import { readPackedValues } from './packed-values.ts';
 import { readPlain, readPlainWide } from './plain.ts';
+import { RUN_VALUE_TYPE, readRunDeltas } from './run-deltas.ts';
 import { readDictionary, readStrings } from './strings.ts';
 import { readWide } from './wide-integers.ts';
 import { readLane } from './xor.ts';
@@ -28,6 +29,8 @@ export interface ColumnShape {
   readonly nullCount: number;
   /** Whoever asks looks at the first so many rows only; left out: at all. */
   readonly wanted?: number;
+  /** In a shared block, the row counts of its runs. */
+  readonly runs?: Uint16Array | undefined;
 }
 
 /** Decodes the column at `at`, a multiple of 8. The vector lives in `scratch`. */
@@ -40,15 +43,15 @@ export function decodeColumn(
   if (isDeflated(source, at)) {
     return decodeColumn(inflate(source, at), 0, shape, scratch);
   }
-  if (shape.type === SqlType.BINARY || shape.type === SqlType.NCHAR) {
+  if (isStringType(shape.type)) {
     return decodeStrings(source, at, shape, scratch);
   }
   if ((source.bytes[at + 1]! & FLAG_INT64) !== 0) {
     return decodeInt64(source, at, shape, scratch);
   }
   const data = scratch.f64(shape.rows);
-  const { type, rows, nullCount, wanted = rows } = shape;
-  decodeDoubles(source, at, { type, rows, nullCount, wanted, data }, scratch);
+  const { type, rows, nullCount, wanted = rows, runs } = shape;
+  decodeDoubles(source, at, { type, rows, nullCount, wanted, runs, data }, scratch);
   return { kind: 'f64', data, nullCount: shape.nullCount };
 }
 
@@ -108,7 +111,11 @@ function decodeDoubles(
     case Encoding.WIDE:
       readWide(source, bodyAt, data, wideScratch(scratch, rows));
       break;
+    case Encoding.RUNS:
+      decodeRuns(source, bodyAt, to);
+      break;
     case Encoding.SCALED:
+    case Encoding.SCALED_RUNS:
     case Encoding.SCALED_WIDE:
       decodeScaled(source, { at, bodyAt }, to, scratch);
       break;
@@ -146,13 +153,31 @@ function decodeScaled(
     const wanted = count === 0 ? to.wanted : rows; // the others stand behind the body
     end = readPackedValues(source, bodyAt, { rows, wanted, out: data, by, isFloat });
   } else {
-    end = readWide(source, bodyAt, data, wideScratch(scratch, rows));
+    end =
+      source.bytes[at] === Encoding.SCALED_RUNS
+        ? decodeRuns(source, bodyAt, to)
+        : readWide(source, bodyAt, data, wideScratch(scratch, rows));
     unscaleDoubles(data, rows, places, isFloat);
   }
   if (count === 0) return;
   const positions = new Uint16Array(source.bytes.buffer, end, count);
   const values = ((end + 2 * count + 7) & ~7) >> 3;
   for (let i = 0; i < count; i++) data[positions[i]!] = source.doubles[values + i]!;
+}
+
+/** Returns the offset after the body. */
+function decodeRuns(
+  source: AlignedBytes,
+  at: number,
+  { rows, runs, data: out }: ColumnShape & { readonly data: Float64Array },
+): number {
+  if (runs === undefined) throw new UnknownEncoding('runs in the block of one table');
+  return readRunDeltas(source, at, { out, rows, runs }, (innerAt, count, scratch) => {
+    const data = scratch.f64(count);
+    const shape = { type: RUN_VALUE_TYPE, rows: count, nullCount: 0, wanted: count, runs, data };
+    decodeDoubles(source, innerAt, shape, scratch);
+    return data;
+  });
 }
 
 function decodeXor(

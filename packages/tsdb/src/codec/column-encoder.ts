@@ -9,7 +9,7 @@
  * An encoder keeps its working memory; one per thread of work is enough.
  */
 import { deflateRawSync } from 'node:zlib';
-import { SqlType, isFloatType } from '@tdnode/common';
+import { SqlType, f64Vector, isFloatType } from '@tdnode/common';
 import type { StrVector, Vector } from '@tdnode/common';
 import type { AlignedBytes } from './aligned-bytes.ts';
 import { COLUMN_HEADER, Encoding, FLAG_DEFLATED, FLAG_INT64, FLAG_NULLS } from './column-format.ts';
@@ -20,6 +20,7 @@ import type { Measure } from './measure.ts';
 import { appendNulls, appendStringNulls, fillNulls, nullCountOf } from './nulls.ts';
 import { appendPacked } from './packed-integers.ts';
 import { appendPlain, appendPlainWide, plainBytes } from './plain.ts';
+import { RUN_VALUE_TYPE, appendRunDeltas } from './run-deltas.ts';
 import { appendDictionary, appendStrings, buildDictionary } from './strings.ts';
 import { WIDEST_SPREAD, appendWide } from './wide-integers.ts';
 import { appendLane } from './xor.ts';
@@ -31,18 +32,28 @@ const WORTH_DEFLATING = 0.9;
 const TRIAL_BYTES = 2048;
 const WORTH_XOR = 0.95;
 const TWO_32 = 2 ** 32;
+/** The encoding of decimals, by that of their scaled integers. */
+const SCALED_AS = {
+  [Encoding.PACKED]: Encoding.SCALED,
+  [Encoding.WIDE]: Encoding.SCALED_WIDE,
+  [Encoding.RUNS]: Encoding.SCALED_RUNS,
+} as const;
 
 /** One column of a block, and how to store it. */
 export interface ColumnJob {
   readonly type: SqlType;
   readonly rows: number;
   readonly comp: 0 | 1 | 2;
+  /** In a shared block, the row counts of its runs. */
+  readonly runs?: Uint16Array | undefined;
 }
 
 /** Encodes columns one after the other; its scratch memory is used again. */
 export class ColumnEncoder {
   /** Statistics of the last encoded column: `nullCount` always, the rest only for f64 vectors. */
   readonly measured: Measure = newMeasure();
+  /** Encodes the inner columns of RUNS. */
+  #inner: ColumnEncoder | undefined;
   #filled = new Float64Array(0);
   #low = new Int32Array(0);
   #high = new Int32Array(0);
@@ -108,7 +119,7 @@ export class ColumnEncoder {
   /** False where the range is too wide for it. `out` may have grown by then. */
   #packIntegers(out: AlignedBytes, values: Float64Array, job: ColumnJob, start: number): boolean {
     const { min, max } = this.measured;
-    const done = this.#appendIntegers(out, values, job.rows, { min, max });
+    const done = this.#appendIntegers(out, values, job, { min, max });
     if (done === undefined) return false;
     setEncoding(out, start, done);
     return true;
@@ -117,10 +128,17 @@ export class ColumnEncoder {
   #appendIntegers(
     out: AlignedBytes,
     values: Float64Array,
-    rows: number,
+    { rows, runs }: ColumnJob,
     range: { readonly min: number; readonly max: number },
-  ): typeof Encoding.PACKED | typeof Encoding.WIDE | undefined {
+  ): keyof typeof SCALED_AS | undefined {
     const { min, max } = range;
+    if (runs !== undefined) {
+      const inner = (this.#inner ??= new ColumnEncoder());
+      const encode = (data: Float64Array, count: number): void =>
+        inner.encode(out, f64Vector(data, 0), { type: RUN_VALUE_TYPE, rows: count, comp: 1 });
+      if (appendRunDeltas(out, { values, rows, runs, range: max - min }, encode))
+        return Encoding.RUNS;
+    }
     if (max - min < TWO_32) {
       const distances = this.#low;
       for (let i = 0; i < rows; i++) distances[i] = values[i]! - min;
@@ -161,7 +179,7 @@ export class ColumnEncoder {
     if (places < 0) return false;
     const exceptions = s.exceptions.subarray(0, s.exceptionCount);
     const exceptionValues = Float64Array.from(exceptions, (row) => values[row]!);
-    const done = this.#appendIntegers(out, s.scaled, rows, s);
+    const done = this.#appendIntegers(out, s.scaled, job, s);
     if (done === undefined) return false;
     out.reserve(10 * exceptions.length + 16);
     new Uint16Array(out.bytes.buffer, out.size, exceptions.length).set(exceptions);
@@ -171,8 +189,7 @@ export class ColumnEncoder {
     out.size += 8 * exceptions.length;
     out.bytes[start + 2] = places;
     out.words[(start >> 2) + 1] = exceptions.length;
-    const packed = done === Encoding.PACKED;
-    setEncoding(out, start, packed ? Encoding.SCALED : Encoding.SCALED_WIDE);
+    setEncoding(out, start, SCALED_AS[done]);
     return true;
   }
 

@@ -30,6 +30,10 @@ export const Encoding = {
   XOR: 7,
   STRINGS: 8,
   DICTIONARY: 9,
+  /** First values and steps of the runs of a shared block. */
+  RUNS: 10,
+  /** The same for decimals times 10^places, then exceptions. */
+  SCALED_RUNS: 11,
 } as const;
 /** The number of an encoding. */
 export type Encoding = (typeof Encoding)[keyof typeof Encoding];

@@ -47,9 +47,10 @@ function nativeView(
       return new BigInt64Array(memory, at, rows);
     case SqlType.BINARY:
     case SqlType.NCHAR:
-      break;
+    case SqlType.VARBINARY:
+    case SqlType.JSON:
+      throw new TypeError(`type ${type} has no native width`);
   }
-  throw new TypeError(`type ${type} has no native width`);
 }
 
 /** Bytes of a plain body. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import { planRetention } from '../retention/plan.ts';
-import { planCompaction } from './plan.ts';
+import { planCompactions, planFullCompaction } from './plan.ts';
 
 /** Files of one partition by size in KiB, oldest first; `rowsPerBlock` of all. */
 function files(sizes: readonly number[], rowsPerBlock: number, partition = 1): SegmentEntry[] {
@@ -22,9 +22,9 @@ function files(sizes: readonly number[], rowsPerBlock: number, partition = 1): S
   }));
 }
 
-const rules = { smallBlockRows: 512 };
+const rules = { shortRows: 512 };
 const plan = (segments: SegmentEntry[]): number[] | undefined =>
-  planCompaction(segments, rules)?.map(({ seq }) => seq % 100);
+  planCompactions(segments, rules)[0]?.map(({ seq }) => seq % 100);
 
 test.each([
   ['too few files', [4, 4, 4], 10, undefined],
@@ -45,14 +45,32 @@ test.each([
   expect(plan(files(sizes, rowsPerBlock))).toEqual(expected);
 });
 
-test('partitions are planned apart, and left out when they are excluded', () => {
+test('partitions are planned apart, the one with the most files first', () => {
   const segments = [
     ...files([4, 4, 4], 10, 1),
     ...files([4, 4, 4, 4], 10, 2),
-    ...files([4, 4, 4, 4], 10, 3),
+    ...files([4, 4, 4, 4, 4], 10, 3),
   ];
-  expect(planCompaction(segments, rules)?.[0]?.partition).toBe(2);
-  expect(planCompaction(segments, rules, new Set([2]))?.[0]?.partition).toBe(3);
+  expect(planCompactions(segments, rules).map(([first]) => first!.partition)).toEqual([3, 2]);
+});
+
+test('full blocks that many tables share are merged like short ones', () => {
+  const shared = files([4, 4, 4, 4], 1024).map((entry) => ({
+    ...entry,
+    info: { ...entry.info, tidLast: 1000 },
+  }));
+  expect(plan(shared)).toEqual([0, 1, 2, 3]);
+});
+
+test('a requested compaction takes the files that existed, as many as it may at once', () => {
+  const seqs = (segments: SegmentEntry[], below: number) =>
+    planFullCompaction(segments, below).map((plan) => plan.map(({ seq }) => seq));
+  expect(seqs([...files([1], 1, 1), ...files([900, 1, 1], 1, 2)], 202)).toEqual([
+    [100],
+    [200, 201],
+  ]);
+  expect(seqs(files([1, 1], 1), 100)).toEqual([]);
+  expect(seqs(files([5e6, 3e6, 3e6, 1], 1), 200)).toEqual([[100, 101]]);
 });
 
 test('retention takes partitions that end before the oldest time kept', () => {

@@ -1,20 +1,18 @@
 /**
  * Which files are merged next. Pure.
  *
- * Only neighbours in age are merged, so that the order by age holds. Files of well filled blocks gain little
- * from it, and are merged only where there are many; files of small blocks (many tables with few rows each
- * commit) soon. Sizes grow by tiers: a file joins when it is not much larger than all younger ones together,
+ * Only neighbours in age are merged, so that the order by age holds. Files of long runs gain little
+ * from it, and are merged only where there are many; files of short runs (many tables with few rows in each
+ * flush) soon. Sizes grow by tiers: a file joins when it is not much larger than all younger ones together,
  * so that a row is rewritten O(log n) times.
  */
 import type { SegmentEntry } from '../manifest/manifest.ts';
+import type { BlockSizes } from '../segment/segment-writer.ts';
 
 /** When files are worth merging. */
-export interface CompactionRules {
-  /** Blocks of fewer rows are small. */
-  readonly smallBlockRows: number;
-}
+type CompactionRules = Pick<BlockSizes, 'shortRows'>;
 
-/** Files that are merged at once, at least: where their blocks are small, and otherwise. */
+/** Files that are merged at once, at least: where their runs are short, and otherwise. */
 const SMALL_FILES_MIN = 4;
 const FULL_FILES_MIN = 16;
 /** A file joins when it is at most so many times as large as all younger ones together. */
@@ -22,26 +20,51 @@ const SIZE_RATIO = 2;
 /** And never when it is larger than this: a rewriting must come to its end. */
 const FILE_BYTES_MAX = 512 * 1024 * 1024;
 
-/**
- * The files to merge into one, of one partition, oldest first; undefined when there is nothing to do.
- * `excluded`: partitions to leave alone.
- */
-export function planCompaction(
+/** A requested compaction merges at most this many bytes and files at once. */
+const REQUEST_BYTES_MAX = 8 * 1024 ** 3;
+const REQUEST_FILES_MAX = 64;
+
+/** For each partition that needs it, the files to merge into one, oldest first. Those with the most files come first. */
+export function planCompactions(
   segments: readonly SegmentEntry[],
   rules: CompactionRules,
-  excluded: ReadonlySet<number> = new Set(),
-): SegmentEntry[] | undefined {
-  for (let begin = 0; begin < segments.length;) {
-    const { partition } = segments[begin]!;
-    let end = begin;
-    while (end < segments.length && segments[end]!.partition === partition) end++;
-    if (!excluded.has(partition)) {
-      const found = planPartition(segments.slice(begin, end), rules);
-      if (found !== undefined) return found;
-    }
-    begin = end;
+): SegmentEntry[][] {
+  return byPartition(segments)
+    .map((files) => planPartition(files, rules))
+    .filter((plan) => plan !== undefined)
+    .toSorted((a, b) => b.length - a.length);
+}
+
+/** For each partition with a file numbered below `seq`, the files to merge so that none such is left. A huge one takes several rounds. */
+export function planFullCompaction(
+  segments: readonly SegmentEntry[],
+  seq: number,
+): SegmentEntry[][] {
+  return byPartition(segments).flatMap((files) => {
+    const first = files.findIndex((file) => file.seq < seq);
+    if (first < 0) return [];
+    const last = files.findLastIndex((file) => file.seq < seq);
+    let bytes = 0;
+    const fitting = files
+      .slice(first, Math.min(last + 1, first + REQUEST_FILES_MAX))
+      .filter(({ info }, i) => (bytes += info.sizeBytes) <= REQUEST_BYTES_MAX || i === 0);
+    return [fitting];
+  });
+}
+
+/** Whether a file has so many short blocks that sharing them is worth a rewrite. */
+export function hasShortBlocks({ info }: SegmentEntry, { shortRows }: CompactionRules): boolean {
+  return info.tidLast > info.tidFirst && info.blocks > 1 && info.rows < info.blocks * shortRows;
+}
+
+function byPartition(segments: readonly SegmentEntry[]): SegmentEntry[][] {
+  const partitions: SegmentEntry[][] = [];
+  for (const entry of segments) {
+    const last = partitions.at(-1);
+    if (last?.[0]!.partition === entry.partition) last.push(entry);
+    else partitions.push([entry]);
   }
-  return undefined;
+  return partitions;
 }
 
 function planPartition(
@@ -51,13 +74,14 @@ function planPartition(
   for (let end = segments.length; end >= SMALL_FILES_MIN; end--) {
     const window = tier(segments, end);
     let rows = 0;
-    let blocks = 0;
+    let runs = 0;
     for (const { info } of window) {
       rows += info.rows;
-      blocks += info.blocks;
+      // The manifest does not count runs; at most every table in the range has one.
+      runs += Math.max(info.blocks, Math.min(info.rows, info.tidLast - info.tidFirst + 1));
     }
-    const isSmall = rows < blocks * rules.smallBlockRows;
-    if (window.length >= (isSmall ? SMALL_FILES_MIN : FULL_FILES_MIN)) return window;
+    const isShort = rows < runs * rules.shortRows;
+    if (window.length >= (isShort ? SMALL_FILES_MIN : FULL_FILES_MIN)) return window;
   }
   return undefined;
 }

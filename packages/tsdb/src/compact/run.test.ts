@@ -1,4 +1,4 @@
-/** Files of many small tables are joined by copying what nothing has happened to. */
+/** Files are joined by copying the long blocks that nothing has happened to. */
 import { SqlType } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -13,7 +13,7 @@ function fourFiles(): StoreModel {
   const disk = new MemoryFileSystem();
   disk.makeFolder('/v');
   const all = [column(1, SqlType.TIMESTAMP), ...columns];
-  const model = new StoreModel(disk, new ManualClock(BASE), testOptions, all);
+  const model = new StoreModel(disk, new ManualClock(BASE), { ...testOptions, minRows: 3 }, all);
   for (let tid = 1; tid <= 8; tid += 2) {
     const rows = [0, 1, 2].map((i) => ({ ts: BASE + tid * 10 + i, values: [i, tid / 2] }));
     model.write({
@@ -30,6 +30,7 @@ function fourFiles(): StoreModel {
 
 function join(model: StoreModel): void {
   expect(model.store.stats().files).toBe(4);
+  model.store.compact();
   while (model.store.runSlice(Infinity) === 'more');
   expect(model.store.stats().files).toBe(1);
 }
@@ -59,4 +60,55 @@ test('what was dropped and deleted is not copied', () => {
   expect(rowsOf(model, 1)).toEqual([]);
   expect(rowsOf(model, 2).map(({ ts }) => ts - BASE)).toEqual([10, 12]);
   expect(rowsOf(model, 3).map(({ row }) => row.get(3))).toEqual([null, null, null]);
+});
+
+/** A day of 300 tables with three rows each, in one file. */
+function sparseFile(format: 1 | 2): StoreModel {
+  const disk = new MemoryFileSystem();
+  disk.makeFolder('/v');
+  const all = [column(1, SqlType.TIMESTAMP), ...columns];
+  const model = new StoreModel(disk, new ManualClock(BASE), { ...testOptions, maxRows: 4096 }, all);
+  const rowsOfTable = (tid: number) =>
+    [0, 1, 2].map((i) => ({ ts: BASE + i, values: [tid + i, tid / 2] }));
+  model.format = format;
+  model.write({
+    columns,
+    segments: Array.from({ length: 300 }, (_, i) => ({ tid: i + 1, rows: rowsOfTable(i + 1) })),
+  });
+  model.store.flush();
+  return model;
+}
+
+const settle = (model: StoreModel): void => {
+  while (model.store.runSlice(Infinity) === 'more');
+};
+
+test('short blocks of format 1 are converted once format 2 may be written, and only once', () => {
+  const model = sparseFile(1);
+  const before = model.store.stats().fileBytes;
+  settle(model);
+  expect(model.compactions).toBe(0);
+  model.format = 2;
+  settle(model);
+  expect(model.store.stats().fileBytes).toBeLessThan(before / 10);
+  model.store.close();
+  model.reopen();
+  settle(model);
+  expect(model.compactions).toBe(1);
+  expect(rowsOf(model, 200)).toEqual(model.expected(200, columns, -Infinity, Infinity));
+});
+
+test('a requested compaction gives back the space of dropped tables, and shows its backlog', () => {
+  const model = sparseFile(2);
+  for (let tid = 1; tid < 300; tid++) model.drop(tid);
+  model.store.flush();
+  settle(model);
+  const { fileBytes } = model.store.stats();
+  model.store.compact();
+  expect(model.store.isCompacting).toBe(true);
+  expect(model.store.stats()).toMatchObject({ fileRows: 900, compactionBacklog: fileBytes });
+  settle(model);
+  expect(model.store.isCompacting).toBe(false);
+  expect(model.store.stats()).toMatchObject({ fileRows: 3, compactionBacklog: 0 });
+  expect(rowsOf(model, 300)).toHaveLength(3);
 });

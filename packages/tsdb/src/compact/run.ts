@@ -1,177 +1,167 @@
 /**
- * Merges neighbouring files of a partition into one: rows under one time are resolved, small blocks joined,
- * tables, columns and deleted rows left out. Where a table has a single block that nothing of this befalls, it is
- * copied. A generator that stops after each block; memory: a block of each file.
+ * Merges neighbouring files of a partition into one. Rows with the same time are resolved, short runs are joined, and dropped tables,
+ * dropped columns and deleted rows are left out. The generator stops after each block's worth of rows.
+ *
+ * A table takes the cheapest way that is right: a single long block is copied, a few short runs that do not overlap are appended from
+ * their decoded blocks, and everything else goes through the merge cursor.
  */
-import type { Column } from '@tdnode/common';
-import { TIME_COL_ID } from '../cursor/blocks.ts';
+import type { SegmentOutput } from '../flush/output.ts';
+import { valueColumns } from '../cursor/blocks.ts';
 import { FileLane } from '../cursor/file-lane.ts';
 import { MergeCursor } from '../cursor/merge-cursor.ts';
 import type { Repeats } from '../cursor/repeats.ts';
-import type { CursorSpec } from '../cursor/scan.ts';
 import type { ScratchPool } from '../cursor/scratch.ts';
-import type { SegmentOutput } from '../commit/output.ts';
-import type { TimeRange } from '../manifest/manifest.ts';
-import type { SegmentFile } from '../manifest/segment-file.ts';
-import type { SegmentReader } from '../segment/segment-reader.ts';
+import type { SegmentEntry, TimeRange } from '../manifest/manifest.ts';
+import type { IndexedFile } from '../manifest/segment-file.ts';
+import { columnKinds, type ColumnKind } from '../segment/layouts.ts';
+import type { RowSource } from '../segment/segment-types.ts';
+import type { StoredBlock } from '../segment/stored-block.ts';
+import { allRuns, rowSourceOf, type StoredRun } from '../segment/table-runs.ts';
 
-/** A column as a block stores it. */
-export type StoredColumn = Pick<Column, 'colId' | 'type'>;
+/** Rows that are read before the generator stops; each table counts as a few more. */
+const STEP_ROWS = 2048;
+const TABLE_ROWS = 4;
 
 /** What a compaction merges, and with what. */
 export interface CompactionInput {
   /** Of one partition, oldest first. */
-  readonly files: readonly SegmentFile[];
+  readonly files: readonly IndexedFile[];
   readonly seq: number;
   /** Of the output; omitted: the highest of the files. */
   readonly maxVersion?: number;
-  /** The columns of a table now; undefined when it was dropped. */
-  readonly columnsOf: (tid: number) => readonly StoredColumn[] | undefined;
+  /** The columns to keep of a table with these runs; undefined leaves the table out. */
+  readonly columnsOf: (
+    tid: number,
+    runs: readonly StoredRun[],
+  ) => readonly ColumnKind[] | undefined;
   readonly repeats: Repeats;
-  readonly blockRows: number;
   readonly scratches: ScratchPool;
   /** The times of a table whose rows in a file are not deleted. */
-  readonly visible: (file: SegmentFile, tid: number) => readonly TimeRange[];
+  readonly visible: (file: SegmentEntry, tid: number) => readonly TimeRange[];
 }
 
-/** See the head of this file. */
+/** Writes one file, or none if no row is left. */
 export function* runCompaction(
   input: CompactionInput,
   output: SegmentOutput,
 ): Generator<void, void> {
-  const readers = input.files.map((file) => file.reader());
-  // The output gets new checksums, which would hide damage that occurred since a query checked a block.
-  for (const reader of readers) reader.forgetChecks();
-  const places = readers.map(() => 0);
   output.begin(input.files[0]!.entry.partition, input.seq);
-  for (let tid = lowestTid(readers, places); tid !== Infinity; tid = lowestTid(readers, places)) {
-    const single = singleBlock(readers, places, tid);
-    if (single !== undefined && isAsItWas(input, single, tid))
-      output.copy(single.reader.rawBlock(single.block));
-    else yield* writeTable(input, readers, tid, output);
-    readers.forEach((reader, i) => {
-      if (places[i]! < reader.blockCount && reader.tid(places[i]!) === tid)
-        places[i] = reader.blockEnd(tid);
-    });
-    yield;
-  }
+  yield* new Merge(input, output).run();
   const versions = input.files.map((file) => file.entry.info.maxVersion);
   output.finish(input.maxVersion ?? Math.max(...versions));
 }
 
-function lowestTid(readers: readonly SegmentReader[], places: readonly number[]): number {
-  let lowest = Infinity;
-  readers.forEach((reader, i) => {
-    if (places[i]! < reader.blockCount) lowest = Math.min(lowest, reader.tid(places[i]!));
-  });
-  return lowest;
-}
+class Merge {
+  readonly #input: CompactionInput;
+  readonly #output: SegmentOutput;
+  readonly #walks: Generator<StoredRun, void>[];
+  /** The next run of each file. */
+  readonly #heads: (StoredRun | void)[];
+  /** Decoded blocks that have runs of tables still to come. */
+  readonly #sources = new Map<StoredBlock, RowSource>();
+  /** The current table: its runs, oldest file first, their rows, and whether none of these is deleted. */
+  readonly #runs: StoredRun[] = [];
+  #rows = 0;
+  #isVisible = true;
 
-/** The block that is all there is of a table; undefined: there are several. */
-function singleBlock(
-  readers: readonly SegmentReader[],
-  places: readonly number[],
-  tid: number,
-): SingleBlock | undefined {
-  let found: SingleBlock | undefined;
-  for (let file = 0; file < readers.length; file++) {
-    const reader = readers[file]!;
-    const block = places[file]!;
-    if (block >= reader.blockCount || reader.tid(block) !== tid) continue;
-    const isLast = block + 1 === reader.blockCount || reader.tid(block + 1) !== tid;
-    if (found !== undefined || !isLast) return undefined;
-    found = { reader, file, block };
+  constructor(input: CompactionInput, output: SegmentOutput) {
+    this.#input = input;
+    this.#output = output;
+    this.#walks = input.files.map((file) => allRuns(file.reader()));
+    this.#heads = this.#walks.map((walk) => walk.next().value);
   }
-  return found;
-}
 
-interface SingleBlock {
-  readonly reader: SegmentReader;
-  readonly file: number;
-  readonly block: number;
-}
-
-/** Whether none of a table's columns and rows went since its block was written. */
-function isAsItWas(input: CompactionInput, { reader, file, block }: SingleBlock, tid: number) {
-  const current = input.columnsOf(tid);
-  if (current === undefined) return false;
-  for (let i = reader.columnCount(block) - 1; i >= 0; i--) {
-    const colId = reader.colId(block, i);
-    if (!current.some((column) => column.colId === colId && column.type === reader.type(block, i)))
-      return false;
-  }
-  const ranges = input.visible(input.files[file]!, tid);
-  return (
-    ranges.length === 1 &&
-    ranges[0]!.from <= reader.tsFirst(block) &&
-    ranges[0]!.to >= reader.tsLast(block)
-  );
-}
-
-function* writeTable(
-  input: CompactionInput,
-  readers: readonly SegmentReader[],
-  tid: number,
-  output: SegmentOutput,
-): Generator<void, void> {
-  const current = input.columnsOf(tid);
-  if (current === undefined) return;
-  const found = presentColumns(readers, tid);
-  const columns = current.filter(
-    (column) => column.colId !== TIME_COL_ID && found.colIds.has(column.colId),
-  );
-  const spec: CursorSpec = {
-    colIds: columns.map((column) => column.colId),
-    types: columns.map((column) => column.type),
-    from: -Infinity,
-    to: Infinity,
-    descending: false,
-  };
-  const lanes = input.files.flatMap((file) =>
-    input.visible(file, tid).map((range) => new FileLane([file], tid, { ...spec, ...range })),
-  );
-  const cursor = new MergeCursor(lanes, spec, {
-    repeats: input.repeats,
-    blockRows: input.blockRows,
-    coalesceBelow: input.blockRows / 2,
-    scratches: input.scratches,
-    onClose: () => {},
-  });
-  try {
-    for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
-      const sources = columns.map(({ colId, type }, i) => ({
-        colId,
-        type,
-        vector: block.column(i),
-      }));
-      const { rows } = block;
-      output.add({
-        tid,
-        schemaVersion: found.schemaVersion,
-        rows,
-        ts: block.ts(),
-        columns: sources,
-      });
+  *run(): Generator<void, void> {
+    let work = 0;
+    for (let tid = this.#nextTable(); tid !== Infinity; tid = this.#nextTable()) {
+      const columns = this.#input.columnsOf(tid, this.#runs);
+      if (columns !== undefined && !this.#writeDirectly(tid, columns))
+        yield* this.#writeMerged(tid, columns);
+      for (const { block } of this.#runs) {
+        if (block.tidLast !== tid) continue;
+        this.#sources.delete(block);
+        block.forgetDecoded();
+      }
+      work += this.#rows + TABLE_ROWS;
+      if (work < STEP_ROWS) continue;
+      work = 0;
       yield;
     }
-  } finally {
-    cursor.close();
+  }
+
+  /** Collects the runs of the lowest tid that is left, and returns it; Infinity at the end. */
+  #nextTable(): number {
+    const heads = this.#heads;
+    let tid = Infinity;
+    for (const head of heads) if (head !== undefined && head.tid < tid) tid = head.tid;
+    this.#runs.length = this.#rows = 0;
+    this.#isVisible = true;
+    for (let i = 0; i < heads.length; i++) {
+      let head = heads[i];
+      if (head === undefined || head.tid !== tid) continue;
+      const [visible] = this.#input.visible(this.#input.files[i]!.entry, tid);
+      for (; head !== undefined && head.tid === tid; head = this.#walks[i]!.next().value) {
+        this.#runs.push(head);
+        this.#rows += head.rows;
+        if (visible === undefined || visible.from > head.tsFirst || visible.to < head.tsLast)
+          this.#isVisible = false;
+      }
+      heads[i] = head;
+    }
+    return tid;
+  }
+
+  /** Returns false, and writes nothing, if the table needs the cursor. */
+  #writeDirectly(tid: number, columns: readonly ColumnKind[]): boolean {
+    const runs = this.#runs;
+    if (!this.#isVisible) return false;
+    if (this.#rows >= this.#output.sizes.shortRows) {
+      const { block } = runs[0]!;
+      if (runs.length > 1 || block.isShared || !hasOnly(block, columns)) return false;
+      this.#output.addCopy(block.raw());
+      return true;
+    }
+    for (let i = 1; i < runs.length; i++) if (runs[i]!.tsFirst <= runs[i - 1]!.tsLast) return false;
+    const { kinds } = valueColumns(columns);
+    for (const { block, begin, rows } of runs) {
+      let source = this.#sources.get(block);
+      if (source?.columns !== kinds) this.#sources.set(block, (source = rowSourceOf(block, kinds)));
+      this.#output.addRows(tid, source, begin, begin + rows);
+    }
+    return true;
+  }
+
+  *#writeMerged(tid: number, columns: readonly ColumnKind[]): Generator<void, void> {
+    const { files, visible, repeats, scratches } = this.#input;
+    const { blockRows } = this.#output.sizes;
+    const { kinds, colIds, types } = valueColumns(columns);
+    const layouts = [...new Set(this.#runs.map(({ block }) => block.layout))];
+    const schemaVersion = Math.max(...layouts.map((layout) => layout.schemaVersion));
+    const isStored = colIds.map((colId) => layouts.some((layout) => layout.colIds.includes(colId)));
+    const lanes = files.flatMap((file) =>
+      visible(file.entry, tid).map(
+        ({ from, to }) => new FileLane([file], tid, { colIds, types, from, to, descending: false }),
+      ),
+    );
+    const spec = { colIds, types, from: -Infinity, to: Infinity, descending: false };
+    const options = { repeats, blockRows, coalesceBelow: blockRows / 2, scratches };
+    const cursor = new MergeCursor(lanes, spec, { ...options, onClose: () => {} });
+    try {
+      for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
+        const vectors = isStored.map((isThere, i) => (isThere ? block.column(i) : undefined));
+        const source = { schemaVersion, columns: kinds, ts: block.ts(), vectors };
+        this.#output.addRows(tid, source, 0, block.rows);
+        if (this.#rows >= STEP_ROWS) yield;
+      }
+    } finally {
+      cursor.close();
+    }
   }
 }
 
-/** Columns that some block of the table has, and the newest schema version among them. */
-function presentColumns(
-  readers: readonly SegmentReader[],
-  tid: number,
-): { colIds: Set<number>; schemaVersion: number } {
-  const colIds = new Set<number>();
-  let schemaVersion = 0;
-  for (const reader of readers) {
-    const end = reader.blockEnd(tid);
-    for (let block = reader.blockBegin(tid); block < end; block++) {
-      schemaVersion = Math.max(schemaVersion, reader.schemaVersion(block));
-      for (let i = reader.columnCount(block) - 1; i >= 0; i--) colIds.add(reader.colId(block, i));
-    }
-  }
-  return { colIds, schemaVersion };
+/** Whether none of a block's columns was dropped. */
+function hasOnly({ layout }: StoredBlock, columns: readonly ColumnKind[]): boolean {
+  return columnKinds(layout).every((stored) =>
+    columns.some(({ colId, type }) => colId === stored.colId && type === stored.type),
+  );
 }

@@ -2,6 +2,7 @@
 import { f64Vector, type SqlType, type Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { TextTest } from '../codec/column-text.ts';
+import type { ColumnKind } from '../segment/layouts.ts';
 import type { OpenPiece } from './head.ts';
 import { endsOfTimes, foldTimes, foldValues } from './repeats.ts';
 import type { ColumnStats, ScanBlock } from './scan.ts';
@@ -10,6 +11,30 @@ import { concatVectors, sliceVector } from './vectors.ts';
 
 /** The time column's colId, in every schema. */
 export const TIME_COL_ID = 1;
+
+/** A table's columns other than the time, in the forms that cursors and writers take. */
+export interface ValueColumns {
+  readonly kinds: readonly ColumnKind[];
+  readonly colIds: readonly number[];
+  readonly types: readonly SqlType[];
+}
+
+const knownColumns = new WeakMap<readonly ColumnKind[], ValueColumns>();
+
+/** Returns the same object for all tables that share an array of columns, as those of a supertable do. */
+export function valueColumns(columns: readonly ColumnKind[]): ValueColumns {
+  let found = knownColumns.get(columns);
+  if (found === undefined) {
+    const kinds = columns.filter(({ colId }) => colId !== TIME_COL_ID);
+    found = {
+      kinds,
+      colIds: kinds.map(({ colId }) => colId),
+      types: kinds.map(({ type }) => type),
+    };
+    knownColumns.set(columns, found);
+  }
+  return found;
+}
 
 /** A whole piece: decoded only where asked for, with its statistics. */
 export class PieceBlock implements ScanBlock {

@@ -77,6 +77,28 @@ export interface BlockCursor {
   close(): void;
 }
 
+/** Runs of a batch, ascending by row. A run is rows of one table, ascending in time. Only the first `count` entries are valid. */
+export interface BatchRuns {
+  readonly count: number;
+  /** The table's position in the list that the scan was given. */
+  readonly table: readonly number[];
+  /** Rows `[from, to)` of the block, and the times of the first and the last. */
+  readonly from: readonly number[];
+  readonly to: readonly number[];
+  readonly tsFirst: readonly number[];
+  readonly tsLast: readonly number[];
+}
+
+/** Rows of many tables in one block. */
+export interface RunBatch {
+  /** Its times ascend only within a run, `tsFirst` and `tsLast` are the extremes, and its statistics' `first` and `last` mean nothing. */
+  readonly block: ScanBlock;
+  /** Whether the runs cover all rows of the block. */
+  readonly isWhole: boolean;
+  /** The wanted rows. Call it at most once. */
+  runs(): BatchRuns;
+}
+
 /** The newest row of a table: one-row vectors of the columns asked for. */
 export interface LastRow {
   readonly ts: number;

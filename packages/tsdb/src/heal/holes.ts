@@ -1,6 +1,7 @@
 /** Geometry of holes: ranges of tables and times whose rows a store has lost. Pure. */
 import { nextTime, type ByteReader, type ByteWriter } from '@tdnode/common';
 import type { Hole, SegmentEntry, TimeRange } from '../manifest/manifest.ts';
+import type { BadPlace } from '../segment/verify.ts';
 
 /** Tables and times; all ends are included. */
 export type Region = Pick<Hole, 'tidFirst' | 'tidLast' | 'from' | 'to'>;
@@ -11,6 +12,18 @@ const HOLES_PER_FILE = 256;
 /** Everything that a segment may contain. */
 export function regionOf({ info }: SegmentEntry): Region {
   return { tidFirst: info.tidFirst, tidLast: info.tidLast, from: info.tsFirst, to: info.tsLast };
+}
+
+/** What is lost with these pages and blocks. */
+export function regionsOf(bad: readonly BadPlace[]): Region[] {
+  return bad
+    .flatMap(({ parts }) => parts)
+    .map(({ tidFirst, tidLast, tsFirst, tsLast }) => ({
+      tidFirst,
+      tidLast,
+      from: tsFirst,
+      to: tsLast,
+    }));
 }
 
 /** The holes that losing these regions of a segment leaves. */

@@ -1,9 +1,9 @@
 /**
  * Patches: the rows that one store has within the holes of another. A patch is a folder with one segment per partition and
- * a manifest, whose holes are the requested ones that the source could not fill.
+ * a manifest, whose holes are the requested ones that the source could not fill, or not completely.
  */
 import type { FileSystem } from '@tdnode/common';
-import { SegmentOutput } from '../commit/output.ts';
+import { SegmentOutput } from '../flush/output.ts';
 import { runCompaction } from '../compact/run.ts';
 import type { FileSet } from '../manifest/file-set.ts';
 import { EMPTY_MANIFEST, type Hole, type Manifest } from '../manifest/manifest.ts';
@@ -13,7 +13,10 @@ import { commonHoles, overlaps, rangesOf, regionOf, subtractRanges } from './hol
 import { storedColumns } from './stored-columns.ts';
 
 /** What a patch is made from, and where it is written. */
-export interface PatchSource extends Pick<JobContext, 'repeats' | 'blockRows' | 'scratches'> {
+export interface PatchSource extends Pick<
+  JobContext,
+  'repeats' | 'sizes' | 'format' | 'scratches'
+> {
   readonly fs: FileSystem;
   /** An empty folder. */
   readonly dir: string;
@@ -26,13 +29,13 @@ export function* writePatch(
   source: PatchSource,
   wanted: readonly Hole[],
 ): Generator<void, Manifest> {
-  const { fs, dir, files, repeats, blockRows, scratches } = source;
+  const { fs, dir, files, repeats, sizes, format, scratches } = source;
   const { committedVersion, droppedTids, holes = [] } = files.manifest;
   const tombstones = new Tombstones(files.manifest.tombstones);
   const dropped = new Set(droppedTids);
   // The receiver orders the patch among its segments by this version. Where the first row wins, the patch must be the oldest.
   const maxVersion = repeats === 'first' ? 0 : committedVersion;
-  const output = new SegmentOutput({ fs, dir, comp: 2 });
+  const output = new SegmentOutput({ fs, dir, comp: 2, format, sizes });
   let isWritten = false;
   try {
     for (const partition of new Set(wanted.map((hole) => hole.partition))) {
@@ -44,12 +47,12 @@ export function* writePatch(
       if (inputs.length === 0) continue;
       const isWanted = (tid: number): boolean =>
         !dropped.has(tid) && regions.some((one) => tid >= one.tidFirst && tid <= one.tidLast);
-      const input = { files: inputs, seq: 1, maxVersion, repeats, blockRows, scratches };
+      const input = { files: inputs, seq: 1, maxVersion, repeats, scratches };
       yield* runCompaction(
         {
           ...input,
-          columnsOf: (tid) => (isWanted(tid) ? storedColumns(inputs, tid) : undefined),
-          visible: ({ entry }, tid) =>
+          columnsOf: (tid, runs) => (isWanted(tid) ? storedColumns(runs) : undefined),
+          visible: (entry, tid) =>
             subtractRanges(rangesOf(regions, tid), rangesOf(holes, tid)).flatMap((range) =>
               tombstones.visible(entry, tid, range),
             ),
@@ -62,5 +65,10 @@ export function* writePatch(
     if (!isWritten) output.abandon();
   }
   const segments = output.entries;
-  return { ...EMPTY_MANIFEST, committedVersion, segments, holes: commonHoles(wanted, holes) };
+  const isReached = ({ version }: Hole): boolean => version <= committedVersion;
+  const left = [
+    ...commonHoles(wanted.filter(isReached), holes),
+    ...wanted.filter((hole) => !isReached(hole)),
+  ];
+  return { ...EMPTY_MANIFEST, committedVersion, segments, holes: left };
 }

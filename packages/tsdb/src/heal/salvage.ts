@@ -1,11 +1,11 @@
-/** The background job that rewrites a corrupt segment without its bad blocks and records them as holes. */
+/** The background job that rewrites a corrupt segment without its bad blocks and index pages, and records them as holes. */
 import type { CorruptionError } from '@tdnode/common';
-import type { SegmentFile } from '../manifest/segment-file.ts';
+import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
 import type { Job } from '../store/background.ts';
 import { compactionJob, type JobContext } from '../store/jobs.ts';
-import { holesOf, rangesOf, subtractRanges, type Region } from './holes.ts';
+import { holesOf, rangesOf, subtractRanges } from './holes.ts';
 import { storedColumns } from './stored-columns.ts';
-import { verifySegment } from './verify.ts';
+import { verifySegment, type Verdict } from './verify.ts';
 
 /** A file without a readable index leaves the manifest and becomes one hole. */
 export function salvageJob(
@@ -13,11 +13,16 @@ export function salvageJob(
   file: SegmentFile,
   onCorruption: (error: CorruptionError) => void,
 ): Job {
-  let lost: readonly Region[] = [];
+  let verdict: Verdict | undefined;
   const dropped = new Set(context.files.manifest.droppedTids);
-  const rewrite = compactionJob(context, [file], onCorruption, {
-    columnsOf: (tid) => (dropped.has(tid) ? undefined : storedColumns([file], tid)),
-    narrow: (ranges, tid) => subtractRanges(ranges, rangesOf(lost, tid)),
+  const intact: IndexedFile = {
+    entry: file.entry,
+    mayHold: (tid, from, to) => file.mayHold(tid, from, to),
+    reader: () => verdict!.index!,
+  };
+  const rewrite = compactionJob(context, [intact], onCorruption, {
+    columnsOf: (tid, runs) => (dropped.has(tid) ? undefined : storedColumns(runs)),
+    narrow: (ranges, tid) => subtractRanges(ranges, rangesOf(verdict!.badBlocks, tid)),
   });
   return {
     kind: 'salvage',
@@ -25,12 +30,12 @@ export function salvageJob(
       const steps = verifySegment(file);
       let step = steps.next();
       for (; step.done !== true; step = steps.next()) yield;
-      ({ lost } = step.value);
-      if (step.value.hasIndex) yield* rewrite.run(output);
+      verdict = step.value;
+      if (verdict.index !== undefined) yield* rewrite.run(output);
     },
     edit: (added) => {
       const { holes = [], committedVersion } = context.files.manifest;
-      const more = holesOf(file.entry, lost, { committedVersion, isAccepted: false });
+      const more = holesOf(file.entry, verdict!.lost, { committedVersion, isAccepted: false });
       return { ...rewrite.edit(added), holes: [...holes, ...more] };
     },
     onCorruption,

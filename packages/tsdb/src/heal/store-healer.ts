@@ -6,6 +6,8 @@
  * Later writes may be in both stores, and merging them twice gives the same result. A delete does not commute in this way, so
  * one that touches a hole cancels the request. Segments of a partition with holes are not merged, because a patch must fit
  * between them.
+ *
+ * A source that has the last delete but not all lost writes makes a partial patch: its rows are merged, and the hole stays.
  */
 import { CorruptionError, type FileSystem, type Logger } from '@tdnode/common';
 import type { FileSet } from '../manifest/file-set.ts';
@@ -44,6 +46,8 @@ export interface HealerHost {
 export interface PatchRequest {
   readonly holes: readonly Hole[];
   readonly minVersion: number;
+  /** What the files must reach for a partial patch. */
+  readonly deleteVersion: number;
 }
 
 const NO_HOLES: readonly Hole[] = [];
@@ -89,14 +93,15 @@ export class StoreHealer {
     const name = error.file.slice(dir.length + 1);
     const file = context.files.named.find(({ path }) => path === error.file);
     if (file === undefined || this.#corrupt.has(name)) return;
-    file.forgetChecks();
     this.#corrupt.add(name);
     logger.error('TDB', `corrupt segment ${error.message}`);
   }
 
-  /** Makes the next read of every block verify its checksum again. */
-  forgetChecks(): void {
-    for (const file of this.#host.context.files.named) file.forgetChecks();
+  /** Records every segment that is not on the disk as corrupt. */
+  noteMissing(): void {
+    const { fs, context } = this.#host;
+    for (const { path } of context.files.named)
+      if (!fs.exists(path)) this.note(new CorruptionError(path, 0, 'segment file is missing'));
   }
 
   /** Whether rows of the table are missing in this range. */
@@ -145,6 +150,7 @@ export class StoreHealer {
   /** Disposes of a salvaged segment: it is kept while rows are missing. */
   retire(path: string): void {
     const { fs } = this.#host;
+    if (!fs.exists(path)) return;
     if (this.#recorded.length > 0) fs.rename(path, `${path}${CORRUPT_SUFFIX}`);
     else fs.unlink(path);
   }
@@ -166,16 +172,16 @@ export class StoreHealer {
     if (holes.length === 0 || this.#request !== undefined) return this.#request;
     const { deleteVersion } = this.#host.context;
     const minVersion = holes.reduce((min, { version }) => Math.max(min, version), deleteVersion);
-    return (this.#request = { holes, minVersion });
+    return (this.#request = { holes, minVersion, deleteVersion });
   }
 
   /** Writes a patch for another replica into the empty folder `dir`, in small steps. Throws CorruptionError. */
   *writePatch(holes: readonly Hole[], dir: string): Generator<void, Manifest> {
     const { fs, context, release } = this.#host;
-    const { files, repeats, blockRows, scratches } = context;
+    const { files, repeats, sizes, format, scratches } = context;
     files.retain();
     try {
-      return yield* writePatch({ fs, dir, files, repeats, blockRows, scratches }, holes);
+      return yield* writePatch({ fs, dir, files, repeats, sizes, format, scratches }, holes);
     } finally {
       release(files);
     }
@@ -183,7 +189,7 @@ export class StoreHealer {
 
   /**
    * Moves the segments of a patch into the store; `pathOf` locates its files by name. Returns false, and changes nothing, if
-   * the request was cancelled or the patch fills nothing. Throws what the disk throws.
+   * the request was cancelled or the patch brings nothing. Throws what the disk throws.
    */
   applyPatch(request: PatchRequest, pathOf: (name: string) => string): boolean {
     if (request !== this.#request) return false;
@@ -191,7 +197,8 @@ export class StoreHealer {
     const patch = decodeManifest(fs.readFile(pathOf('manifest')), pathOf('manifest'));
     const left = patch.holes ?? NO_HOLES;
     const isUnchanged = request.holes.every((hole) => left.some((one) => contains(one, hole)));
-    if (isUnchanged) return false;
+    const isPartial = patch.committedVersion < request.minVersion;
+    if (isUnchanged && !(isPartial && patch.segments.length > 0)) return false;
     runNow({
       kind: 'patch',
       // oxlint-disable-next-line require-yield -- it must not be interrupted by a delete

@@ -1,19 +1,11 @@
 /** A table's columns according to its blocks. Healing must not rely on the schema in memory, which a rollback may undo. */
-import type { StoredColumn } from '../compact/run.ts';
-import type { SegmentFile } from '../manifest/segment-file.ts';
+import { columnKinds, type ColumnKind } from '../segment/layouts.ts';
+import type { StoredRun } from '../segment/table-runs.ts';
 
-/** Every column that some block of the table has in these files, by ascending id. */
-export function storedColumns(files: readonly SegmentFile[], tid: number): StoredColumn[] {
-  const columns = new Map<number, StoredColumn>();
-  for (const file of files) {
-    const reader = file.reader();
-    const begin = reader.blockBegin(tid);
-    for (let block = reader.blockEnd(tid) - 1; block >= begin; block--) {
-      for (let i = 0; i < reader.columnCount(block); i++) {
-        const colId = reader.colId(block, i);
-        if (!columns.has(colId)) columns.set(colId, { colId, type: reader.type(block, i) });
-      }
-    }
-  }
+/** Every column that one of the runs has, by ascending id. */
+export function storedColumns(runs: readonly StoredRun[]): readonly ColumnKind[] {
+  const layouts = [...new Set(runs.map(({ block }) => block.layout))];
+  if (layouts.length === 1) return columnKinds(layouts[0]!);
+  const columns = new Map(layouts.flatMap(columnKinds).map((column) => [column.colId, column]));
   return [...columns.values()].toSorted((a, b) => a.colId - b.colId);
 }

@@ -1,8 +1,9 @@
 /** Reads a segment from the disk and checks all its checksums, in small steps. */
 import { CorruptionError } from '@tdnode/common';
 import type { SegmentFile } from '../manifest/segment-file.ts';
-import { SegmentReader } from '../segment/segment-reader.ts';
-import { regionOf, type Region } from './holes.ts';
+import { SegmentReader, type PagedIndex } from '../segment/segment-reader.ts';
+import { findBadPlaces, withoutBadPages } from '../segment/verify.ts';
+import { regionOf, regionsOf, type Region } from './holes.ts';
 
 /** Bytes checked in one step. */
 const STEP_BYTES = 256 << 10;
@@ -11,9 +12,11 @@ const STEP_BYTES = 256 << 10;
 export interface Verdict {
   /** The first failure; undefined: the file is sound. */
   readonly error: CorruptionError | undefined;
-  /** False: no row of the file can be read. */
-  readonly hasIndex: boolean;
+  /** The index pages that are intact; undefined: no row of the file can be read. */
+  readonly index: PagedIndex | undefined;
   readonly lost: readonly Region[];
+  /** Those of `lost` that the intact pages still list. */
+  readonly badBlocks: readonly Region[];
 }
 
 /** Yields the number of bytes that each step has read. It uses its own reader, so nothing is taken from memory. */
@@ -23,26 +26,23 @@ export function* verifySegment(file: SegmentFile): Generator<number, Verdict> {
     reader = SegmentReader.over(file);
   } catch (error) {
     if (!(error instanceof CorruptionError)) throw error;
-    return { error, hasIndex: false, lost: [regionOf(file.entry)] };
+    return { error, index: undefined, lost: [regionOf(file.entry)], badBlocks: [] };
   }
-  let first: CorruptionError | undefined;
-  const lost: Region[] = [];
-  let bytes = reader.indexBytes;
-  for (let block = 0; block < reader.blockCount; block++) {
-    try {
-      bytes += reader.verifyBlock(block);
-    } catch (error) {
-      if (!(error instanceof CorruptionError)) throw error;
-      first ??= error;
-      const tid = reader.tid(block);
-      const [from, to] = [reader.tsFirst(block), reader.tsLast(block)];
-      lost.push({ tidFirst: tid, tidLast: tid, from, to });
-      bytes += STEP_BYTES;
-    }
+  const steps = findBadPlaces(reader, (error) => error instanceof CorruptionError);
+  let bytes = 0;
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) {
+    bytes += step.value;
     if (bytes < STEP_BYTES) continue;
     yield bytes;
     bytes = 0;
   }
   yield bytes;
-  return { error: first, hasIndex: true, lost };
+  const bad = step.value;
+  return {
+    error: bad[0]?.error as CorruptionError | undefined,
+    index: withoutBadPages(reader, bad),
+    lost: regionsOf(bad),
+    badBlocks: regionsOf(bad.filter(({ block }) => block !== undefined)),
+  };
 }

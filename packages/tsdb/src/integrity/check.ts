@@ -7,6 +7,7 @@ import { isIoError } from '../manifest/file-set.ts';
 import { readManifest } from '../manifest/manifest-file.ts';
 import { segmentName, type Hole, type Manifest, type SegmentEntry } from '../manifest/manifest.ts';
 import { SegmentReader } from '../segment/segment-reader.ts';
+import { findBadPlaces, type BadPlace } from '../segment/verify.ts';
 
 /** A bad place in a file of the store, and the rows that cannot be read because of it. */
 export interface StoreDamage {
@@ -120,42 +121,28 @@ export function segmentDamage(fs: FileSystem, file: string, entry?: SegmentEntry
         },
       ];
     }
-    return badBlocks(reader, file).map(({ error, block }) =>
-      damageOf(error, file, rowsOfBlock(reader, block)),
-    );
+    return badPlaces(reader).map(({ error, lost }) => damageOf(error, file, lost));
   } finally {
     reader.close();
   }
 }
 
-/** The blocks of an open segment that cannot be read. */
-export function badBlocks(
-  reader: SegmentReader,
-  file: string,
-): { readonly block: number; readonly error: unknown }[] {
-  const bad: { block: number; error: unknown }[] = [];
-  for (let block = 0; block < reader.blockCount; block++) {
-    try {
-      reader.rawBlock(block);
-    } catch (error) {
-      damageOf(error, file);
-      bad.push({ block, error });
-    }
+/** The index pages and blocks of an open segment that cannot be read. */
+export function badPlaces(reader: SegmentReader): BadPlace[] {
+  const steps = findBadPlaces(
+    reader,
+    (error) => error instanceof CorruptionError || isIoError(error),
+  );
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done === true) return value;
   }
-  return bad;
 }
 
 /** What a manifest's entry says that is lost with its file. */
 export function rowsOfEntry({ info }: SegmentEntry): AffectedRows {
   const { tidFirst, tidLast, tsFirst, tsLast, rows } = info;
   return { tidFirst, tidLast, tsFirst, tsLast, rows };
-}
-
-/** What is lost with a block. */
-export function rowsOfBlock(reader: SegmentReader, block: number): AffectedRows {
-  const tid = reader.tid(block);
-  const [tsFirst, tsLast] = [reader.tsFirst(block), reader.tsLast(block)];
-  return { tidFirst: tid, tidLast: tid, tsFirst, tsLast, rows: reader.rows(block) };
 }
 
 /** An error of reading as a finding; throws what is neither damage nor the disk's. */

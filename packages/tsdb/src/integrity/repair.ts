@@ -2,9 +2,9 @@
  * Makes a damaged store one that opens and reads: docs/recovery.md. A copy of every file it takes away stays
  * beside it (`.damaged-<n>`).
  *
- *   blocks that cannot be read    the segment is written anew without them
+ *   a bad block or index page     the segment is written anew without them
  *   footer or header damaged      the same, where the index is still what its checksum says
- *   index damaged, file missing   the segment leaves the manifest
+ *   root damaged, file missing    the segment leaves the manifest
  *   manifest damaged or missing   made anew of the segments' footers
  *
  * A manifest is made anew like this: within a partition the order by age is that of the segments' `maxVersion`,
@@ -14,7 +14,8 @@
  * may still know (deletes.ts).
  */
 import { CorruptionError, copyAside, setAside, type FileSystem } from '@tdnode/common';
-import { holesOf } from '../heal/holes.ts';
+import { holesOf, regionOf, regionsOf, type Region } from '../heal/holes.ts';
+import { statedSegments } from '../manifest/format.ts';
 import { prepareManifest, readManifest, replaceManifest } from '../manifest/manifest-file.ts';
 import {
   EMPTY_MANIFEST,
@@ -23,16 +24,18 @@ import {
   type Manifest,
   type SegmentEntry,
 } from '../manifest/manifest.ts';
+import { columnKinds } from '../segment/layouts.ts';
 import { SegmentReader } from '../segment/segment-reader.ts';
 import { SegmentWriter } from '../segment/segment-writer.ts';
 import type { SegmentInfo } from '../segment/segment-types.ts';
+import { allRuns, rowSourceOf } from '../segment/table-runs.ts';
+import { withoutBadPages } from '../segment/verify.ts';
 import { filesToNumber, renumbered, tombstonesOf, type KnownDelete } from './deletes.ts';
 import {
-  badBlocks,
+  badPlaces,
   damageOf,
   damageOfHole,
   fileBytes,
-  rowsOfBlock,
   rowsOfEntry,
   segmentDamage,
   type StoreDamage,
@@ -52,6 +55,8 @@ interface Mended {
   /** Undefined: nothing of it could be kept. */
   readonly entry: SegmentEntry | undefined;
   readonly lost: readonly StoreDamage[];
+  /** Where the lost rows were; omitted: anywhere in the file. */
+  readonly regions?: readonly Region[];
 }
 
 /** What else is known of the vnode, for a manifest that has to be made anew. */
@@ -61,6 +66,8 @@ export interface StoreKnowledge {
   readonly deletes: () => readonly KnownDelete[];
   /** Whether the vgroup has other replicas: lost rows are then recorded as holes, for those to fill. */
   readonly hasPeers?: boolean;
+  /** False: no operator has seen the report, so such holes stay until they are filled. */
+  readonly acceptsLoss?: boolean;
 }
 
 /** Repairs the store in `dir`. Undefined: nothing was to be done. */
@@ -78,8 +85,9 @@ export function repairStore(
   const open = earlier.filter(({ isAccepted }) => !isAccepted);
   lost.push(...open.map((hole) => damageOfHole(dir, hole)));
   if (!isManifestNew && lost.length === 0 && mended.obsolete.length === 0) return undefined;
-  const accepted = [...earlier.map((hole) => ({ ...hole, isAccepted: true })), ...mended.holes];
-  const holes = known.hasPeers === true ? accepted : [];
+  const isAccepted = known.acceptsLoss ?? true;
+  const all = [...earlier, ...mended.holes].map((hole) => ({ ...hole, isAccepted }));
+  const holes = known.hasPeers === true ? all : [];
   for (const file of before.unreadable) {
     aside.push(setAside(fs, file));
     lost.push({
@@ -97,6 +105,16 @@ export function repairStore(
   for (const file of mended.obsolete) fs.unlink(file);
   fs.syncFolder(dir);
   return { aside, lost, isManifestNew };
+}
+
+/** Whether a rebuilt manifest would list the same segments as the corrupt one: as many as that states are there, and can be opened. */
+export function isManifestRebuildable(fs: FileSystem, dir: string): boolean {
+  if (!fs.exists(`${dir}/manifest`)) return false;
+  const names = fs.list(dir).filter((name) => name.endsWith('.seg'));
+  return (
+    statedSegments(fs.readFile(`${dir}/manifest`)) === names.length &&
+    names.every((name) => infoOf(fs, `${dir}/${name}`) !== undefined)
+  );
 }
 
 /** The segments as far as they can be read; what is damaged is written anew. */
@@ -130,10 +148,7 @@ function mendSegments(
     after.set(entry, mended.entry);
     numbers.set(entry, seq);
     lost.push(...mended.lost);
-    const regions = mended.lost.map(({ affected = rowsOfEntry(entry) }) => {
-      const { tidFirst, tidLast, tsFirst, tsLast } = affected;
-      return { tidFirst, tidLast, from: tsFirst, to: tsLast };
-    });
+    const { regions = [regionOf(entry)] } = mended;
     holes.push(...holesOf(entry, regions, { ...manifest, isAccepted: true }));
     const file = fileOf(entry);
     if (!fs.exists(file)) continue;
@@ -216,20 +231,29 @@ function rewrite(
   if (!(reader instanceof SegmentReader))
     return { entry: undefined, lost: [{ ...reader, affected: rowsOfEntry(entry) }] };
   try {
-    if (reader.blockCount !== entry.info.blocks) {
+    if (reader.info.blocks !== entry.info.blocks) {
       const what = 'not the segment that the manifest names';
       return { entry: undefined, lost: [{ file, offset: 0, what, affected: rowsOfEntry(entry) }] };
     }
-    const bad = badBlocks(reader, file);
-    const lost = bad.map(({ block, error }) => damageOf(error, file, rowsOfBlock(reader, block)));
-    if (bad.length === reader.blockCount) return { entry: undefined, lost };
-    const skipped = new Set(bad.map(({ block }) => block));
-    const writer = new SegmentWriter(fs, `${dir}/${segmentName(partition, seq)}`, { comp: 2 });
-    for (let block = 0; block < reader.blockCount; block++) {
-      if (!skipped.has(block)) writer.addCopy(reader.rawBlock(block));
+    const bad = badPlaces(reader);
+    const lost = bad.map((place) => damageOf(place.error, file, place.lost));
+    const regions = regionsOf(bad);
+    const skipped = new Set(
+      bad.flatMap(({ page, block }) =>
+        block === undefined ? [] : [reader.page(page).block(block).offset],
+      ),
+    );
+    let writer: SegmentWriter | undefined;
+    for (const { tid, block, begin, rows } of allRuns(withoutBadPages(reader, bad))) {
+      if (skipped.has(block.offset) && block.size > 0) continue;
+      // The file keeps its format: whether the other dnodes read a newer one is not known here.
+      const options = { comp: 2, format: reader.format } as const;
+      writer ??= new SegmentWriter(fs, `${dir}/${segmentName(partition, seq)}`, options);
+      if (!block.isShared) writer.addCopy(block.raw());
+      else writer.addRows(tid, rowSourceOf(block, columnKinds(block.layout)), begin, begin + rows);
     }
-    const info = writer.finish({ maxVersion: entry.info.maxVersion });
-    return { entry: { partition, seq, info }, lost };
+    const info = writer?.finish({ maxVersion: entry.info.maxVersion });
+    return { entry: info && { partition, seq, info }, lost, regions };
   } finally {
     reader.close();
   }

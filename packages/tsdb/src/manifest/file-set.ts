@@ -3,7 +3,8 @@
  * started with; a file goes when the last set that names it is let go.
  */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
-import type { SegmentReader } from '../segment/segment-reader.ts';
+import type { PageCache } from '../segment/page-cache.ts';
+import { TableRuns } from '../segment/table-runs.ts';
 import { segmentName, type Manifest, type SegmentEntry, type TimeRange } from './manifest.ts';
 import type { OpenFiles } from './open-files.ts';
 import { SegmentFile } from './segment-file.ts';
@@ -13,6 +14,7 @@ export interface FilePlace {
   readonly fs: FileSystem;
   readonly dir: string;
   readonly openFiles: OpenFiles;
+  readonly cache: PageCache;
 }
 
 /** The index of a file that nobody has read for so long leaves the memory, after twice as long at the latest. */
@@ -85,24 +87,15 @@ export class FileSet {
     let rows = 0;
     for (const file of this.files) {
       if (!file.mayHold(tid, -Infinity, Infinity)) continue;
-      const reader = file.reader();
-      const end = reader.blockEnd(tid);
-      for (let block = reader.blockBegin(tid); block < end; block++) rows += reader.rows(block);
+      const runs = new TableRuns(file.reader(), tid, { from: -Infinity, to: Infinity });
+      for (let run = runs.next(); run !== undefined; run = runs.next()) rows += run.rows;
     }
     return rows;
   }
 
   /** Whether a file has rows of a table near a stretch of time, by its index; one that cannot be read may have them. */
-  mayHave(tid: number, { from, to }: TimeRange): boolean {
-    return this.named.some((file) => {
-      if (!file.mayHold(tid, from, to)) return false;
-      try {
-        return hasBlock(file.reader(), tid, { from, to });
-      } catch (error) {
-        if (error instanceof CorruptionError || isIoError(error)) return true;
-        throw error;
-      }
-    });
+  mayHave(tid: number, range: TimeRange): boolean {
+    return this.named.some((file) => mayHaveRun(file, tid, range));
   }
 
   /** Gives back indexes that only scans needed which are over. To be called often, with the monotonic time. */
@@ -133,11 +126,15 @@ export class FileSet {
   }
 }
 
-function hasBlock(reader: SegmentReader, tid: number, { from, to }: TimeRange): boolean {
-  const end = reader.blockEnd(tid);
-  for (let block = reader.blockBegin(tid); block < end && reader.tsFirst(block) <= to; block++)
-    if (reader.tsLast(block) >= from) return true;
-  return false;
+/** Whether a run of the table overlaps the range, or the index cannot be read. */
+export function mayHaveRun(file: SegmentFile, tid: number, range: TimeRange): boolean {
+  if (!file.mayHold(tid, range.from, range.to)) return false;
+  try {
+    return new TableRuns(file.reader(), tid, range).next() !== undefined;
+  } catch (error) {
+    if (error instanceof CorruptionError || isIoError(error)) return true;
+    throw error;
+  }
 }
 
 /** Whether an error is the disk's (ENOSPC, EIO, …) and not ours. */

@@ -74,6 +74,14 @@ export function encodeManifest(manifest: Manifest): Uint8Array<ArrayBuffer> {
   return whole.copy();
 }
 
+/** The number of segments that a manifest's bytes state, whatever their checksum; undefined: they are too short. */
+export function statedSegments(bytes: Uint8Array): number | undefined {
+  const reader = new ByteReader(bytes);
+  reader.skip(HEADER_BYTES + 16);
+  const count = reader.u32();
+  return reader.error === undefined ? count : undefined;
+}
+
 /** Throws CorruptionError{file} when the bytes are not what was written. */
 export function decodeManifest(bytes: Uint8Array, file: string): Manifest {
   const header = new ByteReader(bytes);

@@ -2,22 +2,31 @@
  * One segment file of the store, shared by all manifest versions that name it; removed from disk, where it was
  * superseded, when the last version is let go.
  *
- * Its descriptor is open only while it is read (`OpenFiles`), its index in memory only while it is used: a reader that
+ * Its descriptor is open only while it is read (`OpenFiles`), the root of its index in memory only while it is used: a reader that
  * somebody holds goes on working when either is taken back.
  */
 import { CorruptionError, type FileHandle, type FileSystem } from '@tdnode/common';
-import { SegmentReader } from '../segment/segment-reader.ts';
+import type { PageCache } from '../segment/page-cache.ts';
+import { SegmentReader, type PagedIndex } from '../segment/segment-reader.ts';
 import type { SegmentBytes } from '../segment/segment-types.ts';
 import type { SegmentEntry } from './manifest.ts';
 import type { OpenFiles, RestingFile } from './open-files.ts';
 
-/** See the head of this file. */
-export class SegmentFile implements SegmentBytes, RestingFile {
+/** A file as cursors and compactions read it. */
+export interface IndexedFile {
+  readonly entry: SegmentEntry;
+  mayHold(tid: number, from: number, to: number): boolean;
+  reader(): PagedIndex;
+}
+
+/** A live segment, opened on demand. */
+export class SegmentFile implements IndexedFile, SegmentBytes, RestingFile {
   readonly entry: SegmentEntry;
   readonly path: string;
   wasRead = false;
   readonly #fs: FileSystem;
   readonly #openFiles: OpenFiles;
+  readonly #cache: PageCache;
   #handle: FileHandle | undefined;
   #reader: SegmentReader | undefined;
   #isIndexUsed = false;
@@ -25,12 +34,13 @@ export class SegmentFile implements SegmentBytes, RestingFile {
   #dispose: ((path: string) => void) | undefined;
 
   constructor(
-    place: { readonly fs: FileSystem; readonly openFiles: OpenFiles },
+    place: { readonly fs: FileSystem; readonly openFiles: OpenFiles; readonly cache: PageCache },
     path: string,
     entry: SegmentEntry,
   ) {
     this.#fs = place.fs;
     this.#openFiles = place.openFiles;
+    this.#cache = place.cache;
     this.path = path;
     this.entry = entry;
   }
@@ -41,15 +51,15 @@ export class SegmentFile implements SegmentBytes, RestingFile {
     return tid >= info.tidFirst && tid <= info.tidLast && info.tsFirst <= to && info.tsLast >= from;
   }
 
-  /** Whether the index is in memory. */
+  /** Whether the root of the index is in memory. */
   get isIndexed(): boolean {
     return this.#reader !== undefined;
   }
 
-  /** The reader, with the index in memory. Throws CorruptionError. */
+  /** The reader, with the root of the index in memory. Throws CorruptionError. */
   reader(): SegmentReader {
     this.#isIndexUsed = true;
-    return (this.#reader ??= SegmentReader.over(this));
+    return (this.#reader ??= SegmentReader.over(this, this.#cache));
   }
 
   /** Throws CorruptionError for a missing file or an unreadable sector. */
@@ -84,16 +94,15 @@ export class SegmentFile implements SegmentBytes, RestingFile {
     this.#reader?.release();
   }
 
-  /** Gives the index back when nobody has asked for it since the last call. Otherwise blocks are verified again when read. */
+  /** Gives the index back when nobody has asked for it since the last call. */
   forgetIfIdle(): void {
-    if (!this.#isIndexUsed) this.#reader = undefined;
-    this.forgetChecks();
+    if (!this.#isIndexUsed) this.#forgetIndex();
     this.#isIndexUsed = false;
   }
 
-  /** Makes the next read of each block verify its checksum again. */
-  forgetChecks(): void {
-    this.#reader?.forgetChecks();
+  #forgetIndex(): void {
+    this.#reader?.close();
+    this.#reader = undefined;
   }
 
   retain(): void {
@@ -111,7 +120,7 @@ export class SegmentFile implements SegmentBytes, RestingFile {
     if (this.#owners > 0) return;
     if (this.#handle !== undefined) this.#openFiles.leave(this);
     this.rest();
-    this.#reader = undefined;
+    this.#forgetIndex();
     this.#dispose?.(this.path);
   }
 }

@@ -8,6 +8,8 @@ import {
   isStringType,
   isWideType,
   typeWidth,
+  NULL_BOOL,
+  NULL_UTINYINT,
   type StrVector,
   type Vector,
 } from '@tdnode/common';
@@ -132,9 +134,9 @@ function widen(
 ): number {
   switch (type) {
     case SqlType.BOOL:
-      return widenUint8(views.u8, at, count, target, to, 2);
+      return widenUint8(views.u8, at, count, target, to, NULL_BOOL);
     case SqlType.UTINYINT:
-      return widenUint8(views.u8, at, count, target, to, 255);
+      return widenUint8(views.u8, at, count, target, to, NULL_UTINYINT);
     case SqlType.TINYINT:
       return widenInt8(views.i8, at, count, target, to);
     case SqlType.SMALLINT:
@@ -147,7 +149,14 @@ function widen(
       return widenUint32(views.u32, at, count, target, to);
     case SqlType.FLOAT:
       return widenFloat32(views.f32, at, count, target, to);
-    default:
+    case SqlType.DOUBLE:
+    case SqlType.BIGINT:
+    case SqlType.UBIGINT:
+    case SqlType.TIMESTAMP:
+    case SqlType.BINARY:
+    case SqlType.NCHAR:
+    case SqlType.VARBINARY:
+    case SqlType.JSON:
       return copyFloat64(views.f64, at, count, target, to);
   }
 }

@@ -109,6 +109,11 @@ export class GroupPool {
     return RECORD * 4 + group.columns.length * 4;
   }
 
+  /** How many buffers the groups lie in. */
+  get buffers(): number {
+    return this.#buffers.length;
+  }
+
   /** Takes a group; returns its number. */
   add(group: SubmitGroup): number {
     const id = this.#groups++;

@@ -15,12 +15,13 @@ import { clipRuns, type RunList, type RunRange } from './run-list.ts';
 import { rangeStats } from './run-stats.ts';
 import { testRuns } from './run-tests.ts';
 import { markRuns } from './run-texts.ts';
+import type { TableBatch } from './table-batch.ts';
 
 /** Up to a block's worth of rows of a memory table. */
 class MemPiece implements MemoryPiece {
   readonly rows: number;
-  readonly tsFirst: number;
-  readonly tsLast: number;
+  tsFirst: number;
+  tsLast: number;
   readonly stride = 0;
   readonly range: RunRange;
   readonly #source: MemoryRows;
@@ -95,18 +96,28 @@ export function memLane(
   spec: CursorSpec,
   size: PieceSize,
 ): MemoryLane {
-  const source = {
-    pool,
-    range: clipRuns(pool, list, spec.from, spec.to),
-    columns: spec.colIds.map((colId, i) => ({
-      type: spec.types[i]!,
-      indexOf: pool.locate(colId),
-      nullsOnly: spec.nullsOnly?.[i] === true,
-    })),
-  };
+  const source = memoryRows(pool, clipRuns(pool, list, spec.from, spec.to), spec);
   return list.hasRepeats
     ? new MergingLane(source, spec.descending, size.rows)
     : new MemLane(source, spec.descending, size);
+}
+
+/** All rows of a batch as one piece, whose first and last time are the extremes. It is valid until the batch changes. */
+export function batchPiece(pool: GroupPool, batch: TableBatch, spec: CursorSpec): MemoryPiece {
+  const { range } = batch;
+  const piece = new MemPiece(memoryRows(pool, range, spec), range, batch.rows, false);
+  piece.tsFirst = Math.min(...batch.tsFirst);
+  piece.tsLast = Math.max(...batch.tsLast);
+  return piece;
+}
+
+function memoryRows(pool: GroupPool, range: RunRange, spec: CursorSpec): MemoryRows {
+  const columns = spec.colIds.map((colId, i) => ({
+    type: spec.types[i]!,
+    indexOf: pool.locate(colId),
+    nullsOnly: spec.nullsOnly?.[i] === true,
+  }));
+  return { pool, range, columns };
 }
 
 /** See the head of this file. */

@@ -11,11 +11,14 @@ import type { TimeRange } from '../manifest/manifest.ts';
 import type { PartitionSpan } from '../partition.ts';
 import { GroupPool } from './group-pool.ts';
 import { grownFloat64, grownInt32, grownUint8 } from './grow.ts';
-import { RunList } from './run-list.ts';
+import { RunList, clipRuns } from './run-list.ts';
 import { sortRuns } from './sort-runs.ts';
 
 /** Bytes of one segment in the chains' arrays. */
 const SEGMENT_BYTES = 16;
+/** Bytes of one table in the arrays by tid, and of the objects around one buffer. */
+const TABLE_BYTES = 41;
+const BUFFER_BYTES = 600;
 /** Chains up to this many segments are walked anew for each reader; longer ones keep their run list. */
 const KEPT_RUNS_MIN = 64;
 
@@ -74,6 +77,15 @@ export class MemTable {
   /** Bytes held, buffers of groups included. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** `bytes` and the overhead that the dnode's memory limit counts too: spare capacity, per-table arrays and buffer objects. */
+  get footprint(): number {
+    if (this.#bytes === 0) return 0;
+    const spare = (this.#group.length - this.#segments) * SEGMENT_BYTES;
+    return (
+      this.#bytes + spare + this.#first.length * TABLE_BYTES + this.pool.buffers * BUFFER_BYTES
+    );
   }
 
   /** Rows held, duplicates and rows of dropped tables included. */
@@ -209,6 +221,39 @@ export class MemTable {
       this.#kept.set(tid, { list, lastSegment: this.#last[tid]! });
     }
     return list;
+  }
+
+  /**
+   * Appends a table's rows in a time range to a list, in time order, and returns their number. It stops once there are `most`, and
+   * returns `most` too if rows have to be merged.
+   */
+  appendRuns(list: RunList, tid: number, range: TimeRange, repeats: Repeats, most: number): number {
+    if (!this.mayHave(tid, range)) return 0;
+    const isInside = this.#tsMin[tid]! >= range.from && this.#tsMax[tid]! <= range.to;
+    if (isInside && this.#rows[tid]! >= most) return most;
+    if (this.#unordered[tid] === 1 || (!isInside && this.#count[tid]! >= KEPT_RUNS_MIN)) {
+      const runs = this.runs(tid, repeats);
+      return runs.hasRepeats
+        ? most
+        : list.pushRange(clipRuns(this.pool, runs, range.from, range.to), most);
+    }
+    if (isInside) {
+      this.#appendRuns(list, this.#first[tid]!);
+      return this.#rows[tid]!;
+    }
+    let rows = 0;
+    for (let segment = this.#first[tid]!; segment !== 0; segment = this.#next[segment]!) {
+      const group = this.#group[segment]!;
+      let [from, to] = [this.#from[segment]!, this.#to[segment]!];
+      const last = this.pool.ts(group, to - 1);
+      if (last < range.from) continue;
+      from = this.#rowAt(group, range.from, from, to);
+      if (last > range.to) to = this.#rowAt(group, nextTime(range.to, 1), from, to);
+      if (from < to) list.push(group, from, to);
+      rows += to - from;
+      if (last >= range.to || rows >= most) break;
+    }
+    return rows;
   }
 
   /** The rows of all tables as they are now. Only the ends of the chains are copied: what lies between them never changes. */

@@ -37,6 +37,18 @@ export class RunList {
     this.to[i] = to;
   }
 
+  /** Adds the runs of a range, until there are `most` rows. Returns how many it added. */
+  pushRange(range: RunRange, most: number): number {
+    let rows = 0;
+    for (let run = range.runBegin; run <= range.runLast && rows < most; run++) {
+      const from = run === range.runBegin ? range.rowBegin : range.from[run]!;
+      const to = run === range.runLast ? range.rowEnd : range.to[run]!;
+      this.push(range.group[run]!, from, to);
+      rows += to - from;
+    }
+    return rows;
+  }
+
   /** Adds one row after all others, to the last run where it continues it. */
   pushRow(group: number, row: number): void {
     const last = this.count - 1;

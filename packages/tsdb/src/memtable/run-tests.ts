@@ -3,7 +3,7 @@
  * One function per type, made as source text when first met, as in `codec/unpackers.ts`: a loop that has met several kinds of arrays
  * is three times as slow.
  */
-import { ColumnForm, SqlType, isStringType, isWideType, typeWidth } from '@tdnode/common';
+import { ColumnForm, SqlType, isStringType, isWideType, typeWidth, sqlTypes } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import { compiled } from '../codec/unpackers.ts';
 import type { GatherColumn } from './gather.ts';
@@ -83,24 +83,28 @@ function arrayOf(type: SqlType, views: BufferViews): ArrayLike<number> {
       return views.u32;
     case SqlType.FLOAT:
       return views.f32;
-    default:
+    case SqlType.DOUBLE:
+    case SqlType.BIGINT:
+    case SqlType.UBIGINT:
+    case SqlType.TIMESTAMP:
+    case SqlType.BINARY:
+    case SqlType.NCHAR:
+    case SqlType.VARBINARY:
+    case SqlType.JSON:
       return views.f64;
   }
 }
 
-/** Least and greatest value of the types whose NULL is a number beyond them; of the others it is NaN, which lies in no range. */
-const BOUNDS: { readonly [type: number]: ValueRange } = {
-  [SqlType.BOOL]: { low: 0, high: 1 },
-  [SqlType.TINYINT]: { low: -127, high: 127 },
-  [SqlType.SMALLINT]: { low: -32_767, high: 32_767 },
-  [SqlType.INT]: { low: -(2 ** 31) + 1, high: 2 ** 31 - 1 },
-  [SqlType.UTINYINT]: { low: 0, high: 254 },
-  [SqlType.USMALLINT]: { low: 0, high: 65_534 },
-  [SqlType.UINT]: { low: 0, high: 2 ** 32 - 2 },
-};
-
+/** The part of a range that the type can hold, which leaves out its NULL. NULL of FLOAT and DOUBLE is NaN, which lies in no range. */
 function withoutNull(type: SqlType, range: ValueRange): ValueRange {
-  const bounds = BOUNDS[type];
+  const bounds = boundsByType[type];
   if (bounds === undefined) return range;
   return { low: Math.max(range.low, bounds.low), high: Math.min(range.high, bounds.high) };
+}
+
+/** The types' ranges as doubles, converted once. */
+const boundsByType: (ValueRange | undefined)[] = [];
+for (const type of Object.values(SqlType)) {
+  const { range } = sqlTypes[type];
+  boundsByType[type] = range && { low: Number(range[0]), high: Number(range[1]) };
 }

@@ -4,7 +4,7 @@
  *
  * On disk: u32 schema version, u32 columns; a column is u16 colId, u8 type, u8 0; padded to 8. Columns ascend by colId.
  */
-import { assert } from '@tdnode/common';
+import { assert, isSqlType } from '@tdnode/common';
 import type { SqlType } from '@tdnode/common';
 import { align8 } from '../codec/aligned-bytes.ts';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
@@ -25,9 +25,16 @@ export interface Layout {
   readonly recordAt: Uint32Array;
 }
 
-/** The columns of a layout. */
-export function columnKinds(layout: Layout): ColumnKind[] {
-  return Array.from(layout.colIds, (colId, i) => ({ colId, type: layout.types[i]! as SqlType }));
+const kindsOfLayouts = new WeakMap<Layout, readonly ColumnKind[]>();
+
+/** The columns of a layout; always the same array. */
+export function columnKinds(layout: Layout): readonly ColumnKind[] {
+  let kinds = kindsOfLayouts.get(layout);
+  if (kinds === undefined) {
+    kinds = Array.from(layout.colIds, (colId, i) => ({ colId, type: layout.types[i]! as SqlType }));
+    kindsOfLayouts.set(layout, kinds);
+  }
+  return kinds;
 }
 
 /** Index of a column in a layout, or -1. */
@@ -79,7 +86,7 @@ export class LayoutTable {
   }
 }
 
-/** Reads `count` layouts from `at`; undefined where they don't end with `bytes`. */
+/** Reads `count` layouts from `at`; undefined where they don't end with `bytes` or name an unknown type. */
 export function readLayouts(
   bytes: Uint8Array<ArrayBuffer>,
   at: number,
@@ -96,6 +103,7 @@ export function readLayouts(
     const entries = words.subarray(from, from + columns);
     const colIds = Uint16Array.from(entries, (entry) => entry & 0xffff);
     const types = Uint8Array.from(entries, (entry) => (entry >>> 16) & 0xff);
+    if (!types.every(isSqlType)) return undefined;
     layouts.push(makeLayout(words[from - 2]!, colIds, types));
   }
   return offset === bytes.length ? layouts : undefined;

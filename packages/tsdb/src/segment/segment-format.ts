@@ -1,21 +1,11 @@
-/**
- * Numbers of the segment file (docs/format/segment.md), shared by writer and reader.
- *
- *   header 16 bytes · blocks · index · footer 96 bytes; everything starts at a multiple of 8, little-endian
- *
- * The index is arrays, one entry a block in the order of (tid, first time), then the blocks' column records, then
- * the layouts (which columns a block has) that the blocks share.
- */
-import { crc32 } from 'node:zlib';
-import { isStoredNanoseconds, isStringType, isWideType, SqlType } from '@tdnode/common';
+/** Sizes and offsets of a segment file (docs/format/segment.md). Everything is little-endian and starts at a multiple of 8. */
+import { isStoredNanoseconds, SqlType, typeWidth } from '@tdnode/common';
 import { align8 } from '../codec/aligned-bytes.ts';
 
 /** "TDNSEG" and two zeros, read as two little-endian words. */
 export const MAGIC_LOW = 0x534e4454;
 /** Its second half. */
 export const MAGIC_HIGH = 0x00004745;
-/** 1: the first. */
-export const SEGMENT_VERSION = 1;
 
 /** Bytes of the header. */
 export const HEADER_BYTES = 16;
@@ -34,7 +24,7 @@ export const Footer = {
   MAX_VERSION: 48,
   TID_FIRST: 56,
   TID_LAST: 60,
-  RECORD_BYTES: 64,
+  EXTENT: 64,
   INDEX_CRC: 72,
   VERSION: 76,
   /** Of the file's header and of the footer's bytes before this. */
@@ -44,36 +34,49 @@ export const Footer = {
   MAGIC: 88,
 } as const;
 
-/** Rows are `stride` ticks apart throughout the block: times follow from first, last and rows. */
+/** The flag of a block whose runs have evenly spaced times. */
 export const BLOCK_REGULAR = 1;
 
-/** Byte offsets of the index's parts, for `blocks` blocks and `recordBytes` of column records. */
-export function indexParts(blocks: number, recordBytes: number) {
-  const tsFirst = 0;
-  const tsLast = 8 * blocks;
-  const crc = tsLast + 8 * blocks;
+/** The arrays with one entry per block that begin an index page, and the bytes of an entry. */
+export const BLOCK_ARRAYS = [
+  ['tsFirst', 8],
+  ['tsLast', 8],
+  ['crc', 4],
+  ['tid', 4],
+  ['offset', 4],
+  ['size', 4],
+  ['record', 4],
+  ['rows', 2],
+  ['layout', 2],
+  ['flags', 1],
+] as const;
+
+/** Byte offsets in an index page. Format 1 ends at `tidLast`. */
+export type PageParts = {
+  readonly [Part in (typeof BLOCK_ARRAYS)[number][0] | 'records' | 'tidLast' | 'directory']: number;
+};
+
+/** The offsets in a page of `blocks` blocks whose column records take `recordBytes`. */
+export function pageParts(blocks: number, recordBytes: number): PageParts {
   const words = align8(4 * blocks);
-  const tid = crc + words;
-  const offset = tid + words;
-  const size = offset + words;
-  const record = size + words;
-  const rows = record + words;
-  const layout = rows + align8(2 * blocks);
-  const flags = layout + align8(2 * blocks);
-  const records = flags + align8(blocks);
+  const halves = align8(2 * blocks);
+  const crc = 16 * blocks;
+  const rows = crc + 5 * words;
+  const records = rows + 2 * halves + align8(blocks);
   return {
-    tsFirst,
-    tsLast,
+    tsFirst: 0,
+    tsLast: 8 * blocks,
     crc,
-    tid,
-    offset,
-    size,
-    record,
+    tid: crc + words,
+    offset: crc + 2 * words,
+    size: crc + 3 * words,
+    record: crc + 4 * words,
     rows,
-    layout,
-    flags,
+    layout: rows + halves,
+    flags: rows + 2 * halves,
     records,
-    layouts: records + recordBytes,
+    tidLast: records + recordBytes,
+    directory: records + recordBytes + words,
   };
 }
 
@@ -82,13 +85,9 @@ export function indexParts(blocks: number, recordBytes: number) {
  * last, as f64 for 64-bit types and DOUBLE, as f32 for FLOAT, as i32 or u32 for the others.
  */
 export function recordBytes(type: SqlType): 8 | 32 | 48 {
-  if (isStringType(type)) return 8;
-  return isWideType(type) || type === SqlType.DOUBLE ? 48 : 32;
-}
-
-/** CRC-32 of the header, continued over the footer up to its own place. */
-export function footerCrc(header: Uint8Array, footer: Uint8Array): number {
-  return crc32(footer.subarray(0, Footer.CRC), crc32(header));
+  const width = typeWidth(type);
+  if (width === 0) return 8;
+  return width === 8 ? 48 : 32;
 }
 
 /**

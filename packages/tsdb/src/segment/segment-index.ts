@@ -1,162 +1,165 @@
 /**
- * The index of a segment in memory: views over the bytes of the file, checked against the footer.
+ * The root of a segment's index: the layouts, and where each page is. Format 1 has one undivided index, which is read once and cut
+ * into pages here, so that everything above this file treats both formats alike.
  */
 import { crc32 } from 'node:zlib';
 import { CorruptionError } from '@tdnode/common';
-import { readLayouts } from './layouts.ts';
-import type { Layout } from './layouts.ts';
-import type { RecordViews } from './block-records.ts';
-import {
-  FOOTER_BYTES,
-  Footer,
-  HEADER_BYTES,
-  MAGIC_HIGH,
-  MAGIC_LOW,
-  SEGMENT_VERSION,
-  footerCrc,
-  indexParts,
-} from './segment-format.ts';
-import type { SegmentBytes, SegmentInfo } from './segment-types.ts';
+import { AlignedBytes } from '../codec/aligned-bytes.ts';
+import { readExactly, type SegmentFooter } from './footer.ts';
+import { readLayouts, type Layout } from './layouts.ts';
+import { BLOCK_ARRAYS, pageParts, type PageParts } from './segment-format.ts';
+import type { SegmentBytes } from './segment-types.ts';
 
-/** The index of one file as views into its bytes. */
+/** Blocks of a page that is cut from an index of format 1. */
+const CUT_BLOCKS = 128;
+
+/** The fields of a page's entry in the root, in their order in the file. Each is a double. */
+const ENTRY_FIELDS = [
+  'offset',
+  'size',
+  'crc',
+  'blocks',
+  'runs',
+  'recordBytes',
+  'rows',
+  'tidFirst',
+  'tidLast',
+  'tsFirst',
+  'tsLast',
+] as const;
+
+/** What the root says about a page. Ranges include both ends. */
+export type PageEntry = { readonly [Field in (typeof ENTRY_FIELDS)[number]]: number };
+
+/** A verified root. */
 export interface SegmentIndex {
-  readonly info: SegmentInfo;
-  /** Bytes of the whole index. */
-  readonly sizeBytes: number;
-  readonly tsFirst: Float64Array;
-  readonly tsLast: Float64Array;
-  readonly crc: Uint32Array;
-  readonly tid: Uint32Array;
-  /** In units of 8 bytes from the start of the file. */
-  readonly offset: Uint32Array;
-  /** Bytes. */
-  readonly size: Uint32Array;
-  /** In units of 8 bytes from the start of the records. */
-  readonly record: Uint32Array;
-  readonly rows: Uint16Array;
-  readonly layout: Uint16Array;
-  readonly flags: Uint8Array;
-  readonly records: RecordViews;
   readonly layouts: readonly Layout[];
+  /** Ascending by table and time. */
+  readonly pages: readonly PageEntry[];
+  /** Reads the bytes of a page, without verifying them. */
+  readPage(page: number): AlignedBytes;
 }
 
-/**
- * What must be right: the `footer` (and with it all), or only the `index`, as far as a damaged footer still leads
- * to it; the latter is for repairs.
- */
-export type IndexTrust = 'footer' | 'index';
-
-/** Reads and checks footer and index. */
-export function readSegmentIndex(file: SegmentBytes, trust: IndexTrust = 'footer'): SegmentIndex {
-  const { path } = file;
-  const fileSize = file.size();
-  const footerAt = fileSize - FOOTER_BYTES;
-  if (footerAt < HEADER_BYTES) throw new CorruptionError(path, 0, 'segment is too short');
-  const header = readBytes(file, { at: 0, size: HEADER_BYTES });
-  const footer = readBytes(file, { at: footerAt, size: FOOTER_BYTES });
-  const view = new DataView(footer.buffer);
-  if (trust === 'footer') checkFooter(path, header, footer, footerAt);
-  if (trust === 'footer' || isFooterSound(header, footer)) checkVersion(path, view, footerAt);
-  const at = view.getFloat64(Footer.INDEX_OFFSET, true);
-  const size = view.getFloat64(Footer.INDEX_BYTES, true);
-  if (at + size !== footerAt || at < HEADER_BYTES || at % 8 !== 0) {
-    throw new CorruptionError(path, footerAt, 'index is not where the footer says');
-  }
-  const index = readBytes(file, { at, size });
-  if (crc32(index) !== view.getUint32(Footer.INDEX_CRC, true)) {
-    throw new CorruptionError(path, at, 'index has a wrong checksum');
-  }
-  return viewIndex(path, at, index, view);
+/** Appends the entries of a root. */
+export function appendPageEntries(out: AlignedBytes, pages: readonly PageEntry[]): void {
+  out.reserve(pages.length * ENTRY_FIELDS.length * 8);
+  for (const page of pages)
+    for (const field of ENTRY_FIELDS) {
+      out.doubles[out.size >> 3] = page[field];
+      out.size += 8;
+    }
 }
 
-function isFooterSound(header: Uint8Array, footer: Uint8Array<ArrayBuffer>): boolean {
-  return new DataView(footer.buffer).getUint32(Footer.CRC, true) === footerCrc(header, footer);
+/** Reads and verifies the root. Throws CorruptionError. */
+export function readSegmentIndex(file: SegmentBytes, footer: SegmentFooter): SegmentIndex {
+  const { format, indexOffset, extent } = footer;
+  const bytes = readExactly(file, new Uint8Array(footer.indexBytes), indexOffset);
+  if (crc32(bytes) !== footer.indexCrc)
+    throw new CorruptionError(file.path, indexOffset, 'index has a wrong checksum');
+  const layoutsAt =
+    format === 1 ? pageParts(footer.info.blocks, extent).tidLast : extent * ENTRY_FIELDS.length * 8;
+  const layouts = readLayouts(bytes, layoutsAt, footer.layouts);
+  if (layouts === undefined)
+    throw new CorruptionError(file.path, indexOffset, 'index has a wrong size');
+  if (format === 1) return { layouts, ...cutIntoPages(file, footer, bytes) };
+  const pages = readPageEntries(new Float64Array(bytes.buffer, 0, layoutsAt >> 3));
+  return { layouts, pages, readPage: (page) => readRange(file, pages[page]!) };
 }
 
-function checkFooter(
-  path: string,
-  header: Uint8Array<ArrayBuffer>,
-  footer: Uint8Array<ArrayBuffer>,
-  footerAt: number,
-): void {
-  const view = new DataView(footer.buffer);
-  checkMagic(path, new DataView(header.buffer), 0);
-  checkMagic(path, view, footerAt);
-  if (!isFooterSound(header, footer)) {
-    throw new CorruptionError(path, footerAt, 'footer has a wrong checksum');
-  }
-  if (view.getUint32(Footer.RESERVED, true) !== 0) {
-    throw new CorruptionError(path, footerAt + Footer.RESERVED, 'footer is not as written');
-  }
+function readPageEntries(numbers: Float64Array): PageEntry[] {
+  const pages: PageEntry[] = [];
+  for (let at = 0; at < numbers.length;)
+    pages.push({
+      offset: numbers[at++]!,
+      size: numbers[at++]!,
+      crc: numbers[at++]!,
+      blocks: numbers[at++]!,
+      runs: numbers[at++]!,
+      recordBytes: numbers[at++]!,
+      rows: numbers[at++]!,
+      tidFirst: numbers[at++]!,
+      tidLast: numbers[at++]!,
+      tsFirst: numbers[at++]!,
+      tsLast: numbers[at++]!,
+    });
+  return pages;
 }
 
-function checkVersion(path: string, footer: DataView, footerAt: number): void {
-  if (footer.getUint32(Footer.VERSION, true) !== SEGMENT_VERSION) {
-    throw new CorruptionError(path, footerAt + Footer.VERSION, 'unknown version of the format');
-  }
+function readRange(file: SegmentBytes, { offset, size }: PageEntry): AlignedBytes {
+  const memory = new AlignedBytes(size);
+  readExactly(file, memory.bytes.subarray(0, size), offset);
+  return memory;
 }
 
-function viewIndex(
-  path: string,
-  at: number,
-  bytes: Uint8Array<ArrayBuffer>,
-  footer: DataView,
-): SegmentIndex {
-  const blocks = footer.getUint32(Footer.BLOCKS, true);
-  const recordSize = footer.getFloat64(Footer.RECORD_BYTES, true);
-  const parts = indexParts(blocks, recordSize);
-  const memory = bytes.buffer;
-  const layouts = readLayouts(bytes, parts.layouts, footer.getUint32(Footer.LAYOUTS, true));
-  if (layouts === undefined) throw new CorruptionError(path, at, 'index has a wrong size');
-  return {
-    info: readInfo(footer, at + bytes.length + FOOTER_BYTES),
-    sizeBytes: bytes.length,
-    tsFirst: new Float64Array(memory, parts.tsFirst, blocks),
-    tsLast: new Float64Array(memory, parts.tsLast, blocks),
-    crc: new Uint32Array(memory, parts.crc, blocks),
-    tid: new Uint32Array(memory, parts.tid, blocks),
-    offset: new Uint32Array(memory, parts.offset, blocks),
-    size: new Uint32Array(memory, parts.size, blocks),
-    record: new Uint32Array(memory, parts.record, blocks),
-    rows: new Uint16Array(memory, parts.rows, blocks),
-    layout: new Uint16Array(memory, parts.layout, blocks),
-    flags: new Uint8Array(memory, parts.flags, blocks),
-    records: {
-      words: new Int32Array(memory, parts.records, recordSize / 4),
-      floats: new Float32Array(memory, parts.records, recordSize / 4),
-      doubles: new Float64Array(memory, parts.records, recordSize / 8),
-    },
-    layouts,
-  };
-}
-
-function readInfo(footer: DataView, sizeBytes: number): SegmentInfo {
-  return {
-    sizeBytes,
-    blocks: footer.getUint32(Footer.BLOCKS, true),
-    rows: footer.getFloat64(Footer.ROWS, true),
-    tidFirst: footer.getUint32(Footer.TID_FIRST, true),
-    tidLast: footer.getUint32(Footer.TID_LAST, true),
-    tsFirst: footer.getFloat64(Footer.TS_FIRST, true),
-    tsLast: footer.getFloat64(Footer.TS_LAST, true),
-    maxVersion: footer.getFloat64(Footer.MAX_VERSION, true),
-    crc: 0,
-  };
-}
-
-function checkMagic(path: string, view: DataView, at: number): void {
-  const from = view.byteLength === HEADER_BYTES ? 0 : Footer.MAGIC;
-  if (view.getUint32(from, true) !== MAGIC_LOW || view.getUint32(from + 4, true) !== MAGIC_HIGH) {
-    throw new CorruptionError(path, at + from, 'not a whole segment file');
-  }
-}
-
-function readBytes(
+/** In format 1 a page's `offset` is that of its records; its checksum is taken from the verified index. */
+function cutIntoPages(
   file: SegmentBytes,
-  range: { readonly at: number; readonly size: number },
-): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(range.size);
-  const got = file.read(bytes, range.at);
-  if (got < range.size) throw new CorruptionError(file.path, range.at + got, 'file ends too early');
-  return bytes;
+  { info, indexOffset, extent }: SegmentFooter,
+  index: Uint8Array<ArrayBuffer>,
+): Omit<SegmentIndex, 'layouts'> {
+  const whole = pageParts(info.blocks, extent);
+  const words = new Uint32Array(index.buffer);
+  const recordAt = (block: number): number =>
+    block < info.blocks ? words[(whole.record >> 2) + block]! * 8 : extent;
+  const pages: PageEntry[] = [];
+  const cutter = { whole, indexOffset };
+  for (let first = 0; first < info.blocks; first += CUT_BLOCKS) {
+    const blocks = Math.min(CUT_BLOCKS, info.blocks - first);
+    const recordBytes = recordAt(first + blocks) - recordAt(first);
+    const offset = indexOffset + whole.records + recordAt(first);
+    const size = pageParts(blocks, recordBytes).tidLast;
+    const { bytes } = cutPage(cutter, first, { offset, size, blocks, recordBytes }, (into, at) =>
+      into.set(index.subarray(at - indexOffset, at - indexOffset + into.length)),
+    );
+    const rows = new Uint16Array(index.buffer, whole.rows + 2 * first, blocks);
+    pages.push({
+      offset,
+      size,
+      crc: crc32(bytes.subarray(0, size)),
+      blocks,
+      runs: blocks,
+      recordBytes,
+      rows: rows.reduce((sum, count) => sum + count, 0),
+      tidFirst: words[(whole.tid >> 2) + first]!,
+      tidLast: words[(whole.tid >> 2) + first + blocks - 1]!,
+      tsFirst: Math.min(...new Float64Array(index.buffer, whole.tsFirst + 8 * first, blocks)),
+      tsLast: Math.max(...new Float64Array(index.buffer, whole.tsLast + 8 * first, blocks)),
+    });
+  }
+  return { pages, readPage: pageReader(file, cutter, pages) };
+}
+
+interface Cutter {
+  readonly whole: PageParts;
+  readonly indexOffset: number;
+}
+
+/** Apart from `cutIntoPages`, so that the closure does not keep the whole index in memory. */
+function pageReader(
+  file: SegmentBytes,
+  cutter: Cutter,
+  pages: readonly PageEntry[],
+): SegmentIndex['readPage'] {
+  return (page) =>
+    cutPage(cutter, page * CUT_BLOCKS, pages[page]!, (into, at) => readExactly(file, into, at));
+}
+
+/** Assembles a page from the slices of the index that belong to the blocks from `first` on. */
+function cutPage(
+  { whole, indexOffset }: Cutter,
+  first: number,
+  page: Pick<PageEntry, 'offset' | 'size' | 'blocks' | 'recordBytes'>,
+  read: (into: Uint8Array, position: number) => void,
+): AlignedBytes {
+  const parts = pageParts(page.blocks, page.recordBytes);
+  const memory = new AlignedBytes(page.size);
+  for (const [name, width] of BLOCK_ARRAYS) {
+    const into = memory.bytes.subarray(parts[name], parts[name] + width * page.blocks);
+    read(into, indexOffset + whole[name] + width * first);
+  }
+  read(memory.bytes.subarray(parts.records, page.size), page.offset);
+  const at = parts.record >> 2;
+  for (let block = page.blocks - 1; block >= 0; block--)
+    memory.words[at + block]! -= memory.words[at]!;
+  return memory;
 }

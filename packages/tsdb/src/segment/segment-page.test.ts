@@ -25,14 +25,15 @@ test('the example of the page reads as the page says', () => {
   fs.open(PATH, 'create').close();
   fs.damage(PATH, () => pageDump(PAGE));
   const reader = SegmentReader.open(fs, PATH);
+  const block = reader.page(0).block(0);
   const scratch = new ColumnScratch();
   expect(reader.info).toMatchObject({ rows: 8, tidFirst: 1, tidLast: 1, maxVersion: 9 });
-  expect([...reader.readTs(0, scratch).subarray(0, 8)]).toEqual(TIMES);
+  expect([...block.readTs(scratch).subarray(0, 8)]).toEqual(TIMES);
   for (const [colId, values] of [
     [2, VOLTAGE],
     [3, COUNT],
   ] as const) {
-    const vector = reader.readColumn(0, reader.columnIndex(0, colId), scratch);
+    const vector = block.readColumn(block.columnIndex(colId), scratch);
     if (vector.kind !== 'f64') throw new Error('not doubles');
     expect([...vector.data.subarray(0, 8)]).toEqual(values);
   }

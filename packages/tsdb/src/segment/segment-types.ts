@@ -2,6 +2,10 @@
  * What goes into a segment file and what is known of it from outside.
  */
 import type { FileHandle, SqlType, Vector } from '@tdnode/common';
+import type { ColumnKind, Layout } from './layouts.ts';
+
+/** 2 adds shared blocks, a paged index and a checksum per column. */
+export type SegmentFormat = 1 | 2;
 
 /** `comp` of a database: 0 plain, 1 encodings, 2 encodings and a general compressor where it pays. */
 export type Compression = 0 | 1 | 2;
@@ -23,6 +27,16 @@ export interface BlockSource {
   readonly ts: Float64Array;
   /** All columns but the time, in any order; a colId at most once. */
   readonly columns: readonly ColumnSource[];
+}
+
+/** Rows of one or more tables that have the same columns. It is only read, and only during the call. */
+export interface RowSource {
+  readonly schemaVersion: number;
+  /** All columns but the time. Passing the same array again saves a lookup. */
+  readonly columns: readonly ColumnKind[];
+  readonly ts: Float64Array;
+  /** One per column; undefined: these rows do not have it. */
+  readonly vectors: readonly (Vector | undefined)[];
 }
 
 /** The most rows a block may have (`maxRows` goes up to 10000). */
@@ -58,16 +72,14 @@ export interface BlockStats {
   last: number;
 }
 
-/** A block as it stands in a file, to be copied into another file as it is. Holds until the reader's next call. */
+/** An encoded block of one table, to be copied into another file. Valid until the next read of any segment. */
 export interface RawBlock {
   readonly tid: number;
-  readonly schemaVersion: number;
   readonly rows: number;
   readonly tsFirst: number;
   readonly tsLast: number;
-  readonly flags: number;
-  readonly crc: number;
-  readonly columns: readonly { readonly colId: number; readonly type: SqlType }[];
+  readonly isRegular: boolean;
+  readonly layout: Layout;
   /** The encoded columns. */
   readonly bytes: Uint8Array;
   /** The column records. */

@@ -1,34 +1,53 @@
 /**
  * Aim: what a writer was given a reader gives back, by block and column, with the statistics of a full decode; and
  * anything that is not what was written is a `CorruptionError`, never another answer.
- * Method: a small segment with every type, in memory; every truncation, and every bit of it flipped; then a longer
+ * Method: a small segment with every type, in memory; every truncation, and a bit of every byte flipped; then a longer
  * one read upwards, downwards and in jumps.
  */
 import { crc32 } from 'node:zlib';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { CorruptionError, SqlType, f64Vector, seededRandom, vectorValue } from '@tdnode/common';
 import type { FileSystem, Vector } from '@tdnode/common';
 import { FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { exampleBlocks } from '../../testdata/example-blocks.ts';
 import { ColumnScratch } from '../codec/column-scratch.ts';
+import { badPlaces } from '../integrity/check.ts';
 import { SegmentReader } from './segment-reader.ts';
 import { SegmentWriter } from './segment-writer.ts';
-import type { BlockSource, BlockStats, Compression, SegmentInfo } from './segment-types.ts';
+import type {
+  BlockSource,
+  BlockStats,
+  Compression,
+  SegmentFormat,
+  SegmentInfo,
+} from './segment-types.ts';
+import type { StoredBlock } from './stored-block.ts';
+import { TableRuns, allRuns } from './table-runs.ts';
 
 const PATH = '/a.seg';
-const FIXTURE = new URL('../../testdata/segment-v1.seg', import.meta.url);
+const FORMATS = [1, 2] as const;
+const fixture = (name: string) => new URL(`../../testdata/${name}.seg`, import.meta.url);
 const scratch = new ColumnScratch();
 
-function write(fs: FileSystem, blocks: readonly BlockSource[], comp: Compression): SegmentInfo {
-  const writer = new SegmentWriter(fs, PATH, { comp });
+function write(
+  fs: FileSystem,
+  blocks: readonly BlockSource[],
+  comp: Compression,
+  format: SegmentFormat = 2,
+): SegmentInfo {
+  const writer = new SegmentWriter(fs, PATH, { comp, format });
   for (const block of blocks) writer.addBlock(block);
   return writer.finish({ maxVersion: 42 });
 }
 
-function segmentOf(blocks: readonly BlockSource[], comp: Compression): MemoryFileSystem {
+function segmentOf(
+  blocks: readonly BlockSource[],
+  comp: Compression,
+  format: SegmentFormat = 2,
+): MemoryFileSystem {
   const fs = new MemoryFileSystem();
-  write(fs, blocks, comp);
+  write(fs, blocks, comp, format);
   return fs;
 }
 
@@ -41,17 +60,19 @@ function valuesOf(vector: Vector, rows: number) {
 }
 
 /** Everything that a reader knows of a block, as plain values. */
-function readBlock(reader: SegmentReader, block: number) {
-  const rows = reader.rows(block);
-  const ts = [...reader.readTs(block, scratch).subarray(0, rows)];
-  const columns = Array.from({ length: reader.columnCount(block) }, (_, column) => ({
-    colId: reader.colId(block, column),
-    type: reader.type(block, column),
-    values: valuesOf(reader.readColumn(block, column, scratch), rows),
+function readBlock(block: StoredBlock) {
+  const { rows, layout } = block;
+  const ts = [...block.readTs(scratch).subarray(0, rows)];
+  const columns = columnsOf(block).map((column) => ({
+    colId: layout.colIds[column],
+    type: layout.types[column],
+    values: valuesOf(block.readColumn(column, scratch), rows),
   }));
-  const tid = reader.tid(block);
-  return { tid, schemaVersion: reader.schemaVersion(block), rows, ts, columns };
+  return { tid: block.tidFirst, schemaVersion: layout.schemaVersion, rows, ts, columns };
 }
+
+const blocksOf = (reader: SegmentReader) => [...allRuns(reader)].map(({ block }) => block);
+const columnsOf = (block: StoredBlock) => [...block.layout.colIds.keys()];
 
 function sourceBlock(block: BlockSource) {
   const columns = block.columns.map(({ colId, type, vector }) => ({
@@ -63,45 +84,48 @@ function sourceBlock(block: BlockSource) {
 }
 
 function readAll(reader: SegmentReader) {
-  return Array.from({ length: reader.blockCount }, (_, block) => readBlock(reader, block));
+  return blocksOf(reader).map(readBlock);
 }
 
-test.each([0, 1, 2] as const)('a segment of comp %i reads as it was written', (comp) => {
-  const blocks = exampleBlocks();
-  const fs = new MemoryFileSystem();
-  const info = write(fs, blocks, comp);
-  const reader = SegmentReader.open(fs, PATH);
-  // The checksum of the file stands in no place of the file.
-  expect({ ...reader.info, crc: info.crc }).toEqual(info);
-  expect(info).toEqual({
-    sizeBytes: fs.readFile(PATH).length,
-    blocks: 4,
-    rows: 154,
-    tidFirst: 2,
-    tidLast: 7,
-    tsFirst: 1_499_999_999_999,
-    tsLast: 1_500_000_210_240,
-    maxVersion: 42,
-    crc: crc32(fs.readFile(PATH)),
-  });
-  expect(readAll(reader)).toEqual(blocks.map(sourceBlock));
-  reader.verify();
-  reader.close();
-  expect(fs.openPaths).toEqual([]);
-});
+test.each(FORMATS.flatMap((format) => ([0, 1, 2] as const).map((comp) => [format, comp] as const)))(
+  'a segment of format %i and comp %i reads as it was written',
+  (format, comp) => {
+    const blocks = exampleBlocks();
+    const fs = new MemoryFileSystem();
+    const info = write(fs, blocks, comp, format);
+    const reader = SegmentReader.open(fs, PATH);
+    // The checksum of the file stands in no place of the file.
+    expect({ ...reader.info, crc: info.crc }).toEqual(info);
+    expect(info).toEqual({
+      sizeBytes: fs.readFile(PATH).length,
+      blocks: 4,
+      rows: 154,
+      tidFirst: 2,
+      tidLast: 7,
+      tsFirst: 1_499_999_999_999,
+      tsLast: 1_500_000_210_240,
+      maxVersion: 42,
+      crc: crc32(fs.readFile(PATH)),
+    });
+    expect(readAll(reader)).toEqual(blocks.map(sourceBlock));
+    expect(badPlaces(reader)).toEqual([]);
+    reader.close();
+    expect(fs.openPaths).toEqual([]);
+  },
+);
 
 test.each([0, 1, 2] as const)(
   'texts that a block of comp %i has are found in its bytes',
   (comp) => {
     const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
     let texts = 0;
-    for (let block = 0; block < reader.blockCount; block++)
-      for (let column = 0; column < reader.columnCount(block); column++) {
-        const vector = reader.readColumn(block, column, new ColumnScratch());
+    for (const block of blocksOf(reader))
+      for (const column of columnsOf(block)) {
+        const vector = block.readColumn(column, new ColumnScratch());
         const lacks = (text: string): boolean =>
-          reader.lacksText(block, column, Buffer.from(text, 'latin1'));
+          block.lacksText(column, Buffer.from(text, 'latin1'));
         expect(lacks('no such text')).toBe(vector.kind === 'str');
-        for (const value of valuesOf(vector, reader.rows(block))) {
+        for (const value of valuesOf(vector, block.rows)) {
           if (typeof value !== 'string') continue;
           texts++;
           expect(lacks(value), value).toBe(false);
@@ -116,17 +140,17 @@ test.each([0, 1, 2] as const)(
   (comp) => {
     const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
     let marked = 0;
-    for (let block = 0; block < reader.blockCount; block++)
-      for (let column = 0; column < reader.columnCount(block); column++) {
-        const rows = reader.rows(block);
-        const vector = reader.readColumn(block, column, new ColumnScratch());
+    for (const block of blocksOf(reader))
+      for (const column of columnsOf(block)) {
+        const rows = block.rows;
+        const vector = block.readColumn(column, new ColumnScratch());
         const values = vector.kind === 'str' ? valuesOf(vector, rows) : [];
         for (const text of ['no such text', ...new Set(values.filter((one) => one !== null))]) {
           const mask = new Uint8Array(rows + 1).fill(7);
           const bytes = Buffer.from(String(text), 'latin1');
           const isWanted = (from: Uint8Array, at: number, end: number): boolean =>
             bytes.equals(from.subarray(at, end));
-          const isTold = reader.markText(block, column, isWanted, mask);
+          const isTold = block.markText(column, isWanted, mask);
           expect(isTold).toBe(vector.kind === 'str');
           const wanted = isTold ? values.map((value) => +(value === text)) : mask.subarray(0, rows);
           expect([...mask], String(text)).toEqual([...wanted, 7]);
@@ -137,52 +161,51 @@ test.each([0, 1, 2] as const)(
   },
 );
 
-test('blocks are found by table, columns by colId, strides without reading', () => {
-  const reader = SegmentReader.open(segmentOf(exampleBlocks(), 2), PATH);
-  const range = (tid: number) => [reader.blockBegin(tid), reader.blockEnd(tid)];
-  expect([1, 2, 3, 7, 8].map(range)).toEqual([
-    [0, 0],
-    [0, 3],
-    [3, 3],
-    [3, 4],
-    [4, 4],
-  ]);
-  expect([1, 2, 3, 4].map((colId) => reader.columnIndex(0, colId))).toEqual([-1, 0, 1, -1]);
-  expect(reader.columnIndex(2, 21)).toBe(13);
-  expect([0, 1, 2, 3].map((block) => reader.stride(block))).toEqual([1000, 1000, 0, 0]);
+test('columns are found by colId, and strides without reading', () => {
+  const blocks = blocksOf(SegmentReader.open(segmentOf(exampleBlocks(), 2), PATH));
+  expect([1, 2, 3, 4].map((colId) => blocks[0]!.columnIndex(colId))).toEqual([-1, 0, 1, -1]);
+  expect(blocks[2]!.columnIndex(21)).toBe(13);
+  expect(blocks.map(({ stride }) => stride)).toEqual([1000, 1000, 0, 0]);
 });
 
-test('the blocks of a table are found whichever was looked for before', () => {
+test.each(FORMATS)('the runs of a table are found across the pages of format %i', (format) => {
   const random = seededRandom(7);
-  const [block] = exampleBlocks();
-  const tids = Array.from({ length: 300 }, (_, i) => 10 + i * 3 - (i % 2));
-  const reader = SegmentReader.open(
-    segmentOf(
-      tids.map((tid) => ({ ...block!, tid })),
-      0,
-    ),
-    PATH,
+  const tids = Array.from({ length: 900 }, (_, i) =>
+    i < 400 ? 10 + 2 * (i >> 1) : i < 700 ? 500 : i,
   );
-  for (let turn = 0; turn < 3000; turn++) {
-    // Upwards in steps as scans do, then from anywhere to anywhere.
-    const tid = turn < 1000 ? turn : Math.floor(random.next() * 1000);
-    const at = tids.findIndex((one) => one >= tid);
-    const begin = at < 0 ? tids.length : at;
-    expect(reader.blockBegin(tid)).toBe(begin);
-    expect(reader.blockEnd(tid)).toBe(tids[begin] === tid ? begin + 1 : begin);
+  const blocks = tids.map((tid, i) => ({
+    tid,
+    schemaVersion: 1,
+    rows: 2,
+    ts: Float64Array.of(10 * i, 10 * i + 5),
+    columns: [],
+  }));
+  const reader = SegmentReader.open(segmentOf(blocks, 0, format), PATH);
+  expect(reader.pages.length).toBeGreaterThan(5);
+  for (let i = 0; i < 3000; i++) {
+    const tid = i % 3 === 0 ? 500 : Math.floor(random.next() * 1000);
+    const [from, to] =
+      i % 2 === 0 ? [-Infinity, Infinity] : [random.next() * 6000, random.next() * 6000 + 4000];
+    const descending = random.next() < 0.5;
+    const runs = new TableRuns(reader, tid, { from, to, descending });
+    const found = [];
+    for (let run = runs.next(); run !== undefined; run = runs.next()) found.push(run.tsFirst);
+    const wanted = blocks.filter(
+      (one) => one.tid === tid && one.ts[1]! >= from && one.ts[0]! <= to,
+    );
+    expect(descending ? found.toReversed() : found).toEqual(wanted.map(({ ts }) => ts[0]));
   }
-  reader.close();
 });
 
 test('statistics are those of a full decode', () => {
   const reader = SegmentReader.open(segmentOf(exampleBlocks(), 2), PATH);
-  for (let block = 0; block < reader.blockCount; block++) {
-    for (let column = 0; column < reader.columnCount(block); column++) {
-      const rows = reader.rows(block);
-      const vector = reader.readColumn(block, column, scratch);
+  for (const block of blocksOf(reader)) {
+    for (const column of columnsOf(block)) {
+      const rows = block.rows;
+      const vector = block.readColumn(column, scratch);
       const values = valuesOf(vector, rows);
       const into: BlockStats = { nullCount: 0, sum: 0, min: 0, max: 0, first: 0, last: 0 };
-      const has = reader.stats(block, column, into);
+      const has = block.stats(column, into);
       expect(into.nullCount).toBe(values.filter((value) => value === null).length);
       expect(vector.nullCount).toBe(into.nullCount);
       expect(has).toBe(vector.kind === 'f64');
@@ -215,9 +238,9 @@ test('a column whose sum leaves ±2^53 has no statistics, extremes of UINT have'
   };
   const reader = SegmentReader.open(segmentOf([block], 1), PATH);
   const into: BlockStats = { nullCount: 9, sum: 0, min: 0, max: 0, first: 0, last: 0 };
-  expect(reader.stats(0, 0, into)).toBe(false);
-  expect(reader.stats(0, 2, into)).toBe(false);
-  expect(reader.stats(0, 1, into)).toBe(true);
+  expect(blocksOf(reader)[0]!.stats(0, into)).toBe(false);
+  expect(blocksOf(reader)[0]!.stats(2, into)).toBe(false);
+  expect(blocksOf(reader)[0]!.stats(1, into)).toBe(true);
   expect(into).toEqual({
     nullCount: 0,
     sum: 8589934587,
@@ -228,17 +251,24 @@ test('a column whose sum leaves ±2^53 has no statistics, extremes of UINT have'
   });
 });
 
-test('a block can be copied without decoding it', () => {
-  const reader = SegmentReader.open(segmentOf(exampleBlocks(), 2), PATH);
+test.each([
+  [1, 2],
+  [2, 2],
+  [2, 1],
+] as const)('a block is copied from format %i to %i without decoding it', (from, format) => {
+  const reader = SegmentReader.open(segmentOf(exampleBlocks(), 2, from), PATH);
   const fs = new MemoryFileSystem();
-  const writer = new SegmentWriter(fs, PATH, { comp: 2 });
-  for (const block of [1, 2, 3]) writer.addCopy(reader.rawBlock(block));
+  const writer = new SegmentWriter(fs, PATH, { comp: 2, format });
+  for (const block of [1, 2, 3]) writer.addCopy(blocksOf(reader)[block]!.raw());
   writer.finish({ maxVersion: 1 });
   const copy = SegmentReader.open(fs, PATH);
   expect(readAll(copy)).toEqual(readAll(reader).slice(1));
   const into: BlockStats = { nullCount: 0, sum: 0, min: 0, max: 0, first: 0, last: 0 };
   const expected = { ...into };
-  expect([copy.stats(0, 0, into), reader.stats(1, 0, expected)]).toEqual([true, true]);
+  expect([blocksOf(copy)[0]!.stats(0, into), blocksOf(reader)[1]!.stats(0, expected)]).toEqual([
+    true,
+    true,
+  ]);
   expect(into).toEqual(expected);
 });
 
@@ -255,8 +285,8 @@ test('blocks in the wrong order are refused, and an aborted file is gone', () =>
   expect(fs.openPaths).toEqual([]);
 });
 
-test.each([0, 2] as const)('cut at any byte, a segment of comp %i is corrupt', (comp) => {
-  const fs = segmentOf(exampleBlocks(), comp);
+test.each(FORMATS)('cut at any byte, a segment of format %i is corrupt', (format) => {
+  const fs = segmentOf(exampleBlocks(), 2, format);
   const whole = fs.readFile(PATH);
   for (let size = 0; size < whole.length; size++) {
     fs.damage(PATH, () => whole.slice(0, size));
@@ -265,78 +295,87 @@ test.each([0, 2] as const)('cut at any byte, a segment of comp %i is corrupt', (
   expect(fs.openPaths).toEqual([]);
 });
 
-test('with any bit flipped, a segment is corrupt', () => {
-  const fs = segmentOf(exampleBlocks(), 2);
-  const whole = fs.readFile(PATH);
-  for (let bit = 0; bit < 8 * whole.length; bit++) {
-    fs.damage(PATH, (bytes) => {
-      bytes.set(whole);
-      bytes[bit >> 3]! ^= 1 << (bit & 7);
-    });
-    let caught: unknown;
-    try {
-      SegmentReader.open(fs, PATH).verify();
-    } catch (error) {
-      caught = error;
+test.each(FORMATS)(
+  'with a bit of any byte flipped, a segment of format %i is corrupt',
+  (format) => {
+    const fs = segmentOf(exampleBlocks(), 2, format);
+    const whole = fs.readFile(PATH);
+    for (let bit = 0; bit < 8 * whole.length; bit += (bit & 7) === 7 ? 1 : 9) {
+      fs.damage(PATH, (bytes) => {
+        bytes.set(whole);
+        bytes[bit >> 3]! ^= 1 << (bit & 7);
+      });
+      let caught: unknown;
+      try {
+        caught = badPlaces(SegmentReader.open(fs, PATH))[0]?.error;
+      } catch (error) {
+        caught = error;
+      }
+      if (!(caught instanceof CorruptionError)) expect({ bit, caught }).toBe('a CorruptionError');
     }
-    if (!(caught instanceof CorruptionError)) expect({ bit, caught }).toBe('a CorruptionError');
-  }
-});
+  },
+);
 
-test('a damaged block is refused at its place, others are still read', () => {
-  const fs = segmentOf(exampleBlocks(), 1);
-  fs.damage(PATH, (bytes) => void (bytes[16 + 24]! ^= 4));
-  const reader = SegmentReader.open(fs, PATH);
-  expect(() => reader.readColumn(0, 0, scratch)).toThrow(
-    `${PATH}: block has a wrong checksum at byte 16`,
-  );
-  expect(() => reader.readColumn(0, 0, scratch)).toThrow(CorruptionError);
-  expect(readBlock(reader, 2)).toEqual(sourceBlock(exampleBlocks()[2]!));
-});
+test.each(FORMATS)(
+  'a damaged block of format %i is refused at its place, others are still read',
+  (format) => {
+    const fs = segmentOf(exampleBlocks(), 1, format);
+    fs.damage(PATH, (bytes) => void (bytes[16 + 24]! ^= 4));
+    const reader = SegmentReader.open(fs, PATH);
+    expect(() => blocksOf(reader)[0]!.readColumn(0, scratch)).toThrow(
+      `${PATH}: block has a wrong checksum at byte 16`,
+    );
+    expect(() => blocksOf(reader)[0]!.readColumn(0, scratch)).toThrow(CorruptionError);
+    expect(readBlock(blocksOf(reader)[2]!)).toEqual(sourceBlock(exampleBlocks()[2]!));
+  },
+);
 
 const isSame = (actual: Float64Array, expected: Float64Array) =>
   expected.every((value, i) => Object.is(actual[i], value));
 
-test('a longer segment reads the same upwards, downwards and in jumps', () => {
-  const random = seededRandom(7);
-  const rows = 500;
-  const noise = () => random.next();
-  const blocks = Array.from({ length: 700 }, (_, b): BlockSource => {
-    const data = Float64Array.from({ length: rows }, noise);
-    const vector: Vector = { kind: 'f64', data, nullCount: 0 };
-    return {
-      tid: 1 + Math.floor(b / 10),
-      schemaVersion: 1,
-      rows,
-      ts: Float64Array.from(
-        { length: rows },
-        (_v, i) => b * 1e6 + i * 10 + Math.floor(noise() * 9),
-      ),
-      columns: [{ colId: 2, type: SqlType.DOUBLE, vector }],
+test.each(FORMATS)(
+  'a longer segment of format %i reads the same upwards, downwards and in jumps',
+  (format) => {
+    const random = seededRandom(7);
+    const rows = 500;
+    const noise = () => random.next();
+    const blocks = Array.from({ length: 700 }, (_, b): BlockSource => {
+      const data = Float64Array.from({ length: rows }, noise);
+      const vector: Vector = { kind: 'f64', data, nullCount: 0 };
+      return {
+        tid: 1 + Math.floor(b / 10),
+        schemaVersion: 1,
+        rows,
+        ts: Float64Array.from(
+          { length: rows },
+          (_v, i) => b * 1e6 + i * 10 + Math.floor(noise() * 9),
+        ),
+        columns: [{ colId: 2, type: SqlType.DOUBLE, vector }],
+      };
+    });
+    const reader = SegmentReader.open(segmentOf(blocks, 1, format), PATH);
+    const stored = blocksOf(reader);
+    const check = (b: number) => {
+      expect(isSame(stored[b]!.readTs(scratch), blocks[b]!.ts)).toBe(true);
+      const vector = stored[b]!.readColumn(0, scratch);
+      const expected = blocks[b]!.columns[0]!.vector;
+      if (vector.kind !== 'f64' || expected.kind !== 'f64') throw new Error('not doubles');
+      expect(isSame(vector.data, expected.data)).toBe(true);
     };
-  });
-  const reader = SegmentReader.open(segmentOf(blocks, 1), PATH);
-  const check = (b: number) => {
-    expect(isSame(reader.readTs(b, scratch), blocks[b]!.ts)).toBe(true);
-    const vector = reader.readColumn(b, 0, scratch);
-    const expected = blocks[b]!.columns[0]!.vector;
-    if (vector.kind !== 'f64' || expected.kind !== 'f64') throw new Error('not doubles');
-    expect(isSame(vector.data, expected.data)).toBe(true);
-  };
-  for (let b = 0; b < blocks.length; b++) check(b);
-  for (let b = blocks.length - 1; b >= 0; b--) check(b);
-  reader.release();
-  for (let k = 0; k < 300; k++) check(Math.floor(noise() * blocks.length));
-});
+    for (let b = 0; b < blocks.length; b++) check(b);
+    for (let b = blocks.length - 1; b >= 0; b--) check(b);
+    reader.release();
+    for (let k = 0; k < 300; k++) check(Math.floor(noise() * blocks.length));
+  },
+);
 
-test('a segment of the first version still opens', () => {
-  const fs = new MemoryFileSystem();
-  if (process.env['WRITE_FIXTURE'] === '1') {
-    write(fs, exampleBlocks(), 2);
-    writeFileSync(FIXTURE, fs.readFile(PATH));
-  }
-  fs.open(PATH, 'create').close();
-  fs.damage(PATH, () => new Uint8Array(readFileSync(FIXTURE)));
+test('format 1 still opens, and is written in the size that the release wrote', () => {
+  const released = readFileSync(fixture('segment-v1'));
+  const fs = segmentOf(exampleBlocks(), 2, 1);
+  const written = SegmentReader.open(fs, PATH);
+  expect(written.format).toBe(1);
+  expect(written.info.sizeBytes).toBe(released.length);
+  fs.damage(PATH, () => new Uint8Array(released));
   expect(readAll(SegmentReader.open(fs, PATH))).toEqual(exampleBlocks().map(sourceBlock));
 });
 

@@ -6,7 +6,7 @@
  * replaced manifest waits for its folder to be synced nothing else is done.
  */
 import { type Clock, CorruptionError, type Logger } from '@tdnode/common';
-import { SegmentOutput, type OutputOptions } from '../commit/output.ts';
+import { SegmentOutput, type OutputOptions } from '../flush/output.ts';
 import { isIoError } from '../manifest/file-set.ts';
 import type { ManifestInstaller } from '../manifest/installer.ts';
 import {
@@ -84,13 +84,17 @@ export class Background {
     this.#installer = installer;
   }
 
-  /** Works until the deadline, at least one step. */
-  run(deadline: number): 'idle' | 'more' {
+  get isRewriting(): boolean {
+    return this.#other !== undefined;
+  }
+
+  /** Works until the deadline, at least one step. Without `mayRewrite` no compaction begins. */
+  run(deadline: number, mayRewrite = true): 'idle' | 'more' {
     const { clock } = this.#host;
     if (clock.monotonic() < this.#retryAt) return 'idle';
     do {
       try {
-        if (!this.step(false)) return 'idle';
+        if (!this.step(!mayRewrite && !this.isRewriting)) return 'idle';
       } catch (error) {
         this.#note(error);
         return 'idle';

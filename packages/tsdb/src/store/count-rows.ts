@@ -2,6 +2,7 @@
 import type { FileSet } from '../manifest/file-set.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { MemTable } from '../memtable/memtable.ts';
+import { TableRuns } from '../segment/table-runs.ts';
 
 /**
  * Rows of a table in a stretch of time; undefined where only reading tells: a block lies across an end of it, or several
@@ -19,14 +20,11 @@ export function countRows(
   for (const lane of files.lanes) {
     for (const file of lane) {
       if (!file.mayHold(tid, range.from, range.to)) continue;
-      const reader = file.reader();
-      const end = reader.blockEnd(tid);
-      for (let block = reader.blockBegin(tid); block < end; block++) {
-        const tsFirst = reader.tsFirst(block);
-        const tsLast = reader.tsLast(block);
-        if (tsLast < range.from || tsFirst > range.to) continue;
+      const runs = new TableRuns(file.reader(), tid, range);
+      for (let run = runs.next(); run !== undefined; run = runs.next()) {
+        const { tsFirst, tsLast } = run;
         if (tsFirst <= last || tsFirst < range.from || tsLast > range.to) return undefined;
-        rows += reader.rows(block);
+        rows += run.rows;
         last = tsLast;
       }
     }

@@ -1,26 +1,27 @@
 /** Which background job comes next: retention, which makes room and writes nothing, before commit before compaction. */
-import type { DbOptions } from '@tdnode/common';
-import { planCompaction } from '../compact/plan.ts';
+import { CorruptionError } from '@tdnode/common';
+import { hasShortBlocks, planCompactions, planFullCompaction } from '../compact/plan.ts';
 import type { StoreHealer } from '../heal/store-healer.ts';
+import type { FileSet } from '../manifest/file-set.ts';
 import type { SegmentEntry } from '../manifest/manifest.ts';
+import { readFooter } from '../segment/footer.ts';
 import type { Job } from './background.ts';
 import {
   checksumJob,
-  commitJob,
+  flushJob,
   compactionJob,
   retentionJob,
   type FrozenTable,
   type JobContext,
 } from './jobs.ts';
 
-/** Blocks of fewer rows than this share of a full one are worth merging. */
-const SMALL_BLOCK_SHARE = 1 / 8;
+/** Footers that are read in one step. */
+const FOOTERS_AT_ONCE = 64;
 
 /** What a plan is made from. Getters: the store as it is then. */
 export interface PlannerHost {
   readonly context: JobContext;
   readonly healer: StoreHealer;
-  readonly options: DbOptions;
   /** Files, by number, whose partition was removed for good. */
   readonly removable: readonly number[];
   /** Memory that may go into files now. */
@@ -36,8 +37,14 @@ export class JobPlanner {
   readonly #uncompactable = new Set<number>();
   /** Files whose checksum was made, or could not be. */
   readonly #summed = new Set<number>();
-  /** Whether files came or went since compaction was last planned in vain. */
-  #mayCompact = true;
+  /** The compactions that are due, and the files that they were planned for. */
+  #planned: { readonly files: FileSet; readonly plans: readonly SegmentEntry[][] } | undefined;
+  /** Files with lower numbers are to be rewritten on request. */
+  #requestedBelow = 0;
+  /** Files, by number, whose format was looked up, and those of them that are to be converted. */
+  readonly #seen = new Set<number>();
+  readonly #oldFormat = new Set<number>();
+  #knowsFormats = false;
 
   constructor(host: PlannerHost) {
     this.#host = host;
@@ -46,17 +53,36 @@ export class JobPlanner {
   /** A corrupt segment was salvaged: its partition can be compacted again. */
   salvaged(): void {
     this.#uncompactable.clear();
+    this.#planned = undefined;
   }
 
   /** Other files than before: compaction may have something to do again. */
   filesChanged(): void {
-    this.#mayCompact = true;
+    if (!this.isCompacting) this.#requestedBelow = 0;
+    this.#planned = undefined;
+  }
+
+  /** Requests that all present files are rewritten. */
+  compactAll(): void {
+    this.#requestedBelow = this.#host.context.nextSeq;
+    this.#planned = undefined;
+  }
+
+  /** Whether some of the requested files are left. */
+  get isCompacting(): boolean {
+    return this.#requestedBelow > 0 && this.#planRequested().length > 0;
+  }
+
+  /** Bytes of the files that are to be rewritten, for any reason. */
+  get backlogBytes(): number {
+    const files = new Set(this.#plans.flat());
+    return [...files].reduce((sum, { info }) => sum + info.sizeBytes, 0);
   }
 
   next(onlyCommit: boolean): Job | undefined {
     const { committable, removable, context } = this.#host;
     if (removable.length > 0) return retentionJob(context, removable);
-    if (committable !== undefined) return commitJob(context, committable);
+    if (committable !== undefined) return flushJob(context, committable);
     if (onlyCommit) return undefined;
     return this.#host.healer.nextJob() ?? this.#nextCompaction() ?? this.#nextChecksum();
   }
@@ -73,37 +99,75 @@ export class JobPlanner {
   }
 
   #nextCompaction(): Job | undefined {
-    const { context, options, hasUndoableDrop } = this.#host;
+    const { context, hasUndoableDrop } = this.#host;
+    if (!this.#knowsFormats && context.format === 2) this.#learnFormats();
     // Where rows of a dropped table may come back, a commit has to be first.
-    if (!this.#mayCompact || hasUndoableDrop) return undefined;
-    const { files, blockRows } = context;
-    const rules = { smallBlockRows: Math.max(options.minRows, blockRows * SMALL_BLOCK_SHARE) };
-    const withHoles = (files.manifest.holes ?? []).map(({ partition }) => partition);
-    const plan =
-      this.#planCleaning() ??
-      planCompaction(
-        files.files.map(({ entry }) => entry),
-        rules,
-        new Set([...this.#uncompactable, ...withHoles]),
-      );
-    this.#mayCompact = plan !== undefined;
+    if (hasUndoableDrop) return undefined;
+    const [plan] = this.#plans;
     if (plan === undefined) return undefined;
     const seqs = new Set(plan.map(({ seq }) => seq));
-    const sources = files.files.filter((file) => seqs.has(file.entry.seq));
+    const sources = context.files.files.filter((file) => seqs.has(file.entry.seq));
     return compactionJob(context, sources, (error) => {
       this.#uncompactable.add(plan[0]!.partition);
+      this.#planned = undefined;
       this.#host.healer.note(error);
     });
   }
 
-  /** A file that has deleted rows. */
-  #planCleaning(): SegmentEntry[] | undefined {
-    const { tombstones, files } = this.#host.context;
+  /** All that is to be rewritten, most urgent first. Each plan is the files that become one. */
+  get #plans(): readonly SegmentEntry[][] {
+    const { files } = this.#host.context;
+    if (this.#planned?.files !== files) this.#planned = { files, plans: this.#plan() };
+    return this.#planned.plans;
+  }
+
+  #plan(): SegmentEntry[][] {
+    const { tombstones, files, sizes } = this.#host.context;
     const { committedVersion } = files.manifest;
-    const file = files.files.find(
-      ({ entry }) =>
-        tombstones.touches(entry, committedVersion) && !this.#uncompactable.has(entry.partition),
+    const entries = files.files
+      .map(({ entry }) => entry)
+      .filter(({ partition }) => !this.#uncompactable.has(partition));
+    const mergeable = this.#mergeable();
+    return [
+      ...this.#planRequested(),
+      ...tombstones.touched(entries, committedVersion).map((one) => [one]),
+      ...planCompactions(mergeable, sizes),
+      ...mergeable.filter(({ seq }) => this.#oldFormat.has(seq)).map((one) => [one]),
+    ];
+  }
+
+  #planRequested(): SegmentEntry[][] {
+    return this.#requestedBelow === 0
+      ? []
+      : planFullCompaction(this.#mergeable(), this.#requestedBelow);
+  }
+
+  /** The files of partitions that have neither corrupt files nor holes. */
+  #mergeable(): SegmentEntry[] {
+    const { files } = this.#host.context;
+    const withHoles = new Set((files.manifest.holes ?? []).map(({ partition }) => partition));
+    return files.files
+      .map(({ entry }) => entry)
+      .filter(({ partition }) => !this.#uncompactable.has(partition) && !withHoles.has(partition));
+  }
+
+  /** Finds the files of format 1 that shared blocks would make smaller, a few at each call. */
+  #learnFormats(): void {
+    const { files, sizes } = this.#host.context;
+    const unknown = files.files.filter(
+      ({ entry }) => !this.#seen.has(entry.seq) && hasShortBlocks(entry, sizes),
     );
-    return file === undefined ? undefined : [file.entry];
+    this.#knowsFormats = unknown.length <= FOOTERS_AT_ONCE;
+    for (const file of unknown.slice(0, FOOTERS_AT_ONCE)) {
+      this.#seen.add(file.entry.seq);
+      try {
+        if (readFooter(file).format !== 1) continue;
+        this.#oldFormat.add(file.entry.seq);
+        this.#planned = undefined;
+      } catch (error) {
+        if (!(error instanceof CorruptionError)) throw error;
+        this.#host.healer.note(error);
+      }
+    }
   }
 }

@@ -1,17 +1,19 @@
 /** The kinds of background jobs, made from the state of the store at their start. */
 import type { Column, CorruptionError } from '@tdnode/common';
-import { planCommit } from '../commit/plan.ts';
-import { runCommit } from '../commit/run.ts';
+import { planFlush } from '../flush/plan.ts';
+import { runFlush } from '../flush/run.ts';
 import { runCompaction, type CompactionInput } from '../compact/run.ts';
 import type { Repeats } from '../cursor/repeats.ts';
-import type { BlockScratch, ScratchPool } from '../cursor/scratch.ts';
-import type { FileSet } from '../manifest/file-set.ts';
+import { BlockScratch, type ScratchPool } from '../cursor/scratch.ts';
+import { mayHaveRun, type FileSet } from '../manifest/file-set.ts';
 import type { Hole, SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
 import type { TimeState } from '../retention/believed-time.ts';
 import { runChecksum } from '../manifest/pinned-segments.ts';
-import type { SegmentFile } from '../manifest/segment-file.ts';
+import type { IndexedFile, SegmentFile } from '../manifest/segment-file.ts';
 import type { MemTable } from '../memtable/memtable.ts';
 import type { PartitionSpan } from '../partition.ts';
+import type { SegmentFormat } from '../segment/segment-types.ts';
+import type { BlockSizes } from '../segment/segment-writer.ts';
 import type { Job } from './background.ts';
 import type { DroppedTables } from './dropped-tables.ts';
 import type { Tombstones } from './tombstones.ts';
@@ -31,10 +33,10 @@ export interface JobContext {
   /** The vgroup's believed time, to be kept. */
   readonly time: TimeState | undefined;
   readonly scratches: ScratchPool;
-  /** For commits alone: at most one runs. */
-  readonly scratch: BlockScratch;
   readonly repeats: Repeats;
-  readonly blockRows: number;
+  readonly sizes: BlockSizes;
+  /** Of the files that are written now. */
+  readonly format: SegmentFormat;
   readonly files: FileSet;
   readonly columnsOf: (tid: number) => readonly Column[] | undefined;
   /** The first of `count` numbers for segment files, never given out twice. */
@@ -55,14 +57,14 @@ export interface RewriteRules {
 }
 
 /** Writes a frozen memory table to files. */
-export function commitJob(context: JobContext, { table, upTo }: FrozenTable): Job {
+export function flushJob(context: JobContext, { table, upTo }: FrozenTable): Job {
   const partitions = table.partitions();
-  const steps = planCommit(partitions, context.takeSeqs(partitions.length), context.span);
-  const { columnsOf, repeats, blockRows, scratch } = context;
+  const steps = planFlush(partitions, context.takeSeqs(partitions.length), context.span);
+  const { columnsOf, repeats } = context;
+  const scratch = new BlockScratch();
   return {
     kind: 'commit',
-    run: (output) =>
-      runCommit({ table, upTo, steps, columnsOf, repeats, blockRows, scratch }, output),
+    run: (output) => runFlush({ table, upTo, steps, columnsOf, repeats, scratch }, output),
     edit: (added) => ({
       committedVersion: upTo,
       droppedTids: context.dropped.upTo(upTo),
@@ -83,14 +85,14 @@ export function commitJob(context: JobContext, { table, upTo }: FrozenTable): Jo
 /** Merges neighbouring files of one partition. */
 export function compactionJob(
   context: JobContext,
-  sources: readonly SegmentFile[],
+  sources: readonly IndexedFile[],
   onCorruption: (error: CorruptionError) => void,
   { columnsOf, narrow }: RewriteRules = {
     columnsOf: (tid) => (context.dropped.has(tid) ? undefined : context.columnsOf(tid)),
     narrow: (ranges) => ranges,
   },
 ): Job {
-  const { repeats, blockRows, scratches } = context;
+  const { repeats, scratches, tombstones } = context;
   const removed = sources.map((file) => file.entry.seq);
   // Deletes that no commit has yet may be undone.
   const { committedVersion } = context.files.manifest;
@@ -101,10 +103,14 @@ export function compactionJob(
     seq,
     columnsOf,
     repeats,
-    blockRows,
     scratches,
-    visible: (file: SegmentFile, tid: number) =>
-      narrow(context.tombstones.visible(file.entry, tid, ALL_TIMES, committedVersion), tid),
+    visible: (file: SegmentEntry, tid: number) =>
+      narrow(
+        tombstones.has(tid)
+          ? tombstones.visible(file, tid, ALL_TIMES, committedVersion)
+          : NOTHING_HIDDEN,
+        tid,
+      ),
   };
   return {
     kind: 'compaction',
@@ -165,6 +171,7 @@ export function retentionJob(context: JobContext, removed: readonly number[]): J
 }
 
 const ALL_TIMES = { from: -Infinity, to: Infinity };
+const NOTHING_HIDDEN = [ALL_TIMES];
 
 /**
  * Tombstones that hide rows of the files besides `removed`, or of those added: a delete may have come while they were
@@ -190,7 +197,7 @@ function droppedLeft(context: JobContext, removed: ReadonlySet<number>): number[
     others.some((file) => {
       if (!file.mayHold(tid, -Infinity, Infinity)) return false;
       if (tids.length > LOOKED_UP_MAX || !file.isIndexed) return true;
-      return file.reader().blockBegin(tid) < file.reader().blockEnd(tid);
+      return mayHaveRun(file, tid, ALL_TIMES);
     }),
   );
 }

@@ -20,16 +20,21 @@ import type { SegmentFile } from '../manifest/segment-file.ts';
 import { gatherColumn, numberAt } from '../memtable/gather.ts';
 import type { MemTable, RowPlace } from '../memtable/memtable.ts';
 import type { RunRange } from '../memtable/run-list.ts';
+import { CacheEntry, type PageCache } from '../segment/page-cache.ts';
 import type { BlockStats } from '../segment/segment-types.ts';
+import { TableRuns, type StoredRun } from '../segment/table-runs.ts';
 
-/** Tables whose newest row in files is remembered; beyond, all are forgotten. */
-const REMEMBERED_MAX = 100_000;
+/** Heap bytes of a remembered row, and of each of its values. */
+const ROW_BYTES = 300;
+const VALUE_BYTES = 300;
+/** One store's rows may take this share of the cache's limit; beyond it, all are forgotten. */
+const CACHE_SHARE = 1 / 2;
 
 /** The newest row of a table in files. */
 interface FileRow {
   readonly ts: number;
   readonly file: SegmentFile;
-  readonly block: number;
+  readonly tid: number;
   readonly columns: Map<number, Vector>;
   /** Another file has a row under the same time. */
   readonly isRepeated: boolean;
@@ -61,10 +66,23 @@ class LastRowColumns {
 export class LastRowCache {
   readonly #rows = new Map<number, FileRow | null>();
   readonly #asked = new LastRowColumns();
+  readonly #cache: PageCache;
+  readonly #entry = new CacheEntry(() => this.#rows.clear());
+
+  constructor(cache: PageCache) {
+    this.#cache = cache;
+  }
 
   /** The files changed. */
   clear(): void {
-    this.#rows.clear();
+    this.#cache.evict(this.#entry);
+  }
+
+  /** Counts memory that the rows hold, without pushing index pages out. */
+  charge(bytes: number): void {
+    if (this.#entry.bytes > this.#cache.limitBytes * CACHE_SHARE) this.clear();
+    this.#cache.makeRoom(bytes);
+    this.#cache.charge(this.#entry, bytes);
   }
 
   /** The columns that are asked for, `columns` being those of the table. */
@@ -76,9 +94,10 @@ export class LastRowCache {
   /** The newest row of a table in files; of several under one time the oldest file's, or the newest one's. */
   find(files: FileSet, tid: number, repeats: Repeats): FileRow | null {
     const known = this.#rows.get(tid);
+    this.#entry.isUsed = true;
     if (known !== undefined) return known;
-    if (this.#rows.size >= REMEMBERED_MAX) this.#rows.clear();
     const found = newestInFiles(files, tid, repeats);
+    this.charge(ROW_BYTES);
     this.#rows.set(tid, found);
     return found;
   }
@@ -91,21 +110,29 @@ function newestInFiles(set: FileSet, tid: number, repeats: Repeats): FileRow | n
     const file = set.files[i]!;
     if (best !== null && file.entry.partition !== bestPartition) break;
     if (!file.mayHold(tid, -Infinity, Infinity)) continue;
-    const reader = file.reader();
-    const block = reader.blockEnd(tid) - 1;
-    if (block < reader.blockBegin(tid)) continue;
-    const ts = reader.tsLast(block);
+    const ts = newestRun(file, tid)?.tsLast;
+    if (ts === undefined) continue;
     // Files come newest first here.
     const isRepeated: boolean = best !== null && ts === best.ts;
     if (best !== null && (ts < best.ts || (isRepeated && repeats === 'last'))) continue;
-    best = { ts, file, block, columns: new Map(), isRepeated };
+    best = { ts, file, tid, columns: new Map(), isRepeated };
     bestPartition = file.entry.partition;
   }
   return best;
 }
 
+function newestRun(file: SegmentFile, tid: number): StoredRun | undefined {
+  const search = { from: -Infinity, to: Infinity, descending: true };
+  return new TableRuns(file.reader(), tid, search).next();
+}
+
 /** One value of the newest row in files, as a one-row vector. */
-function fileValue(row: FileRow, colId: number, type: SqlType, scratch: BlockScratch): Vector {
+function fileValue(
+  row: FileRow,
+  colId: number,
+  type: SqlType,
+  { scratch, cache }: LastRowSources,
+): Vector {
   const known = row.columns.get(colId);
   if (known !== undefined) return known;
   const value =
@@ -113,19 +140,20 @@ function fileValue(row: FileRow, colId: number, type: SqlType, scratch: BlockScr
       ? f64Vector(Float64Array.of(row.ts), 0)
       : readValue(row, colId, type, scratch);
   row.columns.set(colId, value);
+  cache.charge(VALUE_BYTES + (value.kind === 'str' ? value.bytes.length : 0));
   return value;
 }
 
 function readValue(row: FileRow, colId: number, type: SqlType, scratch: BlockScratch): Vector {
-  const { block } = row;
-  const reader = row.file.reader();
-  const index = reader.columnIndex(block, colId);
+  const { block, begin, rows } = newestRun(row.file, row.tid)!;
+  const index = block.columnIndex(colId);
   if (index < 0) return ownedRow(nullVector(type, 1, scratch.column(0)), 0);
+  block.expectColumns(1);
+  if (block.isShared) return ownedRow(block.cachedColumn(index), begin + rows - 1);
   const stats: BlockStats = { nullCount: 0, sum: 0, min: 0, max: 0, first: 0, last: 0 };
-  if (reader.stats(block, index, stats) && stats.nullCount === 0)
+  if (block.stats(index, stats) && stats.nullCount === 0)
     return f64Vector(Float64Array.of(stats.last), 0);
-  const last = reader.rows(block) - 1;
-  return ownedRow(reader.readColumn(block, index, scratch.column(0)), last);
+  return ownedRow(block.readColumn(index, scratch.column(0)), rows - 1);
 }
 
 /** One row of a vector in memory of its own. */
@@ -201,7 +229,7 @@ export function findLastRow(
     return { ts, columns: found };
   }
   if (inFiles === null) return null;
-  return { ts, columns: colIds.map((colId, i) => fileValue(inFiles, colId, types[i]!, scratch)) };
+  return { ts, columns: colIds.map((colId, i) => fileValue(inFiles, colId, types[i]!, sources)) };
 }
 
 function oneRow({ group, row }: RowPlace): RunRange {

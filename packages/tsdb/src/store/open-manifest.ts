@@ -5,14 +5,14 @@ import { removedFiles } from '../retention/removed-files.ts';
 import { returnFolder, takeReturned } from '../retention/returned-files.ts';
 import type { StoreOptions } from './options.ts';
 
-/** The manifest of an existing folder whose files are all there. Throws CorruptionError. */
+/** The manifest of an existing folder whose files are all there, unless the options tolerate less. Throws CorruptionError. */
 export function openManifest(options: StoreOptions): Manifest {
   const { fs, dir, logger } = options;
   // The process before may have been killed between the manifest's new name and the sync of it.
   fs.syncFolder(dir);
   const manifest = readManifest(fs, dir);
   const names = new Set(manifest.segments.map(({ partition, seq }) => segmentName(partition, seq)));
-  checkNamed(fs, dir, names);
+  if (options.toleratesMissing !== true) checkNamed(fs, dir, names);
   const partitions = new Set(manifest.segments.map(({ partition }) => partition));
   const trash = removedFiles(options);
   const isReturning = fs.exists(returnFolder(dir));

@@ -12,9 +12,8 @@ import {
   nodeFileSystem,
   readSubmit,
   silentLogger,
-  submitGroupBytes,
   systemClock,
-  writeSubmitGroup,
+  encodeSubmit,
 } from '@tdnode/common';
 import { Store } from '@tdnode/tsdb';
 
@@ -72,9 +71,7 @@ function makeGroup(tids, rowsEach, start) {
       data(4, 6, 0, phase),
     ],
   };
-  const bytes = new Uint8Array(submitGroupBytes(source));
-  writeSubmitGroup(source, bytes, 0);
-  return bytes;
+  return encodeSubmit(source);
 }
 
 /** Several payloads in one buffer, as they arrive from one turn of the event loop. */

@@ -1,7 +1,7 @@
 /**
  * Aim: whatever is written, and whatever the background does meanwhile, the store answers like a plain map
  * of rows. Method: random sequences of writes (in order, late, under the same time, partial columns), drops, deletes,
- * schema changes, commits, single background steps and reopens against the model, for all kinds of `update`; with an owner
+ * schema changes, commits, single background steps, changes of the file format and reopens against the model, for all kinds of `update`; with an owner
  * who undoes what is not final, as a replica does, and without.
  */
 import { SqlType, vectorValue, type Column } from '@tdnode/common';
@@ -16,6 +16,7 @@ import {
   plain,
   readAll,
   testOptions,
+  type Row,
   type Value,
   type Write,
 } from '../../test/store-model.ts';
@@ -31,7 +32,7 @@ const FIRST_TYPES = [
   SqlType.BOOL,
 ];
 /** Types that columns added later have, too. */
-const TYPES = Object.values(SqlType);
+const TYPES = Object.values(SqlType).filter((type) => type !== SqlType.JSON);
 
 function valueOf(type: SqlType, seed: number): Value {
   if (seed % 5 === 0) return null;
@@ -40,6 +41,7 @@ function valueOf(type: SqlType, seed: number): Value {
       return seed & 1;
     case SqlType.BINARY:
     case SqlType.NCHAR:
+    case SqlType.VARBINARY:
       return 'x'.repeat(seed % 7) + String(seed % 11);
     case SqlType.BIGINT:
       return seed % 7 === 1 ? 2n ** 60n + BigInt(seed) : seed;
@@ -95,6 +97,17 @@ const operation = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('reopen' as const) }) },
   { weight: 4, arbitrary: fc.record({ kind: fc.constant('final' as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('undo' as const) }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant('format' as const) }) },
+  { weight: 1, arbitrary: fc.record({ kind: fc.constant('compact' as const) }) },
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      kind: fc.constant('batches' as const),
+      tids: fc.subarray([1, 2, 3, 4], { minLength: 1 }),
+      from: fc.integer({ min: -5, max: 70 }),
+      length: fc.integer({ min: 0, max: 200 }),
+    }),
+  },
   {
     weight: 1,
     arbitrary: fc.record({
@@ -190,6 +203,38 @@ function checkRead({ cursor, columns, descending, expected }: Reading): void {
   const blocks = readAll(cursor, columns);
   if (descending) blocks.reverse();
   expect(blocks.flat()).toEqual(expected);
+}
+
+/** Reads tables in batches, while the background goes on between them. */
+function checkBatches(model: StoreModel, tids: readonly number[], from: number, to: number): void {
+  const columns = pick(model, 255);
+  const batches = model.store.batches(tids, model.spec(columns, from, to, false));
+  if (batches === undefined) return;
+  const found = tids.map((): { ts: number; row: Row }[] => []);
+  for (const batch of batches) {
+    model.store.runSlice(model.clock.monotonic());
+    if (batch === undefined) continue;
+    const { block } = batch;
+    const runs = batch.runs();
+    let rows = 0;
+    for (let run = 0; run < runs.count; run++) {
+      const [first, end] = [runs.from[run]!, runs.to[run]!];
+      expect([runs.tsFirst[run], runs.tsLast[run]]).toEqual([
+        block.ts()[first],
+        block.ts()[end - 1],
+      ]);
+      for (let at = first; at < end; at++, rows++) {
+        const row = new Map(
+          columns.map((c, i) => [c.colId, plain(vectorValue(block.column(i), at))]),
+        );
+        found[runs.table[run]!]!.push({ ts: block.ts()[at]!, row });
+      }
+    }
+    expect(batch.isWhole).toBe(rows === block.rows);
+  }
+  expect(found.map((rows) => rows.toSorted((a, b) => a.ts - b.ts))).toEqual(
+    tids.map((tid) => model.expected(tid, columns, from, to)),
+  );
 }
 
 /** Statistics of whole blocks against their values, and the newest row, of every table. */
@@ -299,6 +344,14 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
       // An unclean end leaves handles open, as a killed process would; here they would look like a leak.
       store.close();
       return keepingLimit(model, () => model.reopen());
+    case 'format':
+      model.format = model.format === 1 ? 2 : 1;
+      model.cache.limitBytes = model.format === 1 ? 0 : 8000;
+      return;
+    case 'compact':
+      return store.compact();
+    case 'batches':
+      return checkBatches(model, op.tids, tickAt(op.from), tickAt(op.from + op.length));
     case 'final':
       return makeFinal(model);
     case 'undo': {
@@ -362,7 +415,10 @@ test.each([
       makeFinal(model);
       model.store.flush();
       checkAll(model);
+      checkBatches(model, [1, 2, 3, 4], -Infinity, Infinity);
       while (model.store.runSlice(0) === 'more');
+      expect(model.store.isCompacting).toBe(false);
+      expect(model.store.stats().compactionBacklog).toBe(0);
       checkAll(model);
       model.store.close();
       assertNothingOpen(fs);

@@ -257,14 +257,21 @@ test.each(['delete', 'drop'] as const)(
 test('a compaction is given up for a drop that may be undone, and none begins', () => {
   let abandoned = 0;
   for (let steps = 0; steps < 20; steps++) {
-    const { model } = newModel();
+    const { model } = newModel({ ...testOptions, maxRows: 1000 });
     for (let i = 0; i < 4; i++) {
-      model.write(rowsAt(1, [BASE + i]));
+      // Enough rows for the compaction to take several steps.
+      model.write(
+        rowsAt(
+          1,
+          Array.from({ length: 520 }, (_, row) => BASE + 520 * i + row),
+        ),
+      );
       model.write(rowsAt(2, [BASE + i]));
       model.store.flush();
     }
     const { committedVersion } = model.store;
     model.store.commitLimit = committedVersion;
+    model.store.compact();
     for (let i = 0; i < steps; i++) model.store.runSlice(-Infinity);
     if (model.store.stats().files < 4) break;
     model.store.dropTables(committedVersion + 1, [2]);

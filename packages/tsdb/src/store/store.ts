@@ -14,11 +14,12 @@ import {
   type SubmitGroup,
   type Trash,
 } from '@tdnode/common';
+import { BatchScan, hasShortRuns } from '../cursor/batch-scan.ts';
 import { FileLane } from '../cursor/file-lane.ts';
 import { MergeCursor } from '../cursor/merge-cursor.ts';
 import type { Lane } from '../cursor/piece.ts';
 import { repeatsOf, type Repeats } from '../cursor/repeats.ts';
-import type { BlockCursor, CursorSpec, LastRow } from '../cursor/scan.ts';
+import type { BlockCursor, CursorSpec, LastRow, RunBatch } from '../cursor/scan.ts';
 import { BlockScratch, ScratchPool } from '../cursor/scratch.ts';
 import { StoreHealer } from '../heal/store-healer.ts';
 import { FileSet, type FilePlace } from '../manifest/file-set.ts';
@@ -43,6 +44,9 @@ import { removedFiles } from '../retention/removed-files.ts';
 import { memLane } from '../memtable/mem-lane.ts';
 import { MemTable, type MemTableView } from '../memtable/memtable.ts';
 import { PartitionSpan } from '../partition.ts';
+import { PageCache } from '../segment/page-cache.ts';
+import type { SegmentFormat } from '../segment/segment-types.ts';
+import { blockSizes } from '../segment/segment-writer.ts';
 import { Background, type JobKind } from './background.ts';
 import { countRows } from './count-rows.ts';
 import { DroppedTables } from './dropped-tables.ts';
@@ -57,6 +61,10 @@ import type { StoreOptions, StoreStats } from './options.ts';
 const MEMORY_SHARE = 1 / 3;
 /** … or when its oldest row waited this long: bounds what a restart replays after quiet hours. */
 const COMMIT_INTERVAL_MS = 10 * 60_000;
+
+/** Shared by the stores of a thread, so that a vnode at rest holds no decoding buffers. */
+const scratches = new ScratchPool();
+const lastRowScratch = new BlockScratch();
 
 const ALL_TIMES: TimeRange = { from: -Infinity, to: Infinity };
 
@@ -86,9 +94,7 @@ export class Store {
   readonly #tombstones: Tombstones;
   readonly #expired = new ExpiredPartitions();
   readonly #trash: Trash;
-  readonly #scratches = new ScratchPool();
-  readonly #scratch = new BlockScratch();
-  readonly #lastRows = new LastRowCache();
+  readonly #lastRows: LastRowCache;
   /** Frozen memory goes into files only up to this version: what is above it may yet be undone by its owner. */
   commitLimit = Infinity;
   /** The vgroup's believed time, which every commit notes. */
@@ -97,7 +103,7 @@ export class Store {
   #commitNeeds = 0;
   /** The last drop. */
   #dropVersion = 0;
-  /** No rows were deleted after this version. */
+  /** No rows were deleted or expired after this version. */
   #deleteVersion: number;
   #db: DbOptions;
   #files: FileSet;
@@ -114,7 +120,9 @@ export class Store {
     this.#options = options;
     this.#db = options.options;
     this.#span = new PartitionSpan(this.#db.days, this.#db.precision);
-    this.#place = { ...options, openFiles: options.openFiles ?? new OpenFiles() };
+    const { openFiles = new OpenFiles(), cache = new PageCache() } = options;
+    this.#place = { ...options, openFiles, cache };
+    this.#lastRows = new LastRowCache(cache);
     this.#files = FileSet.of(this.#place, manifest, () => true);
     this.time = manifest.time;
     this.#trash = removedFiles(options);
@@ -137,7 +145,13 @@ export class Store {
       {
         clock: options.clock,
         logger: options.logger,
-        output: () => ({ fs: options.fs, dir: options.dir, comp: this.#comp }),
+        output: () => ({
+          fs: options.fs,
+          dir: options.dir,
+          comp: this.#comp,
+          format: this.#format,
+          sizes: blockSizes(this.#db),
+        }),
         manifest: () => this.#files.manifest,
         nextJob: (onlyCommit) => this.#planner.next(onlyCommit),
         mayCommit: () => this.#commitNeeds <= this.commitLimit,
@@ -157,7 +171,9 @@ export class Store {
       fs.makeFolder(dir);
       fs.syncFolder(dir.slice(0, dir.lastIndexOf('/')) || '/');
     }
-    return new Store(options, openManifest(options));
+    const store = new Store(options, openManifest(options));
+    if (options.toleratesMissing === true) store.healer.noteMissing();
+    return store;
   }
 
   /** An empty store in the existing folder `dir` that claims `committedVersion`, to stand in for one that cannot be opened. */
@@ -274,6 +290,7 @@ export class Store {
   removePartitions(version: number, partitions: readonly number[]): void {
     if (version <= this.committedVersion) return;
     this.#noteRemoval(version);
+    this.#deleteVersion = version;
     this.#waitingSince = -Infinity;
     this.#background.abandonRewriting(); // it may be about them
     this.#expired.add(version, partitions, this.#nextSeq);
@@ -288,6 +305,26 @@ export class Store {
   /** Bytes held by the active and the frozen memory table. */
   get memoryBytes(): number {
     return this.#active.bytes + (this.#frozen?.table.bytes ?? 0);
+  }
+
+  /** The memory of the active memtable, overhead included. */
+  get activeBytes(): number {
+    return this.#active.footprint;
+  }
+
+  /** The same of the memtable that is being flushed. */
+  get frozenBytes(): number {
+    return this.#frozen?.table.footprint ?? 0;
+  }
+
+  /** Whether a compaction, or another job that is not a flush, has begun. */
+  get isRewriting(): boolean {
+    return this.#background.isRewriting;
+  }
+
+  /** Why the flush under way does not get on; undefined: there is none, or nothing has failed. */
+  get flushError(): string | undefined {
+    return this.#frozen === undefined ? undefined : this.#background.lastError;
   }
 
   /** Whether a commit should begin: memory filled to a third of cache × blocks, or rows waited long enough. */
@@ -318,12 +355,12 @@ export class Store {
   /**
    * Does background work until `deadline` (`clock.monotonic()`), at least one step: commit, then compaction,
    * then retention. 'more': call again soon. I/O errors are kept in `stats().lastError`, logged, and the
-   * work is tried again a second later.
+   * work is tried again a second later. Without `mayRewrite`, only flushes and retention begin.
    */
-  runSlice(deadline: number): 'idle' | 'more' {
+  runSlice(deadline: number, mayRewrite = true): 'idle' | 'more' {
     this.#files.forgetIdle(this.#options.clock.monotonic());
     this.#trash.tick();
-    return this.#background.run(deadline);
+    return this.#background.run(deadline, mayRewrite);
   }
 
   /** Carries the commit that has begun to its end now, as far as `commitLimit` lets it. Throws what the disk throws. */
@@ -337,6 +374,19 @@ export class Store {
     if (this.beginCommit(upTo)) while (this.#background.step(true));
   }
 
+  /**
+   * Requests that every file that exists now is rewritten, each partition into one, without the rows and columns that flushed deletes
+   * and drops have removed. `runSlice` does the work. Partitions with corrupt files or holes are left alone.
+   */
+  compact(): void {
+    this.#planner.compactAll();
+  }
+
+  /** Whether files are left that `compact` is to rewrite. */
+  get isCompacting(): boolean {
+    return this.#planner.isCompacting;
+  }
+
   /** Rows of one table in time order. Throws CorruptionError when a file is not what was written. */
   cursor(tid: number, spec: CursorSpec): BlockCursor {
     this.healer.demandComplete(tid, spec);
@@ -347,6 +397,39 @@ export class Store {
       tid,
       spec,
     );
+  }
+
+  /**
+   * The rows of many tables, by ascending tid, in batches and in no particular order. Undefined: their runs are long, so cursors are
+   * as fast. Throws CorruptionError.
+   */
+  batches(tids: readonly number[], spec: CursorSpec): Iterable<RunBatch | undefined> | undefined {
+    const isShort = hasShortRuns({ files: this.#files.files, tables: this.#tables() }, spec);
+    return isShort ? this.#batches(tids, spec) : undefined;
+  }
+
+  *#batches(tids: readonly number[], spec: CursorSpec): Generator<RunBatch | undefined, void> {
+    const files = this.#files;
+    const sources = {
+      files: files.files,
+      tables: this.#tables(),
+      span: this.#span,
+      repeats: this.#repeats,
+      scratches,
+      needsCursor: (tid: number) => this.#isChanged(tid, spec),
+      cursor: (tid: number, part: CursorSpec) => this.cursor(tid, part),
+    };
+    files.retain();
+    try {
+      yield* new BatchScan(sources, tids, spec).run();
+    } finally {
+      this.#letGo(files);
+    }
+  }
+
+  /** Whether the files have rows of the table that are dropped or deleted, or lack some. */
+  #isChanged(tid: number, range: TimeRange): boolean {
+    return this.#dropped.has(tid) || this.#tombstones.has(tid) || this.healer.lacks(tid, range);
   }
 
   /** The rows of all tables as they are now, to be read while writes, flushes and compactions go on. */
@@ -372,7 +455,7 @@ export class Store {
     tid: number,
     spec: CursorSpec,
   ): BlockCursor {
-    const size = { rows: this.#blockRows, keepsRuns: true };
+    const size = { rows: blockSizes(this.#db).blockRows, keepsRuns: true };
     for (const table of tables) {
       if (!table.mayHave(tid, spec)) continue;
       lanes.push(memLane(table.pool, table.runs(tid, this.#repeats), spec, size));
@@ -384,7 +467,7 @@ export class Store {
         repeats: this.#repeats,
         blockRows: MAX_BATCH_ROWS,
         coalesceBelow: 0,
-        scratches: this.#scratches,
+        scratches,
         onClose,
       });
     } catch (error) {
@@ -402,16 +485,15 @@ export class Store {
       tables: this.#tables(),
       cache: this.#lastRows,
       repeats: this.#repeats,
-      scratch: this.#scratch,
+      scratch: lastRowScratch,
     };
     return findLastRow(sources, tid, colIds, this.#options.columnsOf(tid) ?? []);
   }
 
   /** Rows of a table in a stretch of time; undefined where they have to be read for that. */
   countRows(tid: number, range: TimeRange): number | undefined {
-    const isChanged =
-      this.#dropped.has(tid) || this.#tombstones.has(tid) || this.healer.lacks(tid, range);
-    return isChanged ? undefined : countRows(this.#files, this.#tables(), tid, range);
+    if (this.#isChanged(tid, range)) return undefined;
+    return countRows(this.#files, this.#tables(), tid, range);
   }
 
   /** Rows stored of a table, an upper bound: rows under one time in memory and files count each. */
@@ -428,6 +510,7 @@ export class Store {
       files: manifest.segments.length,
       fileBytes: manifest.segments.reduce((sum, { info }) => sum + info.sizeBytes, 0),
       fileRows: manifest.segments.reduce((sum, { info }) => sum + info.rows, 0),
+      compactionBacklog: this.#planner.backlogBytes,
       committedVersion: manifest.committedVersion,
       lastError: this.#background.lastError,
       commits: this.#background.commits,
@@ -437,6 +520,7 @@ export class Store {
 
   /** Gives up background work and closes all files; what is in memory only is given up (the log has it). */
   close(): void {
+    this.#lastRows.clear();
     if (this.#background.stop()) this.#letGo(this.#files);
   }
 
@@ -448,9 +532,8 @@ export class Store {
     return this.#db.comp === 0 ? 0 : this.#db.comp === 1 ? 1 : 2;
   }
 
-  /** Rows of a full block: `maxRows`, as far as a batch allows. */
-  get #blockRows(): number {
-    return Math.min(this.#db.maxRows, MAX_BATCH_ROWS);
+  get #format(): SegmentFormat {
+    return this.#options.segmentFormat?.() ?? 2;
   }
 
   /** Memory tables, oldest first. */
@@ -468,14 +551,16 @@ export class Store {
       get time() {
         return store.time;
       },
-      scratches: this.#scratches,
-      scratch: this.#scratch,
+      scratches,
       columnsOf: this.#options.columnsOf,
       get repeats() {
         return store.#repeats;
       },
-      get blockRows() {
-        return store.#blockRows;
+      get sizes() {
+        return blockSizes(store.#db);
+      },
+      get format() {
+        return store.#format;
       },
       get files() {
         return store.#files;
@@ -497,9 +582,6 @@ export class Store {
     return {
       context: this.#jobContext(),
       healer: this.healer,
-      get options() {
-        return store.#db;
-      },
       get removable() {
         const { segments } = store.#files.manifest;
         return store.#expired.among(segments, store.commitLimit);

@@ -58,10 +58,15 @@ export class Tombstones {
     }
   }
 
-  /** Whether rows of the file may be hidden by tombstones up to a version. */
-  touches(file: SegmentEntry, upTo: number): boolean {
-    if (this.#byTid.size === 0) return false;
-    return this.#all().some((one) => one.version <= upTo && isOver(one, file));
+  /** The files whose rows may be hidden by tombstones up to a version. */
+  touched(files: readonly SegmentEntry[], upTo: number): SegmentEntry[] {
+    const all = this.#all().filter((one) => one.version <= upTo);
+    const first = all.reduce((time, { from }) => Math.min(time, from), Infinity);
+    const last = all.reduce((time, { to }) => Math.max(time, to), -Infinity);
+    const below = all.reduce((seq, { beforeSeq }) => Math.max(seq, beforeSeq), 0);
+    return files
+      .filter(({ seq, info }) => seq < below && info.tsFirst <= last && info.tsLast >= first)
+      .filter((file) => all.some((one) => isOver(one, file)));
   }
 
   /** What of `[from, to]` is not hidden in a file by tombstones up to a version, ascending. */

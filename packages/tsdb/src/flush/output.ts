@@ -4,8 +4,8 @@
  */
 import type { FileSystem } from '@tdnode/common';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
-import type { BlockSource, Compression, RawBlock } from '../segment/segment-types.ts';
-import { SegmentWriter } from '../segment/segment-writer.ts';
+import type { Compression, RawBlock, RowSource, SegmentFormat } from '../segment/segment-types.ts';
+import { SegmentWriter, type BlockSizes } from '../segment/segment-writer.ts';
 import { isIoError } from '../manifest/file-set.ts';
 
 /** What a job writes with. */
@@ -13,6 +13,8 @@ export interface OutputOptions {
   readonly fs: FileSystem;
   readonly dir: string;
   readonly comp: Compression;
+  readonly format: SegmentFormat;
+  readonly sizes: BlockSizes;
 }
 
 /** See the head of this file. */
@@ -27,26 +29,31 @@ export class SegmentOutput {
     this.#options = options;
   }
 
+  get sizes(): BlockSizes {
+    return this.#options.sizes;
+  }
+
   /** The following blocks go to this file. */
   begin(partition: number, seq: number): void {
     this.#partition = partition;
     this.#seq = seq;
   }
 
-  add(block: BlockSource): void {
-    this.#open().addBlock(block);
+  /** As `SegmentWriter.addRows`. */
+  addRows(tid: number, source: RowSource, from: number, to: number): void {
+    this.#open().addRows(tid, source, from, to);
   }
 
   /** Adds a block of another file as it is. */
-  copy(block: RawBlock): void {
+  addCopy(block: RawBlock): void {
     this.#open().addCopy(block);
   }
 
   #open(): SegmentWriter {
-    const { fs, comp } = this.#options;
-    return (this.#writer ??= new SegmentWriter(fs, this.#path(this.#partition, this.#seq), {
-      comp,
-    }));
+    if (this.#writer !== undefined) return this.#writer;
+    const { fs, comp, format, sizes } = this.#options;
+    const path = this.#path(this.#partition, this.#seq);
+    return (this.#writer = new SegmentWriter(fs, path, { comp, format, ...sizes }));
   }
 
   /** Ends the file, if a block came. */

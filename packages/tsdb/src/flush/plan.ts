@@ -1,8 +1,8 @@
-/** Which files a commit writes: one new segment for each partition that the memory table has rows of. Pure. */
+/** Which files a flush writes: one new segment for each partition that the memtable has rows of. Pure. */
 import type { PartitionSpan } from '../partition.ts';
 
 /** One file to be written. */
-export interface CommitStep {
+export interface FlushStep {
   readonly partition: number;
   readonly seq: number;
   /** Times of the partition, both included. */
@@ -11,11 +11,11 @@ export interface CommitStep {
 }
 
 /** `partitions`: ascending. Numbers from `nextSeq` on are used. */
-export function planCommit(
+export function planFlush(
   partitions: readonly number[],
   nextSeq: number,
   span: PartitionSpan,
-): CommitStep[] {
+): FlushStep[] {
   return partitions.map((partition, i) => ({
     partition,
     seq: nextSeq + i,

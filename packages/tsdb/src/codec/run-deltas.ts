@@ -1,0 +1,86 @@
+/**
+ * Integers of a block that holds runs of several tables. A table's values change little from row to row, but jump from one table to
+ * the next, so the first value of each run and the steps within the runs are stored as two columns of their own.
+ *
+ *   0  u32  bytes of the first values
+ *   4  u32  bytes of the steps
+ *   8  the first values, then the steps, each an encoded BIGINT column
+ */
+import { SqlType } from '@tdnode/common';
+import type { AlignedBytes } from './aligned-bytes.ts';
+import { ColumnScratch } from './column-scratch.ts';
+
+const HEAD_BYTES = 8;
+/** Steps are exact doubles within this range. */
+const WIDEST_RANGE = 2 ** 52;
+/** Below this many steps, the headers of two columns cost more than they save. */
+const LEAST_STEPS = 64;
+/** The mean step must be this many times smaller than the range of the values. */
+const LEAST_GAIN = 8;
+
+/** The type of both inner columns. */
+export const RUN_VALUE_TYPE = SqlType.BIGINT;
+
+/** A column's integers, with the lengths of the runs that they form. */
+export interface RunValues {
+  readonly values: Float64Array;
+  readonly rows: number;
+  readonly runs: Uint16Array;
+  /** The largest value minus the smallest. */
+  readonly range: number;
+}
+
+/** Used within one call only. */
+const firstsScratch = new ColumnScratch();
+const stepsScratch = new ColumnScratch();
+
+/** Appends the encoding, using `encode` for the inner columns. Returns false, and appends nothing, where it would not save space. */
+export function appendRunDeltas(
+  out: AlignedBytes,
+  { values, rows, runs, range }: RunValues,
+  encode: (values: Float64Array, count: number) => void,
+): boolean {
+  const stepCount = rows - runs.length;
+  if (stepCount < LEAST_STEPS || range > WIDEST_RANGE) return false;
+  const firsts = firstsScratch.f64(runs.length);
+  const steps = stepsScratch.f64(stepCount);
+  let total = 0;
+  for (let run = 0, row = 0, at = 0; run < runs.length; run++) {
+    const end = row + runs[run]!;
+    firsts[run] = values[row]!;
+    for (row++; row < end; row++) {
+      const step = values[row]! - values[row - 1]!;
+      steps[at++] = step;
+      total += Math.abs(step);
+    }
+  }
+  if (total * LEAST_GAIN > range * stepCount) return false;
+  const start = out.size;
+  out.reserve(HEAD_BYTES);
+  out.size += HEAD_BYTES;
+  encode(firsts, runs.length);
+  const stepsAt = out.size;
+  encode(steps, stepCount);
+  out.words[start >> 2] = stepsAt - start - HEAD_BYTES;
+  out.words[(start >> 2) + 1] = out.size - stepsAt;
+  return true;
+}
+
+/** Decodes the integers into `out`, using `decode` for the inner columns. Returns the offset after the body. */
+export function readRunDeltas(
+  source: AlignedBytes,
+  at: number,
+  { out, rows, runs }: { out: Float64Array; rows: number; runs: Uint16Array },
+  decode: (at: number, count: number, scratch: ColumnScratch) => Float64Array,
+): number {
+  const stepsAt = at + HEAD_BYTES + source.words[at >> 2]!;
+  const firsts = decode(at + HEAD_BYTES, runs.length, firstsScratch);
+  const steps = decode(stepsAt, rows - runs.length, stepsScratch);
+  for (let run = 0, row = 0, step = 0; run < runs.length; run++) {
+    const end = row + runs[run]!;
+    let value = firsts[run]!;
+    out[row++] = value;
+    while (row < end) out[row++] = value += steps[step++]!;
+  }
+  return stepsAt + source.words[(at >> 2) + 1]!;
+}

@@ -1,0 +1,313 @@
+/**
+ * Reads many tables block by block instead of table by table, for queries to which the order of rows does not matter. It goes
+ * through one partition at a time, and hands out each shared block whole, with the runs that are wanted of it.
+ *
+ * Rows with the same time must still be resolved. So the runs of each table in the partition's memtables and files are first compared by
+ * their time ranges, from the index alone, and a table whose runs overlap is read through an ordinary cursor.
+ */
+import type { TimeRange } from '../manifest/manifest.ts';
+import type { SegmentFile } from '../manifest/segment-file.ts';
+import { batchPiece } from '../memtable/mem-lane.ts';
+import type { MemTable } from '../memtable/memtable.ts';
+import { TableBatch } from '../memtable/table-batch.ts';
+import type { PartitionSpan } from '../partition.ts';
+import type { IndexPage } from '../segment/index-page.ts';
+import { firstPageOf } from '../segment/segment-reader.ts';
+import type { StoredBlock } from '../segment/stored-block.ts';
+import { PieceBlock } from './blocks.ts';
+import { BlockPiece } from './file-pieces.ts';
+import { OpenPiece } from './head.ts';
+import type { Piece } from './piece.ts';
+import type { Repeats } from './repeats.ts';
+import { RunsOfBatch } from './runs-of-batch.ts';
+import type { BlockCursor, CursorSpec, RunBatch } from './scan.ts';
+import type { ScratchPool } from './scratch.ts';
+import { lowerBound } from './search.ts';
+
+/** A memtable's runs of this many rows are read through a cursor, which has statistics for them. */
+const LONG_ROWS = 256;
+/** A block of which less than one row in this many is wanted stays in the cache. */
+const CACHED_BELOW = 4;
+/** Tables that are looked at before the scan lets others run. */
+const STEP_TABLES = 1024;
+
+/** How a table is read. */
+const IN_BATCHES = 0;
+const BY_CURSOR_HERE = 1;
+const BY_CURSOR_ALWAYS = 2;
+
+/** A store as it was when the scan began. The caller retains the files. */
+export interface BatchSources {
+  /** In the manifest's order. */
+  readonly files: readonly SegmentFile[];
+  /** Oldest first. */
+  readonly tables: readonly MemTable[];
+  readonly span: PartitionSpan;
+  readonly repeats: Repeats;
+  readonly scratches: ScratchPool;
+  /** Whether rows of a table are deleted or missing, which only a cursor knows how to handle. */
+  readonly needsCursor: (tid: number) => boolean;
+  /** Opens a cursor on the store as it is then. */
+  readonly cursor: (tid: number, spec: CursorSpec) => BlockCursor;
+}
+
+/** Whether the tables have so few rows per file and memtable that a scan in batches is faster than one of each table. */
+export function hasShortRuns(
+  { files, tables }: Pick<BatchSources, 'files' | 'tables'>,
+  { from, to }: TimeRange,
+): boolean {
+  let rows = 0;
+  let runs = 0;
+  for (const { entry } of files) {
+    if (entry.info.tsFirst > to || entry.info.tsLast < from) continue;
+    rows += entry.info.rows;
+    runs += Math.min(entry.info.rows, entry.info.tidLast - entry.info.tidFirst + 1);
+  }
+  for (const table of tables) {
+    rows += table.rows;
+    runs += Math.min(table.rows, table.tidEnd);
+  }
+  return rows < runs * LONG_ROWS;
+}
+
+/** One scan of some tables. */
+export class BatchScan {
+  readonly #sources: BatchSources;
+  /** Ascending. Tables are known by their positions in it. */
+  readonly #tids: Float64Array;
+  readonly #spec: CursorSpec;
+  readonly #way: Uint8Array;
+  /** Tables that are not read in batches in this partition. */
+  readonly #byCursor: number[] = [];
+  #alwaysByCursor = 0;
+  /** The earliest and latest time of each table's runs so far in this partition. */
+  readonly #first: Float64Array;
+  readonly #last: Float64Array;
+  readonly #runs = new RunsOfBatch();
+  #range: TimeRange;
+
+  constructor(sources: BatchSources, tids: readonly number[], spec: CursorSpec) {
+    this.#sources = sources;
+    this.#tids = Float64Array.from(tids);
+    this.#spec = this.#range = spec;
+    this.#way = new Uint8Array(tids.length);
+    this.#first = new Float64Array(tids.length);
+    this.#last = new Float64Array(tids.length);
+    for (let table = 0; table < tids.length; table++) {
+      if (!sources.needsCursor(tids[table]!)) continue;
+      this.#way[table] = BY_CURSOR_ALWAYS;
+      this.#alwaysByCursor++;
+    }
+  }
+
+  /** Yields each wanted row once, and undefined where other work may run. A batch is valid until the next step. */
+  *run(): Generator<RunBatch | undefined, void> {
+    const { span } = this.#sources;
+    const { from, to } = this.#spec;
+    for (const [partition, { files, tables }] of this.#partitions()) {
+      const first = Math.max(from, span.from(partition));
+      this.#range = { from: first, to: Math.min(to, span.last(partition)) };
+      if (files.length > 1 || tables.length > 0) yield* this.#findOverlaps(files);
+      if (tables.length > 0) yield* this.#readMemtables(tables);
+      for (const file of files) for (const page of this.#pagesOf(file)) yield* this.#readPage(page);
+      for (const table of this.#byCursor.splice(0).toSorted((a, b) => a - b)) {
+        this.#way[table] = IN_BATCHES;
+        yield* this.#readByCursor(table, this.#range);
+      }
+    }
+    for (let table = 0; this.#alwaysByCursor > 0 && table < this.#way.length; table++)
+      if (this.#way[table] === BY_CURSOR_ALWAYS) yield* this.#readByCursor(table, this.#spec);
+  }
+
+  /** The sources of each partition in the time range, ascending. */
+  #partitions(): [number, { files: SegmentFile[]; tables: MemTable[] }][] {
+    const { files, tables, span } = this.#sources;
+    const { from, to } = this.#spec;
+    const found = new Map<number, { files: SegmentFile[]; tables: MemTable[] }>();
+    const of = (partition: number): { files: SegmentFile[]; tables: MemTable[] } =>
+      found.get(partition) ?? found.set(partition, { files: [], tables: [] }).get(partition)!;
+    for (const file of files) {
+      const { partition, info } = file.entry;
+      if (info.tsFirst <= to && info.tsLast >= from) of(partition).files.push(file);
+    }
+    for (const table of tables)
+      for (const partition of table.partitions())
+        if (span.from(partition) <= to && span.last(partition) >= from)
+          of(partition).tables.push(table);
+    return [...found].toSorted(([a], [b]) => a - b);
+  }
+
+  /** The pages that may have wanted rows. */
+  *#pagesOf(file: SegmentFile): Generator<IndexPage, void> {
+    const { tidFirst, tidLast } = file.entry.info;
+    if (this.#positionOf(tidFirst) === this.#positionOf(tidLast + 1)) return;
+    const reader = file.reader();
+    for (let at = firstPageOf(reader, this.#tids[0]!); at < reader.pages.length; at++) {
+      const page = reader.pages[at]!;
+      if (page.tsFirst > this.#range.to || page.tsLast < this.#range.from) continue;
+      if (this.#positionOf(page.tidFirst) < this.#positionOf(page.tidLast + 1))
+        yield reader.page(at);
+    }
+  }
+
+  *#findOverlaps(files: readonly SegmentFile[]): Generator<undefined, void> {
+    this.#first.fill(Infinity);
+    this.#last.fill(-Infinity);
+    for (const file of files)
+      for (const page of this.#pagesOf(file)) {
+        this.#noteRuns(page);
+        yield undefined;
+      }
+  }
+
+  #noteRuns({ runs, entry }: IndexPage): void {
+    const tids = this.#tids;
+    const { from, to } = this.#range;
+    const { tid, tsFirst, tsLast, count } = runs;
+    const end = this.#positionOf(entry.tidLast + 1);
+    for (
+      let table = this.#positionOf(entry.tidFirst), run = 0;
+      table < end && run < count;
+      table++
+    ) {
+      if (tid[run]! < tids[table]!) run = runs.firstOf(tids[table]!);
+      for (; run < count && tid[run] === tids[table]; run++)
+        if (tsFirst[run]! <= to && tsLast[run]! >= from)
+          this.#note(table, tsFirst[run]!, tsLast[run]!);
+    }
+  }
+
+  /** Records a run of a table, which needs a cursor if the run overlaps those before it. */
+  #note(table: number, first: number, last: number): void {
+    if (first <= this.#last[table]! && last >= this.#first[table]!) this.#useCursor(table);
+    if (first < this.#first[table]!) this.#first[table] = first;
+    if (last > this.#last[table]!) this.#last[table] = last;
+  }
+
+  #useCursor(table: number): void {
+    if (this.#way[table] !== IN_BATCHES) return;
+    this.#way[table] = BY_CURSOR_HERE;
+    this.#byCursor.push(table);
+  }
+
+  /**
+   * Memtables come before the files, because they may still get rows that overlap those. Once a table's rows were handed out from
+   * the frozen memtable it cannot go to a cursor, so its rows in the active one are checked and taken in the same step.
+   */
+  *#readMemtables(all: readonly MemTable[]): Generator<RunBatch | undefined, void> {
+    const batches = all.map((one) => new TableBatch(one, this.#sources.repeats, LONG_ROWS));
+    for (let table = 0; table < this.#tids.length;) {
+      const end = Math.min(this.#tids.length, table + STEP_TABLES);
+      while (table < end && !batches.some((batch) => batch.isFull))
+        this.#addTable(table++, batches);
+      for (const [i, batch] of batches.entries()) {
+        if (batch.rows === 0) continue;
+        const runs = this.#runs.clear();
+        for (let k = 0; k < batch.keys.length; k++)
+          runs.add(
+            batch.keys[k]!,
+            batch.begins[k]!,
+            batch.end(k),
+            batch.tsFirst[k]!,
+            batch.tsLast[k]!,
+          );
+        yield* this.#hand(batchPiece(all[i]!.pool, batch, this.#spec), true, () => runs);
+        batch.clear();
+      }
+      yield undefined;
+    }
+  }
+
+  /** Adds a table to the batch of each memtable, or to none. */
+  #addTable(table: number, batches: readonly TableBatch[]): void {
+    for (let i = 0; i < batches.length && this.#way[table] === IN_BATCHES; i++) {
+      const batch = batches[i]!;
+      const outcome = batch.add(this.#tids[table]!, this.#range, table);
+      if (outcome === 'unfit') this.#useCursor(table);
+      if (outcome === 'added') this.#note(table, batch.tsFirst.at(-1)!, batch.tsLast.at(-1)!);
+    }
+    if (this.#way[table] === IN_BATCHES) return;
+    for (const batch of batches) if (batch.keys.at(-1) === table) batch.removeLast();
+  }
+
+  *#readPage(page: IndexPage): Generator<RunBatch | undefined, void> {
+    const { from, to } = this.#range;
+    for (let number = 0; number < page.entry.blocks; number++) {
+      const block = page.block(number);
+      if (block.tsFirst > to || block.tsLast < from) continue;
+      const first = this.#positionOf(block.tidFirst);
+      const tables = this.#positionOf(block.tidLast + 1) - first;
+      if (tables === 0) continue;
+      const isWhole =
+        tables === block.tidLast - block.tidFirst + 1 &&
+        block.tsFirst >= from &&
+        block.tsLast <= to &&
+        this.#areInBatches(first, first + tables);
+      if (isWhole) {
+        const piece = new BlockPiece(block, this.#spec);
+        yield* this.#hand(piece, true, () => this.#wantedRuns(block, first, first + tables));
+        continue;
+      }
+      const runs = this.#wantedRuns(block, first, first + tables);
+      if (runs.count === 0) continue;
+      // The block's other tables are likely to be asked for next, as by the other panels of a dashboard.
+      const isCached = runs.rows * CACHED_BELOW < block.rows;
+      yield* this.#hand(new BlockPiece(block, this.#spec, isCached), false, () => runs);
+    }
+    yield undefined;
+  }
+
+  #areInBatches(from: number, to: number): boolean {
+    if (this.#byCursor.length + this.#alwaysByCursor === 0) return true;
+    for (let table = from; table < to; table++) if (this.#way[table] !== IN_BATCHES) return false;
+    return true;
+  }
+
+  /** The block's runs of the tables at positions `[first, end)`. */
+  #wantedRuns({ page, number }: StoredBlock, first: number, end: number): RunsOfBatch {
+    const { byBlock, blockStart, tid, begin, rows, tsFirst, tsLast } = page.runs;
+    const { from, to } = this.#range;
+    const runs = this.#runs.clear();
+    const last = blockStart[number + 1]! - 1;
+    for (let table = first, at = blockStart[number]!; table < end && at <= last; table++) {
+      const wanted = this.#tids[table]!;
+      if (tid[byBlock[at]!]! < wanted) at = page.runs.firstInBlock(wanted, at, last);
+      const run = byBlock[at]!;
+      if (tid[run] !== wanted) continue;
+      at++;
+      if (this.#way[table] === IN_BATCHES && tsFirst[run]! <= to && tsLast[run]! >= from)
+        runs.add(table, begin[run]!, begin[run]! + rows[run]!, tsFirst[run]!, tsLast[run]!);
+    }
+    return runs;
+  }
+
+  *#hand(piece: Piece, isWhole: boolean, runs: () => RunsOfBatch): Generator<RunBatch, void> {
+    const open = new OpenPiece(piece, this.#sources.scratches);
+    const block = new PieceBlock(open, this.#spec.colIds);
+    try {
+      if (isWhole) yield { block, isWhole, runs };
+      else if (runs().clip(block, this.#range) > 0)
+        yield { block, isWhole: runs().rows === block.rows, runs };
+    } finally {
+      open.release();
+    }
+  }
+
+  *#readByCursor(table: number, { from, to }: TimeRange): Generator<RunBatch | undefined, void> {
+    const cursor = this.#sources.cursor(this.#tids[table]!, { ...this.#spec, from, to });
+    try {
+      for (let block = cursor.next(); block !== undefined; block = cursor.next()) {
+        const runs = this.#runs.clear();
+        runs.add(table, 0, block.rows, block.tsFirst, block.tsLast);
+        yield { block, isWhole: true, runs: () => runs };
+      }
+    } finally {
+      cursor.close();
+    }
+  }
+
+  /** The position of the first table whose tid is at least this one. */
+  #positionOf(tid: number): number {
+    return lowerBound(this.#tids, tid, 0, this.#tids.length);
+  }
+}

@@ -1,0 +1,143 @@
+/** Rows of a file as pieces: a whole block, or one table's run in a shared block. */
+import type { Vector } from '@tdnode/common';
+import type { ValueRange } from '../codec/column-range.ts';
+import type { Stretches } from '../codec/column-sums.ts';
+import type { TextTest } from '../codec/column-text.ts';
+import { fillRegular, strideOf } from '../segment/regular-times.ts';
+import type { BlockStats } from '../segment/segment-types.ts';
+import type { StoredBlock } from '../segment/stored-block.ts';
+import type { StoredRun } from '../segment/table-runs.ts';
+import type { Piece } from './piece.ts';
+import type { ColumnStats, CursorSpec } from './scan.ts';
+import type { BlockScratch } from './scratch.ts';
+import { concatVectors, nullVector } from './vectors.ts';
+
+/** All rows of a block, with its statistics. Columns are decoded into the reader's scratch, or with `isCached` into the cache. */
+export class BlockPiece implements Piece {
+  readonly rows: number;
+  readonly tsFirst: number;
+  readonly tsLast: number;
+  readonly stride: number;
+  readonly #block: StoredBlock;
+  readonly #spec: CursorSpec;
+  readonly #isCached: boolean;
+
+  constructor(block: StoredBlock, spec: CursorSpec, isCached = false) {
+    this.rows = block.rows;
+    this.tsFirst = block.tsFirst;
+    this.tsLast = block.tsLast;
+    this.stride = block.stride;
+    this.#block = block;
+    this.#isCached = isCached;
+    this.#spec = spec;
+    block.expectColumns(spec.colIds.length);
+  }
+
+  ts(scratch: BlockScratch): Float64Array {
+    return this.#isCached ? this.#block.cachedTs() : this.#block.readTs(scratch.ts);
+  }
+
+  column(i: number, scratch: BlockScratch, wanted?: number): Vector {
+    const index = this.#indexOf(i);
+    if (index < 0) return nullVector(this.#spec.types[i]!, this.rows, scratch.column(i));
+    if (this.#spec.nullsOnly?.[i] === true) return this.#block.readNulls(index, scratch.column(i));
+    if (this.#isCached) return this.#block.cachedColumn(index);
+    return this.#block.readColumn(index, scratch.column(i), wanted);
+  }
+
+  test(i: number, range: ValueRange, bits: Int32Array): boolean {
+    const index = this.#indexOf(i);
+    return index >= 0 && this.#block.testColumn(index, range, bits);
+  }
+
+  lacks(i: number, text: Uint8Array): boolean {
+    const index = this.#indexOf(i);
+    return index < 0 || this.#block.lacksText(index, text);
+  }
+
+  mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
+    const index = this.#indexOf(i);
+    return index >= 0 && this.#block.markText(index, isWanted, mask);
+  }
+
+  sums(i: number, stretches: Stretches, into: Float64Array): boolean {
+    const index = this.#indexOf(i);
+    return index >= 0 && this.#block.sumColumn(index, stretches, into);
+  }
+
+  stats(i: number): ColumnStats | undefined {
+    const index = this.#indexOf(i);
+    const stats: BlockStats = {
+      nullCount: this.rows,
+      sum: NaN,
+      min: NaN,
+      max: NaN,
+      first: NaN,
+      last: NaN,
+    };
+    if (index < 0) return stats;
+    const isWhole = this.#block.stats(index, stats);
+    return isWhole || this.#spec.nullsOnly?.[i] === true ? stats : undefined;
+  }
+
+  #indexOf(i: number): number {
+    return this.#block.columnIndex(this.#spec.colIds[i]!);
+  }
+}
+
+/** One table's rows in a shared block. They are copied from the cached columns, which the block's other tables use too. */
+export class SharedRunPiece implements Piece {
+  readonly rows: number;
+  readonly tsFirst: number;
+  readonly tsLast: number;
+  readonly stride: number;
+  readonly #run: StoredRun;
+  readonly #spec: CursorSpec;
+
+  constructor(run: StoredRun, spec: CursorSpec) {
+    this.rows = run.rows;
+    this.tsFirst = run.tsFirst;
+    this.tsLast = run.tsLast;
+    this.stride = run.block.isRegular ? strideOf(run.tsFirst, run.tsLast, run.rows) : 0;
+    this.#run = run;
+    this.#spec = spec;
+    run.block.expectColumns(spec.colIds.length);
+  }
+
+  ts(scratch: BlockScratch): Float64Array {
+    const { block, begin, rows } = this.#run;
+    const out = scratch.ts.f64(rows);
+    if (block.isRegular) return fillRegular(out, 0, rows, this.tsFirst, this.tsLast);
+    const times = block.cachedTs();
+    for (let i = 0; i < rows; i++) out[i] = times[begin + i]!;
+    return out;
+  }
+
+  column(i: number, scratch: BlockScratch): Vector {
+    const { block, begin, rows } = this.#run;
+    const index = block.columnIndex(this.#spec.colIds[i]!);
+    if (index < 0) return nullVector(this.#spec.types[i]!, rows, scratch.column(i));
+    const part = { vector: block.cachedColumn(index), from: begin, to: begin + rows };
+    return concatVectors([part], rows, scratch.column(i));
+  }
+
+  test(): boolean {
+    return false;
+  }
+
+  lacks(): boolean {
+    return false;
+  }
+
+  mark(): boolean {
+    return false;
+  }
+
+  sums(): boolean {
+    return false;
+  }
+
+  stats(): undefined {
+    return undefined;
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * Flushes a frozen memtable to segment files: partition by partition, and tables in the order of their tids. Short runs of
+ * neighbouring tables are gathered together. The generator stops after each block's worth of rows, so that writes never wait long.
+ *
+ * Memtables are not merged with files here; rows that are in both are resolved when they are read.
+ */
+import type { Column, Vector } from '@tdnode/common';
+import { valueColumns } from '../cursor/blocks.ts';
+import type { Repeats } from '../cursor/repeats.ts';
+import type { CursorSpec } from '../cursor/scan.ts';
+import type { BlockScratch } from '../cursor/scratch.ts';
+import type { GroupPool } from '../memtable/group-pool.ts';
+import { batchPiece, memLane } from '../memtable/mem-lane.ts';
+import type { MemoryPiece } from '../memtable/memory-piece.ts';
+import type { MemTable } from '../memtable/memtable.ts';
+import { TableBatch } from '../memtable/table-batch.ts';
+import type { ColumnKind } from '../segment/layouts.ts';
+import type { RowSource } from '../segment/segment-types.ts';
+import type { SegmentOutput } from './output.ts';
+import type { FlushStep } from './plan.ts';
+
+/** What a flush writes, and with what. */
+export interface FlushInput {
+  readonly table: MemTable;
+  /** The last version whose rows are in the table. */
+  readonly upTo: number;
+  readonly steps: readonly FlushStep[];
+  readonly columnsOf: (tid: number) => readonly Column[] | undefined;
+  readonly repeats: Repeats;
+  readonly scratch: BlockScratch;
+}
+
+/** Tables that are looked at, and rows that are written, before the generator stops. */
+const STEP_TABLES = 4096;
+const STEP_ROWS = 2048;
+
+/** Writes one file per step. */
+export function* runFlush(input: FlushInput, output: SegmentOutput): Generator<void, void> {
+  for (const step of input.steps) {
+    output.begin(step.partition, step.seq);
+    yield* new PartitionFlush(input, step, output).run();
+    output.finish(input.upTo);
+    yield;
+  }
+}
+
+class PartitionFlush {
+  readonly #input: FlushInput;
+  readonly #step: FlushStep;
+  readonly #output: SegmentOutput;
+  readonly #batch: TableBatch;
+  /** The columns of the tables in the batch. */
+  #columns: readonly Column[] = [];
+  #writtenRows = 0;
+
+  constructor(input: FlushInput, step: FlushStep, output: SegmentOutput) {
+    this.#input = input;
+    this.#step = step;
+    this.#output = output;
+    this.#batch = new TableBatch(input.table, input.repeats, output.sizes.shortRows);
+  }
+
+  /** The batch is empty whenever this stops, because drops and deletes may then change the memtable. */
+  *run(): Generator<void, void> {
+    const { table, columnsOf } = this.#input;
+    for (let tid = 1; tid < table.tidEnd; tid++) {
+      const columns = table.mayHave(tid, this.#step) ? columnsOf(tid) : undefined;
+      if (columns !== undefined) {
+        if (columns !== this.#columns) this.#writeBatch();
+        this.#columns = columns;
+        if (this.#batch.add(tid, this.#step, tid) === 'unfit') yield* this.#writeTable(tid);
+      }
+      if (this.#writtenRows + this.#batch.rows < STEP_ROWS && tid % STEP_TABLES !== 0) continue;
+      this.#writeBatch();
+      this.#writtenRows = 0;
+      yield;
+    }
+    this.#writeBatch();
+  }
+
+  #writeBatch(): void {
+    const batch = this.#batch;
+    if (batch.rows === 0) return;
+    const source = this.#sourceOf(batchPiece(this.#input.table.pool, batch, this.#spec()));
+    for (let i = 0; i < batch.keys.length; i++)
+      this.#output.addRows(batch.keys[i]!, source, batch.begins[i]!, batch.end(i));
+    this.#writtenRows += batch.rows;
+    batch.clear();
+  }
+
+  *#writeTable(tid: number): Generator<void, void> {
+    const { table, repeats } = this.#input;
+    this.#writeBatch();
+    const size = { rows: this.#output.sizes.blockRows, keepsRuns: false };
+    const lane = memLane(table.pool, table.runs(tid, repeats), this.#spec(), size);
+    for (let piece = lane.next(); piece !== undefined; piece = lane.next()) {
+      this.#output.addRows(tid, this.#sourceOf(piece), 0, piece.rows);
+      yield;
+    }
+  }
+
+  #spec(): CursorSpec {
+    const { colIds, types } = valueColumns(this.#columns);
+    return { colIds, types, from: this.#step.from, to: this.#step.to, descending: false };
+  }
+
+  /** Gathers the columns that some row of the piece was written with. */
+  #sourceOf(piece: MemoryPiece): RowSource {
+    const { table, scratch } = this.#input;
+    const { pool } = table;
+    const { kinds } = valueColumns(this.#columns);
+    const layouts = layoutsOf(pool, piece);
+    const vectorOf = ({ colId }: ColumnKind, i: number): Vector | undefined => {
+      const located = pool.locate(colId);
+      return layouts.some((id) => located[id]! >= 0) ? piece.column(i, scratch) : undefined;
+    };
+    return {
+      schemaVersion: Math.max(...layouts.map((id) => pool.layout(id).schemaVersion)),
+      columns: kinds,
+      ts: piece.ts(scratch),
+      vectors: kinds.map(vectorOf),
+    };
+  }
+}
+
+/** The layouts of a piece's groups. */
+function layoutsOf(pool: GroupPool, piece: MemoryPiece): number[] {
+  const { group, runBegin, runLast } = piece.range;
+  const found: number[] = [];
+  let last = -1;
+  for (let run = runBegin; run <= runLast; run++) {
+    const id = pool.layoutId(group[run]!);
+    if (id !== last && !found.includes(id)) found.push(id);
+    last = id;
+  }
+  return found;
+}

@@ -1,0 +1,82 @@
+/** The short runs of many tables of a memtable, one after the other, so that their columns are gathered in one pass. */
+import type { Repeats } from '../cursor/repeats.ts';
+import type { TimeRange } from '../manifest/manifest.ts';
+import type { MemTable } from './memtable.ts';
+import { RunList, type RunRange } from './run-list.ts';
+
+/** A batch is full at this many rows, which leaves room for one more short run in a vector. */
+const FULL_ROWS = 2048;
+
+/** Filled table by table, read, and cleared. */
+export class TableBatch {
+  /** For each table: the number that it was added with, its first row, and its first and last time. */
+  readonly keys: number[] = [];
+  readonly begins: number[] = [];
+  readonly tsFirst: number[] = [];
+  readonly tsLast: number[] = [];
+  rows = 0;
+  readonly #table: MemTable;
+  readonly #repeats: Repeats;
+  readonly #shortRows: number;
+  readonly #list = new RunList(64);
+  /** Where the last table begins in the list. */
+  #lastBegin = 0;
+
+  /** `shortRows`: a table with this many rows or more is not taken; at most `FULL_ROWS`. */
+  constructor(table: MemTable, repeats: Repeats, shortRows: number) {
+    this.#table = table;
+    this.#repeats = repeats;
+    this.#shortRows = shortRows;
+  }
+
+  get isFull(): boolean {
+    return this.rows >= FULL_ROWS;
+  }
+
+  /** All rows of the batch, which must have some. */
+  get range(): RunRange {
+    const { group, from, to, count } = this.#list;
+    const runLast = count - 1;
+    return { group, from, to, runBegin: 0, rowBegin: from[0]!, runLast, rowEnd: to[runLast]! };
+  }
+
+  /** Adds a table's rows in a time range. 'unfit': they are too many, or some must be merged, and nothing was added. */
+  add(tid: number, range: TimeRange, key: number): 'added' | 'empty' | 'unfit' {
+    const list = this.#list;
+    const first = list.count;
+    const rows = this.#table.appendRuns(list, tid, range, this.#repeats, this.#shortRows);
+    if (rows === 0) return 'empty';
+    if (rows >= this.#shortRows) {
+      list.count = first;
+      return 'unfit';
+    }
+    const { pool } = this.#table;
+    const last = list.count - 1;
+    this.keys.push(key);
+    this.begins.push(this.rows);
+    this.tsFirst.push(pool.ts(list.group[first]!, list.from[first]!));
+    this.tsLast.push(pool.ts(list.group[last]!, list.to[last]! - 1));
+    this.rows += rows;
+    this.#lastBegin = first;
+    return 'added';
+  }
+
+  /** Takes back the table that was just added. */
+  removeLast(): void {
+    this.keys.pop();
+    this.tsFirst.pop();
+    this.tsLast.pop();
+    this.rows = this.begins.pop()!;
+    this.#list.count = this.#lastBegin;
+  }
+
+  /** The row after the last one of the i-th table. */
+  end(i: number): number {
+    return i + 1 < this.begins.length ? this.begins[i + 1]! : this.rows;
+  }
+
+  clear(): void {
+    this.keys.length = this.begins.length = this.tsFirst.length = this.tsLast.length = 0;
+    this.rows = this.#list.count = 0;
+  }
+}

@@ -1,0 +1,85 @@
+/** Writes a new file from start to end through a buffer, and syncs it in pieces. */
+import { crc32 } from 'node:zlib';
+import type { FileHandle, FileSystem } from '@tdnode/common';
+import { AlignedBytes } from '../codec/aligned-bytes.ts';
+
+/** Bytes gathered before a write. */
+const WRITE_BYTES = 1 << 20;
+/** The first size of the buffer: most files are much smaller than a write. */
+const FIRST_BYTES = 1 << 15;
+/** Bytes synced at a time: one sync of a whole file would block this thread for long. */
+const SYNC_BYTES = 16 << 20;
+
+/** Append to `out`, call `writeIfFull` now and then, and end with `finish` or `abort`. */
+export class FileAppender {
+  readonly out = new AlignedBytes(FIRST_BYTES);
+  readonly #fs: FileSystem;
+  readonly #path: string;
+  readonly #file: FileHandle;
+  #written = 0;
+  #crc = 0;
+  /** Bytes that are on the disk, or on their way there. */
+  #synced = 0;
+  #isSyncing = false;
+  #syncFailure: Error | undefined;
+  #isOpen = true;
+
+  /** Creates or empties the file. */
+  constructor(fs: FileSystem, path: string) {
+    this.#fs = fs;
+    this.#path = path;
+    this.#file = fs.open(path, 'create');
+  }
+
+  /** The position in the file of a byte of `out`. */
+  positionOf(at: number): number {
+    return this.#written + at;
+  }
+
+  /** Empties `out` into the file if it holds enough. */
+  writeIfFull(): void {
+    if (this.out.size < WRITE_BYTES) return;
+    this.#write();
+    if (this.#written - this.#synced >= SYNC_BYTES) this.#syncPiece();
+  }
+
+  /** Writes the rest, syncs and closes the file. Returns its CRC-32. */
+  finish(): number {
+    this.#write();
+    this.#file.sync();
+    if (this.#syncFailure !== undefined) throw this.#syncFailure;
+    this.#isOpen = false;
+    this.#file.close();
+    return this.#crc;
+  }
+
+  /** Closes and removes the file. Does nothing after `finish` or a first call. */
+  abort(): void {
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    this.#file.close();
+    this.#fs.unlink(this.#path);
+  }
+
+  #write(): void {
+    const bytes = this.out.bytes.subarray(0, this.out.size);
+    this.#file.write(bytes, this.#written);
+    this.#crc = crc32(bytes, this.#crc);
+    this.#written += bytes.length;
+    this.out.size = 0;
+  }
+
+  /** Off this thread where possible. A disk that is slower than the writer is waited for. */
+  #syncPiece(): void {
+    this.#synced = this.#written;
+    if (this.#isSyncing || this.#file.syncLater === undefined) {
+      this.#file.sync();
+      return;
+    }
+    this.#isSyncing = true;
+    this.#file.syncLater((error) => {
+      this.#isSyncing = false;
+      this.#syncFailure ??= error;
+    });
+  }
+}

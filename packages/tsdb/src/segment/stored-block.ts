@@ -1,0 +1,306 @@
+/** Reads one block of a segment. A block belongs to one table, or is shared: it then holds short runs of several, ascending by table. */
+import { CorruptionError, f64Vector } from '@tdnode/common';
+import type { SqlType, Vector } from '@tdnode/common';
+import type { AlignedBytes } from '../codec/aligned-bytes.ts';
+import { UnknownEncoding, decodeColumn, inflate, isDeflated } from '../codec/column-decoder.ts';
+import type { ColumnPlace } from '../codec/column-decoder.ts';
+import { testColumn, type ValueRange } from '../codec/column-range.ts';
+import { ColumnScratch } from '../codec/column-scratch.ts';
+import { sumColumn, type Stretches } from '../codec/column-sums.ts';
+import { lacksText, markText, textNulls, type TextTest } from '../codec/column-text.ts';
+import type { BlockFetcher } from './block-fetcher.ts';
+import { readStats, type RecordViews } from './block-records.ts';
+import { findColumn, type Layout } from './layouts.ts';
+import { CacheEntry, type PageCache } from './page-cache.ts';
+import { fillRegular, strideOf } from './regular-times.ts';
+import type { RunDirectory } from './run-directory.ts';
+import { BLOCK_REGULAR, timesType, type PageParts } from './segment-format.ts';
+import type { BlockStats, RawBlock, SegmentFormat } from './segment-types.ts';
+
+/** The time column, where the others are numbered from 0. */
+const TIMES = -1;
+/** A scan of at most one column in this many reads them one by one. */
+const FEW = 3;
+/** Heap bytes of a cached vector. */
+const VECTOR_BYTES = 250;
+
+/** Used within one call only. */
+const work = new ColumnScratch();
+
+/** What the blocks of one file share. */
+export interface FileContext {
+  readonly path: string;
+  readonly format: SegmentFormat;
+  readonly layouts: readonly Layout[];
+  readonly cache: PageCache;
+  readonly fetcher: BlockFetcher;
+  /** The column that was inflated last: a filter and then its query look at the same texts. */
+  inflated: (ColumnPlace & { readonly block: StoredBlock; readonly column: number }) | undefined;
+}
+
+/** The index page that describes a block. */
+export interface BlockPage {
+  readonly context: FileContext;
+  readonly source: AlignedBytes;
+  readonly parts: PageParts;
+  readonly views: RecordViews;
+  readonly runs: RunDirectory;
+}
+
+/** One block of a file. Its columns other than the time are numbered from 0, as in its layout. Reads throw CorruptionError. */
+export class StoredBlock {
+  readonly page: BlockPage;
+  readonly number: number;
+  readonly layout: Layout;
+  readonly rows: number;
+  readonly tidFirst: number;
+  readonly tidLast: number;
+  /** The earliest and the latest time of any row. */
+  readonly tsFirst: number;
+  readonly tsLast: number;
+  readonly isShared: boolean;
+  /** Whether the times of each run follow from its first time, last time and row count. */
+  readonly isRegular: boolean;
+  /** Its place in the file. */
+  readonly offset: number;
+  readonly size: number;
+  /** Where its column records begin in the page. */
+  readonly #records: number;
+  #readsMost = true;
+  /** Cached vectors: the times, then the columns. */
+  #decoded: (Vector | undefined)[] | undefined;
+  #cached: CacheEntry | undefined;
+  #wasEvicted = false;
+
+  constructor(page: BlockPage, number: number) {
+    const { parts, context } = page;
+    const { bytes, words, doubles } = page.source;
+    const u16 = (array: number): number =>
+      bytes[array + 2 * number]! | (bytes[array + 2 * number + 1]! << 8);
+    this.page = page;
+    this.number = number;
+    this.layout = context.layouts[u16(parts.layout)]!;
+    this.rows = u16(parts.rows);
+    this.tidFirst = words[(parts.tid >> 2) + number]!;
+    this.tidLast = context.format === 1 ? this.tidFirst : words[(parts.tidLast >> 2) + number]!;
+    this.tsFirst = doubles[(parts.tsFirst >> 3) + number]!;
+    this.tsLast = doubles[(parts.tsLast >> 3) + number]!;
+    this.isShared = this.tidLast !== this.tidFirst;
+    this.isRegular = (bytes[parts.flags + number]! & BLOCK_REGULAR) !== 0;
+    this.offset = (words[(parts.offset >> 2) + number]! >>> 0) * 8;
+    this.size = words[(parts.size >> 2) + number]!;
+    this.#records = parts.records + words[(parts.record >> 2) + number]! * 8;
+  }
+
+  /** Ticks from row to row, if they are the same throughout the block; otherwise 0. */
+  get stride(): number {
+    if (this.isShared || !this.isRegular) return 0;
+    return strideOf(this.tsFirst, this.tsLast, this.rows);
+  }
+
+  /** Announces how many columns a scan reads besides the time, which decides whether they are read one by one. */
+  expectColumns(count: number): void {
+    this.#readsMost = count * FEW > this.layout.colIds.length;
+  }
+
+  /** The number of the column with this colId, or -1. */
+  columnIndex(colId: number): number {
+    return findColumn(this.layout, colId);
+  }
+
+  /** Fills `into`. Returns false if the column has no statistics; only `nullCount` is set then. */
+  stats(column: number, into: BlockStats): boolean {
+    return readStats(this.page.views, this.#recordAt(column), this.#type(column), into);
+  }
+
+  /** The times of all rows, in `scratch`. Regular times are not read from the file. */
+  readTs(scratch: ColumnScratch): Float64Array {
+    if (!this.isRegular) {
+      const vector = this.#decode(TIMES, this.rows, scratch);
+      if (vector.kind !== 'f64') throw this.#corrupt('times are not ticks');
+      return vector.data;
+    }
+    const out = scratch.f64(this.rows);
+    if (!this.isShared) return fillRegular(out, 0, this.rows, this.tsFirst, this.tsLast);
+    const { byBlock, blockStart, begin, rows, tsFirst, tsLast } = this.page.runs;
+    for (let at = blockStart[this.number]!; at < blockStart[this.number + 1]!; at++) {
+      const run = byBlock[at]!;
+      fillRegular(out, begin[run]!, rows[run]!, tsFirst[run]!, tsLast[run]!);
+    }
+    return out;
+  }
+
+  /** A column, in `scratch`. Rows from `wanted` on may hold anything. */
+  readColumn(column: number, scratch: ColumnScratch, wanted = this.rows): Vector {
+    return this.#decode(column, wanted, scratch);
+  }
+
+  /** The times, decoded once for all tables of the block. They must not be changed. */
+  cachedTs(): Float64Array {
+    const vector = this.cachedColumn(TIMES);
+    if (vector.kind !== 'f64') throw this.#corrupt('times are not ticks');
+    return vector.data;
+  }
+
+  /** A column, decoded once for all tables of the block. It must not be changed. */
+  cachedColumn(column: number): Vector {
+    const known = this.#decoded?.[column + 1];
+    if (known !== undefined) {
+      this.#cached!.isUsed = true;
+      return known;
+    }
+    const vector =
+      column === TIMES ? f64Vector(this.readTs(work), 0) : this.readColumn(column, work);
+    const { copy, bytes } = copyOf(vector, this.rows);
+    const { cache } = this.page.context;
+    if (this.#wasEvicted) cache.makeRoom(bytes + VECTOR_BYTES);
+    this.#cached ??= new CacheEntry(() => {
+      this.#decoded = undefined;
+      this.#wasEvicted = true;
+    });
+    (this.#decoded ??= [])[column + 1] = copy;
+    cache.charge(this.#cached, bytes + VECTOR_BYTES);
+    return copy;
+  }
+
+  /** Takes the decoded columns out of the cache. */
+  forgetDecoded(): void {
+    if (this.#cached !== undefined) this.page.context.cache.evict(this.#cached);
+  }
+
+  /** A text column, in `scratch`, with its NULLs and every text empty. */
+  readNulls(column: number, scratch: ColumnScratch): Vector {
+    const { rows } = this;
+    const nullCount = this.#nullCount(column);
+    const place = nullCount > 0 && nullCount < rows ? this.#inflatedPlace(column) : undefined;
+    return textNulls(place, { rows, nullCount }, scratch);
+  }
+
+  /** Sets the bits of the rows whose value lies in a range. Returns false if that takes decoding. */
+  testColumn(column: number, range: ValueRange, bits: Int32Array): boolean {
+    const { source, at } = this.#place(column);
+    const shape = { type: this.#type(column), rows: this.rows, nullCount: this.#nullCount(column) };
+    return testColumn(source, at, shape, range, bits);
+  }
+
+  /** Whether it is certain that no row has this text in the column. */
+  lacksText(column: number, text: Uint8Array): boolean {
+    const { source, at, end } = this.#inflatedPlace(column);
+    return lacksText(source, at, end, { type: this.#type(column) }, text);
+  }
+
+  /** Marks the rows whose text is wanted. Returns false if the column has no texts. */
+  markText(column: number, isWanted: TextTest, mask: Uint8Array): boolean {
+    const shape = { type: this.#type(column), rows: this.rows };
+    return markText(this.#inflatedPlace(column), shape, isWanted, mask);
+  }
+
+  /** Sums ranges of an integer column. Returns false if that takes decoding. */
+  sumColumn(column: number, stretches: Stretches, sums: Float64Array): boolean {
+    const stats = { nullCount: 0, sum: 0, min: 0, max: 0, first: 0, last: 0 };
+    if (!this.stats(column, stats) || stats.nullCount > 0) return false;
+    const { source, at } = this.#place(column);
+    const { min, max } = stats;
+    const shape = { type: this.#type(column), rows: this.rows, nullCount: 0, min, max };
+    return sumColumn(source, at, shape, stretches, sums);
+  }
+
+  /** Verifies every byte of the block, and returns where it is in memory. */
+  verify(): ColumnPlace {
+    this.#readsMost = true;
+    this.page.context.inflated = undefined;
+    const { source, at } = this.#place(TIMES);
+    for (let column = 0; column < this.layout.colIds.length; column++) this.#place(column);
+    return { source, at, end: at + this.size };
+  }
+
+  /** A verified block of one table, for `SegmentWriter.addCopy`. */
+  raw(): RawBlock {
+    const { tidFirst: tid, rows, tsFirst, tsLast, isRegular, layout } = this;
+    const { source, at, end } = this.verify();
+    const bytes = source.bytes.subarray(at, end);
+    const recordsEnd = this.#recordAt(layout.colIds.length);
+    const records = this.page.source.bytes.subarray(this.#records, recordsEnd);
+    return { tid, rows, tsFirst, tsLast, isRegular, layout, bytes, records };
+  }
+
+  #decode(column: number, wanted: number, scratch: ColumnScratch): Vector {
+    const runs = this.isShared ? this.#runLengths() : undefined;
+    const { source, at } = this.#place(column);
+    const type = column === TIMES ? timesType(this.tsFirst, this.tsLast) : this.#type(column);
+    const nullCount = column === TIMES ? 0 : this.#nullCount(column);
+    try {
+      return decodeColumn(source, at, { type, rows: this.rows, nullCount, wanted, runs }, scratch);
+    } catch (error) {
+      if (error instanceof UnknownEncoding) throw this.#corrupt(error.message);
+      throw error;
+    }
+  }
+
+  #runLengths(): Uint16Array {
+    const { rowsByBlock, blockStart } = this.page.runs;
+    return rowsByBlock.subarray(blockStart[this.number], blockStart[this.number + 1]);
+  }
+
+  /** The verified bytes of a column. Format 1 has one checksum per block, so all of the block is read. */
+  #place(column: number): ColumnPlace {
+    const { context, parts } = this.page;
+    const { words } = this.page.source;
+    if (context.inflated?.block === this && context.inflated.column === column)
+      return context.inflated;
+    const [from, to] = [this.#offsetOf(column), this.#offsetOf(column + 1)];
+    const firstCrc = words[(parts.crc >> 2) + this.number]! >>> 0;
+    if (context.format === 1) {
+      const whole = { offset: this.offset, size: this.size, crc: firstCrc };
+      const { source, at } = context.fetcher.fetch(this, whole, true);
+      return { source, at: at + from, end: at + to };
+    }
+    const crcs = this.#recordAt(this.layout.colIds.length) >> 2;
+    const crc = column === TIMES ? firstCrc : words[crcs + column]! >>> 0;
+    const part = { offset: this.offset + from, size: to - from, crc };
+    return context.fetcher.fetch(this, part, this.#readsMost);
+  }
+
+  #inflatedPlace(column: number): ColumnPlace {
+    const place = this.#place(column);
+    if (!isDeflated(place.source, place.at)) return place;
+    const source = inflate(place.source, place.at);
+    const inflated = { source, at: 0, end: source.size, block: this, column };
+    this.page.context.inflated = inflated;
+    return inflated;
+  }
+
+  /** Where a column begins in the block; after the last column, the block's size. */
+  #offsetOf(column: number): number {
+    if (column === TIMES) return 0;
+    if (column === this.layout.colIds.length) return this.size;
+    return this.page.source.words[(this.#recordAt(column) >> 2) + 1]!;
+  }
+
+  #type(column: number): SqlType {
+    return this.layout.types[column]! as SqlType;
+  }
+
+  #nullCount(column: number): number {
+    return this.page.source.words[this.#recordAt(column) >> 2]!;
+  }
+
+  #recordAt(column: number): number {
+    return this.#records + this.layout.recordAt[column]!;
+  }
+
+  #corrupt(what: string): CorruptionError {
+    return new CorruptionError(this.page.context.path, this.offset, what);
+  }
+}
+
+function copyOf(vector: Vector, rows: number): { readonly copy: Vector; readonly bytes: number } {
+  if (vector.kind === 'f64')
+    return { copy: f64Vector(vector.data.slice(0, rows), vector.nullCount), bytes: 8 * rows };
+  if (vector.kind === 'i64')
+    return { copy: { ...vector, data: vector.data.slice(0, rows) }, bytes: 8 * rows };
+  const offsets = vector.offsets.slice(0, rows + 1);
+  const bytes = vector.bytes.slice(0, offsets[rows]);
+  const nulls = vector.nulls?.slice(0, (rows + 7) >> 3);
+  return { copy: { ...vector, offsets, bytes, nulls }, bytes: 5 * rows + bytes.length };
+}

@@ -1,0 +1,110 @@
+/** Finds runs in a segment's index: those of one table, or those of all tables in turn. A run is the rows of one table in one block. */
+import type { IndexPage } from './index-page.ts';
+import type { ColumnKind } from './layouts.ts';
+import { firstPageOf, type PagedIndex } from './segment-reader.ts';
+import type { RowSource } from './segment-types.ts';
+import type { StoredBlock } from './stored-block.ts';
+
+/** Rows `[begin, begin + rows)` of a block. */
+export interface StoredRun {
+  readonly tid: number;
+  readonly block: StoredBlock;
+  readonly begin: number;
+  readonly rows: number;
+  readonly tsFirst: number;
+  readonly tsLast: number;
+}
+
+/** Times, both ends included, and a direction. */
+export interface RunSearch {
+  readonly from: number;
+  readonly to: number;
+  readonly descending?: boolean;
+}
+
+/** Run number `run` of a page. */
+export function runAt(page: IndexPage, run: number): StoredRun {
+  const { runs } = page;
+  return {
+    tid: runs.tid[run]!,
+    block: page.block(runs.block[run]!),
+    begin: runs.begin[run]!,
+    rows: runs.rows[run]!,
+    tsFirst: runs.tsFirst[run]!,
+    tsLast: runs.tsLast[run]!,
+  };
+}
+
+/** The runs of one table that overlap a time range. Only pages that may have some are read. */
+export class TableRuns {
+  readonly #index: PagedIndex;
+  readonly #tid: number;
+  readonly #search: RunSearch;
+  readonly #step: number;
+  #nextPage: number;
+  #page: IndexPage | undefined;
+  #run = 0;
+
+  constructor(index: PagedIndex, tid: number, search: RunSearch) {
+    this.#index = index;
+    this.#tid = tid;
+    this.#search = search;
+    this.#step = search.descending === true ? -1 : 1;
+    if (this.#step > 0) this.#nextPage = firstPageOf(index, tid);
+    else {
+      const after = firstPageOf(index, tid + 1);
+      this.#nextPage = (index.pages[after]?.tidFirst ?? Infinity) <= tid ? after : after - 1;
+    }
+  }
+
+  /** Undefined at the end. Throws CorruptionError. */
+  next(): StoredRun | undefined {
+    const { from, to } = this.#search;
+    do {
+      const page = this.#page;
+      if (page === undefined) continue;
+      const { tid, tsFirst, tsLast, count } = page.runs;
+      for (let run = this.#run; run >= 0 && run < count && tid[run] === this.#tid;) {
+        const isWanted = tsLast[run]! >= from && tsFirst[run]! <= to;
+        this.#run = run + this.#step;
+        if (isWanted) return runAt(page, run);
+        run = this.#run;
+      }
+    } while (this.#turnPage());
+    return undefined;
+  }
+
+  #turnPage(): boolean {
+    const { pages } = this.#index;
+    const tid = this.#tid;
+    for (let at = this.#nextPage; at >= 0 && at < pages.length; at += this.#step) {
+      const { tidFirst, tidLast, tsFirst, tsLast } = pages[at]!;
+      if (tidFirst > tid || tidLast < tid) return false;
+      if (tsLast < this.#search.from || tsFirst > this.#search.to) continue;
+      this.#page = this.#index.page(at);
+      this.#nextPage = at + this.#step;
+      const { runs } = this.#page;
+      this.#run = this.#step > 0 ? runs.firstOf(tid) : runs.firstOf(tid + 1) - 1;
+      return true;
+    }
+    return false;
+  }
+}
+
+/** All runs of a file, ascending by table and time. Throws CorruptionError. */
+export function* allRuns(index: PagedIndex): Generator<StoredRun, void> {
+  for (let number = 0; number < index.pages.length; number++) {
+    const page = index.page(number);
+    for (let run = 0; run < page.entry.runs; run++) yield runAt(page, run);
+  }
+}
+
+/** Decodes these columns of a block, for its runs to be written to another file. */
+export function rowSourceOf(block: StoredBlock, columns: readonly ColumnKind[]): RowSource {
+  block.expectColumns(columns.length);
+  const vectors = columns.map(({ colId }) => {
+    const index = block.columnIndex(colId);
+    return index < 0 ? undefined : block.cachedColumn(index);
+  });
+  return { schemaVersion: block.layout.schemaVersion, columns, ts: block.cachedTs(), vectors };
+}

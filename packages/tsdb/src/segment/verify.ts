@@ -1,0 +1,92 @@
+/** Checks every checksum of an open segment, and says which rows are behind those that fail. */
+import type { IndexPage } from './index-page.ts';
+import type { PagedIndex } from './segment-reader.ts';
+import type { StoredBlock } from './stored-block.ts';
+
+/** Tables and times, both ends included, and the number of rows that are lost within them. */
+export interface LostRows {
+  readonly tidFirst: number;
+  readonly tidLast: number;
+  readonly tsFirst: number;
+  readonly tsLast: number;
+  readonly rows: number;
+}
+
+/** An index page or a block that cannot be read. */
+export interface BadPlace {
+  readonly error: unknown;
+  readonly page: number;
+  /** Undefined: the page itself. */
+  readonly block: number | undefined;
+  /** Encloses all its rows. */
+  readonly lost: LostRows;
+  /** The same without the tables in between that other blocks hold. */
+  readonly parts: readonly LostRows[];
+}
+
+/** Yields the bytes of each page and block that it has read. Errors for which `isDamage` is false are thrown. */
+export function* findBadPlaces(
+  index: PagedIndex,
+  isDamage: (error: unknown) => boolean,
+): Generator<number, BadPlace[]> {
+  const bad: BadPlace[] = [];
+  for (const [number, entry] of index.pages.entries()) {
+    let page: IndexPage | undefined;
+    try {
+      page = index.page(number);
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      const lost = lostRows(entry);
+      bad.push({ error, page: number, block: undefined, lost, parts: [lost] });
+    }
+    yield entry.size;
+    if (page === undefined) continue;
+    for (let i = 0; i < entry.blocks; i++) {
+      const block = page.block(i);
+      try {
+        block.verify();
+      } catch (error) {
+        if (!isDamage(error)) throw error;
+        bad.push({ error, page: number, block: i, lost: lostRows(block), parts: partsOf(block) });
+      }
+      yield block.size;
+    }
+  }
+  return bad;
+}
+
+/** The index without the pages that cannot be read. */
+export function withoutBadPages(index: PagedIndex, bad: readonly BadPlace[]): PagedIndex {
+  const lost = new Set(bad.flatMap(({ page, block }) => (block === undefined ? [page] : [])));
+  const kept = [...index.pages.keys()].filter((number) => !lost.has(number));
+  return {
+    pages: kept.map((number) => index.pages[number]!),
+    page: (number) => index.page(kept[number]!),
+  };
+}
+
+function lostRows({ tidFirst, tidLast, tsFirst, tsLast, rows }: LostRows): LostRows {
+  return { tidFirst, tidLast, tsFirst, tsLast, rows };
+}
+
+/** Joins neighbouring runs of the block, but not those of a table that has rows in another block too. */
+function partsOf({ page, number }: StoredBlock): LostRows[] {
+  const { byBlock, blockStart, tid, tsFirst, tsLast, rows, count } = page.runs;
+  const isWhole = (run: number): boolean =>
+    run > 0 && run < count - 1 && tid[run - 1] !== tid[run] && tid[run + 1] !== tid[run];
+  const parts: LostRows[] = [];
+  for (let at = blockStart[number]!; at < blockStart[number + 1]!; at++) {
+    const run = byBlock[at]!;
+    const joins =
+      parts.length > 0 && byBlock[at - 1] === run - 1 && isWhole(run - 1) && isWhole(run);
+    const before = joins ? parts.pop() : undefined;
+    parts.push({
+      tidFirst: before?.tidFirst ?? tid[run]!,
+      tidLast: tid[run]!,
+      tsFirst: Math.min(before?.tsFirst ?? Infinity, tsFirst[run]!),
+      tsLast: Math.max(before?.tsLast ?? -Infinity, tsLast[run]!),
+      rows: (before?.rows ?? 0) + rows[run]!,
+    });
+  }
+  return parts;
+}
