@@ -10,8 +10,7 @@ import {
   decodeBatch,
   seededRandom,
   silentLogger,
-  submitGroupBytes,
-  writeSubmitGroup,
+  encodeSubmit,
   type Random,
   type VgId,
 } from '@tdnode/common';
@@ -29,7 +28,7 @@ import { TestCluster } from '../../vnode/test/test-cluster.ts';
 
 const STEPS = 120;
 const STEP_MS = 50;
-const session = { user: 'root', db: 'd', timezone: 'UTC' };
+const session = { user: 'root', db: 'd', timezone: 'UTC', dialect: 2 };
 const placement = {
   maxVgroupsPerDb: 2,
   minTablesPerVnode: 6,
@@ -54,9 +53,7 @@ function rowOf({ uid, schemaUid, schema }: TableMeta, ts: number, value: number)
     rowCounts: [1],
     columns,
   };
-  const payload = new Uint8Array(submitGroupBytes(source));
-  writeSubmitGroup(source, payload, 0);
-  return payload;
+  return encodeSubmit(source);
 }
 
 class World {

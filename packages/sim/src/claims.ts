@@ -66,6 +66,9 @@ export class Claims {
   readonly #replicaOf: (id: ReplicaId) => Replica | undefined;
   /** By voter and term: whose vote it is. */
   readonly #votes = new Map<string, ReplicaId>();
+  /** By replica, over all its restarts: the highest version that it has synced, and that it knew to be final. */
+  readonly #marks = new Map<ReplicaId, { synced: number; final: number }>();
+  #arbitratorTerm = 0;
   #broken: string | undefined;
 
   constructor(replicaOf: (id: ReplicaId) => Replica | undefined) {
@@ -81,6 +84,10 @@ export class Claims {
 
   /** `voter` has this term and vote on its disk: one vote a term, whatever happens to its process. */
   noteVote(voter: ReplicaId, { term, votedFor }: HardState): void {
+    if (voter === ARBITRATOR) {
+      this.#claim(term >= this.#arbitratorTerm, voter, `forgot term ${this.#arbitratorTerm}`);
+      this.#arbitratorTerm = term;
+    }
     if (votedFor === NOBODY) return;
     const key = `${voter} ${term}`;
     const before = this.#votes.get(key) ?? votedFor;
@@ -90,7 +97,10 @@ export class Claims {
 
   /** `core`, held to its word; `log` is the one that it reads. */
   heldCore({ id, electionTicks }: CoreOptions, core: Core, log: CoreStart['log']): Core {
-    let { commit } = core;
+    let { commit, final } = core;
+    const marks = this.#marks.get(id) ?? { synced: 0, final: 0 };
+    this.#marks.set(id, marks);
+    this.#claim(log.lastVersion >= marks.final, id, `starts without final version ${marks.final}`);
     const hearing = new Hearing(electionTicks);
     let areNew = false;
     return changedCore(
@@ -108,6 +118,11 @@ export class Claims {
             this.#claim(hearing.hasMajority(config, id), id, 'leads and hears no majority');
         }
         commit = output.commit;
+        marks.synced = Math.max(marks.synced, core.synced);
+        marks.final = Math.max(marks.final, core.final);
+        if (isMaster && core.final > final && core.config.version <= final)
+          this.#checkFinal(id, core.final, config);
+        ({ final } = core);
         if (input !== 'start' && input.kind === 'filesInstalled') this.#checkAnchor(id, input);
         for (const message of output.messages) this.#checkMessage(id, message, log);
         return output;
@@ -131,6 +146,13 @@ export class Claims {
     if (!isNews || before.config.voters.length === 1) return;
     const what = `commits or changes members at ${commit} before an entry of term ${term}`;
     this.#claim(before.log.termOf(commit) === term, id, what);
+  }
+
+  /** Two voters may decide with the arbitrator instead of each other. */
+  #checkFinal(id: ReplicaId, final: number, { voters }: Config): void {
+    const synced = voters.filter((voter) => (this.#marks.get(voter)?.synced ?? 0) >= final);
+    const isFinal = voters.length === 2 || synced.length > voters.length / 2;
+    this.#claim(isFinal, id, `takes ${final} for final, which no majority has synced`);
   }
 
   #checkAnchor(

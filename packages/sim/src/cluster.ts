@@ -71,7 +71,7 @@ export class Cluster {
   /** Members that were asked to go, whether or not they have gone yet. */
   readonly leaving = new Set<ReplicaId>();
   /** A file that has rotted and was not noticed yet. */
-  rotten: { readonly node: SimNode; readonly path: string } | undefined;
+  rotten: { readonly node: SimNode; readonly isLeft: () => boolean } | undefined;
   readonly damage: FileDamage = new FileDamage(this);
   readonly #valueBytes: readonly number[];
   readonly #writeMs: number;

@@ -239,17 +239,18 @@ export class Faults {
   #rot(node: SimNode): void {
     const cluster = this.#cluster;
     if (cluster.group.style.durability === 'written' || !this.#damageable().includes(node)) return;
-    const path = node.rot();
-    if (path !== undefined) cluster.rotten = { node, path };
+    const isLeft = cluster.random.next() < 0.25 ? node.rotState() : node.rot();
+    if (isLeft !== undefined) cluster.rotten = { node, isLeft };
   }
 
-  /** A file of the state machine is damaged. Often a new member then needs a snapshot. */
+  /** A file of the state machine is damaged. Often its replica restarts, or a new member needs a snapshot. */
   #damageFile(node: SimNode): void {
     const { damage, master, random } = this.#cluster;
     this.#commitFiles(node);
     const voters = this.#damageable();
     if (!voters.includes(node)) return;
-    damage.inject(node, voters);
+    const victims = damage.inject(node, voters);
+    if (random.next() < 0.3) for (const one of victims) this.#cluster.crash(one, this.#whileMs());
     if (node === master && damage.isOpen && random.next() < 0.5) this.#changeMembers();
   }
 
@@ -257,8 +258,7 @@ export class Faults {
   #damageable(): SimNode[] {
     const cluster = this.#cluster;
     const { rotten, master, nodes } = cluster;
-    if (rotten !== undefined && nodes.has(rotten.node.id) && rotten.node.hasFile(rotten.path))
-      return [];
+    if (rotten !== undefined && nodes.has(rotten.node.id) && rotten.isLeft()) return [];
     cluster.rotten = undefined;
     const { config, commit = 0 } = master?.replica ?? {};
     const members = config !== undefined && config.version <= commit ? config.config.voters : [];

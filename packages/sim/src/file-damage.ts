@@ -1,31 +1,28 @@
 /**
- * Damage to the files of state machines: segments, manifests, table metadata and mnode checkpoints. It comes in episodes,
+ * Damage to the files of state machines: segments, manifests, table metadata, mnode checkpoints, `config.json` and one copy
+ * in `replica`. It comes in episodes,
  * each of which leaves a sound copy of every row in any majority, and must end with all files restored.
  */
 import type { Random } from '@tdnode/common';
 import { CheckError } from './check-error.ts';
-import type { EventQueue } from './events.ts';
 import type { History } from './history.ts';
 import type { SimNode } from './node.ts';
-import { TICK_MS } from './process.ts';
 
-/** Files by kind; a kind is drawn first, so that rare files are hit as often as segments. */
-const KINDS = [
+/** The files of a snapshot by kind; a kind is drawn first, so that rare files are hit as often as segments. */
+export const SNAPSHOT_KINDS: readonly RegExp[] = [
   /\.seg$/u,
   /\.seg$/u,
   /\/manifest$/u,
   /\/meta\/.*\.log$/u,
   /\/checkpoint$/u,
-] as const;
+];
 
-/** After this long without progress a leader may send a snapshot with holes. */
-const STALLED_MS = 300 * TICK_MS;
+const KINDS: readonly RegExp[] = [...SNAPSHOT_KINDS, /\/config\.json$/u, /\/replica$/u];
 
 /** The cluster, as far as damage concerns it. */
 export interface DamagedCluster {
   readonly nodes: ReadonlyMap<number, SimNode>;
   readonly master: SimNode | undefined;
-  readonly queue: EventQueue;
   readonly random: Random;
   readonly history: History;
   pick<T>(from: readonly T[]): T | undefined;
@@ -43,7 +40,6 @@ interface Victim {
 export class FileDamage {
   readonly #cluster: DamagedCluster;
   #victims: Victim[] = [];
-  #beganAt = 0;
   /** A snapshot may carry a hole whose rows are deleted; its receiver drops the hole when it applies the delete. */
   #hadDeletedHole = false;
 
@@ -62,21 +58,19 @@ export class FileDamage {
     return isLeft;
   }
 
-  /** Damages a file of `node`, one of three or more voters, and perhaps a segment of another partition on a second voter. */
-  inject(node: SimNode, voters: readonly SimNode[]): void {
+  /** Damages a file of `node`, one of three or more voters, and perhaps one of a second voter. Returns those that were hit. */
+  inject(node: SimNode, voters: readonly SimNode[], patterns = KINDS): SimNode[] {
     const cluster = this.#cluster;
     const paths = node.machineFiles();
-    const kinds = KINDS.map((kind) => paths.filter((path) => kind.test(path)));
+    const kinds = patterns.map((kind) => paths.filter((path) => kind.test(path)));
     const path = cluster.pick(cluster.pick(kinds.filter(({ length }) => length > 0)) ?? []);
-    if (path === undefined) return;
-    this.#beganAt = cluster.queue.now;
+    if (path === undefined) return [];
     this.#damage(node, path);
     const second = cluster.pick(voters.filter((other) => other !== node))!;
-    const elsewhere = second
-      .machineFiles()
-      .filter((other) => other.endsWith('.seg') && partitionOf(other) !== partitionOf(path));
-    if (path.endsWith('.seg') && elsewhere.length > 0 && cluster.random.next() < 0.5)
-      this.#damage(second, cluster.pick(elsewhere)!);
+    const other = cluster.pick(healableBeside(path, [node, second], voters));
+    if (other === undefined || cluster.random.next() < 0.5) return [node];
+    this.#damage(second, other);
+    return [node, second];
   }
 
   /** Has every replica verify its files, and passes reports of corrupt checkpoints on as the mnode does. */
@@ -97,7 +91,6 @@ export class FileDamage {
     this.#hadDeletedHole ||= files?.hasDeletedHole?.() === true;
     if (this.#hadDeletedHole || files?.isDamaged() !== true) return;
     if (this.#victims.some((victim) => victim.node === node)) return;
-    if (this.#victims.length > 0 && this.#cluster.queue.now - this.#beganAt > STALLED_MS) return;
     throw new CheckError(`replica ${node.id}: has damage that its own disk did not cause`);
   }
 
@@ -105,14 +98,32 @@ export class FileDamage {
     const { random, history } = this.#cluster;
     node.damage(path, (bytes) => {
       const at = Math.floor(random.next() * bytes.length);
+      if (path.endsWith('/replica')) return bytes.with(at, bytes[at]! ^ 0x10);
       if (random.next() < 0.2) return bytes.subarray(0, at);
       // A whole word, so that it cannot lie within the padding between two blocks.
       for (let i = at; i < Math.min(at + 8, bytes.length); i++) bytes[i]! ^= 0x10;
       return bytes;
     });
-    this.#victims.push({ node, path, crc: node.crcOf(path)! });
+    // The configuration is read, and restored, only at the next start.
+    if (!path.endsWith('/config.json')) this.#victims.push({ node, path, crc: node.crcOf(path)! });
     history.counts.damagedFiles++;
   }
+}
+
+/** The files of the second victim that may be damaged together with `path` of the first. */
+function healableBeside(
+  path: string,
+  victims: readonly [SimNode, SimNode],
+  voters: readonly SimNode[],
+): string[] {
+  const files = victims[1].machineFiles();
+  if (path.endsWith('.seg'))
+    return files.filter((one) => one.endsWith('.seg') && partitionOf(one) !== partitionOf(path));
+  const needed = Math.max(...victims.map(({ process }) => process?.filesVersion ?? 0));
+  const hasSource = voters.some(
+    (one) => !victims.includes(one) && (one.process?.filesVersion ?? 0) >= needed,
+  );
+  return hasSource ? files.filter((one) => one === path) : [];
 }
 
 /** Table metadata is appended to, so a changed file may still be damaged. */

@@ -5,8 +5,7 @@
 import {
   ColumnForm,
   SqlType,
-  submitGroupBytes,
-  writeSubmitGroup,
+  encodeSubmit,
   type DbOptions,
   type Schema,
   type VgId,
@@ -128,7 +127,5 @@ export function insertRow(value: number): Uint8Array<ArrayBuffer> {
       },
     ],
   };
-  const payload = new Uint8Array(submitGroupBytes(source));
-  writeSubmitGroup(source, payload, 0);
-  return payload;
+  return encodeSubmit(source);
 }

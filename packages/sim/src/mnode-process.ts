@@ -128,12 +128,16 @@ export class MnodeProcess implements SimProcess {
   get files(): MachineFiles {
     return {
       isDamaged: () => this.#sdb.report().damaged !== undefined,
-      scrub: () => this.#sdb.verifyCheckpoint(),
+      scrub: () => {
+        this.#sdb.verifyCheckpoint();
+        this.replica.verifyState();
+      },
       helpOthers: () => this.#sdb.requestCheckpoint(),
     };
   }
 
-  contents(): Contents {
+  contents(): Contents | undefined {
+    if (this.#sdb.isPlaceholder) return undefined;
     const { state } = this.#sdb;
     const entries = Array.from(
       state.users.values(),

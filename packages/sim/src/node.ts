@@ -217,8 +217,8 @@ export class SimNode {
     if (this.process !== undefined || this.#faulty.crashed || end === 'power') this.#end(end);
   }
 
-  /** A byte of a file in the log that is not its newest changes on the disk. Returns the file; undefined: there is none. */
-  rot(): string | undefined {
+  /** A byte of a file in the log that is not its newest changes on the disk. The result tells whether that is still so; undefined: no such file. */
+  rot(): (() => boolean) | undefined {
     const { random } = this.#services;
     const folder = `/${this.#disk.list('/')[0]!}/wal`;
     const names = this.#disk.list(folder).filter((name) => name.endsWith('.log'));
@@ -229,7 +229,15 @@ export class SimNode {
     this.#disk.damage(path, (bytes) => {
       bytes[Math.floor(random.next() * bytes.length)]! ^= 1 << Math.floor(random.next() * 8);
     });
-    return path;
+    return () => !this.isUp || this.hasFile(path);
+  }
+
+  /** As `rot`, for both copies of term and vote: a replica that starts with them is lost. */
+  rotState(): () => boolean {
+    const path = `/${this.#disk.list('/')[0]!}/replica`;
+    this.#disk.damage(path, (bytes) => bytes.map((byte) => byte ^ 0x10));
+    const crc = this.crcOf(path);
+    return () => !this.isUp || this.crcOf(path) === crc;
   }
 
   /** Paths of the files that hold the machine's state, if the machine can restore them. */
@@ -244,7 +252,6 @@ export class SimNode {
   /** Changes a file behind the process's back. */
   damage(path: string, change: (bytes: Uint8Array) => Uint8Array): void {
     this.#disk.damage(path, change);
-    this.process?.files?.forgetChecks?.();
   }
 
   /** Undefined: there is no such file. */

@@ -56,8 +56,6 @@ export interface MachineFiles {
   hasDeletedHole?(): boolean;
   /** Begins to verify all files. */
   scrub(): void;
-  /** Drops what the machine remembers of checksums that it has verified. */
-  forgetChecks?(): void;
   /** On a leader: what it does when it is told that another replica is damaged. */
   helpOthers?(): void;
 }

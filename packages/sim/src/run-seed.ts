@@ -6,6 +6,7 @@ import { Cluster, type SeedOptions } from './cluster.ts';
 import { TICK_MS } from './process.ts';
 import { CheckError } from './check-error.ts';
 import { Faults } from './faults.ts';
+import { SNAPSHOT_KINDS } from './file-damage.ts';
 import type { Operation } from './history.ts';
 import type { SimNode } from './node.ts';
 import type { MachineKind } from './process.ts';
@@ -39,7 +40,7 @@ export interface SeedReport {
   /** Power cuts of all hosts at once; copies that were damaged, or that the others went on without. */
   readonly blackouts: number;
   readonly lost: number;
-  /** Segments, manifests, metadata files and checkpoints that were damaged. */
+  /** Files that `FileDamage` has damaged. */
   readonly damagedFiles: number;
   /** Voters at the beginning. */
   readonly replicas: number;
@@ -197,7 +198,7 @@ async function checkHealed(cluster: Cluster, members: readonly SimNode[]): Promi
     cluster.act(master, () => master.act((process) => process.commitFiles(), true));
     await cluster.run(3 * TICK_MS);
   }
-  cluster.damage.inject(master, members);
+  cluster.damage.inject(master, members, SNAPSHOT_KINDS);
   cluster.restart(follower);
   await converge(cluster);
 }

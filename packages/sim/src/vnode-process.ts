@@ -11,8 +11,16 @@ import {
   type ReplicaId,
 } from '@tdnode/sync';
 import { CrashError } from '@tdnode/testkit';
-import { Vnode, VnodeScan, runWrites, type VnodeWrite } from '@tdnode/vnode';
+import {
+  Vnode,
+  VnodeScan,
+  readConfig,
+  restoreConfig,
+  runWrites,
+  type VnodeWrite,
+} from '@tdnode/vnode';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
+import { CheckError } from './check-error.ts';
 import type { Operation } from './history.ts';
 import {
   METERS,
@@ -71,7 +79,11 @@ export class VnodeProcess implements SimProcess {
         : { walLevel: 1, fsync: SYNC_BEHIND_MS }),
     };
     const first = { dnodeId: FIRST_MASTER, endPoint: 'h1:6030' };
-    const config = metersConfig(options, random.next() < 0.5 ? [first] : []);
+    // As if the mnode had answered at once: a new vnode, and one with a corrupt config.json, gets its configuration.
+    const ofMnode = metersConfig(options, random.next() < 0.5 ? [first] : []);
+    restoreConfig(fs, FOLDER, ofMnode);
+    const config = readConfig(fs, FOLDER, ofMnode.vgId);
+    if (config instanceof CorruptionError) throw new CheckError(`replica ${id}: ${config.message}`);
     const replication = {
       dnodeId: id,
       random,
@@ -161,7 +173,6 @@ export class VnodeProcess implements SimProcess {
         healer.scrub.grant(Infinity);
         this.#vnode.hasWork = true;
       },
-      forgetChecks: () => store.healer.forgetChecks(),
     };
   }
 

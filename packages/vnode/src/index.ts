@@ -19,5 +19,5 @@ export type { VnodeWrite } from './vnode-write.ts';
 export { checkVnode, highestUid } from './integrity/check.ts';
 export { repairVnode } from './integrity/repair.ts';
 export type { VnodeToRepair } from './integrity/repair.ts';
-export { readConfig, vnodeFolder, vnodeIds } from './engine/vnode-folder.ts';
+export { readConfig, restoreConfig, vnodeFolder, vnodeIds } from './engine/vnode-folder.ts';
 export { Handovers } from './engine/handovers.ts';

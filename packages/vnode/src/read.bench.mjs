@@ -12,9 +12,8 @@ import {
   nodeFileSystem,
   readSubmit,
   silentLogger,
-  submitGroupBytes,
   systemClock,
-  writeSubmitGroup,
+  encodeSubmit,
 } from '@tdnode/common';
 import { Store } from '@tdnode/tsdb';
 import { asker, measure } from './ask.bench.mjs';
@@ -93,9 +92,7 @@ function makeGroup(table, from) {
       { colId: 4, type: 6, form: 0, data: bytes(phase) },
     ],
   };
-  const payload = new Uint8Array(submitGroupBytes(group));
-  writeSubmitGroup(group, payload, 0);
-  return payload;
+  return encodeSubmit(group);
 }
 
 function openStore(dir) {

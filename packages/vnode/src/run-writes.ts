@@ -89,7 +89,7 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     }
     if (!logAll(vnode, [write], RecordType.change)) continue;
     const gone = vnode.metaStore.apply(write.version, payload, changes);
-    if (gone.length > 0) vnode.store.dropTables(write.version, gone);
+    if (gone.length > 0) vnode.dropTables(write.version, gone);
     deleteRows(vnode, write.version, changes);
     vnode.appliedVersion = write.version;
     // The mnode forgets what is answered, and only the vnode has tag values.

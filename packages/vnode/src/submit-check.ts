@@ -5,7 +5,10 @@
 import {
   ErrorCode,
   MS_PER_DAY,
+  NS_TIME_MAX,
   TaosError,
+  daysAhead,
+  storedNanoseconds,
   formatTimestamp,
   ticksOfStored,
   timeArithmetic,
@@ -44,8 +47,10 @@ export function tidsOfGroup(meta: Meta, group: SubmitGroup): Uint32Array {
   const { uids } = group;
   const number = meta.schema(group.schemaUid)?.number ?? 0;
   const tids = new Uint32Array(uids.length);
+  let tid = 0;
   for (let i = 0; i < uids.length; i++) {
-    const tid = tables.find(uids[i]!);
+    // Tables mostly come in the order of their creation, which saves the hash lookup and its cache misses.
+    tid = tables.has(tid + 1) && tables.uid(tid + 1) === uids[i] ? tid + 1 : tables.find(uids[i]!);
     tids[i] = tid !== 0 && tables.schema(tid) === number ? tid : 0;
   }
   return tids;
@@ -59,18 +64,21 @@ export interface TimeBounds {
 }
 
 /**
- * Times that may be written: not older than `keep`, not further ahead than `days`, where it is some time between
+ * Times that may be written: not older than `keep`, not further ahead than `days` or `future`, where it is some time between
  * `earliestMs` and `latestMs` now.
  */
 export function timeBounds(options: DbOptions, earliestMs: number, latestMs: number): TimeBounds {
-  const { keep, days, precision } = options;
+  const { keep, precision } = options;
   const times = timeArithmetic(precision);
+  const limit = precision === 'ns' ? LAST_NANOSECOND : Number.MAX_SAFE_INTEGER;
   return {
     precision,
-    from: times.fromMs(earliestMs - keep[2] * MS_PER_DAY),
-    to: times.fromMs(latestMs + days * MS_PER_DAY),
+    from: Math.max(-limit, times.fromMs(earliestMs - keep[2] * MS_PER_DAY)),
+    to: Math.min(limit, times.fromMs(latestMs + daysAhead(options) * MS_PER_DAY)),
   };
 }
+
+const LAST_NANOSECOND = storedNanoseconds(NS_TIME_MAX);
 
 /** Throws when a row's time is outside. */
 export function checkTimes(group: SubmitGroup, bounds: TimeBounds): void {

@@ -1,8 +1,15 @@
 /** How query fragments read a vnode: `Scan` over its tables and its store. */
 import { SqlType, type TagValue } from '@tdnode/common';
-import type { BlockCursor, Scan, ScanSpec, ScanTable, TagTest } from '@tdnode/query';
-import { encodeWrittenTimes, isDigestRequest, isWrittenQuestion } from '@tdnode/rpc';
+import type { BlockCursor, RunBatch, Scan, ScanSpec, ScanTable, TagTest } from '@tdnode/query';
+import {
+  encodeFlushProgress,
+  encodeWrittenTimes,
+  isDigestRequest,
+  isFlushRequest,
+  isWrittenQuestion,
+} from '@tdnode/rpc';
 import { runDigest } from './digest/run-digest.ts';
+import { advanceFlush } from './flush-request.ts';
 import { childTids } from './meta/child-tids.ts';
 import type { MetaSchema } from './meta/meta.ts';
 import { unpackFragment } from './packed-fragment.ts';
@@ -18,6 +25,7 @@ export function* readVnode(
   try {
     if (isWrittenQuestion(fragment)) yield encodeWrittenTimes(vnode.writtenTimes(fragment));
     else if (isDigestRequest(fragment)) yield* runDigest(vnode.readViews, fragment, vnode.clock);
+    else if (isFlushRequest(fragment)) yield encodeFlushProgress(advanceFlush(vnode, fragment));
     else yield* runFragment(unpackFragment(fragment), new VnodeScan(vnode));
   } catch (error) {
     vnode.healer.noteError(error);
@@ -83,6 +91,12 @@ export class VnodeScan implements Scan {
       ...spec,
       types: this.#typesOf(schema, spec.colIds),
     });
+  }
+
+  openBatches(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined {
+    const { meta, store } = this.#vnode;
+    const schema = meta.schemaOf(tids[0]!);
+    return schema && store.batches(tids, { ...spec, types: this.#typesOf(schema, spec.colIds) });
   }
 
   /** The same columns are asked for of table after table. */

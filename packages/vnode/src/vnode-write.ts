@@ -12,7 +12,7 @@ export interface VnodeWrite {
   readonly length: number;
   version: number;
   error: unknown;
-  /** Logged, and its answer depends on other replicas. */
+  /** Logged, and its answer depends on other replicas; or not yet logged, for lack of memory. */
   isWaiting: boolean;
   /** Whether the answer of its flush has left: then its own is to follow. */
   isPosted: boolean;

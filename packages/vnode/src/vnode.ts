@@ -29,14 +29,14 @@ import {
   type WrittenTimes,
 } from '@tdnode/rpc';
 import type { Replica, Role } from '@tdnode/sync';
-import type { OpenFiles, Store } from '@tdnode/tsdb';
+import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { deleteRows } from './delete-rows.ts';
 import { ReadViews } from './digest/read-views.ts';
 import { closeVnodeFiles, openVnodeFiles, type VnodeFiles } from './heal/open-files.ts';
 import { VnodeHealer } from './heal/vnode-healer.ts';
 import type { MetaStore } from './meta/meta-store.ts';
-import { RecordType } from './record-type.ts';
+import { RecordType, unknownRecord } from './record-type.ts';
 import { finishInstall, stagingFolder } from './replication/install.ts';
 import { durabilityOf, openReplica, type ReplicationServices } from './replication/open-replica.ts';
 import { Retention } from './retention/retention.ts';
@@ -54,12 +54,16 @@ export interface VnodeServices {
   readonly segmentBytes?: number;
   /** What bounds the open files of this thread's vnodes; left out: each has its own. */
   readonly openFiles?: OpenFiles;
+  /** Index pages and decoded blocks of this thread's vnodes; omitted: each has its own. */
+  readonly cache?: PageCache;
   /** Free space below which nothing that was removed is kept; 0. */
   readonly reserveBytes?: number;
   /** Whether the dnodes that are online agree with this one's clock; left out: there are no others. */
   readonly othersAgree?: () => boolean;
   /** Counts, modulo 256, the mnode's confirmations that the vnodes of this dnode have their options. Left out: there is no mnode. */
   readonly confirmations?: () => number;
+  /** The newest segment format that every dnode reads; omitted: 2. */
+  readonly segmentFormat?: () => 1 | 2;
   readonly replication: ReplicationServices;
 }
 
@@ -95,9 +99,13 @@ export class Vnode {
   #config: VnodeConfig;
   /** Version of the last write that was applied to memory. */
   appliedVersion: number;
+  /** Version of the last applied drop of tables; 0: none since the vnode was opened. */
+  lastDropVersion = 0;
   /** Whether `runSlice` may have something to do. */
   hasWork = true;
   #commitVersion = 0;
+  /** The highest version that `flush database` waits for. */
+  #flushWanted = 0;
   #syncDue = Infinity;
   /** No commit is begun before, monotonic ms: the last one could not be. */
   #retryAt = -Infinity;
@@ -186,13 +194,20 @@ export class Vnode {
     if (record.type === RecordType.change) {
       const changes = decodeChanges(payload);
       const gone = this.metaStore.apply(version, payload, changes);
-      if (gone.length > 0) this.store.dropTables(version, gone);
+      if (gone.length > 0) this.dropTables(version, gone);
       deleteRows(this, version, changes);
       return;
     }
+    if (record.type !== RecordType.submit) throw unknownRecord(version, record.type);
     for (const group of readSubmit(payload)) {
       this.append(version, group, tidsOfGroup(this.meta, group));
     }
+  }
+
+  /** Removes the rows of dropped tables from the store. */
+  dropTables(version: number, tids: Iterable<number>): void {
+    this.store.dropTables(version, tids);
+    this.lastDropVersion = version;
   }
 
   /** Takes rows of a record of the log into memory; `tids[i]` is the table of segment i, 0: there is none any more. */
@@ -214,10 +229,39 @@ export class Vnode {
     return this.store.memoryBytes > cache * blocks * 1024 * 1024;
   }
 
-  /** Whether that has gone on for so long that writes are refused. */
+  /** Whether writes are refused, which go on beyond `isFull` while flushes fail. */
   get isOverfull(): boolean {
     const { cache, blocks } = this.options;
     return this.store.memoryBytes > 2 * cache * blocks * 1024 * 1024;
+  }
+
+  get activeBytes(): number {
+    return this.store.activeBytes;
+  }
+
+  get frozenBytes(): number {
+    return this.store.frozenBytes;
+  }
+
+  get flushError(): string | undefined {
+    return this.store.flushError;
+  }
+
+  get isRewriting(): boolean {
+    return this.store.isRewriting;
+  }
+
+  /** Whether `flushUpTo` would begin a flush: none is under way or requested. */
+  get canFlush(): boolean {
+    const isIdle = this.#commitVersion === 0 && this.#flushWanted <= this.store.committedVersion;
+    const hasNews = this.appliedVersion > this.store.committedVersion;
+    return isIdle && hasNews && this.replica.failure === undefined;
+  }
+
+  /** Whether a flush is being written: it neither waits for other replicas nor has failed. */
+  get isFlushing(): boolean {
+    const { commitNeeds, commitLimit, flushError } = this.store;
+    return this.#commitVersion > 0 && commitNeeds <= commitLimit && flushError === undefined;
   }
 
   /** Notes that the log has records that are to be synced within the database's `fsync` time. */
@@ -279,6 +323,7 @@ export class Vnode {
   reopenFiles(between: () => void): void {
     this.#services.replication.onRebuilt(this.#config.vgId);
     this.#commitVersion = 0;
+    this.#flushWanted = 0;
     this.#written.forget();
     this.readViews.clear();
     this.healer.stop();
@@ -335,15 +380,23 @@ export class Vnode {
     }
   }
 
-  /** Memory is full, or has what the log lost. */
+  /** Whether the files cover this version. If not, a flush in the background is started. Throws what the disk throws. */
+  flushUpTo(version: number): boolean {
+    this.#flushWanted = Math.max(this.#flushWanted, Math.min(version, this.appliedVersion));
+    this.tick();
+    return this.store.committedVersion >= version;
+  }
+
+  /** Memory is full, has what the log lost, or is to be flushed on request. */
   get #wantsCommit(): boolean {
     const isNeeded = !this.mayReopen || this.replica.isDamaged || this.healer.needsFlush;
-    return isNeeded || this.store.wantsCommit() || this.metaStore.wantsSave;
+    const isRequested = this.store.committedVersion < this.#flushWanted;
+    return isNeeded || isRequested || this.store.wantsCommit() || this.metaStore.wantsSave;
   }
 
   /** Background work until `deadline` (monotonic): commit, compaction, retention. A commit's end asks for a `tick`. */
-  runSlice(deadline: number): 'idle' | 'more' {
-    const isBusy = this.store.runSlice(deadline) === 'more';
+  runSlice(deadline: number, mayRewrite = true): 'idle' | 'more' {
+    const isBusy = this.store.runSlice(deadline, mayRewrite) === 'more';
     const isHealing = this.healer.runSlice(deadline);
     this.hasWork = isBusy || isHealing;
     if (this.#commitVersion > 0 && this.store.committedVersion >= this.#commitVersion)
@@ -426,6 +479,7 @@ export class Vnode {
       lastChange: this.meta.lastChange,
       logRecords: this.replica.lastVersion - this.replica.firstVersion + 1,
       commits: stats.commits,
+      compactionBacklog: stats.compactionBacklog,
       ...(stats.lastCommitMs === undefined ? {} : { lastCommitMs: stats.lastCommitMs }),
       replication: replicationStats(this.replica),
       ...(damaged === undefined ? {} : { damaged }),
@@ -454,7 +508,7 @@ interface Opening {
 
 /** Opens meta and store; nothing stays open when it throws. */
 function openFiles({ services, folder, config }: Opening): VnodeFiles {
-  const { fs, clock, logger, openFiles, reserveBytes } = services;
+  const { fs, clock, logger, openFiles, cache, reserveBytes } = services;
   finishInstall(fs, folder);
   for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`); // synced with the replica's state
   const options = {
@@ -463,7 +517,9 @@ function openFiles({ services, folder, config }: Opening): VnodeFiles {
     clock,
     logger,
     ...(openFiles === undefined ? {} : { openFiles }),
+    ...(cache === undefined ? {} : { cache }),
     ...(reserveBytes === undefined ? {} : { reserveBytes }),
+    ...(services.segmentFormat === undefined ? {} : { segmentFormat: services.segmentFormat }),
   };
   return openVnodeFiles(options, folder);
 }

@@ -3,6 +3,7 @@
  * says so. A killed dnode's engine is never called again; its disk stays, and a new engine may start on it.
  */
 import {
+  MemoryLedger,
   decodeBatch,
   encodeBatch,
   seededRandom,
@@ -82,6 +83,8 @@ export class TestCluster {
   hasArbitrator = false;
   /** Of dnodes that start, bytes per second. */
   scrubRate = 0;
+  /** The memory of the dnodes that start, by id; others have no limit. */
+  readonly ledgers = new Map<number, MemoryLedger>();
   #arbitrator: ArbitratorHost | undefined;
 
   constructor(logger = silentLogger, segmentBytes?: number) {
@@ -107,6 +110,7 @@ export class TestCluster {
       runFragment: readAll,
       hasArbitrator: this.hasArbitrator,
       scrubRate: this.scrubRate,
+      ledger: this.ledgers.get(id) ?? MemoryLedger.of(1),
       ...(knowsItself ? { dnodeId: id } : {}),
       ...(this.#segmentBytes === undefined ? {} : { segmentBytes: this.#segmentBytes }),
       random: seededRandom(id * 7919 + this.clock.now()),

@@ -6,11 +6,10 @@ import {
   seededRandom,
   silentLogger,
   storedNanoseconds,
-  submitGroupBytes,
   timeArithmetic,
   timeZone,
   vectorValue,
-  writeSubmitGroup,
+  encodeSubmit,
   type DbOptions,
   type Random,
   type VgId,
@@ -21,6 +20,7 @@ import {
   runPlan,
   type PlanEnvironment,
   type PlanTable,
+  type PlanTarget,
 } from '@tdnode/query';
 import { encodeChanges } from '@tdnode/rpc';
 import { parseStatement } from '@tdnode/sql';
@@ -85,7 +85,7 @@ export class Database {
     const plan = planSelect(statement, this.#environment);
     const vnodes = this.#vnodes;
     const host = {
-      open: (target: (typeof plan.targets)[number]) =>
+      open: (target: PlanTarget) =>
         batches(new VnodeScan(vnodes.get(target.vgId)!), structuredClone(target.fragment)),
       pause: () => Promise.resolve(),
     };
@@ -115,6 +115,7 @@ export class Database {
       timeZone: timeZone(zone),
       now: timeArithmetic(precision).fromMs(BEGIN_MS),
       keepColumnName: false,
+      dialect: 2,
       memoryBudgetBytes: 64 << 20,
     };
   }
@@ -251,7 +252,5 @@ function submit(sample: Sample, tables: readonly Table[], rows: readonly Written
     rowCounts: parts.map((part) => part.length),
     columns: packRows(all, sample.precision),
   };
-  const payload = new Uint8Array(submitGroupBytes(source));
-  writeSubmitGroup(source, payload, 0);
-  return payload;
+  return encodeSubmit(source);
 }

@@ -36,7 +36,7 @@ function textsOf(rows: Case['rows'], isOrdered: boolean): string[] {
 
 async function checkDatabase(seed: number): Promise<void> {
   const random = seededRandom(seed);
-  const sample = makeSample(random);
+  const sample = makeSample(random, seed % 4 === 0);
   const database = new Database(sample, seed);
   for (let number = 0; number < CASES; number++) {
     const { sql, rows, isOrdered } = makeCase({ random, sample });

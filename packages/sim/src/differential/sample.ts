@@ -91,8 +91,8 @@ function maybe<V>(random: Random, make: () => V): V | null {
   return below(random, 5) === 0 ? null : make();
 }
 
-/** A database of a random shape. */
-export function makeSample(random: Random): Sample {
+/** A database of a random shape. A fleet has so many tables, with so few rows, that they are scanned in batches. */
+export function makeSample(random: Random, isFleet = false): Sample {
   const precision = oneOf<Precision>(random, ['ms', 'us', 'ns']);
   const zone = oneOf(random, ZONES);
   const perMs = TICKS_PER_MS[precision];
@@ -106,14 +106,16 @@ export function makeSample(random: Random): Sample {
   ]);
   const odd = precision === 'ms' ? 0n : BigInt(below(random, Number(perMs)));
   const base = BigInt(BEGIN_MS) * perMs + odd;
-  const tables = Array.from({ length: 2 + below(random, 3) }, (_, n): Table => ({
+  const tables = Array.from({ length: (isFleet ? 50 : 2) + below(random, 3) }, (_, n): Table => ({
     name: `t${n}`,
     uid: 2000 + n,
     vgId: 2 + below(random, 2),
     g: maybe(random, () => below(random, 3)),
     p: maybe(random, () => oneOf(random, ['x', 'yy', ''])),
   }));
-  const written = tables.flatMap((table) => rowsOf(random, table, { base, step }));
+  const written = tables.flatMap((table) =>
+    rowsOf(random, table, { base, step }, isFleet ? 6 : 40),
+  );
   const deletes = Array.from({ length: below(random, 3) }, (): Deletion => {
     const from = base + BigInt(below(random, PLACES)) * step + BigInt(below(random, 3) - 1);
     return { table: oneOf(random, tables), from, to: from + BigInt(below(random, 12)) * step };
@@ -128,9 +130,10 @@ function rowsOf(
   random: Random,
   table: Table,
   { base, step }: { readonly base: bigint; readonly step: bigint },
+  most: number,
 ): Row[] {
   const places = new Set<number>();
-  for (let n = below(random, 40); n > 0; n--) places.add(below(random, PLACES));
+  for (let n = below(random, most); n > 0; n--) places.add(below(random, PLACES));
   return [...places]
     .sort((a, b) => a - b)
     .map((place) => ({

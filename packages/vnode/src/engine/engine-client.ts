@@ -6,6 +6,7 @@
  */
 import type { MessagePort } from 'node:worker_threads';
 import {
+  relayLogEntry,
   systemClock,
   threadWatch,
   type Clock,
@@ -36,6 +37,8 @@ export interface EngineClientServices {
   readonly logger: Logger;
   /** Of the lines about engines that ended; left out: the system's. */
   readonly clock?: Clock;
+  /** See `Outbox`. */
+  readonly queueBytes?: number | undefined;
   /** An engine ended and cannot be started anew: its vnodes are out of service until the program is. */
   readonly onLost?: (error: Error) => void;
 }
@@ -73,6 +76,7 @@ export class EngineClient implements VnodeService {
       clock,
       scheduler,
       logger,
+      queueBytes: services.queueBytes,
       receive: (message: EngineNews, outbox: Outbox) => this.#receive(message, outbox),
       onOpen: (index: number) => {
         for (const opened of this.#onOpen) opened(index);
@@ -177,7 +181,6 @@ export class EngineClient implements VnodeService {
 
   async drop(vgId: VgId): Promise<void> {
     await this.#call(vgId, 'drop');
-    this.#engine(vgId).outbox.forget(vgId);
   }
 
   async catalog(vgId: VgId, withTables: boolean): Promise<VnodeCatalog> {
@@ -249,7 +252,7 @@ export class EngineClient implements VnodeService {
         threadWatch.tell(message.held);
         return;
       case 'log':
-        this.#log(message);
+        relayLogEntry(this.#services.logger, message);
         return;
     }
   }
@@ -269,11 +272,5 @@ export class EngineClient implements VnodeService {
     for (const answer of answers) outbox.settle(answer);
     for (const answer of late) outbox.settleLate(answer);
     for (const change of roles) this.#roleChanged?.(change);
-  }
-
-  #log({ level, module, text }: Extract<FromEngine, { kind: 'log' }>): void {
-    const { logger } = this.#services;
-    if (level === 'debug') logger.debug(module, () => text);
-    else logger[level](module, text);
   }
 }

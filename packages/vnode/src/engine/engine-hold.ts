@@ -24,6 +24,8 @@ export interface EngineHoldServices {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
+  /** See `Outbox`. */
+  readonly queueBytes?: number | undefined;
   readonly receive: (message: EngineNews, outbox: Outbox) => void;
   /** Told in each life of the engine when its vnodes are open. */
   readonly onOpen?: (index: number) => void;
@@ -55,7 +57,7 @@ export class EngineHold {
     this.#start = start;
     this.#services = services;
     this.#port = this.#begin();
-    this.outbox = new Outbox(this.#port);
+    this.outbox = new Outbox(this.#port, 0, services.queueBytes);
   }
 
   /** Whether there is an engine to ask; without one its vnodes are closed. */

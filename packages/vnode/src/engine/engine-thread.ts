@@ -6,14 +6,16 @@ import {
   type MessagePort,
 } from 'node:worker_threads';
 import {
+  MemoryLedger,
   SharedPool,
   assert,
   collectAtRest,
+  collectWhenTight,
   nodeFileSystem,
   systemClock,
+  threadLogger,
   threadWatch,
   timeOutside,
-  type Logger,
 } from '@tdnode/common';
 import { runFragment } from '@tdnode/query';
 import { AnswerRouter } from './answer-router.ts';
@@ -34,19 +36,15 @@ assert(port !== null, 'engine-thread is the entry of a worker thread');
 const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
 const { dnodeId, hasArbitrator, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new SharedPool(memory);
+const { ledger: cells } = workerData as ThreadData;
+const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(cells);
 const heard = new Uint8Array((workerData as ThreadData).heard);
 
 const post = (message: FromEngine, transfer: readonly ArrayBuffer[]): void => {
   port.postMessage(message, transfer as ArrayBuffer[]);
 };
 
-const logger: Logger = {
-  error: (module, text) => post({ kind: 'log', level: 'error', module, text }, []),
-  warn: (module, text) => post({ kind: 'log', level: 'warn', module, text }, []),
-  info: (module, text) => post({ kind: 'log', level: 'info', module, text }, []),
-  // The main thread filters: it has the current flags.
-  debug: (module, text) => post({ kind: 'log', level: 'debug', module, text: text() }, []),
-};
+const logger = threadLogger(`engine-${index}`, (entry) => post({ kind: 'log', ...entry }, []));
 
 threadWatch.listen((held) => post({ kind: 'held', held }, []), timeOutside());
 
@@ -68,6 +66,7 @@ const engine = new Engine({
   place,
   othersAgree: () => Atomics.load(heard, 0) === 1,
   ...(heard.length > 1 ? { confirmations: () => Atomics.load(heard, 1) } : {}),
+  segmentFormat: () => (heard.length > 2 && Atomics.load(heard, 2) === 1 ? 1 : 2),
   clock: systemClock,
   logger,
   scheduler,
@@ -75,6 +74,7 @@ const engine = new Engine({
   runFragment: (fragment, scan) => runFragment(fragment, scan, pool),
   index,
   count,
+  ledger,
   scrubRate,
   hasArbitrator,
   electionTimeoutMs,
@@ -108,6 +108,7 @@ function admit({ asker, port: own }: Extract<ToEngine, { kind: 'visitor' }>): vo
 port.on('message', (message: ToEngine) => drain(port, message));
 engine.start();
 collectAtRest();
+collectWhenTight(ledger);
 if (index === 0) {
   const dropped = droppedVnodes(place, { clock: systemClock, logger });
   dropped.tick();

@@ -11,6 +11,7 @@
 import {
   CorruptionError,
   ErrorCode,
+  MemoryLedger,
   TaosError,
   systemRandom,
   type Clock,
@@ -20,12 +21,15 @@ import {
 } from '@tdnode/common';
 import { optionsHash, type MemberChange, type VnodeConfig } from '@tdnode/rpc';
 import type { Scan } from '@tdnode/query';
-import { OpenFiles } from '@tdnode/tsdb';
+import { OpenFiles, PageCache } from '@tdnode/tsdb';
 import { shareScrubBytes } from '../heal/scrub.ts';
 import { Vnode } from '../vnode.ts';
 import { readVnode } from '../vnode-read.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import { runWrites } from '../run-writes.ts';
+import { BackgroundTurns } from './background-turns.ts';
+import { DelayedWrites } from './delayed-writes.ts';
+import { EngineMemory } from './engine-memory.ts';
 import { firstMembers } from './first-members.ts';
 import { FragmentRunner, type RunningFragment } from './fragment-runner.ts';
 import { WriteBatch } from './mailbox.ts';
@@ -46,8 +50,10 @@ import { VnodeSlots } from './vnode-slots.ts';
 const SLICE_MS = 5;
 /** The same of background work: shorter, since few writers wait for their acknowledgements at a time. */
 const BACKGROUND_MS = 1;
-/** How long writes may wait at a time for a commit to free memory, ms. */
-const RELIEF_MS = 200;
+/** The same of a flush that writes are waiting for, or soon will be. */
+const URGENT_FLUSH_MS = 5;
+/** How often memory is looked at while it is short, ms: other engines fill and free it too. */
+const MEMORY_TICK_MS = 20;
 /** How often a vnode is asked whether something is due, ms. */
 const TICK_MS = 1000;
 
@@ -72,10 +78,13 @@ export interface EngineServices {
   /** See `VnodeServices`. */
   readonly othersAgree?: () => boolean;
   readonly confirmations?: () => number;
+  readonly segmentFormat?: () => 1 | 2;
   /** Bytes of one log segment; left out: the log's own default. */
   readonly segmentBytes?: number;
   /** Bytes per second that the scrub of these vnodes may read; omitted or 0: no scrub. */
   readonly scrubRate?: number;
+  /** The memory of all engines; left out: only `cache` × `blocks` limits it. */
+  readonly ledger?: MemoryLedger;
   /** Of elections; left out: the system's. */
   readonly random?: Random;
 }
@@ -85,13 +94,18 @@ export class Engine {
   readonly #services: EngineServices;
   readonly #slots: VnodeSlots;
   readonly #openFiles = new OpenFiles();
+  readonly #cache = new PageCache();
   readonly #runner: FragmentRunner;
   readonly #replication: EngineReplication;
+  readonly #memory: EngineMemory<Vnode>;
+  readonly #turns = new BackgroundTurns<Vnode>();
+  readonly #delayed: DelayedWrites;
   /** Batches that have been carried out and not answered. */
   #done: WriteBatch[] = [];
   #isScheduled = false;
   #isClosed = false;
   #cancelTimer: (() => void) | undefined;
+  #cancelMemoryTimer: (() => void) | undefined;
   #timerDue = Infinity;
   #scrubGrantedAt = -Infinity;
 
@@ -104,6 +118,23 @@ export class Engine {
       clock,
       logger,
       open: (folder, config) => this.#open(folder, config),
+    });
+    const { index, count, ledger = MemoryLedger.of(count) } = services;
+    this.#memory = new EngineMemory({
+      ledger,
+      index,
+      clock,
+      cache: this.#cache,
+      vnodes: () => this.#slots.vnodes(),
+      waitingBytes: () => this.#delayed.bytes,
+      flush: (vnode) => this.#flushEarly(vnode),
+    });
+    this.#delayed = new DelayedWrites({
+      clock,
+      ledger,
+      memory: this.#memory,
+      find: (vgId) => this.#slots.find(vgId),
+      run: (vgId, writes) => this.#runWrites(vgId, writes),
     });
     this.#replication = new EngineReplication(
       {
@@ -119,6 +150,8 @@ export class Engine {
         abortReads: (vgId) =>
           this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_NOT_SYNCED))),
         takeAnswers: () => this.#takeAnswers(),
+        takeDelayed: () => this.#delayed.takeSettled(),
+        isSwamped: (vnode) => this.#memory.isSwamped(vnode),
         startQuery: (query) => this.#startQuery(query),
         reopen: (vnode) => this.#reopen(vnode),
         touched: (vnode) => {
@@ -137,9 +170,11 @@ export class Engine {
     for (const { vgId, config } of listVnodes(place, (id) => id % count === index)) {
       const isReadable = !(config instanceof CorruptionError);
       const error = isReadable ? this.#slots.open(config) : this.#slots.quarantine(vgId, config);
+      this.#relieveAfterReplay();
       opened.push({
         vgId,
         error: error === undefined ? undefined : toWire(error),
+        db: isReadable ? config.db : undefined,
         optionsHash: isReadable ? optionsHash(config.options, config.stableKeeps) : undefined,
       });
     }
@@ -148,6 +183,15 @@ export class Engine {
     this.#replication.arm();
     this.#arm();
     this.#schedule();
+  }
+
+  /** The WALs may hold more than the limit allows, if it was higher before the restart. */
+  #relieveAfterReplay(): void {
+    this.#memory.balance();
+    if (!this.#memory.isOverLimit) return;
+    for (const vnode of this.#slots.vnodes())
+      if (vnode.isFlushing) this.#tolerate(vnode, () => vnode.flush());
+    this.#memory.balance();
   }
 
   /** Takes the messages that wait. */
@@ -172,6 +216,7 @@ export class Engine {
     this.#runBatch(batch);
     this.#replication.receive(frames);
     this.#replication.endTurn();
+    this.#manageMemory();
     if (hasOthers) this.#runner.pump(this.#services.clock.monotonic() + SLICE_MS);
     this.#schedule();
   }
@@ -182,6 +227,7 @@ export class Engine {
       ...this.#services,
       fs: place.fs,
       openFiles: this.#openFiles,
+      cache: this.#cache,
       reserveBytes: place.reserveBytes ?? 0,
       replication: this.#replication.services,
     };
@@ -221,9 +267,8 @@ export class Engine {
 
   #runBatch(batch: WriteBatch): void {
     if (batch.isEmpty) return;
-    for (const [vgId, writes] of batch.byVnode) this.#runWrites(vgId, writes);
+    for (const [vgId, writes] of batch.byVnode) this.#delayed.submit(vgId, writes);
     this.#done.push(batch);
-    this.#arm();
   }
 
   #takeAnswers(): FlushAnswer[] {
@@ -236,7 +281,6 @@ export class Engine {
   #runWrites(vgId: VgId, writes: readonly VnodeWrite[]): void {
     try {
       const vnode = this.#slots.get(vgId);
-      this.#makeRoom(vnode);
       this.#replication.touch(vnode);
       runWrites(vnode, writes);
     } catch (error) {
@@ -247,10 +291,15 @@ export class Engine {
     this.#tickOne(this.#slots.get(vgId));
   }
 
-  /** Lets a vnode do what is due. What fails then fails no write: it is tried again. */
+  /** Lets a vnode do what is due. */
   #tickOne(vnode: Vnode): void {
+    this.#tolerate(vnode, () => vnode.tick());
+  }
+
+  /** Logs what fails in a vnode's upkeep. That fails no write, and is tried again. */
+  #tolerate(vnode: Vnode, upkeep: () => void): void {
     try {
-      vnode.tick();
+      upkeep();
     } catch (error) {
       this.#services.logger.error(
         'VND',
@@ -259,19 +308,23 @@ export class Engine {
     }
   }
 
-  /** Lets writes wait for a commit when memory is full; refuses them when that does not help. */
-  #makeRoom(vnode: Vnode): void {
-    if (!vnode.isFull) return;
-    const { clock } = this.#services;
-    this.#tickOne(vnode);
-    const giveUp = clock.monotonic() + RELIEF_MS;
-    while (vnode.isFull && clock.monotonic() < giveUp) {
-      if (vnode.runSlice(Math.min(giveUp, clock.monotonic() + SLICE_MS)) === 'idle') break;
+  /** Starts a flush ahead of its time. */
+  #flushEarly(vnode: Vnode): void {
+    this.#replication.touch(vnode);
+    this.#tolerate(vnode, () => vnode.flushUpTo(vnode.appliedVersion));
+  }
+
+  /** Starts the flushes that the memory limit asks for, and runs the writes that have room again. */
+  #manageMemory(): void {
+    if (this.#isClosed) return;
+    const hasFlushed = this.#memory.balance();
+    const hasResumed = this.#delayed.resume();
+    if (hasResumed) this.#memory.balance();
+    if (hasFlushed || hasResumed) {
+      this.#replication.endTurn();
+      this.#schedule();
     }
-    if (!vnode.isOverfull) return;
-    throw new TaosError(ErrorCode.VND_IS_FULL, undefined, {
-      detail: `${vnode.store.memoryBytes} bytes are waiting to be flushed`,
-    });
+    this.#arm();
   }
 
   #handle(message: Exclude<ToEngine, { kind: 'work' }>): void {
@@ -396,6 +449,7 @@ export class Engine {
   }
 
   #alter(config: VnodeConfig): void {
+    if (this.#slots.restoreConfig(config)) return this.#replication.arm();
     const vnode = this.#slots.get(config.vgId);
     this.#replication.touch(vnode);
     vnode.setConfig(config); // first: a longer `keep` holds even where the disk is too full for the file
@@ -407,6 +461,7 @@ export class Engine {
     const vnode = this.#slots.find(vgId);
     this.#runner.abort(vgId, toWire(new TaosError(ErrorCode.VND_IS_DROPPING)));
     vnode?.waiting.reject(new TaosError(ErrorCode.VND_IS_DROPPING));
+    this.#delayed.reject(vgId, new TaosError(ErrorCode.VND_IS_DROPPING));
     this.#replication.flush();
     this.#slots.delete(vgId);
     try {
@@ -420,7 +475,9 @@ export class Engine {
   #close(): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
+    this.#cancelMemoryTimer?.();
     this.#replication.close();
+    this.#delayed.rejectAll(new TaosError(ErrorCode.VND_IS_CLOSING));
     let failure: unknown;
     for (const vnode of this.#slots.vnodes()) {
       const { vgId } = vnode.config;
@@ -458,19 +515,28 @@ export class Engine {
   #work(): void {
     const { clock } = this.#services;
     this.#runner.pump(clock.monotonic() + SLICE_MS);
-    let isMore = this.#runner.isRunnable;
-    for (const vnode of this.#slots.vnodes()) {
-      if (!vnode.hasWork) continue;
-      if (vnode.runSlice(clock.monotonic() + BACKGROUND_MS) === 'more') isMore = true;
-      if (vnode.hasOldLog) this.#tickOne(vnode);
-    }
-    if (isMore) this.#schedule();
+    const vnodes = Array.from(this.#slots.vnodes());
+    let hasFreed = false;
+    this.#turns.run(vnodes, (vnode, mayRewrite) => {
+      const sliceMs = this.#memory.isUrgent(vnode) ? URGENT_FLUSH_MS : BACKGROUND_MS;
+      vnode.runSlice(clock.monotonic() + sliceMs, mayRewrite);
+      if (!vnode.hasOldLog) return;
+      hasFreed = true;
+      this.#tickOne(vnode);
+    });
+    if (hasFreed) this.#manageMemory();
+    if (this.#runner.isRunnable || vnodes.some(({ hasWork }) => hasWork)) this.#schedule();
   }
 
   /** Arms the timer for the next thing that is due. */
   #arm(): void {
     if (this.#isClosed) return;
     const { clock, scheduler } = this.#services;
+    if (this.#memory.isNearLimit || !this.#delayed.isEmpty)
+      this.#cancelMemoryTimer ??= scheduler.later(MEMORY_TICK_MS, () => {
+        this.#cancelMemoryTimer = undefined;
+        this.#manageMemory();
+      });
     let due = clock.monotonic() + TICK_MS;
     for (const { syncDue } of this.#slots.vnodes()) due = Math.min(due, syncDue);
     if (this.#cancelTimer !== undefined && due >= this.#timerDue) return;
@@ -497,8 +563,8 @@ export class Engine {
       vnode.hasWork = true;
     }
     this.#grantScrub();
+    this.#manageMemory();
     this.#replication.arm();
-    this.#arm();
     this.#schedule();
   }
 }

@@ -19,7 +19,7 @@ function newOutbox(): { readonly outbox: Outbox; readonly sent: Work[] } {
     onGone: () => {},
     terminate: async () => {},
   };
-  return { outbox: new Outbox(port), sent };
+  return { outbox: new Outbox(port, 0, 1024), sent };
 }
 
 const answer = (outbox: Outbox, { flush }: Work, versions: number[]): void =>
@@ -62,7 +62,7 @@ test('when the engine is gone, what was sent and what waits are refused', async 
 
 test('writes that wait for a blocked engine have a limit, and are taken again when it answers', async () => {
   const { outbox, sent } = newOutbox();
-  const taken = outbox.add(two, 'submit', new Uint8Array(130 * 1024 * 1024));
+  const taken = outbox.add(two, 'submit', new Uint8Array(1025));
   await expect(outbox.add(two, 'submit', payload)).rejects.toMatchObject({
     code: ErrorCode.VND_IS_FLOWCTRL,
   });

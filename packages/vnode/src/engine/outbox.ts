@@ -25,21 +25,15 @@ interface SentWrites {
 
 const NOTHING_SENT: SentWrites = { waiting: [], bytes: 0 };
 
-/**
- * Payloads that may wait for one engine: seconds of a fast ingest. More means that the engine is blocked, and memory must
- * not fill up with what it cannot take.
- */
-const WAITING_BYTES_MAX = 128 * 1024 * 1024;
-
 function tooMuchWaits(bytes: number): TaosError {
   return new TaosError(ErrorCode.VND_IS_FLOWCTRL, undefined, {
     detail: `${bytes} bytes of writes are queued for a busy vnode engine: reduce the write rate or retry`,
   });
 }
 
-/** Chunks grow from this size; kept between flushes up to `STAGING_KEPT_BYTES`. */
-const STAGING_BYTES = 64 * 1024;
-const STAGING_KEPT_BYTES = 4 * 1024 * 1024;
+/** Staging buffers grow from this size. Any vnode may reuse one, and an outbox keeps this many bytes of them. */
+const STAGING_BYTES = 4 * 1024;
+const SPARE_BYTES = 4 * 1024 * 1024;
 /** Payloads that are fewer bytes together are copied into the message: that costs less than to hand memory over. */
 const MOVED_BYTES = 4 * 1024;
 /** Frames up to this size have no records that would be kept, and share a buffer. */
@@ -75,10 +69,6 @@ class Staging {
     const { waiting } = this;
     this.end = 0;
     this.waiting = [];
-    if (this.bytes.length > STAGING_KEPT_BYTES) {
-      this.bytes = new Uint8Array(STAGING_BYTES);
-      this.view = new DataView(this.bytes.buffer);
-    }
     return { chunk, waiting };
   }
 }
@@ -87,7 +77,9 @@ class Staging {
 export class Outbox {
   #port: EnginePort;
   readonly #stagings = new Map<VgId, Staging>();
-  readonly #dirty: VgId[] = [];
+  readonly #spare: Staging[] = [];
+  #spareBytes = 0;
+  readonly #queueBytes: number;
   #small: FrameRun | undefined;
   #frames: Uint8Array<ArrayBuffer>[] = [];
   #spent: ArrayBuffer[] = [];
@@ -101,28 +93,48 @@ export class Outbox {
   /** Why there is no engine, for a while or for good. */
   #failure: Error | undefined;
 
-  /** `asker`: the number of this thread, see `ASKERS`. */
-  constructor(port: EnginePort, asker = 0) {
+  /**
+   * `asker`: the number of this thread, see `ASKERS`. `queueBytes`: how much may wait for the engine. More means that it is
+   * blocked, and memory must not fill up with what it cannot take.
+   */
+  constructor(port: EnginePort, asker = 0, queueBytes = Infinity) {
+    this.#queueBytes = queueBytes;
     this.#port = port;
     this.#flush = asker;
   }
 
   /** Whether nothing waits to be sent. */
   get isEmpty(): boolean {
-    return this.#dirty.length === 0 && this.#small === undefined && this.#frames.length === 0;
+    return this.#stagings.size === 0 && this.#small === undefined && this.#frames.length === 0;
   }
 
   /** Copies one write; it leaves with the next flush. */
   add(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     const waitingBytes = this.#stagedBytes + this.#sentBytes;
-    if (this.#failure !== undefined || waitingBytes > WAITING_BYTES_MAX)
+    if (this.#failure !== undefined || waitingBytes > this.#queueBytes)
       return Promise.reject(this.#failure ?? tooMuchWaits(waitingBytes));
     this.#stagedBytes += payload.length;
     let staging = this.#stagings.get(vgId);
-    if (staging === undefined) this.#stagings.set(vgId, (staging = new Staging()));
-    if (staging.end === 0) this.#dirty.push(vgId);
+    if (staging === undefined) this.#stagings.set(vgId, (staging = this.#newStaging()));
     const target = staging;
     return new Promise((resolve, reject) => target.add(kind, payload, { resolve, reject }));
+  }
+
+  #newStaging(): Staging {
+    const spare = this.#spare.pop();
+    this.#spareBytes -= spare?.bytes.length ?? 0;
+    return spare ?? new Staging();
+  }
+
+  /** Empties a vnode's staging buffer and keeps it for reuse, if there is room. */
+  #take(vgId: VgId): ReturnType<Staging['take']> {
+    const staging = this.#stagings.get(vgId)!;
+    this.#stagings.delete(vgId);
+    if (this.#spareBytes + staging.bytes.length <= SPARE_BYTES) {
+      this.#spareBytes += staging.bytes.length;
+      this.#spare.push(staging);
+    }
+    return staging.take();
   }
 
   /** Copies one frame of another dnode's replica; it leaves with the next flush, in order with those of its vgroup. */
@@ -150,11 +162,11 @@ export class Outbox {
   /** Sends all that waits as one message, now. */
   flush(): void {
     if (this.isEmpty) return;
-    const vgIds = this.#dirty.splice(0);
+    const vgIds = [...this.#stagings.keys()];
     const chunks: ArrayBuffer[] = [];
     const all: Waiting[] = [];
     for (const vgId of vgIds) {
-      const { chunk, waiting } = this.#stagings.get(vgId)!.take();
+      const { chunk, waiting } = this.#take(vgId);
       chunks.push(chunk);
       all.push(...waiting);
     }
@@ -212,11 +224,6 @@ export class Outbox {
     else waiting?.reject(fromWire(error));
   }
 
-  /** Forgets what was kept for a vnode that is gone. */
-  forget(vgId: VgId): void {
-    if (this.#stagings.get(vgId)?.end === 0) this.#stagings.delete(vgId);
-  }
-
   /** Another engine has taken the place of the last one: what left for that gets the error, the rest leaves for this. */
   startAnew(port: EnginePort, error: Error): void {
     this.#port = port;
@@ -235,8 +242,8 @@ export class Outbox {
     this.#stagedBytes = 0;
     this.#small = undefined;
     this.#frames = [];
-    for (const vgId of this.#dirty.splice(0)) {
-      for (const one of this.#stagings.get(vgId)!.take().waiting) one.reject(absence);
+    for (const vgId of this.#stagings.keys()) {
+      for (const one of this.#take(vgId).waiting) one.reject(absence);
     }
   }
 

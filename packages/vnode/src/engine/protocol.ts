@@ -11,7 +11,7 @@ import {
   ErrorCode,
   TaosError,
   type HeldThread,
-  type LogModule,
+  type LogEntry,
   type VgId,
 } from '@tdnode/common';
 import type { MessagePort } from 'node:worker_threads';
@@ -135,12 +135,7 @@ export type FromEngine =
   /** Something held the engine longer than its slice. */
   | { readonly kind: 'held'; readonly held: HeldThread }
   | { readonly kind: 'ready'; readonly vnodes: readonly OpenedVnode[] }
-  | {
-      readonly kind: 'log';
-      readonly level: 'error' | 'warn' | 'info' | 'debug';
-      readonly module: LogModule;
-      readonly text: string;
-    };
+  | ({ readonly kind: 'log' } & LogEntry);
 
 /** In place of a version: the answer comes later, in a `late`. */
 export const LATER = -1;
@@ -168,7 +163,8 @@ export interface OpenedVnode {
   readonly vgId: VgId;
   /** Why it does not serve; undefined: it does. */
   readonly error: WireError | undefined;
-  /** Of its configuration; undefined: that cannot be read. */
+  /** Both of its configuration; undefined: that cannot be read. */
+  readonly db: string | undefined;
   readonly optionsHash: number | undefined;
 }
 

@@ -17,6 +17,7 @@ import type { MemberChange } from '@tdnode/rpc';
 import { holders, refusalError, type Replica } from '@tdnode/sync';
 import { REPLICA_TICK_MS, type ReplicationServices } from '../replication/open-replica.ts';
 import type { Vnode } from '../vnode.ts';
+import type { VnodeWrite } from '../vnode-write.ts';
 import { Handovers } from './handovers.ts';
 import { visitFrames } from './frame-run.ts';
 import { OutgoingFrames } from './outgoing-frames.ts';
@@ -34,6 +35,9 @@ import {
 const READ_WAIT_MS = 100;
 /** How long a change of members may take before its caller is told to look again, ms. */
 const CHANGE_WAIT_MS = 10_000;
+
+/** Votes, heartbeats and acknowledgements are shorter. */
+const CONTROL_FRAME_BYTES = 1024;
 
 type Query = Extract<ToEngine, { kind: 'query' }>;
 
@@ -54,6 +58,10 @@ export interface ReplicationHost {
   abortReads(vgId: VgId): void;
   /** Answers to the writes that came in this turn. */
   takeAnswers(): readonly FlushAnswer[];
+  /** Writes that waited for memory and have their answers now. */
+  takeDelayed(): readonly VnodeWrite[];
+  /** Whether memory is so short that a follower must not accept more records for now. */
+  isSwamped(vnode: Vnode): boolean;
   /** Begins a read that may begin now. */
   startQuery(query: Query): void;
   /** Opens a vnode anew whose replica has ended. */
@@ -120,12 +128,14 @@ export class EngineReplication {
     };
   }
 
-  /** Takes runs of frames of other dnodes; those for vnodes that are not here are dropped. */
+  /** Takes runs of frames of other dnodes; those for vnodes that are not here, or have no room, are dropped. */
   receive(runs: readonly Uint8Array<ArrayBuffer>[]): void {
     for (const run of runs) {
       visitFrames(run, (vgId, bytes) => {
         const vnode = this.#host.find(vgId);
-        if (vnode !== undefined) this.#guard(vnode, (replica) => replica.receive(bytes));
+        if (vnode === undefined) return;
+        if (bytes.length > CONTROL_FRAME_BYTES && this.#host.isSwamped(vnode)) return; // the leader sends it again
+        this.#guard(vnode, (replica) => replica.receive(bytes));
       });
     }
   }
@@ -249,15 +259,9 @@ export class EngineReplication {
 
   #takeLate(): LateAnswer[] {
     const late: LateAnswer[] = [];
-    for (const vnode of this.#host.vnodes()) {
-      for (const { flush, index, version, error } of vnode.waiting.takeSettled())
-        late.push({
-          flush,
-          index,
-          version,
-          error: error === undefined ? undefined : toWire(error),
-        });
-    }
+    for (const write of this.#host.takeDelayed()) late.push(lateAnswer(write));
+    for (const vnode of this.#host.vnodes())
+      for (const write of vnode.waiting.takeSettled()) late.push(lateAnswer(write));
     return late;
   }
 
@@ -338,6 +342,10 @@ export class EngineReplication {
       return false;
     });
   }
+}
+
+function lateAnswer({ flush, index, version, error }: VnodeWrite): LateAnswer {
+  return { flush, index, version, error: error === undefined ? undefined : toWire(error) };
 }
 
 /** Whether the members (or the master) are what the change asks for. */

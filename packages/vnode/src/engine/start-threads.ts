@@ -1,7 +1,7 @@
 /** Starts the engine threads of a dnode. They run the built code: a worker cannot load TypeScript. */
 import { Worker } from 'node:worker_threads';
 import { threadEntry } from '@tdnode/common';
-import type { Logger, SharedPool, PoolPlace } from '@tdnode/common';
+import type { Logger, MemoryLedger, SharedPool, PoolPlace } from '@tdnode/common';
 import { EngineClient } from './engine-client.ts';
 import { nodeScheduler, type EnginePort, type StartEngine } from './port.ts';
 import type { FromEngine } from './protocol.ts';
@@ -19,7 +19,7 @@ export interface EngineThreadsOptions {
   readonly scrubRate?: number;
   /**
    * Its first byte is 1 while the cluster hears this dnode: it hears nobody whose clock is off by minutes. Its second
-   * counts confirmations (`VnodeServices.confirmations`). Left out: there is no cluster.
+   * counts confirmations (`VnodeServices.confirmations`). Its third is the segment format to write. Left out: there is no cluster.
    */
   readonly heard?: SharedArrayBuffer;
   readonly logger: Logger;
@@ -33,6 +33,8 @@ export interface EngineThreadsOptions {
   readonly onLost?: (error: Error) => void;
   /** The memory that queries share; left out: each fragment has its own budget alone. */
   readonly queryPool?: SharedPool;
+  /** The engines' share of the memory limit, with a row for each; left out: only `cache` × `blocks` limits memtables. */
+  readonly ledger?: MemoryLedger;
 }
 
 /** What a thread is told at its start. */
@@ -49,6 +51,7 @@ export interface ThreadData {
   readonly hasArbitrator: boolean;
   readonly electionTimeoutMs: number | undefined;
   readonly memory: PoolPlace | undefined;
+  readonly ledger: SharedArrayBuffer | undefined;
 }
 
 /** Starts the threads; resolves when all vnodes on disk are open (or known not to be). */
@@ -71,6 +74,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         hasArbitrator,
         electionTimeoutMs: options.electionTimeoutMs,
         memory,
+        ledger: options.ledger?.buffer,
       };
       return threadPort(data, () => memory && queryPool?.forget(memory));
     };
@@ -78,6 +82,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
   return EngineClient.start(starts, {
     scheduler: nodeScheduler,
     logger,
+    queueBytes: options.ledger?.limits.writes,
     ...(onLost === undefined ? {} : { onLost }),
   });
 }

@@ -20,10 +20,12 @@ export class VisitedEngines {
   readonly #asker: number;
   readonly #scheduler: Scheduler;
   readonly #engines: (Visited | undefined)[] = [];
+  readonly #queueBytes: number | undefined;
   #isFlushing = false;
 
-  /** `asker`: this thread's number, above 0 and below `ASKERS`. */
-  constructor(asker: number, scheduler: Scheduler = nodeScheduler) {
+  /** `asker`: this thread's number, above 0 and below `ASKERS`. `queueBytes`: see `Outbox`. */
+  constructor(asker: number, scheduler: Scheduler = nodeScheduler, queueBytes?: number) {
+    this.#queueBytes = queueBytes;
     this.#asker = asker;
     this.#scheduler = scheduler;
   }
@@ -33,7 +35,7 @@ export class VisitedEngines {
     this.#engines.length = count;
     const visited = {
       port,
-      outbox: new Outbox(port, this.#asker),
+      outbox: new Outbox(port, this.#asker, this.#queueBytes),
       asked: new Asked(this.#asker),
     };
     this.#engines[engine] = visited;

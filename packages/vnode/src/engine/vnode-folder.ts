@@ -9,6 +9,7 @@ import { crc32 } from 'node:zlib';
 import {
   CorruptionError,
   Trash,
+  copyAside,
   type Clock,
   type FileSystem,
   type Logger,
@@ -72,6 +73,17 @@ export function writeConfigFile(fs: FileSystem, folder: string, config: VnodeCon
   fs.syncFolder(folder);
 }
 
+/**
+ * Replaces a config.json that cannot be read by the mnode's configuration, and keeps a copy of the old one. Returns false, and changes
+ * nothing, if the file is sound: it may then be that of another vgroup, whose folder was copied here.
+ */
+export function restoreConfig(fs: FileSystem, folder: string, config: VnodeConfig): boolean {
+  if (!(parseConfig(fs, folder) instanceof CorruptionError)) return false;
+  if (fs.exists(`${folder}/${CONFIG}`)) copyAside(fs, `${folder}/${CONFIG}`);
+  writeConfigFile(fs, folder, config);
+  return true;
+}
+
 /** A vnode on disk. */
 export interface FoundVnode {
   readonly vgId: VgId;
@@ -126,6 +138,12 @@ export function readConfig(
   folder: string,
   vgId: number,
 ): VnodeConfig | CorruptionError {
+  const config = parseConfig(fs, folder);
+  if (config instanceof CorruptionError || config.vgId === vgId) return config;
+  return new CorruptionError(`${folder}/${CONFIG}`, 0, `configuration of vgroup ${config.vgId}`);
+}
+
+function parseConfig(fs: FileSystem, folder: string): VnodeConfig | CorruptionError {
   const path = `${folder}/${CONFIG}`;
   try {
     const text = new TextDecoder().decode(fs.readFile(path));
@@ -134,9 +152,7 @@ export function readConfig(
     };
     if (stored !== configCrc(config))
       return new CorruptionError(path, 0, 'configuration has a wrong checksum');
-    return config.vgId === vgId
-      ? config
-      : new CorruptionError(path, 0, `configuration of vgroup ${config.vgId}`);
+    return config;
   } catch (error) {
     return new CorruptionError(
       path,

@@ -15,7 +15,14 @@ import {
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/rpc';
 import type { Vnode } from '../vnode.ts';
-import { readConfig, vnodeFolder, type VnodePlace } from './vnode-folder.ts';
+import {
+  CONFIG,
+  readConfig,
+  restoreConfig,
+  vnodeFolder,
+  writeConfig,
+  type VnodePlace,
+} from './vnode-folder.ts';
 
 /** How long the disk is left alone after it refused, ms: an attempt may read a long log. */
 const RETRY_MS = 10_000;
@@ -64,6 +71,26 @@ export class VnodeSlots {
     this.#services.logger.error('VND', `vgId:${vgId}, not opened and out of service: ${why}`);
     this.#slots.set(vgId, { vnode: undefined, error });
     return error;
+  }
+
+  /**
+   * Opens a vnode that is quarantined for its config.json with the mnode's configuration; its term, vote and log are intact. Returns
+   * false if it is not such a vnode. Throws what the disk throws.
+   */
+  restoreConfig(config: VnodeConfig): boolean {
+    const { place, logger } = this.#services;
+    const folder = vnodeFolder(place, config.vgId);
+    const error = this.#slots.get(config.vgId)?.error;
+    if (!(error instanceof CorruptionError) || error.file !== `${folder}/${CONFIG}`) return false;
+    if (restoreConfig(place.fs, folder, config)) {
+      logger.warn('VND', `vgId:${config.vgId}, ${CONFIG} was rewritten from the mnode's metadata`);
+    } else {
+      // An earlier attempt may have failed after the rename.
+      if (readConfig(place.fs, folder, config.vgId) instanceof CorruptionError) return false;
+      writeConfig(place, config);
+    }
+    this.open(config);
+    return true;
   }
 
   /** Tries those again that the disk refused, if it is time; whether one is open now. */

@@ -1,15 +1,17 @@
 /** Replicas with damaged files restore them from each other. Engines run in one thread, in virtual time. */
 import { ErrorCode, replicaIdOf, silentLogger, type RepairReport, type VgId } from '@tdnode/common';
-import type { VnodeConfig, VnodeStats } from '@tdnode/rpc';
+import { encodeChanges, type VnodeConfig, type VnodeStats } from '@tdnode/rpc';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
+import { writeConfigFile } from '../engine/vnode-folder.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
 import { repairVnode } from '../integrity/repair.ts';
 
 const VG = 2 as VgId;
 const FOLDER = '/data/vnode/vnode2';
 const UIDS = [7, 8];
-const ROWS = 500;
+/** Enough for each table to have a block of its own. */
+const ROWS = 600;
 const CORRUPT = { code: ErrorCode.TDB_FILE_CORRUPTED };
 /** Positions in the only segment, as shares of its size: within the block of each table, and in the footer. */
 const [FIRST_BLOCK, SECOND_BLOCK, FOOTER] = [0.2, 0.7, 0.999];
@@ -65,6 +67,28 @@ class Group {
   path(id: number, folder: string, ending: string): string {
     const names = this.cluster.node(id).fs.list(`${FOLDER}/${folder}`);
     return `${FOLDER}/${folder}/${names.find((name) => name.endsWith(ending))!}`;
+  }
+
+  segments(id: number): string[] {
+    const names = this.cluster.node(id).fs.list(`${FOLDER}/tsdb`);
+    return names.filter((name) => name.endsWith('.seg'));
+  }
+
+  /** The folders with files that a snapshot has replaced. */
+  replaced(id: number): string[] {
+    const names = this.cluster.node(id).fs.list(FOLDER);
+    return names.filter((name) => name.startsWith('replaced'));
+  }
+
+  /** `values` keeps the row. */
+  async deleteFirstRow(uid: number): Promise<void> {
+    const range = { from: 0, to: 1_600_000_000_001 };
+    const change = encodeChanges([{ kind: 'deleteRows', uid, isStable: false, ...range }]);
+    await this.cluster.wait((await this.cluster.master(VG)).client.write(VG, 'change', change));
+  }
+
+  corruptMeta(id: number): void {
+    this.flip(id, 0.3, this.path(id, 'meta', '.log'));
   }
 
   flip(id: number, share: number, path = this.path(id, 'tsdb', '.seg')): void {
@@ -287,3 +311,182 @@ test.each([1, 2])(
     await group.expectSound([1, 2]);
   },
 );
+
+/** Dnode 2 misses a flush, so it needs a snapshot, and the segment that has the rows it missed is damaged on dnode 1. */
+async function withFollowerBehind(ids: readonly number[]): Promise<Group> {
+  const group = await Group.of(ids);
+  const others = ids.filter((id) => id !== 2);
+  group.cluster.kill(2);
+  await group.cluster.advance(3000);
+  // Enough flushes for a compaction, which merges old and new rows into the same blocks.
+  for (let flushes = 0; group.segments(1).length > 1 || flushes === 0; flushes++) {
+    expect(flushes).toBeLessThan(20);
+    await group.write(ROWS / 2);
+    await group.flush(others);
+    await group.cluster.advance(200);
+  }
+  group.flip(1, FIRST_BLOCK);
+  await expect(group.read(1)).rejects.toMatchObject(CORRUPT);
+  return group;
+}
+
+test('no snapshot with holes is sent while a replica that may be sound is offline', async () => {
+  const group = await withFollowerBehind([1, 2, 3]);
+  group.cluster.kill(3);
+  await group.cluster.start(2);
+  const { version } = await group.stats(2);
+  await group.cluster.advance(45_000);
+  expect(await group.stats(2)).toMatchObject({ version });
+  expect((await group.stats(2)).damaged).toBeUndefined();
+  await group.cluster.start(3);
+  await group.cluster.advance(8000);
+  await group.expectSound([1, 2, 3]);
+  expect(group.replaced(2)).toEqual([]);
+});
+
+test('after --repair, a snapshot no longer waits for a replica that stays offline', async () => {
+  const group = await withFollowerBehind([1, 2, 3]);
+  group.cluster.kill(3);
+  await group.cluster.start(2);
+  await group.cluster.advance(8000);
+  await group.offline([1], (id) => void group.repair(id));
+  await group.cluster.advance(45_000);
+  expect((await group.stats(2)).replication.role).toBe('slave');
+  await group.cluster.start(3);
+  await group.cluster.advance(8000);
+  await group.expectSound([1, 2, 3]);
+});
+
+test('the rows that a follower has of a hole survive the snapshot that replaces its files', async () => {
+  const group = await withFollowerBehind([1, 2]);
+  const segments = group.segments(2);
+  await group.cluster.start(2);
+  await group.cluster.advance(10_000);
+  expect(await group.stats(2)).toMatchObject({
+    replication: { role: 'slave' },
+    damaged: { isBeyondRepair: true },
+  });
+  await expect(group.read(2)).rejects.toMatchObject(CORRUPT);
+  const [kept] = group.replaced(2);
+  expect(group.cluster.node(2).fs.list(`${FOLDER}/${kept}/tsdb`)).toEqual([
+    ...segments,
+    'manifest',
+  ]);
+  await group.offline([1, 2], (id) => void (id === 1 && group.repair(id)));
+  await group.cluster.advance(40_000);
+  const { values } = group;
+  const left = [...values.slice(0, ROWS), ...values.slice(values.length / 2)];
+  for (const id of [1, 2]) expect(await group.read(id)).toEqual(left);
+});
+
+test('rows that were deleted meanwhile do not return from a follower that is behind', async () => {
+  const group = await withFollowerBehind([1, 2]);
+  await group.deleteFirstRow(UIDS[0]!);
+  await group.flush([1]);
+  await group.cluster.start(2);
+  await group.cluster.advance(10_000);
+  expect(group.replaced(2)).toHaveLength(1);
+  await group.offline([1, 2], (id) => void (id === 1 && group.repair(id)));
+  await group.cluster.advance(40_000);
+  const { values } = group;
+  for (const id of [1, 2]) expect(await group.read(id)).toEqual(values.slice(values.length / 2));
+});
+
+test.each([
+  ['a corrupt manifest', (group: Group) => group.flip(1, 0.9, `${FOLDER}/tsdb/manifest`)],
+  ['corrupt table metadata', (group: Group) => group.corruptMeta(1)],
+  [
+    'both',
+    (group: Group) => {
+      group.flip(1, 0.9, `${FOLDER}/tsdb/manifest`);
+      group.corruptMeta(1);
+    },
+  ],
+])(
+  'a replica with %s keeps its segments, which heal the bad block of the other',
+  async (_, harm) => {
+    const group = await Group.of([1, 2]);
+    await group.deleteFirstRow(UIDS[1]!);
+    await group.flush([1, 2]);
+    await group.write(3);
+    await group.cluster.advance(4000);
+    await group.offline([1, 2], (id) => (id === 1 ? harm(group) : group.flip(id, FIRST_BLOCK)));
+    await group.cluster.advance(15_000);
+    await group.read(2).catch((error: unknown) => expect(error).toMatchObject(CORRUPT));
+    await group.cluster.advance(5000);
+    const values = group.values.toSpliced(ROWS + 3, 1);
+    for (const id of [1, 2]) expect(await group.read(id)).toEqual(values);
+  },
+);
+
+test('a manifest that cannot be rebuilt exactly waits for --repair, and the other replica leads', async () => {
+  const group = await Group.of([1, 2]);
+  await group.offline([1, 2], (id) => {
+    if (id === 1) group.cluster.node(id).fs.unlink(`${FOLDER}/tsdb/manifest`);
+    else group.flip(id, FIRST_BLOCK);
+  });
+  await group.cluster.advance(15_000);
+  expect((await group.stats(1)).damaged).toMatchObject({ isBeyondRepair: true });
+  expect((await group.cluster.master(VG)).id).toBe(2);
+  await group.offline([1], (id) => void group.repair(id));
+  await group.cluster.advance(40_000);
+  await group.expectSound([1, 2]);
+});
+
+test('a missing segment is fetched, and the other segments stay', async () => {
+  const group = await Group.of([1, 2]);
+  await group.write(ROWS);
+  await group.flush([1, 2]);
+  const [first, second] = group.segments(1);
+  await group.offline([1, 2], (id) =>
+    group.cluster.node(id).fs.unlink(`${FOLDER}/tsdb/${id === 1 ? first : second}`),
+  );
+  await group.cluster.advance(6000);
+  await group.expectSound([1, 2]);
+});
+
+test('two of three replicas with a corrupt config.json open with that of the mnode', async () => {
+  const ids = [1, 2, 3];
+  const group = await Group.of(ids);
+  await group.write(3);
+  await group.cluster.advance(500);
+  await group.offline([1, 2], (id) => group.flip(id, 0.05, `${FOLDER}/config.json`));
+  for (const id of [1, 2]) {
+    await expect(group.stats(id)).rejects.toMatchObject(CORRUPT);
+    await group.cluster.wait(group.cluster.node(id).client.alter(config(ids)));
+  }
+  await group.write(3);
+  await group.cluster.advance(500);
+  await group.expectSound(ids);
+});
+
+test("a folder with another vgroup's config.json stays quarantined", async () => {
+  const group = await Group.of([1]);
+  const other = { ...config([1]), vgId: 3 as VgId };
+  await group.offline([1], (id) => writeConfigFile(group.cluster.node(id).fs, FOLDER, other));
+  const altered = group.cluster.node(1).client.alter(config([1]));
+  await expect(group.cluster.wait(altered)).rejects.toMatchObject(CORRUPT);
+});
+
+test('two of three replicas whose WAL has a corrupt header keep their records and vote', async () => {
+  const group = await Group.of([1, 2, 3]);
+  for (let i = 0; i < 2; i++) {
+    await group.write(3);
+    await group.cluster.advance(3500);
+  }
+  group.cluster.kill(3);
+  await group.offline([1, 2], (id) => group.flip(id, 0, group.path(id, 'wal', '.log')));
+  await group.write(3);
+  await group.cluster.advance(500);
+  await group.expectSound([1, 2]);
+});
+
+test('the scrub rewrites a state file of which both copies are corrupt', async () => {
+  const group = await Group.of([1, 2], 1 << 20);
+  for (const share of [0.1, 0.6]) group.flip(1, share, `${FOLDER}/replica`);
+  await group.cluster.advance(30_000);
+  expect(group.errors).toEqual([expect.stringContaining(`${FOLDER}/replica`)]);
+  await group.offline([1], () => {});
+  await group.cluster.advance(3000);
+  await group.expectSound([1, 2]);
+});

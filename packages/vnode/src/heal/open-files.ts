@@ -8,8 +8,21 @@ import { Store, storeSummary, type StoreOptions } from '@tdnode/tsdb';
 import { lostLog, lostManifest } from '../integrity/lost-files.ts';
 import { MetaStore } from '../meta/meta-store.ts';
 
+/** The two folders that hold a vnode's flushed state. */
+export const PARTS = ['meta', 'tsdb'] as const;
+
+/** One of these folders. */
+export type Part = (typeof PARTS)[number];
+
 /** An empty file that `taosd --repair` leaves when the metadata or manifest that it rebuilt may differ from the other replicas'. */
-export const REBUILT_MARK = 'rebuilt';
+export function rebuiltMark(folder: string, part: Part): string {
+  return `${folder}/${part}/rebuilt`;
+}
+
+/** Which part kept the vnode in `folder` from opening. */
+export function partOf(folder: string, unopened: CorruptionError): Part {
+  return unopened.file.startsWith(`${folder}/tsdb`) ? 'tsdb' : 'meta';
+}
 
 const PLACEHOLDERS = 'placeholder';
 
@@ -29,14 +42,14 @@ export function openVnodeFiles(options: FileOptions, folder: string): VnodeFiles
   const { fs } = options;
   let files: VnodeFiles;
   try {
-    if (fs.exists(`${folder}/${REBUILT_MARK}`))
-      throw new CorruptionError(`${folder}/${REBUILT_MARK}`, 0, 'files were rebuilt by --repair');
     files = openReal(options, folder);
   } catch (error) {
     if (!(error instanceof CorruptionError)) throw error;
     files = openPlaceholders(options, folder, error);
   }
-  const noLog = lostLog(fs, folder, files.store.committedVersion);
+  // A placeholder at version 0 does not know that nothing was flushed, and must not vote with an empty log.
+  const flushed = Math.max(files.store.committedVersion, files.unopened === undefined ? 0 : 1);
+  const noLog = lostLog(fs, folder, flushed);
   if (noLog === undefined) return files;
   closeVnodeFiles(files);
   throw noLog;
@@ -52,22 +65,24 @@ export function closeVnodeFiles({ metaStore, store }: Omit<VnodeFiles, 'unopened
 }
 
 /** Removes the mark of `taosd --repair`, durably. */
-export function removeRebuiltMark(fs: FileSystem, folder: string): void {
-  if (!fs.exists(`${folder}/${REBUILT_MARK}`)) return;
-  fs.unlink(`${folder}/${REBUILT_MARK}`);
-  fs.syncFolder(folder);
+export function removeRebuiltMark(fs: FileSystem, folder: string, part: Part): void {
+  if (!fs.exists(rebuiltMark(folder, part))) return;
+  fs.unlink(rebuiltMark(folder, part));
+  fs.syncFolder(`${folder}/${part}`);
 }
 
 function openReal(options: FileOptions, folder: string): VnodeFiles {
   const { fs, clock, logger } = options;
   if (fs.exists(`${folder}/${PLACEHOLDERS}`)) fs.removeFolder(`${folder}/${PLACEHOLDERS}`);
-  const noManifest = lostManifest(fs, folder);
-  if (noManifest !== undefined) throw noManifest;
+  refuseRebuilt(fs, folder, 'meta');
   const metaStore = MetaStore.open(fs, `${folder}/meta`, { clock, logger });
   let store: Store | undefined;
   try {
     const columnsOf: StoreOptions['columnsOf'] = (tid) => metaStore.meta.columnsOf(tid);
-    store = Store.open({ ...options, dir: `${folder}/tsdb`, columnsOf });
+    refuseRebuilt(fs, folder, 'tsdb');
+    const noManifest = lostManifest(fs, folder);
+    if (noManifest !== undefined) throw noManifest;
+    store = openStore({ ...options, dir: `${folder}/tsdb`, columnsOf }, folder);
     if (metaStore.version >= store.committedVersion)
       return { metaStore, store, unopened: undefined };
     const what = `changes after version ${metaStore.version} are missing`;
@@ -79,6 +94,23 @@ function openReal(options: FileOptions, folder: string): VnodeFiles {
   }
 }
 
+function refuseRebuilt(fs: FileSystem, folder: string, part: Part): void {
+  const mark = rebuiltMark(folder, part);
+  if (fs.exists(mark)) throw new CorruptionError(mark, 0, 'files were rebuilt by --repair');
+}
+
+/** Where other replicas can supply its rows, a missing segment is no reason to give up the others. */
+function openStore(options: StoreOptions, folder: string): Store {
+  try {
+    return Store.open(options);
+  } catch (error) {
+    if (!(error instanceof CorruptionError) || !error.file.endsWith('.seg')) throw error;
+    const replica = inspectReplica(options.fs, folder);
+    if (replica === undefined || holders(replica.config).length < 2) throw error;
+    return Store.open({ ...options, toleratesMissing: true });
+  }
+}
+
 /** Throws `unopened` if no other replica could help. The real files are left as they are. */
 function openPlaceholders(
   options: FileOptions,
@@ -87,7 +119,7 @@ function openPlaceholders(
 ): VnodeFiles {
   const { fs, clock, logger } = options;
   const replica = inspectReplica(fs, folder);
-  const isRebuilt = fs.exists(`${folder}/${REBUILT_MARK}`);
+  const isRebuilt = unopened.file === rebuiltMark(folder, partOf(folder, unopened));
   if (replica === undefined || (holders(replica.config).length < 2 && !isRebuilt)) throw unopened;
   const dir = `${folder}/${PLACEHOLDERS}`;
   fs.removeFolder(dir);

@@ -1,18 +1,30 @@
-/** What a damaged vnode asks another replica for, and its encoding: `f64` minVersion, then the holes as in a manifest. */
+/** What a damaged vnode asks another replica for, and its encoding: `u8` kind, `f64` minVersion, then the holes as in a manifest. */
 import { ByteReader, ByteWriter } from '@tdnode/common';
-import { readHoles, writeHoles, type PatchRequest } from '@tdnode/tsdb';
+import { readHoles, writeHoles, type Hole } from '@tdnode/tsdb';
 
-/** A request without holes asks for all files. */
-export function encodeRefillRequest({ minVersion, holes }: PatchRequest): Uint8Array {
+const KINDS = ['patch', 'partialPatch', 'meta', 'allFiles'] as const;
+
+/** A request for files that reach `minVersion`. */
+export interface RefillRequest {
+  readonly kind: (typeof KINDS)[number];
+  readonly minVersion: number;
+  /** Empty unless a patch is wanted. */
+  readonly holes: readonly Hole[];
+}
+
+/** The payload of a `need` frame. */
+export function encodeRefillRequest({ kind, minVersion, holes }: RefillRequest): Uint8Array {
   const writer = new ByteWriter(256);
+  writer.u8(KINDS.indexOf(kind));
   writer.f64(minVersion);
   writeHoles(writer, holes);
   return writer.copy();
 }
 
 /** Undefined: the bytes are malformed. */
-export function decodeRefillRequest(bytes: Uint8Array): PatchRequest | undefined {
+export function decodeRefillRequest(bytes: Uint8Array): RefillRequest | undefined {
   const reader = new ByteReader(bytes);
-  const request = { minVersion: reader.f64(), holes: readHoles(reader) };
-  return reader.error === undefined ? request : undefined;
+  const kind = KINDS[reader.u8()];
+  const rest = { minVersion: reader.f64(), holes: readHoles(reader) };
+  return kind === undefined || reader.error !== undefined ? undefined : { kind, ...rest };
 }

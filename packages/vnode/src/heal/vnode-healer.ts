@@ -5,7 +5,8 @@
  * |---|---|
  * | a segment | the store salvages it, and another replica sends a patch for the holes |
  * | the manifest or the table metadata, while open | rewritten from memory |
- * | the same, when opened | placeholders stand in, and another replica sends all its files |
+ * | the table metadata, when opened | placeholders stand in, and another replica sends its metadata |
+ * | the manifest, when opened | placeholders stand in, and a replica without holes sends all its files; else it is rebuilt |
  */
 import { CorruptionError, type Clock, type FileSystem, type Logger } from '@tdnode/common';
 import type { DamageReport } from '@tdnode/rpc';
@@ -21,15 +22,21 @@ import type { PatchRequest, Store } from '@tdnode/tsdb';
 import type { MetaStore } from '../meta/meta-store.ts';
 import { installFiles } from '../replication/install.ts';
 import { openSnapshot } from '../replication/snapshot.ts';
-import { REBUILT_MARK, removeRebuiltMark } from './open-files.ts';
+import { hasOtherHoles, keepReplaced } from './keep-replaced.ts';
+import { partOf, rebuiltMark, removeRebuiltMark } from './open-files.ts';
 import { PatchWriter } from './patch-writer.ts';
-import { decodeRefillRequest, encodeRefillRequest } from './refill-request.ts';
+import { planRebuild } from './rebuild-manifest.ts';
+import { decodeRefillRequest, encodeRefillRequest, type RefillRequest } from './refill-request.ts';
 import { Scrub } from './scrub.ts';
 
 /** The table metadata is verified in one step, so a large one is verified rarely: at this average rate, bytes per ms. */
 const META_SCRUB_RATE = 20;
 /** Pause after the disk refused a repair, ms. */
 const RETRY_MS = 1000;
+/** A flush that another replica waits for counts as impossible when its versions are not final after this long, ms. */
+const FINAL_WAIT_MS = 5000;
+/** A leader whose files cannot be restored offers its leadership at this interval, ms. */
+const RESIGN_MS = 5000;
 /** Files named in a report. */
 const REPORTED_FILES = 8;
 
@@ -67,6 +74,8 @@ export class VnodeHealer implements RefillMachine {
   #retryAt = -Infinity;
   /** Another replica waits for files that reach this version. */
   #wantedVersion = 0;
+  #wantedSince = 0;
+  #resignAt = -Infinity;
   readonly #writers = new Set<PatchWriter>();
   #patches = 0;
   #repairs = 0;
@@ -106,8 +115,8 @@ export class VnodeHealer implements RefillMachine {
       ...store.healer.damagedFiles.map((name) => `tsdb/${name}`),
     ];
     if (files.length === 0) return undefined;
-    const isExhausted = this.#exhausted !== undefined && this.#exhausted === this.request();
-    const isBeyondRepair = replica.isAlone || (isExhausted && !store.healer.hasCorruptSegment);
+    const isBeyondRepair =
+      replica.isAlone || (this.#isExhausted && !store.healer.hasCorruptSegment);
     return { files: files.slice(0, REPORTED_FILES), count: files.length, isBeyondRepair };
   }
 
@@ -129,6 +138,10 @@ export class VnodeHealer implements RefillMachine {
     const { clock, store, replica, metaStore, unopened } = this.#host;
     this.#logUnopened();
     store.healer.salvages = !replica.isAlone;
+    if (unopened !== undefined && this.#isExhausted && clock.monotonic() >= this.#resignAt) {
+      this.#resignAt = clock.monotonic() + RESIGN_MS;
+      replica.resign();
+    }
     const isUnaided = replica.isAlone && (unopened !== undefined || store.healer.holes.length > 0);
     if (!(isUnaided || this.#isMetaCorrupt) || clock.monotonic() < this.#retryAt) return;
     const retryAt = clock.monotonic() + RETRY_MS;
@@ -174,11 +187,36 @@ export class VnodeHealer implements RefillMachine {
     const cause = unopened ?? store.healer.request();
     if (cause === undefined) return undefined;
     if (this.#request?.cause !== cause) {
-      const all = { holes: [], minVersion: store.committedVersion };
-      const bytes = encodeRefillRequest(cause instanceof CorruptionError ? all : cause);
-      this.#request = { cause, bytes };
+      const request: RefillRequest =
+        cause instanceof CorruptionError
+          ? { kind: this.#kindFor(cause), holes: [], minVersion: store.committedVersion }
+          : { kind: 'patch', ...cause };
+      this.#request = { cause, bytes: encodeRefillRequest(request) };
     }
     return this.#request.bytes;
+  }
+
+  partialRequest(): Uint8Array | undefined {
+    const request = this.#host.store.healer.request();
+    if (request === undefined) return undefined;
+    const { holes, deleteVersion } = request;
+    return encodeRefillRequest({ kind: 'partialPatch', holes, minVersion: deleteVersion });
+  }
+
+  get isLossAccepted(): boolean {
+    const { holes } = this.#host.store.healer;
+    return holes.length > 0 && holes.every(({ isAccepted }) => isAccepted);
+  }
+
+  /** A snapshot is about to replace all files and the WAL. Throws what the disk throws. */
+  beforeSnapshot(files: readonly StagedFile[], version: number): void {
+    const { replica, store } = this.#host;
+    if (replica.lastVersion === 0 || !hasOtherHoles(this.#fs, files, store.healer.holes)) return;
+    const kept = keepReplaced(this.#fs, this.#folder, version);
+    this.#log(
+      'warn',
+      `the snapshot lacks rows that this replica may have: its files stay in ${kept}`,
+    );
   }
 
   /** A leader without files can serve nothing, whereas the sender can. */
@@ -187,22 +225,32 @@ export class VnodeHealer implements RefillMachine {
     if (unopened !== undefined && replica.role === 'master') replica.transfer(from);
   }
 
-  install(files: readonly StagedFile[], version: number, from: ReplicaId): boolean {
+  install(
+    files: readonly StagedFile[],
+    version: number,
+    from: ReplicaId,
+  ): ReturnType<RefillMachine['install']> {
     const { replica, store, appliedVersion } = this.#host;
-    if (version > Math.min(appliedVersion, replica.flushLimit)) return false;
     const { cause } = this.#request!;
+    const isUnopened = cause instanceof CorruptionError;
+    // Table metadata may be ahead of the log: it skips the changes that it has.
+    const isMeta = isUnopened && this.#kindFor(cause) === 'meta';
+    if (!isMeta && version > Math.min(appliedVersion, replica.flushLimit)) return 'later';
     const before = this.report()!.files.join(', ');
-    if (cause instanceof CorruptionError) {
+    if (isMeta) {
+      const install = (): void => installFiles(this.#fs, this.#folder, files, ['meta']);
+      this.#reload(store.committedVersion, install);
+    } else if (isUnopened) {
       this.#reload(version, () => installFiles(this.#fs, this.#folder, files));
     } else {
       const paths = new Map(files.map(({ name, path }) => [name, path]));
-      if (!store.healer.applyPatch(cause, (name) => paths.get(name)!)) return true;
+      if (!store.healer.applyPatch(cause, (name) => paths.get(name)!)) return 'merged';
     }
     this.#repairs++;
     this.#host.hasWork = true;
     const outcome = this.request() === undefined ? 'restored' : 'partly restored';
     this.#log('info', `${before}: ${outcome} from replica ${from}`);
-    return true;
+    return isUnopened ? 'replaced' : 'merged';
   }
 
   exhausted(): void {
@@ -210,10 +258,11 @@ export class VnodeHealer implements RefillMachine {
     const files = this.report()!.files.join(', ');
     if (unopened !== undefined && this.#isRebuilt) {
       this.#log('warn', 'no other replica has usable files: serving those that --repair rebuilt');
-      this.#reload(store.committedVersion, () => {});
+      const part = partOf(this.#folder, unopened);
+      this.#reload(store.committedVersion, () => removeRebuiltMark(this.#fs, this.#folder, part));
     } else if (store.healer.acceptLoss()) {
       this.#log('warn', `${files}: no other replica has the rows that --repair reported as lost`);
-    } else if (this.#exhausted !== this.request()) {
+    } else if (!this.#isExhausted && !this.#rebuildManifest()) {
       this.#exhausted = this.request();
       this.#log('error', `${files}: no other replica can restore this; run taosd --repair`);
     }
@@ -221,20 +270,21 @@ export class VnodeHealer implements RefillMachine {
 
   supply(bytes: Uint8Array, to: ReplicaId): Supply {
     const request = decodeRefillRequest(bytes);
+    if (request === undefined) return { poll: () => 'declined', cancel: () => {} };
+    const { kind, minVersion } = request;
+    const flushTo = kind === 'partialPatch' ? this.#host.appliedVersion : minVersion;
     let writer: PatchWriter | undefined;
     const poll = (): ReturnType<Supply['poll']> => {
-      const { unopened, replica, store } = this.#host;
-      if (request === undefined) return 'declined';
-      // Of several replicas with rebuilt files, only the one with the lowest id may end up keeping them.
-      if (unopened !== undefined)
-        return this.#isRebuilt && replica.id < to ? 'waiting' : 'declined';
+      const { unopened, store } = this.#host;
+      if (unopened !== undefined) return this.#answerUnopened(request, to);
       if (store.healer.hasCorruptSegment && writer === undefined) return 'waiting';
-      if (this.#host.appliedVersion < request.minVersion) return 'behind';
-      if (store.committedVersion < request.minVersion) {
-        this.#wantedVersion = Math.max(this.#wantedVersion, request.minVersion);
-        return 'waiting';
-      }
-      if (request.holes.length === 0) return this.openSnapshot() ?? 'waiting';
+      // They would replace segments that may have the missing rows.
+      if (kind === 'allFiles' && store.healer.holes.length > 0) return 'declined';
+      if (this.#host.appliedVersion < minVersion) return 'behind';
+      if (this.#awaitsFlush(flushTo)) return 'waiting';
+      if (store.committedVersion < minVersion) return 'behind';
+      if (kind === 'meta') return this.#openMeta() ?? 'waiting';
+      if (kind === 'allFiles') return this.openSnapshot() ?? 'waiting';
       writer ??= this.#beginPatch(request);
       if (!this.#writers.has(writer)) return 'waiting';
       if (!writer.isWritten) return 'working';
@@ -244,21 +294,62 @@ export class VnodeHealer implements RefillMachine {
     return { poll, cancel: () => writer && this.#cancel(writer) };
   }
 
+  /** A replica that has not opened its files can supply nothing, but must not be passed over while it may yet. */
+  #answerUnopened({ kind, holes }: RefillRequest, to: ReplicaId): 'waiting' | 'declined' {
+    if (holes.length > 0)
+      return this.#isExhausted && !holes.some((hole) => hole.isAccepted) ? 'declined' : 'waiting';
+    // Of several replicas with rebuilt files, only the one with the lowest id may end up keeping them.
+    const isRival = this.#isRebuilt && this.#kindFor(this.#host.unopened!) === kind;
+    return isRival && this.#host.replica.id < to ? 'waiting' : 'declined';
+  }
+
+  /** Asks for a flush up to `version`. False: it is done, or impossible, as on a follower that has lost its leader's log. */
+  #awaitsFlush(version: number): boolean {
+    const { clock, store, replica, appliedVersion } = this.#host;
+    if (store.committedVersion >= version) return false;
+    if (this.#wantedVersion <= store.committedVersion) this.#wantedSince = clock.monotonic();
+    this.#wantedVersion = Math.max(this.#wantedVersion, version);
+    const isFinal = replica.flushLimit >= (store.commitNeeds || appliedVersion);
+    return isFinal || clock.monotonic() - this.#wantedSince < FINAL_WAIT_MS;
+  }
+
+  #openMeta(): SnapshotSource | undefined {
+    this.#verifyMeta();
+    if (this.#isMetaCorrupt) return undefined;
+    const version = this.#host.store.committedVersion;
+    return openSnapshot({ fs: this.#fs, folder: this.#folder, version });
+  }
+
+  #kindFor(unopened: CorruptionError): 'meta' | 'allFiles' {
+    return partOf(this.#folder, unopened) === 'meta' ? 'meta' : 'allFiles';
+  }
+
+  get #isExhausted(): boolean {
+    return this.#exhausted !== undefined && this.#exhausted === this.request();
+  }
+
   get #isRebuilt(): boolean {
-    return this.#fs.exists(`${this.#folder}/${REBUILT_MARK}`);
+    const file = this.#host.unopened?.file;
+    return file === rebuiltMark(this.#folder, 'meta') || file === rebuiltMark(this.#folder, 'tsdb');
   }
 
-  /** Leaves the placeholders for the real files, which end at `version` once `prepare` has run, and replays the log. */
+  /** Returns whether the corrupt manifest, if that is the damage, could be rebuilt exactly. */
+  #rebuildManifest(): boolean {
+    const { unopened, store } = this.#host;
+    if (unopened?.file !== `${this.#folder}/tsdb/manifest`) return false;
+    const rebuild = planRebuild(this.#fs, this.#folder, store.committedVersion);
+    if (rebuild === undefined) return false;
+    this.#reload(store.committedVersion, rebuild);
+    this.#log('warn', 'no other replica has complete files: the manifest was rebuilt');
+    return true;
+  }
+
+  /** Opens the files again, which end at `version` once `prepare` has run, and replays the log. */
   #reload(version: number, prepare: () => void): void {
-    this.#host.replica.reloadMachine(version, () =>
-      this.#host.reopenFiles(() => {
-        prepare();
-        removeRebuiltMark(this.#fs, this.#folder);
-      }),
-    );
+    this.#host.replica.reloadMachine(version, () => this.#host.reopenFiles(prepare));
   }
 
-  #beginPatch({ holes }: PatchRequest): PatchWriter {
+  #beginPatch({ holes }: RefillRequest): PatchWriter {
     const dir = `${this.#folder}/patch-${++this.#patches}`;
     const writer = new PatchWriter(this.#fs, dir, this.#host.store, holes);
     this.#writers.add(writer);
@@ -287,7 +378,8 @@ export class VnodeHealer implements RefillMachine {
   }
 
   *#verifyAll(): Generator<number, void> {
-    const { clock, store, metaStore, unopened } = this.#host;
+    const { clock, store, metaStore, replica, unopened } = this.#host;
+    replica.verifyState();
     if (unopened !== undefined) return;
     if (clock.monotonic() >= this.#metaScrubAt) {
       this.#metaScrubAt = clock.monotonic() + metaStore.sizeBytes / META_SCRUB_RATE;
@@ -308,7 +400,7 @@ export class VnodeHealer implements RefillMachine {
     const { unopened } = this.#host;
     const isNew = unopened !== undefined && !this.#hasLoggedUnopened;
     this.#hasLoggedUnopened = unopened !== undefined;
-    if (isNew) this.#log('error', `${unopened.message}; fetching all files from another replica`);
+    if (isNew) this.#log('error', `${unopened.message}; restoring it from another replica`);
   }
 
   #log(level: 'info' | 'warn' | 'error', text: string): void {

@@ -123,9 +123,9 @@ test('segments: what is not damaged is answered right before and after a repair'
   for (const name of filesIn('tsdb', '.seg')) {
     eachHarm(example.fs, `tsdb/${name}`, (fs, one, where) => {
       const findings = checkVnode(fs, FOLDER, 2).filter(({ state }) => state === 'damaged');
-      expect(outcome(copyOf(fs)) === 'corrupt', where).toBe(findings.length > 0);
-      // Padding between blocks belongs to nobody.
-      if (findings.length === 0) return;
+      // A read verifies only the columns that it uses; the check verifies every byte.
+      expect(['corrupt', whole], where).toContainEqual(outcome(copyOf(fs)));
+      expect(findings.length, where).toBeGreaterThan(0);
       expect(
         findings.every(({ file }) => file.endsWith(name)),
         where,

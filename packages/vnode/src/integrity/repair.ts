@@ -15,12 +15,11 @@ import {
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/rpc';
 import { holders, inspectReplica, replicas } from '@tdnode/sync';
-import { repairStore, storeSummary, type KnownDelete } from '@tdnode/tsdb';
+import { repairStore, storeSummary } from '@tdnode/tsdb';
 import { beginLog, firstLogVersion, repairLog, versionsText, visitSound } from '@tdnode/wal';
 import { CONFIG, readConfig, writeConfigFile } from '../engine/vnode-folder.ts';
-import { tidsOfDelete } from '../delete-rows.ts';
-import { REBUILT_MARK, removeRebuiltMark } from '../heal/open-files.ts';
-import type { MetaLoader } from '../meta/meta-loader.ts';
+import { deletesIn } from '../heal/rebuild-manifest.ts';
+import { PARTS, rebuiltMark, removeRebuiltMark } from '../heal/open-files.ts';
 import { MetaStore, firstInFolder } from '../meta/meta-store.ts';
 import { RecordType } from '../record-type.ts';
 import { unreachable } from '../replication/open-replica.ts';
@@ -62,7 +61,7 @@ export function repairVnode(vnode: VnodeToRepair): RepairReport {
     const members = inspectReplica(fs, folder)?.config ?? ALONE;
     const hasPeers = holders(members).length > 1;
     if (hasPeers) markIfRebuilt(vnode, report);
-    else removeRebuiltMark(fs, folder);
+    else for (const part of PARTS) removeRebuiltMark(fs, folder, part);
     mendStore(vnode, { config, hasPeers }, report);
     const { committedVersion, tidEnd } = storeSummary(fs, `${folder}/tsdb`);
     mendMeta(vnode, { committedVersion, tidEnd }, report);
@@ -103,12 +102,14 @@ function repairConfig(
 
 /** Metadata or a manifest that is rebuilt may differ from the other replicas': marks the vnode, so that it asks for their files. */
 function markIfRebuilt({ fs, folder, vgId }: VnodeToRepair, report: Report): void {
-  const isRebuilt = checkVnode(fs, folder, vgId).some(
+  const rebuilt = checkVnode(fs, folder, vgId).filter(
     ({ part, state }) => (part === 'meta' || part === 'manifest') && state === 'damaged',
   );
-  if (!isRebuilt) return;
-  fs.open(`${folder}/${REBUILT_MARK}`, 'create').close();
-  fs.syncFolder(folder);
+  if (rebuilt.length === 0) return;
+  for (const part of new Set(rebuilt.map((one) => (one.part === 'meta' ? 'meta' : 'tsdb')))) {
+    fs.open(rebuiltMark(folder, part), 'create').close();
+    fs.syncFolder(`${folder}/${part}`);
+  }
   report.done.push(`${folder}: serves the rebuilt files only if no other replica has usable ones`);
 }
 
@@ -132,14 +133,6 @@ function mendStore(
   if (mended.isManifestNew)
     report.done.push(`${folder}/tsdb/manifest rebuilt from the segment files`);
   else report.done.push(`${folder}/tsdb: readable data copied to new segment files`);
-}
-
-/** What meta knows of deleted rows, by table. */
-function deletesIn({ meta, deletes }: MetaLoader): KnownDelete[] {
-  return deletes.flatMap(({ version, change }) => {
-    const { from, to } = change;
-    return tidsOfDelete(meta, change).map((tid) => ({ version, tid, from, to }));
-  });
 }
 
 /** Makes meta know all changes up to the store's version, as far as they are still somewhere. */

@@ -3,7 +3,7 @@ import { readSubmit, type FileFinding, type FileSystem } from '@tdnode/common';
 import { decodeChanges } from '@tdnode/rpc';
 import { OWN_TYPES, visitSound, type LogRecord } from '@tdnode/wal';
 import type { MetaLoader } from '../meta/meta-loader.ts';
-import { RecordType } from '../record-type.ts';
+import { RecordType, unknownRecord } from '../record-type.ts';
 import { decodeRetention } from '../retention/retention-record.ts';
 import { tidsOfGroup } from '../submit-check.ts';
 
@@ -39,7 +39,9 @@ function replay(loader: MetaLoader, { version, type, payload }: LogRecord): void
   } else if (type === RecordType.change) {
     const changes = decodeChanges(payload);
     if (version > loader.version) loader.meta.applyAll(changes);
-  } else {
+  } else if (type === RecordType.submit) {
     for (const group of readSubmit(payload)) tidsOfGroup(loader.meta, group);
+  } else {
+    throw unknownRecord(version, type);
   }
 }

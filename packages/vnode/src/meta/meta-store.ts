@@ -133,7 +133,7 @@ export class MetaStore {
 
   /** Brings the changes up to `version` of the vnode's log to the disk; everything up to there was applied. */
   save(version: number): void {
-    if (version === this.#version) return;
+    if (version <= this.#version) return; // it may be ahead after a crash, or when it is another replica's
     this.#writeChanges(version);
     this.#pending = this.#pending.filter((change) => change.version > version);
     this.#pendingBytes = this.#pending.reduce((sum, { payload }) => sum + payload.length, 0);

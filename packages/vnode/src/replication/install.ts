@@ -17,17 +17,22 @@ export function stagingFolder(folder: string): string {
   return `${folder}/restore`;
 }
 
-/** Puts the files in place of those in `folder`; nothing there may be open. */
-export function installFiles(fs: FileSystem, folder: string, files: readonly StagedFile[]): void {
+/** Puts the files in place of those in `parts` of `folder`; nothing there may be open. */
+export function installFiles(
+  fs: FileSystem,
+  folder: string,
+  files: readonly StagedFile[],
+  parts: readonly (typeof FOLDERS)[number][] = FOLDERS,
+): void {
   const gathered = `${folder}/${GATHERED}`;
   fs.removeFolder(gathered);
-  for (const name of FOLDERS) fs.makeFolder(`${gathered}/${name}`);
+  for (const name of parts) fs.makeFolder(`${gathered}/${name}`);
   for (const { name, path } of files) {
-    const isKnown = FOLDERS.some((known) => name.startsWith(`${known}/`));
+    const isKnown = parts.some((known) => name.startsWith(`${known}/`));
     assert(isKnown && name.split('/').length === 2, `${name} is a vnode's file`);
     fs.rename(path, `${gathered}/${name}`);
   }
-  for (const name of FOLDERS) fs.syncFolder(`${gathered}/${name}`);
+  for (const name of parts) fs.syncFolder(`${gathered}/${name}`);
   fs.syncFolder(gathered);
   fs.rename(gathered, `${folder}/${SWITCHING}`);
   fs.syncFolder(folder);

@@ -17,8 +17,8 @@ export interface SnapshotOf {
   readonly folder: string;
   /** What the files hold. */
   readonly version: number;
-  /** The store's live segment files; the snapshot lets go of them. */
-  readonly segments: PinnedSegments;
+  /** The store's live segment files; the snapshot lets go of them. Omitted: only the meta folder is wanted. */
+  readonly segments?: PinnedSegments;
 }
 
 /** A file and how it is read. */
@@ -31,7 +31,7 @@ export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): Sna
   const handles: FileHandle[] = [];
   const release = (): void => {
     for (const handle of handles.splice(0)) handle.close();
-    segments.release();
+    segments?.release();
   };
   const hold = (name: string): Pinned => {
     const handle = fs.open(`${folder}/${name}`, 'read');
@@ -46,14 +46,16 @@ export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): Sna
         .list(`${folder}/meta`)
         .filter((name) => name.endsWith('.log'))
         .map((name) => hold(`meta/${name}`)),
-      ...segments.files.map((file) => ({
+      ...(segments?.files ?? []).map((file) => ({
         name: `tsdb/${file.name}`,
         size: file.size,
         crc: file.crc,
         read: (into: Uint8Array, position: number) => file.read(into, position),
       })),
       // Last: before the first commit there is none.
-      ...(version > 0 ? [inMemory('tsdb/manifest', segments.manifest)] : []),
+      ...(version > 0 && segments !== undefined
+        ? [inMemory('tsdb/manifest', segments.manifest)]
+        : []),
     ];
     const read = (file: number, offset: number, length: number): Uint8Array => {
       const pinned = files[file]!;

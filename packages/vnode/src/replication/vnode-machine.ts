@@ -14,7 +14,6 @@ import type {
 import type { LogRecord } from '@tdnode/wal';
 import { installFiles, stagingFolder } from './install.ts';
 import type { Store } from '@tdnode/tsdb';
-import { removeRebuiltMark } from '../heal/open-files.ts';
 import type { VnodeHealer } from '../heal/vnode-healer.ts';
 import type { WaitingWrites } from './waiting-writes.ts';
 
@@ -23,7 +22,8 @@ export interface MachineHost {
   /** Version of the last write that was applied to memory. */
   appliedVersion: number;
   readonly store: Pick<Store, 'committedVersion' | 'knownSegments'>;
-  readonly healer: RefillMachine & Pick<VnodeHealer, 'openSnapshot' | 'noteCorrupt'>;
+  readonly healer: RefillMachine &
+    Pick<VnodeHealer, 'openSnapshot' | 'noteCorrupt' | 'beforeSnapshot'>;
   readonly waiting: WaitingWrites;
   replay(record: LogRecord): void;
   /** The log has records that are to be synced within the database's `fsync` time. */
@@ -105,10 +105,8 @@ export class VnodeMachine implements StateMachine {
   }
 
   install(files: readonly StagedFile[], version: number): void {
-    this.#host.reopenFiles(() => {
-      installFiles(this.#fs, this.#folder, files);
-      removeRebuiltMark(this.#fs, this.#folder);
-    });
+    this.#host.healer.beforeSnapshot(files, version);
+    this.#host.reopenFiles(() => installFiles(this.#fs, this.#folder, files));
     this.#host.appliedVersion = version;
   }
 }

@@ -1,0 +1,155 @@
+/**
+ * One engine's part in the dnode's memory limit: it publishes what it holds, sizes its page cache, starts flushes when the memtables of all engines
+ * grow too large, and says which vnodes have no room for more rows.
+ */
+import type { Clock, EngineLimits, EngineUse, MemoryLedger } from '@tdnode/common';
+import type { PageCache } from '@tdnode/tsdb';
+
+/** Flushes begin when the memtables that still take writes hold this share of the limit. The rest lets writes go on meanwhile. */
+const FLUSH_SHARE = 2 / 3;
+/** Beyond the limit, vnodes may still fill this share of it in equal parts: a quiet database does not wait for a busy one. */
+const RESERVED_SHARE = 1 / 4;
+/** Followers cannot delay writes. At this multiple of the limit they stop accepting records. */
+const FOLLOWER_FACTOR = 5 / 4;
+/** How long flushes may wait for other replicas before a further one is started, ms. */
+const STALLED_MS = 100;
+
+/** A vnode, as far as its memory is concerned. */
+export interface MemoryUser {
+  /** Bytes of the memtable that takes writes, and of the one that is being flushed. */
+  readonly activeBytes: number;
+  readonly frozenBytes: number;
+  /** Whether a flush could begin now. */
+  readonly canFlush: boolean;
+  /** Whether a flush has begun and waits for nothing but CPU and disk. */
+  readonly isFlushing: boolean;
+  /** Why the flush under way has failed; undefined: it has not. */
+  readonly flushError: string | undefined;
+  /** Whether it has reached `cache` × `blocks`. */
+  readonly isFull: boolean;
+}
+
+/** What the engine provides. */
+export interface EngineMemoryHost<Vnode extends MemoryUser> {
+  readonly ledger: MemoryLedger;
+  /** The engine's row in the ledger. */
+  readonly index: number;
+  readonly clock: Pick<Clock, 'monotonic'>;
+  readonly cache: Pick<PageCache, 'limitBytes' | 'usedBytes'>;
+  vnodes(): Iterable<Vnode>;
+  /** Bytes of the writes that wait. */
+  waitingBytes(): number;
+  /** Begins a flush, or at least makes `canFlush` false. */
+  flush(vnode: Vnode): void;
+}
+
+/** Its answers are as of the last `balance`. */
+export class EngineMemory<Vnode extends MemoryUser> {
+  readonly #host: EngineMemoryHost<Vnode>;
+  #limits: EngineLimits;
+  #dnode: EngineUse;
+  #largest: Vnode | undefined;
+  #frozen = 0;
+  #flushing = 0;
+  #startedAt = -Infinity;
+
+  constructor(host: EngineMemoryHost<Vnode>) {
+    this.#host = host;
+    this.#limits = host.ledger.limits;
+    this.#dnode = host.ledger.sum();
+  }
+
+  /** Publishes the current figures and starts the flushes that are due; returns whether there were any. */
+  balance(): boolean {
+    const { ledger, clock } = this.#host;
+    let hasStarted = false;
+    for (;;) {
+      this.#publish();
+      const largest = this.#largest;
+      if (largest === undefined || !this.#shouldFlush(largest)) return hasStarted;
+      this.#host.flush(largest);
+      this.#startedAt = clock.monotonic();
+      ledger.note('earlyFlushes');
+      hasStarted = true;
+    }
+  }
+
+  /** Whether the dnode's memtables exceed their limit. */
+  get isOverLimit(): boolean {
+    return this.#dnode.memtables > this.#limits.memtables;
+  }
+
+  /** Whether writes to other engines may soon make a flush due in this one. */
+  get isNearLimit(): boolean {
+    return this.#largest !== undefined && this.#dnode.memtables > this.#limits.memtables / 2;
+  }
+
+  /** Whether a follower has to stop accepting records. One whose flush waits for its leader may need further records for that. */
+  isSwamped(vnode: Vnode): boolean {
+    const isFarOver = this.#dnode.memtables > this.#limits.memtables * FOLLOWER_FACTOR;
+    const needsNoLeader = vnode.isFlushing || vnode.canFlush || vnode.flushError !== undefined;
+    return isFarOver && this.#isLarge(vnode) && needsNoLeader;
+  }
+
+  /** Whether the vnode's flush is falling behind the writes. */
+  isUrgent(vnode: Vnode): boolean {
+    if (!vnode.isFlushing) return false;
+    return this.isOverLimit || vnode.isFull || vnode.activeBytes > vnode.frozenBytes / 4;
+  }
+
+  /** Whether the dnode has room for one more write that has to wait. */
+  get mayQueue(): boolean {
+    return this.#dnode.writes < this.#limits.writes;
+  }
+
+  /** Whether the vnode holds more than its part of what is reserved. */
+  #isLarge({ activeBytes, frozenBytes }: Vnode): boolean {
+    const reserved = (this.#limits.memtables * RESERVED_SHARE) / Math.max(1, this.#dnode.vnodes);
+    return activeBytes + frozenBytes > reserved;
+  }
+
+  /** Whether the vnode may take rows now. */
+  hasRoom(vnode: Vnode): boolean {
+    return !vnode.isFull && !(this.isOverLimit && this.#isLarge(vnode));
+  }
+
+  /** Why a vnode has no room. */
+  shortage(vnode: Vnode): string {
+    return vnode.isFull
+      ? `the vnode's memtables hold ${vnode.activeBytes + vnode.frozenBytes} bytes (cache × blocks)`
+      : `the dnode's memtables hold ${this.#dnode.memtables} of ${this.#limits.memtables} bytes (memoryLimit)`;
+  }
+
+  #publish(): void {
+    const { ledger, index, cache } = this.#host;
+    const own = { memtables: 0, flushing: 0, largest: 0, caches: 0, writes: 0, vnodes: 0 };
+    this.#largest = undefined;
+    this.#frozen = this.#flushing = 0;
+    for (const vnode of this.#host.vnodes()) {
+      const { activeBytes, frozenBytes } = vnode;
+      own.vnodes++;
+      own.memtables += activeBytes + frozenBytes;
+      own.flushing += frozenBytes;
+      if (frozenBytes > 0) this.#frozen++;
+      if (frozenBytes > 0 && vnode.isFlushing) this.#flushing++;
+      if (activeBytes <= own.largest || !vnode.canFlush) continue;
+      own.largest = activeBytes;
+      this.#largest = vnode;
+    }
+    own.writes = this.#host.waitingBytes();
+    this.#limits = ledger.limits;
+    cache.limitBytes = Math.floor(this.#limits.caches / ledger.engines);
+    own.caches = cache.usedBytes;
+    ledger.publish(index, own);
+    this.#dnode = ledger.sum();
+  }
+
+  /** The dnode's largest memtable goes first. Once writes wait, no engine stands idle while another one flushes. */
+  #shouldFlush(vnode: Vnode): boolean {
+    const { memtables, flushing, largest } = this.#dnode;
+    const isDue = memtables - flushing > this.#limits.memtables * FLUSH_SHARE;
+    if (isDue && vnode.activeBytes >= largest) return true;
+    if (!this.isOverLimit || !this.#isLarge(vnode) || this.#flushing > 0) return false;
+    return this.#frozen === 0 || this.#host.clock.monotonic() - this.#startedAt > STALLED_MS;
+  }
+}

@@ -1,0 +1,28 @@
+/** A replica's part of `flush database` and `compact`. The coordinator repeats its request until the response says done. */
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { FlushProgress, FlushRequest } from '@tdnode/rpc';
+import type { Store } from '@tdnode/tsdb';
+import type { Vnode } from './vnode.ts';
+
+/** The flushed version at which a store was last asked to compact. A reopened store has lost the request, and is asked again. */
+const compactedAt = new WeakMap<Store, number>();
+
+/** Starts what the request still needs, in the background. Throws what the disk throws, and why a compaction failed. */
+export function advanceFlush(vnode: Vnode, { version, compacts }: FlushRequest): FlushProgress {
+  if (!vnode.flushUpTo(version)) return { kind: 'flushing' };
+  if (compacts !== true) return { kind: 'done' };
+  const { store } = vnode;
+  if ((compactedAt.get(store) ?? 0) < version) {
+    compactedAt.set(store, store.committedVersion);
+    store.compact();
+    vnode.hasWork = true;
+  }
+  if (!store.isCompacting) return { kind: 'done' };
+  // With replicas, compaction pauses until the last drop is flushed.
+  vnode.flushUpTo(vnode.lastDropVersion);
+  const { compactionBacklog, lastError } = store.stats();
+  if (lastError === undefined) return { kind: 'compacting', backlog: compactionBacklog };
+  throw new TaosError(ErrorCode.VND_APP_ERROR, undefined, {
+    detail: `${lastError}; the compaction is retried in the background`,
+  });
+}

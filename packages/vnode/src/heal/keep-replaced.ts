@@ -1,0 +1,51 @@
+/**
+ * A snapshot with holes replaces files and a WAL that may have rows of those holes. These could not be merged into the leader's
+ * copy, so they are kept in `replaced-<version of the snapshot>/` until an operator removes them.
+ */
+import { copyFile, type FileSystem } from '@tdnode/common';
+import type { StagedFile } from '@tdnode/sync';
+import { contains, decodeManifest, type Hole } from '@tdnode/tsdb';
+
+const FOLDERS = ['meta', 'tsdb', 'wal'] as const;
+
+/** Whether the snapshot lacks rows outside `own`, the holes of the files that it replaces. */
+export function hasOtherHoles(
+  fs: FileSystem,
+  snapshot: readonly StagedFile[],
+  own: readonly Hole[],
+): boolean {
+  const path = snapshot.find(({ name }) => name === 'tsdb/manifest')?.path;
+  if (path === undefined) return false;
+  const { holes = [] } = decodeManifest(fs.readFile(path), path);
+  return holes.some((hole) => !own.some((one) => contains(one, hole)));
+}
+
+/** Makes the durable copy and returns its folder. Segments are hard links where the file system has them. */
+export function keepReplaced(fs: FileSystem, folder: string, version: number): string {
+  const kept = `${folder}/replaced-${version}`;
+  if (fs.exists(kept)) return kept;
+  const unfinished = `${folder}/replaced.new`;
+  fs.removeFolder(unfinished);
+  for (const part of FOLDERS) {
+    fs.makeFolder(`${unfinished}/${part}`);
+    for (const name of fs.list(`${folder}/${part}`)) {
+      const [from, to] = [`${folder}/${part}/${name}`, `${unfinished}/${part}/${name}`];
+      if (name.includes('.seg')) linkOrCopy(fs, from, to);
+      else if (name === 'manifest' || name.endsWith('.log')) copyFile(fs, from, to);
+    }
+    fs.syncFolder(`${unfinished}/${part}`);
+  }
+  fs.syncFolder(unfinished);
+  fs.rename(unfinished, kept);
+  fs.syncFolder(folder);
+  return kept;
+}
+
+function linkOrCopy(fs: FileSystem, from: string, to: string): void {
+  try {
+    fs.link?.(from, to);
+  } catch (error) {
+    if (!(error instanceof Error) || !('code' in error)) throw error;
+  }
+  if (!fs.exists(to)) copyFile(fs, from, to);
+}
