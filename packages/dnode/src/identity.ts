@@ -81,6 +81,19 @@ export class IdentityFiles {
     this.#write('lostAt.json', { ...this.#read('lostAt.json'), [dnodeId]: at });
   }
 
+  /** The cluster's feature level as last heard; 0: none was heard. */
+  readFeatureLevel(): number {
+    const value = this.#read('featureLevel.json');
+    if (value === undefined) return 0;
+    const { level } = value;
+    if (typeof level === 'number' && Number.isInteger(level) && level >= 0) return level;
+    throw this.#malformed('featureLevel.json', 'expected an integer level');
+  }
+
+  writeFeatureLevel(level: number): void {
+    this.#write('featureLevel.json', { level });
+  }
+
   #readEndPoints(name: string, list: string): readonly DnodeEndPoint[] {
     const value = this.#read(name);
     if (value === undefined) return [];

@@ -69,6 +69,8 @@ export interface MembershipOptions {
   readonly onHeard: (isHeard: boolean) => void;
   /** A report was answered, and the vnodes here have the options that the answer brought. */
   readonly onConfirmed: () => void;
+  /** A status response named the cluster's feature level. */
+  readonly onFeatureLevel: (level: number) => void;
   /** The replica id of the mnode that is to be here; 0: none. */
   readonly onMnode: (replicaId: number) => void;
   /** This dnode was dropped from its cluster and must end. */
@@ -248,6 +250,7 @@ export class Membership {
       logger.info('DND', `${self.endPoint} joined cluster ${clusterId} as dnode ${dnodeId}`);
       void this.beat(); // the cluster knows now that this dnode knows its id
     }
+    if (answer.featureLevel !== undefined) this.#options.onFeatureLevel(answer.featureLevel);
     map.update(answer.dnodes, answer.mnodes);
     this.#options.onMnode(answer.mnodeId);
     if (!this.#isHeard && this.#said.text !== '')

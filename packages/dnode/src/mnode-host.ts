@@ -143,6 +143,11 @@ export class MnodeHost {
     return report === undefined ? [] : [report];
   }
 
+  /** How many of the mnode's files are known to be corrupt. */
+  get damagedFiles(): number {
+    return this.#isDamaged ? 1 : (this.reports()[0]?.damaged?.count ?? 0);
+  }
+
   /** Changes the members of vgroup 1. */
   async changeMembers(change: MemberChange): Promise<void> {
     if (this.#mnode === undefined) throw notHere('mnode');

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { MnodeRouter } from './mnode-router.ts';
 import { ownMnode } from './own-mnode.ts';
 
-const session = { user: 'root', db: undefined, timezone: 'UTC' };
+const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
 const affected: AdminResult = { kind: 'affected', rows: 0 };
 const rows: AdminResult = { kind: 'rows', columns: [], batches: [] };
 

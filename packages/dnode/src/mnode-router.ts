@@ -45,6 +45,8 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
   readonly #listeners = new Set<(change: CatalogChange) => void>();
   /** Vgroups as databases said them; only where the master is elsewhere. */
   readonly #places = new Map<number, Place>();
+  /** Changes on their way to the caches of other threads. */
+  readonly #deliveries = new Set<Promise<void>>();
   #local: Mnode | undefined;
   #stopListening: (() => void) | undefined;
   #isClosed = false;
@@ -79,7 +81,19 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
     } finally {
       // Rows are what show and describe answer: they change nothing.
       if (isElsewhere && answer?.kind !== 'rows') this.#options.onRemoteStatement();
+      await this.changesDelivered();
     }
+  }
+
+  /** Registers a change that another thread has yet to apply. Statements return only when `delivery` has resolved; it must not reject. */
+  trackDelivery(delivery: Promise<void>): void {
+    this.#deliveries.add(delivery);
+    void delivery.then(() => this.#deliveries.delete(delivery));
+  }
+
+  /** Resolves when every thread of this dnode has applied the changes so far. */
+  async changesDelivered(): Promise<void> {
+    if (this.#deliveries.size > 0) await Promise.all(this.#deliveries);
   }
 
   authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {

@@ -14,7 +14,10 @@ export function ownMnode(router: MnodeRouter): MnodeService {
     return router.local;
   };
   return {
-    execute: async (sql, session) => own().execute(sql, session),
+    execute: async (sql, session) =>
+      own()
+        .execute(sql, session)
+        .finally(() => router.changesDelivered()),
     authenticate: async (user, password, client) => own().authenticate(user, password, client),
     user: async (name) => own().user(name),
     database: async (name) => own().database(name),

@@ -14,6 +14,7 @@ import {
   type Config,
   type FileSystem,
   type Logger,
+  type MemoryLedger,
   type SharedPool,
 } from '@tdnode/common';
 import { EarlyCheckpoint, MNODE_VGID, toldVersion } from '@tdnode/mnode';
@@ -34,13 +35,13 @@ import {
   type StreamProgress,
   type TlsOptions,
   type VnodeService,
-  type VnodeStats,
 } from '@tdnode/rpc';
 import { startEngineThreads, type EngineClient } from '@tdnode/vnode';
 import { ClusterMap } from './cluster-map.ts';
 import { CommandRouter, reported } from './command-router.ts';
 import { Door } from './door.ts';
 import { EngineVisits } from './engine-visits.ts';
+import { FeatureLevel } from './feature-level.ts';
 import { isFounded } from './founding.ts';
 import { LoadMeter } from './host-load.ts';
 import { IdentityFiles, type DnodeIdentity } from './identity.ts';
@@ -52,7 +53,7 @@ import { MnodeRouter } from './mnode-router.ts';
 import { OperationsRouter, localOperations, type LocalWork } from './operations.ts';
 import { askParts, type Part } from './readiness.ts';
 import { ReplicationWires } from './replication-wires.ts';
-import { VnodeExecutor } from './vnode-executor.ts';
+import { VnodeExecutor, type VnodeState } from './vnode-executor.ts';
 import { VnodeRouter } from './vnode-router.ts';
 
 const MIB = 1024 ** 2;
@@ -80,6 +81,8 @@ export interface DnodeOptions {
   readonly onLost?: (error: Error) => void;
   /** The memory that queries share; left out: each fragment has its own budget alone. */
   readonly queryPool?: SharedPool;
+  /** The engines' share of the memory limit. Its rows say how many engines are started. */
+  readonly ledger: MemoryLedger;
 }
 
 /** The user that no cluster is without: who finds it has reached the mnode's master. */
@@ -112,14 +115,18 @@ export class Dnode {
 
   /** Opens everything under `dataDir`; throws TaosError or CorruptionError when metadata cannot be read. */
   static async open(options: DnodeOptions): Promise<Dnode> {
-    const { config, fs, logger, cores, onLost, queryPool } = options;
+    const { config, fs, logger, ledger, onLost, queryPool } = options;
     const files = new IdentityFiles(fs, config.dataDir);
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
-    const heard = new SharedArrayBuffer(2);
+    const heard = new SharedArrayBuffer(3);
+    const features = new FeatureLevel(files, logger, (format) =>
+      Atomics.store(new Uint8Array(heard), 2, format),
+    );
     const starting = startEngineThreads({
       dataDir: config.dataDir,
-      engines: Math.max(1, Math.round(cores * config.numOfThreadsPerCore)),
+      engines: ledger.engines,
+      ledger,
       keepDropped: config.vnodeBak === 1,
       reserveBytes: config.minimalDataDirGB * GIB,
       scrubRate: config.scrubRate * MIB,
@@ -139,7 +146,7 @@ export class Dnode {
         logger.error('DND', `vnode ${vnode.vgId} is out of service: ${detail ?? text} (${code})`);
       }
     }
-    const dnode = new Dnode(options, { files, identity, map, engines, heard, early });
+    const dnode = new Dnode(options, { files, identity, map, engines, heard, early, features });
     if (hasMnode(options, identity, map) && !(await dnode.#isFounded())) await dnode.#openMnode();
     early.take(); // it grows old
     return dnode;
@@ -154,6 +161,7 @@ export class Dnode {
       readonly engines: EngineClient;
       readonly heard: SharedArrayBuffer;
       readonly early: EarlyCheckpoint;
+      readonly features: FeatureLevel;
     },
   ) {
     const { config, clock, logger } = options;
@@ -185,7 +193,7 @@ export class Dnode {
       electionTimeoutMs: config.electionTimeout,
       slaveQuery: config.slaveQuery === 1,
     });
-    this.#membership = this.#newMembership(files, identity);
+    this.#membership = this.#newMembership(files, identity, parts.features);
     engines.onRole(() => this.#membership.announce());
     this.#host = this.#newHost(parts.early);
     this.#wires = new ReplicationWires({
@@ -216,7 +224,7 @@ export class Dnode {
   }
 
   /** The cluster's metadata. */
-  get mnode(): MnodeService {
+  get mnode(): MnodeService & Pick<MnodeRouter, 'trackDelivery'> {
     return this.#mnodes;
   }
 
@@ -246,8 +254,13 @@ export class Dnode {
   }
 
   /** What the vnodes of this dnode say of themselves. */
-  vnodeStats(): Promise<{ readonly vgId: number; readonly stats: VnodeStats }[]> {
+  vnodeStats(): Promise<VnodeState[]> {
     return this.#executor.stats();
+  }
+
+  /** Corrupt files of the mnode here, if there is one. */
+  get mnodeDamagedFiles(): number {
+    return this.#host.damagedFiles;
   }
 
   /** serverPorts of all dnodes. */
@@ -357,14 +370,18 @@ export class Dnode {
     });
   }
 
-  #newMembership(files: IdentityFiles, identity: DnodeIdentity | undefined): Membership {
+  #newMembership(
+    files: IdentityFiles,
+    identity: DnodeIdentity | undefined,
+    features: FeatureLevel,
+  ): Membership {
     const { config, clock, logger, cores, streamRuns = new Map() } = this.#options;
     const endPoint = endPointOf(config);
     return new Membership(
       {
         self: {
           endPoint,
-          version: toldVersion(config.version),
+          version: toldVersion(config.version, Math.max(config.maxFeatureLevel, features.level)),
           cores,
           role: config.role as DnodeRole,
           parameters: mnodeConfig(config).cluster,
@@ -387,6 +404,7 @@ export class Dnode {
         onJoined: ({ dnodeId }) => this.#engines.identify(dnodeId),
         onHeard: (isHeard) => void Atomics.store(this.#heard, 0, isHeard ? 1 : 0),
         onConfirmed: () => void Atomics.add(this.#heard, 1, 1),
+        onFeatureLevel: (level) => features.raise(level),
         onMnode: (replicaId) => this.#host.obey(replicaId),
         onDropped: (sentence) => this.#options.onDropped?.(sentence),
       },

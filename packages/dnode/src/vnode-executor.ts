@@ -16,8 +16,22 @@ import type { EngineClient } from '@tdnode/vnode';
 
 /** What is remembered of a vnode of this dnode. */
 interface Known {
-  /** Undefined: its configuration cannot be read. */
+  /** Both undefined: its configuration cannot be read. */
+  readonly db: string | undefined;
   readonly optionsHash: number | undefined;
+}
+
+function knownOf({ db, options, stableKeeps }: VnodeConfig): Known {
+  return { db, optionsHash: optionsHash(options, stableKeeps) };
+}
+
+/** A vnode of this dnode, for metrics. */
+export interface VnodeState {
+  readonly vgId: number;
+  /** Empty: its configuration cannot be read. */
+  readonly db: string;
+  /** Undefined: it is quarantined. */
+  readonly stats: VnodeStats | undefined;
 }
 
 /** See the head of this file. */
@@ -31,7 +45,7 @@ export class VnodeExecutor implements DnodeCommands {
   constructor(engines: EngineClient, logger: Logger) {
     this.#engines = engines;
     this.#logger = logger;
-    for (const one of engines.opened) this.#known.set(one.vgId, { optionsHash: one.optionsHash });
+    for (const one of engines.opened) this.#known.set(one.vgId, one);
   }
 
   /** Whether this dnode has the vnode. */
@@ -48,7 +62,7 @@ export class VnodeExecutor implements DnodeCommands {
         this.#known.delete(vgId);
       }
       await this.#engines.create(config, life);
-      this.#known.set(vgId, { optionsHash: optionsHash(config.options, config.stableKeeps) });
+      this.#known.set(vgId, knownOf(config));
       const origin = life > 0 ? ', to be synchronized from the other replicas' : '';
       this.#logger.info('VND', `vgId:${vgId} is created here${origin}`);
     });
@@ -65,7 +79,7 @@ export class VnodeExecutor implements DnodeCommands {
     const { vgId } = config;
     return this.#inTurn(vgId, async () => {
       await this.#engines.alter(config);
-      this.#known.set(vgId, { optionsHash: optionsHash(config.options, config.stableKeeps) });
+      this.#known.set(vgId, knownOf(config));
     });
   }
 
@@ -105,14 +119,15 @@ export class VnodeExecutor implements DnodeCommands {
     return reports.filter((report) => report !== undefined);
   }
 
-  /** What the vnodes of this dnode say of themselves; those that do not serve say nothing. */
-  async stats(): Promise<{ readonly vgId: number; readonly stats: VnodeStats }[]> {
-    const asked = [...this.#known.keys()].map(async (vgId) => {
-      const stats = await this.#engines.stats(vgId as VgId).catch((error: unknown) => {
+  /** The vnodes of this dnode that are open or quarantined. */
+  async stats(): Promise<VnodeState[]> {
+    const asked = Array.from(this.#known, async ([vgId, { db = '' }]): Promise<VnodeState[]> => {
+      try {
+        return [{ vgId, db, stats: await this.#engines.stats(vgId as VgId) }];
+      } catch (error) {
         if (!(error instanceof TaosError)) throw error;
-        return undefined;
-      });
-      return stats === undefined ? [] : [{ vgId, stats }];
+        return error.code === ErrorCode.TDB_FILE_CORRUPTED ? [{ vgId, db, stats: undefined }] : [];
+      }
     });
     return (await Promise.all(asked)).flat();
   }

@@ -23,6 +23,7 @@ import {
   RedirectError,
   RemoteVnodeService,
   isDigestRequest,
+  isFlushRequest,
   type FragmentStream,
   type RpcClient,
   type VnodeCatalog,
@@ -128,7 +129,7 @@ export class VnodeRouter implements VnodeService {
   query(vgId: VgId, fragment: object, atLeast?: number): FragmentStream {
     const { map, local, hasLocal } = this.#options;
     if (map.isAlone && hasLocal(vgId)) return local.query(vgId, fragment, atLeast);
-    if (isDigestRequest(fragment))
+    if (isDigestRequest(fragment) || isFlushRequest(fragment))
       return this.#service(fragment.dnodeId).query(vgId, fragment, atLeast);
     const search = this.search(vgId, true);
     const replicas = this.#options.places.replicasOf(vgId) ?? [];

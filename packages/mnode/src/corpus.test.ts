@@ -89,7 +89,12 @@ test.each(areas.filter((area) => !rowDependent.has(area)))('%s', async (file) =>
   for (const statement of statements) {
     const sql = definitionOf(statement);
     if (sql === undefined) continue;
-    const session: Session = { user: statement.auth?.user ?? 'root', db, timezone: 'UTC' };
+    const session: Session = {
+      user: statement.auth?.user ?? 'root',
+      db,
+      timezone: 'UTC',
+      dialect: 2,
+    };
     const made = autocreate.exec(sql);
     if (made !== null) {
       const [, name, stable, tag] = made as unknown as [string, string, string, string];

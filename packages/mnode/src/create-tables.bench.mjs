@@ -35,7 +35,7 @@ const memory = () => {
 };
 
 let mnode = await open();
-const session = { user: 'root', db: 'd', timezone: 'UTC' };
+const session = { user: 'root', db: 'd', timezone: 'UTC', dialect: 2 };
 await mnode.execute('create database d', session);
 await mnode.execute(
   'create table meters (ts timestamp, current float, voltage int, phase float) tags (location binary(64), groupid int)',

@@ -38,7 +38,7 @@ export async function executeStatement(
   requireAccess(requireUser(context, session.user), accessesOf(statement, session.db));
   switch (statement.kind) {
     case 'createDatabase':
-      return databases.createDatabase(context, statement);
+      return databases.createDatabase(context, statement, session);
     case 'alterDatabase':
       return databases.alterDatabase(context, statement);
     case 'dropDatabase':
@@ -62,7 +62,7 @@ export async function executeStatement(
     case 'show':
       return show(context, statement, session);
     case 'showCreateDatabase':
-      return showCreateDatabase(context, statement);
+      return showCreateDatabase(context, statement, session);
     case 'showCreateUser':
       return showCreateUser(context, statement, session);
     case 'showCreateTable':

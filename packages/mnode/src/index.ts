@@ -10,7 +10,7 @@ export type { OfflineReason } from './cluster/parameters.ts';
 export type { StreamRuns } from './cluster/stream-runs.ts';
 export type { PlacementConfig } from './allocate/placement.ts';
 export { encodeCheckpoint } from './sdb/checkpoint.ts';
-export type { SdbRecord } from './sdb/records.ts';
+export { SEGMENT_FORMAT_2_LEVEL, type SdbRecord } from './sdb/records.ts';
 export { toldVersion } from './sdb/known-kinds.ts';
 export { lostVgroup } from './sdb/refusals.ts';
 export { EarlyCheckpoint } from './sdb/early-checkpoint.ts';

@@ -242,7 +242,7 @@ class LocalMnode implements Mnode {
     const outcome = { isAgreed: false };
     let isUnknown = false;
     try {
-      const statement = parsed ?? parseStatement(sql);
+      const statement = parsed ?? parseStatement(sql, { dialect: session.dialect });
       if (parsed === undefined && sql.length >= LONG_STATEMENT_BYTES)
         await nextTurn(TURNS_OF_SHORT);
       return await executeStatement({ outcome, ...this.#context }, statement, session, {
@@ -468,4 +468,4 @@ function foundingDnode({ id, endPoint }: DnodeInfo, created: number): DnodeState
 }
 
 /** For look-ups that name their database. */
-const internal: Session = { user: ROOT_USER, db: undefined, timezone: 'UTC' };
+const internal: Session = { user: ROOT_USER, db: undefined, timezone: 'UTC', dialect: 2 };

@@ -74,7 +74,7 @@ test('three dnodes: mnodes appear by themselves, one at a time, and show mnodes 
   const slave = group.host(2).mnode!;
   expect(() => slave.demandMaster()).toThrow(RedirectError);
   await expect(
-    slave.execute('show databases', { user: 'root', db: undefined, timezone: 'UTC' }),
+    slave.execute('show databases', { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 }),
   ).rejects.toMatchObject({ where: ['h1:6030'] });
 });
 
@@ -87,7 +87,7 @@ test('what is agreed upon is done, though the mastership ends before vnodes have
     isTelling = true;
     return new Promise(() => {});
   };
-  const session = { user: 'root', db: undefined, timezone: 'UTC' };
+  const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
   const created = master.mnode!.execute('create table d.t (ts timestamp, v int)', session);
   await group.until(() => isTelling);
   group.cut(master.id);
@@ -208,6 +208,7 @@ test('what was told to no vnode when the master died is told by the next one', a
     user: 'root',
     db: 'd',
     timezone: 'UTC',
+    dialect: 2,
   });
   await group.waitFor(statement);
   group.kill(1);
@@ -252,6 +253,37 @@ test('a corrupt checkpoint is rewritten from memory before it is sent, and on a 
   for (const id of [1, 2])
     expect(readCheckpoint(group.host(id).fs, '/data/mnode').state.dbs.has('d')).toBe(true);
 });
+
+test.each(['corrupt', 'missing'])(
+  'two of three mnodes that start with a %s checkpoint vote, and get one from the third',
+  async (how) => {
+    const path = '/data/mnode/checkpoint';
+    const group = await MnodeGroup.of(3, 6, { segmentBytes: 1024, checkpointBytes: 1024 });
+    for (let i = 0; i < 30; i++) await group.sql(`create database d${i}`);
+    for (let i = 0; i < 20; i++) await group.step();
+    const ids = [1, 2, 3].map((id) => group.replicaId(id));
+    for (const id of [3, 2, 1]) group.kill(id);
+    for (const id of [1, 2]) {
+      const { fs } = group.host(id);
+      if (how === 'missing') fs.unlink(path);
+      else fs.damage(path, (bytes) => void (bytes[bytes.length >> 1]! ^= 1));
+      await group.restart(id);
+    }
+    const reports = () => [1, 2].map((id) => group.host(id).mnode!.report());
+    await group.until(() => reports().some(({ role }) => role === 'master'));
+    for (let i = 0; i < 100; i++) await group.step();
+    expect(group.master).toBeUndefined();
+    expect(reports().map(({ damaged }) => damaged?.files)).toEqual([
+      ['checkpoint'],
+      ['checkpoint'],
+    ]);
+    await group.restart(3);
+    await group.until(() => reports().every(({ damaged }) => damaged === undefined));
+    expect((await group.sql('show databases')).data).toHaveLength(30);
+    expect([1, 2, 3].map((id) => group.replicaId(id))).toEqual(ids);
+    await expectEqual(group);
+  },
+);
 
 test('from one to three and back: the mnodes follow the dnodes', async () => {
   const group = await MnodeGroup.of(4, 7);

@@ -47,7 +47,7 @@ export type {
   VnodeCommand,
   VnodeReport,
 } from './services/cluster-status.ts';
-export { streamsHash } from './services/stream.ts';
+export { NO_STREAM_PROGRESS, STREAM_ERROR_CHARACTERS, streamsHash } from './services/stream.ts';
 export {
   decodeWrittenTimes,
   encodeWrittenTimes,
@@ -58,6 +58,12 @@ export {
   encodeReplicaDigest,
   isDigestRequest,
 } from './services/replica-digest.ts';
+export {
+  decodeFlushProgress,
+  encodeFlushProgress,
+  isFlushRequest,
+} from './services/replica-flush.ts';
+export type { FlushProgress, FlushRequest } from './services/replica-flush.ts';
 export type { DigestRequest, ReplicaDigest } from './services/replica-digest.ts';
 export type { Stretch, WrittenQuestion, WrittenTimes } from './services/written-times.ts';
 export type {
@@ -153,3 +159,15 @@ export { SqlClient } from './client/sql-client.ts';
 export type { SqlClientOptions, SqlSettings } from './client/sql-client.ts';
 export { DNODES_MAX, optionsHash } from './services/cluster-status.ts';
 export { taggedStable, type TaggedStable } from './services/mnode-service.ts';
+export { readAuthorization, type Authorization, type Login } from './auth/authorization.ts';
+export { encodeToken } from './auth/taosd-token.ts';
+export { MAX_ROW_WRITE_BYTES } from './limits/limits.ts';
+export { MAX_ROW_REFUSALS } from './services/row-set.ts';
+export type {
+  RowRefusal,
+  RowSet,
+  RowSetColumn,
+  RowSetTable,
+  RowWrite,
+  RowsWritten,
+} from './services/row-set.ts';

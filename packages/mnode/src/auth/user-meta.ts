@@ -9,11 +9,17 @@ const known = new WeakMap<UserState, UserMeta>();
 export function userMetaOf(user: UserState): UserMeta {
   let meta = known.get(user);
   if (meta === undefined) {
-    const { name, privilege, salt, grants, tokens } = user;
+    const { name, privilege, salt, grants, tokens, dialect } = user;
     // Each new password has a new salt.
     const ofPassword = Buffer.from(salt).toString('hex');
     const passwordId = tokens === undefined ? ofPassword : `${ofPassword}-${tokensId(tokens)}`;
-    meta = { name, privilege, passwordId, ...(grants === undefined ? {} : { grants }) };
+    meta = {
+      name,
+      privilege,
+      passwordId,
+      ...(grants === undefined ? {} : { grants }),
+      ...(dialect === undefined ? {} : { dialect }),
+    };
     known.set(user, meta);
   }
   return meta;

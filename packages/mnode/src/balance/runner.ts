@@ -167,7 +167,7 @@ export class Runner {
       if (place === undefined) return [];
       if (target === 0 && this.#isLost(vgId, source))
         this.#placesBefore.set(vgId, place.vgroup.replicas);
-      this.#log(`vgId:${vgId} moves: ${sideOf('to', target)}${sideOf('from', source)}`);
+      this.#log(`vgId:${vgId} moves:${sideOf('to', target)}${sideOf('from', source)}`);
       return [
         {
           kind: 'setMove',
@@ -485,5 +485,5 @@ export class Runner {
 }
 
 function sideOf(word: string, dnodeId: number): string {
-  return dnodeId === 0 ? '' : `${word} dnode ${dnodeId} `;
+  return dnodeId === 0 ? '' : ` ${word} dnode ${dnodeId}`;
 }

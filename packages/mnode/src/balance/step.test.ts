@@ -251,6 +251,10 @@ test('the last sound replica stays until the others are repaired, or cannot be',
   });
   expect(nextStep(withDamage(false)).kind).toBe('wait');
   expect(nextStep({ ...withDamage(false), isGone: () => true })).toEqual(removal);
+  const quarantined = { ...sound.vnode(3)!, damage: 'corrupt WAL' };
+  const vnode: MovingVgroup['vnode'] = (id) =>
+    id === 3 ? quarantined : withDamage(false).vnode(id);
+  expect(nextStep({ ...sound, vnode }).kind).toBe('wait');
   expect(nextStep(withDamage(true))).toEqual(removal);
   expect(nextStep(sound)).toEqual(removal);
 });

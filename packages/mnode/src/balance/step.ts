@@ -92,8 +92,8 @@ function removeSource(vgroup: MovingVgroup): Step {
 /** Whether the source may hold the only sound copy of some rows: all other voters have damage that may still be repaired. */
 function isNeededForRepair(vgroup: MovingVgroup): boolean {
   const { source } = vgroup.move;
-  const own = vgroup.vnode(source);
-  const isLost = own === undefined ? vgroup.isUsable(source) : own.damage !== undefined;
+  // A quarantined copy counts: `taosd --repair` can bring it back with its segments.
+  const isLost = vgroup.vnode(source) === undefined && vgroup.isUsable(source);
   if (isLost || vgroup.isGone?.(source) === true) return false;
   return vgroup.members.voters
     .map(dnodeOf)

@@ -1,10 +1,15 @@
 /** `alter table`, `alter stable`: columns, tags, tag values. */
 import {
+  COLUMNS_MAX,
+  ROW_BYTES_MAX,
+  TAGS_MAX,
+  rowBytes,
+  widthInRow,
   ErrorCode,
   SqlType,
   TaosError,
   invalidOperation,
-  isStringType,
+  hasLength,
   type Column,
   type Schema,
 } from '@tdnode/common';
@@ -19,27 +24,27 @@ import type {
   AlterTable,
   AlterTableAction,
   ColumnDefinition,
+  RenameColumn,
   RenameTag,
   SetKeep,
   SetTag,
   TagAssignment,
 } from '@tdnode/sql';
 import { absenceOf } from '../cluster/view.ts';
-import { commit, requireDb, type Context } from '../context.ts';
+import { commit, requireDb, stateOf, type Context } from '../context.ts';
 import { vgroupOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import {
-  COLUMNS_MAX,
-  ROW_BYTES_MAX,
-  TAGS_MAX,
   declaredLength,
   defineTag,
   isColumnName,
-  rowBytes,
   typeOf,
-  widthInRow,
+  checkJsonTag,
+  columnTypeOf,
+  unknownType,
 } from './column.ts';
 import { done } from './databases.ts';
 import { checkStableKeep, stableKeep } from './stable-keep.ts';
+import { requireNoStreamUses } from './stream-names.ts';
 import { requireTable, toldOf } from './tables.ts';
 import { tagValueOf } from './tag-literal.ts';
 
@@ -73,6 +78,8 @@ export async function alterTable(
   }
   const entry = db.schemaByUid.get(table.schemaUid)!;
   const change = changeSchema(action, entry);
+  if (action.kind === 'renameColumn' || (action.kind === 'renameTag' && action.verb === 'rename'))
+    requireNoStreamUses(stateOf(context), table, action);
   await replaceSchema(context, db, entry, change);
   return {
     kind: 'affected',
@@ -156,6 +163,8 @@ function changeSchema(
       return dropTag(action.name, entry);
     case 'modifyTag':
       return modifyTag(action.columns, entry);
+    case 'renameColumn':
+      return renameColumn(action, entry);
     case 'renameTag':
       return renameTag(action, entry);
   }
@@ -173,8 +182,7 @@ function addColumn(definitions: readonly ColumnDefinition[], entry: SchemaState)
   if (definitions.length !== 1) throw invalidOperation('only support add one column');
   const definition = definitions[0]!;
   const { schema } = entry;
-  const type = typeOf(definition);
-  if (type === undefined) throw invalidOperation('invalid data type', definition.type);
+  const type = columnTypeOf(definition);
   if (!isColumnName(definition)) throw invalidOperation('invalid column name', definition.name);
   const bytes = declaredLength(definition, type);
   if (bytes <= 0) throw invalidOperation('invalid column length', definition.name);
@@ -237,11 +245,12 @@ function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState)
   return { ...unchanged(entry), tags: after, head: [tag] };
 }
 
-/** Only BINARY and NCHAR change, and only to greater lengths. */
+/** Only BINARY, NCHAR and VARBINARY change, and only to greater lengths. */
 function widened(column: Column, definition: ColumnDefinition): Column {
   const type = typeOf(definition);
-  if (!isStringType(column.type) || type === undefined || !isStringType(type)) {
-    throw invalidOperation('only binary/nchar column length could be modified', column.name);
+  if (!hasLength(column.type) || type === undefined || !hasLength(type)) {
+    const detail = type === undefined ? unknownType(definition) : column.name;
+    throw invalidOperation('only binary/nchar column length could be modified', detail);
   }
   if (type !== column.type)
     throw invalidOperation('only column length coulbe be modified', column.name);
@@ -255,6 +264,7 @@ function addTag(definitions: readonly ColumnDefinition[], entry: SchemaState): S
   if (definitions.length !== 1) throw invalidOperation('only support add one tag');
   const { schema } = entry;
   const tag = defineTag(definitions[0]!, entry.nextTagId);
+  checkJsonTag([...schema.tags, tag]);
   if (schema.tags.length >= TAGS_MAX) throw invalidOperation('too many tags');
   if (rowBytes(schema.tags) + widthInRow(tag.type, tag.bytes) > ROW_BYTES_MAX)
     throw invalidOperation('tag length too long', tag.name);
@@ -274,6 +284,23 @@ function dropTag(name: string, entry: SchemaState): SchemaChange {
   const index = schema.tags.findIndex((tag) => tag.name === name);
   if (index < 0) throw invalidOperation('invalid tag name', name);
   return { ...unchanged(entry), tags: schema.tags.toSpliced(index, 1), head: [plainHead(name)] };
+}
+
+/** Stored rows refer to the column by its id, which stays. */
+function renameColumn({ name, newName, quoted }: RenameColumn, entry: SchemaState): SchemaChange {
+  const { schema } = entry;
+  const index = schema.columns.findIndex((column) => column.name === name);
+  if (index < 0) {
+    const why = isNamed(schema, name)
+      ? 'is a tag: use rename tag'
+      : `is not a column of ${entry.name}`;
+    throw invalidOperation('invalid column name', `${name} ${why}`);
+  }
+  if (!isColumnName({ name: newName, quoted }))
+    throw invalidOperation('invalid column name', newName);
+  if (isNamed(schema, newName)) throw invalidOperation('duplicated column names', newName);
+  const columns = schema.columns.with(index, { ...schema.columns[index]!, name: newName });
+  return { ...unchanged(entry), columns, head: [plainHead(name), plainHead(newName)] };
 }
 
 function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): SchemaChange {

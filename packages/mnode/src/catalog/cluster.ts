@@ -117,6 +117,7 @@ export async function kill(
   return nothing;
 }
 
+/** Only coordinators below feature level 35 forward this statement, during a rolling upgrade. For them it flushes the leaders. */
 export async function compactVnodes(
   context: Context,
   statement: CompactVnodes,

@@ -1,99 +1,92 @@
-/**
- * Columns and tags as statements define them: types, lengths, names and the limits of TDengine 2.1.2. A
- * row counts two bytes more for each BINARY and NCHAR, and four bytes a character of NCHAR.
- */
+/** Columns and tags as statements define them: types, lengths and names, checked against the limits. */
 import {
+  COLUMNS_MAX,
+  COLUMN_NAME_MAX,
+  ROW_BYTES_MAX,
+  TAGS_MAX,
+  isPseudoColumn,
+  rowBytes,
+  widthInRow,
   SqlType,
   TaosError,
   ErrorCode,
   invalidOperation,
   isStringType,
+  typeName,
   typeWidth,
+  JSON_BYTES_MAX,
+  unsupportedType,
   type Column,
 } from '@tdnode/common';
 import { isIdentifier, type ColumnDefinition } from '@tdnode/sql';
 
-/** Bytes of a row, and of all tags together. */
-export const ROW_BYTES_MAX = 16_384;
 /** Bytes of one string value with its length. */
 const STRING_BYTES_MAX = ROW_BYTES_MAX - 8;
-/** Columns and tags of a table together. */
-export const COLUMNS_MAX = 1024;
-export const TAGS_MAX = 128;
-const NAME_BYTES_MAX = 64;
 
-const types: Readonly<Record<string, SqlType>> = {
-  bool: SqlType.BOOL,
-  tinyint: SqlType.TINYINT,
-  smallint: SqlType.SMALLINT,
-  int: SqlType.INT,
-  bigint: SqlType.BIGINT,
-  float: SqlType.FLOAT,
-  double: SqlType.DOUBLE,
-  binary: SqlType.BINARY,
-  timestamp: SqlType.TIMESTAMP,
-  nchar: SqlType.NCHAR,
-  'tinyint unsigned': SqlType.UTINYINT,
-  'smallint unsigned': SqlType.USMALLINT,
-  'int unsigned': SqlType.UINT,
-  'bigint unsigned': SqlType.UBIGINT,
-};
+const types = new Map(Object.values(SqlType).map((type) => [typeName(type).toLowerCase(), type]));
 
-/** What is wrong with a type that there is not. */
 /** What other databases call our types. */
 const INSTEAD: { readonly [type: string]: string | undefined } = {
   boolean: 'bool',
+  bytea: 'varbinary(n)',
   char: 'binary(n)',
   date: 'timestamp',
   datetime: 'timestamp',
-  decimal: 'double',
+  jsonb: 'json',
   long: 'bigint',
   number: 'double',
-  numeric: 'double',
   nvarchar: 'nchar(n)',
   real: 'float',
   string: 'nchar(n)',
   text: 'nchar(n)',
 };
 
-function unknownType({ name, type }: ColumnDefinition): string {
-  const instead = Object.hasOwn(INSTEAD, type) ? INSTEAD[type] : undefined;
-  if (instead !== undefined) return `${name} ${type}: use ${instead}`;
-  if (type !== 'json') return `${name} ${type}`;
-  return `${name} json: the JSON type is not supported; use a column or tag per field, or store the text as nchar`;
+/** What is wrong with a definition whose type does not exist. */
+export function unknownType({ name, type }: ColumnDefinition): string {
+  const refusal = unsupportedType(type);
+  if (refusal !== undefined) return `${name}: ${refusal}`;
+  return Object.hasOwn(INSTEAD, type) ? `${name} ${type}: use ${INSTEAD[type]}` : `${name} ${type}`;
+}
+
+/** The type of a column that is not a tag; throws 512. */
+export function columnTypeOf(definition: ColumnDefinition): SqlType {
+  const type = typeOf(definition);
+  if (type === undefined) throw invalidOperation('invalid data type', unknownType(definition));
+  if (type !== SqlType.JSON) return type;
+  throw invalidOperation(
+    'invalid data type',
+    `${definition.name}: only a tag can be JSON; store the text in an nchar column`,
+  );
+}
+
+/** Throws 512 if a supertable would have a JSON tag beside another tag. */
+export function checkJsonTag(tags: readonly Column[]): void {
+  const json = tags.find(({ type }) => type === SqlType.JSON);
+  if (json !== undefined && tags.length > 1)
+    throw invalidOperation(
+      'invalid data type in tags',
+      `the JSON tag ${json.name} must be the only tag of its supertable`,
+    );
 }
 
 /** The type a definition names, or undefined. */
 export function typeOf(definition: ColumnDefinition): SqlType | undefined {
-  return Object.hasOwn(types, definition.type) ? types[definition.type] : undefined;
+  return types.get(definition.type);
 }
 
-/** Declared length: bytes of the type, bytes of BINARY, characters of NCHAR. */
+/** Declared length: bytes of the type, bytes of BINARY and VARBINARY, characters of NCHAR. */
 export function declaredLength(definition: ColumnDefinition, type: SqlType): number {
+  if (type === SqlType.JSON) return JSON_BYTES_MAX;
   return isStringType(type) ? (definition.length ?? 0) : typeWidth(type);
 }
-
-/** Bytes that a value takes in a row, as limits count it. */
-export function widthInRow(type: SqlType, length: number): number {
-  if (type === SqlType.BINARY) return length + 2;
-  if (type === SqlType.NCHAR) return length * 4 + 2;
-  return length;
-}
-
-export function rowBytes(columns: readonly Column[]): number {
-  return columns.reduce((sum, column) => sum + widthInRow(column.type, column.bytes), 0);
-}
-
-/** Names that every table gives a meaning of its own. */
-const pseudoColumns: ReadonlySet<string> = new Set(['tbname', '_c0']);
 
 /**
  * Whether a column or a tag may have this name: at most 64 bytes, and letters, digits and _ but no keyword, or in
  * backquotes anything that is no pseudo-column.
  */
 export function isColumnName({ name, quoted }: Pick<ColumnDefinition, 'name' | 'quoted'>): boolean {
-  if (Buffer.byteLength(name) > NAME_BYTES_MAX) return false;
-  return quoted ? !pseudoColumns.has(name) : isIdentifier(name);
+  if (Buffer.byteLength(name) > COLUMN_NAME_MAX) return false;
+  return quoted ? !isPseudoColumn(name) : isIdentifier(name);
 }
 
 /** The columns of a new table or stable; ids count from 1. Throws 512. */
@@ -108,13 +101,12 @@ export function defineColumns(definitions: readonly ColumnDefinition[]): Column[
   const columns: Column[] = [];
   const names = new Set<string>();
   for (const definition of definitions) {
-    const type = typeOf(definition);
-    if (type === undefined) throw invalidOperation('invalid data type', unknownType(definition));
+    const type = columnTypeOf(definition);
     const bytes = declaredLength(definition, type);
     if (bytes <= 0 || (isStringType(type) && widthInRow(type, bytes) > STRING_BYTES_MAX)) {
       throw invalidOperation(
         'invalid binary/nchar column length',
-        `${definition.name}: binary(n) holds up to ${STRING_BYTES_MAX - 2} bytes, nchar(n) a quarter as many characters`,
+        `${definition.name}: binary(n) and varbinary(n) hold up to ${STRING_BYTES_MAX - 2} bytes, nchar(n) a quarter as many characters`,
       );
     }
     if (!isColumnName(definition)) throw invalidOperation('invalid column name', definition.name);
@@ -152,6 +144,7 @@ export function defineTags(
     names.add(tag.name);
     tags.push(tag);
   }
+  checkJsonTag(tags);
   if (tooWide !== undefined) {
     throw new TaosError(ErrorCode.MND_INVALID_CREATE_TABLE_MSG, undefined, {
       detail: `tag ${tooWide.name} is too long`,

@@ -1,6 +1,6 @@
 /** `create`, `alter`, `drop database`, `use`, `syncdb`. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import type { AdminResult } from '@tdnode/rpc';
+import type { AdminResult, Session } from '@tdnode/rpc';
 import {
   isIdentifier,
   type AlterDatabase,
@@ -16,6 +16,8 @@ import type { DbState } from '../sdb/db-state.ts';
 import { changeOptions, newOptions } from './db-options.ts';
 
 const NAME_BYTES_MAX = 64;
+/** The value of `update` with which a second row under a timestamp changes the columns that it names, as in TDengine 3. */
+const MERGE_UPDATES = 2;
 
 /** The answer of a statement that changes no rows. */
 export const done: AdminResult = { kind: 'affected', rows: 0 };
@@ -23,14 +25,16 @@ export const done: AdminResult = { kind: 'affected', rows: 0 };
 export async function createDatabase(
   context: Context,
   statement: CreateDatabase,
+  { dialect }: Session,
 ): Promise<AdminResult> {
   const { name, quoted } = statement;
   if (statement.topic)
     throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, { detail: 'topics' });
   if (!quoted && !isIdentifier(name)) throw invalidOperation('invalid db name', name);
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
+  const { dbDefaults } = context.config;
   const options = newOptions(
-    context.config.dbDefaults,
+    dialect === 3 ? { ...dbDefaults, update: MERGE_UPDATES } : dbDefaults,
     statement.options,
     replicasPossible(context.cluster),
   );
@@ -56,9 +60,12 @@ export async function alterDatabase(
     kind: 'alter' as const,
     config: vnodeConfig(context, after, vgId, replicas),
   }));
-  await commit(context, [{ kind: 'putDb', name, created: db.created, options }], commands);
+  try {
+    await commit(context, [{ kind: 'putDb', name, created: db.created, options }], commands);
+  } finally {
+    context.notify({ db: name, table: undefined });
+  }
   context.cluster.wake();
-  context.notify({ db: name, table: undefined });
   return done;
 }
 

@@ -39,6 +39,7 @@ const rules: Readonly<Record<string, OptionRule>> = {
   maxrows: { field: 'maxRows', min: 200, max: 10_000, alter: false },
   update: { field: 'update', min: 0, max: 2, alter: true },
   cachelast: { field: 'cacheLast', min: 0, max: 3, alter: true },
+  future: { field: 'future', min: 0, max: 36_500, alter: true },
 };
 
 const KEEP_MAX = 365_000;
@@ -53,7 +54,7 @@ export function newOptions(
   written: readonly Option[],
   dnodes: number,
 ): DbOptions {
-  const options: DbOptions = { ...defaults, ...readOptions(written, false) };
+  const options = changed(defaults, readOptions(written, false));
   if (options.minRows > options.maxRows)
     throw invalidOption(`minrows ${options.minRows} is above maxrows ${options.maxRows}`);
   checkKeep(options);
@@ -72,7 +73,7 @@ export function changeOptions(
     if (changes.walLevel === 0) delete changes.walLevel;
     if (changes.keep !== undefined)
       changes.keep = [changes.keep[0], changes.keep[0], changes.keep[0]];
-    const after: DbOptions = { ...before, ...changes };
+    const after = changed(before, changes);
     checkKeep(after);
     if (after.update !== before.update) throw invalidOption('update cannot be changed');
     if (after.quorum > after.replica)
@@ -84,6 +85,12 @@ export function changeOptions(
     }
     return after;
   };
+}
+
+function changed(before: DbOptions, changes: Changes): DbOptions {
+  const after: Mutable<DbOptions> = { ...before, ...changes };
+  if (after.future === 0) delete after.future;
+  return after;
 }
 
 /** The last of several options of one name counts. Client refusals come before the server's. */

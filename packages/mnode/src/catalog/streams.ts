@@ -15,7 +15,7 @@ import type { CreateStream, Kill } from '@tdnode/sql';
 import { streamDefinitions } from '../cluster/stream-places.ts';
 import { findVgroup } from '../cluster/view.ts';
 import { commit, requireDb, requireSuperRight, stateOf, type Context } from '../context.ts';
-import type { SdbRecord } from '../sdb/records.ts';
+import { streamRecords, type SdbRecord } from '../sdb/records.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { nothing } from './cluster.ts';
 import { defineColumns, defineTags } from './column.ts';
@@ -34,18 +34,16 @@ export async function createStream(
 ): Promise<AdminResult> {
   const { ifNotExists, table, columns, tags, select } = statement;
   assert(columns !== undefined, 'a coordinator says the columns of a continuous query');
-  const streamOf = (db: DbState, uid: number): SdbRecord => ({
-    kind: 'putStream',
-    db: db.name,
-    stream: {
+  const recordsOf = (db: DbState, uid: number): SdbRecord[] =>
+    streamRecords(db.name, {
       uid,
       user: session.user,
       db: session.db ?? '',
       timezone: session.timezone,
       created: context.clock.now(),
       sql: sql.slice(select.start, select.end),
-    },
-  });
+      ...(session.dialect === 2 ? {} : { dialect: session.dialect }),
+    });
   const db = requireDb(context, table.db, session);
   const wanted = defineColumns(columns);
   const uid = resultTable(db, table.name, {
@@ -53,14 +51,13 @@ export async function createStream(
     tags: tags === undefined ? [] : defineTags(tags, wanted),
   });
   if (uid !== undefined) {
-    await commit(context, [streamOf(db, uid)]);
+    await commit(context, recordsOf(db, uid));
     return done;
   }
-  const alsoFor = (of: DbState, id: number): SdbRecord[] => [streamOf(of, id)];
   const definition = { ifNotExists, table, columns };
   return tags === undefined
-    ? createTable(context, definition, session, alsoFor)
-    : createStable(context, { ...definition, tags, keep: undefined }, session, alsoFor);
+    ? createTable(context, definition, session, recordsOf)
+    : createStable(context, { ...definition, tags, keep: undefined }, session, recordsOf);
 }
 
 /** The uid of a table that could hold these results and has no query; undefined: there is none. */
@@ -73,17 +70,16 @@ function resultTable(
   const kind = tags.length === 0 ? 'normal' : 'stable';
   if (meta?.kind !== kind || db.streams.has(meta.uid)) return undefined;
   const { schema } = meta;
-  return areSame(schema.columns, columns) && areSame(schema.tags, tags) ? meta.uid : undefined;
+  const hasColumns =
+    schema.columns.length === columns.length &&
+    columns.every((column, i) => isAlike(column, schema.columns[i]!));
+  const hasTags = tags.every((tag) => schema.tags.some((own) => isAlike(tag, own)));
+  return hasColumns && hasTags ? meta.uid : undefined;
 }
 
-function areSame(some: readonly Column[], others: readonly Column[]): boolean {
-  return (
-    some.length === others.length &&
-    some.every(({ name, type, bytes }, i) => {
-      const other = others[i]!;
-      return name === other.name && type === other.type && bytes === other.bytes;
-    })
-  );
+/** Lengths do not count, since the query widens its table as needed. */
+function isAlike(one: Column, other: Column): boolean {
+  return one.name === other.name && one.type === other.type;
 }
 
 /** Ends a continuous query; its table stays. 782 and 781 for an id that nobody has. */

@@ -58,7 +58,10 @@ export async function createUser(
   const hash = known ?? (await hashPassword(password));
   requireNew(context, name);
   const user: UserState = { name, privilege: 'writable', ...hash, created: context.clock.now() };
-  await commit(context, [{ kind: 'putUser', user }]);
+  const records: SdbRecord[] = [{ kind: 'putUser', user }];
+  const { dialect = 'default' } = statement;
+  if (dialect !== 'default') records.push({ kind: 'setUserDialect', user: name, dialect });
+  await commit(context, records);
   return done;
 }
 
@@ -84,12 +87,12 @@ export async function alterUser(
   statement: AlterUser,
   session: Session,
 ): Promise<AdminResult> {
-  const { name, password, privilege } = statement;
+  const { name, password, privilege, dialect } = statement;
   if (password !== undefined) {
     // Only root may give a hash: the length of the password behind it cannot be checked.
     const known = session.user === ROOT_USER ? readHash(password.text) : undefined;
     const text = known === undefined ? checkedPassword(password) : '';
-    requirePasswordRight(context, requireUser(context, name), session);
+    requireLoginRight(context, requireUser(context, name), session);
     const hash = known ?? (await hashPassword(text));
     const user: UserState = { ...requireUser(context, name), ...hash };
     await commit(context, [{ kind: 'putUser', user }]);
@@ -110,6 +113,10 @@ export async function alterUser(
     if (user.grants !== undefined)
       records.push({ kind: 'setGrants', user: name, grants: undefined });
     await commit(context, records);
+  } else if (dialect !== undefined) {
+    requireLoginRight(context, requireUser(context, name), session);
+    const own = dialect === 'default' ? undefined : dialect;
+    await commit(context, [{ kind: 'setUserDialect', user: name, dialect: own }]);
   }
   return done;
 }
@@ -122,8 +129,8 @@ function privilegeOf(word: Word): UserState['privilege'] {
   throw invalidOperation('invalid user rights', `${word.text}: read or write, without quotes`);
 }
 
-/** Own passwords may be changed by everybody, root's by root only, others' by super users. */
-function requirePasswordRight(context: Context, user: UserState, session: Session): void {
+/** All users may change their own password and dialect. Only root may change root's, and super users those of others. */
+function requireLoginRight(context: Context, user: UserState, session: Session): void {
   const operator = requireUser(context, session.user);
   if (isInternal(user.name)) throw noRights(session);
   if (operator.name === ROOT_USER || operator.name === user.name) return;

@@ -47,6 +47,8 @@ function vnode(
   };
 }
 
+const { optionsHash: _unknown, ...unconfigured } = vnode('unsynced', 0, { damage: 'config.json' });
+
 const report = (dnodeId: number, ...vnodes: VnodeReport[]): StatusReport => ({
   dnodeId,
   endPoint: `h${dnodeId}:6030`,
@@ -90,6 +92,12 @@ test.each<[string, number, StatusReport[], string[]]>([
       report(4, slave),
     ],
     [],
+  ],
+  [
+    'a quarantined vnode that cannot read its configuration',
+    2,
+    [report(2, unconfigured)],
+    ['alter'],
   ],
   [
     'a vgroup that never was: the metadata is older than the vnode',

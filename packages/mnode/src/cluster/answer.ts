@@ -6,7 +6,7 @@
  * has a master elsewhere whose log says that this dnode is no member.
  */
 import { optionsHash, type DnodeAddress, type StatusReport, type VnodeCommand } from '@tdnode/rpc';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig, VnodeReport } from '@tdnode/rpc';
 import { mayBeLostVgroup } from '../sdb/skipped-ids.ts';
 import { stableKeepsOf, type DbState, type VgroupState } from '../sdb/db-state.ts';
 import {
@@ -56,7 +56,7 @@ export function repairCommands(
       if (wasHere && !mayBeLostVgroup(view.state, vgId)) commands.push({ kind: 'drop', vgId });
     } else if (!holdersOf(place.vgroup).includes(dnodeId)) {
       if (isOutside(view, place.vgroup, dnodeId)) commands.push({ kind: 'drop', vgId });
-    } else if (vnode.optionsHash !== undefined && vnode.optionsHash !== hashOf(place.db)) {
+    } else if (needsConfig(vnode, hashOf(place.db))) {
       commands.push({ kind: 'alter', config: configOf(place) });
     }
   }
@@ -67,6 +67,11 @@ export function repairCommands(
       commands.push({ kind: 'create', config: configOf(place), life: 0 });
   }
   return commands;
+}
+
+/** Whether a vnode has outdated options, or is quarantined and cannot read its own. */
+function needsConfig(vnode: Pick<VnodeReport, 'optionsHash' | 'damage'>, hash: number): boolean {
+  return vnode.optionsHash === undefined ? vnode.damage !== undefined : vnode.optionsHash !== hash;
 }
 
 /** Whether the vgroup's master, elsewhere, knows this dnode as no member. */

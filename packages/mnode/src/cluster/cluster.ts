@@ -9,12 +9,14 @@ import { streamsHash } from '@tdnode/rpc';
 import type { StatusAnswer, StatusReport, StreamDefinition } from '@tdnode/rpc';
 import { Runner } from '../balance/runner.ts';
 import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
+import { lastKindOf } from '../sdb/known-kinds.ts';
 import { mnodeReplicaId, type DnodeState } from '../sdb/state.ts';
 import { dnodeList, mnodeList, repairCommands } from './answer.ts';
 import { Doorkeeper } from './doorkeeper.ts';
+import { FormatGate } from './format-gate.ts';
 import { JoiningMnodes } from './joining-mnodes.ts';
 import { Liveness } from './liveness.ts';
-import { obstacleTo } from './obstacles.ts';
+import { obstacleToExpiry, type Obstacle } from './obstacles.ts';
 import { Prober } from './prober.ts';
 import { runnerOf, streamDefinitions } from './stream-places.ts';
 import { ReportedRuns } from './stream-runs.ts';
@@ -28,11 +30,14 @@ export class Cluster implements ClusterView {
   readonly streamRuns = new ReportedRuns();
   readonly #context: ClusterContext;
   readonly #runner: Runner;
+  readonly #formatGate: FormatGate;
   readonly #prober: Prober | undefined;
   /** What was said of a dnode last, so that the log says it once. */
   readonly #said = new Map<string, string>();
   /** Dnodes that report, and since when replication does not reach them. */
   readonly #cutOffSince = new Map<number, number>();
+  /** Expired dnodes that are dropped as soon as another dnode can take their vnodes. */
+  readonly #awaitingReplacement = new Map<number, Obstacle>();
   #turn: Promise<void> | undefined;
   /** Since when this mnode is the master. */
   #beganAt: number;
@@ -46,6 +51,7 @@ export class Cluster implements ClusterView {
     this.liveness.putSelf(dnode.id, dnode.cores, this.#beganAt);
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
     this.#runner = new Runner(context, this);
+    this.#formatGate = new FormatGate(context, this);
     const { sdb, logger, courier } = context;
     this.doorkeeper = new Doorkeeper({ sdb, clock, logger, liveness: this.liveness, courier });
     this.#prober = context.askWho === undefined ? undefined : new Prober(context.askWho);
@@ -58,6 +64,7 @@ export class Cluster implements ClusterView {
     this.liveness.clear();
     this.liveness.putSelf(dnode.id, dnode.cores, this.#beganAt);
     this.#said.clear();
+    this.#awaitingReplacement.clear();
     this.streamRuns.clear();
     this.#runner.forget();
     this.doorkeeper.begin();
@@ -101,6 +108,7 @@ export class Cluster implements ClusterView {
       this.#runner.wake();
     await this.#remember(dnode, report);
     await this.#renewMnode(dnode.id, report);
+    const featureLevel = await this.#formatGate.committedLevel();
     const commands = repairCommands(this, dnode.id, report, ({ db, vgroup }) =>
       vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
     );
@@ -113,6 +121,8 @@ export class Cluster implements ClusterView {
       mnodeId: this.#mnodeIdOf(dnode.id),
       commands: report.dnodeId === 0 ? [] : commands,
       ...this.#newStreams(dnode.id, report),
+      // An older build cannot read the field; its report may have been accepted just before the level rose.
+      ...(featureLevel > 0 && lastKindOf(report.version) >= featureLevel ? { featureLevel } : {}),
     };
   }
 
@@ -174,6 +184,11 @@ export class Cluster implements ClusterView {
   isCutOff(dnodeId: number): boolean {
     const since = this.#cutOffSince.get(dnodeId) ?? Infinity;
     return this.#context.clock.monotonic() - since > CUT_OFF_MS;
+  }
+
+  /** Why the automatic drop of a dnode waits for a replacement; undefined if it does not. */
+  pendingDrop(dnodeId: number): Obstacle | undefined {
+    return this.#awaitingReplacement.get(dnodeId);
   }
 
   /** Something changed that may need work at once. */
@@ -240,12 +255,14 @@ export class Cluster implements ClusterView {
    */
   async #dropExpired(now: number): Promise<void> {
     const { sdb, logger } = this.#context;
+    this.#awaitingReplacement.clear();
     for (const id of this.liveness.expired(sdb.state, this.self, now)) {
       const dnode = sdb.state.dnodes.get(id);
       if (dnode === undefined || dnode.isDropping) continue;
-      const obstacle = obstacleTo(this, id);
+      const obstacle = obstacleToExpiry(this, id);
       if (obstacle !== undefined) {
-        const { sentence } = obstacle;
+        const { kind, sentence } = obstacle;
+        if (kind === 'noDnode') this.#awaitingReplacement.set(id, obstacle);
         this.#say(
           dnode.endPoint,
           `dnode ${id} exceeded offlineThreshold but cannot be dropped: ${sentence}`,

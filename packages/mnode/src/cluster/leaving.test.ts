@@ -127,6 +127,44 @@ test('a dnode that was created and never came stays, however long it takes to st
   expect(await stateOf(harness, 2)).toEqual(['offline', 'status not received']);
 });
 
+test('a new dnode that is refused for offlineThreshold is dropped, and can be created again', async () => {
+  const cluster = { ...config.cluster, offlineThreshold: 8 };
+  const harness = await ClusterHarness.open(6, { ...config, cluster });
+  const second = await harness.join('h2:6030', (dnode) => {
+    dnode.parameters = { ...cluster, balance: 0 };
+  });
+  await harness.run(4);
+  expect(await stateOf(harness, 2)).toEqual(['offline', 'balance not match']);
+  await harness.run(8);
+  expect(await stateOf(harness, 2)).toBeUndefined();
+  second.parameters = cluster;
+  await harness.sql("create dnode 'h2:6030'");
+  await harness.run(12);
+  expect(await stateOf(harness, 3)).toEqual(['ready', '']);
+});
+
+test.each(['returns', 'is replaced', 'is dropped by hand'])(
+  'an expired dnode with one of two copies stays until it %s',
+  async (end) => {
+    const cluster = { ...config.cluster, offlineThreshold: 8, numOfMnodes: 1 };
+    const harness = await ClusterHarness.open(6, { ...config, cluster });
+    harness.cluster.hasArbitrator = true;
+    const second = await harness.join('h2:6030');
+    await harness.fill('d', 1, 'replica 2');
+    await harness.run(3);
+    second.isUp = false;
+    await harness.run(30);
+    expect(await stateOf(harness, 2)).toEqual(['dropping', 'no dnode for vgroup 2']);
+    if (end === 'returns') second.isUp = true;
+    else if (end === 'is replaced') await harness.join('h3:6030');
+    else await harness.sql('drop dnode 2');
+    await harness.run(10);
+    expect(await stateOf(harness, 2)).toEqual(end === 'returns' ? ['ready', ''] : undefined);
+    const [vgroup] = await harness.sql('show vgroups', 'd');
+    expect(vgroup![3]).toBe(end === 'is dropped by hand' ? 1 : 2);
+  },
+);
+
 test('a dnode that hung up gets no new vgroup before it reports again, unless nobody else is there', async () => {
   const harness = await ClusterHarness.open(3, config);
   const second = await harness.join('h2:6030');

@@ -39,6 +39,8 @@ export interface DnodeStatus {
   readonly hasReported: boolean;
   /** Its connection closed, and no report has come since: it may be gone. */
   readonly hasHungUp: boolean;
+  /** The first of the refused reports since the last accepted one. */
+  readonly refusedSince?: number;
 }
 
 /** What a report means. */
@@ -123,6 +125,7 @@ export class Liveness {
           ...before,
           isOnline: false,
           reason: mismatch.reason,
+          refusedSince: before.refusedSince ?? now,
           heardAt: now,
         });
       return { kind: 'refused', ...mismatch };
@@ -207,10 +210,19 @@ export class Liveness {
     return lost;
   }
 
-  /** Dnodes that were silent for longer than `offlineThreshold`; one whose reports are refused is not, nor one that never came. */
+  /**
+   * Members that have been silent for longer than `offlineThreshold`, and new dnodes that have been refused for as long. A member
+   * whose reports are refused does not expire, nor does a new dnode that has not started yet.
+   */
   expired(state: SdbState, self: number, now: number): number[] {
     const limit = this.#options.parameters.offlineThreshold * 1000;
-    return this.#silent(state, self, now, limit).filter((id) => state.dnodes.get(id)?.hasJoined);
+    const silent = this.#silent(state, self, now, limit);
+    return [...state.dnodes.values()]
+      .filter(({ id, hasJoined }) => {
+        if (hasJoined) return silent.includes(id);
+        return id !== self && now - (this.#dnodes.get(id)?.refusedSince ?? now) > limit;
+      })
+      .map(({ id }) => id);
   }
 
   /** Dnodes of which nothing at all is heard, for so long that a report should have come. */

@@ -44,6 +44,24 @@ export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undef
   return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, sentence };
 }
 
+/**
+ * As `obstacleTo`, for a drop that nobody asked for. That also waits for a replacement where it would leave a vgroup with one copy,
+ * because the dropped dnode could not bring the other one back.
+ */
+export function obstacleToExpiry(view: ClusterView, dnodeId: number): Obstacle | undefined {
+  const obstacle = obstacleTo(view, dnodeId);
+  if (obstacle !== undefined) return obstacle;
+  const stuck = dataOn(view.state, dnodeId).filter(
+    ({ db, vgroup: { replicas } }) =>
+      db.options.replica > 1 &&
+      replicas.length === 2 &&
+      roomyDnodes(view).every(({ id }) => replicas.includes(id)),
+  );
+  if (stuck.length === 0) return undefined;
+  const sentence = `${vgroupsOf(stuck)} would be left with one copy: add a dnode, or run drop dnode ${dnodeId}`;
+  return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, sentence };
+}
+
 /** At most 24 characters, as `show dnodes` has room for. */
 export function shortReason({ kind, vgId }: Obstacle): string {
   switch (kind) {

@@ -90,6 +90,6 @@ export function unreadable(
   if (lastKind >= newest) return undefined;
   return {
     reason: 'version not match',
-    detail: `it runs ${version}, which cannot read all metadata of this cluster: install the same version as the other dnodes`,
+    detail: `it runs ${version}, which cannot read all metadata of this cluster: install the same version as the other dnodes, and set no maxFeatureLevel below ${newest}`,
   };
 }

@@ -48,6 +48,7 @@ function definitionOf(db: DbState, stream: StreamState): StreamDefinition {
     user: stream.user,
     sessionDb: stream.db === '' ? undefined : stream.db,
     timezone: stream.timezone,
+    dialect: stream.dialect ?? 2,
     created: stream.created,
     sql: stream.sql,
   };

@@ -1,18 +1,18 @@
-/** What records do to users: each part of one, password, rights and tokens, changes without the others. */
+/** What records do to users: each part of one, password, rights, tokens and dialect, changes without the others. */
 import type { SdbRecord } from './records.ts';
 import type { SdbState, UserState } from './state.ts';
 
 /** Records about one user. */
 export type UserRecord = Extract<
   SdbRecord,
-  { readonly kind: 'putUser' | 'dropUser' | 'setGrants' | 'setTokens' }
+  { readonly kind: 'putUser' | 'dropUser' | 'setGrants' | 'setTokens' | 'setUserDialect' }
 >;
 
 /** Changes a user, or nothing where he has been dropped. */
 export function applyToUsers(state: SdbState, record: UserRecord): void {
   if (record.kind === 'putUser') {
-    const { grants, tokens } = state.users.get(record.user.name) ?? {};
-    put(state, { ...record.user, grants, tokens });
+    const { grants, tokens, dialect } = state.users.get(record.user.name) ?? {};
+    put(state, { ...record.user, grants, tokens, dialect });
     return;
   }
   if (record.kind === 'dropUser') {
@@ -22,6 +22,7 @@ export function applyToUsers(state: SdbState, record: UserRecord): void {
   const user = state.users.get(record.user);
   if (user === undefined) return;
   if (record.kind === 'setGrants') put(state, { ...user, grants: record.grants });
+  else if (record.kind === 'setUserDialect') put(state, { ...user, dialect: record.dialect });
   else put(state, { ...user, tokens: record.tokens.length === 0 ? undefined : record.tokens });
 }
 
@@ -33,7 +34,7 @@ export function forgetGrants(state: SdbState, name: string): void {
   }
 }
 
-type Parts = 'grants' | 'tokens';
+type Parts = 'grants' | 'tokens' | 'dialect';
 
 /** Keeps a user; a part that is undefined is left out. */
 function put(
@@ -41,6 +42,7 @@ function put(
   {
     grants,
     tokens,
+    dialect,
     ...user
   }: Omit<UserState, Parts> & { readonly [P in Parts]?: UserState[P] | undefined },
 ): void {
@@ -48,5 +50,6 @@ function put(
     ...user,
     ...(grants === undefined ? {} : { grants }),
     ...(tokens === undefined ? {} : { tokens }),
+    ...(dialect === undefined ? {} : { dialect }),
   });
 }

@@ -7,7 +7,12 @@ import { visitNewTables } from '@tdnode/rpc';
 import { applyToUsers, forgetGrants } from './apply-users.ts';
 import type { FillMark } from './record-fields.ts';
 import { gatedKind } from './known-kinds.ts';
-import type { ChildRun, PutSchema, SdbRecord } from './records.ts';
+import {
+  SEGMENT_FORMAT_2_LEVEL,
+  type ChildRun,
+  type PutSchema,
+  type SdbRecord,
+} from './records.ts';
 import { MNODE_VGID } from './replication.ts';
 import type { SdbState } from './state.ts';
 import {
@@ -23,7 +28,7 @@ const encoder = new TextEncoder();
 
 /** Changes `state` by one record. Buffers of the record are not kept. */
 export function applyRecord(state: SdbState, record: SdbRecord): void {
-  state.newestKind = Math.max(state.newestKind, gatedKind(record.kind));
+  state.newestKind = Math.max(state.newestKind, gatedKind(record));
   switch (record.kind) {
     case 'cluster':
       state.clusterId = record.id;
@@ -33,6 +38,7 @@ export function applyRecord(state: SdbState, record: SdbRecord): void {
     case 'dropUser':
     case 'setGrants':
     case 'setTokens':
+    case 'setUserDialect':
       applyToUsers(state, record);
       return;
     case 'putDnode':
@@ -65,6 +71,9 @@ export function applyRecord(state: SdbState, record: SdbRecord): void {
       return;
     case 'told':
       for (const db of state.dbs.values()) beginWithTables(db);
+      return;
+    case 'enableSegmentFormat2':
+      state.featureLevel = Math.max(state.featureLevel, SEGMENT_FORMAT_2_LEVEL);
       return;
     case 'setLife':
       setLife(state, record.vgId, record.life);
@@ -142,6 +151,11 @@ function applyInDb(state: SdbState, record: Extract<SdbRecord, { readonly db: st
     case 'putStream':
       db.streams.set(record.stream.uid, record.stream);
       return;
+    case 'setStreamDialect': {
+      const stream = db.streams.get(record.uid);
+      if (stream !== undefined) db.streams.set(record.uid, { ...stream, dialect: record.dialect });
+      return;
+    }
     case 'dropStream':
       db.streams.delete(record.uid);
       return;

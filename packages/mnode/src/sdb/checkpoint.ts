@@ -3,12 +3,18 @@
  * after it, whatever was created and dropped before. Page: docs/format/mnode.md.
  *
  * Invariants: the file is whole or not there (write, fsync, rename, fsync of the folder); a file whose
- * checksum does not match is corruption and stops the start: the log before it may be gone.
+ * checksum does not match is corruption, and only another mnode can replace it: the log before it may be gone.
  */
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CorruptionError, type FileSystem } from '@tdnode/common';
 import { applyRecord, beginWithTables } from './apply.ts';
-import { decodeRecord, writeRecord, type SdbRecord } from './records.ts';
+import {
+  SEGMENT_FORMAT_2_LEVEL,
+  decodeRecord,
+  streamRecords,
+  writeRecord,
+  type SdbRecord,
+} from './records.ts';
 import { MNODE_VGID } from './replication.ts';
 import { emptyState, type SdbState } from './state.ts';
 import type { DbState, VgroupState } from './db-state.ts';
@@ -164,12 +170,15 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   const records: SdbRecord[] = [];
   if (state.clusterId !== '')
     records.push({ kind: 'cluster', id: state.clusterId, created: state.clusterCreated });
+  if (state.featureLevel >= SEGMENT_FORMAT_2_LEVEL) records.push({ kind: 'enableSegmentFormat2' });
   for (const user of state.users.values()) {
     records.push({ kind: 'putUser', user });
     if (user.grants !== undefined)
       records.push({ kind: 'setGrants', user: user.name, grants: user.grants });
     if (user.tokens !== undefined)
       records.push({ kind: 'setTokens', user: user.name, tokens: user.tokens });
+    if (user.dialect !== undefined)
+      records.push({ kind: 'setUserDialect', user: user.name, dialect: user.dialect });
   }
   for (const dnode of state.dnodes.values()) records.push({ kind: 'putDnode', dnode });
   for (const mnode of state.mnodes.values()) records.push({ kind: 'putMnode', mnode });
@@ -194,8 +203,7 @@ function definitionsOf(state: SdbState): SdbRecord[] {
       });
       if (keep !== undefined) records.push({ kind: 'setStableKeep', db: db.name, uid, days: keep });
     }
-    for (const stream of db.streams.values())
-      records.push({ kind: 'putStream', db: db.name, stream });
+    for (const stream of db.streams.values()) records.push(...streamRecords(db.name, stream));
   }
   return records;
 }

@@ -1,5 +1,5 @@
 /** What the mnode knows of one database: its vgroups, tables and continuous queries; a part of `SdbState`. */
-import { assert, nextLife, type DbOptions, type Schema } from '@tdnode/common';
+import { assert, nextLife, type DbOptions, type Schema, type SqlDialect } from '@tdnode/common';
 import type { StableKeep } from '@tdnode/rpc';
 import { TableIndex } from './table-index.ts';
 
@@ -35,6 +35,8 @@ export interface StreamState {
   readonly created: number;
   /** The select, as written. */
   readonly sql: string;
+  /** The dialect of `sql`, from `setStreamDialect`; left out: 2. */
+  readonly dialect?: SqlDialect;
 }
 
 /** What a vgroup's members are to become; how far that is, its own log and the reports say. */

@@ -114,6 +114,9 @@ const records: readonly SdbRecord[] = [
     db: 'd',
     stream: { uid: 4, user: 'root', db: '', timezone: 'UTC', created, sql: 'select count(*) …' },
   },
+  { kind: 'setStreamDialect', db: 'd', uid: 4, dialect: 3 },
+  { kind: 'setUserDialect', user: 'root', dialect: undefined },
+  { kind: 'setUserDialect', user: 'root', dialect: 3 },
   { kind: 'dropTables', db: 'd', tables: [{ name: 'c2', uid: 3, vgId: 2 }] },
   {
     kind: 'putSchema',
@@ -195,6 +198,8 @@ test('a checkpoint brings back the state, counters of dropped things included', 
   expect(fs.readFile('/m/checkpoint')).toEqual(encodeCheckpoint(stateOfAll(), 18));
   const { state, version } = readCheckpoint(fs, '/m');
   expect(version).toBe(18);
+  expect(state.users.get('root')!.dialect).toBe(3);
+  expect(state.dbs.get('d')!.streams.get(4)!.dialect).toBe(3);
   expect([state.nextUid, state.nextVgId, state.nextDnodeId]).toEqual([6, 10, 3]);
   expect(encodeCheckpoint(state, 18)).toEqual(encodeCheckpoint(stateOfAll(), 18));
 });

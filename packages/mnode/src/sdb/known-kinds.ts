@@ -8,9 +8,9 @@ import { LAST_KIND, kindNumber, type SdbRecord } from './records.ts';
 /** What dnodes read that say nothing. */
 const BEFORE_IT_WAS_SAID = 27;
 
-/** The version as reports tell it. */
-export function toldVersion(version: string): string {
-  return `${version}+${LAST_KIND}`;
+/** The version in status reports. It ends with this build's feature level, or with `maxLevel` if that is lower. */
+export function toldVersion(version: string, maxLevel = LAST_KIND): string {
+  return `${version}+${Math.min(LAST_KIND, maxLevel)}`;
 }
 
 /** The last kind that the sender of this version reads. */
@@ -19,14 +19,14 @@ export function lastKindOf(told: string): number {
   return Number.isNaN(kind) ? BEFORE_IT_WAS_SAID : kind;
 }
 
-/** What a dnode has to say that it reads, for this kind. Every dnode of this RPC protocol reads the change queues. */
-export function gatedKind(kind: SdbRecord['kind']): number {
-  return kind === 'setChanges' || kind === 'trimChanges' ? 0 : kindNumber(kind);
+/** What a dnode has to say that it reads, for this record. Every dnode of this RPC protocol reads the change queues. */
+export function gatedKind(record: SdbRecord): number {
+  return record.kind === 'setChanges' || record.kind === 'trimChanges' ? 0 : kindNumber(record);
 }
 
 /** The newest kind among records that some dnode may not read; 0: all do. */
 export function newKindAmong(records: readonly SdbRecord[]): number {
   let newest = 0;
-  for (const { kind } of records) newest = Math.max(newest, gatedKind(kind));
+  for (const record of records) newest = Math.max(newest, gatedKind(record));
   return newest > BEFORE_IT_WAS_SAID ? newest : 0;
 }

@@ -8,6 +8,7 @@ import {
   type DbOptions,
   type Grant,
   type Precision,
+  type SqlDialect,
 } from '@tdnode/common';
 import type { DnodeRole } from '@tdnode/rpc';
 import type { TokenState } from '../auth/tokens.ts';
@@ -63,6 +64,12 @@ export function readStream(reader: ByteReader): StreamState {
     created: reader.f64(),
     sql: reader.string(),
   };
+}
+
+/** A dialect's number; 0 stands for none. */
+export function readDialect(reader: ByteReader): SqlDialect | undefined {
+  const value = reader.u8();
+  return value === 2 || value === 3 ? value : undefined;
 }
 
 /** Bits of a dnode's flags. */
@@ -193,6 +200,9 @@ export function readTokens(reader: ByteReader): TokenState[] {
   }));
 }
 
+/** Set in the precision byte of database options that end with `future`. */
+const HAS_FUTURE = 0x80;
+
 /** `options`. */
 export function writeDbOptions(writer: ByteWriter, options: DbOptions): void {
   for (const value of [
@@ -205,7 +215,9 @@ export function writeDbOptions(writer: ByteWriter, options: DbOptions): void {
   ]) {
     writer.u8(value);
   }
-  writer.u8(precisions.indexOf(options.precision));
+  writer.u8(
+    precisions.indexOf(options.precision) | (options.future === undefined ? 0 : HAS_FUTURE),
+  );
   for (const value of [
     options.days,
     ...options.keep,
@@ -217,18 +229,23 @@ export function writeDbOptions(writer: ByteWriter, options: DbOptions): void {
   ]) {
     writer.u32(value);
   }
+  if (options.future !== undefined) writer.u32(options.future);
 }
 
 /** `options`. */
 export function readDbOptions(reader: ByteReader): DbOptions {
-  return {
+  const small = {
     replica: reader.u8(),
     quorum: reader.u8(),
     comp: reader.u8(),
     walLevel: reader.u8(),
     update: reader.u8(),
     cacheLast: reader.u8(),
-    precision: precisions[reader.u8()] ?? 'ms',
+  };
+  const flags = reader.u8();
+  return {
+    ...small,
+    precision: precisions[flags & ~HAS_FUTURE] ?? 'ms',
     days: reader.u32(),
     keep: [reader.u32(), reader.u32(), reader.u32()],
     cache: reader.u32(),
@@ -236,6 +253,7 @@ export function readDbOptions(reader: ByteReader): DbOptions {
     minRows: reader.u32(),
     maxRows: reader.u32(),
     fsync: reader.u32(),
+    ...((flags & HAS_FUTURE) === 0 ? {} : { future: reader.u32() }),
   };
 }
 

@@ -6,9 +6,11 @@ import {
   ByteReader,
   ByteWriter,
   CorruptionError,
+  SqlType,
   type DbOptions,
   type Grant,
   type Schema,
+  type SqlDialect,
 } from '@tdnode/common';
 import { readSchema, writeSchema } from '@tdnode/rpc';
 import type { TokenState } from '../auth/tokens.ts';
@@ -59,6 +61,12 @@ export type SdbRecord =
       readonly kind: 'setTokens';
       readonly user: string;
       readonly tokens: readonly TokenState[];
+    }
+  /** A user's dialect; undefined: the server's. `putUser` leaves it as it is. */
+  | {
+      readonly kind: 'setUserDialect';
+      readonly user: string;
+      readonly dialect: SqlDialect | undefined;
     }
   | { readonly kind: 'putDnode'; readonly dnode: DnodeState }
   | { readonly kind: 'dropDnode'; readonly id: number }
@@ -120,6 +128,13 @@ export type SdbRecord =
   | { readonly kind: 'dropTables'; readonly db: string; readonly tables: readonly DroppedTable[] }
   /** A continuous query that writes the normal table of its uid. */
   | { readonly kind: 'putStream'; readonly db: string; readonly stream: StreamState }
+  /** Follows the `putStream` of a query that is not in dialect 2. */
+  | {
+      readonly kind: 'setStreamDialect';
+      readonly db: string;
+      readonly uid: number;
+      readonly dialect: SqlDialect;
+    }
   | { readonly kind: 'dropStream'; readonly db: string; readonly uid: number }
   /** Days that the rows of a stable are kept. */
   | {
@@ -152,6 +167,8 @@ export type SdbRecord =
       readonly vgId: number;
       readonly records: readonly Uint8Array[];
     }
+  /** Every dnode reads segment format 2, so vnodes may write it. It stays in every checkpoint. */
+  | { readonly kind: 'enableSegmentFormat2' }
   /** Every mnode writes a checkpoint of this version. The last of its batch. */
   | { readonly kind: 'told' };
 
@@ -190,14 +207,35 @@ const Kind = {
   setTokens: 29,
   setChanges: 30,
   trimChanges: 31,
-} as const satisfies { readonly [K in SdbRecord['kind']]: number };
+  setUserDialect: 32,
+  setStreamDialect: 33,
+  /** `putSchema` with a JSON or VARBINARY type, which older builds must not receive. */
+  putSchemaWithNewTypes: 34,
+  enableSegmentFormat2: 35,
+} as const satisfies { readonly [K in SdbRecord['kind'] | 'putSchemaWithNewTypes']: number };
 
 /** The kinds that this program reads are those up to this one: see sdb/known-kinds.ts. */
 export const LAST_KIND = Math.max(...Object.values(Kind));
 
-/** The number of a kind. */
-export function kindNumber(kind: SdbRecord['kind']): number {
-  return Kind[kind];
+/** The feature level from which vnodes write segment format 2. */
+export const SEGMENT_FORMAT_2_LEVEL: number = Kind.enableSegmentFormat2;
+
+/** The number that a record is stored under. */
+export function kindNumber(record: SdbRecord): number {
+  if (record.kind !== 'putSchema') return Kind[record.kind];
+  const { columns, tags } = record.schema;
+  return [...columns, ...tags].some(
+    ({ type }) => type === SqlType.JSON || type === SqlType.VARBINARY,
+  )
+    ? Kind.putSchemaWithNewTypes
+    : Kind.putSchema;
+}
+
+/** The records that store a continuous query. One in dialect 2 needs no record that older dnodes cannot read. */
+export function streamRecords(db: string, stream: StreamState): SdbRecord[] {
+  const { uid, dialect = 2 } = stream;
+  const put: SdbRecord = { kind: 'putStream', db, stream };
+  return dialect === 2 ? [put] : [put, { kind: 'setStreamDialect', db, uid, dialect }];
 }
 
 /** Encodes one record. */
@@ -209,7 +247,7 @@ export function encodeRecord(record: SdbRecord): Uint8Array<ArrayBuffer> {
 
 /** Appends one record to `writer`. */
 export function writeRecord(writer: ByteWriter, record: SdbRecord): void {
-  writer.u8(Kind[record.kind]);
+  writer.u8(kindNumber(record));
   switch (record.kind) {
     case 'cluster':
       writer.string(record.id);
@@ -228,6 +266,10 @@ export function writeRecord(writer: ByteWriter, record: SdbRecord): void {
     case 'setTokens':
       writer.string(record.user);
       fields.writeTokens(writer, record.tokens);
+      return;
+    case 'setUserDialect':
+      writer.string(record.user);
+      writer.u8(record.dialect ?? 0);
       return;
     case 'dropDb':
       writer.string(record.name);
@@ -256,6 +298,7 @@ export function writeRecord(writer: ByteWriter, record: SdbRecord): void {
       fields.writeSkipped(writer, record.ids);
       return;
     case 'told':
+    case 'enableSegmentFormat2':
       return;
     case 'setLife':
       writer.u32(record.vgId);
@@ -334,6 +377,10 @@ function writeInDb(writer: ByteWriter, record: RecordInDb): void {
     case 'putStream':
       fields.writeStream(writer, record.stream);
       return;
+    case 'setStreamDialect':
+      writer.f64(record.uid);
+      writer.u8(record.dialect);
+      return;
     case 'putNormal':
       writer.f64(record.uid);
       writer.u32(record.vgId);
@@ -382,6 +429,8 @@ function readRecord(reader: ByteReader): SdbRecord {
       return { kind: 'setGrants', user: reader.string(), grants: fields.readGrants(reader) };
     case Kind.setTokens:
       return { kind: 'setTokens', user: reader.string(), tokens: fields.readTokens(reader) };
+    case Kind.setUserDialect:
+      return { kind: 'setUserDialect', user: reader.string(), dialect: fields.readDialect(reader) };
     case FIRST_PUT_DNODE:
       return { kind: 'putDnode', dnode: fields.readFirstDnode(reader) };
     case Kind.putDnode:
@@ -409,6 +458,8 @@ function readRecord(reader: ByteReader): SdbRecord {
       return { kind: 'skipIds', ids: fields.readSkipped(reader) };
     case Kind.told:
       return { kind: 'told' };
+    case Kind.enableSegmentFormat2:
+      return { kind: 'enableSegmentFormat2' };
     case Kind.setLife:
       return { kind: 'setLife', vgId: reader.u32(), life: reader.u32() };
     default:
@@ -419,6 +470,7 @@ function readRecord(reader: ByteReader): SdbRecord {
 function readInDb(reader: ByteReader, kind: number, db: string): SdbRecord {
   switch (kind) {
     case Kind.putSchema:
+    case Kind.putSchemaWithNewTypes:
       return {
         kind: 'putSchema',
         db,
@@ -436,6 +488,13 @@ function readInDb(reader: ByteReader, kind: number, db: string): SdbRecord {
       return { kind: 'setStableKeep', db, uid: reader.f64(), days: reader.u32() };
     case Kind.putStream:
       return { kind: 'putStream', db, stream: fields.readStream(reader) };
+    case Kind.setStreamDialect:
+      return {
+        kind: 'setStreamDialect',
+        db,
+        uid: reader.f64(),
+        dialect: fields.readDialect(reader) ?? 2,
+      };
     case Kind.dropStream:
       return { kind: 'dropStream', db, uid: reader.f64() };
     case Kind.putNormal:

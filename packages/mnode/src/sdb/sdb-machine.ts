@@ -8,8 +8,14 @@
  * Invariant: state = checkpoint + records up to what was applied.
  */
 import { crc32 } from 'node:zlib';
-import { assert, type Clock, type FileSystem, type Logger } from '@tdnode/common';
-import type { Role, SnapshotSource, StagedFile, StateMachine } from '@tdnode/sync';
+import {
+  assert,
+  type Clock,
+  type CorruptionError,
+  type FileSystem,
+  type Logger,
+} from '@tdnode/common';
+import type { Replica, Role, SnapshotSource, StagedFile, StateMachine } from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
 import { decodeBatch } from './batch.ts';
@@ -18,11 +24,11 @@ import {
   CHECKPOINT_FILE,
   checkpointImage,
   readCheckpoint,
-  type Checkpoint,
   type CheckpointImage,
 } from './checkpoint.ts';
 import { CheckpointFile } from './checkpoint-file.ts';
 import { CheckpointHealth } from './checkpoint-health.ts';
+import { CheckpointRefill, openCheckpoint, type OpenedCheckpoint } from './checkpoint-refill.ts';
 import type { EarlyCheckpoint } from './early-checkpoint.ts';
 import type { SdbRecord } from './records.ts';
 import { UndecidedError, deposed, undone } from './refusals.ts';
@@ -43,6 +49,8 @@ export interface MachineOptions {
   /** The mnode's folder. */
   readonly dir: string;
   readonly onRole: (role: Role) => void;
+  /** The replica that drives the machine; not called before it is open. */
+  readonly replica: () => Replica;
   /** The checkpoint, if it was read already. */
   readonly early?: EarlyCheckpoint | undefined;
   /** Bytes logged since the last checkpoint from which a new one is wanted. */
@@ -57,6 +65,9 @@ export class SdbMachine implements StateMachine {
   readonly waiting = new Waiting();
   /** Who has to know what became of a change, whoever is master by then. */
   readonly fates = new Waiting();
+  readonly refill: CheckpointRefill;
+  /** Why the state is an empty placeholder, to which nothing is applied; undefined: it is not. */
+  unopened: CorruptionError | undefined;
   readonly #fs: FileSystem;
   readonly #dir: string;
   readonly #onRole: (role: Role) => void;
@@ -79,7 +90,10 @@ export class SdbMachine implements StateMachine {
     this.#dir = dir;
     this.#onRole = onRole;
     this.#bytesWanted = checkpointBytes ?? CHECKPOINT_BYTES;
-    this.#load(options.early?.take() ?? readCheckpoint(fs, dir));
+    this.refill = new CheckpointRefill(options, this);
+    this.#load(openCheckpoint(fs, dir, () => options.early?.take() ?? readCheckpoint(fs, dir)));
+    if (this.unopened !== undefined)
+      options.logger.error('SDB', `${this.unopened.message}; restoring it from another mnode`);
   }
 
   get state(): SdbState {
@@ -126,12 +140,13 @@ export class SdbMachine implements StateMachine {
   }
 
   apply(records: readonly LogRecord[]): void {
+    if (this.unopened !== undefined) return;
     for (const { version, payload } of records)
       this.take(version, payload.length, decodeBatch(payload));
   }
 
   rollback(toVersion: number, records: Iterable<LogRecord>): void {
-    this.#load(readCheckpoint(this.#fs, this.#dir));
+    if (this.unopened === undefined) this.#load(readCheckpoint(this.#fs, this.#dir));
     for (const record of records) this.apply([record]);
     this.fates.reject(undone(), toVersion);
   }
@@ -217,15 +232,17 @@ export class SdbMachine implements StateMachine {
 
   /** Whether the checkpoint on disk is known to be corrupt. */
   get isCorrupt(): boolean {
-    return this.#health.isCorrupt;
+    return this.unopened !== undefined || this.#health.isCorrupt;
   }
 
   /** Reads the checkpoint to see whether it is corrupt: now, or if the background check is due. */
   verify(when: 'now' | 'if due'): void {
-    if (this.#filesVersion > 0 && (when === 'now' || this.#health.isDue)) this.#health.read();
+    if (this.#filesVersion === 0 || this.unopened !== undefined) return;
+    if (when === 'now' || this.#health.isDue) this.#health.read();
   }
 
   openSnapshot(): SnapshotSource | undefined {
+    if (this.unopened !== undefined) return undefined;
     const version = this.#filesVersion;
     if (version === 0) return { version, files: [], read: () => new Uint8Array(0), release() {} };
     const bytes = this.#health.read();
@@ -248,8 +265,9 @@ export class SdbMachine implements StateMachine {
     this.fates.reject(new UndecidedError()); // a checkpoint does not say which changes made it
   }
 
-  #load({ state, version, bytes }: Checkpoint): void {
+  #load({ state, version, bytes, unopened }: OpenedCheckpoint): void {
     this.#abandon();
+    this.unopened = unopened;
     this.#state = state;
     this.#filesVersion = version;
     this.#checkpointBytes = bytes;

@@ -55,7 +55,11 @@ export interface SdbOptions extends Pick<MachineOptions, 'early'> {
   readonly replication?: MnodeReplication;
 }
 
-const CORRUPT_CHECKPOINT = { files: ['checkpoint'], count: 1, isBeyondRepair: false };
+/** A leader without a checkpoint offers its leadership at this interval: 2 s. */
+const RESIGN_TICKS = 2000 / MNODE_TICK_MS;
+
+/** The state file is verified at this interval: 30 s. */
+const VERIFY_TICKS = 30_000 / MNODE_TICK_MS;
 
 /** So many election timeouts a change waits for the next master to say what became of it. */
 const FATE_TIMEOUTS = 5;
@@ -82,6 +86,7 @@ export class Sdb {
   readonly #fateTicksMax: number;
   #handover: { ticks: number; readonly end: () => void } | undefined;
   #isCheckpointRequested = false;
+  #ticks = 0;
 
   /** Reads the checkpoint, opens the log, and, where it is alone, replays it; throws CorruptionError. */
   constructor(options: SdbOptions) {
@@ -97,6 +102,7 @@ export class Sdb {
       clock: options.clock,
       logger,
       early: options.early,
+      replica: () => this.#replica,
       onRole: (role) => {
         this.#onRole(role);
         options.replication?.onRole?.();
@@ -104,12 +110,15 @@ export class Sdb {
       checkpointBytes: options.replication?.checkpointBytes,
       soon: this.#soon,
     });
-    const gone = lostLog(fs, dir, this.#machine.filesVersion);
+    const { filesVersion, unopened } = this.#machine;
+    // A placeholder at version 0 must not vote with an empty log either.
+    const gone = lostLog(fs, dir, Math.max(filesVersion, unopened === undefined ? 0 : 1));
     if (gone !== undefined) throw gone;
     this.#replica = openReplica(options, this.#machine, () => this.#flushSoon());
     this.#changes = new MemberChanges(this.#replica);
     try {
       this.#replica.start();
+      if (unopened !== undefined && this.#replica.isAlone) throw unopened; // it has taken over
     } catch (error) {
       // Whoever opens it tries again: each time would leave files open.
       this.#replica.close();
@@ -246,6 +255,20 @@ export class Sdb {
     this.#machine.verify('now');
   }
 
+  /** Whether the state is an empty placeholder until another mnode has sent a checkpoint. */
+  get isPlaceholder(): boolean {
+    return this.#machine.unopened !== undefined;
+  }
+
+  /** A full disk only postpones the repair. */
+  #verifyState(): void {
+    try {
+      this.#replica.verifyState();
+    } catch (error) {
+      this.#logger.error('SDB', `the replica's state could not be verified: ${String(error)}`);
+    }
+  }
+
   /** Takes a frame that another mnode sent. */
   receive(frame: Uint8Array<ArrayBuffer>): void {
     this.#guarded(() => this.#replica.receive(frame));
@@ -256,6 +279,9 @@ export class Sdb {
   tick(): void {
     this.#guarded(() => this.#replica.tick());
     this.#guarded(() => this.#machine.verify('if due'));
+    if (++this.#ticks % VERIFY_TICKS === 0) this.#verifyState();
+    if (this.isPlaceholder && this.#ticks % RESIGN_TICKS === 0)
+      this.#guarded(() => this.#replica.resign());
     this.#changes.tick();
     this.#watchFates();
     const handover = this.#handover;
@@ -305,6 +331,8 @@ export class Sdb {
   report(): VnodeReport {
     const { id, term, lastVersion, config, failure, role } = this.#replica;
     const { learners } = config.config;
+    const isBeyondRepair = this.isPlaceholder && this.#machine.refill.isExhausted;
+    const damaged = { files: ['checkpoint'], count: 1, isBeyondRepair };
     return {
       vgId: MNODE_VGID,
       replicaId: id,
@@ -316,7 +344,7 @@ export class Sdb {
       points: 0,
       storage: 0,
       members: { version: config.version, voters: holders(config.config), learners },
-      ...(this.#machine.isCorrupt ? { damaged: CORRUPT_CHECKPOINT } : {}),
+      ...(this.#machine.isCorrupt ? { damaged } : {}),
     };
   }
 
@@ -386,7 +414,7 @@ export class Sdb {
     // What was agreed upon under another master is no less done.
     if (replica.role !== 'master') this.#machine.fates.acknowledge(replica.commit);
     const isOnly = replicas(replica.config.config).length === 1;
-    const isWorking = replica.failure === undefined || isOnly;
+    const isWorking = (replica.failure === undefined || isOnly) && !this.isPlaceholder;
     const isMaster =
       isWorking && replica.role === 'master' && replica.acknowledged >= this.#servesFrom;
     const term = isMaster ? replica.term : undefined;

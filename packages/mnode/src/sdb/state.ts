@@ -2,7 +2,7 @@
  * The metadata as it is in memory: plain data, changed only by `applyRecord`, so that every replica and
  * every replay of the log has the same.
  */
-import { replicaIdOf, type UserRights } from '@tdnode/common';
+import { replicaIdOf, type SqlDialect, type UserRights } from '@tdnode/common';
 import type { DnodeAddress, DnodeRole } from '@tdnode/rpc';
 import type { DbState } from './db-state.ts';
 import type { SkippedIds } from './skipped-ids.ts';
@@ -18,6 +18,8 @@ export interface UserState extends UserRights {
   readonly created: number;
   /** Other logins of this user; left out: none. */
   readonly tokens?: readonly TokenState[];
+  /** The dialect of requests that name none; left out: the server's. */
+  readonly dialect?: SqlDialect;
 }
 
 export interface DnodeState {
@@ -43,6 +45,8 @@ export interface MnodeState {
 export interface SdbState {
   /** The newest kind of record that made this state: who cannot read it cannot be a member. */
   newestKind: number;
+  /** The level of the formats that vnodes may write; 0: the oldest. Unlike `newestKind`, it never falls. */
+  featureLevel: number;
   clusterId: string;
   clusterCreated: number;
   nextUid: number;
@@ -67,6 +71,7 @@ export interface SdbState {
 export function emptyState(): SdbState {
   return {
     newestKind: 0,
+    featureLevel: 0,
     clusterId: '',
     clusterCreated: 0,
     nextUid: 1,

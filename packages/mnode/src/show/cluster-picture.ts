@@ -5,6 +5,7 @@
 import { dnodeOf, mayAccess } from '@tdnode/common';
 import type { AdminResult, Session, VnodeReport } from '@tdnode/rpc';
 import {
+  MNODE_VGID,
   allVgroups,
   holdersOf,
   masterOf,
@@ -15,6 +16,8 @@ import {
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { reasonOf, roleNames, statusOf } from './cluster.ts';
 import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
+
+const DAMAGE_CHARACTERS = 128;
 
 const dnodeColumns = [
   smallint('id'),
@@ -28,6 +31,7 @@ const dnodeColumns = [
   float('memory'),
   float('disk'),
   time('create_time'),
+  text('mnode_damage', DAMAGE_CHARACTERS),
 ];
 
 /** A row a dnode; `mnode` is the role of its mnode, or empty; loads are percent. */
@@ -35,7 +39,7 @@ export function showClusterDnodes(context: Context): AdminResult {
   const { dnodes, mnodes } = stateOf(context);
   const rows = Array.from(dnodes.values(), (dnode): Cell[] => {
     const { id, endPoint, role, created } = dnode;
-    const { cores, load } = context.cluster.liveness.of(id);
+    const { cores, load, vnodes } = context.cluster.liveness.of(id);
     const mnodeRole = id === context.dnode.id ? 'master' : mnodeRoleOf(context.cluster, id);
     return [
       id,
@@ -49,12 +53,11 @@ export function showClusterDnodes(context: Context): AdminResult {
       load.memory,
       load.disk,
       created,
+      damageText(id === context.dnode.id ? context.sdb.report() : vnodes.get(MNODE_VGID)),
     ];
   });
   return rowsResult(dnodeColumns, rows);
 }
-
-const DAMAGE_CHARACTERS = 128;
 
 const vnodeColumns = [
   int('vnode'),

@@ -50,9 +50,26 @@ export function showDnodes(context: Context): AdminResult {
   return rowsResult(dnodeColumns, rows);
 }
 
+/** The cluster's identity. */
+export function showCluster(context: Context): AdminResult {
+  const { clusterId, clusterCreated } = stateOf(context);
+  return rowsResult([text('id', 40), time('create_time')], [[clusterId, clusterCreated]]);
+}
+
+/** 1: all dnodes and the arbitrator are ready; 2: some are not. */
+export function showClusterAlive(context: Context): AdminResult {
+  const dnodes = [...stateOf(context).dnodes.values()];
+  const lacksArbitrator =
+    context.config.cluster.arbitrator !== '' && context.arbitratorSince() === undefined;
+  const isWhole = !lacksArbitrator && dnodes.every((one) => statusOf(context, one) === 'ready');
+  return rowsResult([int('status')], [[isWhole ? 1 : 2]]);
+}
+
 /** Why a dnode is not ready, or not quite; '': it is. */
 export function reasonOf(context: Context, dnode: DnodeState): string {
   if (dnode.isDropping) return dropReason(context, dnode);
+  const pending = context.cluster.pendingDrop(dnode.id);
+  if (pending !== undefined) return shortReason(pending);
   return context.cluster.liveness.of(dnode.id).reason || portReason(context, dnode);
 }
 
@@ -81,7 +98,7 @@ function arbitratorRow({ arbitratorSince }: Context, endPoint: string): Cell[] {
 
 /** As `show dnodes` and `show scores` print it. */
 export function statusOf(context: Context, { id, isDropping }: DnodeState): string {
-  if (isDropping) return 'dropping';
+  if (isDropping || context.cluster.pendingDrop(id) !== undefined) return 'dropping';
   return context.cluster.liveness.isOnline(id) ? 'ready' : 'offline';
 }
 
@@ -110,14 +127,16 @@ const userColumns = [
   text('account', 24),
 ];
 
-export function showUsers(context: Context): AdminResult {
+/** `isFull` adds the column `dialect`. */
+export function showUsers(context: Context, isFull: boolean): AdminResult {
   const rows = [...stateOf(context).users.values()].map((user) => [
     user.name,
     user.grants === undefined ? user.privilege : 'granted',
     user.created,
     'root',
+    ...(isFull ? [String(user.dialect ?? 'default')] : []),
   ]);
-  return rowsResult(userColumns, rows);
+  return rowsResult(isFull ? [...userColumns, text('dialect', 7)] : userColumns, rows);
 }
 
 const moduleColumns = [smallint('id'), text('end_point', 40), text('module', 8), text('status', 8)];

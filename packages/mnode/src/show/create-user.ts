@@ -27,11 +27,12 @@ export function showCreateUser(
 
 type Printed = Exclude<Statement, { kind: 'insert' }>;
 
-function statementsOf({ name, privilege, salt, hash, grants }: UserState): Printed[] {
+function statementsOf({ name, privilege, salt, hash, grants, dialect }: UserState): Printed[] {
   const word = (content: string, quoted: boolean) =>
     ({ kind: 'word', text: content, quoted, ...nowhere }) as const;
   const password = word(writeHash({ salt, hash }), true);
-  const statements: Printed[] = [{ kind: 'createUser', name, password, ...nowhere }];
+  const chosen = dialect === undefined ? {} : { dialect };
+  const statements: Printed[] = [{ kind: 'createUser', name, password, ...chosen, ...nowhere }];
   if (grants === undefined) {
     const read = word('read', false);
     if (privilege === 'readable')

@@ -1,5 +1,5 @@
 /** `show databases`, `show create database`. */
-import { ErrorCode, ROOT_USER, TaosError, mayAccess } from '@tdnode/common';
+import { ErrorCode, ROOT_USER, TaosError, mayAccess, type DbOptions } from '@tdnode/common';
 import type { AdminResult, ResultColumn, Session } from '@tdnode/rpc';
 import { printName, type ShowCreateDatabase } from '@tdnode/sql';
 import { requireUser, stateOf, type Context } from '../context.ts';
@@ -52,17 +52,33 @@ export function showDatabases(context: Context, session: Session): AdminResult {
   );
 }
 
-export function showCreateDatabase(context: Context, statement: ShowCreateDatabase): AdminResult {
+/** Dialect 2 lists the options that TDengine 2.1 does. Dialect 3 lists all, so that no default decides anything. */
+export function showCreateDatabase(
+  context: Context,
+  statement: ShowCreateDatabase,
+  { dialect }: Session,
+): AdminResult {
   const db = stateOf(context).dbs.get(statement.name);
   if (db === undefined) {
     throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
       detail: `there is no database ${statement.name}`,
     });
   }
-  const { replica, quorum, days, blocks } = db.options;
-  const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}`;
+  const { replica, quorum, days, blocks, future } = db.options;
+  const ahead = future === undefined ? '' : ` FUTURE ${future}`;
+  const others = dialect === 3 ? otherOptionsSql(db.options) : '';
+  const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}${ahead}${others}`;
   return rowsResult(
     [text('Database', 32), text('Create Database', Buffer.byteLength(sql))],
     [[db.name, sql]],
+  );
+}
+
+function otherOptionsSql(options: DbOptions): string {
+  const { keep, cache, minRows, maxRows, walLevel, fsync, comp, cacheLast, precision, update } =
+    options;
+  return (
+    ` KEEP ${keep[2]} CACHE ${cache} MINROWS ${minRows} MAXROWS ${maxRows} WAL ${walLevel} FSYNC ${fsync}` +
+    ` COMP ${comp} CACHELAST ${cacheLast} PRECISION '${precision}' UPDATE ${update}`
   );
 }

@@ -3,14 +3,16 @@ import {
   ErrorCode,
   SqlType,
   TaosError,
-  isStringType,
   shortestFloat,
   typeName,
+  sqlTypes,
+  declaredType,
+  varbinaryText,
   type Column,
   type TagValue,
 } from '@tdnode/common';
 import type { AdminResult, Session, TableMeta } from '@tdnode/rpc';
-import { printName, type Describe, type ShowCreateTable } from '@tdnode/sql';
+import { printName, printLiteral, type Describe, type ShowCreateTable } from '@tdnode/sql';
 import { requireTable } from '../catalog/tables.ts';
 import { requireDb, type Context } from '../context.ts';
 import { int, rowsResult, text } from './rows.ts';
@@ -54,7 +56,7 @@ function tableSql({ name, schema }: TableMeta, keep: number | undefined): string
 }
 
 function columnSql({ name, type, bytes }: Column): string {
-  return `${printName(name)} ${typeName(type)}${isStringType(type) ? `(${bytes})` : ''}`;
+  return `${printName(name)} ${declaredType({ type, bytes })}`;
 }
 
 async function childSql(context: Context, table: TableMeta): Promise<string> {
@@ -70,7 +72,20 @@ const decoder = new TextDecoder();
 /** A tag as SQL that gives it back. */
 function tagSql(tag: Column, value: TagValue): string {
   if (value === null) return 'NULL';
-  if (value instanceof Uint8Array) return `"${decoder.decode(value).replaceAll(/["\\]/g, '\\$&')}"`;
-  if (tag.type === SqlType.BOOL) return value === 0 ? 'false' : 'true';
-  return tag.type === SqlType.FLOAT ? shortestFloat(Number(value)) : String(value);
+  switch (sqlTypes[tag.type].family) {
+    case 'string':
+      return `"${decoder.decode(value as Uint8Array).replaceAll(/["\\]/g, '\\$&')}"`;
+    case 'bytes':
+      return `"${varbinaryText(value as Uint8Array)}"`;
+    case 'json':
+      return printLiteral({ form: 'string', text: decoder.decode(value as Uint8Array) });
+    case 'bool':
+      return value === 0 ? 'false' : 'true';
+    case 'float':
+      return tag.type === SqlType.FLOAT ? shortestFloat(Number(value)) : String(value);
+    case 'signed':
+    case 'unsigned':
+    case 'timestamp':
+      return String(value);
+  }
 }

@@ -7,8 +7,9 @@ import * as cluster from './cluster.ts';
 import { showClusterDnodes, showClusterVnodes } from './cluster-picture.ts';
 import { showDatabases } from './databases.ts';
 import { showPrivileges } from './privileges.ts';
+import { rowsResult, text } from './rows.ts';
 import { showTokens } from './tokens.ts';
-import { showStreams } from './streams.ts';
+import { showClusterStreams, showStreams } from './streams.ts';
 import { showTables } from './table-list.ts';
 import { showStables, showVgroups } from './tables.ts';
 
@@ -26,8 +27,16 @@ export async function show(
       return showStables(context, statement, session);
     case 'vgroups':
       return showVgroups(context, statement, session);
+    case 'views':
+      return rowsResult([text('view_name', 192)], []); // there is no `create view`
+    case 'cluster':
+      return cluster.showCluster(context);
+    case 'cluster alive':
+      return cluster.showClusterAlive(context);
     case 'cluster dnodes':
       return showClusterDnodes(context);
+    case 'cluster streams':
+      return showClusterStreams(context, session);
     case 'cluster vnodes':
       return showClusterVnodes(context, session);
     case 'dnodes':
@@ -35,7 +44,8 @@ export async function show(
     case 'mnodes':
       return cluster.showMnodes(context);
     case 'users':
-      return cluster.showUsers(context);
+    case 'users full':
+      return cluster.showUsers(context, statement.what === 'users full');
     case 'user privileges':
       return showPrivileges(context, session);
     case 'tokens':

@@ -1,5 +1,6 @@
-/** `show streams`: the continuous queries, where each runs, and how far it is. */
-import type { AdminResult, Session } from '@tdnode/rpc';
+/** `show streams` with the columns of 2.1.2, and `show cluster streams` with each query's lag, last error and dialect. */
+import { NO_STREAM_PROGRESS, STREAM_ERROR_CHARACTERS } from '@tdnode/rpc';
+import type { AdminResult, Session, StreamDefinition, StreamProgress } from '@tdnode/rpc';
 import { printTableName } from '@tdnode/sql';
 import { runnerOf, streamDefinitions } from '../cluster/stream-places.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
@@ -17,30 +18,55 @@ const columns = [
   int('cycles'),
 ];
 
+const clusterColumns = [
+  text('stream_id', 20),
+  text('table_name', 193),
+  text('end_point', 134),
+  text('status', 7),
+  bigint('lag_ms'),
+  time('last_error_time'),
+  text('last_error', STREAM_ERROR_CHARACTERS),
+  int('dialect'),
+];
+
 /** `ip:port` is the dnode that runs it; a stream that never ran counts 0. */
 export function showStreams(context: Context, session: Session): AdminResult {
-  requireSuperRight(context, session);
-  const { streamRuns, dnode, cluster } = context;
-  const state = stateOf(context);
-  const runners = cluster.streamRunners();
-  const rows = streamDefinitions(state).map(({ id, uid, user, db, table, created, sql }) => {
-    const runner = runnerOf(uid, runners) ?? dnode.id;
-    const progress =
-      runner === dnode.id ? streamRuns.get(uid) : cluster.streamRuns.progressOf(uid, runner);
-    const { ranAt, elapsedUs, cycles } = progress ?? NEVER;
-    return [
-      id,
-      user,
-      printTableName({ db, name: table }),
-      state.dnodes.get(runner)?.endPoint ?? dnode.endPoint,
-      created,
-      ranAt,
-      elapsedUs,
-      sql,
-      cycles,
-    ];
+  const rows = listStreams(context, session).map((stream) => {
+    const { id, user, table, endPoint, created, ranAt, elapsedUs, sql, cycles } = stream;
+    return [id, user, table, endPoint, created, ranAt, elapsedUs, sql, cycles];
   });
   return rowsResult(columns, rows);
 }
 
-const NEVER = { ranAt: 0, elapsedUs: 0, cycles: 0 };
+/** A query is `waiting` until its first run on that dnode. Without an error, the time is NULL. */
+export function showClusterStreams(context: Context, session: Session): AdminResult {
+  const rows = listStreams(context, session).map((stream) => {
+    const { id, table, endPoint, isFailing, cycles, lagMs, error, errorAt, dialect } = stream;
+    const healthy = cycles === 0 ? 'waiting' : 'running';
+    const status = isFailing ? 'failing' : healthy;
+    return [id, table, endPoint, status, lagMs, error === '' ? NaN : errorAt, error, dialect];
+  });
+  return rowsResult(clusterColumns, rows);
+}
+
+/** `table` includes the database. */
+type ListedStream = StreamDefinition & StreamProgress & { readonly endPoint: string };
+
+function listStreams(context: Context, session: Session): ListedStream[] {
+  requireSuperRight(context, session);
+  const { streamRuns, dnode, cluster } = context;
+  const state = stateOf(context);
+  const runners = cluster.streamRunners();
+  return streamDefinitions(state).map((definition) => {
+    const { uid, db, table } = definition;
+    const runner = runnerOf(uid, runners) ?? dnode.id;
+    const progress =
+      runner === dnode.id ? streamRuns.get(uid) : cluster.streamRuns.progressOf(uid, runner);
+    return {
+      ...definition,
+      ...(progress ?? NO_STREAM_PROGRESS),
+      table: printTableName({ db, name: table }),
+      endPoint: state.dnodes.get(runner)?.endPoint ?? dnode.endPoint,
+    };
+  });
+}

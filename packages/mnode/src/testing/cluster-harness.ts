@@ -109,7 +109,7 @@ export class ClusterHarness {
   }
 
   answer(sql: string, db?: string): Promise<Answer> {
-    return answerOf(this.mnode, sql, { user: 'root', db, timezone: 'UTC' });
+    return answerOf(this.mnode, sql, { user: 'root', db, timezone: 'UTC', dialect: 2 });
   }
 
   /** A database with so many vgroups, one table in each. */

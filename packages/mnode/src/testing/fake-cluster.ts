@@ -75,6 +75,8 @@ export class FakeDnode {
 }
 
 export class FakeCluster implements DnodeCommands {
+  /** Whether one of two replicas is a majority. */
+  hasArbitrator = false;
   readonly dnodes: FakeDnode[] = [];
   readonly vgroups = new Map<number, FakeVgroup>();
   /** Where changes of metadata go: every vgroup is one vnode there. */
@@ -237,7 +239,8 @@ export class FakeCluster implements DnodeCommands {
     for (const [vgId, vgroup] of this.vgroups) {
       if (vgId !== MNODE_VGID && !this.vnodes.vnodes.has(vgId)) continue;
       const alive = vgroup.members.voters.filter((id) => this.#copy(vgId, id) !== undefined);
-      const hasMajority = alive.length * 2 > vgroup.members.voters.length;
+      const { length: voters } = vgroup.members.voters;
+      const hasMajority = alive.length * 2 + Number(this.hasArbitrator && voters === 2) > voters;
       if (vgroup.master !== undefined && (!alive.includes(vgroup.master) || !hasMajority))
         vgroup.master = undefined;
       if (!hasMajority) continue;

@@ -26,7 +26,7 @@ export interface Harness {
   readonly clock: ManualClock;
 }
 
-export const rootSession: Session = { user: 'root', db: undefined, timezone: 'UTC' };
+export const rootSession: Session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
 
 /** Opens (or opens again, with the same `fs` and `vnodes`) an mnode with two cores. */
 export async function openHarness(

@@ -5,10 +5,11 @@
  * Every statement may arrive twice: callers send only what may be repeated (`if not exists`, rows with times of their
  * own, reads). Streams of rows are not repeated once their head has come.
  */
-import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
+import { ErrorCode, TaosError, type Clock, type SqlDialect } from '@tdnode/common';
 import type { ClientTls } from '../auth/tls.ts';
 import { NetworkError } from '../messages/failure.ts';
 import type { SqlAnswer } from '../server/sql-handler.ts';
+import type { RowWrite, RowsWritten } from '../services/row-set.ts';
 import { answerRows } from './answer-rows.ts';
 import { SqlClient, type SqlSettings } from './sql-client.ts';
 
@@ -20,6 +21,8 @@ export interface ClusterClientOptions {
   readonly password: string;
   /** As `show connections` names it. */
   readonly program: string;
+  /** The dialect that the program's SQL is written for. */
+  readonly dialect: SqlDialect;
   readonly clock: Clock;
   readonly tls?: ClientTls | undefined;
   /** How long a statement looks for a dnode that can do it, in ms; 60,000 unless told. */
@@ -69,7 +72,7 @@ const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.SYN_CONFIRM_EXPIRED,
 ]);
 
-/** See the head of this file. */
+/** Runs statements and typed writes on whichever dnode answers, and retries them while the cluster fails over. */
 export class ClusterClient {
   readonly #options: ClusterClientOptions;
   #members: Member[];
@@ -116,16 +119,25 @@ export class ClusterClient {
   }
 
   /** Runs a statement that may be repeated; throws what stays wrong for `patienceMs`. */
-  async execute(sql: string | Uint8Array, settings: ClusterSettings = {}): Promise<SqlAnswer> {
+  execute(sql: string | Uint8Array, settings: ClusterSettings = {}): Promise<SqlAnswer> {
+    return this.#retry(settings, (client) => client.execute(sql, settings));
+  }
+
+  /** Writes typed rows, which may be sent twice; throws what stays wrong for `patienceMs`. */
+  writeRows(write: RowWrite, settings: ClusterSettings = {}): Promise<RowsWritten> {
+    return this.#retry(settings, (client) => client.writeRows(write, settings.signal));
+  }
+
+  async #retry<T>(settings: ClusterSettings, call: (client: SqlClient) => Promise<T>): Promise<T> {
     const { clock, pause } = this.#options;
     const usual = this.#options.patienceMs ?? PATIENCE_MS;
-    const { turn = this.#turn++, patienceMs = usual, ...rest } = settings;
+    const { turn = this.#turn++, patienceMs = usual } = settings;
     const end = clock.monotonic() + patienceMs;
     for (;;) {
       let failure: TaosError | undefined;
       for (const member of this.#inOrder(turn)) {
         try {
-          return await member.client.execute(sql, rest);
+          return await call(member.client);
         } catch (error) {
           failure = this.#passing(member, error);
           if (settings.signal?.aborted === true) throw failure;
@@ -142,8 +154,8 @@ export class ClusterClient {
   }
 
   #member(endPoint: string): Member {
-    const { user, password, tls, program } = this.#options;
-    const client = new SqlClient({ endPoint, user, password, tls, program });
+    const { user, password, tls, program, dialect } = this.#options;
+    const client = new SqlClient({ endPoint, user, password, tls, program, dialect });
     return { endPoint, client, silentUntil: 0 };
   }
 

@@ -216,7 +216,7 @@ async function serveMnode(mnode: TestMnode, demandMaster = (): void => {}): Prom
   return endPoint;
 }
 
-const session = { user: 'root', db: undefined, timezone: 'UTC' };
+const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
 
 test('a remote mnode answers what a local one would', async () => {
   const rows = {
@@ -420,6 +420,7 @@ test('heartbeats, pings and commands travel whole', async () => {
     dnodes: [{ dnodeId: 1, endPoint: 'h1:6030' }],
     mnodes: [],
     mnodeId: 65_538,
+    featureLevel: 35,
     commands: [
       { kind: 'create', config, life: 1 },
       { kind: 'alter', config },

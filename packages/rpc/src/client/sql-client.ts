@@ -6,11 +6,12 @@
  * Statements may run side by side. One is asked of another dnode only if it surely did not arrive, or only reads.
  */
 import { randomBytes } from 'node:crypto';
-import { ErrorCode, TaosError, decodeBatch, type Batch } from '@tdnode/common';
+import { ErrorCode, TaosError, decodeBatch, type Batch, type SqlDialect } from '@tdnode/common';
 import type { ClientTls } from '../auth/tls.ts';
 import { decode, encode } from '../codec/encode.ts';
 import { malformed } from '../codec/shape.ts';
 import { NetworkError, errorOf, failureShape } from '../messages/failure.ts';
+import { ROW_WRITE_PATH, rowWrite, rowsWritten } from '../messages/row-write.ts';
 import {
   SQL_HELLO_PATH,
   SQL_PATH,
@@ -23,6 +24,7 @@ import {
 } from '../messages/sql.ts';
 import { FrameKind, type Frame } from '../messages/stream-frame.ts';
 import type { SqlAnswer } from '../server/sql-handler.ts';
+import type { RowWrite, RowsWritten } from '../services/row-set.ts';
 import { Connections } from './connections.ts';
 import { networkFailure } from './network-failure.ts';
 import { framesOf } from './remote-stream.ts';
@@ -40,6 +42,8 @@ export interface SqlClientOptions {
   readonly db?: string;
   /** The client's zone: of literals without one, and of calendar windows. Default: the server's. */
   readonly timezone?: string;
+  /** The dialect of its statements; undefined: the user's, or else the server's. A program that writes its own SQL names one. */
+  readonly dialect: SqlDialect | undefined;
 }
 
 /** What holds for one statement. */
@@ -47,6 +51,8 @@ export interface SqlSettings {
   /** Instead of the database in use. */
   readonly db?: string;
   readonly timezone?: string;
+  /** Instead of the client's. */
+  readonly dialect?: SqlDialect | undefined;
   /** Gives the statement up with `Query terminated`; the server cancels it. */
   readonly signal?: AbortSignal;
 }
@@ -62,7 +68,7 @@ const HELLO_MS = 20_000;
 const HELLO_DEADLINE_MS = 15_000;
 
 /** Statements that may come twice. */
-const READS = /^\s*(select|show|describe|desc|explain|use)\b/i;
+const READS = /^\s*(select|with|show|describe|desc|explain|use)\b/i;
 
 /** Where their first word ends. */
 const READS_BYTES = 32;
@@ -70,7 +76,7 @@ const READS_BYTES = 32;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** See the head of this file. */
+/** Runs statements and writes typed rows as one user, failing over between the cluster's dnodes. */
 export class SqlClient {
   readonly #options: SqlClientOptions;
   readonly #connections: Connections;
@@ -122,6 +128,22 @@ export class SqlClient {
       const answer = await this.#ask(endPoint, bytes, settings);
       if (answer.kind === 'affected' && answer.db !== undefined) this.#db = answer.db;
       return answer;
+    });
+  }
+
+  /** Writes typed rows, at most MAX_ROW_WRITE_BYTES when encoded. Like an insert, it is not sent twice. */
+  async writeRows(write: RowWrite, signal?: AbortSignal): Promise<RowsWritten> {
+    const request = encode(rowWrite, write);
+    return this.#anywhere(false, async (endPoint) => {
+      const ending = new Ending(endPoint, signal);
+      try {
+        const body = await this.#post(endPoint, ROW_WRITE_PATH, { request, signal: ending.signal });
+        const written = decode(rowsWritten, new Uint8Array(await body.arrayBuffer()));
+        ending.done();
+        return written;
+      } catch (error) {
+        throw ending.failure(error);
+      }
     });
   }
 
@@ -177,7 +199,8 @@ export class SqlClient {
     const { db = this.#db, timezone = this.#options.timezone, signal } = settings;
     const ending = new Ending(endPoint, signal);
     const connection = this.#connection;
-    const request = encode(sqlRequest, { sql, db, timezone, connection });
+    const dialect = settings.dialect ?? this.#options.dialect;
+    const request = encode(sqlRequest, { sql, db, timezone, connection, dialect });
     try {
       const body = await this.#post(endPoint, SQL_PATH, { request, signal: ending.signal });
       const frames = framesOf(body);

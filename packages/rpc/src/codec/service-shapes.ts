@@ -5,12 +5,13 @@ import type {
   Grant,
   Precision,
   Schema,
+  SqlDialect,
   SqlType,
   TableKind,
   TagValue,
   VgId,
 } from '@tdnode/common';
-import { GRANTS_MAX, decodeBatch, encodeBatch } from '@tdnode/common';
+import { GRANTS_MAX, decodeBatch, encodeBatch, isSqlType } from '@tdnode/common';
 import { readSchema, readTagValue, writeSchema, writeTagValue } from '../services/change.ts';
 import type {
   CatalogChange,
@@ -37,6 +38,17 @@ import {
   type Shape,
 } from './shape.ts';
 
+/** An SQL dialect, one byte. */
+export const sqlDialect: Shape<SqlDialect> = {
+  describe: 'dialect',
+  write: (writer, value) => writer.u8(value),
+  read(reader) {
+    const value = reader.u8();
+    if (value !== 2 && value !== 3) throw malformed(`dialect ${value}`);
+    return value;
+  },
+};
+
 /** Names of databases, tables, columns, users: TDengine allows 192 bytes at most. */
 export const NAME_BYTES = 256;
 /** `fqdn:port`. */
@@ -52,7 +64,14 @@ export const name = text(NAME_BYTES);
 export const endPoint = text(END_POINT_BYTES);
 /** A vgroup's id. */
 export const vgId = count as unknown as Shape<VgId>;
-const sqlType = u8 as unknown as Shape<SqlType>;
+const sqlType: Shape<SqlType> = {
+  ...u8,
+  read(reader) {
+    const type = reader.u8();
+    if (!isSqlType(type)) throw malformed(reader.error ?? `unknown data type ${type}`);
+    return type;
+  },
+};
 /** A precision. */
 export const precision: Shape<Precision> = oneOf('ms', 'us', 'ns');
 
@@ -111,6 +130,7 @@ const dbOptions = struct<DbOptions>({
   update: f64,
   cacheLast: f64,
   precision,
+  future: optional(count),
 });
 
 /** Stables of a database with a `keep` of their own. */
@@ -165,6 +185,7 @@ export const userMeta: Shape<UserMeta> = withLater<UserMeta, 'grants'>(
     name,
     privilege: oneOf('super', 'writable', 'readable'),
     passwordId: text(64),
+    dialect: optional(sqlDialect),
   }),
   'grants',
   list(struct<Grant>({ db: name, read: bool, write: bool }), GRANTS_MAX),

@@ -15,6 +15,8 @@ export const MAX_STREAM_FRAME_BYTES = 320 * MIB;
 export const MAX_HEADER_BYTES = 8 * KIB;
 /** The SQL of a shell's request. */
 export const MAX_SQL_BYTES = 8 * MIB;
+/** One write of typed rows. Its payloads must stay below MAX_LARGE_BYTES. */
+export const MAX_ROW_WRITE_BYTES = 16 * MIB;
 
 /** Clocks of two dnodes may differ so much before a request is refused; also how long a replay could try. */
 export const MAX_CLOCK_SKEW_MS = 300_000;

@@ -9,7 +9,7 @@ import { decode, encode } from '../codec/encode.ts';
 import { allCalls } from './all-calls.ts';
 import { mnodeEnsureChildTables, mnodeExecute, mnodeTables } from './mnode-calls.ts';
 
-const session = { user: 'root', db: 'r', timezone: 'UTC' };
+const session = { user: 'root', db: 'r', timezone: 'UTC', dialect: 2 };
 const place = { epoch: '', sequence: 0 };
 const sound = [
   encode(mnodeExecute.request, { sql: 'show databases', session, place }),

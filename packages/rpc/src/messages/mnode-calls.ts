@@ -9,6 +9,7 @@ import {
   dbMeta,
   name,
   resultColumns,
+  sqlDialect,
   tableMeta,
   tagValue,
   userMeta,
@@ -81,6 +82,7 @@ const session = struct<Session>({
   user: name,
   db: optional(name) as Shape<string | undefined>,
   timezone: text(256),
+  dialect: sqlDialect,
 });
 
 const adminResult = union<AdminResult>({

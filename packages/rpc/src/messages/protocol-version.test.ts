@@ -10,7 +10,8 @@ const FINGERPRINTS: Readonly<Record<number, string>> = {
   2: '42464d57c660712c',
   3: '7ad1f15a7b0089cd',
   4: '0141620fe921ee88',
-  5: '3c289d85c211d2b5',
+  5: 'fa41d77d343d1a77',
+  6: '4f2390af537552b6',
 };
 
 test('the messages are those of this version', () => {

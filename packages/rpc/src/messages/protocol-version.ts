@@ -6,6 +6,8 @@
  * 3  logins name their client, users their password's number; requests name the start of their receiver, streams carry tags,
  *    strangers may knock
  * 4  reports carry continuous queries
- * 5  changes of tables are numbered, and tags travel by id; reports name damaged files
+ * 5  changes of tables are numbered, and tags travel by id; reports name damaged files, and the lag and errors of
+ *    continuous queries
+ * 6  sessions, users and continuous queries have an SQL dialect
  */
-export const PROTOCOL_VERSION = 5;
+export const PROTOCOL_VERSION = 6;

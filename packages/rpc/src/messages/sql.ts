@@ -5,8 +5,8 @@
  * The server keeps nothing for a connection but its line in `show connections`: the database in use and the zone come
  * with each statement, so that any dnode may answer the next one.
  */
-import type { Precision } from '@tdnode/common';
-import { endPoint, name, precision, resultColumns } from '../codec/service-shapes.ts';
+import type { Precision, SqlDialect } from '@tdnode/common';
+import { endPoint, name, precision, resultColumns, sqlDialect } from '../codec/service-shapes.ts';
 import {
   blob,
   bool,
@@ -16,6 +16,7 @@ import {
   struct,
   text,
   union,
+  withLater,
   type Shape,
 } from '../codec/shape.ts';
 import { MAX_SQL_BYTES } from '../limits/limits.ts';
@@ -50,6 +51,8 @@ export interface SqlRequest {
   readonly timezone: string | undefined;
   /** undefined: a single request, which shares what `use` said with all others of its user and password. */
   readonly connection: SqlConnection | undefined;
+  /** undefined: the user's dialect, or else the server's. */
+  readonly dialect?: SqlDialect | undefined;
 }
 
 /** A sign of life. */
@@ -90,12 +93,16 @@ const connection = struct<SqlConnection>({
   pid: count,
 });
 
-export const sqlRequest: Shape<SqlRequest> = struct<SqlRequest>({
-  sql: blob(MAX_SQL_BYTES),
-  db: optional(name) as Shape<string | undefined>,
-  timezone: optional(text(ZONE_BYTES)) as Shape<string | undefined>,
-  connection: optional(connection) as Shape<SqlConnection | undefined>,
-});
+export const sqlRequest: Shape<SqlRequest> = withLater<SqlRequest, 'dialect'>(
+  struct<Omit<SqlRequest, 'dialect'>>({
+    sql: blob(MAX_SQL_BYTES),
+    db: optional(name) as Shape<string | undefined>,
+    timezone: optional(text(ZONE_BYTES)) as Shape<string | undefined>,
+    connection: optional(connection) as Shape<SqlConnection | undefined>,
+  }),
+  'dialect',
+  sqlDialect,
+);
 
 export const sqlHello = struct<SqlHello>({ connection, isLeaving: bool });
 

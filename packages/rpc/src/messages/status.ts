@@ -3,8 +3,9 @@
  * empty cluster id: that is how joining works. Also the way in which a dnode of a foreign cluster, or one that
  * dialled a wrong name, reaches a handler, so that `show dnodes` can say why it is refused.
  */
-import { endPoint, vgId, vnodeConfig } from '../codec/service-shapes.ts';
+import { endPoint, sqlDialect, vgId, vnodeConfig } from '../codec/service-shapes.ts';
 import {
+  bool,
   count,
   f64,
   list,
@@ -14,6 +15,7 @@ import {
   text,
   u8,
   union,
+  withLater,
   type Shape,
 } from '../codec/shape.ts';
 import { DNODES_MAX } from '../services/cluster-status.ts';
@@ -29,6 +31,7 @@ import type {
   VnodeCommand,
   VnodeReport,
 } from '../services/cluster-status.ts';
+import { STREAM_ERROR_CHARACTERS } from '../services/stream.ts';
 import type { StreamDefinition, StreamRun, StreamsReport } from '../services/stream.ts';
 import type { VnodeConfig } from '../services/vnode-service.ts';
 import { defineCall } from './call.ts';
@@ -95,13 +98,25 @@ const stream = struct<StreamDefinition>({
   user: text(NAME_BYTES),
   sessionDb: optional(text(NAME_BYTES)),
   timezone: text(NAME_BYTES),
+  dialect: sqlDialect,
   created: f64,
   sql: text(STREAM_SQL_BYTES),
 });
 
+const streamRun = struct<StreamRun>({
+  uid: f64,
+  ranAt: f64,
+  elapsedUs: f64,
+  cycles: f64,
+  lagMs: f64,
+  isFailing: bool,
+  error: text(STREAM_ERROR_CHARACTERS * 3),
+  errorAt: f64,
+});
+
 const streamsReport = struct<StreamsReport>({
   hash: f64,
-  runs: list(struct<StreamRun>({ uid: f64, ranAt: f64, elapsedUs: f64, cycles: f64 }), MAX_STREAMS),
+  runs: list(streamRun, MAX_STREAMS),
 });
 
 const report = struct<StatusReport>({
@@ -120,16 +135,22 @@ const report = struct<StatusReport>({
 const addresses = list(struct<DnodeAddress>({ dnodeId: count, endPoint }), DNODES_MAX);
 const detail = struct<{ detail: string }>({ detail: text(SENTENCE_BYTES) });
 
+type Welcome = Omit<Extract<StatusAnswer, { kind: 'welcome' }>, 'kind'>;
+
 const answer = union<StatusAnswer>({
-  welcome: struct<Omit<Extract<StatusAnswer, { kind: 'welcome' }>, 'kind'>>({
-    dnodeId: count,
-    clusterId: text(ID_BYTES),
-    dnodes: addresses,
-    mnodes: addresses,
-    mnodeId: count,
-    commands: list(command, MAX_VNODES),
-    streams: optional(list(stream, MAX_STREAMS)),
-  }),
+  welcome: withLater<Welcome, 'featureLevel'>(
+    struct<Omit<Welcome, 'featureLevel'>>({
+      dnodeId: count,
+      clusterId: text(ID_BYTES),
+      dnodes: addresses,
+      mnodes: addresses,
+      mnodeId: count,
+      commands: list(command, MAX_VNODES),
+      streams: optional(list(stream, MAX_STREAMS)),
+    }),
+    'featureLevel',
+    count,
+  ),
   unknown: detail,
   refused: struct<{ reason: string; detail: string }>({
     reason: text(SENTENCE_BYTES),

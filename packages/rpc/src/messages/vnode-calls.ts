@@ -123,7 +123,7 @@ const replication = struct<VnodeReplicationStats>({
 export const vnodeStats = defineCall<{ vgId: VgId }, VnodeStats>({
   name: 'vnode.stats',
   request: one,
-  response: struct<VnodeStats>({
+  response: struct<Omit<VnodeStats, 'compactionBacklog'>>({
     db: text(MAX_DB_BYTES),
     tables: count,
     rows: count,

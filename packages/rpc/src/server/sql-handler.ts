@@ -1,5 +1,5 @@
 /**
- * `POST /rpc/sql` and `/rpc/sql/hello`: a user's statements, for the taos shell and the tools. `authorization: Basic`
+ * `POST /rpc/sql`, `/rpc/sql/write` and `/rpc/sql/hello`: a user's statements and rows, for the taos shell and the tools. `authorization: Basic`
  * as in HTTP; the password is checked before the body is read.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -7,12 +7,15 @@ import {
   ErrorCode,
   TaosError,
   encodeBatch,
-  loginAs,
   type Batch,
   type Precision,
+  type SqlDialect,
 } from '@tdnode/common';
+import { readAuthorization } from '../auth/authorization.ts';
 import { decode, encode } from '../codec/encode.ts';
+import { MAX_ROW_WRITE_BYTES } from '../limits/limits.ts';
 import { failureOf, failureShape } from '../messages/failure.ts';
+import { ROW_WRITE_PATH, rowWrite, rowsWritten } from '../messages/row-write.ts';
 import {
   MAX_SQL_REQUEST_BYTES,
   SQL_HELLO_PATH,
@@ -26,6 +29,7 @@ import {
   type SqlWelcome,
 } from '../messages/sql.ts';
 import type { LoginClient, ResultColumn } from '../services/mnode-service.ts';
+import type { RowWrite, RowsWritten } from '../services/row-set.ts';
 import { sendStream } from './answer-stream.ts';
 import { addressOf, loginOf } from './client-address.ts';
 import { readBody } from './request-body.ts';
@@ -47,9 +51,14 @@ export interface SqlBackend {
       readonly password: string;
       readonly pathDb: string | undefined;
       readonly timezone?: string;
+      readonly dialect: SqlDialect | undefined;
       readonly signal: AbortSignal | undefined;
     },
   ): Promise<SqlAnswer>;
+  writeRows(
+    write: RowWrite,
+    context: { readonly user: string; readonly signal: AbortSignal },
+  ): Promise<RowsWritten>;
   /** Throws TaosError on a wrong password. */
   authenticate(user: string, password: string, client: LoginClient): Promise<unknown>;
   /** Lists the caller in `show connections`. */
@@ -80,6 +89,9 @@ export function registerSqlCalls(server: RpcServer, service: SqlBackend): void {
   server.handleRaw(SQL_PATH, (request, response) =>
     guarded(request, response, () => serveSql(request, response, service)),
   );
+  server.handleRaw(ROW_WRITE_PATH, (request, response) =>
+    guarded(request, response, () => serveWrite(request, response, service)),
+  );
   server.handleRaw(SQL_HELLO_PATH, (request, response) =>
     guarded(request, response, () => serveHello(request, response, service)),
   );
@@ -95,17 +107,33 @@ async function serveSql(
   const { user, password } = credentials(request);
   await service.authenticate(user, password, loginOf(request));
   const body = await readBody(request, MAX_SQL_REQUEST_BYTES);
-  const { sql, db, timezone, connection } = decode(sqlRequest, body);
+  const { sql, db, timezone, connection, dialect } = decode(sqlRequest, body);
   const answer = await service.execute(sql, {
     ...callerOf(request, user, connection),
     password,
     pathDb: db,
+    dialect,
     ...(timezone === undefined ? {} : { timezone }),
     signal: gone.signal,
   });
   if (response.destroyed) return;
   response.writeHead(200, BINARY);
   await sendAnswer(response, answer);
+}
+
+async function serveWrite(
+  request: IncomingMessage,
+  response: ServerResponse,
+  service: SqlBackend,
+): Promise<void> {
+  const gone = new AbortController();
+  response.once('close', () => gone.abort());
+  const { user, password } = credentials(request);
+  await service.authenticate(user, password, loginOf(request));
+  const write = decode(rowWrite, await readBody(request, MAX_ROW_WRITE_BYTES));
+  const body = encode(rowsWritten, await service.writeRows(write, { user, signal: gone.signal }));
+  response.writeHead(200, { ...BINARY, 'content-length': body.length });
+  response.end(body);
 }
 
 async function serveHello(
@@ -150,12 +178,10 @@ function callerOf(
 }
 
 function credentials(request: IncomingMessage): { user: string; password: string } {
-  const header = request.headers.authorization ?? '';
-  const encoded = /^basic ([a-z0-9+/=]{1,1500})$/i.exec(header)?.[1];
-  const plain = encoded === undefined ? '' : Buffer.from(encoded, 'base64').toString('utf8');
-  const colon = plain.indexOf(':');
-  if (request.method !== 'POST' || colon < 1) throw new TaosError(ErrorCode.RPC_AUTH_REQUIRED);
-  return loginAs(plain.slice(0, colon), plain.slice(colon + 1));
+  const authorization = readAuthorization(request.headers.authorization ?? '');
+  if (request.method !== 'POST' || authorization.scheme !== 'basic' || !authorization.login)
+    throw new TaosError(ErrorCode.RPC_AUTH_REQUIRED);
+  return authorization.login;
 }
 
 async function sendAnswer(response: ServerResponse, answer: SqlAnswer): Promise<void> {

@@ -121,6 +121,8 @@ export type StatusAnswer =
       readonly commands: readonly VnodeCommand[];
       /** The continuous queries that this dnode is to run; left out: those that it said. */
       readonly streams?: readonly StreamDefinition[];
+      /** The level of the formats that vnodes may write; omitted until every dnode has reported level 35. */
+      readonly featureLevel?: number;
     }
   /** Nobody created this end point: knock again, serve nothing. */
   | { readonly kind: 'unknown'; readonly detail: string }

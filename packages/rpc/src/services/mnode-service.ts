@@ -6,6 +6,7 @@ import type {
   Batch,
   DbOptions,
   Schema,
+  SqlDialect,
   SqlType,
   TableKind,
   TagValue,
@@ -19,6 +20,8 @@ export interface Session {
   readonly db: string | undefined;
   /** IANA name or POSIX form, for literals and printed times. */
   readonly timezone: string;
+  /** The dialect that the statement was written for. */
+  readonly dialect: SqlDialect;
 }
 
 /** Head of a result column, as `column_meta` prints it. */
@@ -73,6 +76,8 @@ export interface TableMeta {
 export interface UserMeta extends UserRights {
   /** Another one after every change of the password; says nothing about it. */
   readonly passwordId: string;
+  /** The dialect of requests that name none; left out: the server's. */
+  readonly dialect?: SqlDialect;
 }
 
 /** Whose password is to be checked: that takes time, and who waits for it is served by turns. */

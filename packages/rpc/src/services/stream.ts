@@ -1,5 +1,6 @@
 /** Continuous queries as the mnode tells them to who runs them, and what it hears back for `show streams`. */
 import { crc32 } from 'node:zlib';
+import type { SqlDialect } from '@tdnode/common';
 
 /** One continuous query. */
 export interface StreamDefinition {
@@ -13,6 +14,7 @@ export interface StreamDefinition {
   /** What bare names in `sql` belong to. */
   readonly sessionDb: string | undefined;
   readonly timezone: string;
+  readonly dialect: SqlDialect;
   /** ms since 1970; the `now` of `sql`. */
   readonly created: number;
   /** The select. */
@@ -27,7 +29,29 @@ export interface StreamProgress {
   readonly elapsedUs: number;
   /** How often it ran since it is this dnode that runs it. */
   readonly cycles: number;
+  /** How long its oldest pending window has been due, ms; 0 if none is. */
+  readonly lagMs: number;
+  /** Whether `error` still applies. */
+  readonly isFailing: boolean;
+  /** Its last error on this dnode; empty if there was none. */
+  readonly error: string;
+  /** When that occurred last, ms since 1970. */
+  readonly errorAt: number;
 }
+
+/** Longer errors are cut. */
+export const STREAM_ERROR_CHARACTERS = 512;
+
+/** The progress of a query that has not run yet. */
+export const NO_STREAM_PROGRESS: StreamProgress = {
+  ranAt: 0,
+  elapsedUs: 0,
+  cycles: 0,
+  lagMs: 0,
+  isFailing: false,
+  error: '',
+  errorAt: 0,
+};
 
 /** What a dnode reports of the continuous queries that it runs. */
 export interface StreamsReport {

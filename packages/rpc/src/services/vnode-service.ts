@@ -56,6 +56,8 @@ export interface VnodeStats {
   readonly commits: number;
   /** How long the last commit took, ms with fractions; left out before one. */
   readonly lastCommitMs?: number;
+  /** Bytes of segment files that wait to be merged. Known only on the vnode's own dnode. */
+  readonly compactionBacklog?: number;
   readonly replication: VnodeReplicationStats;
   /** Omitted: no damage is known. */
   readonly damaged?: DamageReport;
@@ -125,6 +127,6 @@ export interface VnodeService {
   drop(vgId: VgId): Promise<void>;
   /** What the vgroup's master has of the mnode's catalog; the lists are empty unless `withTables` is set. */
   catalog(vgId: VgId, withTables: boolean): Promise<VnodeCatalog>;
-  /** Puts all that is in memory into files (tests, `taosd --compact`, clean stop). */
+  /** Flushes one replica's memtable, blocking its engine. Statements use `FlushRequest` instead, from feature level 35 on. */
   flush(vgId: VgId): Promise<void>;
 }

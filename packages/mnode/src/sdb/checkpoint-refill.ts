@@ -1,0 +1,124 @@
+/**
+ * An mnode that starts with a corrupt checkpoint still has its term, vote and log. It votes and replicates with an empty state, serves
+ * nothing, and fetches a checkpoint from another mnode (docs/protocol/sync.md, "Refills"). A request is the `f64` version to be reached.
+ */
+import {
+  ByteReader,
+  ByteWriter,
+  CorruptionError,
+  type FileSystem,
+  type Logger,
+} from '@tdnode/common';
+import {
+  holders,
+  inspectReplica,
+  type RefillMachine,
+  type Replica,
+  type ReplicaId,
+  type StagedFile,
+  type StateMachine,
+  type Supply,
+} from '@tdnode/sync';
+import { firstLogVersion } from '@tdnode/wal';
+import { CHECKPOINT_FILE, type Checkpoint } from './checkpoint.ts';
+import { emptyState } from './state.ts';
+
+/** A checkpoint, or an empty state at the start of the log in place of one. */
+export interface OpenedCheckpoint extends Checkpoint {
+  /** Why the state is a placeholder. */
+  readonly unopened?: CorruptionError;
+}
+
+/** Returns what `read` does, or a placeholder. Throws CorruptionError if there is no other mnode. */
+export function openCheckpoint(
+  fs: FileSystem,
+  dir: string,
+  read: () => Checkpoint,
+): OpenedCheckpoint {
+  try {
+    const checkpoint = read();
+    const wal = `${dir}/wal`;
+    if (checkpoint.version === 0 && fs.exists(wal) && (firstLogVersion(fs, wal) ?? 1) > 1)
+      throw new CorruptionError(`${dir}/${CHECKPOINT_FILE}`, 0, 'the checkpoint is missing');
+    return checkpoint;
+  } catch (error) {
+    if (!(error instanceof CorruptionError)) throw error;
+    const replica = inspectReplica(fs, dir);
+    if (replica === undefined || holders(replica.config).length < 2) throw error;
+    return { state: emptyState(), version: replica.logStart, bytes: 0, unopened: error };
+  }
+}
+
+/** The mnode's state machine, as a refill needs it. */
+export interface RefilledMachine extends Pick<
+  StateMachine,
+  'filesVersion' | 'openSnapshot' | 'install'
+> {
+  readonly unopened: CorruptionError | undefined;
+}
+
+/** What a refill stands on. */
+export interface CheckpointRefillServices {
+  readonly dir: string;
+  readonly logger: Logger;
+  readonly replica: () => Replica;
+}
+
+/** Both ends of the refill of a checkpoint. */
+export class CheckpointRefill implements RefillMachine {
+  readonly #services: CheckpointRefillServices;
+  readonly #machine: RefilledMachine;
+  #request: Uint8Array | undefined;
+  /** Whether no other mnode has a checkpoint that the log continues. */
+  isExhausted = false;
+
+  constructor(services: CheckpointRefillServices, machine: RefilledMachine) {
+    this.#services = services;
+    this.#machine = machine;
+  }
+
+  get stagingFolder(): string {
+    return `${this.#services.dir}/refill`;
+  }
+
+  request(): Uint8Array | undefined {
+    if (this.#machine.unopened === undefined) return undefined;
+    if (this.#request !== undefined) return this.#request;
+    const writer = new ByteWriter(8);
+    writer.f64(Math.max(1, this.#machine.filesVersion));
+    return (this.#request = writer.copy());
+  }
+
+  offered(from: ReplicaId): void {
+    const replica = this.#services.replica();
+    if (replica.role === 'master') replica.transfer(from);
+  }
+
+  install(files: readonly StagedFile[], version: number, from: ReplicaId): 'later' | 'replaced' {
+    const replica = this.#services.replica();
+    if (version > Math.min(replica.applied, replica.flushLimit)) return 'later';
+    replica.reloadMachine(version, () => this.#machine.install(files, version));
+    this.#services.logger.info('SDB', `the checkpoint was restored from replica ${from}`);
+    return 'replaced';
+  }
+
+  exhausted(): void {
+    if (!this.isExhausted)
+      this.#services.logger.error(
+        'SDB',
+        'no other mnode has a usable checkpoint; run taosd --repair',
+      );
+    this.isExhausted = true;
+  }
+
+  /** A checkpoint that is too old or corrupt is replaced when the leader has all mnodes write one. */
+  supply(request: Uint8Array): Supply {
+    const machine = this.#machine;
+    const minVersion = new ByteReader(request).f64();
+    const poll = (): ReturnType<Supply['poll']> => {
+      if (machine.unopened !== undefined) return 'declined';
+      return machine.filesVersion < minVersion ? 'behind' : (machine.openSnapshot() ?? 'waiting');
+    };
+    return { poll, cancel: () => {} };
+  }
+}

@@ -1,0 +1,37 @@
+/** The `Authorization` header, on every port. Whether the password is right is for the mnode to say. */
+import { loginAs, tokenOwner } from '@tdnode/common';
+import { decodeToken } from './taosd-token.ts';
+
+/** Who a client says it is. With an API token, `password` is the token and `user` its owner. */
+export interface Login {
+  readonly user: string;
+  readonly password: string;
+}
+
+/** A header's scheme, in lower case, and the login in it; undefined if the scheme is unknown or its content unusable. */
+export interface Authorization {
+  readonly scheme: string;
+  readonly login: Login | undefined;
+}
+
+/**
+ * Reads `Basic`, TDengine's `Taosd`, and InfluxDB's `Token user:password` (also as `Bearer`). An API token may be the content of
+ * any but `Basic`, where it is the password.
+ */
+export function readAuthorization(header: string): Authorization {
+  const space = header.includes(' ') ? header.indexOf(' ') : header.length;
+  const scheme = header.slice(0, space).toLowerCase();
+  const content = header.slice(space).trim();
+  if (scheme === 'basic')
+    return { scheme, login: pairOf(Buffer.from(content, 'base64').toString()) };
+  if (scheme !== 'taosd' && scheme !== 'token' && scheme !== 'bearer')
+    return { scheme, login: undefined };
+  if (tokenOwner(content) !== undefined) return { scheme, login: loginAs('', content) };
+  return { scheme, login: scheme === 'taosd' ? decodeToken(content) : pairOf(content) };
+}
+
+function pairOf(text: string): Login | undefined {
+  const colon = text.indexOf(':');
+  const login = loginAs(text.slice(0, Math.max(colon, 0)), text.slice(colon + 1));
+  return login.user === '' ? undefined : login;
+}
