@@ -24,6 +24,7 @@ const ADMINISTRATIVE: ReadonlySet<Statement['kind']> = new Set<Statement['kind']
   'alterDnode',
   'dropDnode',
   'dropVgroup',
+  'compactDatabase',
   'compactVnodes',
   'alterLocal',
   'kill',

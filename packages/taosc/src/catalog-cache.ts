@@ -6,12 +6,14 @@
  * known of its child tables (their schema is marked dead, so that they are looked up again). It is a cache:
  * when it is full it forgets everything, and a vnode that knows better says so (see insert.ts).
  */
-import { NameMap } from '@tdnode/common';
+import { NameMap, type DbOptions } from '@tdnode/common';
 import type { CatalogChange, DbMeta, MnodeService, TableMeta } from '@tdnode/rpc';
 import { spelled, type InsertCatalog, type InsertName, type TableSchema } from '@tdnode/sql';
+import { CacheInvalidator } from './cache-invalidator.ts';
 
-/** Tables known at once: about 60 bytes each and their names. */
+/** Tables known at once, at most, and what each takes with a name of usual length. */
 const MAX_TABLES = 2_000_000;
+const TABLE_BYTES = 90;
 /** Schemas, dead ones included. */
 const MAX_SCHEMAS = 65_536;
 
@@ -24,6 +26,7 @@ const encoder = new TextEncoder();
 
 /** What the coordinator knows of databases and tables; everything in it may be out of date, and vnodes say so. */
 export class CatalogCache implements InsertCatalog {
+  readonly invalidator: CacheInvalidator;
   #databases: (Database | undefined)[] = [];
   #databaseNames = new NameMap();
   #uids = new Float64Array(64);
@@ -39,16 +42,17 @@ export class CatalogCache implements InsertCatalog {
   #generation = 0;
   #forgetting = false;
   readonly #mnode: MnodeService;
-  readonly #stop: () => void;
+  readonly #maxTables: number;
 
-  constructor(mnode: MnodeService) {
+  constructor(mnode: MnodeService, limitBytes = Infinity) {
+    this.#maxTables = Math.min(MAX_TABLES, limitBytes / TABLE_BYTES);
     this.#mnode = mnode;
-    this.#stop = mnode.onChange((change) => this.#forget(change));
+    this.invalidator = new CacheInvalidator(mnode, (change) => this.#forget(change));
   }
 
   /** Stops listening to the mnode. */
   close(): void {
-    this.#stop();
+    this.invalidator.close();
   }
 
   /** Grows with everything that is forgotten: what was asked before may be stale by now. */
@@ -91,6 +95,10 @@ export class CatalogCache implements InsertCatalog {
 
   databaseName(database: number): string {
     return this.#databases[database]!.meta.name;
+  }
+
+  databaseOptions(database: number): DbOptions {
+    return this.#databases[database]!.meta.options;
   }
 
   isStable(table: number): boolean {
@@ -148,7 +156,7 @@ export class CatalogCache implements InsertCatalog {
 
   /** Forgets everything when there is too much of it. Call between statements. */
   shrink(): void {
-    if (this.#tables < MAX_TABLES && this.#schemas.length < MAX_SCHEMAS) return;
+    if (this.#tables < this.#maxTables && this.#schemas.length < MAX_SCHEMAS) return;
     this.#generation++;
     this.#databases = [];
     this.#databaseNames = new NameMap();
@@ -181,7 +189,6 @@ export class CatalogCache implements InsertCatalog {
   }
 
   #forget(change: CatalogChange): void {
-    if (change.user !== undefined) return; // users are not kept here
     this.#generation++;
     if (change.db === '') {
       for (const known of this.#databases) {
@@ -196,7 +203,7 @@ export class CatalogCache implements InsertCatalog {
       const bytes = encoder.encode(change.db);
       this.#databaseNames.delete(bytes, 0, bytes.length);
       this.#databases[ordinal] = undefined;
-      this.#forgetStables(change.db);
+      this.#forgetSchemas(change.db, ordinal);
       return;
     }
     const bytes = encoder.encode(change.table);
@@ -206,8 +213,10 @@ export class CatalogCache implements InsertCatalog {
     stables?.delete(change.table);
   }
 
-  #forgetStables(db: string): void {
-    for (const uid of this.#uidByStable.get(db)?.values() ?? []) this.#killSchema(uid);
+  /** A schema holds its database's ordinal, so those of normal tables must go too. */
+  #forgetSchemas(db: string, database: number): void {
+    for (const schema of this.#schemas)
+      if (schema?.database === database) this.#killSchema(schema.schemaUid);
     this.#uidByStable.delete(db);
   }
 

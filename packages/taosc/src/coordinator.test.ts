@@ -18,6 +18,7 @@ test('a short statement does not wait for all long ones that came before it', as
     vnodes: {} as VnodeService,
     clock: systemClock,
     timezone: 'UTC',
+    dialect: 2,
     version: '2.1.2.0',
     maxSqlLength: 2 ** 20,
     keepColumnName: false,
@@ -26,6 +27,7 @@ test('a short statement does not wait for all long ones that came before it', as
   const execute = (sql: string): Promise<unknown> =>
     coordinator.execute(Buffer.from(sql), {
       user: 'root',
+      dialect: 2,
       password: 'x',
       pathDb: undefined,
       signal: undefined,

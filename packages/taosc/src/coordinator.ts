@@ -1,24 +1,27 @@
 /**
- * The coordinator of one dnode: takes statements from the doors, runs inserts and selects against the
- * vnodes, sends everything else to the mnode.
- *
- * It keeps no state but caches: what `use` said, and the catalog.
+ * The coordinator: the one route from clients to data. It checks rights, runs writes and queries against the vnodes, and sends
+ * other statements to the mnode. Its only state is caches: the database chosen by `use`, the catalog, and known series.
  */
 import {
   ErrorCode,
   LONG_STATEMENT_BYTES,
   TURNS_OF_SHORT,
   TaosError,
+  assert,
   nextTurn,
+  silentLogger,
   syntaxError,
   threadWatch,
   timeZone,
   type Clock,
+  type SqlDialect,
   type TimeZone,
 } from '@tdnode/common';
 import type {
   LoginClient,
   MnodeService,
+  RowWrite,
+  RowsWritten,
   Session,
   SqlBackend,
   SqlCaller,
@@ -26,27 +29,40 @@ import type {
   UserMeta,
   VnodeService,
 } from '@tdnode/rpc';
-import { KnownPlans } from '@tdnode/query';
-import { KnownSelects, type Explain, type SelectStatement, type Statement } from '@tdnode/sql';
+import { KnownPlans, QueryMemory } from '@tdnode/query';
+import {
+  KnownSelects,
+  isInsertSelect,
+  type Explain,
+  type SelectStatement,
+  type Statement,
+} from '@tdnode/sql';
 import type { Audit } from './audit.ts';
 import { CatalogCache } from './catalog-cache.ts';
-import { checkDatabase } from './check/check-database.ts';
-import { executeDelete } from './delete.ts';
+import { Catalog } from './catalog.ts';
+import type { DataService, QueryResult, WriteContext } from './data-service.ts';
 import { FatalStatements } from './fatal-statements.ts';
-import { INFORMATION_SCHEMA } from './information-schema.ts';
 import { Inserter } from './insert.ts';
 import { killable } from './killable.ts';
+import { executeLongStatement, type LongStatement } from './long-statements.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
 import { Places } from './merge/places.ts';
+import { withVersion3Names } from './names-of-version3.ts';
 import { codeOf, observed, type StatementObserver } from './observe.ts';
-import { requirePassword, requireRights, writeCheckOf } from './rights.ts';
+import { requirePassword, requireRights, requireWriteTo, writeCheckOf } from './rights.ts';
 import { RunningWork, type Client } from './running-work.ts';
 import { executeExplain, executeSelect, type SelectEnvironment } from './select.ts';
-import type { RequestContext, SqlResult, SqlService } from './sql-service.ts';
+import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { isInsert, statementKind } from './statement-kind.ts';
 import { Stop } from './stop-signal.ts';
 import { completeStream } from './streams/create-stream.ts';
+import { isSystemDatabase } from './system/system-databases.ts';
 import { UseMemory } from './use-memory.ts';
+import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
+import { PointWriter, type PointCounts, type PointSettings } from './write/points/point-writer.ts';
+import { Payloads } from './write/rows/payloads.ts';
+import type { TagInput } from './write/tables/bind-columns.ts';
+import { RowWriter } from './write/tables/row-writer.ts';
 
 /** What a coordinator is made of. */
 export interface CoordinatorOptions {
@@ -55,11 +71,15 @@ export interface CoordinatorOptions {
   readonly clock: Clock;
   /** The server's zone; a request may bring its own. */
   readonly timezone: string;
+  /** sqlDialect: of requests that name none and whose user has none. */
+  readonly dialect: SqlDialect;
   /** What `server_version()` answers. */
   readonly version: string;
   readonly maxSqlLength: number;
   readonly keepColumnName: boolean;
   readonly queryMemoryBytes: number;
+  /** The most that the cache of table names may hold. */
+  readonly catalogBytes?: number;
   /** Where large answers are merged; left out: on this thread. */
   readonly merges?: MergeThreads;
   /** Where running queries are listed. */
@@ -74,6 +94,8 @@ export interface CoordinatorOptions {
   readonly observer?: StatementObserver;
   /** Hears who administers, and who is not let in. */
   readonly audit?: Audit;
+  /** Left out: points create no databases, and any number of series. */
+  readonly points?: PointSettings;
 }
 
 /** So many long statements are worked on at once: parsed, one takes twenty times the memory of its text. */
@@ -81,10 +103,21 @@ const MOST_LONG = 4;
 
 const decoder = new TextDecoder();
 
-/** What answers the statements of both doors. */
-export class Coordinator implements SqlService, SqlBackend {
+/** What the slow query log shows for a write without SQL. */
+const TYPED_WRITE = Buffer.from('insert (typed rows)');
+
+const DEFAULT_POINTS: PointSettings = {
+  createsDatabases: false,
+  maxSeries: Infinity,
+  logger: silentLogger,
+};
+
+/** Serves all clients of one thread. */
+export class Coordinator implements DataService, SqlBackend {
   readonly #options: CoordinatorOptions;
   readonly #inserter: Inserter;
+  readonly #points: PointWriter;
+  readonly #rows: RowWriter;
   readonly #use: UseMemory;
   readonly #zone: TimeZone;
   readonly #select: SelectEnvironment;
@@ -97,7 +130,17 @@ export class Coordinator implements SqlService, SqlBackend {
   constructor(options: CoordinatorOptions) {
     this.#options = options;
     const { mnode, vnodes, clock } = options;
-    this.#inserter = new Inserter({ mnode, vnodes, clock, cache: new CatalogCache(mnode) });
+    const writing = {
+      mnode,
+      vnodes,
+      clock,
+      cache: new CatalogCache(mnode, options.catalogBytes),
+      payloads: new Payloads(),
+      pool: options.merges?.pool,
+    };
+    this.#inserter = new Inserter(writing);
+    this.#rows = new RowWriter(writing);
+    this.#points = new PointWriter({ ...writing, ...(options.points ?? DEFAULT_POINTS) });
     this.#use = options.use ?? new UseMemory(options.clock);
     this.#work = options.work ?? new RunningWork(clock);
     this.#fatal = new FatalStatements(clock);
@@ -138,6 +181,80 @@ export class Coordinator implements SqlService, SqlBackend {
     this.#work.left(clientOf(caller));
   }
 
+  /** Points written and refused since the start. */
+  get pointCounts(): PointCounts {
+    return this.#points.counts;
+  }
+
+  async writePoints(db: string, read: ReadPoints, { user }: WriteContext): Promise<PointsWritten> {
+    const { mnode, timezone } = this.#options;
+    const session: Session = { user, db: undefined, timezone, dialect: 2 };
+    await requireWriteTo([db], session, mnode);
+    return this.#points.write(db, read, session);
+  }
+
+  async writeRows(write: RowWrite<TagInput>, { user, signal }: WriteContext): Promise<RowsWritten> {
+    const { clock, observer, timezone } = this.#options;
+    const startedAt = clock.monotonic();
+    const event = { kind: 'insert', user, sql: TYPED_WRITE, createdAt: clock.now() } as const;
+    try {
+      const written = await this.#rows.write(
+        write,
+        { user, db: undefined, timezone, dialect: 2 },
+        signal,
+      );
+      observer?.({
+        ...event,
+        elapsedMs: clock.monotonic() - startedAt,
+        code: 0,
+        rows: written.rows,
+      });
+      return written;
+    } catch (error) {
+      observer?.({
+        ...event,
+        elapsedMs: clock.monotonic() - startedAt,
+        code: codeOf(error),
+        rows: 0,
+      });
+      throw error;
+    }
+  }
+
+  async query(sql: string, context: GeneratedSqlContext): Promise<QueryResult> {
+    const result = await this.execute(Buffer.from(sql), context);
+    assert(result.kind === 'rows', 'a query returns rows');
+    return result;
+  }
+
+  async dialectOf({
+    user,
+    dialect,
+  }: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect> {
+    return (
+      this.#knownDialect(user, dialect) ?? this.#dialectOfUser(await this.#options.mnode.user(user))
+    );
+  }
+
+  /** As `dialectOf` without a promise; undefined if the mnode must be asked. */
+  #knownDialect(name: string, requested: SqlDialect | undefined): SqlDialect | undefined {
+    if (requested !== undefined) return requested;
+    const user = this.#options.mnode.peekUser?.(name);
+    return user === undefined ? undefined : this.#dialectOfUser(user);
+  }
+
+  #dialectOfUser({ dialect }: UserMeta): SqlDialect {
+    return dialect ?? this.#options.dialect;
+  }
+
+  catalog(user: string): Catalog {
+    return new Catalog(this.#options.mnode, user);
+  }
+
+  resultMemory(): QueryMemory {
+    return new QueryMemory(this.#options.queryMemoryBytes, this.#options.merges?.pool);
+  }
+
   execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
     const { pathDb } = context;
     const isFolded = pathDb === undefined || pathDb === pathDb.toLowerCase();
@@ -151,7 +268,7 @@ export class Coordinator implements SqlService, SqlBackend {
   }
 
   #execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
-    if (isInsert(sql)) return this.#insert(sql, context);
+    if (isInsert(sql) && !isInsertSelect(sql)) return this.#insert(sql, context);
     const { observer, clock } = this.#options;
     if (observer === undefined) return this.#run(sql, context);
     const begun = { kind: statementKind(sql), user: context.user, sql };
@@ -167,11 +284,11 @@ export class Coordinator implements SqlService, SqlBackend {
     let rows = 0;
     try {
       this.#checkLength(sql);
-      const session = this.#session(context);
       if (context.connection !== undefined) this.#work.seen(clientOf(context));
-      const user = this.#options.mnode.peekUser?.(context.user);
-      const mayWrite = writeCheckOf(user ?? (await this.#options.mnode.user(context.user)));
-      rows = await this.#inserter.execute(sql, session, mayWrite);
+      const { mnode } = this.#options;
+      const user = mnode.peekUser?.(context.user) ?? (await mnode.user(context.user));
+      const session = this.#session(context, context.dialect ?? this.#dialectOfUser(user));
+      rows = await this.#inserter.execute(sql, session, writeCheckOf(user));
       return { kind: 'affected', rows };
     } catch (error) {
       code = codeOf(error);
@@ -196,14 +313,17 @@ export class Coordinator implements SqlService, SqlBackend {
   }
 
   async #carryOut(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
-    const session = this.#session(context);
+    const dialect =
+      this.#knownDialect(context.user, context.dialect) ?? (await this.dialectOf(context));
+    const session = this.#session(context, dialect);
     const text = decoder.decode(sql);
     threadWatch.at(text, this.#options.clock.monotonic());
-    const statement = this.#selects.parse(text);
+    const statement = this.#selects.parse(text, { dialect });
     if (sql.length >= LONG_STATEMENT_BYTES) await nextTurn(TURNS_OF_SHORT);
     const result = await this.#executeStatement(statement, text, session, context);
     this.#options.audit?.administered(statement, text, context);
-    return result;
+    const named = withVersion3Names(statement, result);
+    return named.kind === 'rows' && dialect !== 2 ? { ...named, dialect } : named;
   }
 
   #checkLength(sql: Uint8Array): void {
@@ -213,7 +333,7 @@ export class Coordinator implements SqlService, SqlBackend {
     throw new TaosError(ErrorCode.TSC_EXCEED_SQL_LIMIT, undefined, { detail });
   }
 
-  #session(context: RequestContext): Session & { readonly zone: TimeZone } {
+  #session(context: RequestContext, dialect: SqlDialect): Session & { readonly zone: TimeZone } {
     const zone = context.timezone === undefined ? this.#zone : timeZone(context.timezone);
     const { user, password, pathDb, connection, wire } = context;
     return {
@@ -221,6 +341,7 @@ export class Coordinator implements SqlService, SqlBackend {
       db: pathDb ?? (connection === undefined ? this.#use.get(user, password, wire) : undefined),
       timezone: context.timezone ?? this.#options.timezone,
       zone,
+      dialect,
     };
   }
 
@@ -237,13 +358,14 @@ export class Coordinator implements SqlService, SqlBackend {
         return this.#executeQuery(statement, text, session, context);
       case 'insert':
         throw syntaxError('insert must be the first word of its statement', statement.start);
-      case 'delete': {
-        await requireRights(statement, session, this.#options.mnode);
-        return { kind: 'affected', rows: await executeDelete(statement, session, this.#select) };
-      }
+      case 'insertSelect':
+      case 'delete':
+      case 'flushDatabase':
+      case 'compactDatabase':
+      case 'compactVnodes':
       case 'checkDatabase':
         await requireRights(statement, session, this.#options.mnode);
-        return this.#check(statement.name, text, context);
+        return this.#runListed(statement, text, session, context);
       case 'createStream': {
         await requireRights(statement, session, this.#options.mnode);
         const complete = await completeStream(statement, text, session, this.#select);
@@ -269,10 +391,10 @@ export class Coordinator implements SqlService, SqlBackend {
     }
   }
 
-  /** `information_schema` can be used though the mnode has no such database. */
+  /** A system database can be used though the mnode has no such database. */
   async #useDatabase(name: string, text: string, session: Session): Promise<SqlResult> {
     const { mnode } = this.#options;
-    if (name === INFORMATION_SCHEMA && (await mnode.database(name)) === undefined)
+    if (isSystemDatabase(name) && (await mnode.database(name)) === undefined)
       return { kind: 'affected', rows: 0 };
     return this.#adminResult(await mnode.execute(text, session));
   }
@@ -314,17 +436,22 @@ export class Coordinator implements SqlService, SqlBackend {
     }
   }
 
-  /** Runs `check database`; like a query it is listed by `show queries`, and ends when it is killed or its client leaves. */
-  async #check(db: string, text: string, context: RequestContext): Promise<SqlResult> {
-    const { mnode, vnodes, clock } = this.#options;
+  /** Runs a statement that may take long; like a query it is listed by `show queries`, and ends when it is killed or its client leaves. */
+  async #runListed(
+    statement: LongStatement,
+    text: string,
+    session: Session & { readonly zone: TimeZone },
+    context: RequestContext,
+  ): Promise<SqlResult> {
     const query = this.#work.begin(clientOf(context), text);
-    const onGone = (): void => query.kill('the client has gone');
+    const onGone = (): void => query.kill('the client disconnected');
     context.signal?.addEventListener('abort', onGone);
     try {
-      return await checkDatabase(db, mnode, { vnodes, clock, signal: query.signal });
+      const environment = { select: this.#select, writer: this.#rows, signal: query.signal };
+      return await executeLongStatement(statement, session, environment);
     } finally {
       context.signal?.removeEventListener('abort', onGone);
-      query.end();
+      query.kill('the statement has ended'); // stops the fragments that a failure left running
     }
   }
 

@@ -1,40 +1,165 @@
 /**
- * `delete from t where ts …`: one change to each vgroup that holds rows of the table; each logs and applies it like any
- * write. The answer's count is taken just before and may miss rows that are written at the same moment.
+ * `delete from t where …`: changes that each vgroup logs and applies like any write. Conditions on tags are resolved to table uids
+ * first, so every replica and every WAL replay deletes from the same tables, whatever their tags are by then. The count is taken
+ * just before and may miss rows that are written at the same moment.
  */
-import type { TimeZone, VgId } from '@tdnode/common';
-import { planDelete } from '@tdnode/query';
-import { encodeChanges, type Session } from '@tdnode/rpc';
-import type { Delete, SelectStatement } from '@tdnode/sql';
-import { oneCall, oneNumber } from './one-call.ts';
+import { vectorValue, type Batch, type TimeZone, type VgId } from '@tdnode/common';
+import { planDelete, type DeletePlan, type PlanTable } from '@tdnode/query';
+import { encodeChanges, type Change, type Session } from '@tdnode/rpc';
+import { printExpression, printTableName, tablesOf, type Delete } from '@tdnode/sql';
+import type { Expression } from '@tdnode/sql';
+import { splitDeleteCondition } from './delete-condition.ts';
+import { oneNumber } from './one-call.ts';
+import { parseSelect } from './parse-select.ts';
+import { afterProgress } from './partial-failure.ts';
+import { requireRights } from './rights.ts';
 import { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';
-import { Stop } from './stop-signal.ts';
+import type { StopSignal } from './stop-signal.ts';
 
-/** Runs the statement; how many rows it deleted. Throws TaosError. */
+/** Tables in one WAL record; the engine applies a record without a pause. */
+const TABLES_PER_CHANGE = 1024;
+
+type TimeRange = Pick<DeletePlan, 'from' | 'to'>;
+
+const ALL_TIMES: TimeRange = { from: Number.MIN_SAFE_INTEGER, to: Number.MAX_SAFE_INTEGER };
+
+/** One running statement. */
+interface Deletion {
+  readonly statement: Delete;
+  readonly session: Session & { readonly zone: TimeZone };
+  readonly environment: SelectEnvironment;
+  readonly signal: StopSignal;
+}
+
+/** A child table and the number of its rows in the range. */
+interface Target {
+  readonly uid: number;
+  readonly vgId: VgId;
+  rows: number;
+}
+
+/** Runs the statement and returns the number of deleted rows. Throws TaosError. */
 export async function executeDelete(
   statement: Delete,
-  session: Session & { readonly zone: TimeZone },
-  environment: SelectEnvironment,
+  session: Deletion['session'],
+  shared: SelectEnvironment,
+  signal: StopSignal,
 ): Promise<number> {
-  const { table: written, where } = statement;
-  const count = oneCall({ name: 'count', column: undefined }, written, where, statement);
-  const planEnvironment = await planEnvironmentOf(count, session, environment);
-  const { table, from, to, vgIds } = planDelete(statement, planEnvironment);
+  const nowMs = shared.clock.now();
+  const clock = { now: () => nowMs, monotonic: () => shared.clock.monotonic() };
+  const environment = { ...shared, clock };
+  const deletion = { statement, session, environment, signal };
+  const { table: name, where } = statement;
+  const all = parseSelect(`select * from ${printTableName(name)}`);
+  const planEnvironment = await planEnvironmentOf(all, session, environment);
+  const table = planEnvironment.table(name.db, name.name);
+  const { time, tables } =
+    table === undefined ? { time: where, tables: undefined } : splitDeleteCondition(where, table);
+  if (table === undefined || tables === undefined)
+    return deleteRange(planDelete(statement, planEnvironment), deletion);
+  const range =
+    time === undefined ? ALL_TIMES : planDelete({ ...statement, where: time }, planEnvironment);
+  const targets = await findTargets(table, tables, deletion);
+  return range.from > range.to ? 0 : deleteFromTables(targets, range, deletion);
+}
+
+/** One change for each vgroup. */
+async function deleteRange(
+  { table, from, to, vgIds }: DeletePlan,
+  deletion: Deletion,
+): Promise<number> {
   if (from > to) return 0;
-  const rows = await countRows(count, session, environment);
+  const { statement, environment, signal } = deletion;
+  const rows = (await oneNumber(query('count(*)', statement.where, '', deletion))) ?? 0;
+  signal.throwIfAborted();
   const isStable = table.kind === 'stable';
   const payload = encodeChanges([{ kind: 'deleteRows', uid: table.uid, isStable, from, to }]);
-  const writes = vgIds.map((vgId) => environment.vnodes.write(vgId as VgId, 'change', payload));
-  const failed = (await Promise.allSettled(writes)).find((one) => one.status === 'rejected');
-  if (failed?.status === 'rejected') throw failed.reason;
+  await allSettled(vgIds.map((vgId) => environment.vnodes.write(vgId as VgId, 'change', payload)));
   return rows;
 }
 
-async function countRows(
-  count: SelectStatement,
-  session: Session & { readonly zone: TimeZone },
-  environment: SelectEnvironment,
+/**
+ * The matching child tables that have rows in the range. Their uids are looked up between two queries that both test the tags: a
+ * table that is dropped and created again meanwhile either fails the second test or has another uid.
+ */
+async function findTargets(
+  supertable: PlanTable,
+  condition: Expression,
+  deletion: Deletion,
+): Promise<Target[]> {
+  const { statement, environment } = deletion;
+  const targets = new Map<string, Target>();
+  for await (const batch of query('distinct tbname', condition, '', deletion))
+    for (const meta of await environment.mnode.tables(supertable.db, namesOf(batch)))
+      if (meta?.schemaUid === supertable.uid)
+        targets.set(meta.name, { uid: meta.uid, vgId: meta.vgId, rows: 0 });
+  const counts = query('tbname, count(*)', statement.where, 'partition by tbname', deletion);
+  for await (const batch of counts)
+    namesOf(batch).forEach((name, row) => {
+      const target = targets.get(name);
+      if (target !== undefined) target.rows = Number(vectorValue(batch.columns[1]!, row));
+    });
+  return [...targets.values()].filter(({ rows }) => rows > 0);
+}
+
+async function deleteFromTables(
+  targets: readonly Target[],
+  { from, to }: TimeRange,
+  { environment, signal }: Deletion,
 ): Promise<number> {
-  const { batches } = await executeSelect(count, session, environment, new Stop());
-  return (await oneNumber(batches)) ?? 0;
+  const byVgroup = new Map<VgId, Target[]>();
+  for (const target of targets) {
+    if (!byVgroup.has(target.vgId)) byVgroup.set(target.vgId, []);
+    byVgroup.get(target.vgId)!.push(target);
+  }
+  let deleted = 0;
+  const deleteIn = async ([vgId, own]: [VgId, Target[]]): Promise<void> => {
+    for (let at = 0; at < own.length; at += TABLES_PER_CHANGE) {
+      signal.throwIfAborted();
+      const some = own.slice(at, at + TABLES_PER_CHANGE);
+      const changes = some.map(({ uid }): Change => ({
+        kind: 'deleteRows',
+        uid,
+        isStable: false,
+        from,
+        to,
+      }));
+      await environment.vnodes.write(vgId, 'change', encodeChanges(changes));
+      for (const { rows } of some) deleted += rows;
+    }
+  };
+  try {
+    await allSettled([...byVgroup].map(deleteIn));
+  } catch (error) {
+    throw afterProgress(error, `${deleted} rows were deleted before the error`);
+  }
+  return deleted;
+}
+
+/** Reads the table of the statement, for which the right to write suffices. */
+async function* query(
+  items: string,
+  where: Expression,
+  rest: string,
+  { statement, session, environment, signal }: Deletion,
+): AsyncGenerator<Batch> {
+  const table = printTableName(statement.table);
+  const select = parseSelect(
+    `select ${items} from ${table} where ${printExpression(where)} ${rest}`,
+  );
+  if (tablesOf(select).length > 1) await requireRights(select, session, environment.mnode);
+  yield* (await executeSelect(select, session, environment, signal)).batches;
+  signal.throwIfAborted(); // a cancelled query ends like a complete one
+}
+
+function namesOf({ rows, columns }: Batch): string[] {
+  return Array.from({ length: rows }, (_, row) =>
+    Buffer.from(vectorValue(columns[0]!, row) as Uint8Array).toString(),
+  );
+}
+
+/** Waits for all, and then throws the first error. */
+async function allSettled(work: readonly Promise<unknown>[]): Promise<void> {
+  for (const outcome of await Promise.allSettled(work))
+    if (outcome.status === 'rejected') throw outcome.reason;
 }

@@ -1,6 +1,6 @@
 /**
  * `explain [analyze] select …`: the plan as rows of text. With `analyze` the query runs, its rows are thrown away,
- * and each fragment tells what it read. `$n` in the text is the n-th column that the fragment reads.
+ * and each fragment tells what it read.
  */
 import { isTurnOver, nextTurn } from '@tdnode/common';
 import type { Batch, Clock, VgId } from '@tdnode/common';

@@ -1,7 +1,15 @@
-export type { AnswerColumn, RequestContext, SqlResult, SqlService } from './sql-service.ts';
+export type {
+  AnswerColumn,
+  GeneratedSqlContext,
+  RequestContext,
+  SqlResult,
+  SqlService,
+} from './sql-service.ts';
 export { Coordinator } from './coordinator.ts';
 export type { CoordinatorOptions } from './coordinator.ts';
-export { isForeignForm, isFromBrowser } from './browser.ts';
+export type { Catalog } from './catalog.ts';
+export type { DataService, QueryResult, WriteContext } from './data-service.ts';
+export { firstTexts } from './first-texts.ts';
 export { Audit } from './audit.ts';
 export { recordedText } from './recorded-text.ts';
 export { MergeThreads } from './merge/merge-threads.ts';
@@ -15,18 +23,18 @@ export { statementKinds } from './statement-kind.ts';
 export type { StatementKind } from './statement-kind.ts';
 export { StreamRunner } from './streams/stream-runner.ts';
 export type { StreamRunnerOptions } from './streams/stream-runner.ts';
-export type {
-  WebAnswer,
-  WebRequest,
-  WebRoute,
-  WebSocketListener,
-  WebSocketPeer,
-  WebSocketRoute,
-} from './web-route.ts';
-export { isStale } from './refusals.ts';
-export { Submission } from './submission.ts';
-export type { VgroupSubmit } from './submission.ts';
-export { requireWriteTo } from './rights.ts';
+export { SERIES_KEY_MAX, PointBatch } from './write/points/point-batch.ts';
+export type { ReadKey, Refusal } from './write/points/point-batch.ts';
+export { POINT_DATABASE_KEEP, POINT_DATABASE_OPTIONS } from './write/points/point-catalog.ts';
+export type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
+export type { PointCounts } from './write/points/point-writer.ts';
+export { seriesKey, writeSeriesKey, type SeriesKey } from './write/points/series-key.ts';
+export { PLACEHOLDER_TAG, qualifiedName, sentName } from './write/points/stored-names.ts';
+export type { FieldColumn } from './write/rows/field-column.ts';
+export { kindOf, type FieldKind } from './write/rows/field-kind.ts';
+export type { MeasurementRows } from './write/rows/measurement-rows.ts';
+export type { TagInput } from './write/tables/bind-columns.ts';
+export { isPermanent } from './write/write-errors.ts';
 export { Stop } from './stop-signal.ts';
 export type { StopSignal } from './stop-signal.ts';
-export { ThirdGeneration } from './third-generation.ts';
+export { namedAsVersion3 } from './names-of-version3.ts';

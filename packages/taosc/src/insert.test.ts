@@ -314,6 +314,7 @@ async function replay(area: string): Promise<number> {
     user: 'root',
     db: undefined as string | undefined,
     timezone: 'UTC',
+    dialect: 2,
     zone: timeZone('UTC'),
   };
   let compared = 0;
@@ -410,7 +411,7 @@ function bench(): Bench {
     cache,
     clock: world.clock,
   });
-  const session = { user: 'root', db: 'd', timezone: 'UTC', zone: timeZone('UTC') };
+  const session = { user: 'root', db: 'd', timezone: 'UTC', dialect: 2, zone: timeZone('UTC') };
   world.createDb('d', 'ms', 1);
   world.create('d', 'st', 'ts timestamp, a int, b int', 'g int');
   return { world, insert: (sql) => inserter.execute(new TextEncoder().encode(sql), session) };
@@ -445,6 +446,7 @@ test('the session’s database matters to bare names only', async () => {
       user: 'root',
       db,
       timezone: 'UTC',
+      dialect: 2,
       zone: timeZone('UTC'),
     });
   world.createDb('d', 'ms', 0);

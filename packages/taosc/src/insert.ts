@@ -1,18 +1,15 @@
 /**
- * Runs INSERT: parse, fetch or create the tables that the catalog cache does not know, parse again, write to
- * all vgroups at once.
- *
- * A statement is atomic in each vgroup, not across: when one fails, the error says how many rows are stored.
- * A vnode that does not know a table, or knows a newer schema, means that the cache is stale: the tables of
- * the statement are forgotten and it runs once more, with the same `now` and without the rows that are stored.
+ * Runs INSERT: the statement is parsed, and parsed again after the tables that the catalog cache lacks have been fetched or created.
+ * It is atomic in each vgroup, not across them: when one fails, the error says how many rows are stored.
  */
-import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common';
+import type { Clock, TaosError, TimeZone } from '@tdnode/common';
 import type { MnodeService, Session, VnodeService } from '@tdnode/rpc';
 import { InsertParser, type InsertContext } from '@tdnode/sql';
 import type { CatalogCache } from './catalog-cache.ts';
-import { isStale } from './refusals.ts';
-import { Submission } from './submission.ts';
 import { TableLoader } from './table-loader.ts';
+import { runWrite, type Progress, type WriteSource } from './write/run-write.ts';
+import type { VgroupSubmit } from './write/submission.ts';
+import { isStale } from './write/write-errors.ts';
 
 /** What inserts need. */
 export interface InsertEnvironment {
@@ -25,10 +22,7 @@ export interface InsertEnvironment {
 /** Who inserts; the zone is that of its time literals. */
 export type InsertSession = Session & { readonly zone: TimeZone };
 
-/** Parses of one statement: database, stable, child tables, and changes that cross it. */
-const MAX_ROUNDS = 10;
-
-/** Runs inserts: parse, look up what is missing, parse again, write to the vgroups. */
+/** Runs INSERT statements with one shared parser. */
 export class Inserter {
   readonly #environment: InsertEnvironment;
   readonly #parser: InsertParser;
@@ -39,51 +33,77 @@ export class Inserter {
   }
 
   /** Runs the statement in `sql`; returns the number of affected rows; throws TaosError. `mayWrite`: see `InsertContext`. */
-  async execute(
+  execute(
     sql: Uint8Array,
     session: InsertSession,
     mayWrite?: InsertContext['mayWrite'],
   ): Promise<number> {
-    const { cache, clock, mnode, vnodes } = this.#environment;
-    cache.shrink();
-    const nowMs = clock.now();
-    const submission = new Submission(vnodes);
-    let loader: TableLoader | undefined;
-    let isRetry = false;
-    for (let round = 0; round < MAX_ROUNDS; round++) {
-      const { storedTables, storedRows } = submission;
-      const result = this.#parser.parse(sql, this.#context(session, nowMs, mayWrite, storedTables));
-      let failure: TaosError | undefined;
-      if (result.kind === 'needs') {
-        loader ??= new TableLoader(mnode, cache, session);
-        failure = await loader.meet(result.needs).then(() => undefined, asRefusal);
-        if (failure === undefined) continue;
-      } else {
-        // The payloads are the parser's memory: all writes begin before anybody else can parse.
-        failure = await submission.send(result.parts);
-        if (failure === undefined) return storedRows + result.affectedRows;
-      }
-      if (isRetry || !isStale(failure)) throw failure;
-      isRetry = true;
-      cache.forgetting(() => this.#parser.parse(sql, this.#context(session, nowMs)));
-    }
-    throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
-      detail: 'tables of this statement keep changing; try again',
-    });
-  }
-
-  #context(
-    { db, zone }: InsertSession,
-    nowMs: number,
-    mayWrite?: InsertContext['mayWrite'],
-    skippedTables?: InsertContext['skippedTables'],
-  ): InsertContext {
-    const database = db === undefined ? -1 : this.#environment.cache.databaseOrdinal(db);
-    return { databaseName: db, database, zone, nowMs, mayWrite, skippedTables };
+    const environment = this.#environment;
+    environment.cache.shrink();
+    const source = new InsertSource(environment, this.#parser, sql, session, mayWrite);
+    return runWrite(source, environment.vnodes);
   }
 }
 
-function asRefusal(error: unknown): TaosError {
-  if (error instanceof TaosError) return error;
-  throw error;
+class InsertSource implements WriteSource<number> {
+  readonly #environment: InsertEnvironment;
+  readonly #parser: InsertParser;
+  readonly #sql: Uint8Array;
+  readonly #session: InsertSession;
+  readonly #mayWrite: InsertContext['mayWrite'];
+  /** Read once, so that a retry writes the same timestamps. */
+  readonly #nowMs: number;
+  #loader: TableLoader | undefined;
+  #rows = 0;
+
+  constructor(
+    environment: InsertEnvironment,
+    parser: InsertParser,
+    sql: Uint8Array,
+    session: InsertSession,
+    mayWrite: InsertContext['mayWrite'],
+  ) {
+    this.#environment = environment;
+    this.#parser = parser;
+    this.#sql = sql;
+    this.#session = session;
+    this.#mayWrite = mayWrite;
+    this.#nowMs = environment.clock.now();
+  }
+
+  next({ storedTables, storedRows }: Progress): readonly VgroupSubmit[] | Promise<void> {
+    const result = this.#parser.parse(this.#sql, this.#context(storedTables));
+    if (result.kind === 'rows') {
+      this.#rows = storedRows + result.affectedRows;
+      return result.parts;
+    }
+    const { mnode, cache } = this.#environment;
+    this.#loader ??= new TableLoader(mnode, cache, this.#session);
+    return this.#loader.meet(result.needs);
+  }
+
+  recover(error: TaosError): boolean {
+    if (!isStale(error)) return false;
+    this.#environment.cache.forgetting(() => this.#parser.parse(this.#sql, this.#context()));
+    return true;
+  }
+
+  result(): number {
+    return this.#rows;
+  }
+
+  #context(skippedTables?: InsertContext['skippedTables']): InsertContext {
+    const { db, zone, dialect } = this.#session;
+    const database = db === undefined ? -1 : this.#environment.cache.databaseOrdinal(db);
+    const mayWrite = this.#mayWrite;
+    return {
+      databaseName: db,
+      database,
+      zone,
+      dialect,
+      nowMs: this.#nowMs,
+      mayWrite,
+      skippedTables,
+    };
+  }
 }

@@ -3,14 +3,20 @@
  * so that such a statement is answered while others are away. Pure.
  */
 import { spellingsOf } from '@tdnode/query';
-import type { Expression, SelectStatement } from '@tdnode/sql';
+import { expressionsOf, someExpression, type Expression, type SelectStatement } from '@tdnode/sql';
 
 /** Names of tables; undefined: the statement names none, or is no plain select of one table. */
-export function namedTables({ branches }: SelectStatement): readonly string[] | undefined {
+export function namedTables({ branches, tail }: SelectStatement): readonly string[] | undefined {
   const [branch, ...more] = branches;
   const [from, ...others] = branch?.from ?? [];
   if (more.length > 0 || others.length > 0 || from?.kind !== 'table') return undefined;
-  return branch?.where === undefined ? undefined : namesIn(branch.where);
+  const names =
+    branch?.where === undefined || tail !== undefined ? undefined : namesIn(branch.where);
+  // A subquery may read any vgroup.
+  const isSubquery = (part: Expression): boolean => 'select' in part;
+  return names && !expressionsOf(branch!).some((one) => someExpression(one, isSubquery))
+    ? names
+    : undefined;
 }
 
 /** Of conditions that all have to hold one that names tables is enough. */

@@ -1,6 +1,6 @@
 /** Aim: a short answer is taken whole, any other is read on, and nothing runs on. Method: streams by hand. */
 import { encodeBatch, f64Vector, systemClock } from '@tdnode/common';
-import type { QueryPlan } from '@tdnode/query';
+import { targetsOfPlan, type QueryPlan } from '@tdnode/query';
 import type { FragmentStream, VnodeService } from '@tdnode/rpc';
 import { expect, test } from 'vitest';
 import { QueryFragments } from './query-fragments.ts';
@@ -8,13 +8,18 @@ import { QueryWork } from './query-work.ts';
 import { Stop } from './stop-signal.ts';
 
 const batch = encodeBatch({ rows: 2, columns: [f64Vector(Float64Array.of(1, 2))] });
-const plan = {
-  columns: [{ name: 'a', type: 7, bytes: 8 }],
-  precision: 'ms',
-  targets: [2, 3].map((vgId) => ({ vgId, fragment: { kind: 'rows' } })),
-  merge: { kind: 'concat', limit: 3, offset: 0 },
-  memoryBudgetBytes: 1000,
-} as unknown as QueryPlan;
+const columns = [{ name: 'a', type: 7, bytes: 8 }];
+const targets = [2, 3].map((vgId) => ({ vgId, fragment: { kind: 'rows' } }));
+const input = { kind: 'gather', targets, merge: { kind: 'concat' }, columns };
+const root = {
+  kind: 'limit',
+  input,
+  keys: [],
+  rows: { limit: 3, offset: 0 },
+  groups: { offset: 0 },
+  columns,
+};
+const plan = { columns, precision: 'ms', root, memoryBudgetBytes: 1000 } as unknown as QueryPlan;
 
 /** Fragments whose vnodes answer so. */
 function begun(atOnce: FragmentStream['atOnce']) {
@@ -46,7 +51,7 @@ test('where one sent only a part, its rows are read from the same stream', async
   for (const atOnce of [undefined, async () => undefined]) {
     const { fragments, seen } = begun(atOnce);
     expect(await fragments.shortAnswer(plan, undefined)).toBeUndefined();
-    for await (const bytes of fragments.stream(plan.targets[0]!)) expect(bytes).toBe(batch);
+    for await (const bytes of fragments.stream(targetsOfPlan(plan)[0]!)) expect(bytes).toBe(batch);
     expect(seen.opened).toBe(2);
   }
 });

@@ -1,6 +1,6 @@
 /** The fragments of one query: each begins when it is first asked for, and all end with the query. */
 import type { VgId } from '@tdnode/common';
-import { mayMergeAtOnce, mergeAtOnce } from '@tdnode/query';
+import { mayMergeAtOnce, mergeAtOnce, targetsOfPlan } from '@tdnode/query';
 import type { PlanHost, PlanTarget, QueryPlan } from '@tdnode/query';
 import type { FragmentStream, VnodeService } from '@tdnode/rpc';
 import type { QueryWork } from './query-work.ts';
@@ -39,7 +39,7 @@ export class QueryFragments {
     pool: PlanHost['pool'],
   ): Promise<ReturnType<typeof mergeAtOnce>> {
     if (!mayMergeAtOnce(plan)) return undefined;
-    const streams = plan.targets.map((target) => this.stream(target));
+    const streams = targetsOfPlan(plan).map((target) => this.stream(target));
     const parts: (readonly Uint8Array[])[] = [];
     for (const stream of streams) {
       const part = await stream.atOnce?.();

@@ -14,7 +14,7 @@ import {
 } from '@tdnode/common';
 import type { MnodeService, Session, StreamDefinition } from '@tdnode/rpc';
 import { accessesOf, type InsertContext, type SelectStatement, type Statement } from '@tdnode/sql';
-import { INFORMATION_SCHEMA } from './information-schema.ts';
+import { isSystemDatabase } from './system/system-databases.ts';
 
 /** What nearly every user may: then nobody looks at which databases a query reads. */
 const READ_ALL: Access = { db: ALL_DATABASES, right: 'read' };
@@ -31,12 +31,12 @@ export async function requireRights(
   const accesses = accessesOf(statement, db);
   if (accesses.length === 0) return;
   const user = known ?? (await mnode.user(name));
-  const refused = accesses.filter((access) => !mayAccess(user, access));
-  if (refused.length === 0) return;
-  // Everybody reads there what `show` would tell him, unless somebody has made a database of that name.
-  const isOwn = refused.every((access) => access.db === INFORMATION_SCHEMA);
-  if (isOwn && (await mnode.database(INFORMATION_SCHEMA)) === undefined) return;
-  requireAccess(user, refused);
+  for (const access of accesses) {
+    if (mayAccess(user, access)) continue;
+    // A system database holds what `show` returns to this user, unless a real database has its name.
+    if (isSystemDatabase(access.db) && (await mnode.database(access.db)) === undefined) continue;
+    requireAccess(user, [access]);
+  }
 }
 
 /** What would outlive a token, or widen it. */

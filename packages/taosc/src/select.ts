@@ -31,11 +31,11 @@ import { mergedAnswer } from './merge/merged-answer.ts';
 import type { Asker, MergeThreads } from './merge/merge-threads.ts';
 import { QueryFragments } from './query-fragments.ts';
 import { QueryWork } from './query-work.ts';
-import { INFORMATION_SCHEMA, readListing } from './information-schema.ts';
 import { namedTables } from './named-tables.ts';
 import { rowsWhileThere } from './dropped-vgroups.ts';
 import type { SqlResult } from './sql-service.ts';
 import type { StopSignal } from './stop-signal.ts';
+import { readListing } from './system/system-databases.ts';
 
 /** What running a SELECT needs besides the statement. */
 export interface SelectEnvironment {
@@ -140,18 +140,18 @@ export async function planEnvironmentOf(
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
 ): Promise<PlanEnvironment> {
-  const metadata = await readMetadata(statement, session, environment.mnode);
+  const metadata = await readMetadata(statement, session, environment);
   const named = await namedVgroups(statement, metadata, environment.mnode);
   const precision = metadata.precision;
   const nowMs = environment.clock.now();
   return {
     table: (db, name) => metadata.tables.get(tableKey(db ?? session.db ?? '', name)),
-    listing: (db, name) =>
-      (db ?? session.db) === INFORMATION_SCHEMA ? metadata.listings.get(name) : undefined,
+    listing: (db, name) => metadata.listings.get(tableKey(db ?? session.db ?? '', name)),
     vgroups: (db) =>
       named ?? metadata.databases.get(db)?.vgroups.map((vgroup) => vgroup.vgId) ?? [],
     db: session.db,
     user: session.user,
+    dialect: session.dialect,
     version: environment.version,
     precision,
     timeZone: session.zone,
@@ -228,15 +228,16 @@ interface Metadata {
   /** By `tableKey`. */
   readonly tables: ReadonlyMap<string, PlanTable>;
   readonly precision: Precision;
-  /** Tables of `information_schema`, by name. */
+  /** System tables, by `tableKey`. */
   readonly listings: ReadonlyMap<string, Listing>;
 }
 
 async function readMetadata(
   statement: SelectStatement,
   session: Session,
-  mnode: MnodeService,
+  environment: SelectEnvironment,
 ): Promise<Metadata> {
+  const { mnode } = environment;
   const namesByDb = new Map<string, Set<string>>();
   for (const { db = session.db, name } of tablesOf(statement)) {
     if (db === undefined)
@@ -252,16 +253,13 @@ async function readMetadata(
   const listings = new Map<string, Listing>();
   for (const [db, names] of namesByDb) {
     const meta = await mnode.database(db);
-    if (meta === undefined && db === INFORMATION_SCHEMA) {
-      // Of a union each select has a condition of its own: all rows are made, and filtered there.
-      const [only, ...others] = statement.branches;
-      const where = others.length === 0 ? only?.where : undefined;
+    if (meta === undefined) {
       for (const name of names) {
-        const listing = await readListing(name, where, mnode, session);
-        if (listing !== undefined) listings.set(name, listing);
+        const listing = await readListing({ db, name }, statement, session, environment);
+        if (listing !== undefined) listings.set(tableKey(db, name), listing);
       }
+      continue;
     }
-    if (meta === undefined) continue;
     databases.set(db, meta);
     const list = [...names];
     const found = await mnode.tables(db, list);

@@ -2,7 +2,7 @@
  * What a door (REST, the shell's port) asks of the coordinator: run one statement for one
  * client. Doors know nothing of catalogs, vnodes or plans; the coordinator knows nothing of HTTP.
  */
-import type { Batch, Precision } from '@tdnode/common';
+import type { Batch, Precision, SqlDialect } from '@tdnode/common';
 import type { LoginClient, ResultColumn, SqlConnection, UserMeta } from '@tdnode/rpc';
 import type { StopSignal } from './stop-signal.ts';
 
@@ -14,7 +14,9 @@ export interface RequestContext {
   /** The database of `/rest/sql/{db}`: holds for this request only and never changes what `use` set. */
   readonly pathDb: string | undefined;
   /** The client's own zone; left out: the server's. */
-  readonly timezone?: string;
+  readonly timezone?: string | undefined;
+  /** undefined: the user's dialect, or else the server's. That is for SQL that a client wrote; generated SQL names its dialect. */
+  readonly dialect: SqlDialect | undefined;
   /** Aborted when the client went away: a running query may stop. */
   readonly signal: StopSignal | undefined;
   /** For `show connections` and the log. */
@@ -24,6 +26,9 @@ export interface RequestContext {
   /** What stands for the socket that the request came by: `use` holds there first. */
   readonly wire?: object;
 }
+
+/** The context of SQL that the product generates, whose results must not depend on anybody's choice of dialect. */
+export type GeneratedSqlContext = RequestContext & { readonly dialect: SqlDialect };
 
 /** A column of an answer. */
 export interface AnswerColumn extends ResultColumn {
@@ -47,8 +52,12 @@ export type SqlResult =
   | {
       readonly kind: 'rows';
       readonly columns: readonly AnswerColumn[];
+      /** The names of the first columns in TDengine 3, where they are others. */
+      readonly version3Names?: readonly string[];
       /** Of TIMESTAMP columns that do not carry their own. */
       readonly precision: Precision;
+      /** The dialect that the statement ran in, which decides how times are printed; left out: 2. */
+      readonly dialect?: SqlDialect;
       readonly batches: AsyncIterable<Batch> | Iterable<Batch>;
     };
 

@@ -4,9 +4,6 @@ import { taggedStable, type MnodeService, type Session, type TableMeta } from '@
 import type { ChildTable, InsertNeeds } from '@tdnode/sql';
 import type { CatalogCache } from './catalog-cache.ts';
 
-/** Questions that are asked again because the catalog changed while they were under way. */
-const MAX_TRIES = 3;
-
 /** Looks tables up for one insert, and makes those that are missing. */
 export class TableLoader {
   readonly #mnode: MnodeService;
@@ -23,13 +20,18 @@ export class TableLoader {
 
   /** Throws 896 when there is no such database. */
   async #loadDatabase(name: string): Promise<void> {
-    const meta = await this.#fresh(() => this.#mnode.database(name));
+    const meta = await this.#cache.invalidator.fill(
+      name,
+      () => this.#mnode.database(name),
+      (found) => {
+        if (found !== undefined) this.#cache.addDatabase(found);
+      },
+    );
     if (meta === undefined) {
       throw new TaosError(ErrorCode.MND_DB_NOT_SELECTED, undefined, {
         detail: `there is no database '${name}'`,
       });
     }
-    this.#cache.addDatabase(meta);
   }
 
   /**
@@ -55,10 +57,9 @@ export class TableLoader {
   async #create(children: readonly ChildTable[]): Promise<void> {
     const { db, stable: name, stableSchema } = children[0]!;
     const stable = taggedStable(name, stableSchema.schemaUid, stableSchema.schema);
-    const metas = await this.#fresh(() =>
+    await this.#loadTables(db, () =>
       this.#mnode.ensureChildTables(db, stable, children, this.#session, true),
     );
-    for (const meta of metas) this.#cache.addTable(meta);
   }
 
   /** Was any of them found? */
@@ -69,26 +70,20 @@ export class TableLoader {
     if (wanted.length === 0) return false;
     const { db } = wanted[0]!;
     const names = wanted.map((table) => table.name);
-    const metas = await this.#fresh(() => this.#mnode.tables(db, names));
-    let found = false;
-    metas.forEach((meta: TableMeta | undefined, i) => {
-      if (meta === undefined) {
-        this.#missing.add(tableKey(db, names[i]!));
-      } else {
-        found = true;
-        this.#cache.addTable(meta);
-      }
+    const metas = await this.#loadTables(db, () => this.#mnode.tables(db, names));
+    metas.forEach((meta, i) => {
+      if (meta === undefined) this.#missing.add(tableKey(db, names[i]!));
     });
-    return found;
+    return metas.some((meta) => meta !== undefined);
   }
 
-  /** Asks, and asks again when something was forgotten in the meantime: the answer may be older than that. */
-  async #fresh<T>(ask: () => Promise<T>): Promise<T> {
-    for (let attempt = 1; ; attempt++) {
-      const { generation } = this.#cache;
-      const answer = await ask();
-      if (generation === this.#cache.generation || attempt === MAX_TRIES) return answer;
-    }
+  #loadTables(
+    db: string,
+    lookUp: () => Promise<(TableMeta | undefined)[]>,
+  ): Promise<(TableMeta | undefined)[]> {
+    return this.#cache.invalidator.fill(db, lookUp, (metas) => {
+      for (const meta of metas) if (meta !== undefined) this.#cache.addTable(meta);
+    });
   }
 }
 

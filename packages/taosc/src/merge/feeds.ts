@@ -1,8 +1,8 @@
 /** What the fragments of one plan send, on its way to the merge thread that wants it. */
-import type { QueryPlan } from '@tdnode/query';
+import { targetsOfPlan, type QueryPlan } from '@tdnode/query';
 import { failureOf } from '@tdnode/rpc';
 import type { MergePort } from './merge-port.ts';
-import { targetsOfPlan, type PlanInputs } from './plan-inputs.ts';
+import type { PlanInputs } from './plan-inputs.ts';
 import { BATCHES_UNDER_WAY, owned, type FromMerge } from './protocol.ts';
 
 /** See the head of this file. */

@@ -7,10 +7,12 @@ import {
   encodeBatch,
   f64Vector,
   silentLogger,
+  timeZone,
   vectorValue,
   type Batch,
 } from '@tdnode/common';
-import type { PlanHost, QueryPlan } from '@tdnode/query';
+import { planSelect, type PlanEnvironment, type PlanHost } from '@tdnode/query';
+import { parseStatement, type SelectStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
 import { MergeService } from './merge-service.ts';
 import type { MergePort } from './merge-port.ts';
@@ -20,14 +22,24 @@ import type { FromMerge } from './protocol.ts';
 
 const BATCH_ROWS = 4096;
 
-/** The different values of two vnodes, in order. */
-const plan: QueryPlan = {
-  columns: [{ name: 'a', type: SqlType.INT, bytes: 4 }],
-  precision: 'ms',
-  targets: [2, 3].map((vgId) => ({ vgId, fragment: {} }) as QueryPlan['targets'][number]),
-  merge: { kind: 'distinct', descending: false, limit: undefined, offset: 0 },
-  memoryBudgetBytes: 1 << 30,
+const schema = {
+  version: 1,
+  columns: [{ name: 'ts', type: SqlType.TIMESTAMP, bytes: 8, colId: 1 }],
+  tags: [{ name: 'a', type: SqlType.INT, bytes: 4, colId: 1 }],
 };
+
+/** The different values of two vnodes, in order. */
+const plan = planSelect(
+  parseStatement('select distinct a from st') as SelectStatement,
+  {
+    table: () => ({ uid: 1, db: 'd', name: 'st', kind: 'stable', vgId: 0, schema }),
+    vgroups: () => [2, 3],
+    precision: 'ms',
+    timeZone: timeZone('UTC'),
+    dialect: 2,
+    memoryBudgetBytes: 1 << 30,
+  } as unknown as PlanEnvironment,
+);
 
 /** A merge thread in this one; messages are copied as between threads. */
 class Ports {

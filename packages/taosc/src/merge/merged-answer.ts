@@ -3,7 +3,13 @@
  * merge thread, which begins anew with what had come.
  */
 import type { Batch } from '@tdnode/common';
-import { runPlan, type PlanHost, type QueryPlan } from '@tdnode/query';
+import {
+  isPassedThrough,
+  partsOfPlan,
+  runPlan,
+  type PlanHost,
+  type QueryPlan,
+} from '@tdnode/query';
 import type { Asker, MergeThreads } from './merge-threads.ts';
 import { PlanInputs, TooLargeHere } from './plan-inputs.ts';
 
@@ -20,12 +26,11 @@ export function mergedAnswer(
   host: PlanHost,
   choice: MergeChoice,
 ): AsyncGenerator<Batch> {
-  const isPassedOn =
-    plan.merge.kind === 'constant' || (plan.merge.kind === 'concat' && plan.local === undefined);
   const { merges } = choice;
-  if (merges === undefined || isPassedOn) return runPlan(plan, host);
-  return plan.merge.kind === 'union'
-    ? branches(plan.merge.branches, host, choice)
+  if (merges === undefined || isPassedThrough(plan)) return runPlan(plan, host);
+  const parts = partsOfPlan(plan);
+  return parts.length > 1
+    ? branches(parts, host, choice)
     : startedHere(plan, host, { ...choice, merges });
 }
 

@@ -2,7 +2,7 @@
  * What the fragments of a plan send, kept until it is known who merges it: when little comes it is merged where it arrives, on
  * the main thread; more moves to a thread of its own, together with what was merged in vain.
  */
-import type { PlanTarget, QueryPlan } from '@tdnode/query';
+import type { PlanTarget } from '@tdnode/query';
 
 /** Bytes that are merged on the main thread: some ms of work. */
 const KEPT_BYTES = 1024 * 1024;
@@ -137,16 +137,4 @@ export class KeptStream implements AsyncIterableIterator<Uint8Array> {
     }
     return step;
   }
-}
-
-/** All targets of a plan, those of inner plans too; in the same order for a copy of the plan. */
-export function targetsOfPlan(plan: QueryPlan): PlanTarget[] {
-  const { merge, local, targets } = plan;
-  if (merge.kind === 'union') return merge.branches.flatMap(targetsOfPlan);
-  if (merge.kind === 'arranged') return targetsOfPlan(merge.plan);
-  if (local === undefined) return [...targets];
-  const { source } = local;
-  return source.kind === 'plan'
-    ? targetsOfPlan(source.plan)
-    : source.inputs.flatMap((input) => targetsOfPlan(input.plan));
 }

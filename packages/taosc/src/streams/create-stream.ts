@@ -2,7 +2,7 @@
  * `create table t as select …`: plans the select, so that what cannot run is refused now, and says the columns of `t`.
  * The mnode, which does not plan, gets the same statement with these columns in it.
  */
-import { invalidOperation, isStringType, typeName } from '@tdnode/common';
+import { invalidOperation, typeName, hasLength } from '@tdnode/common';
 import type { TaosError, TimeZone } from '@tdnode/common';
 import { planStream, type PlanColumn } from '@tdnode/query';
 import type { Session } from '@tdnode/rpc';
@@ -60,7 +60,7 @@ function definitionOf({
   bytes,
 }: Pick<PlanColumn, 'name' | 'type' | 'bytes'>): Definition {
   const span = { start: 0, end: 0 };
-  const length = isStringType(type) ? bytes : undefined;
+  const length = hasLength(type) ? bytes : undefined;
   return {
     kind: 'columnDefinition',
     name,

@@ -1,178 +1,185 @@
 /**
- * The table that a continuous query writes, or the stable with a child table for each one that is read. Rows are keyed by
- * their window: to write one twice changes nothing.
+ * The table that a continuous query writes, or the supertable with one subtable per source table. Rows are keyed by their
+ * window, so writing one twice changes nothing.
  */
-import { createHash } from 'node:crypto';
+import { TaosError, type Batch } from '@tdnode/common';
+import { encodeChanges, type RowSet } from '@tdnode/rpc';
+import type { DataService } from '../data-service.ts';
+import { isPermanent } from '../write/write-errors.ts';
 import {
-  ErrorCode,
-  TaosError,
-  ticksOfStored,
-  type Column,
-  type SqlType,
-  type TimeZone,
-} from '@tdnode/common';
-import { encodeChanges, type Session, type StreamDefinition, type TableMeta } from '@tdnode/rpc';
-import { parseStatement, printName, printTableName, type SelectStatement } from '@tdnode/sql';
-import type { Inserter } from '../insert.ts';
-import { executeSelect, type SelectEnvironment } from '../select.ts';
-import { keyOf, resultRows, type ResultRow } from './result-rows.ts';
+  partitionsOf,
+  pickRows,
+  rowFingerprint,
+  timeBatch,
+  windowOf,
+  type Partition,
+  type WindowRange,
+} from './result-batch.ts';
+import type { ResultLayout } from './result-layout.ts';
+import { ResultSubtables, type TableFailures, type Target } from './result-subtables.ts';
+import { readGenerated, rowsBetween, type Reader } from './stream-reads.ts';
 
-/** What a table stands on. */
-export interface ResultHost {
-  readonly environment: SelectEnvironment;
-  readonly inserter: Inserter;
-  readonly session: Session & { readonly zone: TimeZone };
+/** The coordinator's typed write. */
+export type ResultWriter = Pick<DataService, 'writeRows'>;
+
+/** How a result table is read and written. */
+export interface ResultHost extends Reader {
+  readonly writer: ResultWriter;
 }
 
-const NAME_BYTES_MAX = 192;
+/** Rows of a query's batch. */
+export interface Results {
+  readonly batch: Batch;
+  readonly partitions: readonly Partition[];
+}
 
-/** See the head of this file. */
+/** Fingerprints of stored rows, by window and table. */
+export type StoredRows = ReadonlyMap<string, string>;
+
+/** What concerns one source table is returned as its failure, and the other tables are written. Other errors are thrown. */
 export class ResultTable {
-  readonly #meta: TableMeta;
+  readonly layout: ResultLayout;
+  /** Undefined if it is a normal table. */
+  readonly subtables: ResultSubtables | undefined;
   readonly #host: ResultHost;
-  /** Columns of the results, the time first, as SQL names them. */
-  readonly #columns: readonly string[];
 
-  /** Throws 866 when the table is gone, 512 when it has other columns. */
   static async open(
-    { db, table, uid }: StreamDefinition,
-    results: readonly { readonly name: string; readonly type: SqlType }[],
+    layout: ResultLayout,
     host: ResultHost,
+    signal: AbortSignal,
   ): Promise<ResultTable> {
-    const [meta] = await host.environment.mnode.tables(db, [table]);
-    if (meta?.uid !== uid)
-      throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
-        detail: `there is no table ${db}.${table}`,
-      });
-    const columns = results.map((result, at) => {
-      const column = columnFor(results, at, meta.schema.columns);
-      if (column?.type === result.type) return printName(column.name);
-      throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, undefined, {
-        detail: `table ${db}.${table} has no column ${result.name} of the type that its continuous query returns`,
-      });
-    });
-    return new ResultTable(meta, columns, host);
+    const isSupertable = layout.meta.kind === 'stable';
+    const subtables = isSupertable ? await ResultSubtables.open(layout, host, signal) : undefined;
+    return new ResultTable(layout, subtables, host);
   }
 
-  private constructor(meta: TableMeta, columns: readonly string[], host: ResultHost) {
-    this.#meta = meta;
-    this.#columns = columns;
+  private constructor(
+    layout: ResultLayout,
+    subtables: ResultSubtables | undefined,
+    host: ResultHost,
+  ) {
+    this.layout = layout;
+    this.subtables = subtables;
     this.#host = host;
   }
 
-  get meta(): TableMeta {
-    return this.#meta;
+  /** Writes new windows. `empty` are windows that get a row of NULLs, in the same write so that a crash leaves no gap. */
+  async write(results: Results | undefined, empty: readonly number[]): Promise<TableFailures> {
+    const failures: TableFailures = new Map();
+    const { meta, columns } = this.layout;
+    const tables = [{ name: meta.name, rows: empty.length, tags: [] }];
+    const nulls = { db: meta.db, columns: columns.slice(0, 1), tables, batch: timeBatch(empty) };
+    const targets = await this.#targetsOf(results?.partitions ?? [], failures);
+    await this.#store(results?.batch, targets, failures, empty.length === 0 ? [] : [nulls]);
+    return failures;
   }
 
-  /** Writes rows, those of each table as one record of a log. */
-  async write(rows: readonly ResultRow[]): Promise<void> {
-    if (rows.length === 0) return;
-    const columns = `(${this.#columns.join()})`;
-    const clauses = partsOf(rows).map((part) => {
-      const values = part.map((row) => row.values).join('');
-      return `${this.#into(part[0]!)} ${binary(columns)} values ${values}`;
-    });
-    const { inserter, session } = this.#host;
-    await inserter.execute(Buffer.from(`insert into ${clauses.join(' ')}`, 'latin1'), session);
-  }
-
-  /** Rows of windows that begin in `[from, end)`, by key. */
-  async read(from: number, end: number, signal: AbortSignal): Promise<Map<string, ResultRow>> {
-    const { environment, session } = this.#host;
-    const { schema, kind } = this.#meta;
-    const time = printName(schema.columns[0]!.name);
-    const names = kind === 'stable' ? [...this.#columns, 'tbname'] : this.#columns;
-    const range = `${time} >= ${ticksOfStored(from)} and ${time} < ${ticksOfStored(end)}`;
-    const sql = `select ${names.join()} from ${printTableName(this.#meta)} where ${range}`;
-    const select = parseStatement(sql) as SelectStatement;
-    const { batches } = await executeSelect(select, session, environment, signal);
-    const rows = new Map<string, ResultRow>();
-    for await (const batch of batches)
-      for (const row of resultRows(batch, this.#columns.length - 1)) rows.set(keyOf(row), row);
-    return rows;
-  }
-
-  /** What a row that `read` found is known by, if `row` was written there. */
-  keyOf(row: ResultRow): string {
-    const { time, part } = row;
-    return part === undefined ? keyOf(row) : `${time} ${this.#childOf(part.name)}`;
+  /** The stored rows of these windows. */
+  async read(range: WindowRange, signal: AbortSignal): Promise<StoredRows> {
+    const { meta, columns } = this.layout;
+    const stored = new Map<string, string>();
+    for await (const batch of readGenerated(rowsBetween(meta, columns, range), this.#host, signal))
+      for (const { name, rows } of partitionsOf(batch, columns.length, range))
+        for (const row of rows)
+          stored.set(keyOf(batch, row, name), rowFingerprint(batch, columns.length, row));
+    return stored;
   }
 
   /**
-   * Writes rows in the place of `stored` ones. Where the database keeps the first of two rows under one time, those are
-   * deleted before: for that moment nobody finds them.
+   * Writes the rows that differ from the stored ones. Where the database keeps the first of two rows with one timestamp, the
+   * stored row is deleted first, and is missing for a moment.
    */
-  async replace(rows: readonly ResultRow[], stored: readonly ResultRow[]): Promise<void> {
-    const { environment } = this.#host;
-    const database = await environment.mnode.database(this.#meta.db);
-    if (database?.options.update === 0)
-      for (const part of partsOf(stored)) await this.#delete(part);
-    await this.write(rows);
+  async replace({ batch, partitions }: Results, stored: StoredRows): Promise<TableFailures> {
+    const { meta, columns } = this.layout;
+    const { mnode, vnodes } = this.#host.environment;
+    const storedOf = (source: string, row: number): string | undefined =>
+      stored.get(keyOf(batch, row, this.subtables?.nameOf(source) ?? ''));
+    const changed = partitions.flatMap((partition) => {
+      const rows = partition.rows.filter(
+        (row) => storedOf(partition.name, row) !== rowFingerprint(batch, columns.length, row),
+      );
+      return rows.length === 0 ? [] : [{ ...partition, rows }];
+    });
+    const failures: TableFailures = new Map();
+    const targets = await this.#targetsOf(changed, failures);
+    const keepsFirst = (await mnode.database(meta.db))?.options.update === 0;
+    for (const { meta: table, source } of keepsFirst ? targets : []) {
+      const outdated = source.rows.filter((row) => storedOf(source.name, row) !== undefined);
+      if (table === undefined || outdated.length === 0) continue;
+      const changes = outdated.map((row) => {
+        const from = windowOf(batch, row);
+        return { kind: 'deleteRows' as const, uid: table.uid, isStable: false, from, to: from };
+      });
+      await vnodes.write(table.vgId, 'change', encodeChanges(changes));
+    }
+    await this.#store(batch, targets, failures, []);
+    return failures;
   }
 
-  async #delete(rows: readonly ResultRow[]): Promise<void> {
-    const { vnodes, mnode } = this.#host.environment;
-    const name = rows[0]!.part?.name;
-    const [table] = name === undefined ? [this.#meta] : await mnode.tables(this.#meta.db, [name]);
-    if (table === undefined) return;
-    const changes = rows.map(({ time }) => ({
-      kind: 'deleteRows' as const,
-      uid: table.uid,
-      isStable: false,
-      from: time,
-      to: time,
-    }));
-    await vnodes.write(table.vgId, 'change', encodeChanges(changes));
+  async #targetsOf(
+    partitions: readonly Partition[],
+    failures: TableFailures,
+  ): Promise<Target<Partition>[]> {
+    if (this.subtables !== undefined) return this.subtables.prepare(partitions, failures);
+    const { meta } = this.layout;
+    return partitions.map((source) => ({ name: meta.name, tags: [], source, meta }));
   }
 
-  /** Where a row goes, as `insert` has it. */
-  #into({ part }: ResultRow): string {
-    const { db, schema } = this.#meta;
-    const table = binary(printTableName(this.#meta));
-    if (part === undefined) return table;
-    const child = binary(printTableName({ db, name: this.#childOf(part.name) }));
-    const tags = binary(schema.tags.map(({ name }) => printName(name)).join());
-    return `${child} using ${table} (${tags}) tags ${part.tags}`;
+  /** New subtables are written separately, so that a refusal to create them does not affect the others. */
+  async #store(
+    batch: Batch | undefined,
+    targets: readonly Target<Partition>[],
+    failures: TableFailures,
+    nulls: readonly RowSet[],
+  ): Promise<void> {
+    const setsOf = (some: readonly Target<Partition>[]): RowSet[] =>
+      batch === undefined || some.length === 0 ? [] : [this.#rowSet(batch, some)];
+    const existing = targets.filter(({ meta }) => meta !== undefined);
+    const missing = targets.filter(({ meta }) => meta === undefined);
+    await this.#send([...setsOf(existing), ...nulls], existing, failures);
+    try {
+      await this.#send(setsOf(missing), missing, failures);
+      this.subtables?.remember(missing);
+    } catch (error) {
+      if (!(error instanceof TaosError) || !isPermanent(error)) throw error;
+      const reason = error.detail ?? error.message;
+      for (const { name, source } of missing)
+        failures.set(source.name, `cannot create table ${this.layout.meta.db}.${name}: ${reason}`);
+    }
   }
 
-  /** The child table for results of `source`: `hourly_d1`, or a number that stands for a name that is too long. */
-  #childOf(source: string): string {
-    const name = `${this.#meta.name}_${source}`;
-    if (Buffer.byteLength(name) <= NAME_BYTES_MAX) return name;
-    return `t_${createHash('sha256').update(name).digest('hex')}`;
+  #rowSet(batch: Batch, targets: readonly Target<Partition>[]): RowSet {
+    const { meta, columns, links } = this.layout;
+    const tagNames = links.map(({ result }) => result.name);
+    const rows = targets.flatMap(({ source }) => source.rows);
+    return {
+      db: meta.db,
+      ...(this.subtables === undefined ? {} : { supertable: meta.name, tagNames }),
+      columns,
+      tables: targets.map(({ name, tags, source }) => ({ name, tags, rows: source.rows.length })),
+      batch: pickRows(batch, columns.length, rows),
+    };
+  }
+
+  /** Windows older than the database's `keep` are left out without a failure. */
+  async #send(
+    sets: readonly RowSet[],
+    targets: readonly Target<Partition>[],
+    failures: TableFailures,
+  ): Promise<void> {
+    if (sets.length === 0) return;
+    const { writer, session } = this.#host;
+    const { refused, refusals } = await writer.writeRows({ sets, isPartial: true }, session);
+    // The list of refusals is limited. If it is incomplete, any table may be affected.
+    const unlisted = refused > refusals.length ? refusals[0] : undefined;
+    for (const { name, source } of refused === 0 ? [] : targets) {
+      const refusal = refusals.find(({ table }) => table === name) ?? unlisted;
+      if (refusal === undefined) continue;
+      failures.set(source.name, `table ${this.layout.meta.db}.${refusal.table}: ${refusal.reason}`);
+    }
   }
 }
 
-/**
- * Where the result at `at` goes: the column that is called so, else the one in its place, which whoever made the table gave
- * a name of his own. A column that was dropped is not taken for the one behind it.
- */
-function columnFor(
-  results: readonly { readonly name: string }[],
-  at: number,
-  columns: readonly Column[],
-): Column | undefined {
-  const own = columns[at];
-  if (at === 0) return own;
-  const named = columns.find(({ name }, i) => i > 0 && name === results[at]!.name);
-  if (named !== undefined) return named;
-  const isOther = results.some(({ name }, i) => i > 0 && name === own?.name);
-  return isOther ? undefined : own;
-}
-
-/** Rows of each table, in their order. */
-function partsOf(rows: readonly ResultRow[]): ResultRow[][] {
-  const parts = new Map<string, ResultRow[]>();
-  for (const row of rows) {
-    const name = row.part?.name ?? '';
-    const part = parts.get(name);
-    if (part === undefined) parts.set(name, [row]);
-    else part.push(row);
-  }
-  return [...parts.values()];
-}
-
-/** Text as a binary string, a character a byte. */
-function binary(text: string): string {
-  return Buffer.from(text).toString('latin1');
+function keyOf(batch: Batch, row: number, table: string): string {
+  return `${windowOf(batch, row)} ${table}`;
 }

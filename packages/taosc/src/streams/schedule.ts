@@ -7,6 +7,7 @@
  */
 import { ticksPerSecond, timeArithmetic, type Precision } from '@tdnode/common';
 import type { WindowCutter } from '@tdnode/query';
+import type { WindowRange } from './result-batch.ts';
 
 /** How long closed windows wait for late rows. */
 export interface DelayRules {
@@ -49,9 +50,7 @@ export function planStreamStep(course: StreamCourse, nowMs: number, rules: Delay
   const { windows, next, to = Infinity, windowsMax, precision } = course;
   if (next > to) return { kind: 'finished' };
   const times = timeArithmetic(precision);
-  const ticksPerMs = ticksPerSecond(precision) / 1000;
-  const share = Math.floor(rules.ratio * times.between(next, windows.next(next)));
-  const delay = Math.min(rules.maxMs * ticksPerMs, share);
+  const delay = delayOf(course, next, rules);
   const openFrom = windows.first(times.add(times.fromMs(nowMs), -delay));
   let end = next;
   let rowsEnd = next;
@@ -59,11 +58,50 @@ export function planStreamStep(course: StreamCourse, nowMs: number, rules: Delay
     rowsEnd = windows.end(end);
     end = windows.next(end);
   }
-  if (end === next) {
-    const isDone = times.add(windows.end(next), delay + ticksPerMs - 1); // whole ms, rounded up
-    return { kind: 'wait', untilMs: times.toMs(isDone) };
-  }
+  if (end === next) return { kind: 'wait', untilMs: dueAt(course, next, rules) };
   return { kind: 'run', from: next, end, rowsEnd, openFrom };
+}
+
+/** When a window closes, in ms since 1970, rounded up. */
+export function dueAt(course: StreamCourse, start: number, rules: DelayRules): number {
+  const times = timeArithmetic(course.precision);
+  const ticksPerMs = ticksPerSecond(course.precision) / 1000;
+  const delay = delayOf(course, start, rules);
+  return times.toMs(times.add(course.windows.end(start), delay + ticksPerMs - 1));
+}
+
+/** How long a window waits for late rows, in ticks. */
+function delayOf({ windows, precision }: StreamCourse, start: number, rules: DelayRules): number {
+  const step = timeArithmetic(precision).between(start, windows.next(start));
+  return Math.min(rules.maxMs * (ticksPerSecond(precision) / 1000), Math.floor(rules.ratio * step));
+}
+
+/** Windows that are computed together; their rows lie in `[from, rowsEnd)`. */
+export interface Piece extends WindowRange {
+  readonly rowsEnd: number;
+}
+
+/** The first `count` windows of a range, or all of them. */
+export function firstPiece(windows: WindowCutter, range: WindowRange, count: number): Piece {
+  let end = range.from;
+  let rowsEnd = end;
+  for (let i = 0; i < count && end < range.end; i++) {
+    rowsEnd = windows.end(end);
+    end = windows.next(end);
+  }
+  return { from: range.from, end, rowsEnd };
+}
+
+/** The same windows as ascending ranges that are not empty and do not touch. */
+export function joinRanges(ranges: readonly WindowRange[]): WindowRange[] {
+  const joined: WindowRange[] = [];
+  for (const range of ranges.toSorted((a, b) => a.from - b.from)) {
+    if (range.from >= range.end) continue;
+    const last = joined.at(-1);
+    if (last === undefined || last.end < range.from) joined.push(range);
+    else joined[joined.length - 1] = { from: last.from, end: Math.max(last.end, range.end) };
+  }
+  return joined;
 }
 
 /** The latest window that holds `ts`. */

@@ -5,28 +5,33 @@ import { expect, test } from 'vitest';
 import type { SelectEnvironment } from '../select.ts';
 import { StreamRunner } from './stream-runner.ts';
 
-/** A runner of one query, for which `database` is the first thing that it asks. */
-function runnerOf(clock: ManualClock, database: () => Promise<never>): StreamRunner {
+/** A runner of `count` queries, each in a database of its own. `tables` is the first thing that they ask. */
+function runnerOf(
+  clock: ManualClock,
+  tables: (db: string) => Promise<never>,
+  count = 1,
+): StreamRunner {
   const user = async (): Promise<unknown> => ({ name: 'root', privilege: 'super' });
   return new StreamRunner({
     environment: {
-      mnode: { database, user, onChange: () => () => {} },
+      mnode: { tables, user },
     } as unknown as SelectEnvironment,
+    writer: { writeRows: () => Promise.reject(new Error('nothing is computed')) },
     clock,
     logger: silentLogger,
-    definitions: () => [
-      {
-        uid: 1,
-        id: '2:1',
+    definitions: () =>
+      Array.from({ length: count }, (_, uid) => ({
+        uid,
+        id: `2:${uid}`,
         user: 'root',
         db: 'd',
         table: 't',
         sql: 'select count(*) from m interval(1s)',
-        sessionDb: 'd',
+        sessionDb: `d${uid}`,
         timezone: 'UTC',
+        dialect: 2,
         created: 0,
-      },
-    ],
+      })),
     isOn: () => true,
     finish: async () => {},
     delays: { ratio: 0.1, maxMs: 20_000, firstMs: 0, retryMs: 10_000 },
@@ -79,3 +84,32 @@ test('a run of which nothing comes is told to end; one that does not is known to
   runner.demandEnds();
   await runner.close();
 });
+
+test('queries that hang do not keep the others from running', async () => {
+  const clock = new ManualClock();
+  const asked: string[] = [];
+  const { promise, reject } = withRejection();
+  const runner = runnerOf(
+    clock,
+    (db) => {
+      asked.push(db);
+      return db === 'd8' ? Promise.reject(new Error('at once')) : promise;
+    },
+    9,
+  );
+  for (let second = 0; second < 30; second++) {
+    runner.tick();
+    await new Promise((resolve) => setImmediate(resolve));
+    if (second === 0) expect(asked).toEqual(['d0', 'd1', 'd2', 'd3']);
+    clock.advance(1000);
+  }
+  expect(asked.filter((db) => db === 'd8')).toHaveLength(3);
+  reject(new Error('the connection broke'));
+  await runner.close();
+});
+
+function withRejection(): { promise: Promise<never>; reject: (error: Error) => void } {
+  let reject!: (error: Error) => void;
+  const promise = new Promise<never>((_resolve, rejectIt) => (reject = rejectIt));
+  return { promise, reject };
+}

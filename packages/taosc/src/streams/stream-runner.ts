@@ -1,22 +1,26 @@
 /**
- * Runs the continuous queries that the cluster gives to this dnode. `tick`, called often, begins what is due;
- * nothing else begins anything.
+ * Runs the continuous queries that the cluster assigns to this dnode. Only `tick`, which is called often, starts work.
  *
- * Invariants: a query has at most one run at a time; what failed waits for `retryMs`; a query that is dropped or killed, or
- * given to another dnode, ends its run. Runs hold no state but how far each query is, which its table knows too: after a
- * jump of the wall clock, either way, it is looked up anew. A run that gives no sign of life for long is ended and tried again.
+ * Queries run in short time slices, the one that has waited longest first. A query has at most one run at a time, and waits for
+ * `retryMs` after a failure. A query that is dropped, killed or moved to another dnode has its run cancelled, and so has one that
+ * makes no progress for long. After a jump of the wall clock, in either direction, progress is read from the result table again.
  */
 import { TaosError, type Clock, type Logger } from '@tdnode/common';
-import { CatalogCache } from '../catalog-cache.ts';
-import { FatalStatements } from '../fatal-statements.ts';
-import { Inserter } from '../insert.ts';
-import type { SelectEnvironment } from '../select.ts';
-import { planStreamStep, type DelayRules } from './schedule.ts';
+import { NO_STREAM_PROGRESS, STREAM_ERROR_CHARACTERS } from '@tdnode/rpc';
 import type { StreamDefinition, StreamProgress } from '@tdnode/rpc';
+import { FatalStatements } from '../fatal-statements.ts';
+import type { SelectEnvironment } from '../select.ts';
+import type { ResultWriter } from './result-table.ts';
+import { planStreamStep, type DelayRules } from './schedule.ts';
 import { StreamJob } from './stream-job.ts';
 
-/** Queries that run at once: each is a query of its own, and clients have theirs. */
+/** Runs that may be started at once, of quick queries and of slow ones each, so that slow ones do not hold up the others. */
 const RUNS_MAX = 4;
+/** A query is slow if its current or last run took so long, ms. */
+const SLOW_MS = 2000;
+/** A run begins no further step after so many, or after so many ms. */
+const STEPS_MAX = 16;
+const TURN_MS = 100;
 /** How often a runner looks, ms; no window is shorter than 10 ms. */
 const TICK_MS = 100;
 /** A wall clock that moves so much more or less than the monotonic one has jumped, ms. */
@@ -32,6 +36,8 @@ const ENDS_WITHIN_MS = 120_000;
 /** What a runner stands on. */
 export interface StreamRunnerOptions {
   readonly environment: SelectEnvironment;
+  /** The coordinator, which writes the results. */
+  readonly writer: ResultWriter;
   readonly clock: Clock;
   readonly logger: Logger;
   /** All continuous queries; undefined: another dnode runs them. */
@@ -59,27 +65,29 @@ interface Entry {
   jumps: number;
   /** Monotonic ms. */
   notBefore: number;
-  /** Of the last failure, which is not logged again and again. */
-  failure: string | undefined;
+  isSlow: boolean;
+  /** When its oldest pending window is due, ms since 1970. Until that is known, when its first run is. */
+  dueAt: number;
+  progress: StreamProgress;
 }
 
 /** One run, as it is seen from outside. */
 interface Run {
   readonly abort: AbortController;
+  /** Monotonic ms. */
+  readonly beganAt: number;
   /** When something came of it last, monotonic ms. */
   signAt: number;
   /** When it was told to end. */
   endedAt: number | undefined;
 }
 
-/** See the head of this file. */
+/** Schedules this dnode's continuous queries and reports their progress. */
 export class StreamRunner {
   readonly #options: StreamRunnerOptions;
   readonly #entries = new Map<number, Entry>();
   readonly #runs = new Map<Run, Promise<void>>();
   readonly #fatal: FatalStatements;
-  readonly #cache: CatalogCache;
-  readonly #inserter: Inserter;
   #timer: NodeJS.Timeout | undefined;
   /** Jumps of the wall clock so far. */
   #jumps = 0;
@@ -89,9 +97,6 @@ export class StreamRunner {
   constructor(options: StreamRunnerOptions) {
     this.#options = options;
     this.#fatal = new FatalStatements(options.clock);
-    const { mnode, vnodes } = options.environment;
-    this.#cache = new CatalogCache(mnode);
-    this.#inserter = new Inserter({ mnode, vnodes, cache: this.#cache, clock: options.clock });
     this.#lead = options.clock.now() - options.clock.monotonic();
   }
 
@@ -112,10 +117,20 @@ export class StreamRunner {
       if (now - run.signAt >= SILENT_MS)
         this.#end(run, new Error(`no progress for ${SILENT_MS / 1000} s`));
     for (const entry of this.#entries.values()) {
-      if (this.#runs.size >= RUNS_MAX) return;
-      const isDue = entry.notBefore <= now || entry.jumps !== this.#jumps;
-      if (entry.run !== undefined || !isDue) continue;
-      const run: Run = { abort: new AbortController(), signAt: now, endedAt: undefined };
+      if (entry.run !== undefined && now - entry.run.beganAt >= SLOW_MS) entry.isSlow = true;
+      this.#reportLag(entry);
+    }
+    this.#startDue(now, false);
+    this.#startDue(now, true);
+  }
+
+  #startDue(now: number, isSlow: boolean): void {
+    const entries = [...this.#entries.values()].filter((entry) => entry.isSlow === isSlow);
+    const idle = entries.filter(({ run }) => run === undefined);
+    const free = Math.max(0, RUNS_MAX - (entries.length - idle.length));
+    const due = idle.filter(({ notBefore, jumps }) => notBefore <= now || jumps !== this.#jumps);
+    for (const entry of due.toSorted((a, b) => a.notBefore - b.notBefore).slice(0, free)) {
+      const run = { abort: new AbortController(), beganAt: now, signAt: now, endedAt: undefined };
       entry.run = run;
       const over = this.#run(entry, run).finally(() => this.#runs.delete(run));
       this.#runs.set(run, over);
@@ -147,7 +162,6 @@ export class StreamRunner {
     clearInterval(this.#timer);
     this.#follow([]);
     await this.idle();
-    this.#cache.close();
   }
 
   /** Takes up new queries, ends those that are gone. */
@@ -169,74 +183,97 @@ export class StreamRunner {
         run: undefined,
         jumps: this.#jumps,
         notBefore: clock.monotonic() + delays.firstMs,
-        failure: undefined,
+        isSlow: false,
+        dueAt: clock.now() + delays.firstMs,
+        progress: NO_STREAM_PROGRESS,
       });
     }
   }
 
   async #run(entry: Entry, run: Run): Promise<void> {
-    const { clock } = this.#options;
-    const began = clock.monotonic();
+    const { clock, delays } = this.#options;
+    const { sql } = entry.definition;
     try {
-      await this.#step(entry, run);
-      entry.failure = undefined;
+      const waitMs = await this.#runSlice(entry, run);
+      entry.notBefore = clock.monotonic() + waitMs;
+      this.#reportError(entry, entry.job?.problem, delays.retryMs);
     } catch (error) {
-      this.#fatal.failed(entry.definition.sql, error, clock.monotonic() - began);
-      this.#failed(entry, error);
+      // A query that may have crashed an engine waits as long as a client's would.
+      this.#fatal.failed(sql, error, clock.monotonic() - run.beganAt);
+      const waitMs = Math.max(delays.retryMs, this.#fatal.refusedMs(sql));
+      entry.notBefore = clock.monotonic() + waitMs;
+      this.#reportError(entry, reasonOf(error), waitMs);
     } finally {
       entry.run = undefined;
+      entry.isSlow = clock.monotonic() - run.beganAt >= SLOW_MS;
+      entry.dueAt = entry.job?.dueAt(delays) ?? entry.dueAt;
+      this.#reportLag(entry);
     }
   }
 
-  /** One run, or the time of the next. */
-  async #step(entry: Entry, run: Run): Promise<void> {
-    const { environment, clock, delays, finish } = this.#options;
+  /** Alternates between new windows and older ones for a short while. Returns the ms until there is more to do. */
+  async #runSlice(entry: Entry, run: Run): Promise<number> {
+    const { environment, writer, clock, delays, finish } = this.#options;
     const { definition } = entry;
     const { signal } = run.abort;
+    const slice = { signal, onProgress: () => void (run.signAt = clock.monotonic()) };
     if (entry.jumps !== this.#jumps) entry.job = undefined;
     entry.jumps = this.#jumps;
-    entry.job ??= await StreamJob.open(definition, environment, this.#inserter, signal);
-    const { job } = entry;
-    job.onProgress = () => (run.signAt = clock.monotonic());
-    const now = clock.now();
-    const step = planStreamStep(job.course, now, delays);
-    if (step.kind === 'finished') return finish(definition);
-    if (step.kind === 'wait') {
-      await job.catchUp(signal);
-      entry.notBefore = clock.monotonic() + Math.min(step.untilMs - now, WAIT_MAX_MS);
+    const host = { environment, writer, retryMs: delays.retryMs };
+    const job = await (entry.job?.refreshed(signal) ?? StreamJob.open(definition, host, signal));
+    entry.job = job;
+    const endAt = clock.monotonic() + TURN_MS;
+    for (let steps = 0; steps < STEPS_MAX; steps++) {
+      const now = clock.now();
+      const step = planStreamStep(job.course, now, delays);
+      if (step.kind === 'finished' && job.isComplete) {
+        await finish(definition);
+        return delays.retryMs;
+      }
+      if (step.kind === 'run') {
+        const began = clock.monotonic();
+        await job.run(step, slice);
+        const elapsedUs = Math.round((clock.monotonic() - began) * 1000);
+        this.#report(entry, { ranAt: now, elapsedUs, cycles: entry.progress.cycles + 1 });
+      }
+      await job.poll(slice);
+      if (!(await job.catchUp(slice)) && step.kind !== 'run')
+        return Math.min(step.kind === 'wait' ? step.untilMs - clock.now() : Infinity, WAIT_MAX_MS);
+      if (clock.monotonic() >= endAt) break;
+    }
+    return 0;
+  }
+
+  #report(entry: Entry, change: Partial<StreamProgress>): void {
+    const { uid } = entry.definition;
+    entry.progress = { ...entry.progress, ...change };
+    if (this.#entries.get(uid) === entry) this.#options.progress.set(uid, entry.progress);
+  }
+
+  #reportLag(entry: Entry): void {
+    const lagMs = Math.max(0, Math.round(this.#options.clock.now() - entry.dueAt));
+    if (lagMs !== entry.progress.lagMs) this.#report(entry, { lagMs });
+  }
+
+  /** An error is logged once, however often it repeats, and stays on display after the query has recovered. */
+  #reportError(entry: Entry, reason: string | undefined, retryMs: number): void {
+    const { clock, logger } = this.#options;
+    const { definition, progress } = entry;
+    if (this.#entries.get(definition.uid) !== entry) return;
+    const stream = `stream ${definition.id} into ${definition.db}.${definition.table}`;
+    if (reason === undefined) {
+      if (progress.isFailing) logger.info('QRY', `${stream} has recovered`);
+      this.#report(entry, { isFailing: false });
       return;
     }
-    const began = clock.monotonic();
-    await job.run(step, signal);
-    this.#note(definition.uid, { ranAt: now, elapsedUs: (clock.monotonic() - began) * 1000 });
-  }
-
-  #note(uid: number, run: Omit<StreamProgress, 'cycles'>): void {
-    const { progress } = this.#options;
-    if (!this.#entries.has(uid)) return;
-    const cycles = (progress.get(uid)?.cycles ?? 0) + 1;
-    progress.set(uid, { ranAt: run.ranAt, elapsedUs: Math.round(run.elapsedUs), cycles });
-  }
-
-  /** What failed is looked at anew: tables may have changed; but what may have ended an engine waits as a client would. */
-  #failed(entry: Entry, error: unknown): void {
-    const { clock, logger, delays } = this.#options;
-    const { definition } = entry;
-    entry.job = undefined;
-    const waitMs = Math.max(delays.retryMs, this.#fatal.refusedMs(definition.sql));
-    entry.notBefore = clock.monotonic() + waitMs;
-    if (this.#entries.get(definition.uid) !== entry) return;
-    const text = reasonOf(error);
-    if (text === entry.failure) return;
-    entry.failure = text;
-    logger.warn(
-      'QRY',
-      `stream ${definition.id} into ${definition.db}.${definition.table} failed and is retried every ${waitMs} ms: ${text}`,
-    );
+    const error = reason.slice(0, STREAM_ERROR_CHARACTERS);
+    if (!progress.isFailing || error !== progress.error)
+      logger.warn('QRY', `${stream} failed and is retried every ${retryMs} ms: ${reason}`);
+    this.#report(entry, { isFailing: true, error, errorAt: clock.now() });
   }
 }
 
 function reasonOf(error: unknown): string {
-  if (error instanceof TaosError) return `${error.message} (${error.code}) ${error.detail ?? ''}`;
-  return String(error);
+  if (!(error instanceof TaosError)) return String(error);
+  return `${error.message} (${error.code})${error.detail === undefined ? '' : `: ${error.detail}`}`;
 }

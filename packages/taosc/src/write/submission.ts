@@ -7,7 +7,7 @@
  */
 import { TaosError, summarizeSubmit, type SubmitSummary, type VgId } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/rpc';
-import { isStale } from './refusals.ts';
+import { isUnstored } from './write-errors.ts';
 
 /** A submit payload and its destination. */
 export interface VgroupSubmit {
@@ -79,9 +79,9 @@ export class Submission {
     for (const uid of uids) this.#storedTables.add(uid);
   }
 
-  /** One error for all vgroups. It is a stale-catalog error only if all are: any other write may have been stored. */
+  /** One error for all vgroups. It allows a retry only if all do: any other write may have been stored. */
   #combine(failures: readonly Failure[]): TaosError {
-    const { error } = failures.find((one) => !isStale(one.error)) ?? failures[0]!;
+    const { error } = failures.find((one) => !isUnstored(one.error)) ?? failures[0]!;
     const total = failures.reduce((sum, { rows }) => sum + rows, this.#storedRows);
     const vgroups = failures.map(({ vgId }) => vgId).join(', ');
     const count = `${this.#storedRows} of ${total} rows are stored; those for vgroup ${vgroups} are not`;

@@ -1,0 +1,45 @@
+/** Keeps a cache of databases and tables in step with the mnode, including lookups that are in flight when a change arrives. */
+import { nextTurn } from '@tdnode/common';
+import type { CatalogChange, MnodeService } from '@tdnode/rpc';
+
+/** Attempts of one lookup, so that a steady flow of DDL cannot starve writes. */
+const MAX_ATTEMPTS = 3;
+
+/** Passes the mnode's changes to a cache, and is the only way to fill that cache from an asynchronous lookup. */
+export class CacheInvalidator {
+  /** Stops listening to the mnode. */
+  readonly close: () => void;
+  readonly #invalidate: (change: CatalogChange) => void;
+  readonly #lookups = new Set<{ readonly db: string; readonly changes: CatalogChange[] }>();
+
+  constructor(mnode: Pick<MnodeService, 'onChange'>, invalidate: (change: CatalogChange) => void) {
+    this.#invalidate = invalidate;
+    this.close = mnode.onChange((change) => {
+      if (change.user !== undefined) return;
+      invalidate(change);
+      for (const { db, changes } of this.#lookups)
+        if (change.db === '' || change.db === db) changes.push(change);
+    });
+  }
+
+  /**
+   * Stores and returns the result of a lookup in database `db`. A result may be older than a change that arrived meanwhile, so the
+   * lookup is then repeated. If the last attempt is overtaken too, its result serves the caller, and is invalidated afterwards.
+   */
+  async fill<T>(db: string, lookUp: () => Promise<T>, store: (result: T) => void): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      const changes: CatalogChange[] = [];
+      const lookup = { db, changes };
+      this.#lookups.add(lookup);
+      try {
+        const result = await lookUp();
+        if (changes.length > 0 && attempt < MAX_ATTEMPTS) continue;
+        store(result);
+        if (changes.length > 0) void nextTurn().then(() => changes.forEach(this.#invalidate));
+        return result;
+      } finally {
+        this.#lookups.delete(lookup);
+      }
+    }
+  }
+}

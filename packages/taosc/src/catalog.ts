@@ -1,0 +1,47 @@
+/** The catalog as one user may see it. */
+import { ErrorCode, TABLE_NAME_MAX, TaosError, requireAccess } from '@tdnode/common';
+import type { DbMeta, MnodeService, TableMeta } from '@tdnode/rpc';
+
+/** Looks up databases and tables. Rights are checked first, so a refusal does not reveal what exists. */
+export class Catalog {
+  readonly #mnode: MnodeService;
+  readonly #user: string;
+
+  constructor(mnode: MnodeService, user: string) {
+    this.#mnode = mnode;
+    this.#user = user;
+  }
+
+  /** undefined if there is no such database. Throws 771 without a right to it. */
+  async database(name: string): Promise<DbMeta | undefined> {
+    await this.#requireAccess(name);
+    return isName(name) ? this.#mnode.database(name) : undefined;
+  }
+
+  /** As `database`, but throws 896 if there is none. */
+  async requireDatabase(name: string): Promise<DbMeta> {
+    const meta = await this.database(name);
+    if (meta !== undefined) return meta;
+    throw new TaosError(ErrorCode.MND_DB_NOT_SELECTED, undefined, {
+      detail: `database not found: ${name}`,
+    });
+  }
+
+  /** The tables and supertables of these names that exist. Throws 771 without a right to the database. */
+  async tables(db: string, names: readonly string[]): Promise<TableMeta[]> {
+    await this.#requireAccess(db);
+    const valid = names.filter(isName);
+    const tables = valid.length === 0 ? [] : await this.#mnode.tables(db, valid);
+    return tables.filter((table) => table !== undefined);
+  }
+
+  async #requireAccess(db: string): Promise<void> {
+    const user = this.#mnode.peekUser?.(this.#user) ?? (await this.#mnode.user(this.#user));
+    requireAccess(user, [{ db, right: 'any' }]);
+  }
+}
+
+/** A longer name does not exist, and could not be sent to an mnode on another dnode. */
+function isName(name: string): boolean {
+  return Buffer.byteLength(name) <= TABLE_NAME_MAX;
+}

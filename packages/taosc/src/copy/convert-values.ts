@@ -1,0 +1,124 @@
+/** Converts the values of a query's result to the types of a table, as `insert … values` converts their literals. Pure. */
+import {
+  NULL_BIGINT,
+  SqlType,
+  f64Vector,
+  invalidOperation,
+  isStringType,
+  isTextType,
+  stringText,
+  shortestFloat,
+  sqlTypes,
+  ticksPerSecond,
+  typeName,
+  vectorValue,
+  type Column,
+  type Precision,
+  type TagValue,
+  type Vector,
+} from '@tdnode/common';
+import { stringVector } from '@tdnode/query';
+import { convertInserted, type Literal, type ValueContext } from '@tdnode/sql';
+
+/** A column of the result. */
+export interface Source {
+  readonly type: SqlType;
+  /** Of its timestamps. */
+  readonly precision: Precision;
+}
+
+/** Characters of a value that an error quotes. */
+const QUOTED_CHARACTERS = 64;
+
+/**
+ * Whether the typed write converts every value as SQL does. It stores numbers exactly or refuses them, whereas SQL rounds
+ * fractions and large integers, and takes any number as a BOOL.
+ */
+export function isWrittenAsItIs({ type }: Source, { type: target }: Column): boolean {
+  if (type === target) return true;
+  const { family: from, range } = sqlTypes[type];
+  const to = sqlTypes[target].family;
+  if (isStringType(type) || isStringType(target)) return from === to;
+  if (from === 'timestamp' || to === 'timestamp' || to === 'bool') return false;
+  if (range === undefined) return to === 'float';
+  return to !== 'float' || range[1] <= Number.MAX_SAFE_INTEGER;
+}
+
+/** One value in the type of a column or tag; throws 512 if it has none. A string is a copy. */
+export function convertValue(
+  value: TagValue,
+  source: Source,
+  target: Column,
+  context: ValueContext,
+): TagValue {
+  if (value === null) return null;
+  const isText = value instanceof Uint8Array;
+  if (isText && isWrittenAsItIs(source, target)) return Uint8Array.from(value);
+  if (!isText && source.type === SqlType.TIMESTAMP && target.type === SqlType.TIMESTAMP)
+    return rescaled(BigInt(value), source.precision, target, context.precision);
+  const literal = literalOf(value, source.type, target.type);
+  const converted = convertInserted(literal, target, context);
+  if (converted.reason !== undefined)
+    throw misfit(target, `'${literal.text.slice(0, QUOTED_CHARACTERS)}' (${converted.reason})`);
+  return converted.value instanceof Uint8Array ? Uint8Array.from(converted.value) : converted.value;
+}
+
+/** The first `rows` values of a vector in the type of a column. */
+export function convertVector(
+  vector: Vector,
+  rows: number,
+  { source, target }: { readonly source: Source; readonly target: Column },
+  context: ValueContext,
+): Vector {
+  const { family } = sqlTypes[target.type];
+  const values = Array.from({ length: rows }, (_, row) =>
+    convertValue(vectorValue(vector, row), source, target, context),
+  );
+  if (isStringType(target.type))
+    return stringVector(
+      values.map((value) => (value as Uint8Array | null) ?? undefined),
+      rows,
+    );
+  if (!values.some((value) => typeof value === 'bigint'))
+    return f64Vector(Float64Array.from(values, (value) => (value as number | null) ?? NaN));
+  const unsigned = family === 'unsigned';
+  const missing = unsigned ? -1n : NULL_BIGINT;
+  const data = BigInt64Array.from(values, (value) => BigInt((value as number | null) ?? missing));
+  return { kind: 'i64', data, unsigned, nullCount: -1 };
+}
+
+function literalOf(
+  value: NonNullable<TagValue>,
+  type: SqlType,
+  target: SqlType,
+): Pick<Literal, 'form' | 'text'> {
+  if (value instanceof Uint8Array) return { form: 'string', text: stringText(value, type) };
+  const isText = isTextType(target);
+  if (type === SqlType.BOOL && isText) return { form: 'bool', text: String(value !== 0) };
+  if (type === SqlType.FLOAT && isText)
+    return { form: 'float', text: shortestFloat(Number(value)) };
+  if (value === Infinity || value === -Infinity) return { form: 'string', text: String(value) };
+  const isInteger = typeof value === 'bigint' || Number.isSafeInteger(value);
+  return { form: isInteger ? 'integer' : 'float', text: String(value) };
+}
+
+function rescaled(ticks: bigint, from: Precision, target: Column, to: Precision): TagValue {
+  const scaled = ticks * BigInt(ticksPerSecond(to));
+  const divisor = BigInt(ticksPerSecond(from));
+  if (scaled % divisor !== 0n)
+    throw misfit(
+      target,
+      `${ticks} (${from}), which is finer than the database's precision '${to}'`,
+    );
+  const exact = scaled / divisor;
+  if (BigInt.asIntN(64, exact) !== exact)
+    throw misfit(target, `${ticks} (${from}), which is outside the range of precision '${to}'`);
+  return Number.isSafeInteger(Number(exact)) ? Number(exact) : exact;
+}
+
+function misfit({ name, type }: Column, value: string): Error {
+  return invalidOperation(
+    'invalid value',
+    `"${name}" is ${typeName(type)} and cannot hold ${value}`,
+  );
+}

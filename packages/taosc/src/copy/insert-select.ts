@@ -1,0 +1,197 @@
+/**
+ * `insert into t select …`: the result is streamed into the typed write, about a megabyte at a time. A vnode reads each table as it
+ * is when the scan reaches it, so a query that may read the written tables is run to its end first, within the query's memory.
+ */
+import {
+  BATCH_BYTES,
+  ErrorCode,
+  TaosError,
+  decodeOwnBatch,
+  encodeBatch,
+  invalidOperation,
+  type Batch,
+  type Precision,
+  type TimeZone,
+} from '@tdnode/common';
+import { QueryMemory } from '@tdnode/query';
+import type { MnodeService, RowSet, Session, TableMeta } from '@tdnode/rpc';
+import { tablesOf, type InsertSelect } from '@tdnode/sql';
+import { killable } from '../killable.ts';
+import { afterProgress } from '../partial-failure.ts';
+import { executeSelect, type SelectEnvironment } from '../select.ts';
+import type { StopSignal } from '../stop-signal.ts';
+import type { RowWriter } from '../write/tables/row-writer.ts';
+import { ResultMapping } from './result-mapping.ts';
+
+/** Tables of one write: creating them takes the mnode's thread without a pause. */
+const TABLES_PER_WRITE = 4096;
+/** What a batch takes besides its values, for each column. */
+const COLUMN_OVERHEAD_BYTES = 128;
+
+/** What the statement runs with. */
+export interface CopyEnvironment {
+  readonly select: SelectEnvironment;
+  readonly writer: Pick<RowWriter, 'write'>;
+  /** Must be aborted after a failure, which ends the query. */
+  readonly signal: StopSignal;
+}
+
+/** Runs the statement, whose rights have been checked, and returns the number of rows written. Throws TaosError. */
+export async function executeInsertSelect(
+  statement: InsertSelect,
+  session: Session & { readonly zone: TimeZone },
+  environment: CopyEnvironment,
+): Promise<number> {
+  const { select, signal } = environment;
+  const { table, precision } = await findTarget(statement, session, select.mnode);
+  const mustWait = await readsTarget(statement, table, session, select.mnode);
+  const result = await executeSelect(statement.select, session, select, signal);
+  const sources = result.columns.map(({ type, precision: own }) => ({
+    type,
+    precision: own ?? result.precision,
+  }));
+  const context = { zone: session.zone, precision, nowMs: select.clock.now() };
+  const mapping = new ResultMapping(table, statement.columns, sources, context);
+  const writes = new PendingWrites(table, session, environment);
+  const memory = new QueryMemory(select.memoryBudgetBytes, select.merges?.pool);
+  try {
+    const copies = copiesOf(result.batches, signal);
+    for await (const copy of mustWait ? await held(copies, memory, table) : copies) {
+      writes.add(mapping.rowSetOf(copy.batch), copy.bytes);
+      if (writes.isFull) await writes.send();
+    }
+    await writes.send();
+    return writes.storedRows;
+  } catch (error) {
+    throw afterProgress(error, `${writes.storedRows} rows were stored before the step that failed`);
+  } finally {
+    memory.release();
+  }
+}
+
+/** The row sets that wait for the next write. */
+class PendingWrites {
+  storedRows = 0;
+  readonly #table: TableMeta;
+  readonly #session: Session;
+  readonly #environment: CopyEnvironment;
+  readonly #names = new Set<string>();
+  #sets: RowSet[] = [];
+  #bytes = 0;
+
+  constructor(table: TableMeta, session: Session, environment: CopyEnvironment) {
+    this.#table = table;
+    this.#session = session;
+    this.#environment = environment;
+  }
+
+  get isFull(): boolean {
+    return this.#bytes >= BATCH_BYTES || this.#names.size >= TABLES_PER_WRITE;
+  }
+
+  add(set: RowSet, bytes: number): void {
+    this.#sets.push(set);
+    this.#bytes += bytes;
+    for (const { name } of set.tables) this.#names.add(name);
+  }
+
+  async send(): Promise<void> {
+    if (this.#sets.length === 0) return;
+    if (this.#table.kind === 'stable') await this.#requireChildTables();
+    const { writer, signal } = this.#environment;
+    const written = await writer.write(
+      { sets: this.#sets, isPartial: false },
+      this.#session,
+      signal,
+    );
+    this.storedRows += written.rows;
+    this.#sets = [];
+    this.#bytes = 0;
+    this.#names.clear();
+  }
+
+  /** The typed write takes any existing table of the name, whatever its supertable. */
+  async #requireChildTables(): Promise<void> {
+    const { db, name, uid } = this.#table;
+    for (const found of await this.#environment.select.mnode.tables(db, [...this.#names]))
+      if (found !== undefined && (found.kind !== 'child' || found.schemaUid !== uid))
+        throw invalidOperation(`table ${found.name} exists and is not a child table of ${name}`);
+  }
+}
+
+/** A batch that stays valid, and its size in memory. */
+interface Copy {
+  readonly batch: Batch;
+  readonly bytes: number;
+}
+
+async function* copiesOf(
+  batches: AsyncGenerator<Batch> | readonly Batch[],
+  signal: StopSignal,
+): AsyncGenerator<Copy> {
+  const source =
+    Symbol.asyncIterator in batches ? killable(batches, { signal, onEnd: () => {} }) : batches;
+  for await (const batch of source) {
+    if (batch.rows === 0) continue;
+    const encoded = encodeBatch(batch);
+    const bytes = encoded.length + batch.columns.length * COLUMN_OVERHEAD_BYTES;
+    yield { batch: decodeOwnBatch(encoded), bytes };
+  }
+}
+
+/** The whole result; throws 1803 if it does not fit. */
+async function held(
+  copies: AsyncIterable<Copy>,
+  memory: QueryMemory,
+  { name }: TableMeta,
+): Promise<Copy[]> {
+  const all: Copy[] = [];
+  for await (const copy of copies) {
+    const refusal = memory.add(copy.bytes);
+    if (refusal !== undefined)
+      throw afterProgress(
+        refusal,
+        `the query reads ${name}, so its whole result must fit in memory`,
+      );
+    all.push(copy);
+  }
+  return all;
+}
+
+async function findTarget(
+  { table: { db: named, name } }: InsertSelect,
+  session: Session,
+  mnode: MnodeService,
+): Promise<{ table: TableMeta; precision: Precision }> {
+  const db = named ?? session.db;
+  if (db === undefined) throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED);
+  const meta = await mnode.database(db);
+  if (meta === undefined)
+    throw new TaosError(ErrorCode.MND_DB_NOT_SELECTED, undefined, {
+      detail: `there is no database '${db}'`,
+    });
+  const [table] = await mnode.tables(db, [name]);
+  if (table === undefined)
+    throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+      detail: `there is no table '${name}' in database '${db}'`,
+    });
+  return { table, precision: meta.options.precision };
+}
+
+/** Whether the query reads the target, its supertable, or one of its child tables. */
+async function readsTarget(
+  { select }: InsertSelect,
+  target: TableMeta,
+  session: Session,
+  mnode: MnodeService,
+): Promise<boolean> {
+  const names = tablesOf(select).flatMap(({ db = session.db, name }) =>
+    db === target.db ? [name] : [],
+  );
+  const sources = await mnode.tables(target.db, names);
+  return sources.some(
+    (source) =>
+      source?.schemaUid === target.schemaUid &&
+      (source.uid === target.uid || source.kind === 'stable' || target.kind === 'stable'),
+  );
+}

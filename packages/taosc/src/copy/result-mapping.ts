@@ -1,0 +1,163 @@
+/** Maps the result of an `insert … select` to the columns, tags and child tables that it writes. Pure. */
+import {
+  SqlType,
+  invalidOperation,
+  isTextType,
+  vectorValue,
+  type Batch,
+  type Column,
+  type Precision,
+  type Vector,
+} from '@tdnode/common';
+import type { RowSet, RowSetTable, TableMeta } from '@tdnode/rpc';
+import { isAnyName, type ValueContext } from '@tdnode/sql';
+import { pickRows } from '../streams/result-batch.ts';
+import { convertValue, convertVector, isWrittenAsItIs, type Source } from './convert-values.ts';
+
+/** A column of the result, and the column or tag that gets its values. */
+interface Link {
+  readonly at: number;
+  readonly source: Source;
+  readonly target: Column;
+}
+
+const TABLE_NAME_BYTES = 192;
+
+/** The mapping of one statement. */
+export class ResultMapping {
+  readonly #table: TableMeta;
+  readonly #context: ValueContext;
+  readonly #columns: (Link & { readonly isConverted: boolean })[];
+  readonly #tags: Link[];
+  /** The result column that names the child table; -1 if the target is no supertable. */
+  readonly #nameAt: number;
+  /** Of the timestamps that go to the typed write. */
+  readonly #precision: Precision;
+
+  /** `context` has the target's precision. Throws 512 if the names or the result do not fit the table. */
+  constructor(
+    table: TableMeta,
+    listed: readonly string[] | undefined,
+    sources: readonly Source[],
+    context: ValueContext,
+  ) {
+    const { columns, tags } = table.schema;
+    const names = listed ?? columns.map(({ name }) => name);
+    checkNames(table, names, sources);
+    const linksTo = (targets: readonly Column[]): Link[] =>
+      names.flatMap((name, at) => {
+        const target = targets.find((one) => one.name === name);
+        return target === undefined ? [] : [{ at, source: sources[at]!, target }];
+      });
+    const links = linksTo(columns);
+    // The typed write rescales timestamps without a value-by-value conversion, but takes only one precision.
+    const times = links.filter(({ target }) => target.type === SqlType.TIMESTAMP);
+    const sent = times[0]!.source.precision;
+    const isUniform = times.every(
+      ({ source }) => source.type === SqlType.TIMESTAMP && source.precision === sent,
+    );
+    this.#table = table;
+    this.#context = context;
+    this.#columns = links.map((link) => ({
+      ...link,
+      isConverted: times.includes(link) ? !isUniform : !isWrittenAsItIs(link.source, link.target),
+    }));
+    this.#tags = linksTo(tags);
+    this.#nameAt = names.indexOf('tbname');
+    this.#precision = isUniform ? sent : context.precision;
+  }
+
+  /** The rows of a batch for the typed write. The set may share memory with the batch. */
+  rowSetOf(batch: Batch): RowSet {
+    const { db, name } = this.#table;
+    const { rows } = batch;
+    const vectors = this.#columns.map((link) => {
+      const vector = batch.columns[link.at]!;
+      return link.isConverted ? convertVector(vector, rows, link, this.#context) : vector;
+    });
+    const columns = this.#columns.map(({ source, target, isConverted }) => ({
+      name: target.name,
+      type: isConverted ? target.type : source.type,
+    }));
+    const whole = { rows, columns: vectors };
+    const set = { db, precision: this.#precision, columns, batch: whole };
+    if (this.#nameAt < 0) return { ...set, tables: [{ name, rows, tags: [] }] };
+    const byTable = rowsByTable(batch.columns[this.#nameAt]!, rows);
+    return {
+      ...set,
+      supertable: name,
+      tagNames: this.#tags.map(({ target }) => target.name),
+      tables: Array.from(byTable, ([child, own]) => this.#childTable(child, batch, own)),
+      batch:
+        byTable.size === 1 ? whole : pickRows(whole, vectors.length, [...byTable.values()].flat()),
+    };
+  }
+
+  #childTable(name: string, batch: Batch, rows: readonly number[]): RowSetTable {
+    const tags = this.#tags.map(({ at, source, target }) =>
+      convertValue(vectorValue(batch.columns[at]!, rows[0]!), source, target, this.#context),
+    );
+    return { name, rows: rows.length, tags };
+  }
+}
+
+function checkNames(
+  { name: table, kind, schema }: TableMeta,
+  names: readonly string[],
+  sources: readonly Source[],
+): void {
+  const isSupertable = kind === 'stable';
+  if (isSupertable && !names.includes('tbname'))
+    throw invalidOperation(
+      'insert data into super table is not supported',
+      `name each row's child table: insert into ${table} (tbname, <tags>, <columns>) select …`,
+    );
+  const known = new Set(schema.columns.map(({ name }) => name));
+  if (isSupertable) for (const { name } of [...schema.tags, { name: 'tbname' }]) known.add(name);
+  const seen = new Set<string>();
+  for (const name of names) {
+    if (!known.has(name))
+      throw invalidOperation('invalid column name', `there is no column "${name}" in "${table}"`);
+    if (seen.has(name))
+      throw invalidOperation('duplicated column name', `"${name}" is listed twice`);
+    seen.add(name);
+  }
+  const time = schema.columns[0]!.name;
+  if (!seen.has(time))
+    throw invalidOperation('primary timestamp column can not be null', `the list lacks "${time}"`);
+  if (sources.length !== names.length)
+    throw invalidOperation(
+      'invalid number of columns',
+      `the query returns ${sources.length} columns for the ${names.length} of ${table} (${names.join(', ')})`,
+    );
+  if (isSupertable && !isTextType(sources[names.indexOf('tbname')]!.type))
+    throw invalidOperation('table name invalid', 'the value of tbname must be a string');
+}
+
+/** The positions of each table's rows. A name is decoded only where it differs from the one before. */
+function rowsByTable(names: Vector, count: number): Map<string, number[]> {
+  const byTable = new Map<string, number[]>();
+  let previous: Uint8Array | undefined;
+  let rows: number[] = [];
+  for (let row = 0; row < count; row++) {
+    const bytes = vectorValue(names, row) as Uint8Array | null;
+    if (bytes === null) throw invalidOperation('table name invalid', 'the value of tbname is NULL');
+    if (previous === undefined || Buffer.compare(bytes, previous) !== 0) {
+      const name = checkedName(bytes);
+      rows = byTable.get(name) ?? [];
+      byTable.set(name, rows);
+      previous = bytes;
+    }
+    rows.push(row);
+  }
+  return byTable;
+}
+
+function checkedName(bytes: Uint8Array): string {
+  const name = Buffer.from(bytes).toString();
+  if (bytes.length <= TABLE_NAME_BYTES && isAnyName(bytes)) return name;
+  throw invalidOperation(
+    'table name invalid',
+    `tbname ${JSON.stringify(name.slice(0, TABLE_NAME_BYTES))} must be 1 to ${TABLE_NAME_BYTES} bytes of UTF-8 without control characters`,
+  );
+}

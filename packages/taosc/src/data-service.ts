@@ -1,0 +1,30 @@
+/** The coordinator as protocol adapters see it: their only route to data and metadata. */
+import type { SqlDialect } from '@tdnode/common';
+import type { QueryMemory } from '@tdnode/query';
+import type { RowWrite, RowsWritten } from '@tdnode/rpc';
+import type { Catalog } from './catalog.ts';
+import type { GeneratedSqlContext, RequestContext, SqlResult, SqlService } from './sql-service.ts';
+import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
+import type { TagInput } from './write/tables/bind-columns.ts';
+
+/** The result of a query, as typed batches. */
+export type QueryResult = Extract<SqlResult, { kind: 'rows' }>;
+
+/** Who writes. Without a signal, a write that has been received is carried out even if its client has left. */
+export type WriteContext = Pick<RequestContext, 'user'> & Partial<Pick<RequestContext, 'signal'>>;
+
+/** Each call checks the user's rights and throws TaosError. */
+export interface DataService extends SqlService {
+  /** Writes schemaless points, creating and extending tables for them. Valid points are stored even if others are refused. */
+  writePoints(db: string, read: ReadPoints, context: WriteContext): Promise<PointsWritten>;
+  /** Writes typed rows to named tables. */
+  writeRows(write: RowWrite<TagInput>, context: WriteContext): Promise<RowsWritten>;
+  /** Runs a statement that returns rows. */
+  query(sql: string, context: GeneratedSqlContext): Promise<QueryResult>;
+  /** The dialect that a client's statement runs in: the request's, or else the user's, or else the server's. */
+  dialectOf(context: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect>;
+  /** The databases and tables that a user may know of. */
+  catalog(user: string): Catalog;
+  /** A budget within `queryBufferSize` for results that the caller holds itself, and must release. */
+  resultMemory(): QueryMemory;
+}

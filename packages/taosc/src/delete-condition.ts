@@ -1,0 +1,65 @@
+/** Splits the condition of a `delete` into its time range and its choice of child tables. Pure. */
+import { invalidOperation } from '@tdnode/common';
+import type { PlanTable } from '@tdnode/query';
+import { mapParts, printExpression, type Expression } from '@tdnode/sql';
+
+/** Both parts must hold; undefined holds always. */
+export interface DeleteCondition {
+  readonly time: Expression | undefined;
+  readonly tables: Expression | undefined;
+}
+
+/** Throws 512 for a part that reads an ordinary column, or both the timestamp and tags. Unknown names are left to the planner. */
+export function splitDeleteCondition(where: Expression, table: PlanTable): DeleteCondition {
+  const { columns, tags } = table.schema;
+  const isTag = (name: string): boolean =>
+    name === 'tbname' || tags.some((tag) => tag.name === name);
+  const time: Expression[] = [];
+  const tables: Expression[] = [];
+  for (const part of conjunctsOf(where)) {
+    const names = columnsIn(part);
+    const column = columns.slice(1).find(({ name }) => names.includes(name));
+    if (column !== undefined)
+      throw refused(`${column.name} is a column; only the timestamp, tags and tbname choose rows`);
+    const tag = names.find(isTag);
+    const other = names.find((name) => !isTag(name));
+    if (tag !== undefined && table.kind !== 'stable')
+      throw refused(`a condition on ${tag} requires a supertable, and ${table.name} is not one`);
+    if (tag !== undefined && other !== undefined)
+      throw refused(
+        `${printExpression(part)} mixes ${tag} and ${other}; they can be joined only by and`,
+      );
+    (tag === undefined ? time : tables).push(part);
+  }
+  return { time: allOf(time), tables: allOf(tables) };
+}
+
+/** The operands of a run of `and`. */
+export function conjunctsOf(condition: Expression): Expression[] {
+  return condition.kind === 'binary' && condition.op === 'and'
+    ? [...conjunctsOf(condition.left), ...conjunctsOf(condition.right)]
+    : [condition];
+}
+
+/** A balanced tree, as the parser builds it, so that recursion over it stays shallow. */
+function allOf(parts: readonly Expression[]): Expression | undefined {
+  if (parts.length <= 1) return parts[0];
+  const half = parts.length >> 1;
+  const left = allOf(parts.slice(0, half))!;
+  const right = allOf(parts.slice(half))!;
+  return { kind: 'binary', op: 'and', left, right, start: left.start, end: right.end };
+}
+
+function columnsIn(expression: Expression): string[] {
+  const names: string[] = [];
+  const visit = (part: Expression): Expression => {
+    if (part.kind === 'column') names.push(part.name);
+    return mapParts(part, visit);
+  };
+  visit(expression);
+  return names;
+}
+
+function refused(detail: string): Error {
+  return invalidOperation('invalid condition in delete', detail);
+}

@@ -1,0 +1,14 @@
+/** The names that a statement lists, such as `show databases`. */
+import { vectorValue } from '@tdnode/common';
+import type { QueryResult } from './data-service.ts';
+
+/** The strings in the first column of a result, without NULLs. */
+export async function firstTexts({ batches }: QueryResult): Promise<string[]> {
+  const texts: string[] = [];
+  for await (const { rows, columns } of batches)
+    for (let row = 0; row < rows; row++) {
+      const value = vectorValue(columns[0]!, row);
+      if (value instanceof Uint8Array) texts.push(Buffer.from(value).toString());
+    }
+  return texts;
+}

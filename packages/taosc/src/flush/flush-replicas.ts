@@ -1,0 +1,149 @@
+/**
+ * `flush database` and `compact`: every replica writes its memtable to segment files, and for `compact` then rewrites all its files.
+ * Both happen in the background while writes go on; the coordinator polls the replicas.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
+import { RedirectError, decodeFlushProgress, encodeChanges } from '@tdnode/rpc';
+import type { FlushProgress, FlushRequest, VgroupMeta } from '@tdnode/rpc';
+import type { CompareEnvironment } from '../check/compare-replicas.ts';
+
+/** Vgroups that are flushed at the same time. */
+const CONCURRENT_VGROUPS = 4;
+/** Between these bounds, the pause between polls is a tenth of the time waited so far. */
+const MIN_POLL_MS = 25;
+const MAX_POLL_MS = 500;
+/** How long a follower may take to apply the version, and to answer one request. */
+const CATCH_UP_MS = 10_000;
+/** How long a replica may make no progress. A vnode retries a failing flush without end, as on a full disk. */
+const STALL_MS = 600_000;
+/** The backlog shrinks by whole partitions, so a large one gets the time that it takes at this rate, too. */
+const SLOWEST_BYTES_PER_MS = 1000;
+
+/** What a flush needs, and whether a compaction follows it. */
+export interface FlushEnvironment extends CompareEnvironment {
+  readonly compacts: boolean;
+  /** Whether a replica that cannot be reached is no error, as long as another of its vgroup is. */
+  readonly skipsOffline?: boolean;
+}
+
+/** A replica that has not answered for `CATCH_UP_MS`. */
+class SilentReplica extends TaosError {}
+
+/** Resolves when all replicas are done. Otherwise it finishes those that it can, and throws an error that names the others. */
+export async function flushReplicas(
+  vgroups: readonly VgroupMeta[],
+  environment: FlushEnvironment,
+): Promise<void> {
+  const failures: TaosError[] = [];
+  const queue = vgroups.values();
+  const work = async (): Promise<void> => {
+    for (const vgroup of queue) {
+      environment.signal.throwIfAborted();
+      failures.push(...(await flushVgroup(vgroup, environment)));
+    }
+  };
+  await Promise.all(Array.from({ length: CONCURRENT_VGROUPS }, work));
+  environment.signal.throwIfAborted();
+  const [first] = failures;
+  if (first === undefined) return;
+  const more = failures.length > 1 ? `; ${failures.length - 1} more failed` : '';
+  throw new TaosError(first.code, first.message, { detail: `${first.detail}${more}` });
+}
+
+/** An empty change gets a version above that of every acknowledged write; each replica then flushes up to it. */
+async function flushVgroup(
+  { vgId, replicas }: VgroupMeta,
+  environment: FlushEnvironment,
+): Promise<TaosError[]> {
+  const { vnodes, compacts } = environment;
+  const failures: TaosError[] = [];
+  const note = (what: string, error: unknown): void => {
+    if (!(error instanceof TaosError)) throw error;
+    const detail = `${what} was not ${compacts ? 'compacted' : 'flushed'}: ${sentenceOf(error)}`;
+    failures.push(new TaosError(error.code, error.message, { detail }));
+  };
+  try {
+    const { version } = await vnodes.write(vgId, 'change', encodeChanges([]));
+    const offline: TaosError[] = [];
+    await Promise.all(
+      replicas.map((dnodeId) =>
+        flushReplica(vgId, { kind: 'flush', dnodeId, version, compacts }, environment).catch(
+          (error: unknown) => {
+            note(`vgroup ${vgId} on dnode ${dnodeId}`, error);
+            if (isOffline(error)) offline.push(failures.at(-1)!);
+          },
+        ),
+      ),
+    );
+    if (environment.skipsOffline === true && offline.length < replicas.length)
+      return failures.filter((failure) => !offline.includes(failure));
+  } catch (error) {
+    note(`vgroup ${vgId}`, error);
+  }
+  return failures;
+}
+
+async function flushReplica(
+  vgId: VgId,
+  request: FlushRequest,
+  environment: CompareEnvironment,
+): Promise<void> {
+  const { clock, signal } = environment;
+  const startedAt = clock.monotonic();
+  let answeredAt = startedAt;
+  let progressedAt = startedAt;
+  /** Undefined while the replica flushes. */
+  let backlog: number | undefined;
+  for (;;) {
+    signal.throwIfAborted();
+    const progress = await askReplica(vgId, request, environment);
+    if (progress?.kind === 'done') return;
+    const now = clock.monotonic();
+    if (progress !== undefined) answeredAt = now;
+    if (progress?.kind === 'compacting') {
+      if (progress.backlog < (backlog ?? Infinity)) progressedAt = now;
+      backlog = progress.backlog;
+    }
+    if (now - answeredAt >= CATCH_UP_MS)
+      throw new SilentReplica(ErrorCode.APP_NOT_READY, undefined, {
+        detail: `the replica is silent, behind version ${request.version}, or has no leader`,
+      });
+    const limitMs = STALL_MS + Math.floor((backlog ?? 0) / SLOWEST_BYTES_PER_MS);
+    if (now - progressedAt >= limitMs) {
+      const what =
+        backlog === undefined
+          ? 'the flush has not finished'
+          : `the backlog of ${backlog} bytes has not shrunk`;
+      throw notReady(`${what} in ${Math.round(limitMs / 1000)} s; see the dnode's log`);
+    }
+    await sleep(Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, (now - startedAt) / 10)));
+  }
+}
+
+/** Undefined: the replica cannot answer now. */
+async function askReplica(
+  vgId: VgId,
+  request: FlushRequest,
+  { vnodes }: CompareEnvironment,
+): Promise<FlushProgress | undefined> {
+  const stream = vnodes.query(vgId, request, request.version);
+  const timer = setTimeout(() => stream.cancel(), CATCH_UP_MS);
+  try {
+    for await (const response of stream) return decodeFlushProgress(response);
+  } catch (error) {
+    if (!(error instanceof RedirectError)) throw error;
+  } finally {
+    clearTimeout(timer);
+  }
+  return undefined;
+}
+
+function isOffline(error: unknown): boolean {
+  if (error instanceof SilentReplica) return true;
+  return error instanceof TaosError && error.code === ErrorCode.RPC_NETWORK_UNAVAIL;
+}
+
+function notReady(detail: string): TaosError {
+  return new TaosError(ErrorCode.APP_NOT_READY, undefined, { detail });
+}

@@ -1,0 +1,38 @@
+/** Finds the vgroups that `flush` and `compact` name, with their replicas. */
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { MnodeService, Session, VgroupMeta } from '@tdnode/rpc';
+import type { Literal } from '@tdnode/sql';
+import { shown } from '../system/system-table.ts';
+
+/** Throws if there is no such database. */
+export async function vgroupsOfDatabase(
+  name: string,
+  mnode: Pick<MnodeService, 'database'>,
+): Promise<readonly VgroupMeta[]> {
+  const db = await mnode.database(name);
+  if (db !== undefined) return db.vgroups;
+  throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+    detail: `there is no database '${name}'`,
+  });
+}
+
+/** Each vgroup once, of any databases. Throws for an id that no vgroup has. */
+export async function vgroupsById(
+  ids: readonly Literal[],
+  mnode: MnodeService,
+  session: Session,
+): Promise<readonly VgroupMeta[]> {
+  const wanted = new Set(ids.map(({ text }) => Number(text)));
+  const databases = new Set<string>();
+  for await (const rows of shown({ mnode, session }, 'show cluster vnodes'))
+    for (const { vnode, db } of rows) if (wanted.has(Number(vnode))) databases.add(String(db));
+  const found = new Map<number, VgroupMeta>();
+  for (const name of databases)
+    for (const vgroup of await vgroupsOfDatabase(name, mnode))
+      if (wanted.has(vgroup.vgId)) found.set(vgroup.vgId, vgroup);
+  const unknown = ids.find(({ text }) => !found.has(Number(text)));
+  if (unknown === undefined) return [...found.values()];
+  throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID, undefined, {
+    detail: `there is no vgroup ${unknown.text}; see show vgroups`,
+  });
+}

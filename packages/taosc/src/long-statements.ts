@@ -1,0 +1,57 @@
+/** Statements other than queries that the coordinator runs itself, over many vgroups and for any length of time. */
+import type { TimeZone } from '@tdnode/common';
+import type { Session } from '@tdnode/rpc';
+import type {
+  CheckDatabase,
+  CompactDatabase,
+  CompactVnodes,
+  Delete,
+  FlushDatabase,
+  InsertSelect,
+} from '@tdnode/sql';
+import { checkDatabase } from './check/check-database.ts';
+import { executeInsertSelect, type CopyEnvironment } from './copy/insert-select.ts';
+import { executeDelete } from './delete.ts';
+import { flushReplicas } from './flush/flush-replicas.ts';
+import { vgroupsById, vgroupsOfDatabase } from './flush/named-vgroups.ts';
+import type { SqlResult } from './sql-service.ts';
+
+/** One of them. */
+export type LongStatement =
+  | InsertSelect
+  | Delete
+  | FlushDatabase
+  | CompactDatabase
+  | CompactVnodes
+  | CheckDatabase;
+
+/** Runs a statement whose rights have been checked. Throws TaosError. */
+export async function executeLongStatement(
+  statement: LongStatement,
+  session: Session & { readonly zone: TimeZone },
+  environment: CopyEnvironment,
+): Promise<SqlResult> {
+  const { select, signal } = environment;
+  const { mnode, vnodes, clock } = select;
+  switch (statement.kind) {
+    case 'insertSelect':
+      return { kind: 'affected', rows: await executeInsertSelect(statement, session, environment) };
+    case 'delete':
+      return { kind: 'affected', rows: await executeDelete(statement, session, select, signal) };
+    case 'flushDatabase':
+    case 'compactDatabase':
+    case 'compactVnodes': {
+      const vgroups =
+        statement.kind === 'compactVnodes'
+          ? await vgroupsById(statement.vgIds, mnode, session)
+          : await vgroupsOfDatabase(statement.name, mnode);
+      const compacts = statement.kind !== 'flushDatabase';
+      // Released versions run `compact vnodes` while a follower is down.
+      const skipsOffline = statement.kind === 'compactVnodes';
+      await flushReplicas(vgroups, { vnodes, clock, signal, compacts, skipsOffline });
+      return { kind: 'affected', rows: 0 };
+    }
+    case 'checkDatabase':
+      return checkDatabase(statement.name, mnode, { vnodes, clock, signal });
+  }
+}

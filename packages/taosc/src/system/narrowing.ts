@@ -1,0 +1,48 @@
+/** What a condition says about the names in the rows that pass it. It only saves work: the query still tests every row. Pure. */
+import { printLiteral, type Expression } from '@tdnode/sql';
+import { conjunctsOf } from '../delete-condition.ts';
+
+const NAME_COLUMNS: ReadonlySet<string> = new Set(['db_name', 'stable_name', 'table_name']);
+
+/** The databases, supertables and tables that a scan must return. */
+export class Narrowing {
+  readonly #values = new Map<string, ReadonlySet<string>>();
+  #tablePattern: string | undefined;
+
+  /** Without a condition all are wanted. */
+  constructor(condition: Expression | undefined) {
+    for (const part of condition === undefined ? [] : conjunctsOf(condition)) {
+      if (part.kind === 'in') this.#restrict(part.operand, part.items);
+      if (part.kind !== 'binary') continue;
+      const { op, left, right } = part;
+      if (op === '=') this.#restrict(left, [right]);
+      if (op === 'like' && nameOf(left) === 'table_name' && right.kind === 'string')
+        this.#tablePattern = right.value;
+    }
+  }
+
+  /** False if no row with this value can pass. */
+  allows(column: string, value: unknown): boolean {
+    return this.#values.get(column)?.has(String(value)) ?? true;
+  }
+
+  /** A `like` clause for `show tables` and `show stables` that keeps at least the wanted tables; empty if there is none. */
+  get tablesLike(): string {
+    const [name, other] = this.#values.get('table_name') ?? [];
+    // In a condition `_` may be one byte, in `show` one character.
+    const pattern = other === undefined ? (name ?? this.#tablePattern?.replaceAll('_', '%')) : '';
+    if (pattern === undefined || pattern === '' || pattern.includes('\\')) return '';
+    return ` like ${printLiteral({ form: 'string', text: pattern })}`;
+  }
+
+  #restrict(operand: Expression, items: readonly Expression[]): void {
+    const column = nameOf(operand);
+    const values = items.flatMap((item) => (item.kind === 'string' ? [item.value] : []));
+    if (NAME_COLUMNS.has(column) && values.length === items.length)
+      this.#values.set(column, new Set(values));
+  }
+}
+
+function nameOf(expression: Expression): string {
+  return expression.kind === 'column' ? expression.name : '';
+}

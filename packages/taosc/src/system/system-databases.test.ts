@@ -1,0 +1,63 @@
+import { SqlType } from '@tdnode/common';
+import { stringVector } from '@tdnode/query';
+import type { AdminResult, Session } from '@tdnode/rpc';
+import { ManualClock } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import { parseSelect } from '../parse-select.ts';
+import { readListing, type ListingEnvironment } from './system-databases.ts';
+
+const TABLES = 20_000;
+
+function listOf(name: string, values: readonly string[]): AdminResult {
+  const texts = values.map((value) => Buffer.from(value));
+  const batch = { rows: texts.length, columns: [stringVector(texts, texts.length)] };
+  return { kind: 'rows', columns: [{ name, type: SqlType.BINARY, bytes: 10 }], batches: [batch] };
+}
+
+/** The rows read for a query of `ins_tables`, and what the mnode was asked besides its databases. */
+async function read(rest: string, memoryBudgetBytes = 64 << 20) {
+  const asked: string[] = [];
+  const execute = async (text: string): Promise<AdminResult> => {
+    if (text === 'show databases') return listOf('name', ['d']);
+    asked.push(text);
+    return listOf(
+      'table_name',
+      Array.from({ length: TABLES }, (_, i) => `t${i}`),
+    );
+  };
+  const environment = { mnode: { execute }, clock: new ManualClock(), memoryBudgetBytes };
+  const listing = await readListing(
+    { db: 'information_schema', name: 'ins_tables' },
+    parseSelect(`select * from ${rest.replaceAll('$', 'information_schema.ins_tables')}`),
+    { user: 'root' } as Session,
+    environment as unknown as ListingEnvironment,
+  );
+  return { asked, rows: listing!.rows.length };
+}
+
+test.each([
+  ["$ where table_name like 'a_%'", ["show d.tables like 'a%%'"], TABLES],
+  ["$ x where db_name = 'd' and x.table_name = 't1' limit 5", ["show d.tables like 't1'"], 1],
+  ["$ where table_name in ('t1', 't2')", ['show d.tables'], 2],
+  ["$ where db_name = 'e'", [], 0],
+  ["$ where table_name = 't1' or uid = 1", ['show d.tables'], TABLES],
+  [String.raw`$ where table_name like 'a\\_%'`, ['show d.tables'], TABLES],
+  ["$ x, $ y where x.create_time = y.create_time and x.db_name = 'e'", ['show d.tables'], TABLES],
+  [
+    "$ x join $ y on x.create_time = y.create_time where x.db_name = 'e'",
+    ['show d.tables'],
+    TABLES,
+  ],
+  ["(select * from $ limit 1) where db_name = 'e'", ['show d.tables'], TABLES],
+  ["$ where db_name = 'e' union all select * from $", ['show d.tables'], TABLES],
+])('%s', async (rest, asked, rows) => {
+  expect(await read(rest)).toEqual({ asked, rows });
+});
+
+test('rows beyond the memory budget are refused, not cut', async () => {
+  await expect(read('$', 1 << 20)).rejects.toMatchObject({
+    code: 1803,
+    detail: expect.stringContaining('information_schema.ins_tables has at least'),
+  });
+  expect((await read("$ where table_name = 't7'", 1 << 20)).rows).toBe(1);
+});

@@ -1,0 +1,79 @@
+/**
+ * `information_schema` and `performance_schema`. They are stored nowhere: a query's rows are made from what `show` returns to its
+ * user. A database that a user has created under one of these names hides it.
+ */
+import { isTurnOver, nextTurn, type Clock, type SharedPool } from '@tdnode/common';
+import { QueryMemory, type Listing } from '@tdnode/query';
+import type { Session } from '@tdnode/rpc';
+import { namesIn, printStatement, soleCondition, type SelectStatement } from '@tdnode/sql';
+import { afterProgress } from '../partial-failure.ts';
+import { catalogTables } from './catalog-tables.ts';
+import { clusterTables, performanceTables } from './cluster-tables.ts';
+import { Narrowing } from './narrowing.ts';
+import type { Cell, Scan, SystemTable } from './system-table.ts';
+
+const DATABASES: ReadonlyMap<string, ReadonlyMap<string, SystemTable>> = new Map([
+  ['information_schema', new Map(Object.entries({ ...catalogTables, ...clusterTables }))],
+  ['performance_schema', new Map(Object.entries(performanceTables))],
+]);
+
+/** What a row and each of its cells take on the heap, besides the characters of strings. */
+const ROW_BYTES = 32;
+const CELL_BYTES = 12;
+
+/** What system tables are read from. */
+export interface ListingEnvironment extends Pick<Scan, 'mnode' | 'vnodes'> {
+  readonly clock: Clock;
+  readonly memoryBudgetBytes: number;
+  readonly merges?: { readonly pool: SharedPool | undefined };
+}
+
+/** Whether this is the name of a system database. */
+export function isSystemDatabase(name: string): boolean {
+  return DATABASES.has(name);
+}
+
+/** The rows of a system table that a statement may need; undefined if there is no such table. Throws 1803 if they exceed its memory. */
+export async function readListing(
+  { db, name }: { readonly db: string; readonly name: string },
+  statement: SelectStatement,
+  session: Session,
+  { mnode, vnodes, clock, memoryBudgetBytes, merges }: ListingEnvironment,
+): Promise<Listing | undefined> {
+  const table = DATABASES.get(db)?.get(name);
+  if (table === undefined) return undefined;
+  const sql = printStatement(statement);
+  const narrowing = new Narrowing(soleCondition(sql));
+  const used = namesIn(sql);
+  const needs = (column: string): boolean => used.has(column) || used.has('*');
+  const memory = new QueryMemory(memoryBudgetBytes, merges?.pool);
+  const rows: Cell[][] = [];
+  try {
+    for await (const page of table.pages({ mnode, vnodes, session, narrowing, needs })) {
+      let bytes = 0;
+      for (const row of page) {
+        const cells = table.columns.map(({ from }) => row[from] ?? null);
+        if (!table.columns.every((column, i) => narrowing.allows(column.name, cells[i]))) continue;
+        bytes += bytesOf(cells);
+        rows.push(cells);
+      }
+      const refusal = memory.add(bytes);
+      if (refusal !== undefined)
+        throw afterProgress(
+          refusal,
+          `${db}.${name} has at least ${rows.length} rows; compare db_name, stable_name or table_name with strings, directly on that table, to read fewer`,
+        );
+      if (isTurnOver(clock.monotonic())) await nextTurn();
+    }
+  } finally {
+    memory.release();
+  }
+  const columns = table.columns.map(({ from: _from, ...column }) => column);
+  return { columns, rows };
+}
+
+function bytesOf(cells: readonly Cell[]): number {
+  let bytes = ROW_BYTES;
+  for (const cell of cells) bytes += CELL_BYTES + (typeof cell === 'string' ? cell.length : 0);
+  return bytes;
+}

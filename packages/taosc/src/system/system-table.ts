@@ -1,0 +1,100 @@
+/** What a table of `information_schema` or `performance_schema` is, and how it reads the results of `show`. */
+import { SqlType, nextTurn, vectorValue, type Vector } from '@tdnode/common';
+import type { PlanColumn } from '@tdnode/query';
+import type { MnodeService, Session, VnodeService } from '@tdnode/rpc';
+import { printName } from '@tdnode/sql';
+import type { Narrowing } from './narrowing.ts';
+
+/** Timestamps are ms since 1970. */
+export type Cell = number | string | null;
+
+/** A row by column names; a column that it lacks is NULL. */
+export type Row = Readonly<Record<string, Cell | undefined>>;
+
+/** One read of a table. */
+export interface Scan {
+  readonly mnode: MnodeService;
+  readonly vnodes: Pick<VnodeService, 'tags'>;
+  readonly session: Session;
+  readonly narrowing: Narrowing;
+  /** Whether the statement may use a column. */
+  readonly needs: (column: string) => boolean;
+}
+
+/** A column, with its name in the rows if that is another. */
+export interface SystemColumn extends PlanColumn {
+  readonly from: string;
+}
+
+/** Its rows come in pages, which are dropped once they have been filtered. */
+export interface SystemTable {
+  readonly columns: readonly SystemColumn[];
+  readonly pages: (scan: Scan) => AsyncIterable<Iterable<Row>>;
+}
+
+/** The width of a column of database names. */
+export const DB_NAME_BYTES = 65;
+/** The width of a column of table names. */
+export const TABLE_NAME_BYTES = 193;
+
+/** A BINARY column. */
+export function text(name: string, bytes: number, from = name): SystemColumn {
+  return { name, type: SqlType.BINARY, bytes, from };
+}
+
+/** An INT column. */
+export function int(name: string, from = name): SystemColumn {
+  return { name, type: SqlType.INT, bytes: 4, from };
+}
+
+/** A BIGINT column. */
+export function bigint(name: string, from = name): SystemColumn {
+  return { name, type: SqlType.BIGINT, bytes: 8, from };
+}
+
+/** A TIMESTAMP column. */
+export function time(name: string, from = name): SystemColumn {
+  return { name, type: SqlType.TIMESTAMP, bytes: 8, from };
+}
+
+/** The result of a `show` with the session's rights, a batch at a time. */
+export async function* shown(
+  { mnode, session }: Pick<Scan, 'mnode' | 'session'>,
+  sql: string,
+): AsyncGenerator<Row[]> {
+  const result = await mnode.execute(sql, session);
+  if (result.kind !== 'rows') return;
+  for (const [index, batch] of result.batches.entries()) {
+    if (index > 0) await nextTurn();
+    yield Array.from({ length: batch.rows }, (_, at) => {
+      const row: Record<string, Cell> = {};
+      result.columns.forEach(({ name }, i) => (row[name] = cellOf(batch.columns[i]!, at)));
+      return row;
+    });
+  }
+}
+
+/** `show <db>.<what>` for each wanted database that the user may see. The rows get a `db_name`. */
+export async function* shownPerDatabase(scan: Scan, what: string): AsyncGenerator<Row[]> {
+  for await (const databases of shown(scan, 'show databases'))
+    for (const db of databases.map(({ name }) => String(name))) {
+      if (!scan.narrowing.allows('db_name', db)) continue;
+      for await (const rows of shown(scan, `show ${printName(db)}.${what}`))
+        yield rows.map((row) => Object.assign(row, { db_name: db }));
+    }
+}
+
+/** The same pages with more, or changed, columns. */
+export async function* extended(
+  pages: AsyncIterable<readonly Row[]>,
+  columns: (row: Row) => Row,
+): AsyncGenerator<Row[]> {
+  for await (const rows of pages) yield rows.map((row) => Object.assign(row, columns(row)));
+}
+
+function cellOf(vector: Vector, row: number): Cell {
+  const value = vectorValue(vector, row);
+  if (value instanceof Uint8Array)
+    return Buffer.from(value.buffer, value.byteOffset, value.length).toString();
+  return typeof value === 'bigint' ? Number(value) : value;
+}

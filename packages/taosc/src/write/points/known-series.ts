@@ -1,0 +1,46 @@
+/**
+ * What is known of one database's series and measurements. Concurrent requests share it, so that a series has the same number in all
+ * of them.
+ */
+import { SeriesCache } from './series-cache.ts';
+import type { Supertable } from './supertable.ts';
+
+/** Series, and the supertables of their measurements. */
+export class KnownSeries {
+  readonly series = new SeriesCache();
+  /** By number of the measurement. */
+  readonly names: string[] = [];
+  /** By number of the measurement; undefined while it has not been looked up. */
+  readonly supertables: (Supertable | undefined)[] = [];
+  /** By number of the measurement: the supertable that its series' tables belong to, or 0. */
+  readonly #uids: number[] = [];
+  readonly #numbers = new Map<string, number>();
+
+  /** The number of a measurement; a new one gets the next. */
+  numberOf(measurement: string): number {
+    let number = this.#numbers.get(measurement);
+    if (number === undefined) {
+      number = this.names.push(measurement) - 1;
+      this.supertables.push(undefined);
+      this.#uids.push(0);
+      this.#numbers.set(measurement, number);
+    }
+    return number;
+  }
+
+  /** Records a measurement's supertable. If it replaces another one, the series lose their tables. */
+  learn(measurement: string, supertable: Supertable): void {
+    const number = this.numberOf(measurement);
+    const before = this.#uids[number];
+    if (before !== 0 && before !== supertable.schemaUid) this.series.forget(number);
+    this.#uids[number] = supertable.schemaUid;
+    this.supertables[number] = supertable;
+  }
+
+  /** The supertable of a measurement, or of all, must be looked up again. */
+  unlearn(measurement?: string): void {
+    const number = measurement === undefined ? undefined : this.#numbers.get(measurement);
+    if (measurement === undefined) this.supertables.fill(undefined);
+    else if (number !== undefined) this.supertables[number] = undefined;
+  }
+}

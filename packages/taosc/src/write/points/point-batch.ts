@@ -1,0 +1,106 @@
+/** The points of one request as columns: what a protocol's parser fills and the coordinator stores. It is reused for later requests. */
+import type { SharedPool } from '@tdnode/common';
+import { MeasurementRows } from '../rows/measurement-rows.ts';
+import { WriteMemory } from '../rows/write-memory.ts';
+import { KnownSeries } from './known-series.ts';
+import type { SeriesCache } from './series-cache.ts';
+import type { SeriesKey } from './series-key.ts';
+import type { Supertable } from './supertable.ts';
+
+/** The rows of one measurement. */
+export type PointRows = MeasurementRows<Supertable>;
+
+/** A line or object that was refused, and why. */
+export interface Refusal {
+  /** Counted from 1. */
+  readonly line: number;
+  readonly reason: string;
+}
+
+/** Reads the key in `[from, to)`; a string says what is wrong with it. */
+export type ReadKey = (bytes: Uint8Array, from: number, to: number) => SeriesKey | string;
+
+/** Bytes of the longest series key. */
+export const SERIES_KEY_MAX = 65_535;
+
+/** Bytes that a new series takes besides its key, and that a refusal takes. */
+const SERIES_BYTES = 256;
+const REFUSAL_BYTES = 64;
+
+/** Parsers call `seriesOf`, then `rowsOf(series).add`, or `refuse`. */
+export class PointBatch {
+  readonly known: KnownSeries;
+  readonly series: SeriesCache;
+  readonly memory: WriteMemory;
+  /** Measurements that have rows in this request. */
+  readonly used: PointRows[] = [];
+  /** The keys of series whose table was not known when they were read. */
+  readonly newSeries = new Map<number, SeriesKey>();
+  readonly refusals: Refusal[] = [];
+  /** By number of the measurement; undefined: no request had it. */
+  readonly #measurements: (PointRows | undefined)[] = [];
+
+  constructor(known = new KnownSeries(), pool?: SharedPool) {
+    this.known = known;
+    this.series = known.series;
+    this.memory = new WriteMemory(pool);
+  }
+
+  /** Forgets the rows and releases their memory. */
+  clear(): void {
+    for (const rows of this.used) rows.isUsed = false;
+    this.used.length = 0;
+    this.refusals.length = 0;
+    if (this.newSeries.size > 0) this.newSeries.clear();
+    this.memory.release();
+  }
+
+  /** Whether the rows were read against the supertables that are known now. */
+  get isCurrent(): boolean {
+    const { known } = this;
+    return this.used.every(
+      ({ name, stored }) =>
+        stored !== undefined && stored === known.supertables[known.numberOf(name)],
+    );
+  }
+
+  /**
+   * The series of the key in `[from, to)`; a string says what is wrong with it. Each protocol spells keys its own way, and no two
+   * may give the same bytes to different series.
+   */
+  seriesOf(bytes: Uint8Array, from: number, to: number, readKey: ReadKey): number | string {
+    if (to - from > SERIES_KEY_MAX) return `a series key is limited to ${SERIES_KEY_MAX} bytes`;
+    let series = this.series.find(bytes, from, to);
+    if (series >= 0 && (this.series.uids[series] !== 0 || this.newSeries.has(series)))
+      return series;
+    this.memory.take(SERIES_BYTES + 2 * (to - from));
+    const key = readKey(bytes, from, to);
+    if (typeof key === 'string') return key;
+    if (series < 0) series = this.series.add(bytes, from, to, this.known.numberOf(key.measurement));
+    this.newSeries.set(series, key);
+    return series;
+  }
+
+  /** The rows of a series' measurement. */
+  rowsOf(series: number): PointRows {
+    const number = this.series.measurements[series]!;
+    const rows = this.#measurements[number] ?? this.#measurement(number);
+    if (!rows.isUsed) {
+      rows.begin(this.known.supertables[number]);
+      this.used.push(rows);
+    }
+    return rows;
+  }
+
+  /** Records a point that could not be read. */
+  refuse(line: number, reason: string): void {
+    this.memory.take(REFUSAL_BYTES);
+    this.refusals.push({ line, reason });
+  }
+
+  #measurement(number: number): PointRows {
+    const measurements = this.#measurements;
+    while (measurements.length <= number) measurements.push(undefined); // without holes it stays an array
+    return (measurements[number] = new MeasurementRows(this.known.names[number]!, this.memory));
+  }
+}

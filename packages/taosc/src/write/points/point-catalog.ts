@@ -1,0 +1,179 @@
+/** The lookups and DDL that points cause: their database, supertables and child tables. */
+import { ErrorCode, TaosError, sentenceOf, type Logger } from '@tdnode/common';
+import { taggedStable, type DbMeta, type MnodeService, type Session } from '@tdnode/rpc';
+import { printName } from '@tdnode/sql';
+import type { CacheInvalidator } from '../../cache-invalidator.ts';
+import { isPermanent } from '../write-errors.ts';
+import type { KnownSeries } from './known-series.ts';
+import type { PointDatabase } from './point-database.ts';
+import type { NewSeries } from './schema-growth.ts';
+import { childTableName } from './series-key.ts';
+import type { SeriesLimit } from './series-limit.ts';
+import { isTableName, supertableOf, type Supertable } from './supertable.ts';
+
+/**
+ * The options of a database that a protocol creates, but for `keep`: timestamps stay as exact as they were sent, forecasts are
+ * accepted, and fields that are sent separately are merged, as senders of these protocols expect.
+ */
+export const POINT_DATABASE_OPTIONS = "precision 'ns' update 2 future 36500";
+/** The `keep` of such a database unless its creator chooses one, in days. */
+export const POINT_DATABASE_KEEP = 36_500;
+
+/** What the catalog work of points needs. */
+export interface PointEnvironment {
+  readonly mnode: MnodeService;
+  readonly invalidator: CacheInvalidator;
+  readonly logger: Logger;
+  readonly limit: SeriesLimit;
+  /** Whether a write creates the database that it names. */
+  readonly createsDatabases: boolean;
+}
+
+/** Names in one call to the mnode. */
+const TABLES_PER_CALL = 5000;
+
+/** Does the catalog work of one request, with its user's rights, and remembers what failed. */
+export class PointCatalog {
+  /** Statements that the mnode refused, with the reason. Another request may have made the same change first. */
+  readonly failed = new Map<string, string>();
+  /** Series that the series limit has refused. */
+  beyondLimit = 0;
+  /** Why series can have no table, by measurement and table name. */
+  readonly #refusedTables = new Map<string, string>();
+  readonly #environment: PointEnvironment;
+  readonly #db: string;
+  readonly #session: Session;
+
+  constructor(environment: PointEnvironment, db: string, session: Session) {
+    this.#environment = environment;
+    this.#db = db;
+    this.#session = session;
+  }
+
+  /** Looks the database up, and creates it if that is allowed; throws TaosError. */
+  async openDatabase(database: PointDatabase): Promise<void> {
+    const { mnode, invalidator, createsDatabases, logger } = this.#environment;
+    const db = this.#db;
+    if (!isTableName(db))
+      throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+        detail: `invalid database name "${db}"`,
+      });
+    const load = (): Promise<DbMeta | undefined> =>
+      invalidator.fill(
+        db,
+        () => mnode.database(db),
+        (found) => (database.meta = found),
+      );
+    let meta = await load();
+    if (meta === undefined && createsDatabases) {
+      const statement = `create database if not exists ${printName(db)} keep ${POINT_DATABASE_KEEP} ${POINT_DATABASE_OPTIONS}`;
+      await mnode.execute(statement, this.#session);
+      logger.info('DND', `user ${this.#session.user}, by writing points: ${statement}`);
+      meta = await load();
+    }
+    if (meta !== undefined) return;
+    throw new TaosError(ErrorCode.MND_DB_NOT_SELECTED, undefined, {
+      detail: `database not found: "${db}"`,
+    });
+  }
+
+  /** Learns the supertables of measurements. */
+  async lookUp(measurements: readonly string[], known: KnownSeries): Promise<void> {
+    const { mnode, invalidator } = this.#environment;
+    const asked: string[] = [];
+    for (const name of measurements) {
+      const table = mnode.peekTable?.(this.#db, name);
+      if (table === undefined && isTableName(name)) asked.push(name);
+      else known.learn(name, supertableOf(name, table));
+    }
+    for (let from = 0; from < asked.length; from += TABLES_PER_CALL) {
+      const names = asked.slice(from, from + TABLES_PER_CALL);
+      await invalidator.fill(
+        this.#db,
+        () => mnode.tables(this.#db, names),
+        (tables) => names.forEach((name, i) => known.learn(name, supertableOf(name, tables[i]))),
+      );
+    }
+  }
+
+  /** Runs DDL; what the mnode refuses for good goes into `failed`, other errors are thrown. */
+  async change(statements: readonly string[]): Promise<void> {
+    for (const statement of statements) {
+      try {
+        await this.#environment.mnode.execute(statement, this.#session);
+      } catch (error) {
+        if (!(error instanceof TaosError) || !isPermanent(error)) throw error;
+        const hasDetail = error.detail !== undefined && error.detail !== error.message;
+        this.failed.set(
+          statement,
+          `${statement}: ${hasDetail ? `${error.message}: ` : ''}${sentenceOf(error)}`,
+        );
+      }
+    }
+  }
+
+  /** Finds or creates the child tables of series, and records them in `known`. */
+  async createTables(
+    name: string,
+    supertable: Supertable,
+    series: readonly NewSeries[],
+    known: KnownSeries,
+  ): Promise<void> {
+    const tagged = taggedStable(name, supertable.schemaUid, supertable.schema);
+    for (let from = 0; from < series.length; from += TABLES_PER_CALL) {
+      const wanted = series
+        .slice(from, from + TABLES_PER_CALL)
+        .map((one) => ({ ...one, name: childTableName(one.key) }));
+      const tables = await this.#withinLimit(wanted);
+      const metas = await this.#environment.mnode.ensureChildTables(
+        this.#db,
+        tagged,
+        tables,
+        this.#session,
+        true,
+      );
+      tables.forEach((table, i) => {
+        const meta = metas[i]!;
+        if (meta.kind === 'child' && meta.schemaUid === supertable.schemaUid)
+          known.series.resolve(table.series, meta);
+        else
+          this.#refusedTables.set(
+            tableKeyOf(name, table.name),
+            `table "${table.name}" exists, and is not a child table of "${name}"`,
+          );
+      });
+    }
+  }
+
+  /** The tables that exist already, and as many others as the series limit has room for. */
+  async #withinLimit<T extends NewSeries & { readonly name: string }>(
+    wanted: readonly T[],
+  ): Promise<readonly T[]> {
+    const { limit, mnode } = this.#environment;
+    let room = await limit.take(this.#db, wanted.length, this.#session);
+    if (room >= wanted.length) return wanted;
+    const existing = await mnode.tables(
+      this.#db,
+      wanted.map(({ name }) => name),
+    );
+    const reason = `too many series: database "${this.#db}" may have ${limit.max} tables (smlMaxSeries)`;
+    return wanted.filter(({ name, key }, i) => {
+      if (existing[i] !== undefined || room-- > 0) return true;
+      this.#refusedTables.set(tableKeyOf(key.measurement, name), reason);
+      this.beyondLimit++;
+      return false;
+    });
+  }
+
+  /** Why a series has been found to have no table, if it has. */
+  refusalOf(key: NewSeries['key']): string | undefined {
+    if (key.table !== undefined && !isTableName(key.table))
+      return `"${key.table}" is too long for the name of a table`;
+    if (this.#refusedTables.size === 0) return undefined;
+    return this.#refusedTables.get(tableKeyOf(key.measurement, childTableName(key)));
+  }
+}
+
+function tableKeyOf(measurement: string, table: string): string {
+  return JSON.stringify([measurement, table]);
+}

@@ -1,0 +1,193 @@
+/**
+ * The points of one request on their way to the vgroups. Fields are read as the kinds of their columns, so the request is read again
+ * after a supertable has been looked up or changed. Rows that only wait for new child tables are kept.
+ */
+import { ErrorCode, type TaosError } from '@tdnode/common';
+import type { DbMeta } from '@tdnode/rpc';
+import { printTableName } from '@tdnode/sql';
+import { RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
+import type { Payloads } from '../rows/payloads.ts';
+import type { Progress, WriteSource } from '../run-write.ts';
+import type { VgroupSubmit } from '../submission.ts';
+import { isStale } from '../write-errors.ts';
+import type { PointBatch, PointRows, Refusal } from './point-batch.ts';
+import type { PointCatalog } from './point-catalog.ts';
+import type { PointDatabase } from './point-database.ts';
+import { fieldsFit, planGrowth, type Growth, type GrowthContext } from './schema-growth.ts';
+
+/** Reads a request into the batch. It may be called several times, and must produce the same points each time. */
+export type ReadPoints = (batch: PointBatch) => void;
+
+/** What became of a request's points. */
+export interface PointsWritten {
+  readonly rows: number;
+  /** In the order of the request. */
+  readonly refusals: readonly Refusal[];
+}
+
+/** Supertables that one request changes at once. The mnode commits concurrent changes together. */
+const CONCURRENT_CHANGES = 1000;
+
+/** One write of points; `end` must be called when it is over. */
+export class PointSource implements WriteSource<PointsWritten> {
+  readonly #database: PointDatabase;
+  readonly #catalog: PointCatalog;
+  readonly #payloads: Payloads;
+  readonly #read: ReadPoints;
+  readonly #nowMs: number;
+  #batch: PointBatch | undefined;
+  #hasMargin = false;
+  #hasLookedUp = false;
+  #result: PointsWritten = { rows: 0, refusals: [] };
+
+  constructor(
+    database: PointDatabase,
+    catalog: PointCatalog,
+    payloads: Payloads,
+    read: ReadPoints,
+    nowMs: number,
+  ) {
+    this.#database = database;
+    this.#catalog = catalog;
+    this.#payloads = payloads;
+    this.#read = read;
+    this.#nowMs = nowMs;
+  }
+
+  next({ storedTables }: Progress): readonly VgroupSubmit[] | Promise<void> {
+    const { meta } = this.#database;
+    if (meta === undefined) return this.#catalog.openDatabase(this.#database);
+    const batch = this.#currentBatch();
+    const unknown = batch.used.filter(({ stored }) => stored === undefined);
+    if (unknown.length > 0) return this.#lookUp(unknown, batch);
+    // A change made through another dnode arrives here later. A refused point reaches no vnode that would notice the outdated
+    // schema, and its sender does not try again.
+    if (batch.refusals.length > 0 && batch.used.length > 0 && !this.#hasLookedUp)
+      return this.#lookUp(batch.used, batch);
+    let growing: Map<PointRows, Growth> | undefined;
+    for (const rows of batch.used) {
+      this.#check(rows, batch, meta, storedTables);
+      if (batch.newSeries.size === 0 && fieldsFit(rows)) continue;
+      const growth = this.#plan(rows, batch, meta);
+      if (growth.statements.length > 0 || growth.series.length > 0)
+        (growing ??= new Map()).set(rows, growth);
+    }
+    return growing === undefined
+      ? this.#encode(batch, meta, storedTables)
+      : this.#grow([...growing], batch);
+  }
+
+  recover(error: TaosError): boolean {
+    this.#hasMargin = error.code === ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE;
+    // The mnode has dropped a database or supertable, and this dnode has not heard of it yet.
+    const isGone =
+      error.code === ErrorCode.MND_DB_NOT_SELECTED ||
+      error.code === ErrorCode.MND_INVALID_TABLE_NAME;
+    if (isStale(error) || isGone) this.#database.forget();
+    else if (!this.#hasMargin) return false;
+    this.#database.meta = undefined;
+    return true;
+  }
+
+  result(): PointsWritten {
+    return this.#result;
+  }
+
+  /** Gives back the batch, if one is held. */
+  end(): void {
+    if (this.#batch !== undefined) this.#database.release(this.#batch);
+    this.#batch = undefined;
+  }
+
+  #lookUp(measurements: readonly PointRows[], { known, used }: PointBatch): Promise<void> {
+    const names = measurements.map(({ name }) => name);
+    this.#hasLookedUp ||= names.length === used.length;
+    this.end();
+    return this.#catalog.lookUp(names, known);
+  }
+
+  #currentBatch(): PointBatch {
+    if (this.#batch?.known === this.#database.known && this.#batch.isCurrent) return this.#batch;
+    this.end();
+    const batch = (this.#batch = this.#database.acquire());
+    this.#read(batch);
+    for (const rows of batch.used) rows.complete();
+    return batch;
+  }
+
+  #check(
+    rows: PointRows,
+    { series }: PointBatch,
+    { options }: DbMeta,
+    stored: Progress['storedTables'],
+  ): void {
+    const { obstacle } = rows.stored!;
+    if (obstacle !== undefined)
+      for (let row = 0; row < rows.rows; row++) rows.refuse(row, obstacle);
+    const marginOf = this.#hasMargin
+      ? (row: number): number =>
+          stored?.has(series.uids[rows.series[row]!]!) === true ? 0 : RETRY_MARGIN_SECONDS
+      : undefined;
+    checkTimes(rows, options, this.#nowMs, marginOf);
+    checkNumbers(rows, 'field');
+  }
+
+  /** A statement that has failed and is still needed cannot succeed, so the rows that need a change are refused. */
+  #plan(rows: PointRows, { series, newSeries }: PointBatch, meta: DbMeta): Growth {
+    const { failed } = this.#catalog;
+    const context: GrowthContext = {
+      table: printTableName({ db: meta.name, name: rows.name }),
+      keyOf: (one) => {
+        const key = series.uids[one] === 0 ? newSeries.get(one) : undefined;
+        return key && (this.#catalog.refusalOf(key) ?? key);
+      },
+    };
+    const growth = planGrowth(rows, context);
+    const refused = growth.statements.find((statement) => failed.has(statement));
+    return refused === undefined
+      ? growth
+      : planGrowth(rows, { ...context, frozen: failed.get(refused)! });
+  }
+
+  async #grow(
+    growing: readonly (readonly [PointRows, Growth])[],
+    { known }: PointBatch,
+  ): Promise<void> {
+    const catalog = this.#catalog;
+    for (let from = 0; from < growing.length; from += CONCURRENT_CHANGES) {
+      const work = growing
+        .slice(from, from + CONCURRENT_CHANGES)
+        .map(([{ name, stored }, growth]) =>
+          growth.statements.length > 0
+            ? catalog.change(growth.statements)
+            : catalog.createTables(name, stored!, growth.series, known),
+        );
+      await Promise.all(work);
+    }
+    const changed = growing.filter(([, { statements }]) => statements.length > 0);
+    if (changed.length > 0)
+      await catalog.lookUp(
+        changed.map(([{ name }]) => name),
+        known,
+      );
+  }
+
+  #encode(
+    batch: PointBatch,
+    { options }: DbMeta,
+    stored: Progress['storedTables'],
+  ): readonly VgroupSubmit[] {
+    const refusals = [...batch.refusals];
+    let count = 0;
+    this.#payloads.begin();
+    for (const rows of batch.used) {
+      for (const [row, reason] of rows.refused) refusals.push({ line: rows.lines[row]!, reason });
+      if (rows.refused.size === rows.rows) continue;
+      count += rows.rows - rows.refused.size;
+      this.#payloads.add(rows, batch.series, options, stored);
+    }
+    this.#result = { rows: count, refusals: refusals.sort((a, b) => a.line - b.line) };
+    this.end();
+    return this.#payloads.take();
+  }
+}

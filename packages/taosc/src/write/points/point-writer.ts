@@ -1,0 +1,99 @@
+/** Schemaless writes: points whose database, supertables, columns and child tables are created as they are needed. */
+import type { Clock, Logger, SharedPool } from '@tdnode/common';
+import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/rpc';
+import { CacheInvalidator } from '../../cache-invalidator.ts';
+import type { Payloads } from '../rows/payloads.ts';
+import { runWrite } from '../run-write.ts';
+import { PointCatalog, type PointEnvironment } from './point-catalog.ts';
+import { PointDatabase } from './point-database.ts';
+import { PointSource, type PointsWritten, type ReadPoints } from './point-source.ts';
+import { SeriesLimit } from './series-limit.ts';
+
+/** The settings of schemaless writes. */
+export interface PointSettings {
+  /** smlAutoCreateDB: a write creates the database that it names. */
+  readonly createsDatabases: boolean;
+  /** smlMaxSeries: child tables that a database may have before new series are refused. */
+  readonly maxSeries: number;
+  readonly logger: Logger;
+}
+
+/** What the writer works with. */
+export interface PointWriterOptions extends PointSettings {
+  readonly mnode: MnodeService;
+  readonly vnodes: VnodeService;
+  readonly clock: Clock;
+  readonly payloads: Payloads;
+  readonly pool: SharedPool | undefined;
+}
+
+/** Totals since the start, for `/metrics`. */
+export interface PointCounts {
+  readonly points: number;
+  readonly refusedPoints: number;
+  readonly refusedSeries: number;
+}
+
+/** How often the log warns of points in one `update 0` database. */
+const WARNING_INTERVAL_MS = 3_600_000;
+
+/** Writes points, and keeps each database's series cache up to date with the mnode. */
+export class PointWriter {
+  readonly #options: PointWriterOptions;
+  readonly #environment: PointEnvironment;
+  readonly #databases = new Map<string, PointDatabase>();
+  readonly #warnedAt = new WeakMap<PointDatabase, number>();
+  readonly #counts = { points: 0, refusedPoints: 0, refusedSeries: 0 };
+
+  constructor(options: PointWriterOptions) {
+    this.#options = options;
+    const invalidator = new CacheInvalidator(options.mnode, ({ db, table }) => {
+      for (const database of db === '' ? this.#databases.values() : [this.#databases.get(db)]) {
+        if (database === undefined) continue;
+        if (table === undefined) database.meta = undefined;
+        database.known.unlearn(table);
+      }
+    });
+    const limit = new SeriesLimit(options.maxSeries, options.mnode);
+    this.#environment = { ...options, invalidator, limit };
+  }
+
+  get counts(): PointCounts {
+    return { ...this.#counts };
+  }
+
+  /** Stores the valid points and reports the others. Throws TaosError if the request as a whole fails. */
+  async write(db: string, read: ReadPoints, session: Session): Promise<PointsWritten> {
+    const { vnodes, clock, payloads, pool } = this.#options;
+    let database = this.#databases.get(db);
+    if (database === undefined)
+      this.#databases.set(db, (database = new PointDatabase(pool, this.#databases)));
+    const catalog = new PointCatalog(this.#environment, db, session);
+    const source = new PointSource(database, catalog, payloads, read, clock.now());
+    try {
+      const written = await runWrite(source, vnodes);
+      this.#counts.points += written.rows;
+      this.#counts.refusedPoints += written.refusals.length;
+      this.#counts.refusedSeries += catalog.beyondLimit;
+      if (written.rows > 0 && database.meta?.options.update === 0)
+        this.#warn(database, database.meta);
+      return written;
+    } catch (error) {
+      if (database.meta === undefined) this.#databases.delete(db);
+      throw error;
+    } finally {
+      source.end();
+    }
+  }
+
+  #warn(database: PointDatabase, { name }: DbMeta): void {
+    const { clock, logger } = this.#options;
+    const now = clock.monotonic();
+    if (now < (this.#warnedAt.get(database) ?? -Infinity) + WARNING_INTERVAL_MS) return;
+    this.#warnedAt.set(database, now);
+    logger.warn(
+      'DND',
+      `points are written to database ${name}, which has update 0: a point is ignored if its series already has one with that timestamp. To merge their fields, use a database created with update 2`,
+    );
+  }
+}

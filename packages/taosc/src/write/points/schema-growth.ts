@@ -1,0 +1,93 @@
+/** Matches the points of one measurement against its supertable: what must be added or widened, and which points cannot be stored. Pure. */
+import { SqlType, isStringType, typeWidth, hasLength, type TagValue } from '@tdnode/common';
+import type { FieldColumn } from '../rows/field-column.ts';
+import type { PointRows } from './point-batch.ts';
+import { SchemaDraft, type Need } from './schema-draft.ts';
+import type { SeriesKey } from './series-key.ts';
+import { tagValuesOf } from './supertable.ts';
+
+/** A series whose child table is to be found or created. */
+export interface NewSeries {
+  readonly series: number;
+  readonly key: SeriesKey;
+  readonly tags: readonly TagValue[];
+}
+
+/** What must happen before the rows that are not refused can be sent. */
+export interface Growth {
+  /** DDL, after which the request is read again. */
+  readonly statements: readonly string[];
+  /** Empty while there are statements. */
+  readonly series: readonly NewSeries[];
+}
+
+/** What growth depends on besides the rows. */
+export interface GrowthContext {
+  /** The supertable's name as SQL. */
+  readonly table: string;
+  /** The key of a series that has no table yet; a string refuses its rows, undefined says that it has one. */
+  readonly keyOf: (series: number) => SeriesKey | string | undefined;
+  /** Set when the schema cannot be changed: the reason for refusing the rows that need a change. */
+  readonly frozen?: string;
+}
+
+/** Whether every field has a column that is wide enough, as in nearly every request. */
+export function fieldsFit({ fields }: PointRows): boolean {
+  for (let i = 0; i < fields.length; i++) if (mayNeedGrowth(fields[i]!)) return false;
+  return true;
+}
+
+function mayNeedGrowth({ filled, column, textMax }: FieldColumn): boolean {
+  return filled > 0 && (column === undefined || textMax > column.bytes);
+}
+
+/** Admits the rows in their order, so that a row that exceeds a limit is refused and the later ones still get their columns. */
+export function planGrowth(rows: PointRows, { table, keyOf, frozen }: GrowthContext): Growth {
+  const stored = rows.stored!;
+  const draft = new SchemaDraft(rows.name, stored);
+  const growing = rows.fields.filter(mayNeedGrowth);
+  const admitted = new Map<number, NewSeries | undefined>();
+  for (let row = 0; row < rows.rows; row++) {
+    if (rows.refused.has(row)) continue;
+    const series = rows.series[row]!;
+    const key = admitted.has(series) ? undefined : keyOf(series);
+    const tags = typeof key === 'object' ? tagValuesOf(key, stored) : key;
+    if (typeof tags === 'string') {
+      rows.refuse(row, tags);
+      continue;
+    }
+    const needs = fieldNeeds(growing, row, draft);
+    if (typeof key === 'object' && tags === undefined) addTagNeeds(needs, key, draft);
+    const problem = needs.length === 0 ? undefined : (frozen ?? draft.admit(needs));
+    if (problem !== undefined) rows.refuse(row, problem);
+    else if (typeof key === 'object') admitted.set(series, tags && { series, key, tags });
+  }
+  const statements = draft.statements(table);
+  const series =
+    statements.length > 0 ? [] : [...admitted.values()].filter((one) => one !== undefined);
+  return { statements, series };
+}
+
+function fieldNeeds(fields: readonly FieldColumn[], row: number, draft: SchemaDraft): Need[] {
+  const needs: Need[] = [];
+  for (const field of fields) {
+    if (field.isNull(row) && !field.hasSentNull) continue;
+    const { name, type } = field;
+    const bytes = isStringType(type) ? Math.max(1, field.lengthOf(row)) : typeWidth(type);
+    if (bytes > (draft.find(name, 'field')?.bytes ?? 0))
+      needs.push({ name, role: 'field', type, bytes });
+  }
+  return needs;
+}
+
+function addTagNeeds(needs: Need[], { tags }: SeriesKey, draft: SchemaDraft): void {
+  for (const [name, value] of tags) {
+    const { type, bytes: room } = draft.find(name, 'tag') ?? { type: SqlType.NCHAR, bytes: 0 };
+    if (!hasLength(type)) continue;
+    const bytes = Math.max(
+      1,
+      type === SqlType.NCHAR ? [...value].length : Buffer.byteLength(value),
+    );
+    if (bytes > room) needs.push({ name, role: 'tag', type, bytes });
+  }
+}

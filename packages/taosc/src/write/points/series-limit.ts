@@ -1,0 +1,60 @@
+/**
+ * Limits the child tables that points may create in a database. A tag with ever new values, such as a request id, would otherwise
+ * create tables until no dnode has memory for them. The mnode is asked for its count only when a database may be near the limit, so
+ * all dnodes together keep it, except for what they create at the same moment.
+ */
+import { vectorValue } from '@tdnode/common';
+import type { MnodeService, Session } from '@tdnode/rpc';
+
+interface Count {
+  readonly tables: number;
+  /** Tables that were made since the mnode was asked, at most. */
+  since: number;
+}
+
+/** Counts tables by database. */
+export class SeriesLimit {
+  readonly max: number;
+  readonly #mnode: MnodeService;
+  readonly #counts = new Map<string, Promise<Count>>();
+
+  constructor(max: number, mnode: MnodeService) {
+    this.max = max;
+    this.#mnode = mnode;
+  }
+
+  /** How many of `wanted` new tables there is room for; they count as made. */
+  async take(db: string, wanted: number, session: Session): Promise<number> {
+    for (;;) {
+      const counting = this.#counts.get(db) ?? this.#count(db, session);
+      const count = await counting;
+      if (count.since === 0 || count.tables + count.since + wanted <= this.max) {
+        const taken = Math.max(0, Math.min(wanted, this.max - count.tables - count.since));
+        count.since += taken;
+        return taken;
+      }
+      if (this.#counts.get(db) === counting) this.#counts.delete(db); // to be counted anew
+    }
+  }
+
+  #count(db: string, session: Session): Promise<Count> {
+    const counting = this.#tablesOf(db, session).then((tables) => ({ tables, since: 0 }));
+    this.#counts.set(db, counting);
+    counting.catch(() => this.#counts.delete(db)); // who waits for it is told
+    return counting;
+  }
+
+  async #tablesOf(db: string, session: Session): Promise<number> {
+    const answer = await this.#mnode.execute('show databases', session);
+    if (answer.kind !== 'rows') return 0;
+    const column = (name: string): number => answer.columns.findIndex((one) => one.name === name);
+    const [names, counts] = [column('name'), column('ntables')];
+    for (const { rows, columns } of answer.batches)
+      for (let row = 0; row < rows; row++) {
+        const name = vectorValue(columns[names]!, row);
+        if (name instanceof Uint8Array && Buffer.from(name).toString() === db)
+          return Number(vectorValue(columns[counts]!, row));
+      }
+    return 0;
+  }
+}

@@ -1,0 +1,21 @@
+/**
+ * Under which names fields and tags are stored. Protocols allow a tag and a field of one name, and names that SQL reserves. The
+ * one that cannot have its own name is stored as `name::tag` or `name::field`, as InfluxQL would select it.
+ */
+
+/** What a name stands for in a point. */
+export type Role = 'field' | 'tag';
+
+/** The tag of a supertable whose series have none: a supertable needs at least one. */
+export const PLACEHOLDER_TAG = '_tag_null';
+
+/** The name to store a field or tag under when its own is taken. */
+export function qualifiedName(name: string, role: Role): string {
+  return `${name}::${role}`;
+}
+
+/** The name that a column or tag was sent with. */
+export function sentName(stored: string, role: Role): string {
+  const suffix = qualifiedName('', role);
+  return stored.endsWith(suffix) ? stored.slice(0, -suffix.length) : stored;
+}

@@ -1,0 +1,74 @@
+/** The supertable of a measurement, as points are matched against it. */
+import { TABLE_NAME_MAX, hasLength, type Column, type Schema, type TagValue } from '@tdnode/common';
+import type { TableMeta } from '@tdnode/rpc';
+import { convertTag } from '../rows/conversion.ts';
+import type { StoredFields } from '../rows/stored-fields.ts';
+import type { SeriesKey } from './series-key.ts';
+import { PLACEHOLDER_TAG, sentName, type Role } from './stored-names.ts';
+
+/** `schemaUid` is 0 for a supertable that does not exist yet. */
+export interface Supertable extends StoredFields {
+  /** By the names that points use. */
+  readonly tags: ReadonlyMap<string, Column>;
+  /** Why the measurement can have no supertable, if so. */
+  readonly obstacle: string | undefined;
+}
+
+const NO_SCHEMA: Schema = { version: 0, columns: [], tags: [] };
+
+/** Describes what the mnode has under a measurement's name. */
+export function supertableOf(name: string, table: TableMeta | undefined): Supertable {
+  const { schema, schemaUid } =
+    table?.kind === 'stable' ? table : { schema: NO_SCHEMA, schemaUid: 0 };
+  const tags = schema.tags.filter((tag) => tag.name !== PLACEHOLDER_TAG);
+  return {
+    schema,
+    schemaUid,
+    fields: bySentName(schema.columns.slice(1), 'field'),
+    tags: bySentName(tags, 'tag'),
+    obstacle: obstacleOf(name, table),
+  };
+}
+
+/** Whether a table can have this name. */
+export function isTableName(name: string): boolean {
+  return name !== '' && Buffer.byteLength(name) <= TABLE_NAME_MAX;
+}
+
+function obstacleOf(name: string, table: TableMeta | undefined): string | undefined {
+  if (name === '') return 'missing measurement';
+  if (!isTableName(name))
+    return `the name of measurement "${name}" is longer than ${TABLE_NAME_MAX} bytes`;
+  if (table === undefined || table.kind === 'stable') return undefined;
+  return `"${name}" is a ${table.kind} table, not a supertable: it cannot hold series`;
+}
+
+function bySentName(columns: readonly Column[], role: Role): Map<string, Column> {
+  const byName = new Map<string, Column>();
+  for (const column of columns) {
+    const name = sentName(column.name, role);
+    if (name === column.name || !byName.has(name)) byName.set(name, column);
+  }
+  return byName;
+}
+
+/**
+ * A series' value for each tag of the supertable. Returns undefined if a tag must first be added or widened, and the reason if a
+ * value can never be stored.
+ */
+export function tagValuesOf(
+  key: SeriesKey,
+  { schema, schemaUid, tags }: Supertable,
+): TagValue[] | string | undefined {
+  const values: TagValue[] = schema.tags.map(() => null);
+  let fits = schemaUid !== 0;
+  for (const [name, text] of key.tags) {
+    const tag = tags.get(name);
+    const converted = tag && convertTag(text, tag);
+    if (converted !== undefined && 'value' in converted)
+      values[schema.tags.indexOf(tag!)] = converted.value;
+    else if (tag === undefined || hasLength(tag.type)) fits = false;
+    else return converted!.reason;
+  }
+  return fits ? values : undefined;
+}

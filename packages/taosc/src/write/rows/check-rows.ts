@@ -1,0 +1,89 @@
+/** Finds the rows that a database would reject or change, so that one of them does not cost the others their place. */
+import {
+  NS_TIME_MAX,
+  SqlType,
+  daysAhead,
+  sqlTypes,
+  type DbOptions,
+  type Precision,
+} from '@tdnode/common';
+import { numberMisfit } from './conversion.ts';
+import type { FieldColumn } from './field-column.ts';
+import type { MeasurementRows } from './measurement-rows.ts';
+
+const SECONDS_PER_DAY = 86_400;
+
+/** The last second that a precision can represent, before and after 1970. */
+const LAST_SECOND: { readonly [P in Precision]: number } = {
+  ms: Math.floor(Number.MAX_SAFE_INTEGER / 1e3) - 1,
+  us: Math.floor(Number.MAX_SAFE_INTEGER / 1e6) - 1,
+  ns: Number(NS_TIME_MAX / 1_000_000_000n) - 1,
+};
+
+/** How the reason for an expired row begins. Telegraf recognizes these words. */
+export const EXPIRED = 'points beyond retention policy';
+
+/**
+ * A vnode checks times a moment later and by its own clock. When it disagrees, the retry also refuses the rows within so many seconds
+ * of the limits.
+ */
+export const RETRY_MARGIN_SECONDS = 60;
+
+/** Refuses rows that are older than `keep` or too far ahead. `marginOf` narrows the range for a row. */
+export function checkTimes(
+  rows: MeasurementRows,
+  options: DbOptions,
+  nowMs: number,
+  marginOf?: (row: number) => number,
+): void {
+  const { seconds, nanoseconds } = rows;
+  const { keep, precision } = options;
+  const last = LAST_SECOND[precision];
+  const from = nowMs / 1000 - keep[2] * SECONDS_PER_DAY;
+  const to = nowMs / 1000 + daysAhead(options) * SECONDS_PER_DAY;
+  for (let row = 0; row < rows.rows; row++) {
+    const time = seconds[row]! + nanoseconds[row]! * 1e-9;
+    const margin = marginOf === undefined ? 0 : marginOf(row);
+    if (time < from + margin) rows.refuse(row, `${EXPIRED}: older than keep ${keep[2]} (days)`);
+    else if (!(time <= to - margin))
+      rows.refuse(
+        row,
+        `a point is more than ${daysAhead(options)} days in the future (database option future)`,
+      );
+    else if (Math.abs(time) > last)
+      rows.refuse(row, `the timestamp is outside the range of precision '${precision}'`);
+  }
+}
+
+/** Refuses rows with a number that its column cannot hold. `noun` is what the sender calls a field. */
+export function checkNumbers(rows: MeasurementRows, noun: 'field' | 'column'): void {
+  const { fields } = rows;
+  for (let i = 0; i < fields.length; i++) {
+    const field = fields[i]!;
+    if (field.filled === 0 || field.kind === 'string') continue;
+    if (field.type === SqlType.DOUBLE)
+      for (const row of field.exact.keys()) checkValue(rows, field, row, noun);
+    else checkField(rows, field, noun);
+  }
+}
+
+/** Looks closely only at values that are not plainly in range. */
+function checkField(rows: MeasurementRows, field: FieldColumn, noun: string): void {
+  const { numbers, filled } = field;
+  const { range } = sqlTypes[field.type];
+  const max = range === undefined ? 3e38 : Math.min(Number(range[1]), Number.MAX_SAFE_INTEGER);
+  const min = range?.[0] === 0n ? 0 : -max;
+  for (let row = 0; row < filled; row++) {
+    const value = numbers[row]!;
+    const isPlain =
+      value >= min && value <= max && (range === undefined || Math.floor(value) === value);
+    if (!isPlain && value === value) checkValue(rows, field, row, noun);
+  }
+}
+
+function checkValue(rows: MeasurementRows, field: FieldColumn, row: number, noun: string): void {
+  const value = field.exact.get(row) ?? field.numbers[row]!;
+  const misfit = numberMisfit(value, field.type);
+  if (misfit !== undefined) rows.refuse(row, `${noun} "${field.name}" ${misfit}`);
+  else if (sqlTypes[field.type].range !== undefined) field.exact.set(row, BigInt(value));
+}

@@ -1,0 +1,86 @@
+/** Whether a value can be stored in a column or tag without changing it. Rounding to FLOAT is the one change allowed. */
+import { isUtf8 } from 'node:buffer';
+import {
+  SqlType,
+  isStringType,
+  sqlTypes,
+  typeName,
+  jsonTagOf,
+  type Column,
+  type TagValue,
+} from '@tdnode/common';
+import { characters } from './field-column.ts';
+
+/** Why a column of this type cannot hold a number, to follow its name in a message; undefined if it can. */
+export function numberMisfit(value: number | bigint, type: SqlType): string | undefined {
+  const { range, name } = sqlTypes[type];
+  if (range !== undefined) {
+    if (typeof value === 'number' && !Number.isInteger(value))
+      return `is ${name} and cannot hold ${value}`;
+    return value < range[0] || value > range[1]
+      ? `takes ${range[0]} to ${range[1]}, not ${value}`
+      : undefined;
+  }
+  const double = Number(value);
+  const isKept =
+    type === SqlType.FLOAT
+      ? Number.isFinite(Math.fround(double)) || !Number.isFinite(double)
+      : typeof value === 'number' || isDouble(value);
+  return isKept ? undefined : `is ${name} and cannot hold ${value}`;
+}
+
+/** Whether an integer is a double, exactly or as doubles are printed. */
+function isDouble(value: bigint): boolean {
+  const double = Number(value);
+  return Number.isFinite(double) && (BigInt(double) === value || String(double) === String(value));
+}
+
+/** As `numberMisfit`, of a string. */
+export function textMisfit(text: Uint8Array, { type, bytes }: Column): string | undefined {
+  if (type === SqlType.NCHAR && !isUtf8(text)) return 'is NCHAR, and the value is not valid UTF-8';
+  const length = type === SqlType.NCHAR ? characters(text, 0, text.length) : text.length;
+  return length > bytes
+    ? `is ${typeName(type)}(${bytes}), and the value has length ${length}: string data overflow`
+    : undefined;
+}
+
+/** A tag's value as it is stored, or the reason why it cannot be. */
+export type ConvertedTag = { readonly value: TagValue } | { readonly reason: string };
+
+/** Converts a value to a tag's type. Protocols send all tags as strings, so a string may spell a number or a boolean. */
+export function convertTag(value: TagValue | string, tag: Column): ConvertedTag {
+  if (value === null) return { value };
+  if (isStringType(tag.type)) {
+    const text = value instanceof Uint8Array ? value : Buffer.from(String(value));
+    if (tag.type !== SqlType.JSON) return checked(text, textMisfit(text, tag), tag);
+    const json = jsonTagOf(text);
+    return json.reason === undefined ? json : { reason: `tag "${tag.name}": ${json.reason}` };
+  }
+  const given = value instanceof Uint8Array ? Buffer.from(value).toString() : value;
+  const number = typeof given === 'string' ? numberIn(given, tag.type) : given;
+  if (number === undefined)
+    return checked(null, `is ${typeName(tag.type)} and cannot hold "${given}"`, tag);
+  const misfit = numberMisfit(number, tag.type);
+  return checked(misfit === undefined ? storedNumber(number, tag.type) : null, misfit, tag);
+}
+
+function checked(value: TagValue, misfit: string | undefined, { name }: Column): ConvertedTag {
+  return misfit === undefined ? { value } : { reason: `tag "${name}" ${misfit}` };
+}
+
+function storedNumber(value: number | bigint, type: SqlType): TagValue {
+  const double = Number(value);
+  if (Number.isNaN(double)) return null;
+  if (type === SqlType.FLOAT) return Math.fround(double);
+  if (type === SqlType.DOUBLE) return double;
+  return Number.isSafeInteger(double) ? double + 0 : BigInt(value);
+}
+
+function numberIn(text: string, type: SqlType): number | bigint | undefined {
+  if (type === SqlType.BOOL && /^(t|true|f|false)$/iu.test(text)) return /^t/iu.test(text) ? 1 : 0;
+  const integer = /^\+?(-?\d{1,40})(\.0*)?$/u.exec(text)?.[1];
+  if (integer !== undefined) return BigInt(integer);
+  if (sqlTypes[type].family !== 'float') return undefined;
+  const isDecimal = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/iu.test(text);
+  return isDecimal && Number.isFinite(Number(text)) ? Number(text) : undefined;
+}

@@ -1,0 +1,203 @@
+/**
+ * One field of a measurement while a request is read: one value per row, in arrays that grow, with NULL where a row lacks the field.
+ * Numbers are doubles, and integers beyond ±2⁵³ are also kept exactly.
+ */
+import { SqlType, type Column } from '@tdnode/common';
+import { kindOf, newColumnTypes, type FieldKind } from './field-kind.ts';
+import type { WriteMemory } from './write-memory.ts';
+
+/** A name and its equals sign, four bytes a word, as little-endian numbers. */
+export interface SentName {
+  readonly length: number;
+  readonly words: Int32Array;
+  /** Which bits of the last word count. */
+  readonly lastMask: number;
+}
+
+/** Bytes of a cell: here, and again in the payload. */
+const CELL_BYTES = 16;
+
+/** The values of one field; reused for the next request after `takeBack(0)`. */
+export class FieldColumn {
+  readonly name: string;
+  readonly nameBytes: Uint8Array;
+  /** `name=` as line protocol spells it, to recognize the field quickly; undefined if that needs backslashes. */
+  readonly sent: SentName | undefined;
+  readonly kind: FieldKind;
+  /** The column that it goes into; undefined while there is none. */
+  readonly column: Column | undefined;
+  /** Values of the rows up to `filled`; NaN is NULL. Unused by strings. */
+  numbers = new Float64Array(0);
+  /** Integers that a double would round, by row. */
+  readonly exact = new Map<number, bigint>();
+  /** Of strings: row i is `text[offsets[i], offsets[i + 1])`, and NULL if bit i of `nulls` is set. */
+  offsets = new Uint32Array(1);
+  nulls = new Uint8Array(0);
+  text = new Uint8Array(0);
+  /** No string of the request has more bytes. */
+  textMax = 0;
+  /** Rows that have a value or NULL; 0: the request does not have this field. */
+  filled = 0;
+  /** Whether a NULL was sent, which needs a column as much as a value does. */
+  hasSentNull = false;
+  readonly #memory: WriteMemory;
+
+  constructor(name: string, kind: FieldKind, column: Column | undefined, memory: WriteMemory) {
+    this.name = name;
+    this.nameBytes = Buffer.from(name);
+    this.sent = /[,= \\\n]/u.test(name) ? undefined : sentName(this.nameBytes);
+    this.kind = column === undefined ? kind : kindOf(column);
+    this.column = column;
+    this.#memory = memory;
+  }
+
+  /** The type of its column, or of the one that will be created. */
+  get type(): SqlType {
+    return this.column?.type ?? newColumnTypes[this.kind];
+  }
+
+  /** Whether a protocol whose values are typed may put one of this kind here. A TIMESTAMP takes ticks in any spelling. */
+  takes(kind: FieldKind): boolean {
+    if (kind === this.kind) return true;
+    return this.type === SqlType.TIMESTAMP && kind !== 'string' && kind !== 'boolean';
+  }
+
+  /** A number, or 1 and 0 for the booleans. */
+  setNumber(row: number, value: number): void {
+    if (row !== this.filled || row >= this.numbers.length) this.#reach(row);
+    this.numbers[row] = value;
+    this.filled = row + 1;
+  }
+
+  /** The numbers of the rows from `row` on. */
+  setNumbers(row: number, values: Float64Array): void {
+    const end = row + values.length;
+    if (end > this.numbers.length) this.#grow(Math.max(end, row * 2));
+    this.#fillNulls(row);
+    this.numbers.set(values, row);
+    this.filled = end;
+  }
+
+  /** An integer that a double may not hold. */
+  setExact(row: number, value: bigint): void {
+    const number = Number(value);
+    this.setNumber(row, number);
+    if (!Number.isSafeInteger(number)) this.exact.set(row, value);
+  }
+
+  /** A string: the bytes `[from, to)`. */
+  setText(row: number, bytes: Uint8Array, from: number, to: number): void {
+    if (row !== this.filled || row + 1 >= this.offsets.length) this.#reach(row);
+    const start = this.offsets[row]!;
+    const length = to - from;
+    const end = start + length;
+    if (end > this.text.length) this.#growText(end * 2 + 256);
+    const { text } = this;
+    if (length > SHORT) text.set(bytes.subarray(from, to), start);
+    else for (let i = 0; i < length; i++) text[start + i] = bytes[from + i]!;
+    if (length > this.textMax) this.textMax = length;
+    this.offsets[row + 1] = end;
+    this.nulls[row >> 3]! &= ~(1 << (row & 7));
+    this.filled = row + 1;
+  }
+
+  /** A NULL that the sender wrote, such as a staleness marker. */
+  setNull(row: number): void {
+    this.#reach(row);
+    this.filled = row;
+    this.#fillNulls(row + 1);
+    this.hasSentNull = true;
+  }
+
+  /** Forgets the rows from `row` on. */
+  takeBack(row: number): void {
+    if (row === 0) {
+      this.textMax = 0;
+      this.hasSentNull = false;
+    }
+    if (this.exact.size > 0) for (let at = row; at < this.filled; at++) this.exact.delete(at);
+    if (this.filled > row) this.filled = row;
+  }
+
+  /** NULL up to `rows`, if the request has the field at all. */
+  complete(rows: number): void {
+    if (this.filled === 0 || this.filled >= rows) return;
+    if (rows > this.#capacity) this.#grow(rows);
+    this.#fillNulls(rows);
+  }
+
+  /** Whether the row lacks a value. */
+  isNull(row: number): boolean {
+    if (row >= this.filled) return true;
+    if (this.kind === 'string') return ((this.nulls[row >> 3]! >> (row & 7)) & 1) === 1;
+    return this.numbers[row] !== this.numbers[row];
+  }
+
+  /** The length of a row's string as its column counts it: characters for NCHAR, else bytes. */
+  lengthOf(row: number): number {
+    const from = this.offsets[row]!;
+    const to = this.offsets[row + 1]!;
+    return this.type === SqlType.NCHAR ? characters(this.text, from, to) : to - from;
+  }
+
+  get #capacity(): number {
+    return this.kind === 'string' ? this.offsets.length - 1 : this.numbers.length;
+  }
+
+  /** Makes room for a value that does not simply come next. Of a field that a row has twice, the last value counts. */
+  #reach(row: number): void {
+    if (row >= this.#capacity) this.#grow(Math.max(16, row * 2));
+    this.#fillNulls(row);
+    if (this.exact.size > 0) this.exact.delete(row);
+  }
+
+  #fillNulls(end: number): void {
+    if (this.filled >= end) return;
+    if (this.kind === 'string')
+      for (let row = this.filled; row < end; row++) {
+        this.offsets[row + 1] = this.offsets[row]!;
+        this.nulls[row >> 3]! |= 1 << (row & 7);
+      }
+    else this.numbers.fill(NaN, this.filled, end);
+    this.filled = end;
+  }
+
+  #grow(rows: number): void {
+    this.#memory.take((rows - this.#capacity) * CELL_BYTES);
+    if (this.kind === 'string') {
+      this.offsets = grown(this.offsets, new Uint32Array(rows + 1));
+      this.nulls = grown(this.nulls, new Uint8Array((rows + 7) >> 3));
+    } else this.numbers = grown(this.numbers, new Float64Array(rows));
+  }
+
+  #growText(bytes: number): void {
+    this.#memory.take(bytes - this.text.length);
+    this.text = grown(this.text, new Uint8Array(bytes));
+  }
+}
+
+function sentName(name: Uint8Array): SentName {
+  const length = name.length + 1;
+  const bytes = new Uint8Array((length + 3) & ~3);
+  bytes.set(name);
+  bytes[name.length] = 61;
+  const view = new DataView(bytes.buffer);
+  const words = Int32Array.from({ length: bytes.length / 4 }, (_, i) => view.getInt32(i * 4, true));
+  return { length, words, lastMask: (-1 >>> (8 * (bytes.length - length))) | 0 };
+}
+
+/** Up to so many bytes a loop copies faster than a call. */
+const SHORT = 48;
+
+/** Characters of UTF-8 text. */
+export function characters(bytes: Uint8Array, from: number, to: number): number {
+  let count = 0;
+  for (let i = from; i < to; i++) if ((bytes[i]! & 0xc0) !== 0x80) count++;
+  return count;
+}
+
+/** `into` with the values of `from` at its beginning. */
+export function grown<A extends { set(from: A): void }>(from: A, into: A): A {
+  into.set(from);
+  return into;
+}

@@ -1,0 +1,136 @@
+/**
+ * The rows of one measurement or table schema in one request, column by column. It keeps its memory for the next request.
+ *
+ * A time is whole seconds since 1970 and nanoseconds within the second: exact for every precision, without big integers.
+ */
+import { COLUMNS_MAX } from '@tdnode/common';
+import { FieldColumn, grown } from './field-column.ts';
+import type { FieldKind } from './field-kind.ts';
+import type { StoredFields } from './stored-fields.ts';
+import type { WriteMemory } from './write-memory.ts';
+
+/** Fields without a column that one request may have. More than fit, so that one refused line does not use them up. */
+const MAX_NEW_FIELDS = 2 * COLUMNS_MAX;
+/** Bytes of a row without its fields, and of a field without its rows. */
+const ROW_BYTES = 48;
+const FIELD_BYTES = 1024;
+
+const decoder = new TextDecoder();
+
+/** Producers call `add` for each row, then set its time and the values of its fields. */
+export class MeasurementRows<Stored extends StoredFields = StoredFields> {
+  readonly name: string;
+  rows = 0;
+  /** Which series each row is of. */
+  series = new Uint32Array(16);
+  seconds = new Float64Array(16);
+  nanoseconds = new Uint32Array(16);
+  /** Where in the request each row stood, counted from 1. */
+  lines = new Uint32Array(16);
+  /** Those of this request, and those of earlier ones that have a column. */
+  fields: FieldColumn[] = [];
+  /** Where the rows go; undefined while that is not known. */
+  stored: Stored | undefined;
+  /** Rows that cannot be stored, with the reason. */
+  readonly refused = new Map<number, string>();
+  /** Whether the current request has begun to add rows. */
+  isUsed = false;
+  readonly #memory: WriteMemory;
+  #byName = new Map<string, FieldColumn>();
+  #newFields = 0;
+
+  constructor(name: string, memory: WriteMemory) {
+    memory.take(FIELD_BYTES);
+    this.name = name;
+    this.#memory = memory;
+  }
+
+  /** Forgets the previous request's rows. */
+  begin(stored: Stored | undefined): void {
+    this.rows = 0;
+    this.isUsed = true;
+    if (this.refused.size > 0) this.refused.clear();
+    if (stored === this.stored && this.#newFields === 0) {
+      for (let i = 0; i < this.fields.length; i++) this.fields[i]!.takeBack(0);
+      return;
+    }
+    this.stored = stored;
+    this.fields = [];
+    this.#byName = new Map();
+    this.#newFields = 0;
+  }
+
+  /** Begins a row; returns its number. */
+  add(series: number, line: number): number {
+    const row = this.rows;
+    if (row === this.series.length) this.#grow(row * 2);
+    this.rows = row + 1;
+    this.series[row] = series;
+    this.lines[row] = line;
+    return row;
+  }
+
+  /** Removes the row added last. */
+  takeBack(): void {
+    this.rows--;
+    for (const field of this.fields) if (field.filled > this.rows) field.takeBack(this.rows);
+  }
+
+  /** Leaves a row out of the write. Its first reason counts. */
+  refuse(row: number, reason: string): void {
+    if (!this.refused.has(row)) this.refused.set(row, reason);
+  }
+
+  /** As `named`, of the name in `[from, to)`. `guess` is its position if this line is like the previous one. */
+  field(
+    guess: number,
+    bytes: Uint8Array,
+    from: number,
+    to: number,
+    kind: FieldKind,
+  ): FieldColumn | string {
+    const likely = this.fields[guess];
+    if (likely !== undefined && isSame(likely.nameBytes, bytes, from, to)) return likely;
+    return this.named(decoder.decode(bytes.subarray(from, to)), kind);
+  }
+
+  /** The field of that name, or the reason why there can be none. Its kind is that of its column, or else of its first value. */
+  named(name: string, kind: FieldKind): FieldColumn | string {
+    const known = this.#byName.get(name);
+    if (known !== undefined) return known;
+    const column = this.stored?.fields.get(name);
+    if (column === undefined) {
+      if (this.#newFields === MAX_NEW_FIELDS) return noRoomFor(this.name, `field "${name}"`);
+      this.#newFields++;
+    }
+    this.#memory.take(FIELD_BYTES);
+    const field = new FieldColumn(name, kind, column, this.#memory);
+    this.#byName.set(name, field);
+    this.fields.push(field);
+    return field;
+  }
+
+  /** Gives every field of the request a value or NULL in every row. */
+  complete(): void {
+    for (let i = 0; i < this.fields.length; i++) this.fields[i]!.complete(this.rows);
+  }
+
+  #grow(rows: number): void {
+    this.#memory.take((rows - this.series.length) * ROW_BYTES);
+    this.series = grown(this.series, new Uint32Array(rows));
+    this.seconds = grown(this.seconds, new Float64Array(rows));
+    this.nanoseconds = grown(this.nanoseconds, new Uint32Array(rows));
+    this.lines = grown(this.lines, new Uint32Array(rows));
+  }
+}
+
+/** The reason for refusing one column or tag too many. */
+export function noRoomFor(measurement: string, what: string): string {
+  return `"${measurement}" has no room for ${what}: at most ${COLUMNS_MAX - 1} fields and tags together`;
+}
+
+function isSame(name: Uint8Array, bytes: Uint8Array, from: number, to: number): boolean {
+  if (name.length !== to - from) return false;
+  for (let i = 0; i < name.length; i++) if (name[i] !== bytes[from + i]) return false;
+  return true;
+}

@@ -1,0 +1,107 @@
+/** Encodes checked rows as one submit payload per vgroup. */
+import {
+  ColumnForm,
+  NULL_BIGINT,
+  NULL_UBIGINT,
+  SubmitWriter,
+  isUnsignedType,
+  isWideType,
+  mergedOrder,
+  type Column,
+} from '@tdnode/common';
+import type { VgroupSubmit } from '../submission.ts';
+import type { FieldColumn } from './field-column.ts';
+import type { MeasurementRows } from './measurement-rows.ts';
+import { RowOrder, type SeriesTables, type TimeOptions } from './row-order.ts';
+
+/** Writers kept for the next request, and the bytes that they may keep together. */
+const KEPT_WRITERS = 256;
+const KEPT_BYTES = 16 * 1024 * 1024;
+
+/** Shared by all writes of a thread: `begin`, `add` and `take` follow each other without waiting, and what is taken is sent at once. */
+export class Payloads {
+  readonly #order = new RowOrder();
+  readonly #writers = new Map<number, SubmitWriter>();
+
+  /** Forgets the previous write. */
+  begin(): void {
+    if (this.#writers.size > KEPT_WRITERS) this.#writers.clear();
+    for (const writer of this.#writers.values()) writer.clear(KEPT_BYTES / this.#writers.size);
+  }
+
+  /** Appends the rows that are neither refused nor of `skippedTables`. Their schema must be known, and every series must have its table. */
+  add(
+    rows: MeasurementRows,
+    series: SeriesTables,
+    options: TimeOptions,
+    skippedTables?: ReadonlySet<number>,
+  ): void {
+    const order = this.#order;
+    order.arrange(rows, series, options, skippedTables);
+    for (let part = 0; part < order.parts; part++) {
+      const { vgId, tableFrom, tableTo } = order.list[part]!;
+      let writer = this.#writers.get(vgId);
+      if (writer === undefined) this.#writers.set(vgId, (writer = new SubmitWriter()));
+      writeGroup(writer, rows, order, tableFrom, tableTo);
+    }
+  }
+
+  /** What was added; valid until the next `begin`. */
+  take(): VgroupSubmit[] {
+    const parts: VgroupSubmit[] = [];
+    for (const [vgId, writer] of this.#writers)
+      if (writer.position > 0) parts.push({ vgId, payload: writer.view() });
+    return parts;
+  }
+}
+
+function writeGroup(
+  writer: SubmitWriter,
+  { fields, stored }: MeasurementRows,
+  rows: RowOrder,
+  first: number,
+  end: number,
+): void {
+  const { schema, schemaUid } = stored!;
+  const { earlier } = rows;
+  const from = rows.rowFrom[first]!;
+  const to = rows.rowFrom[end]!;
+  let columns = 1;
+  for (let i = 0; i < fields.length; i++) if (isSent(fields[i]!)) columns++;
+  writer.beginGroup(schemaUid, schema.version, columns, rows, first, end);
+  writer.times(schema.columns[0]!, rows.times, rows.order);
+  for (let i = 0; i < fields.length; i++) {
+    const field = fields[i]!;
+    if (!isSent(field)) continue;
+    const column = field.column!;
+    const order =
+      earlier === undefined ? rows.order : mergedOrder(rows.order, from, to, earlier, field);
+    if (field.kind === 'string')
+      writer.strings(column, field.offsets, field.nulls, field.text, order);
+    else if (field.exact.size === 0 || !isWideType(column.type))
+      writer.numbers(column, field.numbers, order);
+    else
+      writer.encoded(column, ColumnForm.NATIVE, [
+        wideValues(field, column, order.subarray(from, to)),
+      ]);
+  }
+}
+
+/** A field that only refused rows have may be without a column. */
+function isSent(field: FieldColumn): boolean {
+  return field.filled > 0 && field.column !== undefined;
+}
+
+function wideValues(
+  { exact, numbers }: FieldColumn,
+  { type }: Column,
+  rows: Uint32Array,
+): Uint8Array {
+  const missing = isUnsignedType(type) ? NULL_UBIGINT : NULL_BIGINT;
+  const values = new BigInt64Array(rows.length);
+  for (let i = 0; i < rows.length; i++) {
+    const value = numbers[rows[i]!]!;
+    values[i] = exact.get(rows[i]!) ?? (value === value ? BigInt(value) : missing);
+  }
+  return new Uint8Array(values.buffer);
+}

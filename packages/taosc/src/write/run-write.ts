@@ -1,0 +1,56 @@
+/**
+ * The loop that every write runs, whether its rows come as SQL, as points or as typed batches: prepare the catalog, encode, send,
+ * and retry once if the catalog was outdated. A retry leaves out the tables whose rows are already stored.
+ */
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { VnodeService } from '@tdnode/rpc';
+import { Submission, type VgroupSubmit } from './submission.ts';
+
+/** What earlier attempts of a write have stored. */
+export type Progress = Pick<Submission, 'storedTables' | 'storedRows'>;
+
+/** The rows of one write. */
+export interface WriteSource<Result> {
+  /**
+   * Returns one payload per vgroup, without the rows of `storedTables`. The payloads may be shared memory: they are sent before
+   * anything else runs. If tables must first be looked up, created or altered, it returns that work and is called again afterwards.
+   */
+  next(progress: Progress): readonly VgroupSubmit[] | Promise<void>;
+  /** Forgets what may have caused an error, and returns whether another attempt can succeed. Called at most once. */
+  recover(error: TaosError): boolean;
+  /** The outcome, once the payloads returned last are stored. */
+  result(): Result;
+}
+
+/** Enough for a new database, supertable and child tables, twice, with some concurrent schema changes. */
+const MAX_ROUNDS = 16;
+
+/** Stores the rows of a source; throws TaosError. */
+export async function runWrite<Result>(
+  source: WriteSource<Result>,
+  vnodes: Pick<VnodeService, 'write'>,
+): Promise<Result> {
+  const submission = new Submission(vnodes);
+  let isRetry = false;
+  for (let round = 0; round < MAX_ROUNDS; round++) {
+    const step = source.next(submission);
+    let failure: TaosError | undefined;
+    if (step instanceof Promise) {
+      failure = await step.then(() => undefined, asTaosError);
+      if (failure === undefined) continue;
+    } else {
+      failure = await submission.send(step);
+      if (failure === undefined) return source.result();
+    }
+    if (isRetry || !source.recover(failure)) throw failure;
+    isRetry = true;
+  }
+  throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
+    detail: 'the tables of this write keep changing; try again',
+  });
+}
+
+function asTaosError(error: unknown): TaosError {
+  if (error instanceof TaosError) return error;
+  throw error;
+}

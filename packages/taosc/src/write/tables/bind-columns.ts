@@ -1,0 +1,83 @@
+/** Matches the columns and tags of a row set with a table's, by name. Pure. */
+import {
+  invalidOperation,
+  sqlTypes,
+  typeName,
+  isStringType,
+  type Column,
+  type Schema,
+  type SqlType,
+  type TagValue,
+} from '@tdnode/common';
+import type { RowSet, RowSetTable } from '@tdnode/rpc';
+import { convertLiteral, type Literal } from '@tdnode/sql';
+import { convertTag } from '../rows/conversion.ts';
+
+/** A tag's value, or a constant of a prepared statement, which converts as in SQL. */
+export type TagInput = TagValue | Literal;
+
+/** The table's column for each column of the set; throws 512 if one is missing or of another kind. */
+export function bindColumns(
+  { columns }: RowSet<TagInput>,
+  schema: Schema,
+  table: string,
+): Column[] {
+  if (columns.some(({ name }) => name === undefined) && columns.length !== schema.columns.length)
+    throw misfit(`${columns.length} values for the ${schema.columns.length} columns of "${table}"`);
+  const byName = new Map(schema.columns.map((column) => [column.name, column]));
+  const bound = columns.map(({ name, type }, i) => {
+    const column = name === undefined ? schema.columns[i] : byName.get(name);
+    if (column === undefined) throw misfit(`there is no column "${name}" in "${table}"`);
+    if (classOf(type) === classOf(column.type)) return column;
+    throw invalidOperation(
+      'invalid type',
+      `column "${column.name}" is ${typeName(column.type)}, the values are ${typeName(type)}`,
+    );
+  });
+  if (new Set(bound).size < bound.length) throw misfit(`a column of "${table}" is given twice`);
+  const time = schema.columns[0]!;
+  if (!bound.includes(time))
+    throw misfit(`the timestamp column "${time.name}" of "${table}" is missing`);
+  return bound;
+}
+
+/** Values convert only within a class. */
+function classOf(type: SqlType): 'string' | 'timestamp' | 'number' {
+  if (isStringType(type)) return 'string';
+  return sqlTypes[type].family === 'timestamp' ? 'timestamp' : 'number';
+}
+
+/** The value of each tag of the supertable for a new table; throws 512 if one does not fit. */
+export function bindTags(
+  { tagNames, supertable }: RowSet<TagInput>,
+  table: RowSetTable<TagInput>,
+  { tags }: Schema,
+): TagValue[] {
+  const names = tagNames ?? tags.map(({ name }) => name);
+  if (names.length !== table.tags.length)
+    throw invalidOperation(
+      'invalid parameters',
+      `${table.tags.length} values for ${names.length} tags of table "${table.name}"`,
+    );
+  if (new Set(names).size < names.length) throw misfit(`a tag of "${supertable}" is given twice`);
+  const values: TagValue[] = tags.map(() => null);
+  names.forEach((name, i) => {
+    const at = tags.findIndex((tag) => tag.name === name);
+    if (at < 0) throw misfit(`there is no tag "${name}" in "${supertable}"`);
+    values[at] = tagValueOf(table.tags[i]!, tags[at]!, table.name);
+  });
+  return values;
+}
+
+function tagValueOf(given: TagInput, tag: Column, table: string): TagValue {
+  const isLiteral = typeof given === 'object' && given !== null && !(given instanceof Uint8Array);
+  const converted = isLiteral ? convertLiteral(given, tag) : convertTag(given, tag);
+  if (!('value' in converted))
+    throw invalidOperation('invalid tag value', `table "${table}": ${converted.reason}`);
+  // A literal's bytes are valid only until the next conversion.
+  return converted.value instanceof Uint8Array ? Uint8Array.from(converted.value) : converted.value;
+}
+
+function misfit(detail: string): Error {
+  return invalidOperation('invalid column name', detail);
+}

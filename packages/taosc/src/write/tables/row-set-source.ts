@@ -1,0 +1,229 @@
+/** Typed row sets on their way to the vgroups. Tables are found and created through the same cache as for INSERT. */
+import {
+  ErrorCode,
+  TaosError,
+  invalidOperation,
+  tableKey,
+  type Column,
+  type SharedPool,
+} from '@tdnode/common';
+import { MAX_ROW_REFUSALS, type RowRefusal, type RowWrite, type RowsWritten } from '@tdnode/rpc';
+import type { ChildTable, InsertName, InsertNeeds, TableSchema } from '@tdnode/sql';
+import type { CatalogCache } from '../../catalog-cache.ts';
+import type { StopSignal } from '../../stop-signal.ts';
+import type { TableLoader } from '../../table-loader.ts';
+import { EXPIRED, RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
+import { MeasurementRows } from '../rows/measurement-rows.ts';
+import type { Payloads } from '../rows/payloads.ts';
+import { WriteMemory } from '../rows/write-memory.ts';
+import type { Progress, WriteSource } from '../run-write.ts';
+import type { VgroupSubmit } from '../submission.ts';
+import { isStale } from '../write-errors.ts';
+import { bindColumns, bindTags, type TagInput } from './bind-columns.ts';
+import { copyColumn } from './copy-rows.ts';
+
+/** What a write of row sets works with. */
+export interface RowSetEnvironment {
+  readonly cache: CatalogCache;
+  readonly loader: TableLoader;
+  readonly payloads: Payloads;
+  readonly pool: SharedPool | undefined;
+  readonly nowMs: number;
+  /** Stops the write before its rows are sent. */
+  readonly signal: StopSignal | undefined;
+}
+
+/** The tables of a write in its order, as the series of its rows. */
+interface Targets {
+  readonly names: string[];
+  readonly uids: number[];
+  readonly vgIds: number[];
+  readonly schemas: TableSchema[];
+}
+
+/** One write of row sets, which `checkRowSet` has accepted. */
+export class RowSetSource implements WriteSource<RowsWritten> {
+  readonly #write: RowWrite<TagInput>;
+  readonly #environment: RowSetEnvironment;
+  #hasMargin = false;
+  #result: RowsWritten = { rows: 0, expired: 0, refused: 0, refusals: [] };
+
+  constructor(write: RowWrite<TagInput>, environment: RowSetEnvironment) {
+    this.#write = write;
+    this.#environment = environment;
+  }
+
+  next({ storedTables }: Progress): readonly VgroupSubmit[] | Promise<void> {
+    const { loader, pool, signal } = this.#environment;
+    signal?.throwIfAborted();
+    const memory = new WriteMemory(pool);
+    try {
+      const found = this.#findTables();
+      if (!('uids' in found)) return loader.meet(found);
+      return this.#encode(this.#copy(found, memory), found, storedTables);
+    } catch (error) {
+      // As failed work, a mismatch with a cached schema is retried with a fresh one.
+      return Promise.reject(error);
+    } finally {
+      memory.release();
+    }
+  }
+
+  recover(error: TaosError): boolean {
+    this.#hasMargin = this.#write.isPartial && error.code === ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE;
+    if (this.#hasMargin) return true;
+    if (!isStale(error) && error.code !== ErrorCode.TSC_INVALID_OPERATION) return false;
+    this.#environment.cache.forgetting(() => this.#findTables());
+    return true;
+  }
+
+  result(): RowsWritten {
+    return this.#result;
+  }
+
+  #findTables(): Targets | InsertNeeds {
+    const { cache } = this.#environment;
+    const targets: Targets = { names: [], uids: [], vgIds: [], schemas: [] };
+    const databases = new Set<string>();
+    const tables = new Map<string, InsertNeeds['tables'][number]>();
+    const children: ChildTable[] = [];
+    for (const set of this.#write.sets) {
+      const { db, supertable } = set;
+      const database = cache.databaseOrdinal(db);
+      if (database < 0) databases.add(db);
+      for (const table of database < 0 ? [] : set.tables) {
+        const found = cache.findTable(database, nameOf(table.name));
+        if (found >= 0) {
+          this.#addTarget(targets, found, db, table.name);
+          continue;
+        }
+        const model = supertable === undefined ? -1 : cache.findTable(database, nameOf(supertable));
+        const name = supertable ?? table.name;
+        if (model < 0) tables.set(tableKey(db, name), { db, name });
+        else if (!cache.isStable(model))
+          throw invalidOperation('invalid table name', `${db}.${name} is not a supertable`);
+        else {
+          const stableSchema = cache.schema(model);
+          children.push({
+            db,
+            stable: name,
+            name: table.name,
+            stableSchema,
+            tags: bindTags(set, table, stableSchema.schema),
+          });
+        }
+      }
+    }
+    if (databases.size + tables.size + children.length === 0) return targets;
+    return { databases: [...databases], tables: [...tables.values()], children };
+  }
+
+  #addTarget(targets: Targets, table: number, db: string, name: string): void {
+    const { cache } = this.#environment;
+    if (cache.isStable(table))
+      throw invalidOperation('invalid table name', `${db}.${name} is a supertable`);
+    targets.names.push(name);
+    targets.uids.push(cache.uid(table));
+    targets.vgIds.push(cache.vgId(table));
+    targets.schemas.push(cache.schema(table));
+  }
+
+  /** Collects the rows by schema, since a payload has one group for each. */
+  #copy({ schemas }: Targets, memory: WriteMemory): Map<TableSchema, MeasurementRows> {
+    const groups = new Map<TableSchema, MeasurementRows>();
+    let series = 0;
+    let line = 1;
+    for (const set of this.#write.sets) {
+      const bindings = new Map<TableSchema, readonly Column[]>();
+      let from = 0;
+      for (const { name, rows: count } of set.tables) {
+        const schema = schemas[series++]!;
+        if (count === 0) continue;
+        if (!bindings.has(schema)) bindings.set(schema, bindColumns(set, schema.schema, name));
+        if (!groups.has(schema)) groups.set(schema, emptyRows(name, schema, memory));
+        const rows = groups.get(schema)!;
+        const range = { from, first: rows.rows, count };
+        for (let i = 0; i < count; i++) rows.add(series - 1, line++);
+        const precisions = { sent: set.precision ?? schema.precision, stored: schema.precision };
+        bindings
+          .get(schema)!
+          .forEach((column, i) =>
+            copyColumn(rows, column, set.batch.columns[i]!, range, precisions),
+          );
+        from += count;
+      }
+    }
+    return groups;
+  }
+
+  #encode(
+    groups: ReadonlyMap<TableSchema, MeasurementRows>,
+    targets: Targets,
+    stored: Progress['storedTables'],
+  ): readonly VgroupSubmit[] {
+    const { cache, payloads, nowMs } = this.#environment;
+    for (const [{ database }, rows] of groups) {
+      const marginOf = (row: number): number =>
+        stored?.has(targets.uids[rows.series[row]!]!) === true ? 0 : RETRY_MARGIN_SECONDS;
+      rows.complete();
+      checkNumbers(rows, 'column');
+      if (!this.#write.isPartial) requireNoRefusal(rows, targets, ErrorCode.TSC_INVALID_OPERATION);
+      checkTimes(
+        rows,
+        cache.databaseOptions(database),
+        nowMs,
+        this.#hasMargin ? marginOf : undefined,
+      );
+      if (!this.#write.isPartial)
+        requireNoRefusal(rows, targets, ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE);
+    }
+    this.#result = tally(groups.values(), targets);
+    payloads.begin();
+    for (const [schema, rows] of groups) payloads.add(rows, targets, schema, stored);
+    return payloads.take();
+  }
+}
+
+function nameOf(name: string): InsertName {
+  const bytes = Buffer.from(name);
+  return { bytes, from: 0, to: bytes.length, isFolded: false };
+}
+
+function emptyRows(
+  name: string,
+  { schema, schemaUid }: TableSchema,
+  memory: WriteMemory,
+): MeasurementRows {
+  const rows = new MeasurementRows(name, memory);
+  rows.begin({
+    schema,
+    schemaUid,
+    fields: new Map(schema.columns.slice(1).map((column) => [column.name, column])),
+  });
+  return rows;
+}
+
+function requireNoRefusal(
+  { refused, series, lines }: MeasurementRows,
+  { names }: Targets,
+  code: number,
+): void {
+  for (const [row, reason] of refused)
+    throw new TaosError(code, undefined, {
+      detail: `row ${lines[row]}, table "${names[series[row]!]}": ${reason}`,
+    });
+}
+
+function tally(groups: Iterable<MeasurementRows>, { names }: Targets): RowsWritten {
+  const counts = { rows: 0, expired: 0, refused: 0 };
+  const refusals: RowRefusal[] = [];
+  for (const { rows, refused, series, lines } of groups) {
+    counts.rows += rows - refused.size;
+    for (const [row, reason] of refused) {
+      if (reason.startsWith(EXPIRED)) counts.expired++;
+      else if (++counts.refused <= MAX_ROW_REFUSALS)
+        refusals.push({ table: names[series[row]!]!, row: lines[row]!, reason });
+    }
+  }
+  return { ...counts, refusals: refusals.sort((a, b) => a.row - b.row) };
+}

@@ -1,0 +1,49 @@
+/** Writes of typed rows, from prepared statements and tools. */
+import type { SharedPool } from '@tdnode/common';
+import type { RowWrite, RowsWritten, Session } from '@tdnode/rpc';
+import type { InsertEnvironment } from '../../insert.ts';
+import { requireWriteTo } from '../../rights.ts';
+import type { StopSignal } from '../../stop-signal.ts';
+import { TableLoader } from '../../table-loader.ts';
+import type { Payloads } from '../rows/payloads.ts';
+import { runWrite } from '../run-write.ts';
+import type { TagInput } from './bind-columns.ts';
+import { checkRowSet } from './check-row-set.ts';
+import { RowSetSource } from './row-set-source.ts';
+
+/** What the writer works with. */
+export interface RowWriterOptions extends InsertEnvironment {
+  readonly payloads: Payloads;
+  readonly pool: SharedPool | undefined;
+}
+
+/** Checks a write's rights and form, and runs it. */
+export class RowWriter {
+  readonly #options: RowWriterOptions;
+
+  constructor(options: RowWriterOptions) {
+    this.#options = options;
+  }
+
+  /** Throws TaosError. */
+  async write(
+    write: RowWrite<TagInput>,
+    session: Session,
+    signal?: StopSignal,
+  ): Promise<RowsWritten> {
+    const { mnode, vnodes, cache, clock, payloads, pool } = this.#options;
+    await requireWriteTo(new Set(write.sets.map(({ db }) => db)), session, mnode);
+    for (const set of write.sets) checkRowSet(set);
+    cache.shrink();
+    const loader = new TableLoader(mnode, cache, session);
+    const source = new RowSetSource(write, {
+      cache,
+      loader,
+      payloads,
+      pool,
+      nowMs: clock.now(),
+      signal,
+    });
+    return runWrite(source, vnodes);
+  }
+}

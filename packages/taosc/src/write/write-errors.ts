@@ -1,0 +1,43 @@
+/** What an error says about a write: whether nothing was stored, and whether sending it again can help. */
+import { ErrorCode, type TaosError } from '@tdnode/common';
+
+const STALE: ReadonlySet<number> = new Set([
+  ErrorCode.TDB_INVALID_TABLE_ID,
+  ErrorCode.TDB_IVD_TB_SCHEMA_VERSION,
+  // The vgroup is gone, or the mnode has just changed its leader.
+  ErrorCode.VND_INVALID_VGROUP_ID,
+]);
+
+/** Whether a write was prepared from an outdated catalog, and may succeed once that has been read again. */
+export function isStale({ code }: TaosError): boolean {
+  return STALE.has(code);
+}
+
+/** Whether a vgroup that returns this error has certainly stored nothing. */
+export function isUnstored(error: TaosError): boolean {
+  return isStale(error) || error.code === ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE;
+}
+
+const PERMANENT: ReadonlySet<number> = new Set([
+  ErrorCode.TSC_INVALID_OPERATION,
+  ErrorCode.TSC_SQL_SYNTAX_ERROR,
+  ErrorCode.TSC_EXCEED_SQL_LIMIT,
+  ErrorCode.MND_INVALID_DB,
+  ErrorCode.MND_INVALID_DB_OPTION,
+  ErrorCode.MND_INVALID_TABLE_NAME,
+  ErrorCode.MND_INVALID_TABLE_ID,
+  ErrorCode.MND_INVALID_CREATE_TABLE_MSG,
+  ErrorCode.MND_TOO_MANY_TAGS,
+  ErrorCode.MND_TOO_MANY_COLUMNS,
+  ErrorCode.MND_TOO_MANY_TIMESERIES,
+  ErrorCode.MND_TOO_MANY_DATABASES,
+  ErrorCode.MND_COL_NAME_TOO_LONG,
+  ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE,
+  ErrorCode.COM_OPS_NOT_SUPPORT,
+  ErrorCode.HTTP_PARSE_CHUNK_FAILED,
+]);
+
+/** Whether the request itself is at fault, so that it will fail again. An unknown error is not its fault. */
+export function isPermanent({ code }: TaosError): boolean {
+  return PERMANENT.has(code);
+}
