@@ -1,7 +1,7 @@
 /** Short answers: acknowledgements, notices and errors, each in one write. */
 import type { ServerResponse } from 'node:http';
 import { CorruptionError, ErrorCode, TaosError, errorHttpStatus } from '@tdnode/common';
-import { isFromBrowser } from '@tdnode/taosc';
+import { isFromBrowser } from './browser.ts';
 import { JSON_TYPE, errorAnswer, errorAnswer3 } from './json/envelope.ts';
 
 /** Characters of a detail in `X-Taos-Detail` at most, before escaping. */

@@ -1,42 +1,74 @@
-/**
- * The framework's side of the port: fastify on a server that listens already. Bodies are not its business (the
- * door reads them, bounded), nor is the shape of answers.
- */
+/** The router: fastify on a server that listens already, with every route and one authentication hook. */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
-import fastify from 'fastify';
-import type { FastifyReply, FastifyRequest } from 'fastify';
-import type { Door } from './door.ts';
-import type { ReadyProbe } from './health.ts';
-import { registerHealth } from './health.ts';
-import type { MetricsSource } from './metrics-route.ts';
-import { registerMetrics } from './metrics-route.ts';
+import fastify, { type FastifyReply, type FastifyRequest } from 'fastify';
+import type { WebRequest } from './web-request.ts';
+import type { WebRoute } from './web-route.ts';
 
-/** Builds the application and returns its entrance. */
+declare module 'fastify' {
+  interface FastifyContextConfig {
+    route?: WebRoute;
+  }
+  interface FastifyRequest {
+    web: { readonly route: WebRoute; readonly request: WebRequest } | undefined;
+  }
+}
+
+/** The routes, and the steps of a request. */
+export interface AppParts {
+  readonly routes: readonly WebRoute[];
+  /** Serves what no route matches. */
+  readonly fallback: WebRoute;
+  readonly open: (route: WebRoute, raw: IncomingMessage, response: ServerResponse) => WebRequest;
+  /** Calls `proceed` if the request may go on; otherwise it has been answered. */
+  readonly authenticate: (route: WebRoute, request: WebRequest, proceed: () => void) => void;
+  readonly respond: (route: WebRoute, request: WebRequest) => void;
+}
+
+/** Builds the application and returns its request listener. */
 export async function buildApp(
   server: Server,
-  door: Door,
-  probes: { readonly isReady: ReadyProbe; readonly metrics: MetricsSource | undefined },
+  { routes, fallback, open, authenticate, respond }: AppParts,
 ): Promise<(request: IncomingMessage, response: ServerResponse) => void> {
-  let entrance: ((request: IncomingMessage, response: ServerResponse) => void) | undefined;
+  let listener: ((request: IncomingMessage, response: ServerResponse) => void) | undefined;
+  const webRequest = (
+    request: FastifyRequest,
+    reply: FastifyReply,
+    route: WebRoute,
+  ): WebRequest => {
+    request.raw.url = request.originalUrl;
+    return open(route, request.raw, reply.raw);
+  };
   const app = fastify({
     serverFactory: (handler) => {
-      entrance = handler;
+      listener = handler;
       return server;
     },
+    // Paths are matched as sent. Handlers decode their own segments, and report a bad one in their protocol's form.
+    rewriteUrl: ({ url = '/' }) => url.replaceAll('%', '%25'),
     clientErrorHandler: () => {}, // the server has its own
-    frameworkErrors: (_error, request, reply) => toDoor(request, reply),
+    frameworkErrors: (_error, request, reply) =>
+      respond(fallback, webRequest(request, reply.hijack(), fallback)),
+    exposeHeadRoutes: false,
     logger: false,
   });
-  const toDoor = (request: FastifyRequest, reply: FastifyReply): void => {
+  // Handlers read bodies themselves, after authentication and whatever their Content-Type says.
+  for (const method of ['POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
+    app.addHttpMethod(method, { hasBody: false, overrideExisting: true });
+  app.decorateRequest('web');
+  app.addHook('onRequest', (request, reply, done) => {
+    // `routeOptions` builds a large object on every access.
+    const route = request.routeOptions.config.route ?? fallback;
+    request.web = { route, request: webRequest(request, reply, route) };
+    authenticate(route, request.web.request, done);
+  });
+  const handler = (request: FastifyRequest, reply: FastifyReply): void => {
     reply.hijack();
-    void door.handle(request.raw, reply.raw); // never rejects
+    respond(request.web!.route, request.web!.request);
   };
-  app.removeAllContentTypeParsers();
-  app.addContentTypeParser('*', (_request, _payload, done) => done(null));
-  registerHealth(app, probes.isReady);
-  if (probes.metrics !== undefined) registerMetrics(app, probes.metrics, door);
-  app.all('/*', toDoor);
-  app.setNotFoundHandler(toDoor);
+  for (const route of routes)
+    for (const url of route.paths)
+      app.route({ method: [...route.methods], url, config: { route }, handler });
+  app.setNotFoundHandler(handler);
   await app.ready();
-  return entrance!;
+  return listener!;
 }

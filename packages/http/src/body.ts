@@ -19,10 +19,7 @@ const empty = Buffer.alloc(0);
 type JoinPieces = (pieces: readonly Buffer[], bytes: number) => Buffer;
 
 /** Collects the body; rejects with 4356 when it is too large, or when the client goes away. */
-export function readBody(
-  request: IncomingMessage,
-  join: JoinPieces = (pieces) => Buffer.concat(pieces),
-): Promise<Buffer> {
+export function readBody(request: IncomingMessage, join: JoinPieces): Promise<Buffer> {
   const declared = Number(request.headers['content-length'] ?? Number.NaN);
   if (declared > MAX_BODY_BYTES) return Promise.reject(tooLarge());
   if (declared === 0) {

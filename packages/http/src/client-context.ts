@@ -1,21 +1,39 @@
 /** The context of one request; what costs something (the abort signal, the peer's address) is made when asked for. */
 import type { ServerResponse } from 'node:http';
-import { hostOf } from '@tdnode/rpc';
+import type { SqlDialect, TimeZone } from '@tdnode/common';
+import { hostOf, type Login } from '@tdnode/rpc';
 import { Stop, type RequestContext, type StopSignal } from '@tdnode/taosc';
-import type { Credentials } from './credentials.ts';
+
+/** How the statements of a request are read. */
+export interface StatementSettings<Dialect extends SqlDialect | undefined> {
+  /** The database of unqualified names. */
+  readonly db?: string | undefined;
+  /** See `RequestContext.dialect`. */
+  readonly dialect: Dialect;
+  /** Left out: the server's. */
+  readonly zone?: TimeZone | undefined;
+}
 
 /** Request context over a response that is not answered yet. */
-export class ClientContext implements RequestContext {
+export class ClientContext<Dialect extends SqlDialect | undefined> implements RequestContext {
   readonly user: string;
   readonly password: string;
   readonly pathDb: string | undefined;
+  readonly dialect: Dialect;
+  readonly timezone: string | undefined;
   readonly #response: ServerResponse;
   #stop: Stop | undefined;
 
-  constructor(credentials: Credentials, pathDb: string | undefined, response: ServerResponse) {
+  constructor(
+    credentials: Login,
+    { db, dialect, zone }: StatementSettings<Dialect>,
+    response: ServerResponse,
+  ) {
     this.user = credentials.user;
     this.password = credentials.password;
-    this.pathDb = pathDb;
+    this.pathDb = db;
+    this.dialect = dialect;
+    this.timezone = zone?.name;
     this.#response = response;
   }
 

@@ -1,15 +1,15 @@
-/** Aim: who asks without a password learns whether statements are answered here, and why not. Method: requests without sockets. */
-import fastify from 'fastify';
+/** Aim: who asks without a password learns whether statements are answered here, and why not. */
 import { expect, test } from 'vitest';
-import { registerHealth, type ReadyProbe } from './health.ts';
+import type { ReadyProbe } from './health.ts';
 import { RestServer } from './rest-server.ts';
 import { options } from './testing/rest-harness.ts';
 
 async function ask(url: string, isReady: ReadyProbe): Promise<[number, string]> {
-  const app = fastify();
-  registerHealth(app, isReady);
-  const { statusCode, body } = await app.inject(url);
-  return [statusCode, body];
+  const server = new RestServer({ ...options, isReady });
+  const response = await fetch(`http://127.0.0.1:${await server.listen()}${url}`);
+  const text = await response.text();
+  await server.close();
+  return [response.status, text];
 }
 
 const fine: ReadyProbe = async () => {};

@@ -3,7 +3,7 @@
  * (`/-/healthy`), does it answer statements (`/-/ready`). The answers carry no name, number or path of the cluster.
  * Other generations' spellings (`/-/ping`, `/health`, `/ready`) are the same.
  */
-import type { FastifyInstance, FastifyReply } from 'fastify';
+import type { WebResponse, WebRoute } from './web-route.ts';
 
 /** Resolves when statements are answered here; rejects with an error whose message says why they are not. */
 export type ReadyProbe = () => Promise<void>;
@@ -14,15 +14,17 @@ const PROBE_LIMIT_MS = 2000;
 const HEALTHY = ['/-/healthy', '/-/ping', '/health'] as const;
 const READY = ['/-/ready', '/ready'] as const;
 
-/** Adds the routes. */
-export function registerHealth(app: FastifyInstance, isReady: ReadyProbe): void {
-  for (const url of HEALTHY) app.get(url, (_request, reply) => say(reply, 200, 'healthy'));
-  for (const url of READY) {
-    app.get(url, async (_request, reply) => {
-      const reason = await reasonNotReady(isReady);
-      return reason === undefined ? say(reply, 200, 'ready') : say(reply, 503, reason);
-    });
-  }
+/** The routes of both probes. */
+export function healthRoutes(isReady: ReadyProbe): WebRoute[] {
+  const ready = async (): Promise<WebResponse> => {
+    const reason = await reasonNotReady(isReady);
+    return reason === undefined ? say(200, 'ready') : say(503, reason);
+  };
+  const methods = ['GET', 'HEAD'];
+  return [
+    { methods, paths: HEALTHY, auth: 'none', handle: async () => say(200, 'healthy') },
+    { methods, paths: READY, auth: 'none', handle: ready },
+  ];
 }
 
 async function reasonNotReady(isReady: ReadyProbe): Promise<string | undefined> {
@@ -40,6 +42,6 @@ async function reasonNotReady(isReady: ReadyProbe): Promise<string | undefined> 
   }
 }
 
-function say(reply: FastifyReply, status: number, text: string): FastifyReply {
-  return reply.code(status).type('text/plain; charset=utf-8').send(`${text}\n`);
+function say(status: number, text: string): WebResponse {
+  return { status, headers: { 'Content-Type': 'text/plain; charset=utf-8' }, body: `${text}\n` };
 }

@@ -1,6 +1,15 @@
 export { RestServer } from './rest-server.ts';
 export type { RestOptions } from './rest-server.ts';
-export type { DoorOptions } from './door.ts';
+export { MissingLoginError } from './authentication.ts';
+export { isFromBrowser } from './browser.ts';
+export type { WebRequest } from './web-request.ts';
+export type {
+  WebResponse,
+  WebRoute,
+  WebSocketListener,
+  WebSocketPeer,
+  WebSocketRoute,
+} from './web-route.ts';
 export type { RestTls } from './tls-gate.ts';
 export { siteRoutes } from './site-routes.ts';
 export type { SiteFile } from './site-routes.ts';

@@ -24,11 +24,9 @@ const server = new RestServer({
   routes: [
     {
       methods: ['POST'],
-      path: '/write',
-      handle: async (request) => {
-        await request.login('root', 'taosdata');
-        return { status: 204 };
-      },
+      paths: ['/write'],
+      auth: 'protocol',
+      handle: async () => ({ status: 204 }),
     },
   ],
   metrics: async () => ({ contentType: 'text/plain', text: 'tdnode_info 1' }),
@@ -61,7 +59,10 @@ test('with restDefaultPassword 0 the first password of root opens REST on this h
     expect(await status(path, { authorization, ...elsewhere }), path).toBe(400);
   }
   // Whatever protocol it comes by.
-  expect([await status('/write', {}), await status('/write', elsewhere)]).toEqual([204, 400]);
+  expect([
+    await status('/write?u=root&p=taosdata', {}),
+    await status('/write?u=root&p=taosdata', elsewhere),
+  ]).toEqual([204, 400]);
   for (const user of ['root:changed', 'collector:taosdata'])
     expect(await status('/rest/sql', { authorization: basic(user), ...elsewhere })).toBe(200);
 });

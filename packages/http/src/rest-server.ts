@@ -1,33 +1,31 @@
-/**
- * The REST door's listener. Statements go straight to the door; everything else goes through fastify, which is
- * loaded after the port is open, so that a start does not wait for it. Both end in the same `Door`.
- */
+/** The listener on the REST port: connections, TLS and upgrades. Requests go to the router. */
 import { createServer } from 'node:http';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { systemClock } from '@tdnode/common';
 import { RareLog, SocketShares } from '@tdnode/rpc';
-import type { WebRoute, WebSocketRoute } from '@tdnode/taosc';
-import type { DoorOptions } from './door.ts';
-import { Door } from './door.ts';
-import type { ReadyProbe } from './health.ts';
-import type { MetricsSource } from './metrics-route.ts';
+import { Authenticator, type AuthOptions } from './authentication.ts';
+import { healthRoutes, type ReadyProbe } from './health.ts';
+import { metricsRoute, type MetricsSource } from './metrics-route.ts';
 import { passOverUpgrade, wantsWebSocket } from './other-upgrades.ts';
-import { Pages } from './pages.ts';
 import { refuse, refusePlain } from './refusal.ts';
+import { RestApi, type RestApiOptions } from './rest-api.ts';
+import { Router } from './router.ts';
 import { Sockets } from './sockets.ts';
 import { standBefore } from './stand-before.ts';
-import { isSqlUrl, originForm } from './target.ts';
 import { TlsGate, type RestTls } from './tls-gate.ts';
 import { Turns } from './turns.ts';
+import type { WebRoute, WebSocketRoute } from './web-route.ts';
 
 /** Where to listen and what to bear. */
-export interface RestOptions extends DoorOptions {
+export interface RestOptions extends RestApiOptions, Omit<AuthOptions, 'service'> {
   /** 0: any free port. */
   readonly port: number;
   readonly host?: string;
   /** Connections at once; see `SocketShares`. */
   readonly maxConnections: number;
+  /** Bytes of large request bodies from which further ones wait; left out: none do. */
+  readonly bodyBytes?: number;
   /** How long the head of a request may take, ms. */
   readonly headTimeoutMs?: number;
   /** How long a whole request may take to arrive, ms. */
@@ -36,19 +34,15 @@ export interface RestOptions extends DoorOptions {
   readonly isReady?: ReadyProbe;
   /** The page of `/metrics`; left out: there is none. */
   readonly metrics?: MetricsSource;
-  /** Pages of other packages. */
+  /** Routes of other packages. */
   readonly routes?: readonly WebRoute[];
   /** Left out: the port speaks no TLS. */
   readonly tls?: RestTls | undefined;
   /** Their WebSockets. */
   readonly sockets?: readonly WebSocketRoute[];
-  /** Called before a request or a message of a WebSocket is looked at. */
-  readonly onRequest?: () => void;
   /** Whether another server serves a new connection, and has it by now. */
   readonly passOn?: (socket: Socket) => boolean;
 }
-
-type RawHandler = (request: IncomingMessage, response: ServerResponse) => void;
 
 const HEAD_TIMEOUT_MS = 20_000;
 const REQUEST_TIMEOUT_MS = 120_000;
@@ -59,27 +53,18 @@ const CLOSE_GRACE_MS = 10_000;
 /** An open REST port. */
 export class RestServer {
   readonly #options: RestOptions;
-  readonly #door: Door;
-  readonly #pages: Pages;
+  readonly #router: Router;
   readonly #sockets: Sockets;
   readonly #turns: Turns;
   readonly #connections: SocketShares;
   readonly #server: Server;
   readonly #gate: TlsGate | undefined;
-  #framework: Promise<RawHandler> | undefined;
 
   constructor(options: RestOptions) {
     this.#options = options;
-    this.#door = new Door(options);
-    this.#pages = new Pages({
-      routes: options.routes ?? [],
-      door: this.#door,
-      logger: options.logger,
-    });
-    this.#turns = new Turns((request, response) => this.#dispatch(request, response));
+    this.#turns = new Turns((request, response) => this.#router.dispatch(request, response));
     const headersTimeout = options.headTimeoutMs ?? HEAD_TIMEOUT_MS;
     const requestTimeout = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
-    const { onRequest } = options;
     this.#server = createServer(
       {
         headersTimeout,
@@ -90,12 +75,11 @@ export class RestServer {
         // Modems and microcontrollers send none, and nothing here needs it.
         requireHostHeader: false,
       },
-      (request, response) => {
-        onRequest?.();
-        this.#turns.enter(request, response);
-      },
+      (request, response) => this.#turns.enter(request, response),
     );
-    this.#sockets = new Sockets(options.sockets ?? [], this.#door, onRequest);
+    const authenticator = new Authenticator(options);
+    this.#router = routerOf(this.#server, authenticator, options);
+    this.#sockets = new Sockets(options.sockets ?? [], authenticator);
     this.#server.on('upgrade', (request, socket, head) => {
       if (wantsWebSocket(request)) this.#sockets.upgrade(request, socket, head);
       else passOverUpgrade(this.#server, request, socket, head);
@@ -146,16 +130,9 @@ export class RestServer {
     this.#server.emit('connection', socket);
   }
 
-  /**
-   * Loads the framework, unless a request has already. That takes the thread 150 ms, in two pieces: `quiet` resolves when they
-   * disturb nobody.
-   */
-  async loadFramework(quiet: () => Promise<void>): Promise<void> {
-    await quiet();
-    if (this.#framework !== undefined) return;
-    await import('./app.ts');
-    await quiet();
-    await (this.#framework ??= this.#loadFramework());
+  /** Loads fastify in moments when `quiet` resolves, so that no request has to wait for it. */
+  loadFramework(quiet: () => Promise<void>): Promise<void> {
+    return this.#router.preload(quiet);
   }
 
   /** Refuses new connections, lets running requests finish, then closes everything. */
@@ -176,28 +153,13 @@ export class RestServer {
     await this.#connections.allClosed(); // Node's server knows only of those that it has accepted
     clearTimeout(grace);
   }
+}
 
-  #dispatch(request: IncomingMessage, response: ServerResponse): void {
-    request.url = originForm(request.url!);
-    if (request.method === 'POST' && isSqlUrl(request.url)) {
-      void this.#door.handle(request, response); // never rejects
-      return;
-    }
-    const route = this.#pages.find(request);
-    if (route !== undefined) {
-      void this.#pages.handle(route, request, response); // never rejects
-      return;
-    }
-    this.#framework ??= this.#loadFramework();
-    this.#framework.then(
-      (handler) => handler(request, response),
-      () => response.destroy(),
-    );
-  }
-
-  async #loadFramework(): Promise<RawHandler> {
-    const { buildApp } = await import('./app.ts');
-    const { isReady = async () => {}, metrics } = this.#options;
-    return buildApp(this.#server, this.#door, { isReady, metrics });
-  }
+function routerOf(server: Server, authenticator: Authenticator, options: RestOptions): Router {
+  const { isReady = async () => {}, metrics, logger, routes: others = [] } = options;
+  const api = new RestApi(options, authenticator);
+  const routes = [...api.routes, ...others, ...healthRoutes(isReady)];
+  if (metrics !== undefined) routes.push(metricsRoute(metrics));
+  const { bodyBytes = Infinity } = options;
+  return new Router({ server, routes, fallback: api.fallback, authenticator, logger, bodyBytes });
 }

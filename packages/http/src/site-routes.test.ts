@@ -40,10 +40,11 @@ const server = new RestServer({
     ]),
     {
       methods: ['GET'],
-      path: '/stream',
+      paths: ['/stream'],
+      auth: 'rest',
       handle: async (request) => ({
         status: 200,
-        headers: { 'X-User': await request.whoAsks() },
+        headers: { 'X-User': request.user },
         body: pieces(request.signal),
       }),
     },

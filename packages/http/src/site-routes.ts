@@ -3,8 +3,9 @@
  * elsewhere, run no code but its own, and stand in no other page.
  */
 import { gunzipSync } from 'node:zlib';
-import type { WebAnswer, WebRequest, WebRoute } from '@tdnode/taosc';
 import { ErrorCode, TaosError } from '@tdnode/common';
+import type { WebRequest } from './web-request.ts';
+import type { WebResponse, WebRoute } from './web-route.ts';
 
 /** A file, compressed. */
 export interface SiteFile {
@@ -37,21 +38,19 @@ const commonHeaders = {
 /** The routes of a site whose files are read when the first browser comes. */
 export function siteRoutes(load: () => Promise<readonly SiteFile[]>): WebRoute[] {
   let files: Promise<ReadonlyMap<string, SiteFile>> | undefined;
-  const handle = async (request: WebRequest): Promise<WebAnswer> => {
+  const handle = async (request: WebRequest): Promise<WebResponse> => {
+    if (request.path === '/' && request.headers.accept?.includes('text/html') !== true)
+      throw new TaosError(ErrorCode.HTTP_UNSUPPORT_URL);
     files ??= load().then((list) => new Map(list.map((file) => [file.path, file])));
     const file = (await files).get(request.path);
     if (file === undefined) throw new TaosError(ErrorCode.HTTP_UNSUPPORT_URL);
     return answerWith(file, request);
   };
-  const methods = ['GET', 'HEAD'];
-  return [
-    { methods, path: '/', onlyFor: 'text/html', handle },
-    { methods, path: '/console/*', handle },
-  ];
+  return [{ methods: ['GET', 'HEAD'], paths: ['/', '/console/*'], auth: 'none', handle }];
 }
 
 /** The page itself is asked for each time; its files are named by their content and never change. */
-function answerWith({ path, type, gzip }: SiteFile, { headers }: WebRequest): WebAnswer {
+function answerWith({ path, type, gzip }: SiteFile, { headers }: WebRequest): WebResponse {
   const packed = Buffer.from(gzip, 'base64');
   const takesGzip = /\bgzip\b/u.test(String(headers['accept-encoding']));
   return {

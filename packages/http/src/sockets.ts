@@ -2,9 +2,10 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { hostOf } from '@tdnode/rpc';
-import type { WebSocketPeer, WebSocketRoute } from '@tdnode/taosc';
 import { WebSocketServer, type WebSocket } from 'ws';
-import type { Door } from './door.ts';
+import type { Authenticator } from './authentication.ts';
+import { sqlParametersOf } from './sql-parameters.ts';
+import type { WebSocketPeer, WebSocketRoute } from './web-route.ts';
 
 /** Bytes of one message. */
 const MAX_MESSAGE_BYTES = 8 * 1024 * 1024;
@@ -18,19 +19,12 @@ const GOING_AWAY = 1001;
 /** Takes upgrades for its routes. */
 export class Sockets {
   readonly #routes: readonly WebSocketRoute[];
-  readonly #door: Pick<Door, 'admit'>;
-  readonly #onMessage: () => void;
+  readonly #authenticator: Authenticator;
   readonly #server = new WebSocketServer({ noServer: true, maxPayload: MAX_MESSAGE_BYTES });
 
-  /** `onMessage` is called before a message is looked at. */
-  constructor(
-    routes: readonly WebSocketRoute[],
-    door: Pick<Door, 'admit'>,
-    onMessage: () => void = () => undefined,
-  ) {
+  constructor(routes: readonly WebSocketRoute[], authenticator: Authenticator) {
     this.#routes = routes;
-    this.#door = door;
-    this.#onMessage = onMessage;
+    this.#authenticator = authenticator;
   }
 
   /** Answers one upgrade. */
@@ -65,12 +59,12 @@ export class Sockets {
           client.send(message, () => resolve()); // a client that has gone is told by 'close'
         }),
       close: (code, reason) => client.close(code, reason),
-      login: (user, password) => this.#door.admit(request, { user, password }),
+      sqlParameters: () => sqlParametersOf(request.url),
+      login: (user, password) => this.#authenticator.admit(request, { user, password }),
     };
     const listener = route.accept(peer);
     let waiting = 0;
     client.on('message', (data: Buffer, isBinary: boolean) => {
-      this.#onMessage();
       const bytes = data.length + MESSAGE_BYTES;
       waiting += bytes;
       if (waiting > MAX_WAITING_BYTES) client.pause();

@@ -40,6 +40,12 @@ const cases: readonly (readonly [string, SqlType, Vector, unknown[]])[] = [
     f64Vector(Float64Array.of(1.7e12, none, 5)),
     [1.7e12, null, 5],
   ],
+  [
+    'Binary',
+    SqlType.VARBINARY,
+    text(Uint8Array.of(0xff), [1, 1, 1], 2),
+    [Uint8Array.of(0xff), null, Uint8Array.of()],
+  ],
   ['Utf8', SqlType.NCHAR, text(Buffer.from('é'), [2, 2, 2], 2), ['é', null, '']],
   [
     'Utf8',

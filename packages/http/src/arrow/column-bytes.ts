@@ -19,7 +19,7 @@ export interface ColumnBytes {
 
 /** The buffers of a column of `type`. */
 export function columnBytes(vector: Vector, rows: number, type: SqlType): ColumnBytes {
-  if (vector.kind === 'str') return texts(vector, rows);
+  if (vector.kind === 'str') return texts(vector, rows, type);
   const isMissing = vector.kind === 'f64' ? missingNumber(vector) : missingInteger(vector);
   const bits = new Uint8Array((rows + 7) >> 3);
   let nullCount = 0;
@@ -52,7 +52,17 @@ function numbers({ data }: F64Vector, rows: number, type: SqlType): ArrayBufferV
     case SqlType.BIGINT:
     case SqlType.UBIGINT:
       return halves(given);
-    default:
+    case SqlType.TINYINT:
+    case SqlType.SMALLINT:
+    case SqlType.INT:
+    case SqlType.UTINYINT:
+    case SqlType.USMALLINT:
+    case SqlType.UINT:
+    case SqlType.FLOAT:
+    case SqlType.BINARY:
+    case SqlType.NCHAR:
+    case SqlType.VARBINARY:
+    case SqlType.JSON:
       return nativeValues(type, given);
   }
 }
@@ -77,11 +87,11 @@ function halves(values: Float64Array): Uint32Array {
   return words;
 }
 
-function texts(vector: StrVector, rows: number): ColumnBytes {
+function texts(vector: StrVector, rows: number, type: SqlType): ColumnBytes {
   const first = vector.offsets[0]!;
   const last = vector.offsets[rows]!;
   const bytes = vector.bytes.subarray(first, last);
-  if (!isUtf8(bytes)) return texts(mended(vector, rows), rows);
+  if (type !== SqlType.VARBINARY && !isUtf8(bytes)) return texts(mended(vector, rows), rows, type);
   const offsets = Int32Array.from(vector.offsets.subarray(0, rows + 1), (offset) => offset - first);
   const bits = new Uint8Array((rows + 7) >> 3);
   let nullCount = 0;

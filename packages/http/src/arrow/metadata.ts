@@ -2,7 +2,7 @@
  * The metadata of Arrow's IPC stream (format/Schema.fbs and Message.fbs, version 5), as far as answers need it: flat tables of
  * numbers, times and texts. The numbers are the slots and tags of these files. Pure.
  */
-import { SqlType, isStringType, type Precision } from '@tdnode/common';
+import { type SqlType, sqlTypes, type Precision } from '@tdnode/common';
 import { Builder } from 'flatbuffers';
 
 /** A column as a reader sees it. */
@@ -15,7 +15,7 @@ export interface ArrowColumn {
 
 const VERSION_5 = 4;
 const Header = { schema: 1, recordBatch: 3 } as const;
-const TypeTag = { int: 2, float: 3, utf8: 5, bool: 6, timestamp: 10 } as const;
+const TypeTag = { int: 2, float: 3, binary: 4, utf8: 5, bool: 6, timestamp: 10 } as const;
 const units: { readonly [P in Precision]: number } = { ms: 1, us: 2, ns: 3 };
 
 /** The first message: names and types. */
@@ -89,33 +89,32 @@ function field(builder: Builder, column: ArrowColumn): number {
 }
 
 function typeOf(builder: Builder, { type, precision }: ArrowColumn): [tag: number, type: number] {
-  if (type === SqlType.TIMESTAMP) {
-    const zone = builder.createString('UTC');
-    builder.startObject(2);
-    builder.addFieldInt16(0, units[precision], 0);
-    builder.addFieldOffset(1, zone, 0);
-    return [TypeTag.timestamp, builder.endObject()];
-  }
+  const { family, width } = sqlTypes[type];
+  // A string cannot be built while an object is open.
+  const zone = family === 'timestamp' ? builder.createString('UTC') : 0;
   builder.startObject(2);
-  if (isStringType(type)) return [TypeTag.utf8, builder.endObject()];
-  if (type === SqlType.BOOL) return [TypeTag.bool, builder.endObject()];
-  if (type === SqlType.FLOAT || type === SqlType.DOUBLE) {
-    builder.addFieldInt16(0, type === SqlType.FLOAT ? 1 : 2, 0);
-    return [TypeTag.float, builder.endObject()];
+  switch (family) {
+    case 'timestamp':
+      builder.addFieldInt16(0, units[precision], 0);
+      builder.addFieldOffset(1, zone, 0);
+      return [TypeTag.timestamp, builder.endObject()];
+    case 'bytes':
+      return [TypeTag.binary, builder.endObject()];
+    case 'string':
+    case 'json':
+      return [TypeTag.utf8, builder.endObject()];
+    case 'bool':
+      return [TypeTag.bool, builder.endObject()];
+    case 'float':
+      builder.addFieldInt16(0, width === 4 ? 1 : 2, 0);
+      return [TypeTag.float, builder.endObject()];
+    case 'signed':
+    case 'unsigned':
+      builder.addFieldInt32(0, width * 8, 0);
+      builder.addFieldInt8(1, family === 'signed' ? 1 : 0, 0);
+      return [TypeTag.int, builder.endObject()];
   }
-  builder.addFieldInt32(0, integerBits[type] ?? 64, 0);
-  builder.addFieldInt8(1, type < SqlType.UTINYINT ? 1 : 0, 0);
-  return [TypeTag.int, builder.endObject()];
 }
-
-const integerBits: Readonly<Record<number, number>> = {
-  [SqlType.TINYINT]: 8,
-  [SqlType.UTINYINT]: 8,
-  [SqlType.SMALLINT]: 16,
-  [SqlType.USMALLINT]: 16,
-  [SqlType.INT]: 32,
-  [SqlType.UINT]: 32,
-};
 
 function offsets(builder: Builder, list: readonly number[]): number {
   builder.startVector(4, list.length, 4);

@@ -2,7 +2,14 @@
  * Rows as the Grafana plug-in of TDengine 2.1 reads them: `{"refId","target","datapoints":[[value,time],…]}`, one a run of rows with
  * one label. The first column may be the time, the next one is the value, all others are the label. Pure.
  */
-import { SqlType, vectorValue, type Batch, type Precision } from '@tdnode/common';
+import {
+  SqlType,
+  vectorValue,
+  isFloatType,
+  stringText,
+  type Batch,
+  type Precision,
+} from '@tdnode/common';
 import type { AnswerColumn } from '@tdnode/taosc';
 import { MAX_NUMBER_BYTES, putDouble, putFloat, putReckoned } from '../json/number-format.ts';
 
@@ -67,7 +74,7 @@ export class Datapoints {
     const parts = this.#columns.slice(from).map((column, i) => {
       const cell = cells[from + i]!;
       if (column.type === SqlType.TIMESTAMP) return `${column.name}:-`;
-      if (cell instanceof Uint8Array) return `${column.name}:${Buffer.from(cell).toString()}`;
+      if (cell instanceof Uint8Array) return `${column.name}:${stringText(cell, column.type)}`;
       return `${column.name}:${cellText(column, cell)}${column.type === SqlType.INT ? ',' : ''}`;
     });
     return `{${parts.join(', ')}}`;
@@ -84,9 +91,8 @@ type Cell = ReturnType<typeof vectorValue>;
 
 function cellText({ type, isReckoned }: AnswerColumn, cell: Cell): string {
   if (cell === null) return 'null';
-  if (cell instanceof Uint8Array) return JSON.stringify(Buffer.from(cell).toString());
-  if (typeof cell === 'bigint' || (type !== SqlType.FLOAT && type !== SqlType.DOUBLE))
-    return String(cell);
+  if (cell instanceof Uint8Array) return JSON.stringify(stringText(cell, type));
+  if (typeof cell === 'bigint' || !isFloatType(type)) return String(cell);
   const put = type === SqlType.FLOAT ? putFloat : isReckoned === true ? putReckoned : putDouble;
   return Buffer.from(scratch.subarray(0, put(scratch, 0, cell))).toString();
 }

@@ -143,7 +143,8 @@ function putDigits(out: Uint8Array, p: number, n: number, digits: number): numbe
   return p + digits;
 }
 
-function putAscii(out: Uint8Array, p: number, text: string): number {
+/** A short text of ASCII characters. */
+export function putAscii(out: Uint8Array, p: number, text: string): number {
   for (let i = 0; i < text.length; i++) out[p + i] = text.charCodeAt(i);
   return p + text.length;
 }

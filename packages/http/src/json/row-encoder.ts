@@ -10,14 +10,16 @@ import {
   SqlType,
   TimestampFormatter,
   isNullString,
-  typeWidth,
+  sqlTypes,
 } from '@tdnode/common';
 import type { AnswerColumn } from '@tdnode/taosc';
 import type { TimeOptions } from '../row-format.ts';
+import { putHexField, putHexString, putVerbatim, type PutBytes } from './bytes-format.ts';
 import { putCsvText } from './csv-format.ts';
 import {
   MAX_NUMBER_BYTES,
   SHORT_INTEGERS,
+  putAscii,
   putBigInteger,
   putDouble,
   putFloat,
@@ -58,10 +60,18 @@ const Form = {
 
 const noNumbers = new Float64Array(0);
 
+function putterOf(type: SqlType, isCsv: boolean): PutBytes {
+  if (type === SqlType.VARBINARY) return isCsv ? putHexField : putHexString;
+  if (isCsv) return putCsvText;
+  return type === SqlType.JSON ? putVerbatim : putString;
+}
+
 /** Encodes the batches of one answer, in order. */
 export class RowEncoder {
   readonly #columns: readonly AnswerColumn[];
   readonly #times: readonly (TimestampFormatter | undefined)[];
+  /** How each column's strings are written. */
+  readonly #putters: readonly PutBytes[];
   readonly #fixedRowBytes: number;
   readonly #forms: Uint8Array;
   /** Behind the first column: where neighbouring whole numbers end that begin at a column, else 0. */
@@ -94,6 +104,7 @@ export class RowEncoder {
         ? new TimestampFormatter(zone, column.precision ?? precision, form)
         : undefined,
     );
+    this.#putters = columns.map(({ type }) => putterOf(type, this.#isCsv));
     this.#forms = new Uint8Array(columns.length);
     this.#integersTo = new Uint16Array(columns.length);
     const columnBytes = columns.map((column) =>
@@ -200,6 +211,7 @@ export class RowEncoder {
       const value = numbers[c]![row]!;
       if (value !== value) p = isCsv ? p : putNull(out, p);
       else if (form === Form.INTEGER) p = putInteger(out, p, value);
+      else if (isCsv && value - value !== 0) p = putAscii(out, p, String(value));
       else if (form === Form.FLOAT) p = putFloat(out, p, value);
       else if (form === Form.DOUBLE) p = putDouble(out, p, value);
       else if (form === Form.RECKONED) p = putReckoned(out, p, value);
@@ -248,7 +260,7 @@ export class RowEncoder {
     if (vector.kind === 'f64') return this.#putWord(out, p, vector.data[row]!);
     if (vector.kind === 'str') {
       if (isNullString(vector, row)) return this.#putMissing(out, p);
-      const put = this.#isCsv ? putCsvText : putString;
+      const put = this.#putters[c]!;
       return put(out, p, vector.bytes, vector.offsets[row]!, vector.offsets[row + 1]!);
     }
     const value = (vector as I64Vector).data[row]!;
@@ -281,11 +293,21 @@ export class RowEncoder {
     const isTime = this.#times[c] !== undefined;
     if (vector.kind === 'str') return Form.STRING;
     if (vector.kind === 'i64') return isTime ? Form.WIDE_TIME : Form.WIDE;
-    if (isTime) return Form.TIME;
-    if (type === SqlType.BOOL && this.#syntax !== 'json2') return Form.WORD;
-    if (type === SqlType.FLOAT) return Form.FLOAT;
-    if (type === SqlType.DOUBLE)
-      return this.#columns[c]!.isReckoned === true ? Form.RECKONED : Form.DOUBLE;
-    return typeWidth(type) === 0 ? Form.DOUBLE : Form.INTEGER;
+    switch (sqlTypes[type].family) {
+      case 'timestamp':
+        return isTime ? Form.TIME : Form.INTEGER;
+      case 'bool':
+        return this.#syntax === 'json2' ? Form.INTEGER : Form.WORD;
+      case 'signed':
+      case 'unsigned':
+        return Form.INTEGER;
+      case 'float':
+        if (type === SqlType.FLOAT) return Form.FLOAT;
+        return this.#columns[c]!.isReckoned === true ? Form.RECKONED : Form.DOUBLE;
+      case 'string':
+      case 'bytes':
+      case 'json':
+        return Form.DOUBLE; // the vector holds numbers, whatever the column declares
+    }
   }
 }

@@ -1,0 +1,133 @@
+/** Who sends a request: the one check that every route's requests pass before their handler runs. */
+import type { IncomingMessage } from 'node:http';
+import { ErrorCode, TaosError, loginAs, tokenOwner } from '@tdnode/common';
+import { loginOf, readAuthorization, type Authorization, type Login } from '@tdnode/rpc';
+import type { SqlService } from '@tdnode/taosc';
+import { isForeignForm } from './browser.ts';
+import { refuseDefaultPassword } from './default-password.ts';
+import { isLocal } from './local-client.ts';
+import type { WebRequest } from './web-request.ts';
+
+/**
+ * - `rest`: the `Authorization` header as TDengine 2.1 takes it, with that version's error codes.
+ * - `protocol`: that header in any form, or else the URL's `u` and `p`, as clients of other databases send them.
+ * - `remote`: as `rest`, but a client on this host needs none.
+ */
+export type AuthScheme = 'none' | 'rest' | 'protocol' | 'remote';
+
+/** What authentication needs. */
+export interface AuthOptions {
+  readonly service: Pick<SqlService, 'authenticate' | 'isKnown'>;
+  /** restDefaultPassword; false: root's initial password counts on this host only. Left out: it counts everywhere. */
+  readonly takesDefaultPassword?: boolean;
+}
+
+/** A request of the `protocol` scheme names no user. */
+export class MissingLoginError extends TaosError {
+  constructor() {
+    super(ErrorCode.RPC_AUTH_FAILURE);
+  }
+}
+
+/** Bytes of the longest user name and password that 2.1.2 takes. */
+const MAX_NAME_BYTES = 23;
+/** Headers remembered: enough for the users of a dnode, few enough to be forgotten at once when exceeded. */
+const MAX_REMEMBERED = 1000;
+/** Most bytes that are read from a client before its password is known to be right. */
+const UNAUTHENTICATED_BYTES = 64 * 1024;
+/** With another scheme, such as a proxy's, the `protocol` scheme looks at the URL. */
+const PROTOCOL_SCHEMES: ReadonlySet<string> = new Set(['basic', 'token', 'bearer']);
+
+interface Header extends Authorization {
+  /** The error with which 2.1.2 rejects it; 0 if none. */
+  readonly restCode: number;
+}
+
+/** Checks logins, and remembers parsed headers by their text. */
+export class Authenticator {
+  readonly #options: AuthOptions;
+  readonly #headers = new Map<string, Header>();
+
+  constructor(options: AuthOptions) {
+    this.#options = options;
+  }
+
+  /** Sets `request.login` as the scheme demands; throws or rejects with TaosError. Returns no promise for a password that is known. */
+  authenticate(scheme: AuthScheme, request: WebRequest): Promise<void> | undefined {
+    const { raw } = request;
+    if (scheme === 'none' || (scheme === 'remote' && isLocal(raw))) return undefined;
+    const login = scheme === 'protocol' ? this.#protocolLogin(request) : this.restLogin(raw);
+    const checking = this.#check(raw, login);
+    request.login = login;
+    // A short body is read meanwhile, or a client that sends and closes at once would lose it.
+    if (
+      checking !== undefined &&
+      Number(raw.headers['content-length'] ?? Infinity) <= UNAUTHENTICATED_BYTES
+    )
+      request.startReading();
+    return checking;
+  }
+
+  /** Checks a login that came some other way, in a path or a WebSocket message; rejects with TaosError. */
+  async admit(request: IncomingMessage, login: Login): Promise<void> {
+    await this.#check(request, login);
+  }
+
+  /** The login in a request's header, not yet checked. Throws TaosError 4357 (none) or 4386 to 4389 (unusable). */
+  restLogin({ headers: { authorization } }: Pick<IncomingMessage, 'headers'>): Login {
+    if (authorization === undefined) throw new TaosError(ErrorCode.HTTP_NO_AUTH_INFO);
+    const { login, restCode } = this.#read(authorization);
+    if (restCode !== 0) throw new TaosError(restCode);
+    return login!;
+  }
+
+  #protocolLogin(request: WebRequest): Login {
+    const { authorization } = request.headers;
+    const header = authorization === undefined ? undefined : this.#read(authorization);
+    let login = header?.login;
+    if (header === undefined || !PROTOCOL_SCHEMES.has(header.scheme)) {
+      const { query } = request;
+      const inUrl = loginAs(query.get('u') ?? '', query.get('p') ?? '');
+      if (inUrl.user !== '') login = inUrl;
+    }
+    if (login === undefined) throw new MissingLoginError();
+    return login;
+  }
+
+  #read(text: string): Header {
+    let header = this.#headers.get(text);
+    if (header === undefined) {
+      const authorization = readAuthorization(text);
+      header = { ...authorization, restCode: restCodeOf(text, authorization.login) };
+      if (this.#headers.size >= MAX_REMEMBERED) this.#headers.clear();
+      this.#headers.set(text, header);
+    }
+    return header;
+  }
+
+  #check(request: IncomingMessage, login: Login): Promise<void> | undefined {
+    const { service, takesDefaultPassword } = this.#options;
+    if (isForeignForm(request.headers)) throw crossSiteRequest(request);
+    if (takesDefaultPassword === false) refuseDefaultPassword(request, login);
+    if (service.isKnown?.(login.user, login.password) === true) return undefined;
+    return service.authenticate(login.user, login.password, loginOf(request)).then(() => undefined);
+  }
+}
+
+/** 2.1.2 knows two schemes, both of five letters and case-sensitive, and has a code for each way to get them wrong. */
+function restCodeOf(header: string, login: Login | undefined): number {
+  if (login !== undefined && tokenOwner(login.password) !== undefined) return 0;
+  if (header[5] !== ' ') return ErrorCode.HTTP_INVALID_AUTH_FORMAT;
+  if (header.startsWith('Taosd'))
+    return login === undefined ? ErrorCode.HTTP_INVALID_TAOSD_AUTH : 0;
+  if (!header.startsWith('Basic')) return ErrorCode.HTTP_INVALID_AUTH_TYPE;
+  const fits = (text: string): boolean => text !== '' && Buffer.byteLength(text) <= MAX_NAME_BYTES;
+  return login !== undefined && fits(login.user) && fits(login.password)
+    ? 0
+    : ErrorCode.HTTP_INVALID_BASIC_AUTH;
+}
+
+function crossSiteRequest({ headers }: IncomingMessage): TaosError {
+  const detail = `cross-site request from ${headers.origin ?? 'another site'} with a password supplied by the browser`;
+  return new TaosError(ErrorCode.MND_NO_RIGHTS, undefined, { detail });
+}

@@ -1,0 +1,223 @@
+/**
+ * TDengine's REST API: statements, logins, and the Grafana plugin of 2.1. `/restful` is `/rest`. As in 2.1.2, any method will do, and
+ * further segments of a path are ignored.
+ */
+import {
+  ErrorCode,
+  TaosError,
+  loginAs,
+  tokenOwner,
+  type Logger,
+  type TimeZone,
+} from '@tdnode/common';
+import { encodeToken } from '@tdnode/rpc';
+import { namedAsVersion3, recordedText, type SqlService } from '@tdnode/taosc';
+import { asTaosError, sendError3, sendText } from './answer.ts';
+import type { Authenticator } from './authentication.ts';
+import { BufferPool } from './buffer-pool.ts';
+import { dialectOf, type DialectChoice } from './dialect.ts';
+import { HEARTBEAT, answerPanelQueries, readPanelQueries } from './grafana/panel-queries.ts';
+import { affectedAnswer, affectedAnswer3, noticeAnswer } from './json/envelope.ts';
+import { formatOf, type WantedTimes } from './negotiation.ts';
+import { describeError } from './responder.ts';
+import type { RowsResult, TimeForm } from './row-format.ts';
+import { RowStream } from './row-stream.ts';
+import { sqlParametersOf } from './sql-parameters.ts';
+import type { WebRequest } from './web-request.ts';
+import type { WebRoute } from './web-route.ts';
+
+/** The settings of the API. */
+export interface RestApiOptions {
+  readonly service: SqlService;
+  readonly logger: Logger;
+  /** Of printed times, unless a request names another. */
+  readonly zone: TimeZone;
+  /** restfulRowLimit. */
+  readonly rowLimit: number;
+  /** restfulDialect; left out: auto. */
+  readonly dialect?: DialectChoice;
+  /** maxSQLLength, bytes. */
+  readonly maxSqlLength: number;
+  /** httpEnableRecordSql: statements go to the log. */
+  readonly recordSql?: boolean;
+  /** How long a client may read nothing of its response, ms. */
+  readonly stallTimeoutMs?: number;
+}
+
+/** As long as a whole request may take to arrive. */
+const STALL_TIMEOUT_MS = 120_000;
+/** Bytes of a statement that go to the log. */
+const MAX_RECORDED_BYTES = 4096;
+const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'TRACE'];
+
+/** The routes of the API, which keep nothing between requests but buffers. */
+export class RestApi {
+  readonly routes: readonly WebRoute[];
+  /** Serves every path that has no route, and CORS preflight requests. */
+  readonly fallback: WebRoute;
+  readonly #options: RestApiOptions;
+  readonly #authenticator: Authenticator;
+  readonly #pool = new BufferPool();
+
+  constructor(options: RestApiOptions, authenticator: Authenticator) {
+    this.#options = options;
+    this.#authenticator = authenticator;
+    const route = (
+      bases: readonly string[],
+      auth: WebRoute['auth'],
+      handle: WebRoute['handle'],
+    ): WebRoute => ({
+      methods: METHODS,
+      paths: bases.flatMap((base) => [base, `${base}/*`]),
+      auth,
+      handle,
+      failure: (error, request) => this.#fail(error, request),
+    });
+    const rest = (rest: string): string[] => [`/rest${rest}`, `/restful${rest}`];
+    const sql = (name: string, form: TimeForm): WebRoute => ({
+      ...route(rest(name), 'rest', (request) => this.#runSql(request, form)),
+    });
+    this.routes = [
+      sql('/sql', 'local'),
+      sql('/sqlt', 'epoch'),
+      sql('/sqlutc', 'utc'),
+      route([...rest('/login'), '/grafana/login'], 'none', (request) => this.#login(request)),
+      route(rest(''), 'none', async (request) => this.#refuseUnknown(request)),
+      route(['/grafana/query'], 'rest', (request) => this.#queryPanels(request)),
+      route(['/grafana'], 'rest', async ({ response }) => {
+        sendText(response, 200, HEARTBEAT);
+        return undefined;
+      }),
+    ];
+    this.fallback = route([], 'none', async ({ method, response }) => {
+      if (method !== 'OPTIONS') throw new TaosError(ErrorCode.HTTP_UNSUPPORT_URL);
+      sendText(response, 200, noticeAnswer('process options request success'));
+      return undefined;
+    });
+  }
+
+  async #runSql(request: WebRequest, form: TimeForm): Promise<undefined> {
+    const { service, dialect: choice, recordSql } = this.#options;
+    const { raw, response } = request;
+    const db = raw.url === '/rest/sql' ? undefined : argumentsOf(request, 1)[0];
+    const sql = await request.body();
+    this.#checkLength(sql);
+    if (recordSql === true) this.#record(request.user, sql);
+    const { dialect: sqlDialect, zone } = sqlParametersOf(raw.url);
+    const context = request.context({ db, dialect: sqlDialect, zone });
+    const dialect = dialectOf(raw, choice);
+    const executed = await service.execute(sql, context);
+    const result = dialect === 3 ? namedAsVersion3(executed) : executed;
+    if (result.kind === 'rows') await this.#sendRows(request, { form, zone }, result);
+    else if (dialect === 3) sendText(response, 200, affectedAnswer3(result.rows));
+    else sendText(response, 200, affectedAnswer(result.rows, result.columns));
+    return undefined;
+  }
+
+  async #queryPanels(request: WebRequest): Promise<undefined> {
+    const { service, rowLimit } = this.#options;
+    const queries = readPanelQueries(await request.body());
+    sendText(
+      request.response,
+      200,
+      await answerPanelQueries(
+        queries,
+        service,
+        request.context(sqlParametersOf(request.raw.url)),
+        rowLimit,
+      ),
+    );
+    return undefined;
+  }
+
+  /** A client without credentials is not told which paths there are. */
+  #refuseUnknown({ raw }: WebRequest): never {
+    this.#authenticator.restLogin(raw);
+    throw new TaosError(ErrorCode.HTTP_INVALID_URL);
+  }
+
+  #checkLength(sql: Buffer): void {
+    const { maxSqlLength } = this.#options;
+    if (sql.length === 0) throw new TaosError(ErrorCode.HTTP_NO_SQL_INPUT);
+    if (sql.length <= maxSqlLength) return;
+    const detail = `${sql.length} bytes, maxSQLLength is ${maxSqlLength}`;
+    throw new TaosError(ErrorCode.TSC_EXCEED_SQL_LIMIT, undefined, { detail });
+  }
+
+  async #sendRows(
+    { raw, response }: WebRequest,
+    times: Pick<WantedTimes, 'form' | 'zone'>,
+    result: RowsResult,
+  ): Promise<void> {
+    const { zone, rowLimit, dialect, logger, stallTimeoutMs = STALL_TIMEOUT_MS } = this.#options;
+    const gzip = wantsGzip(raw.headers['accept-encoding']);
+    const wanted = { accept: raw.headers.accept, dialect: dialectOf(raw, dialect) };
+    const { format, isWhole } = await formatOf(result, { ...times, serverZone: zone }, wanted);
+    const how = { rowLimit: isWhole ? Infinity : rowLimit, gzip, stallTimeoutMs };
+    const stream = new RowStream(response, this.#pool, how);
+    try {
+      await stream.send(result, format);
+    } catch (error) {
+      if (!stream.hasBegun) throw error;
+      logger.error('HTP', `a response failed midway: ${describeError(error)}`);
+      response.destroy();
+    }
+  }
+
+  /** Checks the path's user and password, or the header's where the path has none, and returns a `Taosd` token. */
+  async #login(request: WebRequest): Promise<undefined> {
+    const [user, password] = argumentsOf(request, 2);
+    const login =
+      user !== undefined && password !== undefined
+        ? loginAs(user, password)
+        : this.#authenticator.restLogin(request.raw);
+    try {
+      await this.#authenticator.admit(request.raw, login);
+    } catch (error) {
+      // The plugin expects 2.1.2's code for an unknown user; here it says only that one of the two is wrong.
+      const isRefused = asTaosError(error).code === ErrorCode.RPC_AUTH_FAILURE;
+      throw isRefused && request.path.startsWith('/grafana')
+        ? new TaosError(ErrorCode.MND_INVALID_USER)
+        : error;
+    }
+    const isToken = tokenOwner(login.password) !== undefined;
+    sendText(
+      request.response,
+      200,
+      noticeAnswer(isToken ? login.password : encodeToken(login.user, login.password)),
+    );
+    return undefined;
+  }
+
+  /** Writes TDengine 3's form of an error for its clients; the other form is the default. */
+  #fail(error: unknown, { raw, response }: WebRequest): undefined {
+    if (dialectOf(raw, this.#options.dialect) === 3) sendError3(response, asTaosError(error));
+    return undefined;
+  }
+
+  #record(user: string, sql: Buffer): void {
+    const text = recordedText(sql, MAX_RECORDED_BYTES);
+    this.#options.logger.info('HTP', `user:${user} sql:${text}`);
+  }
+}
+
+/** The first segments after `/rest/<action>`, decoded; undefined for an empty one. */
+function argumentsOf({ path }: WebRequest, count: number): (string | undefined)[] {
+  const segments = path.split('/', 3 + count).slice(3);
+  try {
+    return segments.map((segment) =>
+      segment.includes('%') ? decodeURIComponent(segment) : segment || undefined,
+    );
+  } catch (error) {
+    throw new TaosError(ErrorCode.HTTP_INVALID_URL, undefined, {
+      cause: error,
+      detail: 'invalid percent-encoding in the path',
+    });
+  }
+}
+
+/** Whether `Accept-Encoding` names gzip and does not refuse it. */
+function wantsGzip(header: string | string[] | undefined): boolean {
+  if (header === undefined) return false;
+  return /(^|,)\s*(gzip|\*)\s*(;\s*q=(?!0(\.0*)?\s*(,|$))|,|$)/iu.test(String(header));
+}

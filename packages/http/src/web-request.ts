@@ -1,0 +1,123 @@
+/** One HTTP request as a route's handler sees it. What costs something is made when it is asked for. */
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import { assert, type SqlDialect } from '@tdnode/common';
+import type { Login } from '@tdnode/rpc';
+import type { RequestContext } from '@tdnode/taosc';
+import { SMALL_BODY_BYTES, type BodyLimit } from './body-limit.ts';
+import type { BodyPool } from './body-pool.ts';
+import { readBody, unpackBody } from './body.ts';
+import { ClientContext, type StatementSettings } from './client-context.ts';
+import { abortedWithClient } from './client-gone.ts';
+import { freeBuffers } from './spent-memory.ts';
+
+/** What the requests of one thread share for their bodies. */
+export interface BodyMemory {
+  readonly pool: BodyPool;
+  readonly limit: BodyLimit;
+}
+
+/** A request and the response to write. */
+export class WebRequest {
+  readonly raw: IncomingMessage;
+  readonly response: ServerResponse;
+  /** Who sends; undefined where the route needs no login. */
+  login: Login | undefined;
+  readonly #bodies: BodyMemory;
+  readonly #ownEncodings: readonly string[] | undefined;
+  #reading: Promise<Buffer> | undefined;
+  /** The body as it came, and whether its memory is the pool's. */
+  #packed: Buffer | undefined;
+  #isPooled = false;
+  #releaseLimit: (() => void) | undefined;
+  #signal: AbortSignal | undefined;
+  #query: URLSearchParams | undefined;
+
+  /** `ownEncodings` are the values of `Content-Encoding` that the handler decodes itself. */
+  constructor(
+    raw: IncomingMessage,
+    response: ServerResponse,
+    bodies: BodyMemory,
+    ownEncodings?: readonly string[],
+  ) {
+    this.#ownEncodings = ownEncodings;
+    this.raw = raw;
+    this.response = response;
+    this.#bodies = bodies;
+  }
+
+  get method(): string {
+    return this.raw.method ?? 'GET';
+  }
+
+  /** Still percent-encoded. */
+  get path(): string {
+    const { url = '/' } = this.raw;
+    const end = url.indexOf('?');
+    return end < 0 ? url : url.slice(0, end);
+  }
+
+  get query(): URLSearchParams {
+    return (this.#query ??= new URLSearchParams(this.raw.url?.slice(this.path.length)));
+  }
+
+  get headers(): IncomingHttpHeaders {
+    return this.raw.headers;
+  }
+
+  /** Aborted when the client leaves before it has its response. */
+  get signal(): AbortSignal {
+    return (this.#signal ??= abortedWithClient(this.response));
+  }
+
+  /** The authenticated user. */
+  get user(): string {
+    assert(this.login !== undefined, 'the route authenticates its requests');
+    return this.login.user;
+  }
+
+  /** What the coordinator needs for the authenticated user's statements. */
+  context<Dialect extends SqlDialect | undefined>(
+    settings: StatementSettings<Dialect>,
+  ): RequestContext & { readonly dialect: Dialect } {
+    assert(this.login !== undefined, 'the route authenticates its requests');
+    return new ClientContext(this.login, settings, this.response);
+  }
+
+  /** The whole body, decompressed and at most 8 MiB; throws TaosError. Valid until the response has been sent. */
+  async body(): Promise<Buffer> {
+    const packed = await (this.#reading ?? this.#read());
+    this.#packed = packed;
+    const encoding = this.raw.headers['content-encoding'];
+    if (encoding === undefined || this.#ownEncodings?.includes(encoding) === true) return packed;
+    return unpackBody(this.raw, packed);
+  }
+
+  /** Begins to collect the body before `body` is called. */
+  startReading(): void {
+    this.#reading = this.#read();
+    this.#reading.catch(() => undefined); // reported by `body`, if that is called
+  }
+
+  /** Gives the body's memory back. */
+  end(): void {
+    this.#releaseLimit?.();
+    const packed = this.#packed;
+    if (packed === undefined) return;
+    this.#packed = undefined;
+    if (this.#isPooled) this.#bodies.pool.give(packed);
+    else freeBuffers([packed]);
+  }
+
+  #read(): Promise<Buffer> {
+    const { raw } = this;
+    const reading = readBody(raw, (pieces, bytes) => {
+      this.#isPooled = true;
+      return this.#bodies.pool.join(pieces, bytes);
+    });
+    if (Number(raw.headers['content-length']) <= SMALL_BODY_BYTES) return reading;
+    return new Promise((resolve, reject) => {
+      this.#releaseLimit = this.#bodies.limit.watch(raw, reject);
+      reading.then(resolve, reject);
+    });
+  }
+}

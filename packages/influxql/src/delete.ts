@@ -1,0 +1,48 @@
+/** Runs `delete` and `drop series`. */
+import { printTableName } from '@tdnode/sql';
+import { firstTexts } from '@tdnode/taosc';
+import { allOf, NEVER, whereClause } from './compile/condition.ts';
+import { rangeSql, tickOf } from './compile/timeline.ts';
+import { measurementsOf } from './measurements.ts';
+import { InfluxQueryError } from './query-error.ts';
+import type { QuerySession } from './session.ts';
+import type { Delete } from './syntax.ts';
+import { tagConditionSql } from './tag-condition.ts';
+import { splitCondition } from './time-range.ts';
+
+/** The earliest time of InfluxDB, in nanoseconds. */
+const EARLIEST = -(2n ** 63n) + 2n;
+
+/** Checks the condition against all measurements before it deletes from any. Throws TaosError and InfluxQueryError. */
+export async function runDelete(
+  { kind, sources, where }: Delete,
+  session: QuerySession,
+): Promise<void> {
+  const { data, nowMs } = session;
+  const context = { ...session.context, dialect: 3 as const };
+  const named = sources.filter((source) => source.kind !== 'query');
+  if (named.length < sources.length) throw new InfluxQueryError('cannot delete from a subquery');
+  const clock = { nowMs, zone: undefined };
+  const { range, rest } = splitCondition(where, clock);
+  if (kind === 'dropSeries' && (range.from ?? range.to) !== undefined)
+    throw new InfluxQueryError("DROP SERIES doesn't support time in WHERE clause");
+  // As in InfluxDB, the request's `rp` does not narrow what is deleted.
+  const measurements = await measurementsOf(named, { ...session, policy: undefined });
+  // SQL's `delete` needs a condition.
+  const times = kind === 'delete' ? { ...range, from: range.from ?? EARLIEST } : range;
+  const conditions = measurements.map((one) => [
+    tagConditionSql(rest, one, clock),
+    ...rangeSql('_c0', times, tickOf(one.database.options.precision)),
+  ]);
+  const execute = (sql: string): Promise<unknown> => data.execute(Buffer.from(sql), context);
+  for (const [i, { table }] of measurements.entries()) {
+    if (allOf(conditions[i]!) === NEVER) continue;
+    const chosen = `from ${printTableName(table)}${whereClause(conditions[i]!)}`;
+    if (kind === 'delete' || table.schema.tags.length === 0) await execute(`delete ${chosen}`);
+    else
+      for (const name of await firstTexts(
+        await data.query(`select tags tbname ${chosen}`, context),
+      ))
+        await execute(`drop table if exists ${printTableName({ db: table.db, name })}`);
+  }
+}

@@ -1,0 +1,104 @@
+/** Words, names, texts, numbers and signs of InfluxQL. */
+
+/** A token and where it begins, characters from 0. */
+export interface Token {
+  readonly kind:
+    | 'word'
+    | 'name'
+    | 'string'
+    | 'number'
+    | 'duration'
+    | 'pattern'
+    | 'parameter'
+    | 'sign'
+    | 'end';
+  /** Without quotes; of a word in its own case. */
+  readonly text: string;
+  readonly at: number;
+}
+
+/** What does not parse: InfluxDB's message. */
+export class InfluxSyntaxError extends Error {
+  override readonly name = 'InfluxSyntaxError';
+
+  constructor(reason: string) {
+    super(`error parsing query: ${reason}`);
+  }
+}
+
+/** The error for an unexpected token. */
+export function unexpected(found: string, expected: string, at: number): InfluxSyntaxError {
+  return new InfluxSyntaxError(`found ${found}, expected ${expected} at line 1, char ${at + 1}`);
+}
+
+const FORMS =
+  /(?<blank>\s+|--[^\n]*)|(?<duration>\d+(?:ns|us|µs|u|µ|ms|s|m|h|d|w)(?:\d+(?:ns|us|µs|u|µ|ms|s|m|h|d|w))*)\b|(?<number>\d+(?:\.\d+)?|\.\d+)|(?<word>[\p{L}_][\p{L}\p{N}_]*)|"(?<name>(?:[^"\\\n]|\\.)*)"|'(?<string>(?:[^'\\\n]|\\.)*)'|\$(?:(?<parameter>[\p{L}\p{N}_]+)|"(?<quotedParameter>[^"\\\n]*)")|(?<sign>::|=~|!~|<>|!=|<=|>=|==|[-+*/%&|^=<>(),;.])/uy;
+const PATTERN = /\/((?:[^/\\\n]|\\.)*)\//uy;
+
+/** All tokens of a text; throws InfluxSyntaxError. */
+export function tokensOf(text: string): Token[] {
+  const tokens: Token[] = [];
+  for (let at = 0; at < text.length;) {
+    const isPattern = text[at] === '/' && mayBeginPattern(tokens.at(-1));
+    const form = isPattern ? PATTERN : FORMS;
+    form.lastIndex = at;
+    const match = form.exec(text);
+    if (match === null) throw unexpected(text[at]!, 'a name, a value or an operator', at);
+    const token = isPattern ? patternToken(match[1]!, at) : tokenOf(match.groups!, at);
+    if (token !== undefined) tokens.push(token);
+    at = form.lastIndex;
+  }
+  tokens.push({ kind: 'end', text: 'EOF', at: text.length });
+  return tokens;
+}
+
+/** Behind a value a slash divides. */
+function mayBeginPattern(before: Token | undefined): boolean {
+  if (before === undefined || before.kind === 'sign')
+    return before !== undefined && before.text !== ')' && before.text !== '*';
+  return before.kind === 'word' && /^(select|from|by|key)$/iu.test(before.text);
+}
+
+function patternToken(text: string, at: number): Token {
+  return { kind: 'pattern', text: text.replaceAll('\\/', '/'), at };
+}
+
+function tokenOf(groups: Record<string, string | undefined>, at: number): Token | undefined {
+  const parameter = groups['parameter'] ?? groups['quotedParameter'];
+  if (parameter !== undefined) return { kind: 'parameter', text: parameter, at };
+  for (const kind of ['word', 'number', 'duration', 'sign'] as const) {
+    const text = groups[kind];
+    if (text !== undefined) return { kind, text: text === '==' ? '=' : text, at }; // Grafana writes both
+  }
+  for (const kind of ['name', 'string'] as const) {
+    const text = groups[kind];
+    if (text !== undefined) return { kind, text: text.replaceAll(/\\(.)/gu, escapeOf), at };
+  }
+  return undefined;
+}
+
+function escapeOf(_whole: string, letter: string): string {
+  return letter === 'n' ? '\n' : letter;
+}
+
+const NANOSECONDS: Readonly<Record<string, bigint>> = {
+  ns: 1n,
+  u: 1000n,
+  µ: 1000n,
+  us: 1000n,
+  µs: 1000n,
+  ms: 1_000_000n,
+  s: 1_000_000_000n,
+  m: 60_000_000_000n,
+  h: 3_600_000_000_000n,
+  d: 86_400_000_000_000n,
+  w: 604_800_000_000_000n,
+};
+
+/** Nanoseconds of `1h30m`. */
+export function durationOf(text: string): bigint {
+  let sum = 0n;
+  for (const [, amount, unit] of text.matchAll(/(\d+)(\D+)/gu))
+    sum += BigInt(amount!) * NANOSECONDS[unit!]!;
+  return sum;
+}

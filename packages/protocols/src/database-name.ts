@@ -1,0 +1,27 @@
+/** The database that a request names in its URL. */
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { WebRequest } from '@tdnode/http';
+
+/** The database after `prefix`, or of `db=`, or the default one; throws when there is none. */
+export function databaseOf(
+  { path, query }: Pick<WebRequest, 'path' | 'query'>,
+  prefix: string,
+  standard?: string,
+): string {
+  const named = path.startsWith(prefix) ? decodedSegment(path.slice(prefix.length)) : '';
+  const db = named === '' ? query.get('db') : named;
+  if (db !== null && db !== '') return db;
+  if (standard !== undefined) return standard;
+  const detail = `no database is named: ${prefix}<database>, or db= in the URL`;
+  throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, undefined, { detail });
+}
+
+/** Undoes percent-encoding; throws TaosError. */
+export function decodedSegment(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    const detail = `invalid percent-encoding in "${text}"`;
+    throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, undefined, { detail });
+  }
+}

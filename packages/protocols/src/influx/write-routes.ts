@@ -1,0 +1,69 @@
+/**
+ * `/write` of InfluxDB 1, also as `/influxdb/v1/write`, and `/api/v2/write` of InfluxDB 2: line protocol into the database
+ * that is named (docs/protocol/influx.md).
+ */
+import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
+import type { PointsWritten } from '@tdnode/taosc';
+import { utf8Body } from '../body-text.ts';
+import { keyRewriteOf } from '../line-protocol/key-rewrite.ts';
+import { LineParser } from '../line-protocol/line-parser.ts';
+import { timeUnitOf } from '../line-protocol/time-unit.ts';
+import type { ProtocolServices } from '../services.ts';
+import { influxError, influxFailure, influxResponse } from './responses.ts';
+
+/** Refused lines that a response names. */
+const MAX_NAMED = 20;
+/** QuestDB's client names no database, and is told by that and by its precision: `n`. */
+const QUESTDB = 'qdb';
+
+/** The route of line protocol. */
+export function writeRoute(services: ProtocolServices): WebRoute {
+  const parser = new LineParser();
+  return {
+    methods: ['POST'],
+    paths: ['/write', '/influxdb/v1/write', '/api/v2/write'],
+    auth: 'protocol',
+    handle: (request) => write(request, parser, services),
+    failure: influxFailure,
+  };
+}
+
+async function write(
+  request: WebRequest,
+  parser: LineParser,
+  { data, clock, noteUnstored }: ProtocolServices,
+): Promise<WebResponse> {
+  const { query, user } = request;
+  // InfluxDB 1.8 calls a database and its retention policy a bucket: `telegraf/autogen`.
+  const bucket = query.get('bucket')?.split('/', 2);
+  const db = query.get('db') ?? bucket?.[0] ?? questDatabase(query);
+  if (db === undefined || db === '') return influxError(400, 'database is required');
+  const unit = timeUnitOf(query.get('precision') ?? '');
+  const rewrite = keyRewriteOf(
+    query.get('rp') ?? bucket?.[1] ?? '',
+    query.get('table_name_key') ?? '',
+  );
+  if (Number(query.get('ttl')) > 0) noteUnstored('ttl settings of child tables', 1);
+  const body = await utf8Body(request);
+  const nowMs = clock.now();
+  const written = await data.writePoints(
+    db,
+    (batch) => parser.parse(body, unit, nowMs, batch, rewrite),
+    { user },
+  );
+  return written.refusals.length === 0 ? influxResponse() : partialWrite(written);
+}
+
+function questDatabase(query: URLSearchParams): string | undefined {
+  return query.get('precision') === 'n' ? QUESTDB : undefined;
+}
+
+/** Some lines are stored and some are not. As in InfluxDB the status is 400, and the message says so. */
+function partialWrite({ refusals }: PointsWritten): WebResponse {
+  const refused = refusals.slice(0, MAX_NAMED);
+  const reasons = refused.map(({ reason }) => reason);
+  if (refusals.length > MAX_NAMED) reasons.push(`and ${refusals.length - MAX_NAMED} more`);
+  const isMalformed = refusals.every(({ reason }) => reason.startsWith('unable to parse'));
+  const error = `partial write: ${reasons.join('\n')} dropped=${isMalformed ? 0 : refusals.length}`;
+  return influxError(400, error, { refused });
+}

@@ -1,0 +1,171 @@
+/**
+ * What nearly all lines are made of, read in one go: the field that the line before had at this place with a value of its kind, and
+ * a time. Each function says -1 for anything else, which `LineParser` then reads with care.
+ *
+ * Invariant: the last byte is a newline, so that no scan leaves the bytes.
+ */
+import { POWERS_OF_TEN, SAFE_DIGITS, readDecimal } from '@tdnode/common';
+import type { FieldColumn, MeasurementRows } from '@tdnode/taosc';
+import { MINUS, POINT, ZERO } from './number-reader.ts';
+
+const NEWLINE = 10;
+const RETURN = 13;
+const BLANK = 32;
+const QUOTE = 34;
+const COMMA = 44;
+const BACKSLASH = 92;
+const LETTER_I = 105;
+
+/** Digits whose value an integer of 32 bits holds for certain. */
+const SMALL_DIGITS = 9;
+/** Digits of the seconds since 1970 from 2001 to 2286. */
+const SECONDS_DIGITS = 10;
+
+/** Whether the bytes at `from` stand at `at` once more; false for fewer than four. */
+export function isRepeated(view: DataView, from: number, at: number, length: number): boolean {
+  const last = length - 4;
+  if (last < 0 || at + length > view.byteLength) return false;
+  // Keys that differ do so near their ends more often than at their beginnings.
+  if (view.getInt32(from + last, true) !== view.getInt32(at + last, true)) return false;
+  for (let i = 0; i < last; i += 4)
+    if (view.getInt32(from + i, true) !== view.getInt32(at + i, true)) return false;
+  return true;
+}
+
+/** The field at `start` into its column; the position behind it, or -1. */
+export function readPlainField(
+  field: FieldColumn,
+  row: number,
+  bytes: Buffer,
+  view: DataView,
+  start: number,
+): number {
+  if (field.sent === undefined) return -1;
+  const { length, words, lastMask } = field.sent;
+  const lastAt = start + ((length - 1) & ~3);
+  if (lastAt + 4 > bytes.length) return -1;
+  let word = 0;
+  for (let at = start; at < lastAt; at += 4)
+    if (view.getInt32(at, true) !== words[word++]) return -1;
+  if ((view.getInt32(lastAt, true) & lastMask) !== words[word]) return -1;
+  let at = start + length;
+  if (field.kind === 'string') return readPlainText(field, row, bytes, at);
+  if (field.kind === 'boolean') return readPlainBoolean(field, row, bytes, at);
+  const isNegative = bytes[at] === MINUS;
+  if (isNegative) at++;
+  const first = at;
+  let pointAt = 0;
+  let small = 0;
+  let most = first + SMALL_DIGITS;
+  let digit = bytes[at]! - ZERO;
+  for (; digit >>> 0 < 10 && at < most; digit = bytes[++at]! - ZERO)
+    small = (Math.imul(small, 10) + digit) | 0;
+  if (digit === POINT - ZERO && at > first) {
+    pointAt = at;
+    most++;
+    digit = bytes[++at]! - ZERO;
+    for (; digit >>> 0 < 10 && at < most; digit = bytes[++at]! - ZERO)
+      small = (Math.imul(small, 10) + digit) | 0;
+  }
+  let value = small;
+  if (digit >>> 0 < 10)
+    for (; ; digit = bytes[++at]! - ZERO) {
+      if (digit >>> 0 < 10) value = value * 10 + digit;
+      else if (digit === POINT - ZERO && pointAt === 0) pointAt = at;
+      else break;
+    }
+  const digits = at - first - (pointAt > 0 ? 1 : 0);
+  if (digits === 0) return -1;
+  const isInteger = bytes[at] === LETTER_I;
+  if (isInteger) {
+    if (field.kind !== 'integer' || pointAt > 0 || digits > SAFE_DIGITS) return -1;
+    at++;
+  } else if (field.kind !== 'float') return -1;
+  else if (digits > SAFE_DIGITS) value = readDecimal(bytes, first, at);
+  else if (pointAt > 0) value /= POWERS_OF_TEN[at - pointAt - 1]!;
+  if (value === Infinity) return -1;
+  if (!isEndOfValue(bytes[at]!)) return -1;
+  field.setNumber(row, isNegative ? -value : value);
+  return at;
+}
+
+/** Text in quotes, without a backslash or a newline. */
+function readPlainText(field: FieldColumn, row: number, bytes: Buffer, start: number): number {
+  if (bytes[start] !== QUOTE) return -1;
+  let end = start + 1;
+  for (let byte = bytes[end]!; byte !== QUOTE; byte = bytes[++end]!)
+    if (byte === BACKSLASH || byte === NEWLINE) return -1;
+  if (!isEndOfValue(bytes[end + 1]!)) return -1;
+  field.setText(row, bytes, start + 1, end);
+  return end + 1;
+}
+
+const TRUE = [...Buffer.from('true')];
+const FALSE = [...Buffer.from('false')];
+
+/** `true`, `false`, or their first letter, small or large. */
+function readPlainBoolean(field: FieldColumn, row: number, bytes: Buffer, start: number): number {
+  const letter = bytes[start]! | 0x20;
+  const word = letter === TRUE[0] ? TRUE : FALSE;
+  if (letter !== word[0]) return -1;
+  let end = start + 1;
+  if (!isEndOfValue(bytes[end]!)) {
+    if (bytes[start] !== letter) return -1;
+    for (let i = 1; i < word.length; i++) if (bytes[end++] !== word[i]) return -1;
+    if (!isEndOfValue(bytes[end]!)) return -1;
+  }
+  field.setNumber(row, word === TRUE ? 1 : 0);
+  return end;
+}
+
+function isEndOfValue(byte: number): boolean {
+  return byte === COMMA || byte === BLANK || byte === NEWLINE || byte === RETURN;
+}
+
+/** A time of `digits` behind its ten digits of seconds, which ends the line; the position of the newline, or -1. */
+export function readPlainTime(
+  rows: MeasurementRows,
+  row: number,
+  view: DataView,
+  start: number,
+  digits: number,
+): number {
+  const end = start + SECONDS_DIGITS + digits;
+  if (end >= view.byteLength || view.getUint8(end) !== NEWLINE) return -1;
+  const first = fourDigits(view.getInt32(start, true));
+  const second = fourDigits(view.getInt32(start + 4, true));
+  const third = twoDigits(view.getUint16(start + 8, true));
+  let wrong = first | second | third;
+  let part = 0;
+  let at = start + SECONDS_DIGITS;
+  for (; at + 4 <= end; at += 4) {
+    const next = fourDigits(view.getInt32(at, true));
+    wrong |= next;
+    part = part * 10_000 + next;
+  }
+  for (; at < end; at++) {
+    const digit = view.getUint8(at) - ZERO;
+    wrong |= digit >>> 0 < 10 ? 0 : -1;
+    part = part * 10 + digit;
+  }
+  if (wrong < 0) return -1;
+  rows.seconds[row] = (first * 10_000 + second) * 100 + third;
+  rows.nanoseconds[row] = part * POWERS_OF_TEN[SMALL_DIGITS - digits]!;
+  return end;
+}
+
+/** The number of four digits that were read as a little-endian word, or -1. */
+function fourDigits(word: number): number {
+  const digits = word ^ 0x30303030;
+  // A byte above 9 has, or gets, its highest bit.
+  if (((digits | (digits + 0x76767676)) & 0x80808080) !== 0) return -1;
+  const pairs = Math.imul(digits, 10) + (digits >>> 8);
+  return (pairs & 0xff) * 100 + ((pairs >>> 16) & 0xff);
+}
+
+/** As `fourDigits`, of two. */
+function twoDigits(word: number): number {
+  const first = (word & 0xff) - ZERO;
+  const second = (word >>> 8) - ZERO;
+  return first >>> 0 < 10 && second >>> 0 < 10 ? first * 10 + second : -1;
+}

@@ -1,0 +1,116 @@
+/** Metrics by OpenTelemetry's protocol over HTTP, as protobuf and as JSON (docs/protocol/otlp.md). */
+import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
+import type { PointBatch, Refusal } from '@tdnode/taosc';
+import { PbfWriter } from 'pbf';
+import { addPoint } from '../add-point.ts';
+import { parseJson } from '../body-text.ts';
+import { databaseOf } from '../database-name.ts';
+import { failureOf } from '../failure.ts';
+import type { ProtocolServices } from '../services.ts';
+import { decodeRequest } from './decode.ts';
+import { listOf } from './json-values.ts';
+import { readRequest, type Unstored } from './points.ts';
+
+/** Exporters add `/v1/metrics` to the address that they are given. */
+const PATH = '/otlp/';
+const SUFFIX = /\/v1\/metrics$/u;
+/** The database of those who name none. */
+const DATABASE = 'otlp';
+
+/** `ExportMetricsPartialSuccess`. With no rejected points, its message is a warning. */
+interface PartialSuccess {
+  readonly rejectedDataPoints: number;
+  readonly errorMessage: string;
+}
+
+/** The route of OTLP. */
+export function otlpRoute(services: ProtocolServices): WebRoute {
+  return {
+    methods: ['POST'],
+    paths: ['/v1/metrics', `${PATH}*`],
+    auth: 'protocol',
+    handle: async (request) => success(isJson(request), await write(request, services)),
+    failure,
+  };
+}
+
+async function write(
+  request: WebRequest,
+  { data, noteUnstored }: ProtocolServices,
+): Promise<PartialSuccess | undefined> {
+  const path = request.path.replace(SUFFIX, '');
+  const db = databaseOf({ path, query: request.query }, PATH, DATABASE);
+  const body = await request.body();
+  const message = isJson(request) ? parseJson(body) : decodeRequest(body);
+  if (listOf(message, 'resourceMetrics').length === 0) return undefined;
+  let unstored: Unstored = { exemplars: 0, exponentialHistograms: 0 };
+  const read = (batch: PointBatch): void => {
+    unstored = readRequest(message, (point, position) => addPoint(batch, point, position));
+  };
+  const { refusals } = await data.writePoints(db, read, { user: request.user });
+  noteUnstored('OTLP exemplars', unstored.exemplars);
+  noteUnstored('the buckets of OTLP exponential histograms', unstored.exponentialHistograms);
+  return partialSuccessOf(refusals, unstored);
+}
+
+function partialSuccessOf(
+  refusals: readonly Refusal[],
+  { exemplars, exponentialHistograms }: Unstored,
+): PartialSuccess | undefined {
+  const rejectedDataPoints = new Set(refusals.map(({ line }) => line)).size;
+  const [first] = refusals;
+  const messages = [
+    ...(first === undefined
+      ? []
+      : [`${rejectedDataPoints} points are refused: point ${first.line}: ${first.reason}`]),
+    ...(exemplars === 0 ? [] : [`${exemplars} exemplars are not stored`]),
+    ...(exponentialHistograms === 0
+      ? []
+      : [`the buckets of ${exponentialHistograms} exponential histograms are not stored`]),
+  ];
+  return messages.length === 0
+    ? undefined
+    : { rejectedDataPoints, errorMessage: messages.join('; ') };
+}
+
+function isJson({ headers }: WebRequest): boolean {
+  return headers['content-type']?.toLowerCase().startsWith('application/json') === true;
+}
+
+function typeOf(asJson: boolean): Readonly<Record<string, string>> {
+  return { 'Content-Type': asJson ? 'application/json' : 'application/x-protobuf' };
+}
+
+/** Exporters must not send refused points again, so those are no failure. */
+function success(asJson: boolean, partialSuccess: PartialSuccess | undefined): WebResponse {
+  const writer = new PbfWriter();
+  if (partialSuccess !== undefined) writer.writeMessage(1, writePartialSuccess, partialSuccess);
+  return {
+    status: 200,
+    headers: typeOf(asJson),
+    body: asJson ? JSON.stringify({ partialSuccess }) : writer.finish(),
+  };
+}
+
+function writePartialSuccess(
+  { rejectedDataPoints, errorMessage }: PartialSuccess,
+  writer: PbfWriter,
+): void {
+  writer.writeVarintField(1, rejectedDataPoints);
+  writer.writeStringField(2, errorMessage);
+}
+
+/** `google.rpc.Status` with a message. */
+function failure(error: unknown, request: WebRequest): WebResponse | undefined {
+  const failed = failureOf(error, request);
+  if (failed === undefined) return undefined;
+  const { status, headers, message } = failed;
+  const writer = new PbfWriter();
+  writer.writeStringField(2, message);
+  const asJson = isJson(request);
+  return {
+    status,
+    headers: { ...headers, ...typeOf(asJson) },
+    body: asJson ? JSON.stringify({ message }) : writer.finish(),
+  };
+}

@@ -1,0 +1,79 @@
+/** StatsD over UDP: values are aggregated and written every few seconds. The sender hears nothing, so refusals go to the log. */
+import { createSocket, type Socket } from 'node:dgram';
+import { sentenceOf } from '@tdnode/common';
+import { readPoints } from '../add-point.ts';
+import type { ListenerOptions } from '../services.ts';
+import { StatsdCollector } from './collector.ts';
+import { readPacket } from './packet.ts';
+
+/** How long values are aggregated. */
+const FLUSH_MS = 5000;
+
+/** An open port for StatsD's packets. */
+export class StatsdListener {
+  readonly #options: ListenerOptions;
+  readonly #socket: Socket;
+  readonly #collector = new StatsdCollector();
+  #timer: NodeJS.Timeout | undefined;
+  /** Since the last flush. */
+  #refused = 0;
+  #firstReason = '';
+
+  constructor(options: ListenerOptions) {
+    this.#options = options;
+    const type = options.host.includes(':') ? 'udp6' : 'udp4';
+    // The system's default buffer drops datagrams in a burst. Linux grants at most net.core.rmem_max.
+    this.#socket = createSocket({ type, recvBufferSize: 4 * 1024 * 1024 });
+    this.#socket.on('message', (packet) => {
+      const { values, refusals, events } = readPacket(packet);
+      options.noteUnstored('StatsD events and service checks', events);
+      for (const reason of refusals) this.#refuse(reason);
+      for (const value of values)
+        if (!this.#collector.add(value))
+          this.#refuse(`${value.name}: too many metrics and set members for one flush`);
+    });
+  }
+
+  /** Opens the port; rejects when it is taken. Resolves with its number. */
+  async listen(): Promise<number> {
+    const { port, host } = this.#options;
+    await new Promise<void>((resolve, reject) => {
+      this.#socket.once('error', reject);
+      this.#socket.bind(port, host, resolve);
+    });
+    this.#timer = setInterval(() => void this.flush(), FLUSH_MS);
+    return this.#socket.address().port;
+  }
+
+  /** Writes what was collected; never rejects. */
+  async flush(): Promise<void> {
+    const { data, db, user, logger, clock } = this.#options;
+    const points = this.#collector.flush(clock.now());
+    try {
+      const refusals =
+        points.length === 0
+          ? []
+          : (await data.writePoints(db, readPoints(points), { user })).refusals;
+      for (const { line, reason } of refusals)
+        this.#refuse(`${points[line - 1]!.measurement}: ${reason}`);
+    } catch (error) {
+      logger.error('HTP', `StatsD: ${points.length} points are lost: ${sentenceOf(error)}`);
+    }
+    if (this.#refused > 0)
+      logger.warn(
+        'HTP',
+        `StatsD: ${this.#refused} values were refused, first: ${this.#firstReason}`,
+      );
+    this.#refused = 0;
+  }
+
+  #refuse(reason: string): void {
+    if (this.#refused++ === 0) this.#firstReason = reason;
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.flush();
+    await new Promise<void>((resolve) => this.#socket.close(() => resolve()));
+  }
+}

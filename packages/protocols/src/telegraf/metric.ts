@@ -1,0 +1,127 @@
+/**
+ * Metrics as Telegraf's JSON and TDengine 2.1's `/telegraf/<db>` have them, with that version's code for each way to get one wrong:
+ *
+ *   { "name", "timestamp", "tags": { "host": "h", … }, "fields": { … } }      or { "metrics": [ … ] }
+ *
+ * A metric is a stable, its tags are `t_…`, its fields `f_…`; the table is named after the values of its tags, the host first. Pure.
+ */
+import { isUtf8 } from 'node:buffer';
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { Point } from '../add-point.ts';
+
+/** A metric to store, and what the answer calls it. */
+export interface TelegrafMetric {
+  readonly point: Point;
+  readonly name: string;
+  readonly table: string;
+  /** As sent. */
+  readonly timestamp: number;
+}
+
+const MAX_METRICS = 1000;
+/** Bytes of names: a database's, a metric's, a table's. */
+const DATABASE_MAX = 32;
+const METRIC_MAX = 184;
+const TABLE_MAX = 191;
+/** Smaller times are seconds: Telegraf's own unit. */
+const SECONDS_END = 2 ** 32;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Throws unless a database may have this name. */
+export function checkDatabase(db: string): void {
+  if (db === '') throw new TaosError(ErrorCode.HTTP_TG_DB_NOT_INPUT);
+  if (Buffer.byteLength(db) > DATABASE_MAX) throw new TaosError(ErrorCode.HTTP_TG_DB_TOO_LONG);
+}
+
+/** The metrics of a body; throws TaosError. */
+export function readMetrics(body: Uint8Array): TelegrafMetric[] {
+  if (!isUtf8(body))
+    throw new TaosError(ErrorCode.HTTP_TG_INVALID_JSON, undefined, {
+      detail: 'the body is not valid UTF-8',
+    });
+  let root: unknown;
+  try {
+    root = JSON.parse(Buffer.from(body).toString());
+  } catch (error) {
+    throw new TaosError(ErrorCode.HTTP_TG_INVALID_JSON, undefined, { cause: error });
+  }
+  const { metrics } = fieldsOf(root);
+  if (metrics === undefined) return [readMetric(fieldsOf(root))];
+  if (!Array.isArray(metrics) || metrics.length === 0)
+    throw new TaosError(ErrorCode.HTTP_TG_METRICS_NULL);
+  if (metrics.length > MAX_METRICS) throw new TaosError(ErrorCode.HTTP_TG_METRICS_SIZE);
+  return metrics.map((metric) => readMetric(fieldsOf(metric)));
+}
+
+function readMetric({ name, timestamp, tags, fields }: Fields): TelegrafMetric {
+  const given = nameOf(name);
+  const time = timeOf(timestamp);
+  if (tags === undefined) throw new TaosError(ErrorCode.HTTP_TG_TAGS_NULL);
+  const tagList = sortedTags(fieldsOf(tags));
+  const host = tagList[0]![1];
+  if (Buffer.byteLength(host) > TABLE_MAX) throw new TaosError(ErrorCode.HTTP_TG_TABLE_SIZE);
+  const table = [given, ...tagList.map(([, value]) => value)].join('_');
+  const stable = given.toLowerCase();
+  const point: Point = {
+    measurement: stable,
+    tags: tagList.map(([tag, value]): [string, string] => [`t_${tag.toLowerCase()}`, value]),
+    fields: valuesOf(fields),
+    time: time < SECONDS_END ? time * 1000 : time,
+    ...(Buffer.byteLength(table) > TABLE_MAX ? {} : { table: table.toLowerCase() }),
+  };
+  return { point, name: given, table, timestamp: time };
+}
+
+function nameOf(name: unknown): string {
+  if (name === undefined) throw new TaosError(ErrorCode.HTTP_TG_METRIC_NULL);
+  if (typeof name !== 'string') throw new TaosError(ErrorCode.HTTP_TG_METRIC_TYPE);
+  if (name === '') throw new TaosError(ErrorCode.HTTP_TG_METRIC_NAME_NULL);
+  if (Buffer.byteLength(name) > METRIC_MAX) throw new TaosError(ErrorCode.HTTP_TG_METRIC_NAME_LONG);
+  return name;
+}
+
+function timeOf(timestamp: unknown): number {
+  if (timestamp === undefined) throw new TaosError(ErrorCode.HTTP_TG_TIMESTAMP_NULL);
+  if (typeof timestamp !== 'number') throw new TaosError(ErrorCode.HTTP_TG_TIMESTAMP_TYPE);
+  if (timestamp <= 0) throw new TaosError(ErrorCode.HTTP_TG_TIMESTAMP_VAL_NULL);
+  return Math.trunc(timestamp);
+}
+
+/** By name, the host first. */
+function sortedTags(tags: Fields): [string, string][] {
+  const entries = Object.entries(tags);
+  if (entries.length === 0) throw new TaosError(ErrorCode.HTTP_TG_TAGS_SIZE_0);
+  const list = entries.map(([name, value]): [string, string] => {
+    if (name === '') throw new TaosError(ErrorCode.HTTP_TG_TAG_NAME_NULL);
+    if (typeof value !== 'number' && typeof value !== 'string')
+      throw new TaosError(ErrorCode.HTTP_TG_TAG_VALUE_TYPE);
+    if (value === '') throw new TaosError(ErrorCode.HTTP_TG_TAG_VALUE_NULL);
+    return [name, String(value)];
+  });
+  const host = entries.find(([name]) => name.toLowerCase() === 'host');
+  if (host === undefined) throw new TaosError(ErrorCode.HTTP_TG_TABLE_NULL);
+  if (typeof host[1] !== 'string') throw new TaosError(ErrorCode.HTTP_TG_HOST_NOT_STRING);
+  const rank = (name: string): string => (name === host[0] ? '' : name);
+  return list.toSorted(([a], [b]) => (rank(a) < rank(b) ? -1 : 1));
+}
+
+function valuesOf(fields: unknown): [string, number | string][] {
+  if (fields === undefined) throw new TaosError(ErrorCode.HTTP_TG_FIELDS_NULL);
+  const entries = Object.entries(fieldsOf(fields));
+  if (entries.length === 0) throw new TaosError(ErrorCode.HTTP_TG_FIELDS_SIZE_0);
+  return entries.map(([name, value]) => {
+    if (name === '') throw new TaosError(ErrorCode.HTTP_TG_FIELD_NAME_NULL);
+    if (typeof value !== 'number' && typeof value !== 'string')
+      throw new TaosError(ErrorCode.HTTP_TG_FIELD_VALUE_TYPE);
+    if (value === '') throw new TaosError(ErrorCode.HTTP_TG_FIELD_VALUE_NULL);
+    return [`f_${name.toLowerCase()}`, value];
+  });
+}
+
+/** The members of an object; of anything else none. */
+function fieldsOf(value: unknown): Fields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? (value as Fields)
+    : {};
+}

@@ -1,0 +1,1 @@
+export { webSocketRoutes } from './routes.ts';

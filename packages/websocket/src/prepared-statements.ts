@@ -1,0 +1,268 @@
+/**
+ * Prepared statements of one connection (docs/protocol/websocket.md): `stmt2_*`, which Java, Node, Python and Rust speak, and the
+ * older `init`, `prepare`, …, which Go speaks. Both bind values to the `?` of a statement, and run it with them.
+ */
+import {
+  ErrorCode,
+  SqlType,
+  TaosError,
+  invalidOperation,
+  type Column,
+  type Precision,
+  type SqlDialect,
+} from '@tdnode/common';
+import {
+  fillPlaceholders,
+  isPreparedInsert,
+  parsePreparedInsert,
+  placeholdersOf,
+} from '@tdnode/sql';
+import type { DataService } from '@tdnode/taosc';
+import type { BindFields } from './prepared/bind-fields.ts';
+import { literalAt, type BoundColumn, type BoundTable } from './prepared/bound-column.ts';
+import { PreparedInserter, type InsertLogin } from './prepared/prepared-insert.ts';
+import { readBindMessage } from './bind-message.ts';
+import { BinaryAction, type BinaryMessage, type Members } from './messages.ts';
+import { widthOf } from './raw-block.ts';
+import { readRawBlock } from './raw-block-reader.ts';
+
+/** What statements need of their connection. */
+export interface StatementHost {
+  readonly data: DataService;
+  readonly login: () => InsertLogin;
+  /** The dialect of the connection's statements. */
+  readonly dialect: () => Promise<SqlDialect>;
+  /** Runs a statement; the members of its answer, with the result's `id`. */
+  readonly query: (sql: string) => Promise<Members>;
+  /** Gives a result up. */
+  readonly free: (id: number) => void;
+}
+
+/** Statements that a connection may have open, and bytes that it may bind before it runs one. */
+const MAX_STATEMENTS = 1000;
+const MAX_BOUND_BYTES = 64 * 1024 * 1024;
+
+/** What a `?` stands for, as connectors number it. */
+const bindTypes = { column: 1, tag: 2, table: 4 } as const;
+const precisions: readonly Precision[] = ['ms', 'us', 'ns'];
+/** Bytes of a table's name with its database, as TDengine tells them. */
+const TABLE_NAME_BYTES = 271;
+
+interface Statement {
+  sql: string;
+  inserter: PreparedInserter | undefined;
+  bound: BoundTable[];
+  boundBytes: number;
+  /** What the older protocol sets one by one. */
+  table: string | undefined;
+  tags: readonly BoundColumn[];
+  /** What a query answered, until its result is asked for. */
+  result: Members | undefined;
+}
+
+/** The open statements of a connection, with the values bound to them. */
+export class PreparedStatements {
+  readonly #host: StatementHost;
+  readonly #statements = new Map<number, Statement>();
+  #last = 0;
+
+  constructor(host: StatementHost) {
+    this.#host = host;
+  }
+
+  /** Whether an action is one of these. */
+  static knows(action: string): boolean {
+    return actions.has(action);
+  }
+
+  /** Does what a text asks for; undefined where there is no answer. */
+  async act(action: string, args: Members): Promise<Members | undefined> {
+    if (action === 'init' || action === 'stmt2_init') return { stmt_id: this.#open() };
+    const id = Number(args['stmt_id']);
+    if (action === 'close' || action === 'stmt2_close') {
+      this.#close(id);
+      return action === 'close' ? undefined : { stmt_id: id };
+    }
+    const statement = this.#get(id);
+    return { stmt_id: id, ...(await this.#run(action, args, statement)) };
+  }
+
+  async #run(action: string, args: Members, statement: Statement): Promise<Members> {
+    switch (action) {
+      case 'prepare':
+      case 'stmt2_prepare':
+        return this.#prepare(statement, args);
+      case 'set_table_name':
+        statement.table = String(args['name']);
+        return {};
+      case 'add_batch':
+        return {};
+      case 'exec':
+      case 'stmt2_exec':
+        return { affected: await this.#execute(statement) };
+      case 'get_tag_fields':
+      case 'get_col_fields': {
+        const { fields, precision } = await inserterOf(statement).fields();
+        const columns = action === 'get_tag_fields' ? fields.tags : fields.columns;
+        return { fields: columns.map((column) => fieldOf(column, precision)) };
+      }
+      case 'stmt_num_params':
+        return { num_params: placeholdersOf(statement.sql).length };
+      default: {
+        const { result } = statement;
+        if (result === undefined)
+          throw invalidOperation('invalid result', 'the statement has none');
+        statement.result = undefined;
+        return { ...result, result_id: result['id'] };
+      }
+    }
+  }
+
+  /** Takes the values of a binary message. */
+  bind({ action, resultId: id, body, block }: BinaryMessage): Members {
+    const statement = this.#get(id);
+    statement.boundBytes += body.length;
+    if (statement.boundBytes > MAX_BOUND_BYTES)
+      throw invalidOperation('invalid parameters', `more than ${MAX_BOUND_BYTES} bytes are bound`);
+    if (action === BinaryAction.bind2)
+      for (const one of readBindMessage(body)) statement.bound.push(one);
+    else if (action === BinaryAction.setTags) statement.tags = readRawBlock(block);
+    else {
+      const { table: name, tags } = statement;
+      statement.bound.push({ name, tags, columns: readRawBlock(block) });
+    }
+    return { stmt_id: id };
+  }
+
+  #open(): number {
+    if (this.#statements.size >= MAX_STATEMENTS)
+      throw invalidOperation(
+        'too many statements',
+        `${MAX_STATEMENTS} are open on this connection`,
+      );
+    const id = ++this.#last;
+    this.#statements.set(id, {
+      sql: '',
+      inserter: undefined,
+      bound: [],
+      boundBytes: 0,
+      table: undefined,
+      tags: [],
+      result: undefined,
+    });
+    return id;
+  }
+
+  #get(id: number): Statement {
+    const statement = this.#statements.get(id);
+    if (statement !== undefined) return statement;
+    throw invalidOperation('invalid statement', `there is no statement ${id} on this connection`);
+  }
+
+  #close(id: number): void {
+    const result = this.#statements.get(id)?.result;
+    if (result !== undefined) this.#host.free(Number(result['id']));
+    this.#statements.delete(id);
+  }
+
+  async #prepare(statement: Statement, args: Members): Promise<Members> {
+    const sql = String(args['sql']);
+    const isInsert = isPreparedInsert(sql);
+    statement.sql = sql;
+    forgetBound(statement);
+    if (!isInsert) {
+      statement.inserter = undefined;
+      return { is_insert: false, fields: null, fields_count: placeholdersOf(sql).length };
+    }
+    // Without a `?` there is nothing to bind: it runs as it is.
+    if (placeholdersOf(sql).length === 0) {
+      statement.inserter = undefined;
+      return { is_insert: true, fields: [], fields_count: 0 };
+    }
+    statement.inserter = new PreparedInserter(
+      parsePreparedInsert(sql, { dialect: await this.#host.dialect() }),
+      { ...this.#host.login() },
+      this.#host.data,
+    );
+    if (args['get_fields'] !== true) return { is_insert: true, fields: null, fields_count: 0 };
+    const { fields, precision } = await statement.inserter.fields();
+    const list = fieldsInOrder(fields, precision);
+    return { is_insert: true, fields: list, fields_count: list.length };
+  }
+
+  async #execute(statement: Statement): Promise<number> {
+    const { bound, inserter, sql } = statement;
+    if (inserter !== undefined) {
+      forgetBound(statement);
+      return inserter.write(bound);
+    }
+    const [parameters] = bound;
+    forgetBound(statement);
+    const values = parameters?.columns.map((column) => literalAt(column, 0)) ?? [];
+    const answer = await this.#host.query(fillPlaceholders(sql, values));
+    if (answer['is_update'] === true) return Number(answer['affected_rows']);
+    if (statement.result !== undefined) this.#host.free(Number(statement.result['id']));
+    statement.result = answer;
+    return 0;
+  }
+}
+
+const actions: ReadonlySet<string> = new Set([
+  'stmt2_init',
+  'stmt2_prepare',
+  'stmt2_exec',
+  'stmt2_result',
+  'stmt2_close',
+  'init',
+  'prepare',
+  'set_table_name',
+  'add_batch',
+  'exec',
+  'use_result',
+  'close',
+  'get_tag_fields',
+  'get_col_fields',
+  'stmt_num_params',
+]);
+
+function forgetBound(statement: Statement): void {
+  statement.bound = [];
+  statement.boundBytes = 0;
+}
+
+function inserterOf({ inserter }: Statement): PreparedInserter {
+  if (inserter !== undefined) return inserter;
+  throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, undefined, {
+    detail: 'only an insert has fields',
+  });
+}
+
+function fieldOf(column: Column, precision: Precision): Members {
+  const { name, type } = column;
+  return {
+    name,
+    field_type: type,
+    precision: type === SqlType.TIMESTAMP ? precisions.indexOf(precision) : 0,
+    scale: 0,
+    bytes: widthOf(column),
+  };
+}
+
+function fieldsInOrder({ order, tags, columns }: BindFields, precision: Precision): Members[] {
+  let tag = 0;
+  let column = 0;
+  return order.map((kind) => {
+    const bind_type = bindTypes[kind];
+    if (kind === 'tag') return { ...fieldOf(tags[tag++]!, precision), bind_type };
+    if (kind === 'column') return { ...fieldOf(columns[column++]!, precision), bind_type };
+    return {
+      name: 'tbname',
+      field_type: SqlType.BINARY,
+      // The Node connector takes the precision of all times from the first field.
+      precision: precisions.indexOf(precision),
+      scale: 0,
+      bytes: TABLE_NAME_BYTES,
+      bind_type,
+    };
+  });
+}

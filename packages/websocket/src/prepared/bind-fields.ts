@@ -1,0 +1,59 @@
+/** Which columns and tags the `?` of a prepared INSERT are: what connectors ask when they prepare it. Pure. */
+import { invalidOperation, type Column, type Schema } from '@tdnode/common';
+import type { PreparedInsert } from '@tdnode/sql';
+
+/** The `?` of a statement by kind, each kind in the statement's order. */
+export interface BindFields {
+  /** Where the table's name is bound: before all others, or as the column `tbname`. */
+  readonly order: readonly ('table' | 'tag' | 'column')[];
+  readonly tags: readonly Column[];
+  readonly columns: readonly Column[];
+}
+
+/** The name of a child table, as a column of its stable. */
+export const TABLE_NAME = 'tbname';
+
+/** Matches the statement with the stable, or the table, that it writes to; throws 512 where they do not fit. */
+export function bindFieldsOf(insert: PreparedInsert, schema: Schema): BindFields {
+  const order: ('table' | 'tag' | 'column')[] = insert.table === undefined ? ['table'] : [];
+  const tags: Column[] = [];
+  const { using } = insert;
+  if (using !== undefined) {
+    const all = using.tagNames?.map((name) => find(schema.tags, name, 'tag')) ?? schema.tags;
+    if (all.length !== using.tags.length)
+      throw misfit(`${using.tags.length} values for ${all.length} tags`);
+    using.tags.forEach((literal, i) => {
+      if (literal !== undefined) return;
+      order.push('tag');
+      tags.push(all[i]!);
+    });
+  }
+  const names = insert.columns ?? schema.columns.map(({ name }) => name);
+  if (names.length !== insert.values)
+    throw misfit(`${insert.values} values for ${names.length} columns`);
+  const columns: Column[] = [];
+  for (const name of names) {
+    const tag = using === undefined ? schema.tags.find((one) => one.name === name) : undefined;
+    if (name === TABLE_NAME && insert.columns !== undefined) order.push('table');
+    else if (tag !== undefined) {
+      order.push('tag');
+      tags.push(tag);
+    } else {
+      order.push('column');
+      columns.push(find(schema.columns, name, 'column'));
+    }
+  }
+  const time = schema.columns[0]!;
+  if (!columns.includes(time)) throw misfit(`the time "${time.name}" is missing`);
+  return { order, tags, columns };
+}
+
+function find(columns: readonly Column[], name: string, what: string): Column {
+  const column = columns.find((one) => one.name === name);
+  if (column === undefined) throw misfit(`there is no ${what} "${name}"`);
+  return column;
+}
+
+function misfit(detail: string): Error {
+  return invalidOperation('invalid column name', detail);
+}

@@ -1,0 +1,120 @@
+/** A prepared INSERT: what its `?` stand for, and its bound values as a typed write. They never become SQL text. */
+import { ErrorCode, TaosError, invalidOperation, type Precision } from '@tdnode/common';
+import type { RowSet } from '@tdnode/rpc';
+import { boundTableName, type PreparedInsert } from '@tdnode/sql';
+import type { DataService, TagInput } from '@tdnode/taosc';
+import { TABLE_NAME, bindFieldsOf, type BindFields } from './bind-fields.ts';
+import { tagValueOf, vectorOf, type BoundTable } from './bound-column.ts';
+
+/** Who prepared the statement, and the database in use then. */
+export interface InsertLogin {
+  readonly user: string;
+  readonly db: string | undefined;
+}
+
+/** Which of the statement's names are tags and which are columns; undefined: all, in their order. */
+interface BoundNames {
+  readonly tags: readonly string[] | undefined;
+  readonly columns: readonly string[] | undefined;
+}
+
+/** One prepared INSERT of one connection. It holds names only, so it follows changes of the schema. */
+export class PreparedInserter {
+  readonly #insert: PreparedInsert;
+  readonly #login: InsertLogin;
+  readonly #data: DataService;
+  #names: BoundNames | undefined;
+
+  constructor(insert: PreparedInsert, login: InsertLogin, data: DataService) {
+    this.#insert = insert;
+    this.#login = login;
+    this.#data = data;
+  }
+
+  /** What the `?` stand for; throws if only the name of a table that is bound later could tell. */
+  async fields(): Promise<{ readonly fields: BindFields; readonly precision: Precision }> {
+    const { table, using } = this.#insert;
+    const model = using?.stable ?? table;
+    if (model === undefined)
+      throw invalidOperation('invalid table name', 'the columns of a table that is bound later');
+    const db = model.db ?? this.#defaultDb();
+    const catalog = this.#data.catalog(this.#login.user);
+    const [meta] = await catalog.tables(db, [model.name]);
+    if (meta === undefined)
+      throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+        detail: `there is no table '${model.name}' in database '${db}'`,
+      });
+    const { options } = await catalog.requireDatabase(db);
+    return { fields: bindFieldsOf(this.#insert, meta.schema), precision: options.precision };
+  }
+
+  /** Writes what was bound; returns the number of rows. Throws TaosError. */
+  async write(bound: readonly BoundTable[]): Promise<number> {
+    const names = (this.#names ??= await this.#boundNames());
+    try {
+      const sets = bound.map((table) => this.#rowSet(table, names));
+      return (await this.#data.writeRows({ sets, isPartial: false }, { user: this.#login.user }))
+        .rows;
+    } catch (error) {
+      this.#names = undefined; // a column may have become a tag
+      throw error;
+    }
+  }
+
+  /** Only `insert into supertable (tbname, …)` lists tags among its columns, and needs the schema to tell them apart. */
+  async #boundNames(): Promise<BoundNames> {
+    const { table, using, columns } = this.#insert;
+    if (using !== undefined || table === undefined || columns?.includes(TABLE_NAME) !== true)
+      return { tags: using?.tagNames, columns: columns?.filter((name) => name !== TABLE_NAME) };
+    const { fields } = await this.fields();
+    return {
+      tags: fields.tags.map(({ name }) => name),
+      columns: fields.columns.map(({ name }) => name),
+    };
+  }
+
+  #rowSet({ name: boundName, tags, columns }: BoundTable, names: BoundNames): RowSet<TagInput> {
+    const { table, using, values } = this.#insert;
+    const target = boundName === undefined ? table : boundTableName(boundName);
+    if (target === undefined) throw invalidOperation('invalid table name', 'no table is bound');
+    const db = target.db ?? using?.stable.db ?? table?.db ?? this.#defaultDb();
+    const model = using?.stable ?? (names.tags === undefined ? undefined : table);
+    const expected = names.columns?.length ?? values;
+    if (columns.length !== expected)
+      throw invalidOperation(
+        'invalid parameters',
+        `${columns.length} columns are bound, the statement has ${expected}`,
+      );
+    const rows = columns[0]?.rows ?? 0;
+    const uneven = columns.findIndex((column) => column.rows !== rows);
+    if (uneven >= 0)
+      throw invalidOperation(
+        'invalid parameters',
+        `column ${uneven + 1} has ${columns[uneven]!.rows} values, the first one ${rows}`,
+      );
+    const boundTags = tags.map(tagValueOf);
+    // Constants keep their places. If too few tags are bound, that matters only when the table is created.
+    const allTags =
+      using?.tags
+        .map((constant) => constant ?? boundTags.shift())
+        .filter((tag) => tag !== undefined) ?? boundTags;
+    return {
+      db,
+      ...(model !== undefined && (model.db ?? this.#login.db ?? db) === db
+        ? { supertable: model.name }
+        : {}),
+      ...(names.tags === undefined ? {} : { tagNames: names.tags }),
+      columns: columns.map(({ type }, i) =>
+        names.columns === undefined ? { type } : { type, name: names.columns[i]! },
+      ),
+      tables: [{ name: target.name, rows, tags: allTags }],
+      batch: { rows, columns: columns.map(vectorOf) },
+    };
+  }
+
+  #defaultDb(): string {
+    const { db } = this.#login;
+    if (db === undefined) throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED);
+    return db;
+  }
+}

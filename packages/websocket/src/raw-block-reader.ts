@@ -1,0 +1,73 @@
+/** Blocks as `raw-block.ts` describes them, from connectors that bind values by them (Go). Pure; nothing is trusted. */
+import { SqlType, invalidOperation, isStringType, typeWidth } from '@tdnode/common';
+import { boundType, type BoundColumn } from './prepared/bound-column.ts';
+
+const HEAD_BYTES = 28;
+
+/** The columns of a block; throws 512 where it is none. */
+export function readRawBlock(block: Uint8Array): BoundColumn[] {
+  try {
+    const view = new DataView(block.buffer, block.byteOffset, block.length);
+    const rows = view.getUint32(8, true);
+    const count = view.getUint32(12, true);
+    let at = HEAD_BYTES + count * 9;
+    if (at > block.length || rows > block.length) throw damaged();
+    return Array.from({ length: count }, (_, i) => {
+      const type = boundType(view.getUint8(HEAD_BYTES + i * 5));
+      const length = view.getUint32(HEAD_BYTES + count * 5 + i * 4, true);
+      const headBytes = isStringType(type) ? rows * 4 : (rows + 7) >> 3;
+      const dataAt = at + headBytes;
+      if (dataAt + length > block.length) throw damaged();
+      const head = new DataView(block.buffer, block.byteOffset + at, headBytes);
+      const data = block.subarray(dataAt, dataAt + length);
+      at = dataAt + length;
+      return isStringType(type) ? texts(type, rows, head, data) : numbers(type, rows, head, data);
+    });
+  } catch (error) {
+    if (error instanceof RangeError) throw damaged();
+    throw error;
+  }
+}
+
+function numbers(type: SqlType, rows: number, bits: DataView, data: Uint8Array): BoundColumn {
+  if (data.length !== rows * typeWidth(type)) throw damaged();
+  const nulls = new Uint8Array(rows);
+  for (let row = 0; row < rows; row++)
+    nulls[row] = (bits.getUint8(row >> 3) >> (7 - (row & 7))) & 1;
+  return { type, rows, nulls, data };
+}
+
+function texts(type: SqlType, rows: number, offsets: DataView, data: Uint8Array): BoundColumn {
+  const view = new DataView(data.buffer, data.byteOffset, data.length);
+  const nulls = new Uint8Array(rows);
+  const ends = new Uint32Array(rows);
+  const parts: Uint8Array[] = [];
+  let end = 0;
+  for (let row = 0; row < rows; row++) {
+    const at = offsets.getInt32(row * 4, true);
+    if (at < 0) nulls[row] = 1;
+    else {
+      const length = view.getUint16(at, true);
+      if (at + 2 + length > data.length) throw damaged();
+      const bytes = data.subarray(at + 2, at + 2 + length);
+      const text = type === SqlType.NCHAR ? utf8(bytes) : bytes;
+      parts.push(text);
+      end += text.length;
+    }
+    ends[row] = end;
+  }
+  return { type, rows, nulls, data: Buffer.concat(parts, end), ends };
+}
+
+/** NCHAR comes as UTF-32. */
+function utf8(bytes: Uint8Array): Uint8Array {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  let text = '';
+  for (let at = 0; at + 4 <= bytes.length; at += 4)
+    text += String.fromCodePoint(view.getUint32(at, true)); // RangeError beyond Unicode
+  return Buffer.from(text);
+}
+
+function damaged(): Error {
+  return invalidOperation('invalid parameters', 'malformed bind block');
+}

@@ -1,0 +1,333 @@
+/**
+ * One connection of a TDengine 3 connector (Java, Node, Python, Go, Rust, Node-RED): statements, results that it fetches
+ * block by block, and line protocol (docs/protocol/websocket.md).
+ */
+import { randomBytes } from 'node:crypto';
+import {
+  ErrorCode,
+  TaosError,
+  isStringType,
+  sentenceOf,
+  loginAs,
+  timeZone,
+  type Clock,
+  type Precision,
+  type SqlDialect,
+} from '@tdnode/common';
+import type { WebSocketListener, WebSocketPeer } from '@tdnode/http';
+import type { SqlConnection } from '@tdnode/rpc';
+import { printName } from '@tdnode/sql';
+import { namedAsVersion3, type DataService } from '@tdnode/taosc';
+import {
+  BinaryAction,
+  blockResponse,
+  fetchAnswer,
+  readBinary,
+  readText,
+  statementOf,
+  textAnswer,
+  textOf,
+  type BinaryMessage,
+  type Members,
+  type TextMessage,
+} from './messages.ts';
+import { OpenResults } from './open-results.ts';
+import { PreparedStatements } from './prepared-statements.ts';
+import { sizesOf, widthOf } from './raw-block.ts';
+import { pointsOfInsert } from './schemaless.ts';
+
+/** What a session works with. */
+export interface SocketServices {
+  readonly data: DataService;
+  readonly clock: Clock;
+}
+
+/** The version that connectors ask for; they refuse servers below 3.3.2.0. */
+const VERSION = '3.3.8.0';
+const precisions: readonly Precision[] = ['ms', 'us', 'ns'];
+/** Option numbers of `options_connection`. */
+const TIMEZONE_OPTION = 1;
+
+interface Login {
+  readonly user: string;
+  readonly password: string;
+  db: string | undefined;
+  timezone: string | undefined;
+  /** From the URL; undefined: the user's, or else the server's. */
+  readonly dialect: SqlDialect | undefined;
+}
+
+/** Answers the messages of one connection in their order. */
+export class TaosSession implements WebSocketListener {
+  readonly #peer: WebSocketPeer;
+  readonly #services: SocketServices;
+  readonly #abort = new AbortController();
+  readonly #results = new OpenResults();
+  readonly #connection: SqlConnection;
+  readonly #statements: PreparedStatements;
+  #login: Login | undefined;
+  /** Messages are answered one after the other, as they came. */
+  #turn: Promise<void> = Promise.resolve();
+
+  constructor(peer: WebSocketPeer, services: SocketServices) {
+    this.#peer = peer;
+    this.#services = services;
+    this.#statements = new PreparedStatements({
+      data: services.data,
+      login: () => this.#requireLogin(),
+      dialect: () => services.data.dialectOf(this.#requireLogin()),
+      query: (sql) => this.#query(Buffer.from(sql)),
+      free: (id) => this.#results.free(id),
+    });
+    this.#connection = { token: randomBytes(8).toString('hex'), program: 'websocket', pid: 0 };
+  }
+
+  message(data: string | Uint8Array): Promise<void> {
+    this.#turn = this.#after(this.#turn, data);
+    return this.#turn;
+  }
+
+  async #after(turn: Promise<void>, data: string | Uint8Array): Promise<void> {
+    await turn;
+    if (this.#abort.signal.aborted) return;
+    if (typeof data === 'string') await this.#onText(data);
+    else await this.#onBytes(data);
+  }
+
+  closed(): void {
+    this.#abort.abort();
+    this.#results.freeAll();
+  }
+
+  async #onText(data: string): Promise<void> {
+    const message = readText(data);
+    if (message === undefined) {
+      this.#peer.close(1007, 'expected a JSON object with an action');
+      return;
+    }
+    const begun = this.#services.clock.monotonic();
+    const answer = (more: Members): string =>
+      textAnswer(message.action, message.requestId, this.#services.clock.monotonic() - begun, more);
+    try {
+      const more = await this.#act(message, begun);
+      if (more !== undefined) await this.#peer.send(answer(more));
+    } catch (error) {
+      await this.#peer.send(answer(failureOf(error)));
+    }
+  }
+
+  /** Does what a text asks for; returns the members of its answer, undefined where there is none. */
+  async #act({ action, args }: TextMessage, begun: number): Promise<Members | undefined> {
+    switch (action) {
+      case 'version':
+        return { version: VERSION };
+      case 'conn':
+        await this.#connect(args);
+        return { version: VERSION };
+      case 'check_server_status':
+        return { status: 2, details: '' };
+      default:
+    }
+    const login = await this.#stillLoggedIn();
+    if (PreparedStatements.knows(action)) return this.#statements.act(action, args);
+    switch (action) {
+      case 'options_connection': {
+        const options = Array.isArray(args['options']) ? (args['options'] as unknown[]) : [];
+        for (const { option, value } of options as { option: unknown; value: unknown }[])
+          if (option === TIMEZONE_OPTION)
+            login.timezone = zoneName(value) ?? this.#peer.sqlParameters().zone?.name;
+        return {};
+      }
+      case 'query':
+        return this.#query(Buffer.from(textOf(args['sql'])));
+      case 'fetch': {
+        const id = Number(args['id']);
+        const block = await this.#results.next(id);
+        return {
+          id,
+          completed: block === undefined,
+          ...(block === undefined ? { rows: 0, lengths: null } : sizesOf(block)),
+        };
+      }
+      case 'fetch_block': {
+        const id = Number(args['id']);
+        const block = this.#results.current(id);
+        await this.#peer.send(blockResponse(id, this.#services.clock.monotonic() - begun, block));
+        return undefined;
+      }
+      case 'free_result':
+        this.#results.free(Number(args['id']));
+        return undefined;
+      case 'get_current_db':
+        return { db: login.db ?? '' };
+      case 'get_server_info':
+        return { info: VERSION };
+      case 'insert':
+        return this.#insert(args, login);
+      default:
+        throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
+          detail: `the action ${action} is not supported`,
+        });
+    }
+  }
+
+  async #connect(args: Members): Promise<void> {
+    const text = (name: string): string | undefined => {
+      const value = args[name];
+      return typeof value === 'string' && value !== '' ? value : undefined;
+    };
+    const given = text('bearer_token') ?? text('password') ?? '';
+    const { user, password } = loginAs(text('user') ?? '', given);
+    await this.#peer.login(user, password);
+    const { dialect, zone } = this.#peer.sqlParameters();
+    const login = {
+      user,
+      password,
+      db: undefined,
+      timezone: zoneName(text('tz')) ?? zone?.name,
+      dialect,
+    };
+    this.#login = login;
+    const db = text('db');
+    if (db !== undefined) await this.#query(Buffer.from(`use ${printName(db)}`));
+  }
+
+  #requireLogin(): Login {
+    if (this.#login !== undefined) return this.#login;
+    throw new TaosError(ErrorCode.RPC_AUTH_REQUIRED, undefined, { detail: 'send conn first' });
+  }
+
+  /** A connection ends with its token or password, not only when it is made anew. */
+  async #stillLoggedIn(): Promise<Login> {
+    const login = this.#requireLogin();
+    await this.#peer.login(login.user, login.password);
+    return login;
+  }
+
+  async #onBytes(data: Uint8Array): Promise<void> {
+    const message = readBinary(data);
+    if (message === undefined) {
+      this.#peer.close(1007, 'a binary message needs a header of 26 bytes');
+      return;
+    }
+    const { clock } = this.#services;
+    const begun = clock.monotonic();
+    if (message.action === BinaryAction.fetch) {
+      await this.#fetch(message, begun);
+      return;
+    }
+    let more: Members;
+    try {
+      more = await this.#actOnBytes(message);
+    } catch (error) {
+      more = failureOf(error);
+    }
+    const elapsed = clock.monotonic() - begun;
+    const name = binaryNames[message.action] ?? 'unknown';
+    await this.#peer.send(textAnswer(name, message.requestId, elapsed, more));
+  }
+
+  async #actOnBytes(message: BinaryMessage): Promise<Members> {
+    await this.#stillLoggedIn();
+    switch (message.action) {
+      case BinaryAction.query:
+        return this.#query(statementOf(message.body));
+      case BinaryAction.setTags:
+      case BinaryAction.bind:
+      case BinaryAction.bind2:
+        return this.#statements.bind(message);
+      default:
+        throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
+          detail: `the binary action ${message.action} is not supported`,
+        });
+    }
+  }
+
+  async #query(sql: Uint8Array): Promise<Members> {
+    const login = this.#requireLogin();
+    const { timezone } = login;
+    const executed = await this.#services.data.execute(sql, {
+      user: login.user,
+      password: login.password,
+      pathDb: login.db,
+      dialect: login.dialect,
+      ...(timezone === undefined ? {} : { timezone }),
+      signal: this.#abort.signal,
+      clientAddress: this.#peer.clientAddress,
+      connection: this.#connection,
+    });
+    const answer = namedAsVersion3(executed);
+    if (answer.kind === 'affected') {
+      if (answer.db !== undefined) login.db = answer.db;
+      return { is_update: true, affected_rows: answer.rows, id: 0, ...noFields };
+    }
+    const id = this.#results.open(answer);
+    const { columns, precision } = answer;
+    return {
+      is_update: false,
+      affected_rows: 0,
+      id,
+      fields_count: columns.length,
+      fields_names: columns.map(({ name }) => name),
+      fields_types: columns.map(({ type }) => type),
+      fields_lengths: columns.map((column) =>
+        isStringType(column.type) ? column.bytes : widthOf(column),
+      ),
+      precision: precisions.indexOf(precision),
+      fields_precisions: columns.map(() => 0),
+      fields_scales: columns.map(() => 0),
+    };
+  }
+
+  async #fetch(message: BinaryMessage, begun: number): Promise<void> {
+    const outcome = await this.#results
+      .next(message.resultId)
+      .then((block) => (block === undefined ? {} : { block }), failureOf);
+    await this.#peer.send(fetchAnswer(message, this.#services.clock.monotonic() - begun, outcome));
+  }
+
+  /** Writes points into the database in use. */
+  async #insert(args: Members, { user, db }: Login): Promise<Members> {
+    const { data, clock } = this.#services;
+    if (db === undefined) throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED);
+    const { rows, refusals } = await data.writePoints(db, pointsOfInsert(args, clock.now()), {
+      user,
+    });
+    const [first] = refusals;
+    if (first !== undefined)
+      throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, undefined, {
+        detail: `${rows} points are stored, ${refusals.length} refused: line ${first.line}: ${first.reason}`,
+      });
+    return { affected_rows: rows };
+  }
+}
+
+/** What answers to binary messages call their actions. */
+const binaryNames: Readonly<Record<number, string>> = {
+  [BinaryAction.setTags]: 'set_tags',
+  [BinaryAction.bind]: 'bind',
+  [BinaryAction.query]: 'binary_query',
+  [BinaryAction.bind2]: 'stmt2_bind',
+};
+
+const noFields = {
+  fields_count: 0,
+  fields_names: null,
+  fields_types: null,
+  fields_lengths: null,
+  precision: 0,
+  fields_precisions: null,
+  fields_scales: null,
+};
+
+/** The time zone that a message names, if any. Throws 512 for an unknown one. */
+function zoneName(value: unknown): string | undefined {
+  return typeof value === 'string' && value !== '' ? timeZone(value).name : undefined;
+}
+
+function failureOf(error: unknown): { readonly code: number; readonly message: string } {
+  const code = error instanceof TaosError ? error.code : ErrorCode.TSC_APP_ERROR;
+  if (!(error instanceof TaosError)) return { code, message: sentenceOf(error) };
+  const { message, detail } = error;
+  return { code, message: detail === undefined ? message : `${message}: ${detail}` };
+}
