@@ -4,20 +4,22 @@
  */
 import { homedir } from 'node:os';
 import path from 'node:path';
+import { UsageError, helpText } from '@tdnode/cli';
 import { DEFAULT_PASSWORD, ROOT_USER, TaosError, dumpConfig, systemClock } from '@tdnode/common';
 import { connect, elapsed } from './connection/connect.ts';
 import { History } from './editor/history.ts';
 import { Repl } from './editor/repl.ts';
 import { runNetTest } from './network/net-test.ts';
 import { parseArguments, type Arguments } from './options/arguments.ts';
+import { program } from './options/options.ts';
 import { askPassword } from './options/password.ts';
 import { SettingsError, readSettings, type Settings } from './options/settings.ts';
-import { usage } from './options/usage.ts';
 import { failureHint } from './print/failure.ts';
 import { checkTables } from './run/check-tables.ts';
 import { runDirectory } from './run/directory.ts';
+import { dumpSignature } from './run/dump-files.ts';
 import { processScreen } from './run/process-screen.ts';
-import { PROMPT, runScript } from './run/script.ts';
+import { PROMPT, runEncodedScript, runScript } from './run/script.ts';
 import type { Screen } from './run/screen.ts';
 import { Session } from './run/session.ts';
 import type { Outcome } from './run/script.ts';
@@ -33,16 +35,13 @@ const DEFAULT_PASSWORD_NOTICE =
 /** Runs the program with the words behind its name; resolves with the exit status. */
 export async function main(words: readonly string[]): Promise<number> {
   process.title = 'taos'; // the words may hold a password, and every user of the host sees titles
-  const command = parseArguments(words);
   const screen = processScreen();
   try {
+    const command = parseArguments(words);
     switch (command.kind) {
       case 'help':
-        await screen.write(usage);
+        await screen.write(helpText(program));
         return 0;
-      case 'wrong':
-        screen.warn(`taos: ${command.text}\ntaos --help lists the options\n`);
-        return 1;
       case 'version':
         await screen.write(`version: ${readSettings(noArguments).config.version}\n`);
         return 0;
@@ -50,7 +49,7 @@ export async function main(words: readonly string[]): Promise<number> {
         return await new Program(command.arguments, readSettings(command.arguments), screen).run();
     }
   } catch (error) {
-    if (!(error instanceof SettingsError)) throw error;
+    if (!(error instanceof UsageError || error instanceof SettingsError)) throw error;
     screen.warn(`taos: ${error.message}\n`);
     return 1;
   }
@@ -137,10 +136,14 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
   }
 
   async #runScripts(session: Session, commands?: string, file?: string): Promise<Outcome> {
-    const { isStrict } = this.#given;
+    const { isStrict, encoding } = this.#given;
     const options = { screen: this.#screen, isStrict, isEchoed: false, file: undefined };
     if (commands === undefined && file === undefined)
-      return runScript(process.stdin.setEncoding('utf8'), session, { ...options, file: '' });
+      return runEncodedScript(() => process.stdin, session, {
+        ...options,
+        file: 'standard input',
+        encoding,
+      });
     let outcome: Outcome = 'ok';
     if (commands !== undefined) {
       await this.#screen.write(`${PROMPT}${commands}\n`);
@@ -158,11 +161,24 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
   }
 
   async #runDirectory(folder: string): Promise<number> {
-    const outcome = await runDirectory(folder, () => this.#open(false), this.#given.threads);
-    return this.#statusOf(outcome);
+    const { threads } = this.#given;
+    const screen = this.#screen;
+    if (dumpSignature(folder) === undefined)
+      return this.#statusOf(await runDirectory(folder, () => this.#open(false), threads));
+    // A dump has a statement for each row or few: it gets a line per file instead of an echo, and lost rows are a failure.
+    const quiet: Screen = { ...screen, write: async () => {} };
+    const outcome = await runDirectory(
+      folder,
+      () => this.#open(false, quiet),
+      threads,
+      (line) => screen.write(line),
+    );
+    if (outcome === 'failed')
+      screen.warn(`taos: ${folder} is not fully imported: some statements failed\n`);
+    return outcome === 'failed' ? 1 : this.#statusOf(outcome);
   }
 
-  async #open(isInteractive: boolean): Promise<Session> {
+  async #open(isInteractive: boolean, screen = this.#screen): Promise<Session> {
     const { endPoints, zone, tls, config } = this.#settings;
     const { user, database, isRawTime, isStrict } = this.#given;
     const server = await connect({
@@ -175,7 +191,9 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
     });
     return new Session({
       server,
-      screen: this.#screen,
+      screen,
+      encoding: this.#given.encoding,
+      dialect: this.#given.dialect,
       clock: systemClock,
       zone,
       isRawTime,

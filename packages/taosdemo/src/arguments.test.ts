@@ -58,13 +58,17 @@ test('a number is the port and anything else the password, whichever p it is', (
   expect(insertJob('--password 123').connection).toMatchObject({ password: '123' });
 });
 
+test('the ignored options of 2.1.2 are not read as -p or -q with a value', () => {
+  expect(insertJob('-pp -gg -qt 5 -g -q 1')).toEqual(insertJob(''));
+});
+
 test('values may stand in the option’s word', () => {
   expect(insertJob('-T4 -t10 -n5 -y')).toMatchObject({ threads: 4, asksFirst: false });
 });
 
 test.each([
-  ['-Z', '-Z is not an option; taosdemo --help lists them'],
-  ['test', 'test is not an option; taosdemo --help lists them'],
+  ['-Z', 'unknown option -Z; taosdemo --help lists the options'],
+  ['test', 'unexpected argument test; taosdemo --help lists the options'],
   ['-t', 'option -t needs a value'],
   ['-t many', 'option -t: many is not an integer from 1 to 9007199254740991'],
   ['-T 0', 'option -T: 0 is not an integer from 1 to 1000'],

@@ -75,6 +75,8 @@ export interface TableJob {
   readonly sampleFile: string | undefined;
   /** Tags as text, a line a child table; undefined: made up. */
   readonly tagsFile: string | undefined;
+  /** Import options for both files. */
+  readonly csvOptions?: Readonly<Record<string, string>> | undefined;
   readonly via: Interface;
 }
 
@@ -143,6 +145,7 @@ export interface ScriptJob {
   readonly kind: 'script';
   readonly connection: Connection;
   readonly file: string;
+  readonly encoding: string | undefined;
   readonly database: string | undefined;
 }
 

@@ -1,11 +1,14 @@
 /** The program `taosdemo`. Exit status 0: all was done; 1: not, and why is on stderr; 130: stopped by Ctrl-C. */
-import { appendFileSync, readFileSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
+import { UsageError, helpText } from '@tdnode/cli';
 import { TaosError, timeZone, releaseName } from '@tdnode/common';
 import { parseArguments, type Command } from './arguments.ts';
 import { jobFile } from './config/job-file.ts';
 import type { Job } from './job.ts';
 import { JobError } from './job-error.ts';
+import { program } from './options.ts';
+import { readText } from './read-file.ts';
 import { parameterLines } from './report/parameters.ts';
 import { processTerminal, type Terminal } from './report/terminal.ts';
 import { runInsertJob } from './run/insert-job.ts';
@@ -13,7 +16,6 @@ import type { Run } from './run/run.ts';
 import { openDoors } from './run/open-doors.ts';
 import { runQueryJob } from './run/query-job.ts';
 import { runScriptJob } from './run/script-job.ts';
-import { usage } from './usage.ts';
 
 const VERSION = `version: 2.1.2.0, ${releaseName}`;
 const INTERRUPTED = 130;
@@ -23,7 +25,7 @@ export async function main(words: readonly string[]): Promise<number> {
   try {
     const command = parseArguments(words);
     if (command.kind === 'help' || command.kind === 'version') {
-      process.stdout.write(command.kind === 'help' ? usage : `${VERSION}\n`);
+      process.stdout.write(command.kind === 'help' ? helpText(program) : `${VERSION}\n`);
       return 0;
     }
     return await runJob(jobOf(command));
@@ -35,10 +37,10 @@ export async function main(words: readonly string[]): Promise<number> {
 
 function jobOf(command: Extract<Command, { readonly kind: 'file' | 'job' }>): Job {
   if (command.kind === 'job') return command.job;
-  const { file, force } = command;
+  const { file, force, encoding } = command;
   const zone = timeZone(new Intl.DateTimeFormat().resolvedOptions().timeZone);
   const context = { nowMs: Date.now(), zone };
-  const { job, unknownKeys } = jobFile(readText(file), file, { force, context });
+  const { job, unknownKeys } = jobFile(readText(file, { encoding }), file, { force, context });
   for (const key of unknownKeys) process.stderr.write(`taosdemo: ${key} is ignored\n`);
   return job;
 }
@@ -103,18 +105,10 @@ function resultFile(file: string): (line: string) => void {
   };
 }
 
-function readText(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    throw new JobError(`${file} cannot be read: ${(error as Error).message}`);
-  }
-}
-
 function sentence(error: unknown): string {
   if (error instanceof TaosError) {
     return `${error.message}${error.detail === undefined ? '' : `: ${error.detail}`}`;
   }
-  if (error instanceof JobError) return error.message;
+  if (error instanceof UsageError || error instanceof JobError) return error.message;
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

@@ -19,7 +19,10 @@ test.each([
   ['-D a,b', ['a', 'b']],
   ['-D a b', ['a', 'b']],
   ['--databases=a,b', ['a', 'b']],
+  ['-Da -D b', ['a', 'b']],
+  ['-D -s a b', ['a', 'b']],
   ['-A', undefined],
+  ['--all-databases=true', undefined],
 ])('%s names databases', (line, databases) => {
   expect(parse(`${line} -o x`)).toMatchObject({ kind: 'out', databases, tables: undefined });
 });
@@ -46,14 +49,31 @@ test('a dump in, its limits, and what compares', () => {
   expect(parse('-i x --check')).toMatchObject({ kind: 'check' });
 });
 
+test('tables and other names of a restore', () => {
+  expect(parse('-i x --tables A,b -W d=e|d.`T.1`=u -W f=`G=`')).toMatchObject({
+    tables: ['a', 'b'],
+    renames: [
+      { db: 'd', table: undefined, name: 'e' },
+      { db: 'd', table: 'T.1', name: 'u' },
+      { db: 'f', table: undefined, name: 'G=' },
+    ],
+  });
+});
+
 test.each([
+  ['-i x -W d', 'expected <database>=<name>'],
+  ['-i x -W d.t=e.u', 'expected <database>=<name>'],
+  ['-i x -W d=e,d=f', 'renamed twice'],
+  ['-A -W d=e', 'need a dump folder'],
+  ['-A --rest host:6041', 'expected a URL'],
+  ['-i x --rest http://h', 'cannot go with -i'],
   ['', 'specify what to dump'],
   ['-i a -o b', '-i (restore) and -o (dump) cannot be combined'],
   ['--verify', '--verify and --check need a dump folder'],
-  ['-Z', '-Z is not an option'],
-  ['--what', '--what is not an option'],
-  ['-sx -A', '-sx is not an option'],
-  ['-A -T 0', 'option -T: 0 is not an integer from 1 to 256'],
+  ['-Z', 'unknown option -Z'],
+  ['--what', 'unknown option --what'],
+  ['-sx -A', 'unknown option -x'],
+  ['-A -T 0', 'option -T/--thread-num: 0 is not an integer from 1 to 256'],
   ['-A -S', 'option -S needs a value'],
   ['-A -e GBK', '-e GBK: dumps are UTF-8'],
   ['-A -v', '-v: Avro is not supported'],

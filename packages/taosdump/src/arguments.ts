@@ -1,6 +1,7 @@
-/** The command line, as 2.1.2 takes it, and some options of ours. */
+/** Turns the command line of `taosdump` into what to do. */
+import { UsageError, parseCommandLine, type GivenOptions } from '@tdnode/cli';
 import { dequoteName } from '@tdnode/sql';
-import { DumpError } from './dump-error.ts';
+import { program } from './options.ts';
 
 /** Where and as whom. */
 export interface Connection {
@@ -33,21 +34,42 @@ export interface OutCommand extends Common {
   /** 0: as the number of tables suggests. */
   readonly tablesPerFile: number;
   readonly format: 'parquet' | 'csv';
+  /** The URL of a REST API to read instead of `connection`'s host and port. */
+  readonly rest: string | undefined;
+}
+
+/** Another name for a database, or for one of its tables. */
+export interface Rename {
+  readonly db: string;
+  readonly table: string | undefined;
+  readonly name: string;
+}
+
+/** What is taken from a dump. */
+export interface Choice {
+  /** undefined: all. */
+  readonly databases: readonly string[] | undefined;
+  /** Whether `databases` are operands, which may also be a database and its tables. */
+  readonly mayNameTables: boolean;
+  /** undefined: all. */
+  readonly tables: readonly string[] | undefined;
+  readonly renames: readonly Rename[];
 }
 
 /** Files to cluster. */
-export interface InCommand extends Common {
+export interface InCommand extends Common, Choice {
   readonly kind: 'in';
   readonly folder: string;
   readonly schemaOnly: boolean;
   readonly rowsPerStatement: number;
   readonly maxSqlBytes: number;
+  readonly replacesTags: boolean;
   /** undefined: beside the dump. */
   readonly stateFile: string | undefined;
 }
 
 /** `check`: files against the manifest; `verify`: the cluster's tables too. */
-export interface VerifyCommand extends Common {
+export interface VerifyCommand extends Common, Choice {
   readonly kind: 'check' | 'verify';
   readonly folder: string;
 }
@@ -60,200 +82,141 @@ export type Command =
   | InCommand
   | VerifyCommand;
 
-/** Short and long names of options with a value. */
-const VALUED: Readonly<Record<string, string>> = {
-  host: 'h',
-  user: 'u',
-  password: 'p',
-  port: 'P',
-  mysqlFlag: 'q',
-  outpath: 'o',
-  inpath: 'i',
-  resultFile: 'r',
-  'config-dir': 'c',
-  config: 'c',
-  encode: 'e',
-  'start-time': 'S',
-  'end-time': 'E',
-  'data-batch': 'B',
-  'max-sql-len': 'L',
-  'table-batch': 't',
-  'thread-num': 'T',
-  thread_num: 'T',
-  state: 'state',
-};
-/** Options without one. */
-const FLAGS: Readonly<Record<string, string>> = {
-  'all-databases': 'A',
-  databases: 'D',
-  schemaonly: 's',
-  'without-property': 'N',
-  'allow-sys': 'a',
-  debug: 'g',
-  avro: 'v',
-  csv: 'csv',
-  check: 'check',
-  verify: 'verify',
-  help: '?',
-  version: 'V',
-};
+type Given = GivenOptions<typeof program.options>;
 
-const MAX_SQL_BYTES = 1_048_576;
-const MAX_ROWS = 32_766;
-
-interface Words {
-  readonly values: ReadonlyMap<string, string>;
-  readonly names: readonly string[];
+/** Parses the arguments after the program's name; throws UsageError. */
+export function parseArguments(words: readonly string[]): Command {
+  const given = parseCommandLine(program, words);
+  if (given.has('help')) return { kind: 'help' };
+  if (given.has('version')) return { kind: 'version' };
+  const encoding = given.get('encoding');
+  if (!/^utf-?8$/i.test(encoding)) throw new UsageError(`-e ${encoding}: dumps are UTF-8`);
+  if (given.has('avro')) {
+    throw new UsageError('-v: Avro is not supported, files are Parquet; --csv writes CSV');
+  }
+  const inpath = given.get('inpath');
+  if (inpath !== undefined && given.has('outpath')) {
+    throw new UsageError('-i (restore) and -o (dump) cannot be combined');
+  }
+  if (inpath !== undefined) return inCommand(given, inpath);
+  if (given.has('verify') || given.has('check')) {
+    throw new UsageError('--verify and --check need a dump folder: -i <folder>');
+  }
+  if (given.has('tables') || given.has('rename') || given.has('replaceTags')) {
+    throw new UsageError('--tables, --rename and --replace-tags need a dump folder: -i <folder>');
+  }
+  return outCommand(given);
 }
 
-/** Parses the words behind the program's name; throws DumpError. */
-export function parseArguments(words: readonly string[]): Command {
-  const read = readWords(words);
-  const { values, names } = read;
-  if (values.has('?')) return { kind: 'help' };
-  if (values.has('V')) return { kind: 'version' };
-  const encode = values.get('e') ?? 'UTF-8';
-  if (!/^utf-?8$/i.test(encode)) throw new DumpError(`-e ${encode}: dumps are UTF-8`);
-  if (values.has('v')) {
-    throw new DumpError('-v: Avro is not supported, files are Parquet; --csv writes CSV');
-  }
-  const inpath = values.get('i');
-  const outpath = values.get('o');
-  if (inpath !== undefined && outpath !== undefined) {
-    throw new DumpError('-i (restore) and -o (dump) cannot be combined');
-  }
-  if (inpath !== undefined) return inCommand(read, inpath);
-  if (values.has('verify') || values.has('check')) {
-    throw new DumpError('--verify and --check need a dump folder: -i <folder>');
-  }
-  if (names.length === 0 && !values.has('A')) {
-    throw new DumpError(
+function outCommand(given: Given): OutCommand {
+  const names = namesOf(given);
+  const isList = given.has('databases');
+  const all = given.has('allDatabases');
+  if (names.length === 0 && !all) {
+    throw new UsageError(
       'specify what to dump: -A for all databases, -D <databases>, or <database> [tables]',
     );
   }
-  return outCommand(read, outpath ?? '.');
-}
-
-function outCommand({ values, names }: Words, folder: string): OutCommand {
-  const isList = values.has('D');
-  const all = values.has('A');
   return {
     kind: 'out',
-    ...commonOf({ values, names }),
-    folder,
+    ...commonOf(given),
+    folder: given.get('outpath'),
     databases: all ? undefined : isList ? names : names.slice(0, 1),
     tables: all || isList || names.length < 2 ? undefined : names.slice(1),
-    from: values.get('S'),
-    to: values.get('E'),
-    schemaOnly: values.has('s'),
-    withoutProperties: values.has('N'),
-    withSystem: values.has('a'),
-    tablesPerFile: count(values, 't', { least: 1, most: 1_000_000, otherwise: 0 }),
-    format: values.has('csv') ? 'csv' : 'parquet',
+    from: given.get('startTime'),
+    to: given.get('endTime'),
+    schemaOnly: given.has('schemaOnly'),
+    withoutProperties: given.has('withoutProperties'),
+    withSystem: given.has('allowSystem'),
+    tablesPerFile: given.get('tablesPerFile') ?? 0,
+    format: given.has('csv') ? 'csv' : 'parquet',
+    rest: restUrl(given.get('rest')),
   };
 }
 
-function inCommand({ values, names }: Words, folder: string): InCommand | VerifyCommand {
-  const common = { ...commonOf({ values, names }), folder };
-  if (values.has('check')) return { kind: 'check', ...common };
-  if (values.has('verify')) return { kind: 'verify', ...common };
+/** The URL up to `/rest`, which the user may include. */
+function restUrl(text: string | undefined): string | undefined {
+  if (text === undefined) return undefined;
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url === undefined || !/^https?:$/.test(url.protocol))
+    throw new UsageError(`--rest ${text}: expected a URL such as http://host:6041`);
+  if (url.username !== '') throw new UsageError('--rest: give user and password with -u and -p');
+  return url.origin + url.pathname.replace(/\/rest(\/.*)?$|\/$/, '');
+}
+
+function inCommand(given: Given, folder: string): InCommand | VerifyCommand {
+  if (given.has('rest')) throw new UsageError('--rest is a source of dumps and cannot go with -i');
+  const tables = namesIn(given.all('tables'));
+  if (given.has('tables') && tables.length === 0) throw new UsageError('--tables names no table');
+  const common = {
+    ...commonOf(given),
+    folder,
+    mayNameTables: !given.has('databases'),
+    tables: tables.length === 0 ? undefined : tables,
+    renames: renamesOf(given.all('rename')),
+  };
+  if (given.has('check')) return { kind: 'check', ...common };
+  if (given.has('verify')) return { kind: 'verify', ...common };
   return {
     kind: 'in',
     ...common,
-    schemaOnly: values.has('s'),
-    rowsPerStatement: count(values, 'B', { least: 1, most: MAX_ROWS, otherwise: MAX_ROWS }),
-    maxSqlBytes: count(values, 'L', { least: 1024, most: MAX_SQL_BYTES, otherwise: MAX_SQL_BYTES }),
-    stateFile: values.get('state'),
+    schemaOnly: given.has('schemaOnly'),
+    rowsPerStatement: given.get('rowsPerStatement'),
+    maxSqlBytes: given.get('maxSqlBytes'),
+    replacesTags: given.has('replaceTags'),
+    stateFile: given.get('stateFile'),
   };
 }
 
-function commonOf({ values, names }: Words): Common {
+function commonOf(given: Given): Common {
+  const names = namesOf(given);
   return {
     connection: {
-      host: values.get('h') ?? '127.0.0.1',
-      port: count(values, 'P', { least: 1, most: 65_535, otherwise: 6030 }),
-      user: values.get('u') ?? 'root',
-      password: values.get('p') ?? 'taosdata',
-      configDir: values.get('c'),
+      host: given.get('host'),
+      port: given.get('port'),
+      user: given.get('user'),
+      password: given.get('password'),
+      configDir: given.get('configDir'),
     },
-    resultFile: values.get('r') ?? './dump_result.txt',
-    threads: count(values, 'T', { least: 1, most: 256, otherwise: 5 }),
+    resultFile: given.get('resultFile'),
+    threads: given.get('threads'),
     databases: names.length === 0 ? undefined : names,
   };
 }
 
-/** Options by their short names, and the words that are none, at commas apart. */
-function readWords(words: readonly string[]): Words {
-  const values = new Map<string, string>();
-  const names: string[] = [];
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i]!;
-    if (!word.startsWith('-') || word === '-') {
-      names.push(
-        ...word
-          .split(',')
-          .filter((name) => name !== '')
-          .map(nameOf),
+/** The databases or tables that `-D` and the operands name. */
+function namesOf(given: Given): string[] {
+  return namesIn([...given.all('databases'), ...given.operands]);
+}
+
+function namesIn(lists: readonly string[]): string[] {
+  const names = lists.flatMap((list) => list.split(',')).filter((name) => name !== '');
+  return names.map(parseName);
+}
+
+/** Names are folded to lower case unless they are in backquotes. */
+function parseName(name: string): string {
+  return /^`.+`$/.test(name) ? dequoteName(name) : name.toLowerCase();
+}
+
+const NAME = '(`(?:[^`]|``)+`|[^`.=,|]+)';
+/** Later versions of TDengine separate renames with `|`. */
+const RENAME = new RegExp(`${NAME}(?:\\.${NAME})?=${NAME}(?:[,|]|$)`, 'gy');
+
+function renamesOf(lists: readonly string[]): Rename[] {
+  const renames: Rename[] = [];
+  for (const list of lists) {
+    const found = [...list.matchAll(RENAME)];
+    if (list === '' || found.map(([text]) => text).join('') !== list)
+      throw new UsageError(
+        `--rename ${list}: expected <database>=<name> or <database>.<table>=<name>`,
       );
-      continue;
+    for (const [text, db, table, name] of found) {
+      const old = { db: parseName(db!), table: table === undefined ? table : parseName(table) };
+      if (renames.some((other) => other.db === old.db && other.table === old.table))
+        throw new UsageError(`--rename ${text}: that name is renamed twice`);
+      renames.push({ ...old, name: parseName(name!) });
     }
-    const { option, value } = word.startsWith('--') ? longOption(word) : shortOption(word);
-    if (Object.values(FLAGS).includes(option)) {
-      values.set(option, '');
-      // As 2.1.2 takes it, -D is a flag before names; as later ones do, it has them as its value.
-      if (value !== undefined) names.push(...value.split(',').map(nameOf));
-      continue;
-    }
-    const given = value ?? words[++i];
-    if (given === undefined) throw new DumpError(`option ${word} needs a value`);
-    values.set(option, given);
   }
-  return { values, names };
-}
-
-/** A name as SQL means it: folded to lower case, but in backquotes. */
-function nameOf(word: string): string {
-  return /^`.+`$/.test(word) ? dequoteName(word) : word.toLowerCase();
-}
-
-interface Option {
-  readonly option: string;
-  readonly value: string | undefined;
-}
-
-function longOption(word: string): Option {
-  const [name = '', ...rest] = word.slice(2).split('=');
-  const option = VALUED[name] ?? FLAGS[name];
-  if (option === undefined) throw unknown(word);
-  return { option, value: rest.length === 0 ? undefined : rest.join('=') };
-}
-
-function shortOption(word: string): Option {
-  const option = word.slice(1, 2);
-  const value = word.length > 2 ? word.slice(2) : undefined;
-  const known = [...Object.values(VALUED), ...Object.values(FLAGS)];
-  if (!known.includes(option)) throw unknown(word);
-  const isFlag = Object.values(FLAGS).includes(option) && option !== 'D';
-  if (isFlag && value !== undefined) throw unknown(word);
-  return { option, value };
-}
-
-function unknown(word: string): DumpError {
-  return new DumpError(`${word} is not an option; taosdump --help lists them`);
-}
-
-function count(
-  values: ReadonlyMap<string, string>,
-  option: string,
-  {
-    least,
-    most,
-    otherwise,
-  }: { readonly least: number; readonly most: number; readonly otherwise: number },
-): number {
-  const text = values.get(option);
-  if (text === undefined) return otherwise;
-  const value = Number(text);
-  if (/^\d+$/.test(text) && value >= least && value <= most) return value;
-  throw new DumpError(`option -${option}: ${text} is not an integer from ${least} to ${most}`);
+  return renames;
 }

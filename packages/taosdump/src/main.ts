@@ -1,7 +1,8 @@
 /**
  * The program `taosdump`. Exit status 0: as asked; 1: not, and why is on stderr; 2: `--check` or `--verify` found differences,
- * or a dump lacks what could not be reached.
+ * or a dump or restore is incomplete.
  */
+import { UsageError, helpText } from '@tdnode/cli';
 import { TaosError, releaseName } from '@tdnode/common';
 import {
   parseArguments,
@@ -13,9 +14,13 @@ import {
 import { DumpError } from './dump-error.ts';
 import { dumpIn } from './in/dump-in.ts';
 import { openCluster } from './open-cluster.ts';
+import { program } from './options.ts';
 import { dumpOut } from './out/dump-out.ts';
-import { appendResult, totalLines, type Totals } from './report/result-file.ts';
-import { usage } from './usage.ts';
+import type { Outcome } from './report/output.ts';
+import { appendResult, totalLines } from './report/result-file.ts';
+import { clusterSource } from './source/dump-source.ts';
+import { RestClient } from './source/rest-client.ts';
+import { restSource } from './source/rest-source.ts';
 import { verify } from './verify.ts';
 
 const VERSION = `version: 2.1.2.0, ${releaseName}`;
@@ -31,7 +36,7 @@ export async function main(words: readonly string[]): Promise<number> {
     switch (command.kind) {
       case 'help':
       case 'version':
-        process.stdout.write(command.kind === 'help' ? usage : `${VERSION}\n`);
+        process.stdout.write(command.kind === 'help' ? helpText(program) : `${VERSION}\n`);
         return 0;
       default:
         return await run(command);
@@ -45,31 +50,34 @@ export async function main(words: readonly string[]): Promise<number> {
 async function run(command: Work): Promise<number> {
   const begun = new Date();
   const started = performance.now();
-  const client = command.kind === 'check' ? undefined : await openCluster(command.connection, warn);
-  try {
-    const { totals, differences } = await work();
-    for (const line of totalLines(totals)) say(line);
-    const seconds = (performance.now() - started) / 1000;
-    say(
-      `${doneWord(command.kind)} in ${seconds.toFixed(2)} s, ${Math.round(totals.rows / seconds)} rows/s`,
-    );
-    const title = titleOf(command.kind);
-    const settings = settingsOf(command);
-    appendResult(command.resultFile, { title, settings, totals, begun });
-    return report(differences);
-  } finally {
-    await client?.close();
-  }
+  const { totals, problems } = await work(command);
+  for (const line of totalLines(totals)) say(line);
+  const seconds = (performance.now() - started) / 1000;
+  const isInPart = problems.length > 0 && (command.kind === 'in' || command.kind === 'out');
+  say(
+    `${doneWord(command.kind)}${isInPart ? ' incompletely' : ''} in ${seconds.toFixed(2)} s, ${Math.round(totals.rows / seconds)} rows/s`,
+  );
+  const status = report(problems);
+  const title = titleOf(command.kind);
+  appendResult(command.resultFile, { title, settings: settingsOf(command), totals, begun });
+  return status;
+}
 
-  async function work(): Promise<{ totals: Totals; differences: readonly string[] }> {
-    if (command.kind === 'out') {
-      const { totals, leftOut } = await dumpOut(client!, command, say);
-      return { totals, differences: leftOut };
-    }
-    if (command.kind === 'in')
-      return { totals: await dumpIn(client!, command, say), differences: [] };
-    return verify(command, client);
+async function work(command: Work): Promise<Outcome> {
+  const { connection } = command;
+  const output = { say, warn };
+  if (command.kind === 'check') return verify(command, undefined, output);
+  if (command.kind === 'out') {
+    const source =
+      command.rest === undefined
+        ? clusterSource(await openCluster(connection, warn))
+        : restSource(new RestClient(command.rest, connection));
+    return dumpOut(source, command, say).finally(() => source.close());
   }
+  const client = await openCluster(connection, warn);
+  const outcome =
+    command.kind === 'in' ? dumpIn(client, command, output) : verify(command, client, output);
+  return outcome.finally(() => client.close());
 }
 
 function report(differences: readonly string[]): number {
@@ -92,9 +100,14 @@ function doneWord(kind: Work['kind']): string {
 
 function settingsOf(command: Work): readonly (readonly [string, string])[] {
   const { host, port, user } = command.connection;
+  const rest = command.kind === 'out' ? command.rest : undefined;
   return [
-    ['host', host],
-    ['port', String(port)],
+    ...(rest === undefined
+      ? ([
+          ['host', host],
+          ['port', String(port)],
+        ] as const)
+      : ([['rest', rest]] as const)),
     ['user', user],
     [command.kind === 'out' ? 'outpath' : 'inpath', command.folder],
     ['databases', command.databases?.join(',') ?? 'all'],
@@ -114,6 +127,6 @@ function sentence(error: unknown): string {
   if (error instanceof TaosError) {
     return `${error.message}${error.detail === undefined ? '' : `: ${error.detail}`}`;
   }
-  if (error instanceof DumpError) return error.message;
+  if (error instanceof UsageError || error instanceof DumpError) return error.message;
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

@@ -19,6 +19,7 @@ export async function openCluster(
     user,
     password,
     program: 'taosdump',
+    dialect: 2,
     tls: tlsOf(connection),
     clock: systemClock,
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
@@ -37,7 +38,7 @@ function tlsOf({ configDir }: Connection): ClientTls | undefined {
   const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;
   const file = isFile ? place : path.join(place, 'taos.cfg');
   if (!fs.existsSync(file)) return undefined;
-  const { config } = parseConfig(fs.readFileSync(file, 'utf8'), file, readHostDefaults());
+  const { config } = parseConfig(fs.readFileSync(file), file, readHostDefaults());
   try {
     return loadClientTls(config, (name) => fs.readFileSync(name, 'utf8'));
   } catch (error) {

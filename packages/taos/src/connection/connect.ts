@@ -24,6 +24,7 @@ export async function connect(options: ConnectOptions): Promise<SqlClient> {
       user,
       password,
       timezone,
+      dialect: undefined,
       tls,
       program,
       ...(db === undefined ? {} : { db }),

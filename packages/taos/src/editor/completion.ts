@@ -100,7 +100,10 @@ export class Completer {
   }
 
   async #firstColumn(sql: string): Promise<readonly string[]> {
-    const answer = await this.#server.execute(sql, { signal: AbortSignal.timeout(DEADLINE_MS) });
+    const answer = await this.#server.execute(sql, {
+      dialect: 2,
+      signal: AbortSignal.timeout(DEADLINE_MS),
+    });
     const names: string[] = [];
     if (answer.kind !== 'rows') return names;
     for await (const batch of answer.batches) {

@@ -9,12 +9,12 @@ export const firstWords: readonly string[] =
 /** Where a statement goes on. */
 export const keywords: readonly string[] = (
   'account accounts add all and apercentile as asc avg balance between binary bigint blocks bool bottom by cache cachelast ' +
-  'ceil change column comp connection connections count create current databases database days desc diff distinct dnode dnodes ' +
-  'double exists fill first float floor from fsync grants group having if in int interp interval into is keep last last_row ' +
+  'ceil change column comp connection connections contains count create current databases database days desc diff distinct dnode dnodes ' +
+  'double exists fill first float floor from fsync grants group having if in int interp interval into is json keep last last_row ' +
   'leastsquares like limit linear max max_binary_display_width maxrows min minrows mnodes modify modules nchar next none not now ' +
   'null offset on or order pass percentile precision prev privilege privileges queries query quorum read replica round scores server_status() ' +
   'server_version() session set slimit sliding smallint soffset spread stable stables state_window stddev stream streams sum ' +
-  'table tables tag tags tbname timestamp tinyint to token tokens top topic twa union unsigned update user users using value values variables ' +
+  'table tables tag tags tbname timestamp tinyint to token tokens top topic twa union unsigned update user users using value values varbinary variables ' +
   'vgroups vnodes wal walLevel where write'
 ).split(' ');
 

@@ -19,6 +19,7 @@ test.each([
   ['-hh1 -P6130', { host: 'h1', port: 6130 }],
   ['--host=h1 --port 6130', { host: 'h1', port: 6130 }],
   ['-usys -psecret', { user: 'sys', password: 'secret' }],
+  ['-p secret', { password: 'secret' }],
   ['-p -d db', { password: { ask: true }, database: 'db' }],
   ['--password=a=b', { password: 'a=b' }],
   ['--password', { password: { ask: true } }],
@@ -39,17 +40,19 @@ test.each([
   ['-V', { kind: 'version' }],
   ['--help', { kind: 'help' }],
   ['-h h1 -?', { kind: 'help' }],
-  ['-x', { kind: 'wrong', text: 'unknown option -x' }],
-  ['--hots h1', { kind: 'wrong', text: 'unknown option --hots' }],
-  ['-h', { kind: 'wrong', text: 'option -h needs a value' }],
-  ['-P 66000', { kind: 'wrong', text: 'option --port takes a number from 1 to 65535, not 66000' }],
-  [
-    '-n ping',
-    { kind: 'wrong', text: 'option --netrole takes client, server, rpc, startup, sync, not ping' },
-  ],
-  ['--strict=1', { kind: 'wrong', text: 'option --strict takes no value' }],
-  ['h1', { kind: 'wrong', text: 'unexpected argument h1' }],
-  ['-A x', { kind: 'wrong', text: '-A is not supported: use -u and -p' }],
 ])('taos %s is something else', (words, expected) => {
   expect(parseArguments(words.split(' '))).toEqual(expected);
+});
+
+test.each([
+  ['-x', 'unknown option -x; taos --help lists the options'],
+  ['--hots h1', 'unknown option --hots'],
+  ['-h', 'option -h needs a value'],
+  ['-P 66000', 'option -P/--port: 66000 is not an integer from 1 to 65535'],
+  ['-n ping', 'option -n/--netrole: ping is not one of client, server, rpc, startup, sync'],
+  ['--strict=1', 'option --strict takes no value'],
+  ['h1', 'unexpected argument h1'],
+  ['-A x', '-A is not supported: use -u and -p'],
+])('taos %s is refused', (words, message) => {
+  expect(() => parseArguments(words.split(' '))).toThrow(message);
 });

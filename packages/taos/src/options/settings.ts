@@ -36,8 +36,8 @@ export function readSettings(given: Arguments): Settings {
   const place = given.configPath ?? DEFAULT_CONFIG;
   const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;
   const file = isFile ? place : path.join(place, 'taos.cfg');
-  const text = textOf(file, given.configPath !== undefined);
-  const { config, problems, set } = parseConfig(text, file, readHostDefaults());
+  const bytes = bytesOf(file, given.configPath !== undefined);
+  const { config, problems, set } = parseConfig(bytes, file, readHostDefaults());
   return {
     config: { ...config, configDir: path.dirname(file) },
     problems: problems.map(describeProblem),
@@ -60,12 +60,12 @@ function endPointsOf(
   return [...new Set(named.map((one) => (one.includes(':') ? one : `${one}:${ownPort}`)))];
 }
 
-function textOf(file: string, isNamed: boolean): string {
+function bytesOf(file: string, isNamed: boolean): Uint8Array {
   try {
-    return fs.readFileSync(file, 'utf8');
+    return fs.readFileSync(file);
   } catch (error) {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT';
-    if (isMissing && !isNamed) return '';
+    if (isMissing && !isNamed) return new Uint8Array(0);
     throw new SettingsError(`${file} cannot be read: ${(error as Error).message}`);
   }
 }

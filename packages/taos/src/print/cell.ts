@@ -8,6 +8,8 @@ import {
   MAX_TIMESTAMP_BYTES,
   isNullString,
   isStringType,
+  sqlTypes,
+  varbinaryText,
   type Precision,
   type TimeZone,
   type Vector,
@@ -44,6 +46,8 @@ const widths: { readonly [T in SqlType]: number } = {
   [SqlType.USMALLINT]: 6,
   [SqlType.UINT]: 11,
   [SqlType.UBIGINT]: 21,
+  [SqlType.JSON]: 0,
+  [SqlType.VARBINARY]: 0,
 };
 
 const timestampWidths: { readonly [P in Precision]: number } = { ms: 23, us: 26, ns: 29 };
@@ -68,7 +72,8 @@ function valueWidth(
   precision: Precision,
   style: Style,
 ): number {
-  if (type === SqlType.BINARY) return Math.min(bytes, style.stringWidth);
+  if (type === SqlType.BINARY || type === SqlType.JSON) return Math.min(bytes, style.stringWidth);
+  if (type === SqlType.VARBINARY) return Math.min(bytes * 2 + 2, style.stringWidth);
   if (type === SqlType.NCHAR) return Math.min(bytes * NCHAR_BYTES, style.stringWidth);
   if (type !== SqlType.TIMESTAMP) return widths[type];
   return (style.isRawTime ? RAW_TIME_WIDTHS : timestampWidths)[own ?? precision];
@@ -76,8 +81,19 @@ function valueWidth(
 
 /** Whether values, and NULL, stand at the right end of their column: 2.1.2 puts NULL of some types to the left. */
 export function isRightAligned(type: SqlType, isNull: boolean): boolean {
-  if (isStringType(type) || type === SqlType.TIMESTAMP) return false;
-  return !isNull || (type >= SqlType.TINYINT && type <= SqlType.DOUBLE);
+  switch (sqlTypes[type].family) {
+    case 'string':
+    case 'bytes':
+    case 'json':
+    case 'timestamp':
+      return false;
+    case 'bool':
+    case 'unsigned':
+      return !isNull;
+    case 'signed':
+    case 'float':
+      return true;
+  }
 }
 
 /** Where a text goes: a table, the lines of `\G`, or a file that is read back. */
@@ -94,9 +110,10 @@ export function cellReader(
   purpose: Purpose,
 ): CellReader {
   const { type } = column;
+  if (type === SqlType.VARBINARY) return varbinaryAt;
   if (isStringType(type)) return stringAt;
   if (type === SqlType.TIMESTAMP && !style.isRawTime)
-    return timeReader(new TimestampFormatter(style.zone, column.precision ?? precision, 'local'));
+    return timeReader(style.zone, column.precision ?? precision, 'local');
   const textOf = numberText(type, purpose);
   return (vector, row) => {
     if (vector.kind === 'f64') {
@@ -109,15 +126,19 @@ export function cellReader(
 }
 
 function numberText(type: SqlType, purpose: Purpose): (value: number) => string {
-  switch (type) {
-    case SqlType.BOOL:
+  switch (sqlTypes[type].family) {
+    case 'bool':
       // A file has what an insert reads in every version.
       return (value) => (purpose === 'file' ? String(value) : value === 0 ? 'false' : 'true');
-    case SqlType.FLOAT:
-      return (value) => floatText(Math.fround(value), purpose);
-    case SqlType.DOUBLE:
+    case 'float':
+      if (type === SqlType.FLOAT) return (value) => floatText(Math.fround(value), purpose);
       return (value) => doubleText(value, purpose);
-    default:
+    case 'signed':
+    case 'unsigned':
+    case 'timestamp':
+    case 'string':
+    case 'bytes':
+    case 'json':
       return String;
   }
 }
@@ -140,7 +161,13 @@ function wideText(value: bigint, isUnsigned: boolean): string | undefined {
   return value === -(2n ** 63n) ? undefined : value.toString();
 }
 
-function timeReader(formatter: TimestampFormatter): CellReader {
+/** The reader for timestamps; the form `utc` has the zone's offset. */
+export function timeReader(
+  zone: TimeZone,
+  precision: Precision,
+  form: 'local' | 'utc',
+): CellReader {
+  const formatter = new TimestampFormatter(zone, precision, form);
   const target = new Uint8Array(MAX_TIMESTAMP_BYTES);
   return (vector, row) => {
     if (vector.kind === 'str') return stringAt(vector, row);
@@ -155,10 +182,15 @@ function timeReader(formatter: TimestampFormatter): CellReader {
 }
 
 /** UTF-8; bytes that are none show as U+FFFD. */
-const utf8 = new TextDecoder();
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 function stringAt(vector: Vector, row: number): string | undefined {
   if (vector.kind !== 'str') return String(vector.data[row]!);
   if (isNullString(vector, row)) return undefined;
   return utf8.decode(vector.bytes.subarray(vector.offsets[row], vector.offsets[row + 1]));
+}
+
+function varbinaryAt(vector: Vector, row: number): string | undefined {
+  if (vector.kind !== 'str' || isNullString(vector, row)) return undefined;
+  return varbinaryText(vector.bytes.subarray(vector.offsets[row], vector.offsets[row + 1]));
 }

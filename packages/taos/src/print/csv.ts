@@ -1,11 +1,19 @@
 /**
- * Rows as `>> file` writes them: names in the first line, then values between commas, strings and times between single
- * quotes, NULL bare, as 2.1.2 has them. Inside a string a quote and a backslash are doubled; floating point numbers that
- * five or nine digits do not tell apart get as many as they need. `insert into t file 'x'` reads such a file back.
+ * Rows as `>> file` writes them: a header, then values between commas, with strings and times in single quotes and NULL bare, as in
+ * 2.1.2. Floating-point numbers get as many digits as identify them, so `insert into t file 'x'` reads back the same values.
  */
-import { SqlType, isStringType, type Batch, type Precision } from '@tdnode/common';
+import {
+  MS_PER_DAY,
+  SqlType,
+  isStringType,
+  parseTimestamp,
+  timeZone,
+  type Batch,
+  type Precision,
+} from '@tdnode/common';
+import { csvField, singleQuotedField } from '@tdnode/csv';
 import type { ResultColumn } from '@tdnode/rpc';
-import { NULL_TEXT, cellReader, type Style } from './cell.ts';
+import { NULL_TEXT, cellReader, timeReader, type CellReader, type Style } from './cell.ts';
 import type { RowPrinter } from './table.ts';
 
 /** The layout of a file. */
@@ -14,14 +22,19 @@ export function csvPrinter(
   precision: Precision,
   style: Style,
 ): RowPrinter {
-  const readers = columns.map((column) => {
-    const read = cellReader(column, precision, style, 'file');
-    const isQuoted =
-      isStringType(column.type) || (column.type === SqlType.TIMESTAMP && !style.isRawTime);
-    return isQuoted ? (...at: Parameters<typeof read>) => quoted(read(...at)) : read;
+  const readers = columns.map((column): CellReader => {
+    const isTime = column.type === SqlType.TIMESTAMP && !style.isRawTime;
+    const read = isTime
+      ? unambiguousTimes(column.precision ?? precision, style)
+      : cellReader(column, precision, style, 'file');
+    if (!isTime && !isStringType(column.type)) return read;
+    return (vector, row) => {
+      const text = read(vector, row);
+      return text === undefined ? undefined : singleQuotedField(text);
+    };
   });
   return {
-    head: `${columns.map(({ name }) => name).join(',')}\n`,
+    head: `${columns.map(({ name }) => csvField(name)).join(',')}\n`,
     rows(batch: Batch, from: number, to: number) {
       let text = '';
       for (let row = from; row < to; row++) {
@@ -34,6 +47,24 @@ export function csvPrinter(
   };
 }
 
-function quoted(text: string | undefined): string | undefined {
-  return text === undefined ? undefined : `'${text.replaceAll(/['\\]/g, '$&$&')}'`;
+/** Local times. When clocks go back, the second pass through the hour gets its offset, or it would be read as the first. */
+function unambiguousTimes(precision: Precision, { zone }: Style): CellReader {
+  const local = timeReader(zone, precision, 'local');
+  const withOffset = timeReader(zone, precision, 'utc');
+  let day = '';
+  let doClocksGoBack = false;
+  return (vector, row) => {
+    const text = local(vector, row);
+    if (text === undefined) return undefined;
+    if (day === '' || !text.startsWith(day)) {
+      day = text.slice(0, 10);
+      const ms = parseTimestamp(day, 'ms', timeZone('UTC'));
+      doClocksGoBack =
+        !Number.isNaN(ms) && zone.offsetMs(ms - MS_PER_DAY) > zone.offsetMs(ms + 2 * MS_PER_DAY);
+    }
+    if (!doClocksGoBack) return text;
+    const exact = withOffset(vector, row)!;
+    const isSame = parseTimestamp(exact, 'ms', zone) === parseTimestamp(text, 'ms', zone);
+    return isSame ? text : exact.replace('T', ' ');
+  };
 }

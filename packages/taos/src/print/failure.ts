@@ -3,6 +3,7 @@
  * shows what stands where it went wrong. At a terminal the place and the server's sentence follow below.
  */
 import { ErrorCode, type TaosError } from '@tdnode/common';
+import { isInsertSelect, outlineOf } from '@tdnode/sql';
 
 /** Most characters of a statement that 2.1.2 shows: of a grammar error, of a value. */
 const MAX_NEAR = 127;
@@ -44,7 +45,8 @@ function behind(sql: string, position: number): string {
 }
 
 function isInsert(sql: string): boolean {
-  return /^\s*(?:insert|import)\b/i.test(sql);
+  const { verb } = outlineOf(sql);
+  return verb === 'import' || (verb === 'insert' && !isInsertSelect(sql));
 }
 
 /** The lines that help a person: where it is, and what the server says of it. Empty: there is nothing to add. */

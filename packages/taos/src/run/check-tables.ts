@@ -40,7 +40,7 @@ export async function checkTables(
 
 async function tableNames(server: Server): Promise<string[]> {
   const names: string[] = [];
-  const answer = await server.execute('show tables');
+  const answer = await server.execute('show tables', { dialect: 2 });
   if (answer.kind !== 'rows') return names;
   for await (const batch of answer.batches) {
     for (let row = 0; row < batch.rows; row++) {
@@ -52,7 +52,7 @@ async function tableNames(server: Server): Promise<string[]> {
 }
 
 async function drain(server: Server, sql: string): Promise<void> {
-  const answer = await server.execute(sql);
+  const answer = await server.execute(sql, { dialect: 2 });
   if (answer.kind === 'affected') return;
   let rows = 0;
   for await (const batch of answer.batches) rows += batch.rows;

@@ -25,11 +25,17 @@ export async function runDirectory(
   folder: string,
   open: () => Promise<Session>,
   threads: number,
+  onProgress?: (line: string) => Promise<void>,
 ): Promise<Outcome> {
   const { first, rest } = planFiles(namesIn(folder));
   let worst: Outcome = 'ok';
+  let done = 0;
   const run = async (session: Session, name: string): Promise<void> => {
-    if ((await session.source(path.join(folder, name))) !== 'ok') worst = 'failed';
+    const isOk = (await session.source(path.join(folder, name))) === 'ok';
+    if (!isOk) worst = 'failed';
+    await onProgress?.(
+      `${name}: ${isOk ? 'imported' : 'FAILED'} (${++done} of ${first.length + rest.length} files)\n`,
+    );
   };
   const main = await open();
   for (const name of first) await run(main, name);

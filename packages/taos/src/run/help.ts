@@ -4,9 +4,11 @@ export const helpText = `Statements end with ; and may span several lines.
   <select or show> \\G            print one value per line
   <select> >> file.csv           write the full result to a CSV file
   insert into <table> file 'x'   insert the rows of a CSV file
+    with (tags='a,b', …)         its options, such as tags, create, types, encoding, separator, date_order
   source <file>                  run the statements in a file
   set max_binary_display_width <n | default>
                                  display width of strings (default 30)
+  set dialect <2 | 3 | default>  SQL dialect (default: the user's, or else the server's)
   clear, help, quit (q, exit)
 
 Keys: Tab completes keywords, databases, tables and columns. Up and Down browse the history entries that start

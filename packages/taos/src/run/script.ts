@@ -1,6 +1,8 @@
 /** Statements from a stream of text: files by `source` and `-f`, and standard input that is no terminal. */
-import { fromDump, isDumped } from '../statement/dumped-text.ts';
+import { TextEncodingError, decodeTextStream, encodingName, hasInvalidBytes } from '@tdnode/common';
+import { fromDump, hasByteEscape } from '../statement/dumped-text.ts';
 import { LineJoiner } from '../statement/line-joiner.ts';
+import { masked } from '../statement/mask.ts';
 import type { Screen } from './screen.ts';
 
 /** How a statement, or a script, ended. `interrupted`: the user cancelled it, so what would follow is not run either. */
@@ -16,8 +18,39 @@ export interface ScriptOptions {
   readonly isStrict: boolean;
   /** Statements are shown behind a prompt, as if they had been typed. */
   readonly isEchoed: boolean;
-  /** Where the text is from; undefined: a person has typed it. */
+  /** Where the text is from, for messages; undefined: it was given on the command line. */
   readonly file: string | undefined;
+  /** Its strings have the escapes of TDengine's taosdump. */
+  readonly isDump?: boolean;
+  readonly encoding?: string | undefined;
+}
+
+/** Runs one statement. */
+export interface Runner {
+  run(statement: string): Promise<Outcome>;
+}
+
+/** Decodes a script and runs it. It ends at the first statement that is not in the expected encoding. */
+export async function runEncodedScript(
+  open: () => AsyncIterable<Uint8Array>,
+  runner: Runner,
+  options: ScriptOptions,
+): Promise<Outcome> {
+  const { screen, file, encoding } = options;
+  try {
+    const named = encoding === undefined ? undefined : encodingName(encoding);
+    return await runScript(
+      decodeTextStream(open(), { encoding: named, marksInvalid: true }),
+      runner,
+      options,
+    );
+  } catch (error) {
+    if (!(error instanceof TextEncodingError)) throw error;
+    const remedy =
+      "save the script as UTF-8, or name its encoding: taos --encoding gbk, or source <file> with (encoding='gbk')";
+    screen.warn(`ERROR: ${file}: ${error.message}; ${remedy}\n`);
+    return 'failed';
+  }
 }
 
 /**
@@ -26,16 +59,24 @@ export interface ScriptOptions {
  */
 export async function runScript(
   text: AsyncIterable<string>,
-  runner: { run(statement: string): Promise<Outcome> },
+  runner: Runner,
   options: ScriptOptions,
 ): Promise<Outcome> {
+  const { screen, file, encoding } = options;
   const joiner = new LineJoiner('file');
   let worst: Outcome = 'ok';
+  let lineNumber = 0;
+  /** The last line with invalid bytes; 0 while there is none. */
+  let invalidLine = 0;
   const runAll = async (statements: readonly string[]): Promise<boolean> => {
     for (const statement of statements) {
-      if (options.isEchoed) await options.screen.write(`${PROMPT}${statement.trim()};\n`);
-      const isDump = options.file !== undefined && isDumped(statement, options.file);
-      const outcome = await runner.run(isDump ? fromDump(statement) : statement);
+      if (invalidLine > 0 && isMisdecoded(statement))
+        throw new TextEncodingError(`line ${invalidLine} is not valid UTF-8`);
+      if (options.isEchoed) await screen.write(`${PROMPT}${statement.trim()};\n`);
+      const isDump = options.isDump === true || (file !== undefined && hasByteEscape(statement));
+      const outcome = await runner.run(isDump ? fromDump(statement, encoding) : statement);
+      if (outcome === 'failed' && options.isDump === true)
+        screen.warn(`          at line ${lineNumber} of ${file}\n`);
       if (outcome !== 'ok' && outcome !== 'quit') worst = outcome;
       if (outcome === 'quit' || outcome === 'interrupted') return false;
       if (outcome === 'failed' && options.isStrict) return false;
@@ -43,21 +84,43 @@ export async function runScript(
     return true;
   };
   for await (const line of linesOf(text)) {
+    lineNumber++;
+    if (hasInvalidBytes(line)) invalidLine = lineNumber;
     if (!(await runAll(joiner.add(line)))) return worst;
   }
   await runAll(joiner.finish());
   return worst;
 }
 
-/** Lines without their ends; a mark of the byte order is left out. */
+/** For a script with invalid bytes, which do no harm in comments. Two bytes of another encoding can be valid UTF-8 by chance. */
+function isMisdecoded(statement: string): boolean {
+  const { mask } = masked(statement);
+  const code = statement.replaceAll(/[^\0-\x7f]/g, (unit, at: number) =>
+    mask[at] === ' ' ? '' : unit,
+  ); // oxlint-disable-line no-control-regex
+  return hasInvalidBytes(code) || (/[\u0080-\u07ff]/.test(code) && !/[\u0800-\uffff]/.test(code));
+}
+
+/** Lines without their ends: LF, CRLF, or CR if the first line ends with that. */
 export async function* linesOf(text: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = '';
-  let isFirst = true;
+  let newline: string | undefined;
   for await (const piece of text) {
-    const lines = (rest + (isFirst ? piece.replace(/^\u{feff}/u, '') : piece)).split('\n');
-    isFirst = false;
+    rest += piece;
+    newline ??= newlineOf(rest);
+    if (newline === undefined) continue;
+    const lines = rest.split(newline);
     rest = lines.pop()!;
     for (const line of lines) yield line.endsWith('\r') ? line.slice(0, -1) : line;
   }
   if (rest !== '') yield rest;
+}
+
+/** Undefined while the text has no line end outside quotes. */
+function newlineOf(text: string): string | undefined {
+  const found = /\n|\r(?=\r*[^\r\n])/.exec(text);
+  if (found?.[0] !== '\r') return found?.[0];
+  const before = text.slice(0, found.index);
+  if (before.startsWith('#') || masked(before).open === undefined) return '\r';
+  return text.includes('\n') ? '\n' : undefined;
 }

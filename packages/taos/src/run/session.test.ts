@@ -5,7 +5,7 @@ import path from 'node:path';
 import { ErrorCode, SqlType, TaosError, timeZone, type Batch } from '@tdnode/common';
 import type { SqlAnswer } from '@tdnode/rpc';
 import { afterEach, expect, test } from 'vitest';
-import { FakeScreen, FakeServer, inserted, numbers, oneColumn, rowsOf } from '../testing/fakes.ts';
+import { FakeScreen, FakeServer, numbers, oneColumn, rowsOf } from '../testing/fakes.ts';
 import { checkTables } from './check-tables.ts';
 import { planFiles } from './directory.ts';
 import { linesOf, runScript } from './script.ts';
@@ -172,17 +172,12 @@ test('a statement that is cancelled says how far it came', async () => {
   expect(run.cancel()).toBe(false);
 });
 
-test('rows go into a file and come back', async () => {
+test('rows go into a file; files that cannot be opened are named', async () => {
   const file = path.join(folder(), 'a b.csv');
-  const { run, screen, server } = session((sql) =>
-    sql.startsWith('insert') ? inserted(sql) : numbers(3),
-  );
+  const { run, screen } = session(() => numbers(3));
   expect(await run.run(`select v from t >> '${file}'`)).toBe('ok');
   expect(readFileSync(file, 'utf8')).toBe('v\n0\n1\n2\n');
-  expect(await run.run(`insert into u file "${file}"`)).toBe('ok');
-  expect(server.asked.at(-1)).toBe('insert into u values (0) (1) (2)');
   expect(screen.out).toContain('Query OK, 3 row(s) in set');
-  expect(screen.out).toContain('Query OK, 3 of 3 row(s) in database');
   expect(await run.run('insert into u file nowhere.csv')).toBe('failed');
   expect(screen.err).toContain('DB error: invalid operation: nowhere.csv cannot be read: ENOENT');
   expect(await run.run('select v from t >> /nowhere/x.csv')).toBe('failed');
@@ -223,6 +218,7 @@ test('texts that taosdump wrote are what was dumped, in others what stands there
   const windows = String.raw`c:\temp\new \\x41 it\'s`;
   expect(await source('mine.sql', windows)).toBe(windows);
   expect(await source('power.tables.0.sql', windows)).toBe(`c:\temp\new \\\\x41 it\\'s`);
+  expect(await source('varbinary.sql', String.raw`\x7f8290`)).toBe(String.raw`\x7f8290`);
   // Only taosdump writes bytes like that.
   const bytes = String.raw`\xe5\x8c\x97\t20\xb0C \x27 c:\\temp`;
   expect(await source('renamed.sql', bytes)).toBe(`北\t20°C \\' c:\\\\temp`);

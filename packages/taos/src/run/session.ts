@@ -6,20 +6,20 @@
  */
 import { createReadStream } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
-import { homedir } from 'node:os';
-import path from 'node:path';
-import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common';
+import { TaosError, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
 import type { SqlAnswer } from '@tdnode/rpc';
 import { elapsed } from '../connection/connect.ts';
 import type { Server } from '../connection/server.ts';
-import { FileImportError, insertFile } from '../csv/insert-file.ts';
+import { importFile } from '../import/import-file.ts';
 import { DEFAULT_STRING_WIDTH, type Style } from '../print/cell.ts';
 import { csvPrinter } from '../print/csv.ts';
 import { failureHint, failureText } from '../print/failure.ts';
 import { tablePrinter, verticalPrinter, type RowPrinter } from '../print/table.ts';
 import { readStatement, type FileSource, type Statement } from '../statement/statement.ts';
+import { dumpFile } from './dump-files.ts';
+import { fullPath, systemCodeOf } from './files.ts';
 import { helpText } from './help.ts';
-import { runScript, type Outcome } from './script.ts';
+import { runEncodedScript, type Outcome } from './script.ts';
 import type { Screen } from './screen.ts';
 
 /** Rows that a terminal shows of a select without LIMIT. */
@@ -40,6 +40,10 @@ export interface SessionOptions {
   readonly isStrict: boolean;
   /** Longest statement that an import builds, bytes. */
   readonly maxSqlBytes: number;
+  /** `--encoding`: of scripts and imported files that name none. */
+  readonly encoding?: string | undefined;
+  /** `--dialect`; undefined: the user's, or else the server's. */
+  readonly dialect?: SqlDialect | undefined;
 }
 
 type Rows = Extract<SqlAnswer, { readonly kind: 'rows' }>;
@@ -58,11 +62,13 @@ const NOTICE = `
 export class Session {
   readonly #options: SessionOptions;
   #stringWidth = DEFAULT_STRING_WIDTH;
+  #dialect: SqlDialect | undefined;
   #running: AbortController | undefined;
   #depth = 0;
 
   constructor(options: SessionOptions) {
     this.#options = options;
+    this.#dialect = options.dialect;
   }
 
   /** The connection, for who asks beside the user's statements. */
@@ -94,8 +100,17 @@ export class Session {
       case 'setWidth':
         this.#stringWidth = statement.width ?? DEFAULT_STRING_WIDTH;
         return 'ok';
+      case 'setDialect':
+        this.#dialect = statement.dialect;
+        return 'ok';
       case 'source':
-        return this.source(statement.path);
+        if (Object.keys(statement.options).every((name) => name === 'encoding'))
+          return this.source(statement.path, statement.options['encoding']);
+        screen.warn('ERROR: source has only the option encoding\n');
+        return 'failed';
+      case 'invalid':
+        screen.warn(`ERROR: ${statement.reason}\n`);
+        return 'failed';
       case 'insertFiles':
         return this.#guarded(text, (signal) => this.#insertFiles(statement.sources, signal));
       case 'sql':
@@ -105,23 +120,35 @@ export class Session {
     }
   }
 
-  /** Runs a file of statements, each shown behind a prompt. */
-  async source(file: string): Promise<Outcome> {
+  /** Runs a file of statements, each shown behind a prompt. A dump's files are in dialect 2, and a `set dialect` ends with its file. */
+  async source(file: string, named = this.#options.encoding): Promise<Outcome> {
     const { screen, isStrict } = this.#options;
     if (this.#depth === MAX_SOURCE_DEPTH) {
       screen.warn(`ERROR: ${file}: source is nested more than ${MAX_SOURCE_DEPTH} levels deep\n`);
       return 'failed';
     }
     this.#depth++;
+    const outerDialect = this.#dialect;
     try {
-      const lines = createReadStream(fullPath(file), 'utf8');
-      return await runScript(lines, this, { screen, isStrict, isEchoed: true, file });
+      const dump = dumpFile(fullPath(file));
+      if (dump !== undefined) this.#dialect = 2;
+      const encoding = named ?? dump?.encoding;
+      const options = {
+        screen,
+        isStrict,
+        isEchoed: true,
+        file,
+        isDump: dump !== undefined,
+        encoding,
+      };
+      return await runEncodedScript(() => createReadStream(fullPath(file)), this, options);
     } catch (error) {
-      if (codeOf(error) === undefined) throw error;
+      if (systemCodeOf(error) === undefined) throw error;
       screen.warn(`ERROR: failed to open file ${file}: ${(error as Error).message}\n`);
       return 'failed';
     } finally {
       this.#depth--;
+      this.#dialect = outerDialect;
     }
   }
 
@@ -137,12 +164,9 @@ export class Session {
     try {
       return await work(running.signal, startedMs);
     } catch (error) {
-      const { cause } = error instanceof FileImportError ? error : { cause: error };
-      if (!(cause instanceof TaosError)) throw error;
-      const text = error instanceof FileImportError ? error.sql : sql;
-      screen.warn(`\nDB error: ${failureText(cause, text)} (${elapsed(clock, startedMs)}s)\n`);
-      if (error instanceof FileImportError) screen.warn(`          ${error.message}\n`);
-      if (screen.hasReader) screen.warn(failureHint(cause, text));
+      if (!(error instanceof TaosError)) throw error;
+      screen.warn(`\nDB error: ${failureText(error, sql)} (${elapsed(clock, startedMs)}s)\n`);
+      if (screen.hasReader) screen.warn(failureHint(error, sql));
       return running.signal.aborted ? 'interrupted' : 'failed';
     } finally {
       this.#running = undefined;
@@ -155,7 +179,7 @@ export class Session {
     startedMs: number,
   ): Promise<Outcome> {
     const { server, screen, clock, isInteractive } = this.#options;
-    const answer = await server.execute(sql, { signal });
+    const answer = await server.execute(sql, { dialect: this.#dialect, signal });
     if (answer.kind === 'affected') {
       const { rows } = answer;
       const sentence = `Query OK, ${rows} of ${rows} row(s) in database (${elapsed(clock, startedMs)}s)`;
@@ -226,7 +250,7 @@ export class Session {
       const write = async (text: string): Promise<void> => void (await opened.write(text));
       return await this.#show(answer, { printer, most: Infinity, startedMs, write });
     } catch (error) {
-      if (codeOf(error) === undefined) throw error;
+      if (systemCodeOf(error) === undefined) throw error;
       const what = handle === undefined ? 'open' : 'write';
       const why = (error as Error).message;
       this.#options.screen.warn(`ERROR: failed to ${what} file: ${file}: ${why}\n`);
@@ -238,21 +262,16 @@ export class Session {
   }
 
   async #insertFiles(sources: readonly FileSource[], signal: AbortSignal): Promise<Outcome> {
-    const { server, screen, clock, maxSqlBytes } = this.#options;
+    const { screen, clock } = this.#options;
     const startedMs = clock.monotonic();
-    let rows = 0;
-    for (const { target, path: file } of sources) {
-      const text = createReadStream(fullPath(file), 'utf8');
-      try {
-        rows += await insertFile({ target, file, text }, { server, signal, maxSqlBytes });
-      } catch (error) {
-        if (codeOf(error) === undefined) throw error;
-        const detail = `${file} cannot be read: ${(error as Error).message}`;
-        throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, `invalid operation: ${detail}`);
-      }
+    let [written, read] = [0, 0];
+    for (const source of sources) {
+      const summary = await importFile(source, { ...this.#options, signal });
+      written += summary.written;
+      read += summary.read;
     }
     const seconds = elapsed(clock, startedMs);
-    await screen.write(`Query OK, ${rows} of ${rows} row(s) in database (${seconds}s)\n\n`);
+    await screen.write(`Query OK, ${written} of ${read} row(s) in database (${seconds}s)\n\n`);
     return 'ok';
   }
 
@@ -265,15 +284,4 @@ export class Session {
 /** Ends an answer that nobody reads. */
 async function discard({ batches }: Rows): Promise<void> {
   for await (const batch of batches) if (batch.rows >= 0) return;
-}
-
-/** `~` is the home folder. */
-function fullPath(file: string): string {
-  return /^~(?=$|[\\/])/.test(file) ? path.join(homedir(), file.slice(1)) : file;
-}
-
-/** The operating system's code of an error; undefined where it has none, or is the server's. */
-function codeOf(error: unknown): string | undefined {
-  const code = (error as { code?: unknown } | undefined)?.code;
-  return typeof code === 'string' ? code : undefined;
 }

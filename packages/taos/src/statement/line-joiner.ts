@@ -4,6 +4,7 @@
  * its quotes and parentheses are closed and the next line begins like a statement. A backslash at the end of a line
  * goes on with the next; lines that begin with `#` are comments.
  */
+import { awaitsSelect, outlineOf } from '@tdnode/sql';
 import { isBlank, masked, splitStatements } from './mask.ts';
 import { standsAlone } from './statement.ts';
 
@@ -11,7 +12,7 @@ import { standsAlone } from './statement.ts';
 export type LineSource = 'terminal' | 'file';
 
 const FIRST_WORD =
-  /^\s*(?:alter|clear|compact|create|delete|desc|describe|drop|exit|explain|help|import|insert|kill|q|quit|reset|select|set|show|source|use)\b/i;
+  /^\s*(?:alter|clear|compact|create|delete|desc|describe|drop|exit|explain|flush|help|import|insert|kill|q|quit|reset|select|set|show|source|use)\b/i;
 /** What cannot be the last word of a statement. */
 const GOES_ON =
   /(?:[,(=<>+*/-]|\b(?:all|and|as|by|explain|from|in|into|or|select|tags|using|values|where))\s*$/i;
@@ -73,6 +74,7 @@ export class LineJoiner {
 
   #endsBefore(line: string): boolean {
     if (this.#rest === '' || !FIRST_WORD.test(line)) return false;
+    if (outlineOf(line).verb === 'select' && awaitsSelect(this.#rest)) return false;
     const { mask, open } = masked(this.#rest);
     const isNested = mask.replaceAll(/[^(]/g, '').length > mask.replaceAll(/[^)]/g, '').length;
     return open === undefined && !isNested && !GOES_ON.test(mask);

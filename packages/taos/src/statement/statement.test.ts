@@ -44,6 +44,18 @@ test.each<[string, LineSource, string, string[]]>([
   ['a string over lines', 'terminal', "insert 'a\nb;\nc';", ["insert 'a\nb;\nc'"]],
   [String.raw`\G without semicolon`, 'terminal', 'show dnodes\\G', ['show dnodes\\G']],
   ['lines of a 2.1.2 file', 'file', 'use d\nselect 1', ['use d', 'select 1']],
+  [
+    'the query of an insert',
+    'file',
+    'insert into t (ts, v)\nselect * from u\nselect 1\nflush database d',
+    ['insert into t (ts, v)\nselect * from u', 'select 1', 'flush database d'],
+  ],
+  [
+    'the body of a CTE, and the second query of a union',
+    'file',
+    'with x as (select 1)\nselect * from x union\nselect 2\nselect 3',
+    ['with x as (select 1)\nselect * from x union\nselect 2', 'select 3'],
+  ],
   ['comments of files', 'file', '# create it\nuse d;\n#end', ['use d']],
   ['continued lines', 'file', 'select \\\n* from t', ['select  * from t']],
   [
@@ -73,8 +85,8 @@ test.each([
   ['clear', { kind: 'clear' }],
   ['set max_binary_display_width 12', { kind: 'setWidth', width: 12 }],
   ['SET max_binary_display_width default', { kind: 'setWidth', width: undefined }],
-  ["source '/a b.sql'", { kind: 'source', path: '/a b.sql' }],
-  ['source ~/x.sql', { kind: 'source', path: '~/x.sql' }],
+  ["source '/a b.sql'", { kind: 'source', path: '/a b.sql', options: {} }],
+  ['source ~/x.sql', { kind: 'source', path: '~/x.sql', options: {} }],
   ['show dnodes', { ...sql, sql: 'show dnodes' }],
   ['use d1', { ...sql, sql: 'use d1', isUse: true }],
   ['select * from t', { ...sql, sql: 'select * from t', isLong: true }],
@@ -100,14 +112,38 @@ test.each([
     {
       kind: 'insertFiles',
       sources: [
-        { target: 't', path: 'x.csv' },
-        { target: 's.u (ts, v)', path: 'y.csv' },
+        { target: 't', path: 'x.csv', options: {} },
+        { target: 's.u (ts, v)', path: 'y.csv', options: {} },
       ],
     },
   ],
   [
     "insert into t using st tags ('file', 1) file x.csv",
-    { kind: 'insertFiles', sources: [{ target: "t using st tags ('file', 1)", path: 'x.csv' }] },
+    {
+      kind: 'insertFiles',
+      sources: [{ target: "t using st tags ('file', 1)", path: 'x.csv', options: {} }],
+    },
+  ],
+  [
+    `insert into files.file file'x' with (Tags='a,b', quote='"', separator=';', skip=2)`,
+    {
+      kind: 'insertFiles',
+      sources: [
+        {
+          target: 'files.file',
+          path: 'x',
+          options: { tags: 'a,b', quote: '"', separator: ';', skip: '2' },
+        },
+      ],
+    },
+  ],
+  [
+    "insert into t file 'x' with (tags)",
+    { kind: 'invalid', reason: expect.stringContaining('tags') },
+  ],
+  [
+    "source 'a b.sql' with (encoding='gbk')",
+    { kind: 'source', path: 'a b.sql', options: { encoding: 'gbk' } },
   ],
   ["insert into t values (1, 'file')", { ...sql, sql: "insert into t values (1, 'file')" }],
 ])('%j', (text, expected) => {

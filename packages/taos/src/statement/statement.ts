@@ -2,7 +2,9 @@
  * What a typed statement asks of the shell: its own commands (`quit`, `clear`, `set`, `source`, `insert … file`), and how
  * the answer of what goes to the server is shown (`\G`, `>> file`). Pure: text in, a description out.
  */
-import { masked, type Masked } from './mask.ts';
+import { parseSqlDialect, type SqlDialect } from '@tdnode/common';
+import { isInsertSelect, outlineOf } from '@tdnode/sql';
+import { BLOT, masked, type Masked } from './mask.ts';
 
 /** Where an answer goes. */
 export type Output =
@@ -15,13 +17,24 @@ export interface FileSource {
   /** What stands between `insert into` and `file`: table, perhaps tags and columns. */
   readonly target: string;
   readonly path: string;
+  /** From `with (name='value', …)`. */
+  readonly options: FileOptions;
 }
+
+/** The options after a file's name, by their lower-case names. */
+export type FileOptions = Readonly<Record<string, string>>;
 
 /** A statement as the shell understands it. */
 export type Statement =
   | { readonly kind: 'empty' | 'quit' | 'clear' | 'help' }
   | { readonly kind: 'setWidth'; /** undefined: the default. */ readonly width: number | undefined }
-  | { readonly kind: 'source'; readonly path: string }
+  | {
+      readonly kind: 'setDialect';
+      /** undefined: the default. */ readonly dialect: SqlDialect | undefined;
+    }
+  | { readonly kind: 'source'; readonly path: string; readonly options: FileOptions }
+  /** A command of the shell with a mistake. */
+  | { readonly kind: 'invalid'; readonly reason: string }
   | { readonly kind: 'insertFiles'; readonly sources: readonly FileSource[] }
   | {
       readonly kind: 'sql';
@@ -37,9 +50,11 @@ const QUIT = /^\s*(?:quit|q|exit)\s*$/i;
 const CLEAR = /^\s*clear\s*$/i;
 const HELP = /^\s*(?:help|\?)\s*$/i;
 const SET_WIDTH = /^\s*set\s+max_binary_display_width\s+(default|[1-9]\d{0,8})\s*$/i;
-const SOURCE = /^\s*source\s+(\S.*?)\s*$/is;
-const USE = /^\s*use\s+\S+\s*$/i;
-const SELECT = /^\s*select\b/i;
+const SET_DIALECT = /^set\s+dialect\b\s*(.*?)\s*$/is;
+const SOURCE = /^\s*source\s+(\S.*?)(?:\s+with\s*\((.*)\))?\s*$/is;
+/** One `name='value'`; a word or number needs no quotes. */
+const OPTION =
+  /\s*(\w+)\s*=\s*('(?:[^'\\]|''|\\[^])*'|"(?:[^"\\]|""|\\[^])*"|[\w/+-]+)\s*(?:,|$)/gy;
 
 /** Understands one statement, without its semicolon. */
 export function readStatement(text: string): Statement {
@@ -54,11 +69,23 @@ export function readStatement(text: string): Statement {
     const isDefault = width.toLowerCase() === 'default';
     return { kind: 'setWidth', width: isDefault ? undefined : Number(width) };
   }
-  const source = SOURCE.exec(text)?.[1];
-  if (source !== undefined) return { kind: 'source', path: unquoted(source) };
-  const sources = fileSources(whole);
-  if (sources !== undefined) return { kind: 'insertFiles', sources };
-  return forServer(whole);
+  // Comments may precede a command.
+  const command = text.slice(mask.search(/\S/));
+  const dialect = SET_DIALECT.exec(command)?.[1];
+  if (dialect !== undefined) return setDialect(dialect);
+  const [, source, list = ''] = SOURCE.exec(command) ?? [];
+  if (source === undefined) return fileImport(whole) ?? forServer(whole);
+  const options = fileOptions(list);
+  return options === undefined
+    ? badOptions(list)
+    : { kind: 'source', path: unquoted(source), options };
+}
+
+function setDialect(value: string): Statement {
+  if (value.toLowerCase() === 'default') return { kind: 'setDialect', dialect: undefined };
+  return value === '2' || value === '3'
+    ? { kind: 'setDialect', dialect: parseSqlDialect(value) }
+    : { kind: 'invalid', reason: `'${value}' is not an SQL dialect: use 2, 3 or default` };
 }
 
 /** Whether a text is a command of the shell that needs no semicolon. */
@@ -84,39 +111,60 @@ function forServer({ text, mask }: Masked): Statement {
     end = vertical;
   }
   const sql = text.slice(0, end).trim();
-  const own = mask.slice(0, end);
-  const isLong = SELECT.test(own) && output.kind === 'table' && !hasLimit(own);
-  return { kind: 'sql', sql, output, isLong, isUse: USE.test(sql) };
+  const { verb, isUnlimitedQuery } = outlineOf(sql);
+  const isLong = isUnlimitedQuery && output.kind === 'table';
+  return { kind: 'sql', sql, output, isLong, isUse: verb === 'use' };
 }
 
-/** Whether LIMIT stands outside all parentheses. */
-function hasLimit(mask: string): boolean {
-  let flat = mask;
-  for (let before = ''; before !== flat;) {
-    before = flat;
-    flat = flat.replaceAll(/\([^()]*\)/g, ' ');
-  }
-  return /\blimit\b/i.test(flat);
-}
-
-/** `insert into t file 'a' [u file 'b' …]`; undefined where no FILE is. */
-function fileSources({ text, mask }: Masked): FileSource[] | undefined {
+/** `insert into t file 'a' [with (…)] [u file 'b' …]`; undefined where no FILE is. */
+function fileImport({ text, mask }: Masked): Statement | undefined {
   const into = /^\s*(?:insert|import)\s+into\s+/i.exec(mask);
-  if (into === null || /\bvalues\b/i.test(mask)) return undefined;
+  if (into === null || /\bvalues\b/i.test(mask) || isInsertSelect(text)) return undefined;
   const sources: FileSource[] = [];
   let from = into[0].length;
-  const clause = new RegExp(`\\bfile\\s*([^\\s,;]+)\\s*`, 'giu');
+  const clause = new RegExp(
+    `(?<=[\\s)${BLOT}])file(?:\\s+|(?=${BLOT}))(?<path>${BLOT}+|[^\\s,;()]+)\\s*(?:with\\s*\\((?<list>[^()]*)\\)\\s*)?,?`,
+    'dgi',
+  );
   for (const found of mask.matchAll(clause)) {
+    const { path, list } = found.indices!.groups!;
     const target = text.slice(from, found.index).trim();
-    from = found.index + found[0].length;
-    const path = text
-      .slice(from - found[0].length, from)
-      .trim()
-      .replace(/^file\s*/i, '');
     if (target === '') return undefined;
-    sources.push({ target, path: unquoted(path) });
+    const listed = list === undefined ? '' : text.slice(...list);
+    const options = fileOptions(listed);
+    if (options === undefined) return badOptions(listed);
+    sources.push({ target, path: unquoted(text.slice(...path!)), options });
+    from = found.index + found[0].length;
   }
-  return sources.length > 0 && mask.slice(from).trim() === '' ? sources : undefined;
+  if (sources.length === 0) return undefined;
+  return mask.slice(from).trim() === ''
+    ? { kind: 'insertFiles', sources }
+    : badOptions(text.slice(from));
+}
+
+/** Undefined if the list is malformed. */
+function fileOptions(list: string): FileOptions | undefined {
+  const found = Array.from(list.matchAll(OPTION));
+  const length = found.reduce((sum, [all]) => sum + all.length, 0);
+  if (list.slice(length).trim() !== '') return undefined;
+  return Object.fromEntries(
+    found.map(([, name, value]) => [name!.toLowerCase(), optionValue(value!)]),
+  );
+}
+
+function optionValue(token: string): string {
+  const quote = token[0]!;
+  if (quote !== "'" && quote !== '"') return token;
+  return token
+    .slice(1, -1)
+    .replaceAll(new RegExp(`\\\\(['"\\\\])|${quote}(${quote})`, 'g'), '$1$2');
+}
+
+function badOptions(text: string): Statement {
+  return {
+    kind: 'invalid',
+    reason: `expected options as in with (name='value', …), found: ${text.trim()}`,
+  };
 }
 
 function unquoted(text: string): string {

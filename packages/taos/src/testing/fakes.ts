@@ -1,5 +1,5 @@
 /** A server and a screen for tests: answers by statement, and what was written. */
-import { TaosError, SqlType, f64Vector, type Batch, type StrVector } from '@tdnode/common';
+import { SqlType, f64Vector, type Batch, type StrVector } from '@tdnode/common';
 import type { ResultColumn, SqlAnswer } from '@tdnode/rpc';
 import type { Server } from '../connection/server.ts';
 import type { Screen } from '../run/screen.ts';
@@ -71,10 +71,4 @@ export function numbers(count: number, rowsInBatch = 64): SqlAnswer {
     batches.push({ rows, columns: [f64Vector(data)] });
   }
   return rowsOf([{ name: 'v', type: SqlType.INT, bytes: 4 }], batches);
-}
-
-/** Answers an insert, as many rows as it has parentheses. */
-export function inserted(sql: string): SqlAnswer {
-  if (!/^insert/i.test(sql)) throw new TaosError(534);
-  return { kind: 'affected', rows: [...sql.slice(sql.indexOf('values')).matchAll(/\(/g)].length };
 }

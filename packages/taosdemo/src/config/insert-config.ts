@@ -125,6 +125,7 @@ function tableConfig(json: JsonReader, shared: Shared, context: ConfigContext): 
     tags: columnsConfig(json, 'tags', 't'),
     sampleFile: isSample ? sampleFile : undefined,
     tagsFile: tagsFile === '' ? undefined : tagsFile,
+    csvOptions: json.object('csv_options')?.entries(),
     via: interfaceOf(json.text('insert_mode', 'taosc'), json.place('insert_mode')),
   };
 }

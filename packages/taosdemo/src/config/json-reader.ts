@@ -110,6 +110,13 @@ export class JsonReader {
     });
   }
 
+  /** All keys of this object, with their values as strings. */
+  entries(): Record<string, string> {
+    return Object.fromEntries(
+      Object.keys(this.#object).map((key) => [key, String(this.word(key) ?? '')]),
+    );
+  }
+
   /** Places of keys that nobody asked for, here and below. */
   unknownKeys(): readonly string[] {
     const here = Object.keys(this.#object).filter((key) => !this.#asked.has(key));

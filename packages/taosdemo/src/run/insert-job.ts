@@ -1,11 +1,10 @@
 /** An insert run from its first statement to its summary: databases, stables, tables, rows. */
-import { readFileSync } from 'node:fs';
 import { CellPool } from '../generate/cell-pool.ts';
 import { columnType } from '../arguments.ts';
-import { cellLines } from '../generate/lines.ts';
+import { cellLines, type CsvInput } from '../generate/lines.ts';
 import { rowSource } from '../generate/row-source.ts';
 import type { ColumnSpec, DatabaseJob, InsertJob, TableJob } from '../job.ts';
-import { JobError } from '../job-error.ts';
+import { readBytes } from '../read-file.ts';
 import { Latencies } from '../report/latencies.ts';
 import { summaryLines } from '../report/summary.ts';
 import type { Terminal } from '../report/terminal.ts';
@@ -20,7 +19,9 @@ import { vgroupLine, watchVgroups } from './vgroup-watch.ts';
 export async function runInsertJob(job: InsertJob, run: Run): Promise<void> {
   const families: TableFamily[][] = [];
   for (const database of job.databases) {
-    families.push(database.tables.map((tables) => familyOf(database, tables, job.seed)));
+    families.push(
+      database.tables.map((tables) => familyOf(database, tables, job.seed, run.terminal)),
+    );
   }
   await createAll(job, run, families);
   for (const [d, database] of job.databases.entries()) {
@@ -32,11 +33,18 @@ export async function runInsertJob(job: InsertJob, run: Run): Promise<void> {
   for (const family of families.flat()) await askAggregates(family, run);
 }
 
-function familyOf({ name }: DatabaseJob, tables: TableJob, seed: number): TableFamily {
+function familyOf(
+  database: DatabaseJob,
+  tables: TableJob,
+  seed: number,
+  terminal: Terminal,
+): TableFamily {
   const { tagsFile, tags } = tables;
   const tagLines =
-    tagsFile === undefined ? undefined : cellLines(readText(tagsFile), tags, tagsFile);
-  return new TableFamily(name, tables, { seed, tagLines });
+    tagsFile === undefined
+      ? undefined
+      : cellLines(csvInput(tagsFile, tables, database, terminal), tags);
+  return new TableFamily(database.name, tables, { seed, tagLines });
 }
 
 async function createAll(job: InsertJob, run: Run, families: TableFamily[][]): Promise<void> {
@@ -114,7 +122,7 @@ async function insertInto(
   if (total === 0) return;
   const source = rowSource(family.job, database.precision, {
     seed: job.seed,
-    sample: sampleOf(family.job),
+    sample: sampleOf(family.job, database, terminal),
   });
   const into = `${family.db}.${family.job.isNormal ? family.job.prefix : family.job.stable}`;
   const progress = terminal.progress(`insert ${into}`, total, 'rows');
@@ -155,15 +163,27 @@ async function tableList(family: TableFamily, door: Door): Promise<TableList> {
   return { count: rows.length, name: (index) => `${family.db}.${String(rows[index]![0])}` };
 }
 
-function sampleOf({ sampleFile, columns }: TableJob): CellPool | undefined {
+function sampleOf(
+  tables: TableJob,
+  database: DatabaseJob,
+  terminal: Terminal,
+): CellPool | undefined {
+  const { sampleFile, columns } = tables;
   if (sampleFile === undefined) return undefined;
-  return CellPool.of(cellLines(readText(sampleFile), columns, sampleFile));
+  return CellPool.of(cellLines(csvInput(sampleFile, tables, database, terminal), columns));
 }
 
-function readText(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    throw new JobError(`${file} cannot be read: ${(error as Error).message}`);
-  }
+function csvInput(
+  file: string,
+  { csvOptions = {} }: TableJob,
+  { precision }: DatabaseJob,
+  terminal: Terminal,
+): CsvInput {
+  return {
+    file,
+    bytes: readBytes(file),
+    options: csvOptions,
+    precision,
+    onNote: (note) => terminal.line(note),
+  };
 }

@@ -29,6 +29,7 @@ export async function openDoors(connection: Connection, terminal: Terminal): Pro
     user,
     password,
     program: 'taosdemo',
+    dialect: 2,
     tls: tlsOf(connection),
     clock: systemClock,
     pause,
@@ -57,7 +58,7 @@ function tlsOf({ configDir }: Connection) {
   const isFile = statSync(place, { throwIfNoEntry: false })?.isFile() === true;
   const file = isFile ? place : path.join(place, 'taos.cfg');
   if (!existsSync(file)) return undefined;
-  const { config } = parseConfig(readFileSync(file, 'utf8'), file, readHostDefaults());
+  const { config } = parseConfig(readFileSync(file), file, readHostDefaults());
   try {
     return loadClientTls(config, (name) => readFileSync(name, 'utf8'));
   } catch (error) {

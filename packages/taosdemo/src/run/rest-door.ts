@@ -78,7 +78,7 @@ export class RestDoor implements Door {
         {
           host: endPoint.slice(0, colon),
           port: Number(endPoint.slice(colon + 1)) + REST_OFFSET,
-          path,
+          path: `${path}?dialect=2`,
           method: 'POST',
           agent: this.#agent,
           headers: {

@@ -1,15 +1,22 @@
 /** `-s file`: the statements of a file, one after the other, each with its time. */
-import { readFileSync } from 'node:fs';
-import { TaosError } from '@tdnode/common';
+import { TaosError, hasInvalidBytes } from '@tdnode/common';
 import type { ScriptJob } from '../job.ts';
 import { JobError } from '../job-error.ts';
+import { encodingError, readText } from '../read-file.ts';
 import type { Run } from './run.ts';
 
 /** Does all of it; throws at the first statement that fails. */
-export async function runScriptJob({ file, database }: ScriptJob, run: Run): Promise<void> {
+export async function runScriptJob(
+  { file, database, encoding }: ScriptJob,
+  run: Run,
+): Promise<void> {
   const { doors, terminal, stop } = run;
   const door = doors.door('taosc');
-  for (const { text, line } of statementsOf(readScript(file))) {
+  // Invalid bytes do no harm in comment lines.
+  const statements = statementsOf(readText(file, { encoding, marksInvalid: true }));
+  const invalid = statements.find(({ text }) => hasInvalidBytes(text));
+  if (invalid !== undefined) throw encodingError(file, `line ${invalid.line} is not valid UTF-8`);
+  for (const { text, line } of statements) {
     if (stop.isAsked) return;
     const started = performance.now();
     try {
@@ -31,7 +38,7 @@ export async function runScriptJob({ file, database }: ScriptJob, run: Run): Pro
 export function statementsOf(text: string): { readonly text: string; readonly line: number }[] {
   const statements: { text: string; line: number }[] = [];
   let open: { text: string; line: number } | undefined;
-  for (const [i, raw] of text.split(/\r?\n/).entries()) {
+  for (const [i, raw] of text.split(text.includes('\n') ? /\r?\n/ : '\r').entries()) {
     const words = raw.trim();
     if (words === '' || (open === undefined && /^(#|--)/.test(words))) continue;
     open =
@@ -44,12 +51,4 @@ export function statementsOf(text: string): { readonly text: string; readonly li
   }
   if (open !== undefined) statements.push(open);
   return statements;
-}
-
-function readScript(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    throw new JobError(`${file} cannot be read: ${(error as Error).message}`);
-  }
 }

@@ -1,19 +1,17 @@
 /** Databases, stables and normal tables of a cluster, as `show` and `describe` tell them. */
 import { SqlType, typeName, type Precision } from '@tdnode/common';
-import { answerRows, type AnswerValue, type ClusterClient } from '@tdnode/rpc';
-import { parseStatement, printName, printTableName } from '@tdnode/sql';
+import { printName, printTableName } from '@tdnode/sql';
 import { DumpError } from '../dump-error.ts';
 import type { ColumnDef } from '../format/cell.ts';
 import type { DatabaseDef, DumpScope, TableSchemaDef } from '../format/manifest.ts';
-
-type Row = Readonly<Record<string, AnswerValue>>;
+import type { CatalogReader, CatalogRow as Row } from './catalog-reader.ts';
 
 /** Heads of `show databases`, which root sees all of, and the words of `create database` that say the same. */
 const OPTIONS: readonly (readonly [string, string])[] = [
   ['replica', 'replica'],
   ['quorum', 'quorum'],
   ['days', 'days'],
-  ['keep0,keep1,keep(d)', 'keep'],
+  ['keep', 'keep'],
   ['cache(mb)', 'cache'],
   ['blocks', 'blocks'],
   ['minrows', 'minrows'],
@@ -30,11 +28,11 @@ const typesByName = new Map(Object.values(SqlType).map((type) => [typeName(type)
 
 /** Reads what `scope` asks for; `withSystem`: the database `log` too. */
 export async function readCatalog(
-  client: ClusterClient,
+  catalog: CatalogReader,
   scope: DumpScope,
   withSystem: boolean,
 ): Promise<readonly DatabaseDef[]> {
-  const all = await rowsOf(client, 'show databases');
+  const all = await catalog.rows('show databases');
   const names = all.map((row) => String(row['name']));
   for (const wanted of scope.databases ?? []) {
     if (!names.includes(wanted)) throw new DumpError(`there is no database ${wanted}`);
@@ -43,37 +41,41 @@ export async function readCatalog(
   for (const row of all) {
     const name = String(row['name']);
     const isWanted = scope.databases?.includes(name) ?? (withSystem || name !== 'log');
-    if (isWanted) databases.push(await readDatabase(client, row, scope));
+    if (isWanted) databases.push(await readDatabase(catalog, row, scope));
   }
   return databases;
 }
 
 async function readDatabase(
-  client: ClusterClient,
+  catalog: CatalogReader,
   row: Row,
   scope: DumpScope,
 ): Promise<DatabaseDef> {
   const name = String(row['name']);
-  const stables = (await rowsOf(client, `show ${printName(name)}.stables`)).map((one) =>
-    String(one['name']),
-  );
-  const tables = await rowsOf(client, `show ${printName(name)}.tables`);
+  const { stables: listed, tables } = await catalog.listTables(row, scope.tables);
+  const stables = listed.map((one) => String(one['name']));
+  const tagCounts = new Map(listed.map((one) => [String(one['name']), Number(one['tags'])]));
   const wanted = wantedTables(name, scope, { stables, tables });
   const schemas: TableSchemaDef[] = [];
   for (const stable of wanted.stables) {
-    const columns = await describe(client, name, stable);
+    const columns = await describe(catalog, name, stable);
+    if (columns.tags.length < tagCounts.get(stable)!)
+      throw new DumpError(
+        `the server describes ${columns.tags.length} of the ${tagCounts.get(stable)} tags of ${name}.${stable}; over REST, raise its restfulRowLimit`,
+      );
     schemas.push({
       name: stable,
       kind: 'stable',
       ...columns,
-      ...(await keepOf(client, name, stable)),
+      ...(await keepOf(catalog, name, stable)),
     });
   }
   for (const table of wanted.normal) {
-    schemas.push({ name: table, kind: 'normal', ...(await describe(client, name, table)) });
+    schemas.push({ name: table, kind: 'normal', ...(await describe(catalog, name, table)) });
   }
   const precision = String(row['precision']) as Precision;
-  return { name, precision, options: optionsOf(row), tables: schemas };
+  const options = [...optionsOf(row), ...(await futureOf(catalog, name))];
+  return { name, precision, options, tables: schemas };
 }
 
 /** Stables and normal tables to be dumped, in the order of `show`. */
@@ -101,11 +103,16 @@ function wantedTables(
 
 function optionsOf(row: Row): readonly (readonly [string, string | number])[] {
   return OPTIONS.flatMap(([head, word]) => {
-    const value = row[head];
+    const value = word === 'keep' ? keepDays(row) : row[head];
     if (value === undefined || value === null) return [];
-    if (word === 'keep') return [[word, Number(String(value).split(',').at(-1))] as const];
     return [[word, typeof value === 'string' ? value : Number(value)] as const];
   });
+}
+
+/** The longest `keep` in a row of `show databases`. That column's name differs between versions of TDengine. */
+export function keepDays(row: Row): number | undefined {
+  const days = Object.entries(row).find(([name]) => name.startsWith('keep'))?.[1] ?? null;
+  return days === null ? undefined : Math.max(...String(days).split(',').map(Number));
 }
 
 /** The words of `create database` that its user was not told; a restore takes the server's own. */
@@ -114,14 +121,15 @@ export function untoldOptions([database]: readonly DatabaseDef[]): readonly stri
   return database === undefined ? [] : OPTIONS.map(([, word]) => word).filter((w) => !told.has(w));
 }
 
-async function describe(
-  client: ClusterClient,
+/** The columns and tags of a table. */
+export async function describe(
+  catalog: CatalogReader,
   db: string,
   table: string,
 ): Promise<Pick<TableSchemaDef, 'columns' | 'tags'>> {
   const columns: ColumnDef[] = [];
   const tags: ColumnDef[] = [];
-  for (const row of await rowsOf(client, `describe ${printTableName({ db, name: table })}`)) {
+  for (const row of await catalog.rows(`describe ${printTableName({ db, name: table })}`)) {
     const type = typesByName.get(String(row['type']));
     if (type === undefined) throw new DumpError(`${db}.${table}: unknown type ${row['type']}`);
     const column = { name: String(row['field']), type, bytes: Number(row['length']) };
@@ -130,22 +138,29 @@ async function describe(
   return { columns, tags };
 }
 
-/** What is said of a stable in `show create` alone. */
-async function keepOf(
-  client: ClusterClient,
+/** A supertable's own retention, which only `show create` reports. */
+export async function keepOf(
+  catalog: CatalogReader,
   db: string,
   stable: string,
 ): Promise<Pick<TableSchemaDef, 'keep'>> {
-  const sql = `show create stable ${printTableName({ db, name: stable })}`;
-  const { rows } = await answerRows(await client.execute(sql));
-  const statement = parseStatement(String(rows[0]?.[1]));
-  const keep = statement.kind === 'createStable' ? statement.keep : undefined;
+  const keep = await lastOption(catalog, `stable ${printTableName({ db, name: stable })}`, 'KEEP');
   return keep === undefined ? {} : { keep };
 }
 
-/** Rows by their heads in lower case. */
-async function rowsOf(client: ClusterClient, sql: string): Promise<readonly Row[]> {
-  const { columns, rows } = await answerRows(await client.execute(sql));
-  const heads = columns.map(({ name }) => name.toLowerCase());
-  return rows.map((row) => Object.fromEntries(heads.map((head, i) => [head, row[i]!])));
+async function futureOf(catalog: CatalogReader, db: string): Promise<DatabaseDef['options']> {
+  const days = await lastOption(catalog, `database ${printName(db)}`, 'FUTURE');
+  return days === undefined ? [] : [['future', days]];
+}
+
+/** The number of an option that TDnode appends to the result of `show create`. */
+async function lastOption(
+  catalog: CatalogReader,
+  subject: string,
+  option: string,
+): Promise<number | undefined> {
+  if (!catalog.isTdnode) return undefined;
+  const [row = {}] = await catalog.rows(`show create ${subject}`);
+  const value = new RegExp(` ${option} (\\d+)$`).exec(String(Object.values(row)[1]))?.[1];
+  return value === undefined ? undefined : Number(value);
 }

@@ -1,5 +1,5 @@
 /** `dbs.sql`: databases, stables and normal tables as statements, one a line, which the shell runs as well. */
-import { isStringType, typeName } from '@tdnode/common';
+import { declaredType } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import type { ColumnDef } from '../format/cell.ts';
 import type { DatabaseDef, TableSchemaDef } from '../format/manifest.ts';
@@ -35,11 +35,9 @@ export function createTable(
   return `create table if not exists ${printTableName({ db, name })} (${declared(columns)})${tail}`;
 }
 
-function declared(columns: readonly ColumnDef[]): string {
+/** Definitions of columns or tags, separated by commas. */
+export function declared(columns: readonly ColumnDef[]): string {
   return columns
-    .map(({ name, type, bytes }) => {
-      const length = isStringType(type) ? `(${bytes})` : '';
-      return `${printName(name)} ${typeName(type).toLowerCase()}${length}`;
-    })
+    .map((column) => `${printName(column.name)} ${declaredType(column).toLowerCase()}`)
     .join(', ');
 }

@@ -1,8 +1,10 @@
 /** Continuous queries: read from the cluster for a dump, and taken up again by a restore. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { answerRows, type ClusterClient } from '@tdnode/rpc';
-import { parseStatement } from '@tdnode/sql';
+import { parseStatement, printStatement, printTableName, type SelectStatement } from '@tdnode/sql';
+import type { Rename } from '../arguments.ts';
 import type { DatabaseDef, StreamDef } from '../format/manifest.ts';
+import { renamed } from '../selection.ts';
 
 /** Those that write into these databases. Who may not see them dumps none. */
 export async function readStreams(
@@ -10,22 +12,32 @@ export async function readStreams(
   databases: readonly DatabaseDef[],
 ): Promise<readonly StreamDef[]> {
   const dumped = new Set(databases.map(({ name }) => name));
-  const { columns, rows } = await shownStreams(client);
-  const [table, sql] = ['dest table', 'sql'].map((head) =>
-    columns.findIndex(({ name }) => name.toLowerCase() === head),
-  );
-  return rows
-    .map((row) => ({ table: String(row[table!]), sql: String(row[sql!]) }))
-    .map((stream) => ({ db: databaseOf(stream.table), ...stream }))
+  const selects = await shownPairs(client, 'show streams', ['dest table', 'sql']);
+  const dialects = await shownPairs(client, 'show cluster streams', ['table_name', 'dialect']);
+  return [...selects]
+    .map(([table, sql]): StreamDef => ({
+      db: databaseOf(table),
+      table,
+      sql,
+      ...(dialects.get(table) === '3' ? { dialect: 3 } : {}),
+    }))
     .filter(({ db }) => dumped.has(db));
 }
 
-async function shownStreams(client: ClusterClient): ReturnType<typeof answerRows> {
+/** Two columns of a listing, as keys and values. Empty for a user who may not see it. */
+async function shownPairs(
+  client: ClusterClient,
+  sql: string,
+  names: readonly [string, string],
+): Promise<ReadonlyMap<string, string>> {
   try {
-    return await answerRows(await client.execute('show streams'));
+    const { columns, rows } = await answerRows(await client.execute(sql));
+    const [key, value] = names.map((wanted) =>
+      columns.findIndex(({ name }) => name.toLowerCase() === wanted),
+    );
+    return new Map(rows.map((row) => [String(row[key!]), String(row[value!])]));
   } catch (error) {
-    if (error instanceof TaosError && error.code === ErrorCode.MND_NO_RIGHTS)
-      return { columns: [], rows: [] };
+    if (error instanceof TaosError && error.code === ErrorCode.MND_NO_RIGHTS) return new Map();
     throw error;
   }
 }
@@ -43,11 +55,13 @@ function databaseOf(table: string): string {
 export async function restoreStreams(
   client: ClusterClient,
   streams: readonly StreamDef[],
+  renames: readonly Rename[],
 ): Promise<readonly string[]> {
   const sentences: string[] = [];
-  for (const { db, table, sql } of streams) {
+  for (const stream of streams) {
+    const { db, table, sql } = renames.length === 0 ? stream : renameStream(stream, renames);
     try {
-      await client.execute(`create table ${table} as ${sql}`, { db });
+      await client.execute(`create table ${table} as ${sql}`, { db, dialect: stream.dialect ?? 2 });
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
       if (error.code === ErrorCode.MND_TABLE_ALREADY_EXIST) continue;
@@ -56,4 +70,30 @@ export async function restoreStreams(
     }
   }
   return sentences;
+}
+
+/** The same query between the renamed tables. */
+function renameStream(stream: StreamDef, renames: readonly Rename[]): StreamDef {
+  const statement = parseStatement(`create table ${stream.table} as ${stream.sql}`, {
+    dialect: stream.dialect ?? 2,
+  });
+  if (statement.kind !== 'createStream') return stream;
+  const nameOf = ({ db = stream.db, name }: { db: string | undefined; name: string }) => ({
+    db: renamed(renames, db),
+    name: renamed(renames, db, name),
+  });
+  const renameSelect = (select: SelectStatement): SelectStatement => ({
+    ...select,
+    branches: select.branches.map((branch) => ({
+      ...branch,
+      from: branch.from.map((item) =>
+        item.kind === 'subquery'
+          ? { ...item, select: renameSelect(item.select) }
+          : { ...item, ...nameOf(item) },
+      ),
+    })),
+  });
+  const table = nameOf(statement.table);
+  const sql = printStatement(renameSelect(statement.select));
+  return { db: table.db, table: printTableName(table), sql };
 }

@@ -14,6 +14,17 @@ import {
 /** One value. */
 export type Cell = null | number | bigint | boolean | Uint8Array;
 
+/** A column of cells. Numbers without NULL may come as a typed array. */
+export type Cells = readonly Cell[] | BigInt64Array | Float64Array;
+
+/** Whether two cells hold the same value; 0 is not -0. */
+export function isSameCell(a: Cell, b: Cell): boolean {
+  if (!(a instanceof Uint8Array && b instanceof Uint8Array)) return Object.is(a, b);
+  if (a.length !== b.length) return false;
+  for (let i = a.length - 1; i >= 0; i--) if (a[i] !== b[i]) return false;
+  return true;
+}
+
 /** A column as `describe` has it. */
 export interface ColumnDef {
   readonly name: string;

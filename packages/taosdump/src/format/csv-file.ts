@@ -1,32 +1,35 @@
 /**
  * The same rows as CSV (RFC 4180), for programs that read nothing else: a head, `tbname` first, NULL as an empty field, an
- * empty string as `""`, times as whole numbers of the database's precision. Bytes that are no UTF-8 become U+FFFD.
+ * empty string as `""`, times as whole numbers of the database's precision. VARBINARY is `\x7F82`; in other strings, bytes that are no UTF-8 become U+FFFD.
  */
 import * as fs from 'node:fs';
+import { stringText, type SqlType } from '@tdnode/common';
+import { csvField } from '@tdnode/csv';
 import type { Cell } from './cell.ts';
 import { TABLE_COLUMN } from './parquet-schema.ts';
 import type { FileOptions } from './parquet-writer.ts';
 
 const FLUSH_CHARS = 1 << 20;
 
-const decoder = new TextDecoder();
-
-/** Has the face of DataFile. */
+/** Writes one CSV file, with the methods of DataFile. */
 export class CsvFile {
   readonly #path: string;
   readonly #fd: number;
+  readonly #types: readonly SqlType[];
   #text: string;
 
   constructor({ path, columns }: FileOptions) {
     this.#path = path;
+    this.#types = columns.map(({ type }) => type);
     this.#fd = fs.openSync(`${path}.part`, 'w');
-    this.#text = `${[TABLE_COLUMN, ...columns.map(({ name }) => field(name))].join(',')}\r\n`;
+    this.#text = `${[TABLE_COLUMN, ...columns.map(({ name }) => csvField(name))].join(',')}\r\n`;
   }
 
   add(table: string, columns: readonly (readonly Cell[])[], rows: number): void {
     for (let i = 0; i < rows; i++) {
-      let line = field(table);
-      for (const cells of columns) line += `,${csvCell(cells[i]!)}`;
+      let line = csvField(table);
+      for (let c = 0; c < columns.length; c++)
+        line += `,${csvCell(columns[c]![i]!, this.#types[c]!)}`;
       this.#text += `${line}\r\n`;
     }
     if (this.#text.length > FLUSH_CHARS) this.#flush();
@@ -53,13 +56,8 @@ export class CsvFile {
   }
 }
 
-function csvCell(cell: Cell): string {
+function csvCell(cell: Cell, type: SqlType): string {
   if (cell === null) return '';
-  if (cell instanceof Uint8Array) return cell.length === 0 ? '""' : field(decoder.decode(cell));
-  return String(cell);
-}
-
-/** Quoted where a reader would stumble. */
-function field(text: string): string {
-  return /[",\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+  if (cell instanceof Uint8Array) return csvField(stringText(cell, type));
+  return Object.is(cell, -0) ? '-0' : String(cell);
 }

@@ -38,6 +38,8 @@ const extremes: readonly (readonly Cell[])[] = [
   [0, 65_534],
   [0, 4_294_967_294],
   [0n, 2n ** 64n - 2n],
+  [bytes('{"a":1}'), bytes('{"城":"京"}')],
+  [new Uint8Array([0x7f, 0x82, 0]), bytes('')],
 ];
 
 async function roundTrip(
@@ -61,9 +63,9 @@ async function roundTrip(
   expect(out.finish()).toBe(fs.statSync(file).size);
   const read: { table: string; cells: Cell[] }[] = [];
   for await (const group of readDataFile(file, defs)) {
-    group.names.forEach((table, i) =>
-      read.push({ table, cells: group.columns.map((cells) => cells[i]!) }),
-    );
+    for (const { name: table, from, to } of group.runs)
+      for (let i = from; i < to; i++)
+        read.push({ table, cells: group.columns.map((cells) => cells[i]!) });
   }
   return read;
 }
@@ -76,6 +78,18 @@ test('every type comes back as it was, with NULL', async () => {
   ];
   expect(await roundTrip(columns, rows)).toEqual(rows);
 });
+
+test.each([true, false])(
+  'repeated values of every type come back; with NULL: %s',
+  async (hasNull) => {
+    const rows = Array.from({ length: 300 }, (_, i) => ({
+      table: 't',
+      cells: [BigInt(i), ...extremes.map((pair) => (hasNull && i % 7 === 0 ? null : pair[i % 2]!))],
+    }));
+    expect(await roundTrip(columns, rows)).toEqual(rows);
+    expect(await roundTrip(columns, rows.slice(1, 3))).toEqual(rows.slice(1, 3));
+  },
+);
 
 test('a column of NULL alone, and no rows at all', async () => {
   const defs = [column('ts', SqlType.TIMESTAMP), column('v', SqlType.NCHAR)];
@@ -93,6 +107,15 @@ test('doubles keep their bits, minus nought too', async () => {
     }),
     { seed: 5, numRuns: 30 },
   );
+});
+
+test('both zeros keep their signs among repeated values', async () => {
+  const defs = [column('ts', SqlType.TIMESTAMP), column('v', SqlType.FLOAT)];
+  const rows = Array.from({ length: 300 }, (_, i) => ({
+    table: 't',
+    cells: [BigInt(i), [0, -0, 1][i % 3]!],
+  }));
+  expect(await roundTrip(defs, rows)).toEqual(rows);
 });
 
 test('more rows than a row group', async () => {
@@ -115,7 +138,10 @@ test('wide strings make smaller row groups', async () => {
   const defs = [column('ts', SqlType.TIMESTAMP), column('v', SqlType.BINARY)];
   const wide = new Uint8Array(1 << 20).fill(120);
   const rows = Array.from({ length: 40 }, (_, i) => ({ table: 't', cells: [BigInt(i), wide] }));
-  expect(await roundTrip(defs, rows)).toHaveLength(40);
+  const read = await roundTrip(defs, rows);
+  expect(read.map(({ cells }) => Buffer.compare(cells[1] as Uint8Array, wide))).toEqual(
+    rows.map(() => 0),
+  );
   const copy = new Uint8Array(fs.readFileSync(path.join(folder, 'x.parquet')));
   expect(parquetMetadata(copy.buffer).row_groups.map((group) => Number(group.num_rows))).toEqual([
     32, 8,

@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs';
 import path from 'node:path';
-import type { Precision } from '@tdnode/common';
+import type { Precision, SqlDialect } from '@tdnode/common';
 import { DumpError } from '../dump-error.ts';
 import type { ColumnDef } from './cell.ts';
 
@@ -47,6 +47,8 @@ export interface DumpScope {
   /** 0: as the number of tables suggests. */
   readonly tablesPerFile: number;
   readonly format: 'parquet' | 'csv';
+  /** The URL of the REST API that was read, if any. */
+  readonly rest?: string;
 }
 
 /** `manifest.json`. */
@@ -60,6 +62,8 @@ export interface Manifest {
   readonly databases: readonly DatabaseDef[];
   /** Continuous queries; undefined in dumps that were made before there were any in them. */
   readonly streams?: readonly StreamDef[];
+  /** Lines of `progress.jsonl`; undefined until the dump is complete, and in dumps of release 0.1.0. */
+  readonly files?: number;
 }
 
 /** A continuous query. */
@@ -70,6 +74,8 @@ export interface StreamDef {
   readonly table: string;
   /** The select. */
   readonly sql: string;
+  /** The dialect of `sql`; left out: 2. */
+  readonly dialect?: SqlDialect;
 }
 
 /** One table in a file. */

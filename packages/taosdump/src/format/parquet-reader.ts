@@ -1,27 +1,34 @@
 /** Reads a data file back, a row group at a time: names of tables and columns of cells as they were written. */
 import * as fs from 'node:fs';
-import { gunzipSync } from 'node:zlib';
-import { parquetMetadataAsync, parquetRead, type AsyncBuffer, type FileMetaData } from 'hyparquet';
+import {
+  parquetMetadataAsync,
+  parquetSchema,
+  type RowGroup as StoredGroup,
+  type SchemaTree,
+} from 'hyparquet';
 import { DumpError } from '../dump-error.ts';
-import type { Cell, ColumnDef } from './cell.ts';
+import { isSameCell, type Cells, type ColumnDef } from './cell.ts';
+import { decodeColumn } from './parquet-column.ts';
 import { TABLE_COLUMN } from './parquet-schema.ts';
+
+/** The rows `[from, to)` of a row group, which belong to one table. */
+export interface TableRun {
+  readonly name: string;
+  readonly from: number;
+  readonly to: number;
+  /** Rows of the table in earlier row groups. */
+  readonly before: number;
+}
 
 /** Rows of a row group. */
 export interface RowGroup {
-  readonly names: readonly string[];
+  readonly rows: number;
+  readonly runs: readonly TableRun[];
   /** A column each, in the order that was asked for. */
-  readonly columns: readonly (readonly Cell[])[];
+  readonly columns: readonly Cells[];
 }
 
-/** The file's bytes stay bytes, its times whole numbers. */
-const asIs = {
-  timestampFromMilliseconds: (value: bigint) => value,
-  timestampFromMicroseconds: (value: bigint) => value,
-  timestampFromNanoseconds: (value: bigint) => value,
-  stringFromBytes: (value: Uint8Array) => value,
-};
-
-const decoder = new TextDecoder();
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** Yields the row groups of `path`; throws DumpError where the file is not what it should be. */
 export async function* readDataFile(
@@ -30,62 +37,68 @@ export async function* readDataFile(
 ): AsyncGenerator<RowGroup> {
   const fd = openFile(path);
   try {
-    const file = asyncBuffer(fd);
+    const file = byteSource(fd);
     const metadata = await parquetMetadataAsync(file).catch((error: unknown) => {
       throw new DumpError(`${path} is not a Parquet file: ${String(error)}`);
     });
-    let from = 0;
+    const schema = parquetSchema(metadata);
+    const names = [TABLE_COLUMN, ...columns.map(({ name }) => name)];
+    let last: TableRun | undefined;
     for (const group of metadata.row_groups) {
-      const to = from + Number(group.num_rows);
-      yield await readGroup({ path, file, metadata }, columns, [from, to]);
-      from = to;
+      const [tables, ...cells] = readGroup({ path, file, schema }, group, names);
+      const runs = runsOf(tables as readonly Uint8Array[], last);
+      yield { rows: tables!.length, runs, columns: cells };
+      last = runs.at(-1);
     }
   } finally {
     fs.closeSync(fd);
   }
 }
 
-interface OpenFile {
-  readonly path: string;
-  readonly file: AsyncBuffer;
-  readonly metadata: FileMetaData;
+interface ByteSource {
+  readonly byteLength: number;
+  slice(start: number, end?: number): ArrayBuffer;
 }
 
-async function readGroup(
-  { path, file, metadata }: OpenFile,
-  columns: readonly ColumnDef[],
-  [rowStart, rowEnd]: readonly [number, number],
-): Promise<RowGroup> {
-  const found = new Map<string, Cell[]>();
-  try {
-    await parquetRead({
-      file,
-      metadata,
-      rowStart,
-      rowEnd,
-      utf8: false,
-      parsers: asIs,
-      compressors: { GZIP: (input) => gunzipSync(input) },
-      onChunk: ({ columnName, columnData, rowStart: at, rowEnd: end }) => {
-        const cells = found.get(columnName) ?? [];
-        found.set(columnName, cells);
-        for (let i = Math.max(at, rowStart); i < Math.min(end, rowEnd); i++) {
-          cells.push((columnData[i - at] ?? null) as Cell);
-        }
-      },
-    });
-  } catch (error) {
-    throw new DumpError(`${path} cannot be read: ${String(error)}`);
+interface OpenFile {
+  readonly path: string;
+  readonly file: ByteSource;
+  readonly schema: SchemaTree;
+}
+
+function readGroup(
+  { path, file, schema }: OpenFile,
+  group: StoredGroup,
+  names: readonly string[],
+): Cells[] {
+  const positions = new Map(schema.children.map(({ element }, i) => [element.name, i]));
+  return names.map((name) => {
+    const at = positions.get(name) ?? -1;
+    const chunk = group.columns[at]?.meta_data;
+    if (chunk === undefined) throw new DumpError(`${path} lacks rows of column ${name}`);
+    const start = Number(chunk.dictionary_page_offset ?? 0) || Number(chunk.data_page_offset);
+    try {
+      const bytes = file.slice(start, start + Number(chunk.total_compressed_size));
+      return decodeColumn(bytes, chunk, [schema, schema.children[at]!], Number(group.num_rows));
+    } catch (error) {
+      throw new DumpError(`${path} cannot be read: ${String(error)}`);
+    }
+  });
+}
+
+function runsOf(names: readonly Uint8Array[], previous: TableRun | undefined): TableRun[] {
+  const runs: TableRun[] = [];
+  for (let from = 0, to = 1; to <= names.length; to++) {
+    const bytes = names[from]!;
+    // Values from a dictionary are the same object.
+    if (to < names.length && (names[to] === bytes || isSameCell(names[to]!, bytes))) continue;
+    const name = decoder.decode(bytes);
+    const isContinued = from === 0 && previous?.name === name;
+    const before = isContinued ? previous.before + previous.to - previous.from : 0;
+    runs.push({ name, from, to, before });
+    from = to;
   }
-  const column = (name: string): Cell[] => {
-    const cells = found.get(name);
-    if (cells?.length === rowEnd - rowStart) return cells;
-    throw new DumpError(`${path} lacks rows of column ${name}`);
-  };
-  return {
-    names: column(TABLE_COLUMN).map((name) => decoder.decode(name as Uint8Array)),
-    columns: columns.map(({ name }) => column(name)),
-  };
+  return runs;
 }
 
 function openFile(path: string): number {
@@ -96,11 +109,12 @@ function openFile(path: string): number {
   }
 }
 
-function asyncBuffer(fd: number): AsyncBuffer {
+function byteSource(fd: number): ByteSource {
   const byteLength = fs.fstatSync(fd).size;
   return {
     byteLength,
     slice(start, end = byteLength) {
+      if (end > byteLength) throw new Error('the file ends too early');
       const bytes = new Uint8Array(end - start);
       for (let done = 0; done < bytes.length;) {
         const count = fs.readSync(fd, bytes, done, bytes.length - done, start + done);

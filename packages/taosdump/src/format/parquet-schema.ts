@@ -42,8 +42,10 @@ function parquetType(type: SqlType, precision: Precision): Partial<SchemaElement
     case SqlType.DOUBLE:
       return { type: 'DOUBLE' };
     case SqlType.BINARY:
+    case SqlType.VARBINARY:
       return { type: 'BYTE_ARRAY' };
     case SqlType.NCHAR:
+    case SqlType.JSON:
       return { type: 'BYTE_ARRAY', converted_type: 'UTF8' };
     case SqlType.TIMESTAMP:
       return {

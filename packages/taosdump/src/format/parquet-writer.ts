@@ -27,7 +27,7 @@ export interface FileOptions {
   readonly notes: Readonly<Record<string, string>>;
 }
 
-/** See the head of this file. */
+/** Writes one Parquet file. */
 export class DataFile {
   readonly #options: FileOptions;
   readonly #fd: number;
@@ -97,6 +97,10 @@ export class DataFile {
           name,
           data: this.#cells[c]!,
           ...(c === requiredAt ? { encoding: 'DELTA_BINARY_PACKED' as const } : {}),
+          // A dictionary would hold one entry for both zeros.
+          ...(this.#cells[c]!.some((cell) => Object.is(cell, -0)) && {
+            encoding: 'PLAIN' as const,
+          }),
         })),
       ],
       rowGroupSize: this.#names.length,

@@ -46,6 +46,17 @@ test.each<[string, readonly Cell[], readonly Cell[]]>([
   expect(digestOf(a, [])).not.toBe(digestOf(b, []));
 });
 
+test('typed arrays have the checksum of their values', () => {
+  for (const typed of [
+    new Float64Array(5000).map((_, i) => -i / 3),
+    new BigInt64Array([-1n, 7n, 2n ** 62n]),
+  ]) {
+    const digest = new TableDigest(1);
+    digest.add([typed], 1, typed.length);
+    expect(digest.hex()).toBe(digestOf([...typed].slice(1), []));
+  }
+});
+
 test('its layout is the documented one', () => {
   const digest = new TableDigest(2);
   const rows: readonly (readonly Cell[])[] = [

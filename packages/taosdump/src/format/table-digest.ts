@@ -4,73 +4,28 @@
  * docs/format/dump.md.
  */
 import { crc32 } from 'node:zlib';
-import type { Cell } from './cell.ts';
+import type { Cell, Cells } from './cell.ts';
 
 const CHUNK_BYTES = 16_384;
-/** A cell that is no string takes at most so much. */
-const CELL_BYTES = 9;
+/** Longer strings are summed where they are. */
+const SHORT_STRING_BYTES = 64;
+/** The most that a cell takes in the chunk. */
+const CELL_BYTES = 5 + SHORT_STRING_BYTES;
 
 /** Tags before a cell. */
 const Tag = { null: 0, number: 1, integer: 2, boolean: 3, bytes: 4 } as const;
 
-class ColumnDigest {
-  readonly #chunk = new Uint8Array(CHUNK_BYTES);
-  readonly #view = new DataView(this.#chunk.buffer);
-  #length = 0;
-  #crc = 0;
+/** Shared by all digests, and empty between calls. */
+const chunk = new Uint8Array(CHUNK_BYTES);
+const view = new DataView(chunk.buffer);
 
-  add(cells: readonly Cell[], from: number, to: number): void {
-    for (let i = from; i < to; i++) {
-      if (this.#length + CELL_BYTES > CHUNK_BYTES) this.#flush();
-      this.#addCell(cells[i]!);
-    }
-  }
-
-  value(): number {
-    this.#flush();
-    return this.#crc;
-  }
-
-  #addCell(cell: Cell): void {
-    const at = this.#length;
-    if (cell === null) {
-      this.#chunk[at] = Tag.null;
-      this.#length = at + 1;
-    } else if (typeof cell === 'number') {
-      this.#chunk[at] = Tag.number;
-      this.#view.setFloat64(at + 1, cell, true);
-      this.#length = at + 9;
-    } else if (typeof cell === 'bigint') {
-      this.#chunk[at] = Tag.integer;
-      this.#view.setBigInt64(at + 1, cell, true);
-      this.#length = at + 9;
-    } else if (typeof cell === 'boolean') {
-      this.#chunk[at] = Tag.boolean;
-      this.#chunk[at + 1] = cell ? 1 : 0;
-      this.#length = at + 2;
-    } else {
-      this.#chunk[at] = Tag.bytes;
-      this.#view.setUint32(at + 1, cell.length, true);
-      this.#length = at + 5;
-      this.#flush();
-      this.#crc = crc32(cell, this.#crc);
-    }
-  }
-
-  #flush(): void {
-    if (this.#length === 0) return;
-    this.#crc = crc32(this.#chunk.subarray(0, this.#length), this.#crc);
-    this.#length = 0;
-  }
-}
-
-/** See the head of this file. */
+/** The row count and checksum of one table, built up from consecutive ranges of its rows. */
 export class TableDigest {
-  readonly #columns: readonly ColumnDigest[];
+  readonly #columns: number[];
   #rows = 0;
 
   constructor(columns: number) {
-    this.#columns = Array.from({ length: columns }, () => new ColumnDigest());
+    this.#columns = new Array<number>(columns).fill(0); // oxlint-disable-line unicorn/no-new-array
   }
 
   /** Rows so far. */
@@ -79,14 +34,85 @@ export class TableDigest {
   }
 
   /** Adds rows `[from, to)` of columns of cells. */
-  add(columns: readonly (readonly Cell[])[], from: number, to: number): void {
-    for (let c = 0; c < this.#columns.length; c++) this.#columns[c]!.add(columns[c]!, from, to);
+  add(columns: readonly Cells[], from: number, to: number): void {
+    const sums = this.#columns;
+    for (let c = 0; c < sums.length; c++) {
+      const cells = columns[c]!;
+      if (cells instanceof BigInt64Array)
+        sums[c] = sumWords(sums[c]!, Tag.integer, cells, from, to);
+      else if (cells instanceof Float64Array)
+        sums[c] = sumWords(sums[c]!, Tag.number, cells, from, to);
+      else sums[c] = sumCells(sums[c]!, cells, from, to);
+    }
     this.#rows += to - from;
   }
 
   /** Eight hex digits. */
   hex(): string {
-    const parts = new Uint32Array(this.#columns.map((column) => column.value()));
-    return crc32(new Uint8Array(parts.buffer)).toString(16).padStart(8, '0');
+    this.#columns.forEach((sum, c) => view.setUint32(4 * c, sum, true));
+    return sumChunk(0, 4 * this.#columns.length)
+      .toString(16)
+      .padStart(8, '0');
   }
+}
+
+function sumWords(
+  start: number,
+  tag: number,
+  cells: BigInt64Array | Float64Array,
+  from: number,
+  to: number,
+): number {
+  const halves = new Int32Array(cells.buffer, cells.byteOffset, cells.length * 2);
+  let crc = start;
+  let at = 0;
+  for (let i = from; i < to; i++) {
+    if (at + CELL_BYTES > CHUNK_BYTES) {
+      crc = sumChunk(crc, at);
+      at = 0;
+    }
+    chunk[at] = tag;
+    view.setInt32(at + 1, halves[2 * i]!, true);
+    view.setInt32(at + 5, halves[2 * i + 1]!, true);
+    at += 9;
+  }
+  return sumChunk(crc, at);
+}
+
+function sumCells(start: number, cells: readonly Cell[], from: number, to: number): number {
+  let crc = start;
+  let at = 0;
+  for (let i = from; i < to; i++) {
+    if (at + CELL_BYTES > CHUNK_BYTES) {
+      crc = sumChunk(crc, at);
+      at = 0;
+    }
+    const cell = cells[i] as Cell;
+    if (typeof cell === 'number') {
+      chunk[at] = Tag.number;
+      view.setFloat64(at + 1, cell, true);
+      at += 9;
+    } else if (cell === null) chunk[at++] = Tag.null;
+    else if (typeof cell === 'bigint') {
+      chunk[at] = Tag.integer;
+      view.setBigInt64(at + 1, cell, true);
+      at += 9;
+    } else if (typeof cell === 'boolean') {
+      chunk[at++] = Tag.boolean;
+      chunk[at++] = cell ? 1 : 0;
+    } else {
+      chunk[at] = Tag.bytes;
+      view.setUint32(at + 1, cell.length, true);
+      at += 5;
+      if (cell.length > SHORT_STRING_BYTES) {
+        crc = crc32(cell, sumChunk(crc, at));
+        at = 0;
+      } else for (let k = 0; k < cell.length; k++) chunk[at++] = cell[k]!;
+    }
+  }
+  return sumChunk(crc, at);
+}
+
+function sumChunk(crc: number, length: number): number {
+  return length === 0 ? crc : crc32(chunk.subarray(0, length), crc);
 }

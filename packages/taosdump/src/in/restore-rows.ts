@@ -1,76 +1,113 @@
-/** The rows of one file: read, held against the manifest, inserted. */
-import path from 'node:path';
-import { printTableName } from '@tdnode/sql';
+/** Writes the rows of a dump into tables that exist, and skips the files that an interrupted restore has finished. */
+import * as fs from 'node:fs';
+import type { ClusterClient, RowWrite, RowsWritten } from '@tdnode/rpc';
+import type { InCommand } from '../arguments.ts';
 import { DumpError } from '../dump-error.ts';
-import type { Cell, ColumnDef } from '../format/cell.ts';
+import { checkedGroups } from '../format/checked-groups.ts';
 import type { FileRecord } from '../format/manifest.ts';
-import { readDataFile } from '../format/parquet-reader.ts';
-import { TableDigest } from '../format/table-digest.ts';
-import type { InRun } from './in-run.ts';
-import { InsertBuilder } from './insert-text.ts';
-import { schemaOf } from './schema-of.ts';
+import type { Output } from '../report/output.ts';
+import { Progress } from '../report/progress.ts';
+import { selectedRows, type Selection } from '../selection.ts';
+import { readTarget, type TargetDatabase } from '../target/read-target.ts';
+import { runWorkers } from '../workers.ts';
+import type { SchemaPlan } from './plan-restore.ts';
+import { RestoreState, fingerprintOf } from './restore-state.ts';
+import { RowSender, RowTally, type FileWrite } from './row-sender.ts';
 
-/** Rows `[from, to)` of one table in columns of cells. */
-export interface TableSpan {
-  readonly name: string;
-  readonly columns: readonly (readonly Cell[])[];
-  readonly from: number;
-  readonly to: number;
+/** What restoring rows works with. */
+export interface RowsRestore {
+  readonly client: ClusterClient;
+  readonly command: InCommand;
+  readonly selection: Selection;
+  readonly output: Output;
 }
 
-/** Inserts all rows of a file. */
-export async function restoreRows(record: FileRecord, run: InRun, worker: number): Promise<void> {
-  const { client, command, folder, manifest, progress } = run;
-  const { rowsPerStatement: maxRows, maxSqlBytes: maxBytes } = command;
-  const builder = new InsertBuilder({ maxBytes, maxRows });
-  const send = async (): Promise<void> => {
-    await client.execute(builder.sql, { turn: worker });
-    progress.addRows(builder.rows);
-    builder.reset();
-  };
-  const { columns } = schemaOf(manifest, record);
-  for await (const span of checkedSpans(path.join(folder.path, record.file), columns, record)) {
-    const table = printTableName({ db: record.db, name: span.name });
-    for (let i = span.from; i < span.to; i++) {
-      if (builder.add(table, span.columns, i)) continue;
-      await send();
-      builder.add(table, span.columns, i);
-    }
-  }
-  if (builder.rows > 0) await send();
+interface FileTask {
+  readonly plan: SchemaPlan;
+  readonly record: FileRecord;
+  readonly fingerprint: string;
 }
 
-/** The rows of a file by tables; throws DumpError at its end where they are not those of the manifest. */
-export async function* checkedSpans(
-  file: string,
-  columns: readonly ColumnDef[],
-  { tables }: FileRecord,
-): AsyncGenerator<TableSpan> {
-  const digests = new Map(tables.map(({ name }) => [name, new TableDigest(columns.length)]));
-  for await (const group of readDataFile(file, columns)) {
-    for (const [name, from, to] of runsOf(group.names)) {
-      const digest = digests.get(name);
-      if (digest === undefined)
-        throw new DumpError(`${file} has rows of ${name}, the manifest does not`);
-      digest.add(group.columns, from, to);
-      yield { name, columns: group.columns, from, to };
-    }
-  }
-  for (const { name, rows, crc } of tables) {
-    const digest = digests.get(name)!;
-    if (digest.rows === rows && digest.hex() === crc) continue;
-    throw new DumpError(
-      `${file} is damaged: ${name} has ${digest.rows} rows of checksum ${digest.hex()}, it had ${rows} of ${crc}`,
+/** The tally includes the rows of an interrupted restore that this one resumes. */
+export async function restoreRows(
+  plans: readonly SchemaPlan[],
+  restore: RowsRestore,
+): Promise<RowTally> {
+  const { client, command, selection, output } = restore;
+  const state = new RestoreState(command, output.warn);
+  const tally = new RowTally();
+  const all = await tasksOf(plans, restore);
+  const tasks = all.filter(({ plan, record, fingerprint }) => {
+    const isDone = state.isDone(record.file, fingerprint);
+    if (isDone) tally.rows += selectedRows(plan.schema, record);
+    return !isDone;
+  });
+  if (tasks.length < all.length)
+    output.say(
+      `resuming: ${all.length - tasks.length} of ${all.length} files are already restored`,
     );
+  const progress = new Progress('dump in', tasks.length);
+  const limits = { rows: command.rowsPerStatement, bytes: command.maxSqlBytes };
+  const senders = Array.from({ length: command.threads }, (_, turn) => {
+    const write = async (rows: RowWrite): Promise<RowsWritten> => {
+      const written = await client.writeRows(rows, { turn });
+      progress.addRows(written.rows);
+      return written;
+    };
+    return new RowSender(write, limits, tally);
+  });
+  await runWorkers(command.threads, tasks, async ({ plan, record, fingerprint }, worker) => {
+    const { schema, match } = plan;
+    const file: FileWrite = {
+      db: schema.db,
+      precision: schema.database.precision,
+      columns: match.columns.map(({ dumped, target }) => ({
+        name: target.name,
+        type: dumped.type,
+      })),
+      tables: schema.tables,
+      onDone(isStored) {
+        if (isStored) state.add(record.file, fingerprint);
+        progress.addFile();
+      },
+    };
+    for await (const group of checkedGroups(selection.dump, record, schema.def.columns))
+      await senders[worker]!.add(file, group);
+    senders[worker]!.endFile(file);
+  });
+  await runWorkers(senders.length, senders, (sender) => sender.finish());
+  progress.stop();
+  state.remove();
+  return tally;
+}
+
+/** Throws DumpError if a file of the selection is missing or truncated. */
+export function requireFiles({ dump, schemas }: Selection): void {
+  for (const record of schemas.flatMap(({ rowFiles }) => rowFiles)) {
+    const file = dump.pathOf(record);
+    const size = fs.statSync(file, { throwIfNoEntry: false })?.size;
+    if (size === undefined) throw new DumpError(`${file} is missing`);
+    if (size < record.bytes)
+      throw new DumpError(`${file} is damaged: it has ${size} bytes, it had ${record.bytes}`);
   }
 }
 
-/** Stretches of equal names: name, first, behind the last. */
-function* runsOf(names: readonly string[]): Generator<readonly [string, number, number]> {
-  let from = 0;
-  for (let i = 1; i <= names.length; i++) {
-    if (i < names.length && names[i] === names[from]) continue;
-    yield [names[from]!, from, i];
-    from = i;
-  }
+async function tasksOf(
+  plans: readonly SchemaPlan[],
+  { client, selection }: RowsRestore,
+): Promise<FileTask[]> {
+  const targets = new Map<string, TargetDatabase | undefined>();
+  for (const { db } of selection.databases) targets.set(db, await readTarget(client, db));
+  return plans.flatMap((plan) => {
+    const { db, tables, rowFiles } = plan.schema;
+    const columns = plan.match.columns.map(({ target }) => target.name);
+    return rowFiles.map((record) => {
+      const destinations = record.tables.flatMap(({ name, crc }) => {
+        const target = tables.get(name);
+        if (target === undefined) return [];
+        return [name, crc, target, targets.get(db)?.tables.get(target)?.identity ?? ''];
+      });
+      return { plan, record, fingerprint: fingerprintOf([db, ...columns, ...destinations]) };
+    });
+  });
 }

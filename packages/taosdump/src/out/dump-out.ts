@@ -1,12 +1,9 @@
 /** A dump out: schema, tags, rows; each file by one worker, whole or not there. */
 import * as fs from 'node:fs';
-import { answerRows, type ClusterClient } from '@tdnode/rpc';
 import type { OutCommand } from '../arguments.ts';
-import { findLost, type LostTables } from '../catalog/left-out.ts';
+import type { LostTables } from '../catalog/left-out.ts';
 import { readCatalog, untoldOptions } from '../catalog/read-catalog.ts';
-import { readStreams } from '../catalog/streams.ts';
 import { schemaSql } from '../catalog/schema-sql.ts';
-import { dumpUsers } from '../catalog/users.ts';
 import { DumpError } from '../dump-error.ts';
 import {
   DUMP_VERSION,
@@ -16,34 +13,29 @@ import {
   type FileRecord,
   type Manifest,
 } from '../format/manifest.ts';
+import type { Outcome } from '../report/output.ts';
 import { Progress } from '../report/progress.ts';
 import type { Totals } from '../report/result-file.ts';
+import type { DumpSource } from '../source/dump-source.ts';
 import { runWorkers } from '../workers.ts';
 import { dumpTags, knownChildren } from './dump-tags.ts';
 import { dumpUnit } from './dump-unit.ts';
 import type { OutRun } from './out-run.ts';
 import { planUnits, type Unit } from './plan-units.ts';
 
-/** What came of a dump out. */
-export interface OutResult {
-  /** What the folder holds. */
-  readonly totals: Totals;
-  /** Tables that could not be reached, one sentence a vgroup. */
-  readonly leftOut: readonly string[];
-}
-
 /** Does all of it, or what is left of it. */
 export async function dumpOut(
-  client: ClusterClient,
+  source: DumpSource,
   command: OutCommand,
   say: (line: string) => void,
-): Promise<OutResult> {
+): Promise<Outcome> {
   const folder = new DumpFolder(command.folder);
-  const manifest = await beginOrGoOn(client, command, { folder, say });
+  const manifest = await beginOrGoOn(source, command, { folder, say });
+  for (const note of source.notes) say(note);
   const done = new Set(folder.readProgress().map(({ file }) => file));
   const units: Unit[] = [];
-  const lost = await findLost(client, manifest.databases);
-  const tagsRun = { client, folder, manifest, lost };
+  const lost = await source.findLost(manifest.databases);
+  const tagsRun = { source, folder, manifest, lost };
   for (const database of manifest.databases) {
     for (const schema of database.tables) {
       const children =
@@ -58,16 +50,18 @@ export async function dumpOut(
     ? []
     : reachable(units, lost).filter(({ file }) => !done.has(file));
   const progress = new Progress('dump out', left.length);
-  const run: OutRun = { client, command, folder, manifest, progress, say };
+  const run: OutRun = { source, command, folder, manifest, progress, say };
   await runWorkers(command.threads, left, (unit, worker) => dumpUnit(unit, run, worker));
   progress.stop();
-  const streams = await readStreams(client, manifest.databases);
-  folder.writeManifest({ ...manifest, ended: new Date().toISOString(), streams });
-  const users = await dumpUsers(client, folder, manifest.scope);
+  const streams = await source.readStreams(manifest.databases);
+  const records = folder.readProgress();
+  const ended = new Date().toISOString();
+  folder.writeManifest({ ...manifest, ended, streams, files: records.length });
+  const users = await source.dumpUsers(folder, manifest.scope);
   if (users !== undefined) say(users);
   return {
-    totals: totalsOf(manifest.databases, folder.readProgress()),
-    leftOut: lost.sentences,
+    totals: totalsOf(manifest.databases, records),
+    problems: lost.sentences,
   };
 }
 
@@ -82,7 +76,7 @@ function reachable(units: readonly Unit[], lost: LostTables): Unit[] {
 }
 
 async function beginOrGoOn(
-  client: ClusterClient,
+  source: DumpSource,
   command: OutCommand,
   { folder, say }: { readonly folder: DumpFolder; readonly say: (line: string) => void },
 ): Promise<Manifest> {
@@ -101,13 +95,13 @@ async function beginOrGoOn(
     say(`resuming the dump of ${old.begun}`);
     return old;
   }
-  const databases = await readCatalog(client, scope, command.withSystem);
+  const databases = await readCatalog(source.catalog, scope, command.withSystem);
   const untold = untoldOptions(databases);
   if (untold.length > 0)
     say(`only root can read these database options, so dbs.sql omits them: ${untold.join(', ')}`);
   const manifest: Manifest = {
     version: DUMP_VERSION,
-    server: await serverVersion(client),
+    server: await serverVersion(source),
     begun: new Date().toISOString(),
     ended: undefined,
     scope,
@@ -118,22 +112,29 @@ async function beginOrGoOn(
   return manifest;
 }
 
-async function serverVersion(client: ClusterClient): Promise<string> {
-  const { rows } = await answerRows(await client.execute('select server_version()'));
-  return String(rows[0]?.[0] ?? '');
+async function serverVersion({ catalog }: DumpSource): Promise<string> {
+  const [row = {}] = await catalog.rows('select server_version()');
+  return String(Object.values(row)[0] ?? '');
 }
 
 function scopeOf(command: OutCommand): DumpScope {
   const { databases, tables, from, to, schemaOnly, withoutProperties } = command;
-  const { tablesPerFile, format } = command;
-  return { databases, tables, from, to, schemaOnly, withoutProperties, tablesPerFile, format };
+  const { tablesPerFile, format, rest } = command;
+  return {
+    databases,
+    tables,
+    from,
+    to,
+    schemaOnly,
+    withoutProperties,
+    tablesPerFile,
+    format,
+    ...(rest !== undefined && { rest }),
+  };
 }
 
 /** What files hold. */
-export function totalsOf(
-  databases: readonly DatabaseDef[],
-  records: readonly FileRecord[],
-): Totals {
+function totalsOf(databases: readonly DatabaseDef[], records: readonly FileRecord[]): Totals {
   const schemas = databases.flatMap(({ tables }) => tables);
   const count = (kind: 'rows' | 'tags', of: (record: FileRecord) => number): number =>
     records.filter((record) => record.kind === kind).reduce((sum, record) => sum + of(record), 0);

@@ -1,5 +1,4 @@
 /** The child tables of a stable and their tags, as a file of their own. */
-import type { ClusterClient } from '@tdnode/rpc';
 import type { LostTables } from '../catalog/left-out.ts';
 import { DataFile } from '../format/parquet-writer.ts';
 import { readDataFile } from '../format/parquet-reader.ts';
@@ -12,12 +11,12 @@ import type {
   TableSchemaDef,
 } from '../format/manifest.ts';
 import { TableDigest } from '../format/table-digest.ts';
+import type { DumpSource } from '../source/dump-source.ts';
 import { tagsFile } from './plan-units.ts';
-import { childTables } from './table-rows.ts';
 
 /** What these functions stand on. */
 export interface TagsRun {
-  readonly client: ClusterClient;
+  readonly source: DumpSource;
   readonly folder: DumpFolder;
   readonly manifest: Manifest;
   readonly lost: LostTables;
@@ -33,13 +32,13 @@ export async function knownChildren(
   if (!folder.readProgress().some((record) => record.file === file)) return undefined;
   const names: string[] = [];
   for await (const group of readDataFile(folder.place(file), tags))
-    for (const one of group.names) names.push(one);
+    for (const run of group.runs) names.push(run.name);
   return names;
 }
 
 /** Writes the file; returns the names of the child tables. */
 export async function dumpTags(
-  { client, folder, manifest, lost }: TagsRun,
+  { source, folder, manifest, lost }: TagsRun,
   database: DatabaseDef,
   schema: TableSchemaDef,
 ): Promise<readonly string[]> {
@@ -53,7 +52,7 @@ export async function dumpTags(
   });
   const tables: TableRecord[] = [];
   try {
-    for await (const { names, tags } of childTables(client, database.name, schema, lost)) {
+    for await (const { names, tags } of source.childTables(database.name, schema, lost)) {
       names.forEach((name, i) => {
         if (!isAsked(name, schema.name, manifest.scope)) return;
         const row = tags.map((cells) => [cells[i]!]);

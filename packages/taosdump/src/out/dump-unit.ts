@@ -5,7 +5,6 @@ import { DataFile } from '../format/parquet-writer.ts';
 import { TableDigest } from '../format/table-digest.ts';
 import type { OutRun } from './out-run.ts';
 import type { Unit } from './plan-units.ts';
-import { unitRows } from './unit-rows.ts';
 
 const ATTEMPTS = 5;
 
@@ -42,7 +41,7 @@ async function writeUnit(unit: Unit, run: OutRun, turn: number): Promise<void> {
     run.say(`${database.name}.${table} was dropped during the dump, skipping it`);
   };
   try {
-    for await (const rows of unitRows(run.client, query, { turn, onGone })) {
+    for await (const rows of run.source.unitRows(query, { turn, onGone })) {
       out.add(rows.table, rows.columns, rows.count);
       digests.get(rows.table)!.add(rows.columns, 0, rows.count);
       progress.addRows(rows.count);

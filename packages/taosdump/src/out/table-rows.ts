@@ -34,22 +34,34 @@ export async function* tableRows(
   const sql = `select * from ${printTableName({ db, name: table })}${conditions.length === 0 ? '' : ` where ${conditions.join(' and ')}`}`;
   const answer = await client.execute(sql, { turn });
   if (answer.kind !== 'rows') throw new DumpError(`${sql} was answered without rows`);
-  const names = answer.columns.map(({ name }) => name);
-  if (columns.some(({ name }, i) => names[i] !== name) || names.length !== columns.length) {
-    throw new DumpError(
-      `the columns of ${db}.${table} are ${names.join(', ')}, they were ${columns.map(({ name }) => name).join(', ')} ` +
-        'when the dump began; start a new dump',
-    );
-  }
+  requireColumns(
+    `${db}.${table}`,
+    answer.columns.map(({ name }) => name),
+    columns,
+  );
   for await (const batch of answer.batches) {
     yield { count: batch.rows, columns: cellsOf(batch, columns) };
   }
 }
 
+/** Throws DumpError unless a result has the columns that the table had at first. */
+export function requireColumns(
+  table: string,
+  names: readonly string[],
+  columns: readonly ColumnDef[],
+): void {
+  if (names.length === columns.length && columns.every(({ name }, i) => names[i] === name)) return;
+  throw new DumpError(
+    `the columns of ${table} are ${names.join(', ')}, they were ${columns.map(({ name }) => name).join(', ')} ` +
+      'when the dump began; start a new dump',
+  );
+}
+
 /** Names in one statement. */
 const NAMES_TOGETHER = 1000;
 
-interface Children {
+/** Child tables, and a column of cells for each tag. */
+export interface Children {
   readonly names: readonly string[];
   readonly tags: readonly Cell[][];
 }
@@ -76,6 +88,23 @@ export async function* childTables(
     const names = living.slice(from, from + NAMES_TOGETHER).join(',');
     yield* childrenWhere(client, db, schema, ` where tbname in (${names})`);
   }
+}
+
+/** The values of the given tags, by child table. */
+export async function readTags(
+  client: ClusterClient,
+  db: string,
+  schema: Pick<TableSchemaDef, 'name' | 'tags'>,
+): Promise<ReadonlyMap<string, readonly Cell[]>> {
+  const found = new Map<string, readonly Cell[]>();
+  for await (const { names, tags } of childTables(client, db, schema))
+    names.forEach((name, i) =>
+      found.set(
+        name,
+        tags.map((cells) => cells[i] ?? null),
+      ),
+    );
+  return found;
 }
 
 async function* childrenWhere(

@@ -34,11 +34,18 @@ export interface TableRows {
   readonly columns: readonly (readonly Cell[])[];
 }
 
+/** Who reads a file's tables. */
+export interface UnitReading {
+  /** Chooses the dnode. */
+  readonly turn: number;
+  readonly onGone: (table: string) => void;
+}
+
 /** Tables are left out that are gone, after `onGone` was told. */
 export async function* unitRows(
   client: ClusterClient,
   query: UnitQuery,
-  { turn, onGone }: { readonly turn: number; readonly onGone: (table: string) => void },
+  { turn, onGone }: UnitReading,
 ): AsyncGenerator<TableRows> {
   const { db, schema, scope, tables } = query;
   const { columns } = schema;

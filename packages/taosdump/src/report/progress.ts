@@ -7,6 +7,7 @@ const LINE_MS = 5_000;
 export class Progress {
   readonly #what: string;
   readonly #files: number;
+  readonly #unit: string;
   readonly #isTty = process.stdout.isTTY;
   readonly #started = performance.now();
   #next = 0;
@@ -14,7 +15,8 @@ export class Progress {
   #done = 0;
 
   /** `files`: how many there are to be done. */
-  constructor(what: string, files: number) {
+  constructor(what: string, files: number, unit = 'files') {
+    this.#unit = unit;
     this.#what = what;
     this.#files = files;
     this.#next = this.#started + (this.#isTty ? FRAME_MS : LINE_MS);
@@ -53,7 +55,7 @@ export class Progress {
     const now = performance.now();
     if (now < this.#next) return;
     this.#next = now + (this.#isTty ? FRAME_MS : LINE_MS);
-    const text = `${this.#what}: ${this.#done} of ${this.#files} files, ${this.#rows} rows, ${this.rate} rows/s`;
+    const text = `${this.#what}: ${this.#done} of ${this.#files} ${this.#unit}, ${this.#rows} rows, ${this.rate} rows/s`;
     process.stdout.write(this.#isTty ? `\r\u001B[K${text}` : `${text}\n`);
   }
 }

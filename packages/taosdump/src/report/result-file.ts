@@ -8,6 +8,10 @@ export interface Totals {
   stables: number;
   tables: number;
   rows: number;
+  /** Rows of the dump that are older than `keep`, and so not among `rows`. */
+  expired?: number;
+  /** Rows that the cluster did not take for another reason. */
+  refused?: number;
 }
 
 /** Appends a run's block to `file`. */
@@ -45,11 +49,14 @@ export function appendResult(
 }
 
 /** The counts, a line each. */
-export function totalLines({ databases, stables, tables, rows }: Totals): readonly string[] {
+export function totalLines(totals: Totals): readonly string[] {
+  const { databases, stables, tables, rows, expired = 0, refused = 0 } = totals;
   return [
     `# total database count:     ${databases}`,
     `# total super table count:  ${stables}`,
     `# total table count:        ${tables}`,
     `# total row count:          ${rows}`,
+    ...(expired > 0 ? [`# expired row count:        ${expired}`] : []),
+    ...(refused > 0 ? [`# refused row count:        ${refused}`] : []),
   ];
 }

@@ -1,0 +1,105 @@
+/** `insert into t file 'x.csv'`: connects the importer to a file, the server and the screen. */
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common';
+import {
+  ImportError,
+  importCsv,
+  parseImportOptions,
+  type Database,
+  type ImportSummary,
+} from '@tdnode/csv';
+import { answerRows } from '@tdnode/rpc';
+import type { Server } from '../connection/server.ts';
+import { fullPath, systemCodeOf } from '../run/files.ts';
+import type { Screen } from '../run/screen.ts';
+import type { FileSource } from '../statement/statement.ts';
+import { ProgressLine, lossReport } from './report.ts';
+import { parseTarget } from './target.ts';
+
+/** What an import needs from the session. */
+export interface ImportContext {
+  readonly server: Server;
+  readonly screen: Screen;
+  readonly clock: Clock;
+  readonly zone: TimeZone;
+  readonly maxSqlBytes: number;
+  readonly encoding?: string | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** Imports one file and prints its notes and losses. Throws TaosError if it stopped or any row was refused. */
+export async function importFile(
+  source: FileSource,
+  context: ImportContext,
+): Promise<ImportSummary> {
+  const { screen, signal } = context;
+  try {
+    const summary = await run(source, context);
+    for (const note of summary.notes) await screen.write(`Note: ${source.path}: ${note}\n`);
+    const report = lossReport(source.path, summary);
+    if (report !== '') screen.warn(report);
+    if (summary.stopped !== undefined) throw summary.stopped.error;
+    if (summary.refused > 0)
+      throw new ImportError(`${summary.refused} of ${summary.read} row(s) were refused`);
+    return summary;
+  } catch (error) {
+    if (signal.aborted) throw new TaosError(ErrorCode.TSC_QUERY_CANCELLED);
+    if (!(error instanceof ImportError) && systemCodeOf(error) === undefined) throw error;
+    const joint = error instanceof ImportError ? ':' : ' cannot be read:';
+    const text = `invalid operation: ${source.path}${joint} ${(error as Error).message}`;
+    throw new TaosError(ErrorCode.TSC_INVALID_OPERATION, text);
+  }
+}
+
+async function run(source: FileSource, context: ImportContext): Promise<ImportSummary> {
+  const { server, screen, clock, zone, maxSqlBytes, signal } = context;
+  const options = parseImportOptions({ encoding: context.encoding ?? '', ...source.options });
+  const path = fullPath(source.path);
+  const stats = await stat(path);
+  const progress = new ProgressLine(screen, clock, source.path, stats.isFile() ? stats.size : 0);
+  const database = databaseOf(server, signal);
+  let passes = 0;
+  const open = (): AsyncIterable<Uint8Array> => {
+    if (passes++ > 0 && !stats.isFile())
+      throw new ImportError(
+        'a pipe cannot be read twice, as guessing types requires; create the table first',
+      );
+    return createReadStream(path);
+  };
+  try {
+    return await importCsv({
+      open,
+      options,
+      zone,
+      maxSqlBytes,
+      signal,
+      target: parseTarget(source.target, await currentDatabase(server, database)),
+      database,
+      onProgress: (state) => progress.update(state),
+    });
+  } finally {
+    progress.clear();
+  }
+}
+
+/** The name as the server spells it, which `-d` need not. */
+async function currentDatabase(server: Server, database: Database): Promise<string | undefined> {
+  if (server.db === undefined) return undefined;
+  const [row = {}] = await database.query('select database()');
+  const [name] = Object.values(row);
+  return typeof name === 'string' ? name : server.db;
+}
+
+function databaseOf(server: Server, signal: AbortSignal): Database {
+  return {
+    async execute(sql) {
+      const answer = await server.execute(sql, { dialect: 2, signal });
+      return answer.kind === 'affected' ? answer.rows : 0;
+    },
+    async query(sql) {
+      const { columns, rows } = await answerRows(await server.execute(sql, { dialect: 2, signal }));
+      return rows.map((row) => Object.fromEntries(columns.map(({ name }, i) => [name, row[i]])));
+    },
+  };
+}

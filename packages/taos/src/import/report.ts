@@ -1,0 +1,65 @@
+/** What the shell prints about an import: its progress, and the rows that were not written. */
+import type { Clock } from '@tdnode/common';
+import type { ImportProgress, ImportSummary } from '@tdnode/csv';
+import type { Screen } from '../run/screen.ts';
+
+/** A terminal redraws one line; a log gets a new one now and then. */
+const TERMINAL_INTERVAL_MS = 1000;
+const LOG_INTERVAL_MS = 30_000;
+
+/** Shows the progress of one file on standard error. */
+export class ProgressLine {
+  readonly #screen: Screen;
+  readonly #clock: Clock;
+  readonly #file: string;
+  readonly #size: number;
+  #shownAtMs: number;
+  #isVisible = false;
+
+  /** `size` is 0 if it is unknown. */
+  constructor(screen: Screen, clock: Clock, file: string, size: number) {
+    this.#screen = screen;
+    this.#clock = clock;
+    this.#file = file;
+    this.#size = size;
+    this.#shownAtMs = clock.monotonic();
+  }
+
+  update({ phase, bytes, rows }: ImportProgress): void {
+    const { hasReader } = this.#screen;
+    const nowMs = this.#clock.monotonic();
+    if (nowMs - this.#shownAtMs < (hasReader ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS)) return;
+    this.#shownAtMs = nowMs;
+    const share = this.#size === 0 ? '' : ` ${Math.floor((100 * bytes) / this.#size)}%,`;
+    const text = `${this.#file}: ${phase === 'scan' ? 'detecting types' : 'importing'},${share} ${rows} rows`;
+    this.#screen.warn(hasReader ? `\r\x1b[K${text}` : `${text}\n`);
+    this.#isVisible = hasReader;
+  }
+
+  clear(): void {
+    if (this.#isVisible) this.#screen.warn('\r\x1b[K');
+  }
+}
+
+/** The counts and the reasons; empty if every row was written. */
+export function lossReport(file: string, summary: ImportSummary): string {
+  const { read, written, repeated, refused, refusedRows, firstRepeatedLine, stopped } = summary;
+  if (repeated === 0 && refused === 0 && stopped === undefined) return '';
+  const lines = [
+    `${file}: ${read} row(s) read, ${written} written, ${repeated} repeated, ${refused} refused`,
+  ];
+  for (const { line, reason } of refusedRows) lines.push(`  line ${line}: ${reason}`);
+  if (refused > refusedRows.length) lines.push(`  and ${refused - refusedRows.length} more`);
+  if (repeated > 0) {
+    const first = firstRepeatedLine === undefined ? '' : `, first in line ${firstRepeatedLine}`;
+    lines.push(
+      `  Repeated rows have the same time as an earlier row${first}. A table keeps one row per timestamp.`,
+      "  If the file has several devices, import it into a supertable: with (tags='<column>')",
+    );
+  }
+  if (stopped !== undefined) {
+    const rest = stopped.afterLine === 0 ? '' : ` after line ${stopped.afterLine}`;
+    lines.push(`  The import stopped${rest}; the remaining rows are not imported.`);
+  }
+  return `${lines.join('\n')}\n`;
+}

@@ -1,0 +1,54 @@
+/** How a server's `show` and `describe` results are read. */
+import { answerRows, type AnswerValue, type ClusterClient } from '@tdnode/rpc';
+import { printName } from '@tdnode/sql';
+
+/** A row by its column names in lower case. */
+export type CatalogRow = Readonly<Record<string, AnswerValue>>;
+
+/** The rows of `show stables` and `show tables`. */
+export interface TableListing {
+  readonly stables: readonly CatalogRow[];
+  readonly tables: readonly CatalogRow[];
+}
+
+/** A server's catalog. */
+export interface CatalogReader {
+  /** Whether `show create` may have options that TDengine lacks. Valid after the first statement. */
+  readonly isTdnode: boolean;
+  /** The complete result of a statement. */
+  rows(sql: string): Promise<readonly CatalogRow[]>;
+  /** Of a database's row in `show databases`. Child tables that are not `named` may be left out. */
+  listTables(database: CatalogRow, named: readonly string[] | undefined): Promise<TableListing>;
+}
+
+/** The catalog of a cluster, over RPC. */
+export function clusterCatalog(client: ClusterClient): CatalogReader {
+  const rows = async (sql: string): Promise<readonly CatalogRow[]> => {
+    const result = await answerRows(await client.execute(sql));
+    return catalogRows(
+      result.columns.map(({ name }) => name),
+      result.rows,
+    );
+  };
+  return {
+    isTdnode: true,
+    rows,
+    async listTables(database) {
+      const db = printName(String(database['name']));
+      return { stables: await rows(`show ${db}.stables`), tables: await rows(`show ${db}.tables`) };
+    },
+  };
+}
+
+/** Keys rows by their column names. */
+export function catalogRows(
+  names: readonly string[],
+  rows: readonly (readonly AnswerValue[])[],
+): CatalogRow[] {
+  const keys = names.map((name) => name.toLowerCase());
+  return rows.map((values) => {
+    const row: Record<string, AnswerValue> = {};
+    keys.forEach((key, i) => (row[key] = values[i] ?? null));
+    return row;
+  });
+}

@@ -1,0 +1,193 @@
+/** Works out how the cluster must change to take a dump, and finds what would lose or change a value. Changes nothing. */
+import {
+  COLUMNS_MAX,
+  ROW_BYTES_MAX,
+  TAGS_MAX,
+  isStringType,
+  rowBytes,
+  type Precision,
+} from '@tdnode/common';
+import type { ClusterClient } from '@tdnode/rpc';
+import { printName, printTableName } from '@tdnode/sql';
+import { declared } from '../catalog/schema-sql.ts';
+import type { ColumnDef } from '../format/cell.ts';
+import type { TableSchemaDef } from '../format/manifest.ts';
+import { Progress } from '../report/progress.ts';
+import type { SelectedDatabase, SelectedSchema, Selection } from '../selection.ts';
+import { matchSchema, type ColumnMatch, type SchemaMatch } from '../target/match-schema.ts';
+import { readTarget, readTargetSchema, type TargetDatabase } from '../target/read-target.ts';
+import type { SchemaScript } from '../target/schema-script.ts';
+import { scanValues } from './scan-values.ts';
+
+/** How one supertable or normal table is restored. */
+export interface SchemaPlan {
+  readonly schema: SelectedSchema;
+  readonly match: SchemaMatch;
+  /** The statements that add and widen its columns and tags. */
+  readonly alterations: readonly string[];
+  /** Whether some of the chosen child tables exist already. */
+  readonly hasChildren: boolean;
+}
+
+/** How a selection is restored. */
+export interface RestorePlan {
+  readonly schemas: readonly SchemaPlan[];
+  /** What need not be created. */
+  readonly existing: ReadonlySet<SelectedDatabase | SelectedSchema>;
+  /** Why it cannot be restored exactly. */
+  readonly conflicts: readonly string[];
+}
+
+/** What a plan is made from. */
+export interface Planning {
+  readonly client: ClusterClient;
+  readonly selection: Selection;
+  readonly script: SchemaScript;
+  readonly schemaOnly: boolean;
+}
+
+interface Context extends Planning {
+  readonly existing: Set<SelectedDatabase | SelectedSchema>;
+  readonly conflicts: string[];
+  readonly progress: Progress;
+}
+
+/** Tables that do not exist yet are expected to get the dump's schema. */
+export async function planRestore(planning: Planning): Promise<RestorePlan> {
+  const { client, selection, script } = planning;
+  const progress = new Progress('check', selection.schemas.length, 'schemas');
+  const context: Context = { ...planning, existing: new Set(), conflicts: [], progress };
+  const { existing, conflicts } = context;
+  const schemas: SchemaPlan[] = [];
+  for (const database of selection.databases) {
+    const target = await readTarget(client, database.db);
+    if (target !== undefined) existing.add(database);
+    const precision = target?.precision ?? script.precisionOf(database);
+    if (precision === undefined) {
+      conflicts.push(
+        `there is no database ${printName(database.db)}, and dbs.sql does not create it`,
+      );
+      continue;
+    }
+    for (const schema of database.schemas) {
+      const plan = await planSchema(context, schema, target, precision);
+      if (plan !== undefined) schemas.push(plan);
+      progress.addFile();
+    }
+  }
+  progress.stop();
+  return { schemas, existing, conflicts };
+}
+
+async function planSchema(
+  context: Context,
+  schema: SelectedSchema,
+  target: TargetDatabase | undefined,
+  precision: Precision,
+): Promise<SchemaPlan | undefined> {
+  const { client, script, selection, conflicts, progress } = context;
+  const name = printTableName(schema);
+  const dumped = script.definitionOf(schema);
+  const found = await readTargetSchema(client, target, schema.name);
+  if (found !== undefined) context.existing.add(schema);
+  else if (!script.creates(schema))
+    conflicts.push(`there is no table ${name}, and dbs.sql does not create it`);
+  const table = found ?? dumped;
+  const match = matchSchema(dumped, table);
+  const obstacles = [
+    ...match.conflicts.map((conflict) => `${name}: ${conflict}`),
+    ...takenNames(schema, target),
+  ];
+  conflicts.push(...obstacles);
+  if (obstacles.length > 0) return undefined;
+  const scan = { dump: selection.dump, schema, precision, progress };
+  const rows = await scanValues({
+    ...scan,
+    schema: context.schemaOnly ? { ...schema, rowFiles: [] } : schema,
+    kind: 'rows',
+    matches: match.columns,
+  });
+  const tags = await scanValues({ ...scan, kind: 'tags', matches: match.tags });
+  const grown = {
+    columns: grow(table.columns, match.columns, rows.widths),
+    tags: grow(table.tags, match.tags, tags.widths),
+  };
+  conflicts.push(...rows.misfits, ...tags.misfits);
+  conflicts.push(...exceededLimits(grown).map((limit) => `${name}: with the dump's ${limit}`));
+  return {
+    schema,
+    match,
+    alterations: [
+      ...alterations(name, 'column', table.columns, grown.columns),
+      ...alterations(name, 'tag', table.tags, grown.tags),
+    ],
+    hasChildren:
+      dumped.kind === 'stable' &&
+      [...schema.tables.values()].some((child) => target?.tables.has(child) === true),
+  };
+}
+
+/** Rows find their table by name alone, so a name that now belongs to another supertable must stop the restore. */
+function takenNames(schema: SelectedSchema, target: TargetDatabase | undefined): string[] {
+  if (target === undefined) return [];
+  const expected = schema.def.kind === 'stable' ? schema.name : undefined;
+  const taken = [...schema.tables.values()].filter((name) => {
+    const table = target.tables.get(name);
+    if (table !== undefined) return table.supertable !== expected;
+    return expected !== undefined && target.supertables.has(name);
+  });
+  const [name] = taken;
+  if (name === undefined) return [];
+  const kindOf = (supertable: string | undefined): string =>
+    supertable === undefined ? 'a normal table' : `a child table of ${printName(supertable)}`;
+  const table = target.tables.get(name);
+  const actual = table === undefined ? 'a supertable' : kindOf(table.supertable);
+  const others = taken.length > 1 ? ` (and ${taken.length - 1} more tables)` : '';
+  return [
+    `${printTableName({ db: schema.db, name })} is ${actual}, not ${kindOf(expected)}${others}; --rename restores into another table or database`,
+  ];
+}
+
+/** The table's columns or tags with the dump's added. Strings get the dump's declared width if the row has room for that. */
+function grow(
+  present: readonly ColumnDef[],
+  matches: readonly ColumnMatch[],
+  widths: readonly number[],
+): readonly ColumnDef[] {
+  const withWidths = (isDeclared: boolean): ColumnDef[] => {
+    const columns = [...present];
+    matches.forEach(({ dumped, target, at }, i) => {
+      const wanted = isDeclared && isStringType(target.type) ? dumped.bytes : 0;
+      const column = { ...target, bytes: Math.max(target.bytes, widths[i]!, wanted) };
+      columns[at < 0 ? columns.length : at] = column;
+    });
+    return columns;
+  };
+  const generous = withWidths(true);
+  return rowBytes(generous) <= ROW_BYTES_MAX ? generous : withWidths(false);
+}
+
+function exceededLimits({ columns, tags }: Pick<TableSchemaDef, 'columns' | 'tags'>): string[] {
+  const limits = [
+    ['columns and tags it would have', columns.length + tags.length, COLUMNS_MAX],
+    ['tags it would have', tags.length, TAGS_MAX],
+    ['columns its bytes per row would be', rowBytes(columns), ROW_BYTES_MAX],
+    ['tags their bytes would be', rowBytes(tags), ROW_BYTES_MAX],
+  ] as const;
+  return limits
+    .filter(([, value, most]) => value > most)
+    .map(([what, value, most]) => `${what} ${value}, and the limit is ${most}`);
+}
+
+function alterations(
+  table: string,
+  noun: 'column' | 'tag',
+  before: readonly ColumnDef[],
+  after: readonly ColumnDef[],
+): string[] {
+  return after.flatMap((column, i) => {
+    if (before[i]?.bytes === column.bytes) return [];
+    const action = i < before.length ? 'modify' : 'add';
+    return [`alter table ${table} ${action} ${noun} ${declared([column])}`];
+  });
+}

@@ -1,0 +1,172 @@
+/** Packs rows of many tables and files into typed writes, and counts what became of them. */
+import type { RowRefusal, RowSet, RowSetTable, RowWrite, RowsWritten } from '@tdnode/rpc';
+import { printTableName } from '@tdnode/sql';
+import type { Cells } from '../format/cell.ts';
+import { rowSizes, vectorOf } from '../format/cell-vectors.ts';
+import type { RowGroup } from '../format/parquet-reader.ts';
+
+const TABLES_PER_WRITE = 2000;
+const REFUSALS_KEPT = 15;
+/** About what the name and the header of a column add to a write. */
+const COLUMN_BYTES = 32;
+
+/** What became of the rows of a restore. */
+export class RowTally {
+  rows = 0;
+  expired = 0;
+  refused = 0;
+  /** The first refused rows, each with table, row and reason. */
+  readonly refusals: string[] = [];
+}
+
+/** The limits of one write; a single row always fits. */
+export interface WriteLimits {
+  readonly rows: number;
+  readonly bytes: number;
+}
+
+/** The rows of one file on their way. */
+export interface FileWrite extends Pick<RowSet, 'db' | 'precision' | 'columns'> {
+  /** From names in the file to names in the cluster; other tables are left out. */
+  readonly tables: ReadonlyMap<string, string>;
+  /** Called when all its rows are answered for, with whether each is stored. */
+  readonly onDone: (isStored: boolean) => void;
+}
+
+/** Rows of one table in a write, with what a refusal needs to name one. */
+interface Piece extends RowSetTable {
+  readonly file: FileWrite;
+  readonly times: Cells;
+  /** Its first row: the position in `times`, and the rows of its table before it. */
+  readonly from: number;
+  readonly before: number;
+}
+
+class Draft {
+  readonly sets: RowSet[] = [];
+  readonly pieces: Piece[] = [];
+  readonly finishedFiles: FileWrite[] = [];
+  rows = 0;
+  bytes = 0;
+}
+
+/** One write is in flight while the next is being filled. */
+export class RowSender {
+  readonly #write: (write: RowWrite) => Promise<RowsWritten>;
+  readonly #limits: WriteLimits;
+  readonly #tally: RowTally;
+  readonly #incompleteFiles = new Set<FileWrite>();
+  #draft = new Draft();
+  #inFlight: Promise<void> = Promise.resolve();
+
+  constructor(
+    write: (write: RowWrite) => Promise<RowsWritten>,
+    limits: WriteLimits,
+    tally: RowTally,
+  ) {
+    this.#write = write;
+    this.#limits = limits;
+    this.#tally = tally;
+  }
+
+  /** Adds a row group of a file; throws the error of an earlier write. */
+  async add(file: FileWrite, group: RowGroup): Promise<void> {
+    const sizes = rowSizes(group.columns, file.columns, group.rows);
+    const times = group.columns[0]!;
+    let pieces: Piece[] = [];
+    const endSet = (): void => {
+      if (pieces.length > 0) this.#addSet(file, group, pieces);
+      pieces = [];
+    };
+    for (const run of group.runs) {
+      const name = file.tables.get(run.name);
+      if (name === undefined) {
+        endSet();
+        continue;
+      }
+      for (let from = run.from; from < run.to;) {
+        const rows = this.#take(sizes, from, run.to);
+        if (rows > 0) {
+          const before = run.before + from - run.from;
+          const piece = { name, rows, tags: [], file, times, from, before };
+          pieces.push(piece);
+          this.#draft.pieces.push(piece);
+          from += rows;
+        }
+        if (from === run.to) break;
+        endSet();
+        await this.#send();
+      }
+    }
+    endSet();
+  }
+
+  /** All row groups of the file have been added. */
+  endFile(file: FileWrite): void {
+    this.#draft.finishedFiles.push(file);
+  }
+
+  /** Sends what is left, and waits for it. */
+  async finish(): Promise<void> {
+    await this.#send();
+    await this.#inFlight;
+  }
+
+  /** Counts as many of the rows `[from, to)` into the draft as fit, and returns their number. */
+  #take(sizes: Uint32Array, from: number, to: number): number {
+    const draft = this.#draft;
+    if (draft.pieces.length === TABLES_PER_WRITE) return 0;
+    const end = Math.min(to, from + this.#limits.rows - draft.rows);
+    const most = this.#limits.bytes;
+    let { bytes } = draft;
+    let at = from;
+    while (at < end && (bytes + sizes[at]! <= most || bytes === 0)) bytes += sizes[at++]!;
+    draft.bytes = bytes;
+    draft.rows += at - from;
+    return at - from;
+  }
+
+  #addSet({ db, precision, columns }: FileWrite, group: RowGroup, tables: readonly Piece[]): void {
+    const { from } = tables[0]!;
+    const to = tables.at(-1)!.from + tables.at(-1)!.rows;
+    const vectors = columns.map(({ type }, c) => vectorOf(group.columns[c]!, type, from, to));
+    const batch = { rows: to - from, columns: vectors };
+    this.#draft.sets.push({ db, ...(precision && { precision }), columns, tables, batch });
+    this.#draft.bytes += columns.length * COLUMN_BYTES;
+  }
+
+  async #send(): Promise<void> {
+    const draft = this.#draft;
+    this.#draft = new Draft();
+    await this.#inFlight;
+    this.#inFlight = this.#deliver(draft);
+    // The next call throws a failure; until then it must not count as unhandled.
+    this.#inFlight.catch(() => undefined);
+  }
+
+  async #deliver({ sets, pieces, finishedFiles }: Draft): Promise<void> {
+    if (sets.length > 0) {
+      const { rows, expired, refused, refusals } = await this.#write({ sets, isPartial: true });
+      const tally = this.#tally;
+      tally.rows += rows;
+      tally.expired += expired;
+      tally.refused += refused;
+      for (const refusal of refusals.slice(0, REFUSALS_KEPT - tally.refusals.length))
+        tally.refusals.push(describeRefusal(refusal, pieces));
+      if (expired + refused > 0) for (const { file } of pieces) this.#incompleteFiles.add(file);
+    }
+    for (const file of finishedFiles) file.onDone(!this.#incompleteFiles.delete(file));
+  }
+}
+
+function describeRefusal({ table, row, reason }: RowRefusal, pieces: readonly Piece[]): string {
+  let at = row - 1;
+  for (const { file, times, rows, from, before } of pieces) {
+    if (at < rows) {
+      const name = printTableName({ db: file.db, name: table });
+      return `${name}, row ${before + at + 1} (timestamp ${String(times[from + at])}): ${reason}`;
+    }
+    at -= rows;
+  }
+  return `${table}: ${reason}`;
+}

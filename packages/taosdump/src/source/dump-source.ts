@@ -1,0 +1,44 @@
+/** Where a dump reads from: a TDnode cluster over RPC, or a server's REST API. */
+import type { ClusterClient } from '@tdnode/rpc';
+import { clusterCatalog, type CatalogReader } from '../catalog/catalog-reader.ts';
+import { findLost, type LostTables } from '../catalog/left-out.ts';
+import { readStreams } from '../catalog/streams.ts';
+import { dumpUsers } from '../catalog/users.ts';
+import type {
+  DatabaseDef,
+  DumpFolder,
+  DumpScope,
+  StreamDef,
+  TableSchemaDef,
+} from '../format/manifest.ts';
+import { childTables, type Children } from '../out/table-rows.ts';
+import { unitRows, type TableRows, type UnitQuery, type UnitReading } from '../out/unit-rows.ts';
+
+/** Everything that a dump reads. */
+export interface DumpSource {
+  readonly catalog: CatalogReader;
+  /** What the user must know about a dump from here. */
+  readonly notes: readonly string[];
+  findLost(databases: readonly DatabaseDef[]): Promise<LostTables>;
+  childTables(db: string, schema: TableSchemaDef, lost: LostTables): AsyncIterable<Children>;
+  /** The rows of a file's tables, table after table and in time order. */
+  unitRows(query: UnitQuery, reading: UnitReading): AsyncIterable<TableRows>;
+  readStreams(databases: readonly DatabaseDef[]): Promise<readonly StreamDef[]>;
+  /** Returns a message if users are left out. */
+  dumpUsers(folder: DumpFolder, scope: DumpScope): Promise<string | undefined>;
+  close(): Promise<void>;
+}
+
+/** A cluster, which gives every value exactly. */
+export function clusterSource(client: ClusterClient): DumpSource {
+  return {
+    catalog: clusterCatalog(client),
+    notes: [],
+    findLost: (databases) => findLost(client, databases),
+    childTables: (db, schema, lost) => childTables(client, db, schema, lost),
+    unitRows: (query, reading) => unitRows(client, query, reading),
+    readStreams: (databases) => readStreams(client, databases),
+    dumpUsers: (folder, scope) => dumpUsers(client, folder, scope),
+    close: () => client.close(),
+  };
+}

@@ -1,0 +1,96 @@
+/** Runs queries on the `/rest/sqlt` endpoint of TDengine 2.x, which prints timestamps as ticks. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { TaosError } from '@tdnode/common';
+import { Pool } from 'undici';
+import type { Connection } from '../arguments.ts';
+import { DumpError } from '../dump-error.ts';
+import { parseRestJson, type RestValue } from './rest-json.ts';
+
+const ATTEMPTS = 3;
+const PAUSE_MS = 500;
+const SQL_SHOWN = 120;
+
+/** The result of a query. TDengine cuts it at `restfulRowLimit` without saying so. */
+export interface RestResult {
+  readonly names: readonly string[];
+  readonly rows: readonly (readonly RestValue[])[];
+  /** Whether the server says that it has cut the result, as TDnode does. */
+  readonly isTruncated: boolean;
+}
+
+/** A server's REST API, as one user. */
+export class RestClient {
+  /** Whether the server has answered as TDnode does, with a `code` beside the status `succ`. */
+  isTdnode = false;
+  readonly #url: URL;
+  readonly #pool: Pool;
+  readonly #authorization: string;
+
+  constructor(base: string, { user, password }: Pick<Connection, 'user' | 'password'>) {
+    this.#url = new URL(`${base}/rest/sqlt`);
+    this.#pool = new Pool(this.#url.origin);
+    this.#authorization = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
+  }
+
+  /** Throws TaosError if the server refuses the query, and DumpError if there is no valid response. */
+  async query(sql: string): Promise<RestResult> {
+    const { statusCode, bytes } = await this.#post(sql);
+    const shown = sql.length > SQL_SHOWN ? `${sql.slice(0, SQL_SHOWN)}…` : sql;
+    const invalid = (why: string): DumpError =>
+      new DumpError(
+        `${this.#url.href} did not answer "${shown}" as TDengine 2 does (HTTP ${statusCode}): ${why}`,
+      );
+    let body: RestValue;
+    try {
+      body = parseRestJson(bytes);
+    } catch (error) {
+      throw invalid((error as Error).message);
+    }
+    if (!(body instanceof Map)) throw invalid('the response is no JSON object');
+    const status = textOf(body.get('status'));
+    if (status === 'error')
+      throw new TaosError(Number(textOf(body.get('code'))), textOf(body.get('desc')), {
+        detail: `${this.#url.origin}: ${shown}`,
+      });
+    const [head, data] = [body.get('head'), body.get('data')];
+    if (status !== 'succ' || !Array.isArray(head) || !Array.isArray(data))
+      throw invalid('the response lacks status, head or data');
+    if (!data.every((row) => Array.isArray(row) && row.length === head.length))
+      throw invalid('a row lacks a value');
+    this.isTdnode = body.has('code');
+    return {
+      names: head.map(textOf),
+      rows: data as RestValue[][],
+      isTruncated: body.get('truncated') === true,
+    };
+  }
+
+  close(): Promise<void> {
+    return this.#pool.destroy();
+  }
+
+  async #post(sql: string): Promise<{ statusCode: number; bytes: Buffer }> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        const { statusCode, body } = await this.#pool.request({
+          method: 'POST',
+          // TDengine 2 has no parameters. The first query, which tells the two apart, is the same in both dialects.
+          path: this.#url.pathname + (this.isTdnode ? '?dialect=2' : ''),
+          headers: { authorization: this.#authorization },
+          body: sql,
+        });
+        return { statusCode, bytes: Buffer.from(await body.arrayBuffer()) };
+      } catch (error) {
+        const { message, code } = error as NodeJS.ErrnoException;
+        if (attempt === ATTEMPTS)
+          throw new DumpError(`no response from ${this.#url.href}: ${message || code}`);
+        await pause(PAUSE_MS);
+      }
+    }
+  }
+}
+
+/** A string or number as text; anything else is empty. */
+export function textOf(value: RestValue | undefined): string {
+  return typeof value === 'string' || value instanceof Buffer ? value.toString() : '';
+}
