@@ -19,18 +19,18 @@ export function eventLogger(logger: Logger, events: BoundedQueue<LogEvent>, cloc
     if (module !== SILENT) events.add({ atMs: clock.now(), level, text: `${module} ${text}` });
   };
   return {
-    error: (module, text) => {
-      logger.error(module, text);
+    error: (module, text, thread) => {
+      logger.error(module, text, thread);
       note(ERROR, module, text);
     },
-    warn: (module, text) => {
-      logger.warn(module, text);
+    warn: (module, text, thread) => {
+      logger.warn(module, text, thread);
       note(WARNING, module, text);
     },
-    info: (module, text) => {
-      logger.info(module, text);
+    info: (module, text, thread) => {
+      logger.info(module, text, thread);
       if (TELLING.has(module)) note(INFORMATION, module, text);
     },
-    debug: (module, text) => logger.debug(module, text),
+    debug: (module, text, thread) => logger.debug(module, text, thread),
   };
 }

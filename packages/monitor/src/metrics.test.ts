@@ -17,6 +17,7 @@ const stats: VnodeStats = {
   lastChange: 2,
   logRecords: 5,
   commits: 1,
+  compactionBacklog: 4096,
   lastCommitMs: 250,
   replication: {
     role: 'slave',
@@ -30,7 +31,7 @@ const stats: VnodeStats = {
 };
 
 function page(
-  vnodes: readonly { vgId: number; stats: VnodeStats }[],
+  vnodes: readonly { vgId: number; stats: VnodeStats | undefined }[],
   meter = new StatementMeter(),
   held = new HeldMeter(silentLogger, new ManualClock()),
 ) {
@@ -39,11 +40,26 @@ function page(
     meter,
     held,
     dnodeId: () => 4,
+    memory: () => ({
+      limitBytes: 1000,
+      parts: {
+        memtables: { usedBytes: 100, limitBytes: 250 },
+        caches: { usedBytes: 20, limitBytes: 60 },
+        queries: { usedBytes: 0, limitBytes: 250 },
+        writes: { usedBytes: 0, limitBytes: 125 },
+        other: { usedBytes: 300 },
+      },
+      earlyFlushes: 3,
+      delayedWrites: 2,
+      refusedWrites: 0,
+    }),
     certificates: () => [{ parameter: 'tlsCert', notBefore: 0, notAfter: 5000 }],
     refusedLogins: () => 7,
     doorConnections: () => [3, 2],
-    doors: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13 }),
-    vnodes: async () => vnodes,
+    doors: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13, unstoredItems: 14 }),
+    mnodeDamagedFiles: () => 1,
+    vnodes: async () => vnodes.map((vnode) => ({ ...vnode, db: 'd' })),
+    streams: async () => [{ db: 'd', table: 'r', lagMs: 1500, isFailing: true }],
     work: async () => ({ connections: 2, queries: 1, memoryBytes: 65_536, diskBytes: 0 }),
   });
 }
@@ -54,6 +70,13 @@ test('a vnode: role, versions, lag, sizes', async () => {
   for (const line of [
     'tdnode_info{version="2.1.2.0",dnode="4"} 1',
     'tdnode_connections 2',
+    'tdnode_vnode_compaction_backlog_bytes{vgroup="5",db="d"} 4096',
+    'tdnode_memory_limit_bytes 1000',
+    'tdnode_memory_used_bytes{part="other"} 300',
+    'tdnode_memory_part_limit_bytes{part="caches"} 60',
+    'tdnode_memory_delayed_writes_total 2',
+    'tdnode_stream_lag_seconds{db="d",table="r"} 1.5',
+    'tdnode_stream_failing{db="d",table="r"} 1',
     'tdnode_tls_certificate_expiry_timestamp_seconds{parameter="tlsCert"} 5',
     'tdnode_logins_refused_total 7',
     'tdnode_vnode_role{vgroup="5",db="d",role="slave"} 1',
@@ -109,4 +132,18 @@ test('what held a thread is counted, and named without passwords', async () => {
     'the main thread was blocked for 300 ms by create user (27 bytes, omitted: it may hold a password)',
     'an engine thread was blocked for 60 ms by background work',
   ]);
+});
+
+test('a quarantined vnode and a corrupt mnode checkpoint count as damage', async () => {
+  const { text } = await page([
+    { vgId: 5, stats },
+    { vgId: 6, stats: undefined },
+  ])();
+  expect(text.split('\n').filter((line) => line.includes('vgroup="6"'))).toEqual([
+    'tdnode_vnode_damaged_files{vgroup="6",db="d"} 1',
+    'tdnode_vnode_quarantined{vgroup="6",db="d"} 1',
+    'tdnode_vnode_role{vgroup="6",db="d",role="offline"} 1',
+  ]);
+  expect(text).toContain('tdnode_vnode_quarantined{vgroup="5",db="d"} 0');
+  expect(text).toContain('tdnode_mnode_damaged_files 1');
 });

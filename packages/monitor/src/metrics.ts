@@ -13,12 +13,24 @@ import {
 import { release } from '@tdnode/common';
 import type { CertificateValidity, VnodeStats } from '@tdnode/rpc';
 import { heldBounds, type HeldMeter } from './held-meter.ts';
+import { registerMemory } from './memory-metrics.ts';
+import type { MemoryReport } from './memory-report.ts';
 import { latencyBounds, type StatementMeter } from './statement-meter.ts';
 
 /** One vnode of this dnode. */
 export interface VnodeGauges {
   readonly vgId: number;
-  readonly stats: VnodeStats;
+  readonly db: string;
+  /** Undefined: it is quarantined. */
+  readonly stats: VnodeStats | undefined;
+}
+
+/** One continuous query that this dnode runs. */
+export interface StreamGauges {
+  readonly db: string;
+  readonly table: string;
+  readonly lagMs: number;
+  readonly isFailing: boolean;
 }
 
 /** Where the figures come from; all asked at a request. */
@@ -27,8 +39,13 @@ export interface MetricsSources {
   readonly meter: StatementMeter;
   readonly held: HeldMeter;
   dnodeId(): number;
+  memory(): MemoryReport;
   /** Those of databases that the user may know of; undefined: all. */
   vnodes(user: string | undefined): Promise<readonly VnodeGauges[]>;
+  /** Likewise. */
+  streams(user: string | undefined): Promise<readonly StreamGauges[]>;
+  /** 0 on a dnode without an mnode. */
+  mnodeDamagedFiles(): number;
   /** The TLS certificates in use; empty without TLS. */
   certificates(): readonly CertificateValidity[];
   /** Since the start. */
@@ -38,6 +55,7 @@ export interface MetricsSources {
     readonly points: number;
     readonly refusedPoints: number;
     readonly refusedSeries: number;
+    readonly unstoredItems: number;
   };
   /** Open REST connections of each door thread, the main thread's first; empty where it is the only one. */
   doorConnections(): readonly number[];
@@ -103,6 +121,7 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   collectDefaultMetrics({ register: registry });
   for (const name of MISNAMED) registry.removeSingleMetric(name);
   registerDnode(registry, sources);
+  registerMnode(registry, sources);
   registerLogins(registry, sources);
   registerCertificates(registry, sources);
   registerDoors(registry, sources);
@@ -116,9 +135,32 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
     ),
   );
   const fillVnodes = registerVnodes(registry);
+  const fillStreams = registerStreams(registry);
+  const fillMemory = registerMemory(registry);
   return async (user) => {
-    fillVnodes(await sources.vnodes(user));
+    const [vnodes, streams] = await Promise.all([sources.vnodes(user), sources.streams(user)]);
+    fillVnodes(vnodes);
+    fillStreams(streams);
+    fillMemory(sources.memory());
     return { contentType: registry.contentType, text: await registry.metrics() };
+  };
+}
+
+function registerStreams(registry: Registry): (streams: readonly StreamGauges[]) => void {
+  const gauge = (name: string, help: string): Gauge =>
+    new Gauge({ name, help, labelNames: ['db', 'table'], registers: [registry] });
+  const lag = gauge(
+    'tdnode_stream_lag_seconds',
+    'How long the oldest pending window of a continuous query has been due',
+  );
+  const failing = gauge('tdnode_stream_failing', '1 while a continuous query has an error');
+  return (streams) => {
+    lag.reset();
+    failing.reset();
+    for (const { db, table, lagMs, isFailing } of streams) {
+      lag.set({ db, table }, lagMs / 1000);
+      failing.set({ db, table }, Number(isFailing));
+    }
   };
 }
 
@@ -167,6 +209,19 @@ const workGauges = [
   ['query_memory_bytes', 'Memory used by queries, limited by queryBufferSize', 'memoryBytes'],
   ['query_disk_bytes', 'Disk space used by sorts that spill, limited by maxTmpDirGB', 'diskBytes'],
 ] as const;
+
+function registerMnode(registry: Registry, sources: MetricsSources): void {
+  registry.registerMetric(
+    new Gauge({
+      name: 'tdnode_mnode_damaged_files',
+      help: "Files of this dnode's mnode that are corrupt or not yet restored",
+      registers: [],
+      collect() {
+        this.set(sources.mnodeDamagedFiles());
+      },
+    }),
+  );
+}
 
 function registerLogins(registry: Registry, sources: MetricsSources): void {
   registry.registerMetric(
@@ -218,6 +273,11 @@ const doorCounters = [
   ['points_total', 'Points stored by line protocol and the other schemaless protocols', 'points'],
   ['points_refused_total', 'Points rejected by the schemaless protocols', 'refusedPoints'],
   ['series_refused_total', 'New series rejected by smlMaxSeries', 'refusedSeries'],
+  [
+    'items_unstored_total',
+    'Exemplars, exponential histogram buckets and other parts of requests that have no place in a table',
+    'unstoredItems',
+  ],
 ] as const;
 
 function registerDoors(registry: Registry, sources: MetricsSources): void {
@@ -279,11 +339,17 @@ const vnodeGauges: readonly (readonly [
   name: string,
   help: string,
   value: (stats: VnodeStats) => number | undefined,
+  whenQuarantined?: number,
 ])[] = [
   ['tables', 'Tables', ({ tables }) => tables],
   ['rows', 'Rows in memory and files; rows in both count twice', ({ rows }) => rows],
   ['memory_bytes', 'Rows in the memtable, not yet flushed', ({ memoryBytes }) => memoryBytes],
   ['file_bytes', 'Segment files', ({ fileBytes }) => fileBytes],
+  [
+    'compaction_backlog_bytes',
+    'Segment files that wait to be merged',
+    ({ compactionBacklog }) => compactionBacklog,
+  ],
   ['log_records', 'Records retained in the WAL', ({ logRecords }) => logRecords],
   ['commits', 'Memtable flushes since startup', ({ commits }) => commits],
   [
@@ -304,7 +370,9 @@ const vnodeGauges: readonly (readonly [
     'damaged_files',
     'Files that are corrupt or not yet restored',
     ({ damaged }) => damaged?.count ?? 0,
+    1,
   ],
+  ['quarantined', '1 if corrupt files keep the vnode from opening', () => 0, 1],
   ['repairs', 'Repairs from another replica since startup', ({ repairs }) => repairs ?? 0],
 ];
 
@@ -320,9 +388,10 @@ function seconds(ms: number | undefined): number | undefined {
 function registerVnodes(registry: Registry): (vnodes: readonly VnodeGauges[]) => void {
   const registers = [registry];
   const labelNames = ['vgroup', 'db'] as const;
-  const gauges = vnodeGauges.map(([name, help, value]) => ({
+  const gauges = vnodeGauges.map(([name, help, value, whenQuarantined]) => ({
     gauge: new Gauge({ name: `tdnode_vnode_${name}`, help, labelNames, registers }),
     value,
+    whenQuarantined,
   }));
   const role = new Gauge({
     name: 'tdnode_vnode_role',
@@ -333,11 +402,11 @@ function registerVnodes(registry: Registry): (vnodes: readonly VnodeGauges[]) =>
   return (vnodes) => {
     role.reset();
     for (const { gauge } of gauges) gauge.reset();
-    for (const { vgId, stats } of vnodes) {
-      const labels = { vgroup: String(vgId), db: stats.db };
-      role.set({ ...labels, role: stats.replication.role }, 1);
-      for (const { gauge, value } of gauges) {
-        const figure = value(stats);
+    for (const { vgId, db, stats } of vnodes) {
+      const labels = { vgroup: String(vgId), db };
+      role.set({ ...labels, role: stats?.replication.role ?? 'offline' }, 1);
+      for (const { gauge, value, whenQuarantined } of gauges) {
+        const figure = stats === undefined ? whenQuarantined : value(stats);
         if (figure !== undefined) gauge.set(labels, figure);
       }
     }

@@ -196,6 +196,7 @@ export class Monitor {
         user: 'root',
         password: '',
         pathDb: undefined,
+        dialect: 2,
         signal: undefined,
         clientAddress: 'monitor',
       });

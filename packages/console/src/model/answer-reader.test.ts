@@ -1,6 +1,6 @@
 /** Aim: an answer cut anywhere reads as the whole one. Method: the same bytes in pieces of every size. */
 import { expect, test } from 'vitest';
-import { AnswerReader } from './answer-reader.ts';
+import { AnswerReader, readTime } from './answer-reader.ts';
 
 const answer =
   '{"status":"succ","code":0,"head":["ts","a,\\"data\\":[","big","f"],"column_meta":[["ts",9,8],["a",8,20],["big",5,8],["f",7,8]],' +
@@ -31,4 +31,23 @@ test('no rows', () => {
     '{"status":"succ","code":0,"head":["a"],"column_meta":[["a",4,4]],"data":[],"rows":0}',
   );
   expect([reader.isWhole, reader.rows]).toEqual([true, 0]);
+});
+
+test.each([1, 3, 500])('JSON and VARBINARY in pieces of %i characters', (size) => {
+  const values = ['{"a":"}],\\"","b":null}', '"x,]"', '-1.5', 'true', 'null'];
+  const rows = values.map((value) => `[${value},"7f82"]`).join();
+  const text = `{"head":["j","b"],"column_meta":[["j",15,4095],["b",16,4]],"data":[${rows}],"rows":5}`;
+  const reader = new AnswerReader();
+  for (let at = 0; at < text.length; at += size) reader.push(text.slice(at, at + size));
+  expect(reader.columns[0]!.texts).toEqual([...values.slice(0, -1), null]);
+  expect(reader.columns[1]!.textAt(4)).toBe('\\x7F82');
+});
+
+test.each([
+  '2021-01-01T05:30:00.123+0530',
+  '2021-01-01T05:30:00.123+05:30',
+  '2020-12-31T20:30:00.123-03:30',
+  '2021-01-01T00:00:00.123Z',
+])('the time %s', (text) => {
+  expect(readTime(text)).toMatchObject({ ms: 1_609_459_200_123, nanos: 0, digits: 3 });
 });

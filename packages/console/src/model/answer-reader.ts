@@ -2,10 +2,11 @@
  * Reads the JSON of a REST answer as it comes, in pieces cut anywhere, straight into columns: no object a row, no whole text in memory.
  * Expects what docs/protocol/rest.md promises and nothing else. Pure.
  */
-import { Column, type Table } from './table.ts';
+import { Column, JSON_TYPE, VARBINARY, type Table } from './table.ts';
 
 const DATA = ',"data":[';
 const [QUOTE, BACKSLASH, COMMA, CLOSE, OPEN, N] = [34, 92, 44, 93, 91, 110];
+const [OPEN_BRACE, CLOSE_BRACE] = [123, 125];
 /** More digits than that and a double may be another number. */
 const SAFE_DIGITS = 15;
 
@@ -92,16 +93,19 @@ export class AnswerReader {
   /** Returns the place behind the value. */
   #readCell(column: Column, text: string, at: number): number {
     const first = text.charCodeAt(at);
+    if (column.type === JSON_TYPE && (first === QUOTE || first === OPEN_BRACE)) {
+      const end = first === QUOTE ? closingQuote(text, at + 1) : closingBrace(text, at + 1);
+      if (end < 0) return -1;
+      this.#putText(column, text.slice(at, end + 1));
+      return end + 1;
+    }
     if (first === QUOTE) {
       const end = closingQuote(text, at + 1);
       if (end < 0) return -1;
       const raw = text.slice(at + 1, end);
       const value = raw.includes('\\') ? (JSON.parse(`"${raw}"`) as string) : raw;
       if (column.kind === 'time') putTime(column, this.rows, value);
-      else {
-        column.texts[this.rows] = value;
-        this.#textBytes += value.length;
-      }
+      else this.#putText(column, column.type === VARBINARY ? `\\x${value.toUpperCase()}` : value);
       return end + 1;
     }
     let end = at;
@@ -111,6 +115,22 @@ export class AnswerReader {
     else putNumber(column, this.rows, first === N ? 'NaN' : text.slice(at, end));
     return end;
   }
+
+  #putText(column: Column, value: string): void {
+    column.texts[this.rows] = value;
+    this.#textBytes += value.length;
+  }
+}
+
+/** The end of a JSON tag, which has no nested objects; -1 if it has not arrived yet. */
+function closingBrace(text: string, from: number): number {
+  for (let at = from; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code === CLOSE_BRACE) return at;
+    if (code === QUOTE) at = closingQuote(text, at + 1);
+    if (at < 0) break;
+  }
+  return -1;
 }
 
 function closingQuote(text: string, from: number): number {
@@ -131,17 +151,45 @@ function putNumber(column: Column, row: number, digits: string): void {
 
 const SECONDS_END = 19;
 
-/** `2021-01-01T08:00:00.123456+0800`. */
-function putTime(column: Column, row: number, text: string): void {
-  const zone = text.search(/[+-]\d{4}$|Z$/u);
+/** A timestamp of a response. */
+export interface ServerTime {
+  readonly ms: number;
+  /** Nanoseconds within the millisecond. */
+  readonly nanos: number;
+  /** Digits after the second. */
+  readonly digits: number;
+  /** The offset of the server's zone, east of UTC. */
+  readonly offsetMinutes: number;
+}
+
+/** Parses `2021-01-01T08:00:00.123456+0800`, and RFC 3339's `+08:00` and `Z`. */
+export function readTime(text: string): ServerTime {
+  const zone = text.search(/[+-]\d\d:?\d\d$|Z$/u);
   const fraction = text.slice(SECONDS_END + 1, zone < 0 ? undefined : zone);
-  if (row === 0 && fraction.length > column.digits) {
-    column.digits = fraction.length;
+  const hhmm = zone < 0 || text.endsWith('Z') ? 0 : Number(text.slice(zone).replace(':', ''));
+  const offsetMinutes = Math.trunc(hhmm / 100) * 60 + (hhmm % 100);
+  const seconds = Date.parse(`${text.slice(0, SECONDS_END)}Z`) - offsetMinutes * 60_000;
+  const nanos = Number(fraction.slice(3).padEnd(6, '0'));
+  return {
+    ms: seconds + Number(fraction.slice(0, 3)),
+    nanos,
+    digits: fraction.length,
+    offsetMinutes,
+  };
+}
+
+/** Whether the browser's zone differs from the server's at that time. */
+export function isForeignOffset({ ms, offsetMinutes }: ServerTime): boolean {
+  return offsetMinutes !== -new Date(ms).getTimezoneOffset();
+}
+
+function putTime(column: Column, row: number, text: string): void {
+  const time = readTime(text);
+  if (time.digits > column.digits) {
+    column.digits = time.digits;
     column.nanos = new Int32Array(column.numbers.length);
   }
-  const offset =
-    zone < 0 || text.endsWith('Z') ? 'Z' : `${text.slice(zone, zone + 3)}:${text.slice(zone + 3)}`;
-  const seconds = Date.parse(text.slice(0, SECONDS_END) + offset);
-  column.numbers[row] = seconds + Number(fraction.slice(0, 3));
-  if (column.digits > 3) column.nanos[row] = Number(fraction.slice(3).padEnd(6, '0'));
+  column.numbers[row] = time.ms;
+  if (column.digits > 3) column.nanos[row] = time.nanos;
+  column.hasForeignOffset ||= isForeignOffset(time);
 }

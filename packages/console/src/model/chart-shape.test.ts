@@ -24,8 +24,8 @@ test('times and numbers are lines, one a group, in the order of time', () => {
     kind: 'lines',
     times: [1, 2],
     lines: [
-      { name: 'a', values: [1, 5] },
-      { name: 'b', values: [null, 7] },
+      { name: 'a', column: 'v', values: [1, 5] },
+      { name: 'b', column: 'v', values: [null, 7] },
     ],
     left: 0,
   });
@@ -40,7 +40,7 @@ test('thinning keeps the peak', () => {
   const values = Array.from({ length: 100_000 }, (_, i) => (i === 77_777 ? 99 : 1));
   const { times, lines } = thinned(
     values.map((_, i) => i),
-    [{ name: '', values }],
+    [{ name: '', column: 'v', values }],
     100,
   );
   expect(times.length).toBeLessThan(400);

@@ -7,6 +7,8 @@ import type { Column, Table } from './table.ts';
 /** A line; `null` where it has no value. */
 export interface Line {
   readonly name: string;
+  /** The result column that its values come from. */
+  readonly column: string;
   readonly values: readonly (number | null)[];
 }
 
@@ -47,7 +49,7 @@ function linesOf(
   const order = Array.from({ length: rows }, (_, row) => row).filter((row) => !time.isNull(row));
   order.sort((a, b) => time.numbers[a]! - time.numbers[b]!);
   const times: number[] = [];
-  const lines = new Map<string, (number | null)[]>();
+  const lines = new Map<string, { readonly column: string; readonly values: (number | null)[] }>();
   let left = 0;
   for (const row of order) {
     const at = time.numbers[row]! / MS;
@@ -57,22 +59,23 @@ function linesOf(
       const name = [group, ...(numbers.length > 1 || group === '' ? [column.name] : [])]
         .join(' ')
         .trim();
-      let values = lines.get(name);
+      let values = lines.get(name)?.values;
       if (values === undefined) {
         if (lines.size >= MAX_LINES) {
           left++;
           continue;
         }
-        lines.set(name, (values = []));
+        values = [];
+        lines.set(name, { column: column.name, values });
       }
       while (values.length < times.length - 1) values.push(null);
       const value = column.numbers[row]!;
       values[times.length - 1] = Number.isNaN(value) ? null : value;
     }
   }
-  const all = Array.from(lines, ([name, values]) => {
+  const all = Array.from(lines, ([name, { column, values }]) => {
     while (values.length < times.length) values.push(null);
-    return { name, values };
+    return { name, column, values };
   });
   return { kind: 'lines', ...thinned(times, all), left };
 }
@@ -100,6 +103,6 @@ export function thinned(
   const places = [...kept].sort((a, b) => a - b);
   return {
     times: places.map((i) => times[i]!),
-    lines: lines.map(({ name, values }) => ({ name, values: places.map((i) => values[i]!) })),
+    lines: lines.map((line) => ({ ...line, values: places.map((i) => line.values[i]!) })),
   };
 }

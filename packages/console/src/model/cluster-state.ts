@@ -9,6 +9,8 @@ export interface Dnode {
   readonly role: 'any' | 'mnode' | 'vnode';
   /** Role of its mnode; '': it has none. */
   readonly mnode: string;
+  /** The corrupt files of its mnode and what is done about them; '' or omitted: none. */
+  readonly mnodeDamage?: string;
   readonly cores: number;
   /** Percent. */
   readonly cpu: number;
@@ -61,6 +63,12 @@ export interface StatementCounts {
   readonly buckets: readonly number[];
 }
 
+/** One part of this dnode's memory, or the total. */
+export interface MemoryPart {
+  readonly bytes: number;
+  readonly limit?: number;
+}
+
 /** All collections, by the names of the protocol. */
 export interface ClusterState {
   readonly here: Readonly<Record<string, Here>>;
@@ -68,6 +76,9 @@ export interface ClusterState {
   readonly databases: Readonly<Record<string, Database>>;
   readonly vnodes: Readonly<Record<string, Vnode>>;
   readonly statements: Readonly<Record<string, StatementCounts>>;
+  /** Both are omitted by older dnodes. */
+  readonly memory?: Readonly<Record<string, MemoryPart>>;
+  readonly compaction?: Readonly<Record<string, { readonly bytes: number }>>;
 }
 
 /** A line of the stream. */

@@ -1,47 +1,73 @@
-/** Comma-separated values, out and in (RFC 4180). Pure. */
-import type { Table } from './table.ts';
+/** Query results as CSV for spreadsheets, in which text is never evaluated as a formula. The importer reads it back unchanged. */
+import { RFC_4180, RecordReader, spreadsheetField } from '@tdnode/csv';
+import { isForeignOffset, readTime } from './answer-reader.ts';
+import { timeText, type Column, type Table } from './table.ts';
 
-const ROWS_A_PIECE = 5000;
+const ROWS_PER_PIECE = 5000;
+const BOOL = 1;
 
-/** An answer as pieces of text; NULL is an empty cell. */
+/** A result in memory, as pieces of text. NULL is an empty field. */
 export function* csvOf({ columns, rows }: Table, separator = ','): Generator<string> {
-  const special = new RegExp(`["\\r\\n${separator}]`, 'u');
-  const cell = (text: string): string =>
-    special.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
-  yield `${columns.map(({ name }) => cell(name)).join(separator)}\r\n`;
-  for (let from = 0; from < rows; from += ROWS_A_PIECE) {
+  yield headerOf(columns, separator);
+  for (let from = 0; from < rows; from += ROWS_PER_PIECE) {
     let piece = '';
-    for (let row = from; row < Math.min(rows, from + ROWS_A_PIECE); row++)
-      piece += `${columns.map((column) => cell(column.textAt(row))).join(separator)}\r\n`;
+    for (let row = from; row < Math.min(rows, from + ROWS_PER_PIECE); row++)
+      piece += `${columns.map((column) => fieldAt(column, row, separator)).join(separator)}\r\n`;
     yield piece;
   }
 }
 
-/** The cells of a text, line by line; empty lines are left out. The separator is a tab or semicolon where the first line has more of those. */
-export function parseCsv(text: string): string[][] {
-  const [head = ''] = text.split('\n', 1);
-  const count = (mark: string): number => head.split(mark).length;
-  const separator = ['\t', ';', ','].reduce((a, b) => (count(b) > count(a) ? b : a));
-  const rows: string[][] = [];
-  let row: string[] = [];
-  let cell = '';
-  let isQuoted = false;
-  for (let i = 0; i < text.length; i++) {
-    const c = text[i]!;
-    if (isQuoted) {
-      if (c !== '"') cell += c;
-      else if (text[i + 1] === '"') cell += text[++i]!;
-      else isQuoted = false;
-    } else if (c === '"' && cell === '') isQuoted = true;
-    else if (c === separator || c === '\n') {
-      row.push(c === '\n' ? cell.replace(/\r$/u, '') : cell);
-      cell = '';
-      if (c === separator) continue;
-      if (row.length > 1 || row[0] !== '') rows.push(row);
-      row = [];
-    } else cell += c;
+function headerOf(columns: readonly Column[], separator: string): string {
+  return `${columns.map(({ name }) => spreadsheetField(name, separator)).join(separator)}\r\n`;
+}
+
+function fieldAt(column: Column, row: number, separator: string): string {
+  if (column.isNull(row)) return '';
+  if (column.kind === 'text') return spreadsheetField(column.textAt(row), separator);
+  const value = column.numbers[row]!;
+  if (column.kind === 'number') return Object.is(value, -0) ? '-0' : column.textAt(row);
+  // What is copied to the clipboard is not imported again, and looks like the grid.
+  return (
+    column.textAt(row) + (separator === ',' ? offsetSuffix(value, column.hasForeignOffset) : '')
+  );
+}
+
+/** Times are in the browser's zone. They get their offset where an import, which assumes the server's zone, would misread them. */
+function offsetSuffix(ms: number, isForeign: boolean): string {
+  const at = new Date(ms);
+  const minutes = -Math.round(at.getTimezoneOffset());
+  // Setting the hour again yields the first of two equal local times.
+  if (!isForeign && at.setHours(at.getHours()) === ms) return '';
+  const two = (n: number): string => String(Math.floor(n)).padStart(2, '0');
+  return `${minutes < 0 ? '-' : '+'}${two(Math.abs(minutes) / 60)}:${two(Math.abs(minutes) % 60)}`;
+}
+
+/** Rewrites the server's CSV of a result with these columns as `csvOf` would write it. */
+export async function* spreadsheetCsv(
+  text: AsyncIterable<string>,
+  columns: readonly Column[],
+  onRows: (rows: number) => void,
+): AsyncGenerator<string> {
+  const reader = new RecordReader(RFC_4180, { keepsBlankLines: true });
+  let rows = 0;
+  yield headerOf(columns, ',');
+  for await (const piece of text) {
+    let lines = '';
+    for (const { fields, line } of reader.push(piece)) {
+      if (line === 1) continue;
+      if (fields.length !== columns.length)
+        throw new Error('the columns of the result have changed; run the query again');
+      lines += `${fields.map((field, i) => convertedField(field, columns[i]!)).join(',')}\r\n`;
+      rows++;
+    }
+    onRows(rows);
+    yield lines;
   }
-  row.push(cell.replace(/\r$/u, ''));
-  if (row.length > 1 || row[0] !== '') rows.push(row);
-  return rows;
+}
+
+function convertedField(field: string | null, { kind, type }: Column): string {
+  if (field === null || kind === 'text') return spreadsheetField(field);
+  if (kind === 'number') return type === BOOL ? String(Number(field === 'true')) : field;
+  const time = readTime(field);
+  return timeText(time.ms, time.nanos, time.digits) + offsetSuffix(time.ms, isForeignOffset(time));
 }

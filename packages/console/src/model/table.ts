@@ -8,7 +8,11 @@ export type ColumnKind = 'number' | 'time' | 'text';
 
 /** A TIMESTAMP column's zone and digits are those of its first value. */
 const TIMESTAMP = 9;
-const TEXTS: ReadonlySet<number> = new Set([8, 10]);
+/** The type whose values are shown and exported as JSON text. */
+export const JSON_TYPE = 15;
+/** The type whose values are shown and exported as `\x7F82`. */
+export const VARBINARY = 16;
+const TEXTS: ReadonlySet<number> = new Set([8, 10, JSON_TYPE, VARBINARY]);
 const MS_DIGITS = 3;
 
 /** One column. */
@@ -26,6 +30,8 @@ export class Column {
   readonly exact = new Map<number, string>();
   /** Digits behind the second that times are printed with. */
   digits = MS_DIGITS;
+  /** Whether the browser's zone differs from the server's at any of its times. */
+  hasForeignOffset = false;
 
   constructor(name: string, type: number) {
     this.name = name;

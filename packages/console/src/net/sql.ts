@@ -1,4 +1,5 @@
 /** Statements over REST. Ending the request ends the statement at the server. */
+import type { SqlDialect } from '@tdnode/common';
 import { AnswerReader } from '../model/answer-reader.ts';
 import type { Table } from '../model/table.ts';
 import { refusalOf } from './failure.ts';
@@ -9,6 +10,9 @@ export type Answer =
   | { readonly kind: 'affected'; readonly rows: number; readonly elapsedMs: number }
   | {
       readonly kind: 'rows';
+      readonly sql: string;
+      /** As it was requested. */
+      readonly dialect: SqlDialect | undefined;
       readonly table: Table;
       readonly elapsedMs: number;
       /** Who cut it off: the server at `restfulRowLimit`, or this page at its memory. */
@@ -17,6 +21,8 @@ export type Answer =
 
 /** How a statement runs. */
 export interface RunOptions {
+  /** undefined: the user's dialect, or else the server's. That is for what a user typed; the console's own SQL is in dialect 2. */
+  readonly dialect: SqlDialect | undefined;
   /** What bare names belong to. */
   readonly db?: string | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -27,27 +33,45 @@ export interface RunOptions {
 /** An answer takes at most this much of the page's memory. */
 export const MAX_ANSWER_BYTES = 100_000_000;
 
+/** Sends a statement; resolves with the text of a successful response. */
+export async function postSql(
+  session: Session,
+  sql: string,
+  {
+    db,
+    dialect,
+    signal,
+    accept,
+  }: Pick<RunOptions, 'db' | 'dialect'> & { readonly signal: AbortSignal; readonly accept: string },
+): Promise<AsyncIterable<string>> {
+  const path = db === undefined ? '/rest/sqlutc' : `/rest/sqlutc/${encodeURIComponent(db)}`;
+  const answer = await fetch(dialect === undefined ? path : `${path}?dialect=${dialect}`, {
+    method: 'POST',
+    headers: {
+      Authorization: session.authorization,
+      'Content-Type': 'text/plain',
+      Accept: accept,
+    },
+    body: sql,
+    signal,
+  });
+  if (!answer.ok || answer.body === null) throw await refusalOf(answer);
+  return answer.body.pipeThrough(new TextDecoderStream());
+}
+
 /** Runs one statement; throws Refusal, or an AbortError when `signal` ended it. */
 export async function runSql(
   session: Session,
   sql: string,
-  { db, signal, onRows }: RunOptions = {},
+  { db, dialect, signal, onRows }: RunOptions,
 ): Promise<Answer> {
   const started = performance.now();
   const enough = new AbortController();
-  const answer = await fetch(
-    `/rest/sqlutc${db === undefined ? '' : `/${encodeURIComponent(db)}`}`,
-    {
-      method: 'POST',
-      headers: { Authorization: session.authorization, 'Content-Type': 'text/plain' },
-      body: sql,
-      signal: signal === undefined ? enough.signal : AbortSignal.any([signal, enough.signal]),
-    },
-  );
-  if (!answer.ok || answer.body === null) throw await refusalOf(answer);
+  const either = signal === undefined ? enough.signal : AbortSignal.any([signal, enough.signal]);
+  const body = await postSql(session, sql, { db, dialect, signal: either, accept: '*/*' });
   const reader = new AnswerReader();
   let cut: 'server' | 'page' | undefined;
-  for await (const piece of answer.body.pipeThrough(new TextDecoderStream())) {
+  for await (const piece of body) {
     reader.push(piece);
     onRows?.(reader.rows);
     if (reader.bytes <= MAX_ANSWER_BYTES) continue;
@@ -62,16 +86,16 @@ export async function runSql(
   const first = table.columns[0];
   if (first?.name === 'affected_rows' && table.columns.length === 1)
     return { kind: 'affected', rows: first.numbers[0] ?? 0, elapsedMs };
-  return { kind: 'rows', table, elapsedMs, cut };
+  return { kind: 'rows', sql, dialect, table, elapsedMs, cut };
 }
 
 /** A small answer as rows of texts and numbers by column, for the page's own lists. */
 export async function askRows(
   session: Session,
   sql: string,
-  options?: RunOptions,
+  options?: Omit<RunOptions, 'dialect'>,
 ): Promise<Record<string, string | number | null>[]> {
-  const answer = await runSql(session, sql, options);
+  const answer = await runSql(session, sql, { ...options, dialect: 2 });
   if (answer.kind === 'affected') return [];
   const { columns, rows } = answer.table;
   return Array.from({ length: rows }, (_, row) =>

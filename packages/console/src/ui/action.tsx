@@ -4,7 +4,7 @@
  */
 import { createContext, type TargetedInputEvent, type TargetedSubmitEvent } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
-import { csvOf } from '../model/csv.ts';
+import type { Table } from '../model/table.ts';
 import { sentenceOf } from '../net/failure.ts';
 import type { Session } from '../net/session.ts';
 import { runSql, type Answer } from '../net/sql.ts';
@@ -66,9 +66,9 @@ export function ActionDialog({ action, session, onClose }: Props) {
     setIsBusy(true);
     try {
       let answer: Answer | undefined;
-      for (const sql of action.sql(values)) answer = await runSql(session, sql);
+      for (const sql of action.sql(values)) answer = await runSql(session, sql, { dialect: 2 });
       action.onDone?.();
-      if (answer?.kind === 'rows') setResult([...csvOf(answer.table, '\t')].slice(1).join(''));
+      if (answer?.kind === 'rows') setResult(plainText(answer.table));
       else onClose();
     } catch (error) {
       setTrouble(sentenceOf(error));
@@ -175,4 +175,10 @@ function FieldInput({
       )}
     </label>
   );
+}
+
+/** The values of a small result, such as a new token, exactly as they are. */
+function plainText({ columns, rows }: Table): string {
+  const line = (row: number): string => columns.map((column) => column.textAt(row)).join('\t');
+  return Array.from({ length: rows }, (_, row) => line(row)).join('\n');
 }

@@ -30,7 +30,7 @@ export function Login({ isOver, onEnter, ...choice }: Props) {
     const session = sessionOf(user.value, password.value);
     setIsBusy(true);
     try {
-      await runSql(session, 'select server_version()');
+      await runSql(session, 'select server_version()', { dialect: 2 });
       onEnter(session);
     } catch (error) {
       setTrouble(isLoginOver(error) ? words.login.wrong : sentenceOf(error));

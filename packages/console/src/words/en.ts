@@ -182,6 +182,9 @@ export const en = {
       const [amount, unit] = wholeSpan(ms);
       return amount === 1 ? `Last ${unit}` : `Last ${amount} ${unit}s`;
     },
+    dialect: 'SQL dialect',
+    defaultDialect: 'Default dialect',
+    dialectNumber: (dialect: number) => `Dialect ${dialect}`,
     refresh: 'Refresh',
     noRefresh: 'No refresh',
     every: (seconds: number) => (seconds === 60 ? 'Every minute' : `Every ${seconds} s`),
@@ -194,6 +197,7 @@ export const en = {
     chart: 'Chart',
     copy: 'Copy',
     copied: 'Copied',
+    exporting: (rows: string) => `Cancel export (${rows} rows)`,
     noChart: 'A chart needs a time and a number in each row, or a single number.',
     moreLines: 'Only the first 16 lines are drawn.',
     cut: {
@@ -223,6 +227,19 @@ export const en = {
     program: 'Program',
     address: 'Address',
     lastAccess: 'Last seen',
+    backlog: 'waiting for compaction here',
+    memory: 'Memory of this dnode',
+    part: 'Part',
+    used: 'Used',
+    limit: 'Limit',
+    parts: {
+      total: 'Total',
+      memtables: 'Memtables',
+      caches: 'Caches',
+      queries: 'Queries',
+      writes: 'Waiting writes',
+      other: 'Runtime, tables and buffers',
+    },
     connections: 'Connections',
     end: 'Close connection',
     events: 'Events',
@@ -269,17 +286,23 @@ export const en = {
     stop: 'Stop',
     done: (rows: string) => `${rows} rows written.`,
     failed: (rows: string, why: string) => `Stopped after ${rows} rows: ${why}`,
-    tooLong: 'Files can be up to 50 MB; import larger ones with taos.',
+    counts: (read: string, repeated: string, refused: string) =>
+      ` Read: ${read}, repeated: ${repeated}, refused: ${refused}.`,
+    scanning: (rows: string) => `Detecting types: ${rows} rows`,
+    writing: (rows: string) => `${rows} rows`,
+    options: 'Options',
+    automatic: 'automatic',
+    tag: 'tag',
+    isTag: (column: string) => `${column} is a tag`,
+    typeOf: (column: string) => `Type of ${column}`,
     lines:
       'This is line protocol: it names its tables and tags itself, and missing ones are created.',
-    noTime:
-      'No timestamp column found. Each row needs a time, such as 2026-12-18 17:05:00 or 1797613789.',
+    partial: (rows: string) => `Of the first ${rows} rows, `,
     found: (rows: string, bad: string) =>
       `${rows} rows can be written.${bad === '0' ? '' : ` Lines that cannot: ${bad}.`}`,
-    bad: {
-      cells: (line: number) => `Line ${line} has a different number of cells from the first.`,
-      time: (line: number) => `Line ${line} has no timestamp.`,
-    },
+    repeated: (rows: string) =>
+      `${rows} rows have the same time as an earlier row, and a table keeps only one. If the file has several devices, import it into a new table and mark the columns that identify them as tags.`,
+    line: (line: number, reason: string) => `Line ${line}: ${reason}`,
     preview: 'First rows',
     programs: 'From a program',
     readOnly: 'This user is read-only.',

@@ -32,6 +32,7 @@ export async function dnodeEntries(answer: AdminResult): Promise<Entries> {
         reason: row['reason'],
         role: row['role'],
         mnode: row['mnode'],
+        mnodeDamage: row['mnode_damage'],
         cores: row['cores'],
         cpu: Math.round(Number(row['cpu'])),
         memory: Math.round(Number(row['memory'])),

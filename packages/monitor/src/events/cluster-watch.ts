@@ -8,6 +8,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ErrorCode, TaosError, sentenceOf, releaseName, type Clock } from '@tdnode/common';
 import type { MnodeService, Session, UserMeta } from '@tdnode/rpc';
+import type { MemoryReport } from '../memory-report.ts';
 import type { StatementMeter } from '../statement-meter.ts';
 import {
   databaseEntries,
@@ -27,6 +28,9 @@ export interface ClusterWatchOptions {
   readonly timezone: string;
   /** 0: it belongs to no cluster yet. */
   readonly dnodeId: () => number;
+  readonly memory: () => MemoryReport;
+  /** Bytes that wait for compaction in this dnode's vnodes. */
+  readonly compactionBacklog: () => Promise<number>;
 }
 
 /** Between two questions while something moves, or was written lately, and while all is quiet. */
@@ -36,6 +40,9 @@ const QUIET_MS = 1000;
 /** An empty line at least so often tells both sides that the other one is there. */
 const SILENCE_MS = 10_000;
 
+/** Between two questions to all vnodes of this dnode. */
+const BACKLOG_MS = 5000;
+
 /** Consoles at once; each holds a connection. */
 const MAX_WATCHERS = 200;
 
@@ -44,6 +51,7 @@ interface Moment {
   readonly dnodes: Entries;
   readonly vnodes: readonly Row[];
   readonly statements: Entries;
+  readonly memory: Entries;
   /** Why the mnode does not answer; empty: it does. */
   readonly trouble: string;
 }
@@ -55,9 +63,17 @@ export class ClusterWatch {
   readonly #options: ClusterWatchOptions;
   readonly #closing = new AbortController();
   #watchers = 0;
-  #moment: Moment = { dnodes: nothing, vnodes: [], statements: nothing, trouble: '' };
+  #moment: Moment = {
+    dnodes: nothing,
+    vnodes: [],
+    statements: nothing,
+    memory: nothing,
+    trouble: '',
+  };
   #asking: Promise<void> | undefined;
   #askedAt = -Infinity;
+  #backlog = 0;
+  #backlogAskedAt = -Infinity;
 
   constructor(options: ClusterWatchOptions) {
     this.#options = options;
@@ -120,14 +136,22 @@ export class ClusterWatch {
   async #ask(): Promise<void> {
     const { mnode } = this.#options;
     const session = this.#session('root');
-    const statements = this.#statements();
+    const own = { statements: this.#statements(), memory: this.#memory() };
     try {
       const dnodes = await dnodeEntries(await mnode.execute('show cluster dnodes', session));
       const vnodes = await namedRows(await mnode.execute('show cluster vnodes', session));
-      this.#moment = { dnodes, vnodes, statements, trouble: '' };
+      this.#moment = { dnodes, vnodes, ...own, trouble: '' };
+      await this.#askBacklog();
     } catch (error) {
-      this.#moment = { ...this.#moment, statements, trouble: sentenceOf(error) };
+      this.#moment = { ...this.#moment, ...own, trouble: sentenceOf(error) };
     }
+  }
+
+  async #askBacklog(): Promise<void> {
+    const now = this.#options.clock.monotonic();
+    if (now - this.#backlogAskedAt < BACKLOG_MS) return;
+    this.#backlogAskedAt = now;
+    this.#backlog = await this.#options.compactionBacklog();
   }
 
   /** The user as he is now; undefined: he was dropped. A mnode that does not answer says nothing about users. */
@@ -142,7 +166,7 @@ export class ClusterWatch {
 
   async #pictureFor(user: UserMeta, before: Picture | undefined): Promise<Picture> {
     const { mnode, version, dnodeId } = this.#options;
-    const { dnodes, vnodes, statements, trouble } = this.#moment;
+    const { dnodes, vnodes, statements, memory, trouble } = this.#moment;
     const databases = await mnode
       .execute('show databases', this.#session(user.name))
       .then(databaseEntries)
@@ -157,6 +181,8 @@ export class ClusterWatch {
       databases,
       vnodes: vnodeEntries(vnodes, databases),
       statements,
+      memory,
+      compaction: entriesOf([['backlog', { bytes: this.#backlog }]]),
     };
   }
 
@@ -165,13 +191,31 @@ export class ClusterWatch {
     return entriesOf(counts.map(({ kind, ...rest }) => [kind, rest]));
   }
 
+  /** In whole MiB, so that an idle dnode has little to tell. */
+  #memory(): Entries {
+    const { limitBytes, parts } = this.#options.memory();
+    const total = Object.values(parts).reduce((sum, part) => sum + part.usedBytes, 0);
+    const all = Object.entries({ total: { usedBytes: total, limitBytes }, ...parts });
+    return entriesOf(
+      all.map(([name, part]) => [
+        name,
+        { bytes: coarse(part.usedBytes), limit: part.limitBytes && coarse(part.limitBytes) },
+      ]),
+    );
+  }
+
   #isLively(): boolean {
     return this.#moment.vnodes.some(({ move, lag }) => move !== '' || Number(lag) > 0);
   }
 
   #session(user: string): Session {
-    return { user, db: undefined, timezone: this.#options.timezone };
+    return { user, db: undefined, timezone: this.#options.timezone, dialect: 2 };
   }
+}
+
+function coarse(bytes: number): number {
+  const MIB = 1024 ** 2;
+  return Math.round(bytes / MIB) * MIB;
 }
 
 /** What a page needs to know of rights: whether there is anything that this user may write. */

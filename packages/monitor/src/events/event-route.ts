@@ -1,6 +1,6 @@
 /** `GET /events`: the cluster as it changes, a line of JSON a change. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { WebRoute } from '@tdnode/taosc';
+import type { WebRoute } from '@tdnode/http';
 
 /** Where the lines come from: `ClusterWatch`, or another thread's. */
 export interface EventSource {
@@ -13,14 +13,14 @@ export interface EventSource {
 export function eventRoute(watch: EventSource): WebRoute {
   return {
     methods: ['GET'],
-    path: '/events',
+    paths: ['/events'],
+    auth: 'rest',
     handle: async (request) => {
-      const user = await request.whoAsks();
       demandRoom(watch);
       return {
         status: 200,
         headers: { 'Content-Type': 'application/x-ndjson', 'Cache-Control': 'no-store' },
-        body: watch.follow(user, request.signal),
+        body: watch.follow(request.user, request.signal),
       };
     },
   };

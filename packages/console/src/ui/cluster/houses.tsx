@@ -52,7 +52,7 @@ function HouseView({ house, live, mayDrop, targets }: HouseProps) {
   const words = useWords();
   const [chosen, setChosen] = useState<string | undefined>();
   const tile = house.tiles.find(({ key }) => key === chosen);
-  const { endPoint, status, mnode, count } = house;
+  const { endPoint, status, mnode, mnodeDamage = '', count } = house;
   return (
     <section class={`house ${status}`} aria-label={endPoint}>
       <header>
@@ -67,6 +67,11 @@ function HouseView({ house, live, mayDrop, targets }: HouseProps) {
         <b>{count}</b> {words.cluster.vnodes(count)}
       </p>
       <AdviceText house={house} live={live} />
+      {mnodeDamage !== '' && (
+        <div class="advice bad">
+          <p>mnode: {words.cluster.damaged(mnodeDamage)}</p>
+        </div>
+      )}
       <ul class="tiles">
         {house.tiles.map((one) => (
           <li key={one.key}>

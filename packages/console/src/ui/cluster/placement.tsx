@@ -34,7 +34,8 @@ export function Placement({
   const words = useWords().placement;
   const [tables, setTables] = useState(1200);
   const [least, setLeast] = useState(300);
-  if (variables === undefined) return null;
+  // A small restfulRowLimit truncates the list, and the planner does not end without its parameters.
+  if (variables === undefined || !NAMES.every((name) => variables.has(name))) return null;
   const now = Object.fromEntries(
     NAMES.map((name) => [name, Number(variables.get(name))]),
   ) as Parameters;

@@ -1,6 +1,6 @@
 /** What runs now, what was slow, and how fast this dnode answers. */
 import { useMemo } from 'preact/hooks';
-import { countText, durationText, shortCount } from '../../model/format.ts';
+import { bytesText, countText, durationText, shortCount } from '../../model/format.ts';
 import { ratesOf, type KindRate } from '../../model/statement-rates.ts';
 import { timeText } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
@@ -8,6 +8,7 @@ import { useWords } from '../../words/choose.ts';
 import { useAct } from '../action.tsx';
 import { List, useRows, type ListColumn, type Row } from '../list.tsx';
 import type { Live } from '../use-cluster.ts';
+import { MemoryList } from './memory-list.tsx';
 
 interface Props {
   readonly live: Live;
@@ -48,20 +49,23 @@ export function HealthPage({ live, session }: Props) {
       {isRoot && <Running session={session} />}
       {hasLog && <Slow session={session} />}
       <List title={health.statements} rows={rates} columns={columns} empty={health.noStatements} />
+      <MemoryList parts={live.state?.memory ?? {}} />
       {isRoot && <Connections session={session} />}
       {hasLog ? <Events session={session} /> : <p class="hint">{health.noLog}</p>}
     </div>
   );
 }
 
-/** The three numbers that are asked for first. */
+/** The numbers that are asked for first. */
 function Figures({ live, rates }: { readonly live: Live; readonly rates: readonly KindRate[] }) {
   const { health, cluster } = useWords();
   const rows = live.rates.rates.at(-1)?.perSecond ?? 0;
+  const backlog = live.state?.compaction?.['backlog']?.bytes ?? 0;
   const figures = [
     [shortCount(Math.round(rows)), cluster.rowsPerSecond],
     [rates.reduce((sum, rate) => sum + rate.perSecond, 0).toFixed(1), health.all],
     [upTo(rates.find(({ kind }) => kind === 'select')?.p95), health.selects],
+    ...(backlog > 0 ? [[bytesText(backlog), health.backlog]] : []),
   ];
   return (
     <dl class="figures">

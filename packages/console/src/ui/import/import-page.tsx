@@ -1,23 +1,21 @@
 /** Bring data: drop or paste a table or line protocol, look at what it becomes, write it; or take a program along. */
 import { useMemo, useState } from 'preact/hooks';
 import { countText } from '../../model/format.ts';
-import { isLineProtocol, planImport } from '../../model/import-plan.ts';
 import { snippetsFor } from '../../model/snippets.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
-import { ImportPreview } from './import-preview.tsx';
+import { ImportOptions, type OptionValues } from './import-options.tsx';
+import { ImportFindings, ImportPreview } from './import-preview.tsx';
 import { useImport, type ImportState } from './use-import.ts';
+import { usePreview, type Preview } from './use-preview.ts';
 
 interface Props {
   readonly live: Live;
   readonly session: Session;
 }
 
-/** A text this long still fits into a field and the page's memory. */
-const MAX_FILE_BYTES = 50_000_000;
-
-/** See the head of this file. */
+/** The importer, for users who may write, and examples for programs. */
 export function ImportPage({ live, session }: Props) {
   const words = useWords();
   const mayWrite = live.state?.here['dnode']?.privilege !== 'readable';
@@ -45,45 +43,40 @@ function Importer({ live, session }: Props) {
   const words = useWords().import;
   const [text, setText] = useState('');
   const [target, setTarget] = useState<Target>({ db: '', table: 'imported' });
-  const [isTooLong, setIsTooLong] = useState(false);
-  const isLines = useMemo(() => isLineProtocol(text), [text]);
-  const plan = useMemo(() => (isLines || text === '' ? undefined : planImport(text)), [text]);
+  const [file, setFile] = useState<File | undefined>(undefined);
+  const [options, setOptions] = useState<OptionValues>({});
+  const order = useMemo(
+    () => ({ ...target, data: file ?? new Blob([text]), options }),
+    [target, file, text, options],
+  );
+  const { preview, isCurrent } = usePreview(session, order);
   const { state, start, cancel } = useImport(session);
-  const take = async (files: FileList | null | undefined): Promise<void> => {
-    const file = files?.[0];
-    if (file === undefined) return;
-    setIsTooLong(file.size > MAX_FILE_BYTES);
-    if (file.size > MAX_FILE_BYTES) return;
-    setText(await file.text());
-    setTarget({ ...target, table: tableOf(file) });
+  const take = (files: FileList | null | undefined): void => {
+    const chosen = files?.[0];
+    if (chosen === undefined) return;
+    setFile(chosen);
+    setText('');
+    setTarget({ ...target, table: tableOf(chosen) });
   };
-  const hasRows = isLines || (plan?.rows.length ?? 0) > 0;
+  const isLines = preview.kind === 'lines';
+  const hasRows = isCurrent && mayHaveRows(preview);
   return (
     <section
       class="importer"
       onDragOver={(event) => event.preventDefault()}
       onDrop={(event) => {
         event.preventDefault();
-        void take(event.dataTransfer?.files);
+        take(event.dataTransfer?.files);
       }}
     >
-      <label>
-        {words.data}
-        <textarea
-          rows={8}
-          spellcheck={false}
-          placeholder={words.placeholder}
-          value={text}
-          onInput={(event) => setText(event.currentTarget.value)}
-        />
-      </label>
+      <DataField text={text} file={file} onText={(typed) => (setFile(undefined), setText(typed))} />
       <div class="import-target">
         <label class="file">
           {words.file}
           <input
             type="file"
             accept=".csv,.tsv,.txt"
-            onChange={({ currentTarget }) => void take(currentTarget.files)}
+            onChange={({ currentTarget }) => take(currentTarget.files)}
           />
         </label>
         <TargetFields
@@ -96,16 +89,58 @@ function Importer({ live, session }: Props) {
           type="button"
           class="primary"
           disabled={!hasRows || target.db === '' || target.table === '' || state.kind === 'writing'}
-          onClick={() => start({ ...target, ...(plan === undefined ? { lines: text } : { plan }) })}
+          onClick={() => start(order, isLines)}
         >
           {words.write}
         </button>
       </div>
-      {isTooLong && <p class="trouble">{words.tooLong}</p>}
+      <ImportOptions values={options} onChange={setOptions} isNeeded={preview.kind === 'invalid'} />
       <Progress state={state} onCancel={cancel} />
-      {isLines && <p class="hint">{words.lines}</p>}
-      {plan !== undefined && <ImportPreview plan={plan} />}
+      <PreviewView preview={preview} options={options} onOptions={setOptions} />
     </section>
+  );
+}
+
+function mayHaveRows(preview: Preview): boolean {
+  if (preview.kind !== 'table') return preview.kind === 'lines';
+  return preview.table.written > 0 || !preview.table.isWhole;
+}
+
+function PreviewView({
+  preview,
+  ...choices
+}: {
+  readonly preview: Preview;
+  readonly options: OptionValues;
+  readonly onOptions: (options: OptionValues) => void;
+}) {
+  const words = useWords().import;
+  if (preview.kind === 'table') return <ImportPreview preview={preview.table} {...choices} />;
+  if (preview.kind === 'invalid') return <p class="trouble">{preview.reason}</p>;
+  return preview.kind === 'lines' ? <p class="hint">{words.lines}</p> : null;
+}
+
+function DataField({
+  text,
+  file,
+  onText,
+}: {
+  readonly text: string;
+  readonly file: File | undefined;
+  readonly onText: (text: string) => void;
+}) {
+  const words = useWords().import;
+  return (
+    <label>
+      {words.data}
+      <textarea
+        rows={8}
+        spellcheck={false}
+        placeholder={file?.name ?? words.placeholder}
+        value={text}
+        onInput={({ currentTarget }) => onText(currentTarget.value)}
+      />
+    </label>
   );
 }
 
@@ -165,21 +200,41 @@ function Progress({
     case 'writing':
       return (
         <div class="writing">
-          <progress max={state.all} value={state.done} aria-label={words.write} />
+          <progress max={1} value={state.share} aria-label={words.write} />
+          <span>{(state.isScan ? words.scanning : words.writing)(countText(state.rows))}</span>
           <button type="button" onClick={onCancel}>
             {words.stop}
           </button>
         </div>
       );
-    case 'done':
-      return <p role="status">{words.done(countText(state.done))}</p>;
-    case 'failed':
-      return (
-        <p role="alert" class="trouble">
-          {words.failed(countText(state.done), state.sentence)}
-        </p>
-      );
+    case 'ended':
+      return <Outcome state={state} />;
   }
+}
+
+function Outcome({ state }: { readonly state: Extract<ImportState, { readonly kind: 'ended' }> }) {
+  const words = useWords().import;
+  const { written, failure, summary } = state;
+  const counts =
+    summary === undefined || summary.read === written
+      ? ''
+      : words.counts(
+          countText(summary.read),
+          countText(summary.repeated),
+          countText(summary.refused),
+        );
+  return (
+    <>
+      {failure === undefined ? (
+        <p role="status">{words.done(countText(written)) + counts}</p>
+      ) : (
+        <p role="alert" class="trouble">
+          {words.failed(countText(written), failure)}
+        </p>
+      )}
+      {summary !== undefined && <ImportFindings summary={summary} />}
+    </>
+  );
 }
 
 function Snippets({ user }: { readonly user: string }) {

@@ -1,44 +1,133 @@
-/** What a pasted table becomes: columns with their types, the first rows, and the lines that stay behind. */
+/** What a CSV file becomes: its columns with editable types and tags, its first rows, and the rows that would be lost. */
+import type { ImportPreview as Preview, ImportSummary } from '@tdnode/csv';
 import { countText } from '../../model/format.ts';
-import type { ImportPlan } from '../../model/import-plan.ts';
 import { useWords } from '../../words/choose.ts';
+import type { OptionValues } from './import-options.tsx';
 
-const [SHOWN_ROWS, SHOWN_BAD] = [8, 5];
+interface Props {
+  readonly preview: Preview;
+  readonly options: OptionValues;
+  readonly onOptions: (options: OptionValues) => void;
+}
 
-/** See the head of this file. */
-export function ImportPreview({ plan: { columns, rows, bad } }: { readonly plan: ImportPlan }) {
+const TYPES = ['bool', 'int', 'bigint', 'float', 'double', 'binary(64)', 'nchar(64)', 'timestamp'];
+
+/** The repeated and refused rows of a preview or a finished import, and the importer's notes. */
+export function ImportFindings({ summary }: { readonly summary: ImportSummary }) {
   const words = useWords().import;
-  if (columns.length === 0) return <p class="trouble">{words.noTime}</p>;
   return (
-    <section class="preview">
-      <p>{words.found(countText(rows.length), countText(bad.length))}</p>
-      {bad.slice(0, SHOWN_BAD).map(({ line, why }) => (
+    <>
+      {summary.repeated > 0 && <p class="trouble">{words.repeated(countText(summary.repeated))}</p>}
+      {summary.refusedRows.map(({ line, reason }) => (
         <p key={line} class="trouble">
-          {words.bad[why](line)}
+          {words.line(line, reason)}
         </p>
       ))}
+      {summary.notes.map((note) => (
+        <p key={note} class="hint">
+          {note}
+        </p>
+      ))}
+    </>
+  );
+}
+
+/** Types and tags can be chosen only for a new table. */
+export function ImportPreview({ preview, options, onOptions }: Props) {
+  const words = useWords().import;
+  const { columns, rows, written, refused, read, isWhole } = preview;
+  return (
+    <section class="preview">
+      <p>
+        {!isWhole && words.partial(countText(read))}
+        {words.found(countText(written), countText(refused))}
+      </p>
+      <ImportFindings summary={preview} />
       <div class="scroll" tabIndex={0} role="group" aria-label={words.preview}>
         <table>
           <thead>
             <tr>
-              {columns.map(({ name, type }) => (
-                <th key={name} scope="col">
-                  {name} <small>{type}</small>
+              {columns.map((column) => (
+                <th key={column.name} scope="col">
+                  {column.name}{' '}
+                  {preview.isNewTable && (column.role === 'column' || column.role === 'tag') ? (
+                    <ColumnChoices column={column} options={options} onOptions={onOptions} />
+                  ) : (
+                    <small>
+                      {column.role === 'tag' ? `${column.type}, ${words.tag}` : column.type}
+                    </small>
+                  )}
                 </th>
               ))}
             </tr>
           </thead>
           <tbody>
-            {rows.slice(0, SHOWN_ROWS).map((row, i) => (
+            {rows.map((row, i) => (
               <tr key={i}>
-                {columns.map(({ name, index }) => (
-                  <td key={name}>{row[index]}</td>
+                {columns.map(({ name }, at) => (
+                  <td key={name}>{row[at] ?? <small>NULL</small>}</td>
                 ))}
               </tr>
             ))}
           </tbody>
         </table>
       </div>
+      <datalist id="import-column-types">
+        {TYPES.map((type) => (
+          <option key={type} value={type} />
+        ))}
+      </datalist>
     </section>
+  );
+}
+
+/** Edits this column's items in the options `types` and `tags`. */
+function ColumnChoices({
+  column,
+  options,
+  onOptions,
+}: Omit<Props, 'preview'> & { readonly column: Preview['columns'][number] }) {
+  const words = useWords().import;
+  const { name } = column.source;
+  const itemsOf = (option: string): string[] =>
+    (options[option] ?? '')
+      .split(',')
+      .map((item) => item.trim())
+      .filter((item) => item !== '');
+  const isOwn = (item: string): boolean => item.split(' ', 1)[0] === name;
+  const setItem = (option: string, item: string | undefined): void => {
+    const others = itemsOf(option).filter((one) => !isOwn(one));
+    onOptions({
+      ...options,
+      [option]: [...others, ...(item === undefined ? [] : [item])].join(', '),
+    });
+  };
+  return (
+    <div class="column-choices">
+      <input
+        list="import-column-types"
+        aria-label={words.typeOf(column.name)}
+        placeholder={column.type}
+        defaultValue={
+          itemsOf('types')
+            .find(isOwn)
+            ?.slice(name.length + 1) ?? ''
+        }
+        onChange={({ currentTarget: { value } }) =>
+          setItem('types', value.trim() === '' ? undefined : `${name} ${value}`)
+        }
+      />
+      <label>
+        <input
+          type="checkbox"
+          aria-label={words.isTag(column.name)}
+          checked={itemsOf('tags').some(isOwn)}
+          onChange={({ currentTarget }) =>
+            setItem('tags', currentTarget.checked ? name : undefined)
+          }
+        />
+        {words.tag}
+      </label>
+    </div>
   );
 }

@@ -1,95 +1,71 @@
-/** Writes what was planned, piece by piece, and says how far it is. */
+/** Runs an import and tracks its progress. */
+import { importCsv, type ImportSummary } from '@tdnode/csv';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { createStatement, insertStatements, type ImportPlan } from '../../model/import-plan.ts';
-import { quoteName } from '../../model/quote.ts';
-import { refusalOf, sentenceOf } from '../../net/failure.ts';
+import { pointBatches } from '../../model/line-protocol.ts';
+import { sentenceOf } from '../../net/failure.ts';
+import { chunksOf, importJob, writeLines, type ImportOrder } from '../../net/import.ts';
 import type { Session } from '../../net/session.ts';
-import { runSql } from '../../net/sql.ts';
 
-/** What is written where. */
-export interface ImportOrder {
-  readonly db: string;
-  readonly table: string;
-  readonly plan?: ImportPlan;
-  /** Line protocol, which names its tables itself. */
-  readonly lines?: string;
-}
-
-/** How far it is, in rows. */
+/** The state of the last import. */
 export type ImportState =
   | { readonly kind: 'nothing' }
-  | { readonly kind: 'writing'; readonly done: number; readonly all: number }
-  | { readonly kind: 'done'; readonly done: number }
-  | { readonly kind: 'failed'; readonly done: number; readonly sentence: string };
+  | {
+      readonly kind: 'writing';
+      readonly isScan: boolean;
+      readonly share: number;
+      readonly rows: number;
+    }
+  | {
+      readonly kind: 'ended';
+      readonly written: number;
+      /** Why it stopped early. */
+      readonly failure?: string | undefined;
+      /** Only of CSV. */
+      readonly summary?: ImportSummary;
+    };
 
-const LINES_A_REQUEST = 5000;
-
-interface Piece {
-  readonly rows: number;
-  readonly write: (signal: AbortSignal) => Promise<unknown>;
-}
-
-function* piecesOf(
-  session: Session,
-  { db, table, plan, lines = '' }: ImportOrder,
-): Generator<Piece> {
-  const run = (sql: string, rows: number): Piece => ({
-    rows,
-    write: (signal) => runSql(session, sql, { signal }),
-  });
-  if (plan !== undefined) {
-    yield run(`create database if not exists ${quoteName(db)}`, 0);
-    yield run(createStatement(db, table, plan), 0);
-    for (const { sql, rows } of insertStatements(db, table, plan)) yield run(sql, rows);
-    return;
-  }
-  const all = lines.split('\n').filter((line) => line.trim() !== '');
-  for (let from = 0; from < all.length; from += LINES_A_REQUEST) {
-    const part = all.slice(from, from + LINES_A_REQUEST);
-    yield { rows: part.length, write: (signal) => writeLines(session, db, part, signal) };
-  }
-}
-
-async function writeLines(
-  session: Session,
-  db: string,
-  lines: readonly string[],
-  signal: AbortSignal,
-): Promise<void> {
-  const answer = await fetch(`/write?db=${encodeURIComponent(db)}`, {
-    method: 'POST',
-    headers: { Authorization: session.authorization },
-    body: lines.join('\n'),
-    signal,
-  });
-  if (answer.ok) return;
-  const told = answer.headers.get('X-Influxdb-Error');
-  throw told === null ? await refusalOf(answer) : new Error(told);
-}
-
-/** See the head of this file. */
+/** The state, and the functions that start and cancel an import. */
 export function useImport(session: Session): {
   readonly state: ImportState;
-  readonly start: (order: ImportOrder) => void;
+  readonly start: (order: ImportOrder, isLines: boolean) => void;
   readonly cancel: () => void;
 } {
   const [state, setState] = useState<ImportState>({ kind: 'nothing' });
   const running = useRef<AbortController | undefined>(undefined);
   useEffect(() => () => running.current?.abort(), []);
-  const write = async (order: ImportOrder): Promise<void> => {
+  const write = async (order: ImportOrder, isLines: boolean): Promise<void> => {
     const { signal } = (running.current = new AbortController());
-    const all = order.plan?.rows.length ?? order.lines?.split('\n').length ?? 0;
-    let done = 0;
+    const show = (bytes: number, rows: number, isScan = false): void =>
+      setState({ kind: 'writing', isScan, share: bytes / order.data.size, rows });
+    let written = 0;
+    show(0, 0);
     try {
-      for (const piece of piecesOf(session, order)) {
-        setState({ kind: 'writing', done, all });
-        await piece.write(signal);
-        done += piece.rows;
+      if (isLines) {
+        let length = 0;
+        for await (const lines of pointBatches(
+          chunksOf(order.data),
+          order.options['encoding'] || undefined,
+        )) {
+          await writeLines(session, order.db, lines, signal);
+          written += lines.length;
+          length += lines.reduce((sum, line) => sum + line.length + 1, 0);
+          show(length, written);
+        }
+        return setState({ kind: 'ended', written });
       }
-      setState({ kind: 'done', done });
+      const summary = await importCsv({
+        ...importJob(session, order, signal),
+        onProgress: ({ phase, bytes, rows }) => show(bytes, rows, phase === 'scan'),
+      });
+      const failure = summary.stopped && sentenceOf(summary.stopped.error);
+      setState({ kind: 'ended', written: summary.written, failure, summary });
     } catch (error) {
-      setState({ kind: 'failed', done, sentence: sentenceOf(error) });
+      setState({ kind: 'ended', written, failure: sentenceOf(error) });
     }
   };
-  return { state, start: (order) => void write(order), cancel: () => running.current?.abort() };
+  return {
+    state,
+    start: (order, isLines) => void write(order, isLines),
+    cancel: () => running.current?.abort(),
+  };
 }

@@ -4,9 +4,11 @@ import { shapeOf } from '../../model/chart-shape.ts';
 import { csvOf } from '../../model/csv.ts';
 import { countText } from '../../model/format.ts';
 import type { Table } from '../../model/table.ts';
+import type { Session } from '../../net/session.ts';
 import type { Answer } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import { Chart } from './chart.tsx';
+import { ExportButton } from './export-button.tsx';
 import { Grid } from './grid.tsx';
 import { isPlan, PlanView } from './plan-view.tsx';
 import type { RangeHands } from './use-time-range.ts';
@@ -14,15 +16,6 @@ import type { RangeHands } from './use-time-range.ts';
 type Rows = Extract<Answer, { readonly kind: 'rows' }>;
 
 const MAX_COPIED_ROWS = 100_000;
-
-function download(table: Table): void {
-  const url = URL.createObjectURL(new Blob(['\uFEFF', ...csvOf(table)], { type: 'text/csv' }));
-  const link = document.createElement('a');
-  link.href = url;
-  link.download = 'answer.csv';
-  link.click();
-  URL.revokeObjectURL(url);
-}
 
 /** Cells between tabs, as spreadsheets paste them. The clipboard of `navigator` is for HTTPS only. */
 function copy({ columns, rows }: Table): void {
@@ -37,10 +30,12 @@ function copy({ columns, rows }: Table): void {
 
 /** See the head of this file. */
 export function AnswerView({
+  session,
   answer,
   isOverTime,
   range,
 }: {
+  readonly session: Session;
   readonly answer: Rows;
   /** Whether the statement follows the range: its answer is shown as a chart first, and a zoom asks anew. */
   readonly isOverTime: boolean;
@@ -72,9 +67,7 @@ export function AnswerView({
         <button type="button" class="quiet" onClick={() => (copy(table), setIsCopied(true))}>
           {isCopied ? words.copied : words.copy}
         </button>
-        <button type="button" class="quiet" onClick={() => download(table)}>
-          CSV
-        </button>
+        <ExportButton session={session} answer={answer} />
       </div>
       {isChart ? (
         <Chart table={table} range={isOverTime ? range : undefined} />

@@ -1,6 +1,7 @@
 /** The same answer as a picture. Dragging zooms in, a double click zooms out: in the picture, or in the range that the statement follows. */
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
+import { valueAxes, type ValueAxis } from '../../model/chart-axes.ts';
 import { shapeOf, type Shape } from '../../model/chart-shape.ts';
 import { timeText, type Table } from '../../model/table.ts';
 import { useWords } from '../../words/choose.ts';
@@ -37,6 +38,37 @@ export function Chart({
 }
 
 const MS = 1000;
+/** A chart gets a value axis for each of these widths, within the limits. */
+const PIXELS_PER_AXIS = 150;
+const [FEWEST_AXES, MOST_AXES] = [2, 6];
+// oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- uPlot declares this enum but has no value for it
+const [RIGHT, LEFT] = [1 as uPlot.Axis.Side, 3 as uPlot.Axis.Side];
+/** Width of an axis: its ticks, and about this much for each character of its longest number. */
+const [TICK_PIXELS, CHARACTER_PIXELS] = [20, 7];
+const LABEL_CHARACTERS = 28;
+
+function colourOf(line: number): string {
+  return COLOURS[line % COLOURS.length]!;
+}
+
+/** Axes alternate between left and right, and only the first has a grid. Each of several is labelled, and coloured if it has one line. */
+function axisOptions(axes: readonly ValueAxis[], base: uPlot.Axis): uPlot.Axis[] {
+  return axes.map(({ label, lines }, i) => ({
+    ...base,
+    scale: `y${i}`,
+    side: i % 2 === 0 ? LEFT : RIGHT,
+    grid: { ...base.grid, show: i === 0 },
+    size: (_, values: readonly (string | null)[] | null) =>
+      TICK_PIXELS +
+      CHARACTER_PIXELS * Math.max(3, ...(values ?? []).map((text) => text?.length ?? 0)),
+    ...(axes.length > 1 && {
+      label: label.length > LABEL_CHARACTERS ? `${label.slice(0, LABEL_CHARACTERS)}…` : label,
+      labelFont: base.font!,
+      labelSize: 18,
+      ...(lines.length === 1 && { stroke: colourOf(lines[0]!) }),
+    }),
+  }));
+}
 
 function Plot({
   shape,
@@ -57,10 +89,12 @@ function Plot({
       width: element.clientWidth,
       height: Math.max(160, element.clientHeight - 34),
     });
+    const room = Math.floor((element.clientWidth || innerWidth) / PIXELS_PER_AXIS);
+    const axes = valueAxes(shape.lines, Math.min(MOST_AXES, Math.max(FEWEST_AXES, room)));
     const plot = new uPlot(
       {
         ...size(),
-        axes: [axis, { ...axis, size: 62 }],
+        axes: [axis, ...axisOptions(axes, axis)],
         cursor: {
           drag: { setScale: range === undefined },
           ...(range !== undefined && {
@@ -80,7 +114,8 @@ function Plot({
           { label: '', value: (_, at) => (at === null ? '' : timeText(at * MS, 0, 3)) },
           ...shape.lines.map(({ name }, i) => ({
             label: name,
-            stroke: COLOURS[i % COLOURS.length]!,
+            scale: `y${axes.findIndex(({ lines }) => lines.includes(i))}`,
+            stroke: colourOf(i),
             width: 1.5,
             spanGaps: true,
             points: { show: shape.times.length < 60 },

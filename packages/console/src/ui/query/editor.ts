@@ -20,7 +20,7 @@ import { statementAt, type Span } from '../../model/statements.ts';
 import { functions, keywords } from 'console:dialect';
 
 const TYPES =
-  'timestamp bool tinyint smallint int bigint unsigned float double binary nchar varchar';
+  'timestamp bool tinyint smallint int bigint unsigned float double binary nchar varchar varbinary json';
 
 /** Only single words can be completed: `count distinct` is `count`. */
 const functionList = functions

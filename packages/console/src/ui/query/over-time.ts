@@ -9,13 +9,13 @@ import type { ColumnInfo } from './schema.ts';
 const MAX_COLUMNS = 4;
 const NUMBER = /^(?:float|double|(?:tiny|small|big)?int(?: unsigned)?)$/u;
 
-/** Averages of the first number columns; the count of rows where there are none. */
+/** Averages of the first number columns; the count of rows where there are none. It runs in the editor's dialect, so it names all its columns. */
 export function chartSql(table: string, columns: readonly ColumnInfo[]): string {
   const time = quoteName(columns[0]!.name);
   const numbers = columns.filter(({ type, isTag }) => !isTag && NUMBER.test(type));
   const items = numbers.slice(0, MAX_COLUMNS).map(({ name }) => `avg(${quoteName(name)})`);
   return (
-    `select ${items.length === 0 ? 'count(*)' : items.join(', ')} from ${table}\n` +
+    `select _wstart, ${items.length === 0 ? 'count(*)' : items.join(', ')} from ${table}\n` +
     `where ${time} >= $from and ${time} < $to interval($step)`
   );
 }

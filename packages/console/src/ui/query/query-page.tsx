@@ -12,6 +12,7 @@ import {
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Live } from '../use-cluster.ts';
+import { useDialect } from './dialect-choice.tsx';
 import type { Editor } from './editor.ts';
 import { SchemaTree } from './schema-tree.tsx';
 import { chartSql, filledRange } from './over-time.ts';
@@ -48,6 +49,7 @@ export function QueryPage({ live, session }: Props) {
   const [sheets, change] = useSheets();
   const editors = useRef(new Map<number, Editor>());
   const range = useTimeRange();
+  const dialect = useDialect();
   const names = Object.keys(live.state?.databases ?? {}).join('\n');
   const dbs = useMemo(() => (names === '' ? [] : names.split('\n')), [names]);
   const schema = useCompletion(session, dbs);
@@ -78,6 +80,7 @@ export function QueryPage({ live, session }: Props) {
             session={session}
             schema={schema}
             range={range}
+            dialect={dialect}
             editors={editors.current}
             onText={(text) => change((before) => withText(before, sheet.id, text))}
           />

@@ -21,7 +21,7 @@ export interface ColumnInfo {
 /** Child tables that are listed; a filter finds the others. */
 export const MAX_LISTED = 100;
 
-const LENGTHS: ReadonlySet<unknown> = new Set(['BINARY', 'NCHAR']);
+const LENGTHS: ReadonlySet<unknown> = new Set(['BINARY', 'NCHAR', 'VARBINARY']);
 
 /** Stables first, then tables without one, up to a bound. */
 export async function tablesOf(session: Session, db: string): Promise<TableInfo[]> {

@@ -9,6 +9,7 @@ import type { Refusal } from '../../net/failure.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { AnswerView } from './answer-view.tsx';
+import { DialectChoice, type DialectState } from './dialect-choice.tsx';
 import { Editor } from './editor.ts';
 import { KeptChoice } from './kept-choice.tsx';
 import { rememberStatement } from './kept-statements.ts';
@@ -23,6 +24,7 @@ interface Props {
   readonly session: Session;
   readonly schema: SQLNamespace;
   readonly range: RangeHands;
+  readonly dialect: DialectState;
   /** Where the editor is entered while it is there. */
   readonly editors: Map<number, Editor>;
   readonly onText: (text: string) => void;
@@ -54,13 +56,14 @@ export function SheetView({
   session,
   schema,
   range,
+  dialect,
   editors,
   onText,
 }: Props) {
   const words = useWords();
   const host = useRef<HTMLDivElement>(null);
   const editor = useRef<Editor | undefined>(undefined);
-  const asking = useAsking(session, range, isFront);
+  const asking = useAsking(session, range, isFront, dialect.chosen);
   const runPart = async (): Promise<void> => {
     const part = editor.current?.toRun;
     if (part === undefined) return;
@@ -98,11 +101,17 @@ export function SheetView({
         asking={asking}
         text={text}
         range={range}
+        dialect={dialect}
         onRun={() => void runPart()}
         onText={(sql) => editor.current!.setText(sql)}
       />
       {answer?.kind === 'rows' && (
-        <AnswerView answer={answer} isOverTime={asking.followsRange} range={range} />
+        <AnswerView
+          session={session}
+          answer={answer}
+          isOverTime={asking.followsRange}
+          range={range}
+        />
       )}
     </div>
   );
@@ -113,12 +122,14 @@ function Bar({
   asking,
   text,
   range,
+  dialect,
   onRun,
   onText,
 }: {
   readonly asking: Asking;
   readonly text: string;
   readonly range: RangeHands;
+  readonly dialect: DialectState;
   readonly onRun: () => void;
   readonly onText: (text: string) => void;
 }) {
@@ -139,6 +150,7 @@ function Bar({
       <div class="choices">
         {usesRange(text) && <RangeChoice hands={range} />}
         {asking.mayRepeat && <RefreshChoice ms={asking.refreshMs} onChoose={asking.setRefreshMs} />}
+        <DialectChoice state={dialect} />
         <KeptChoice text={text} onChoose={onText} />
       </div>
     </div>

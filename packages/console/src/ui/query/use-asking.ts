@@ -1,4 +1,5 @@
 /** What a sheet asked last, asked again when the time range changes and as often as somebody wants. */
+import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { usesRange, withRange } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
@@ -6,7 +7,7 @@ import { useRunner, type Outcome } from './use-runner.ts';
 import type { RangeHands } from './use-time-range.ts';
 
 /** Only these are asked again by themselves. */
-const READS = /^(?:--[^\n]*\n|\s)*(?:select|show|describe|explain)\b/iu;
+const READS = /^(?:--[^\n]*\n|\s)*(?:select|with|show|describe|explain)\b/iu;
 
 /** See the head of this file. */
 export interface Asking {
@@ -23,8 +24,13 @@ export interface Asking {
 }
 
 /** See the head of this file. Behind other sheets nothing is asked. */
-export function useAsking(session: Session, { range }: RangeHands, isFront: boolean): Asking {
-  const { outcome, run, cancel } = useRunner(session);
+export function useAsking(
+  session: Session,
+  { range }: RangeHands,
+  isFront: boolean,
+  dialect: SqlDialect | undefined,
+): Asking {
+  const { outcome, run, cancel } = useRunner(session, dialect);
   const [last, setLast] = useState('');
   const [refreshMs, setRefreshMs] = useState(0);
   const mayRepeat = READS.test(last);
@@ -41,7 +47,7 @@ export function useAsking(session: Session, { range }: RangeHands, isFront: bool
     if (refreshMs === 0 || !mayRepeat || !isFront) return undefined;
     const timer = setInterval(() => void runNow(last), refreshMs);
     return () => clearInterval(timer);
-  }, [refreshMs, last, isFront, range]);
+  }, [refreshMs, last, isFront, range, dialect]);
   const ask = (sql: string): Promise<Outcome | undefined> => {
     setLast(sql);
     return runNow(sql);

@@ -1,8 +1,9 @@
 /** Runs one statement at a time, and knows how it goes. */
+import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { Refusal, sentenceOf } from '../../net/failure.ts';
 import type { Session } from '../../net/session.ts';
-import { runSql, type Answer } from '../../net/sql.ts';
+import { runSql, type Answer, type RunOptions } from '../../net/sql.ts';
 
 /** How a statement goes or went. */
 export type Outcome =
@@ -37,7 +38,7 @@ export interface Runner {
 }
 
 /** See the head of this file. */
-export function useRunner(session: Session): Runner {
+export function useRunner(session: Session, dialect: SqlDialect | undefined): Runner {
   const running = useRef<AbortController | undefined>(undefined);
   const [outcome, setOutcome] = useState<Outcome>({ kind: 'nothing' });
   useEffect(() => () => running.current?.abort(), []);
@@ -50,7 +51,7 @@ export function useRunner(session: Session): Runner {
       setOutcome((before) => ({ kind: 'running', rows, answer: keptAnswer(before) }));
     };
     noteRows(0);
-    const after = await outcomeOf(session, sql, own.signal, noteRows);
+    const after = await outcomeOf(session, sql, { dialect, signal: own.signal, onRows: noteRows });
     if (running.current !== own) return undefined;
     running.current = undefined;
     setOutcome(after);
@@ -62,13 +63,12 @@ export function useRunner(session: Session): Runner {
 async function outcomeOf(
   session: Session,
   sql: string,
-  signal: AbortSignal,
-  onRows: (rows: number) => void,
+  options: RunOptions & { readonly signal: AbortSignal },
 ): Promise<Outcome> {
   try {
-    return { kind: 'answer', answer: await runSql(session, sql, { signal, onRows }) };
+    return { kind: 'answer', answer: await runSql(session, sql, options) };
   } catch (error) {
-    if (signal.aborted) return { kind: 'cancelled' };
+    if (options.signal.aborted) return { kind: 'cancelled' };
     const refusal = error instanceof Refusal ? error : undefined;
     return { kind: 'failed', sentence: sentenceOf(error), refusal };
   }

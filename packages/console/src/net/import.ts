@@ -1,0 +1,79 @@
+/** Connects the importer to a file in the browser and to the REST API. */
+import { RFC_4180, RecordReader, parseImportOptions, type ImportJob } from '@tdnode/csv';
+import { refusalOf } from './failure.ts';
+import type { Session } from './session.ts';
+import { postSql, runSql } from './sql.ts';
+
+/** What the Import page has been given. */
+export interface ImportOrder {
+  readonly data: Blob;
+  readonly db: string;
+  readonly table: string;
+  /** The importer's options, as typed. */
+  readonly options: Readonly<Record<string, string>>;
+}
+
+/** Below the smallest `maxSQLLength` that a server can have. */
+const MAX_SQL_BYTES = 65_000;
+const CHUNK_BYTES = 1 << 18;
+
+/** Reads a file in pieces small enough to keep the page responsive. */
+export async function* chunksOf(data: Blob): AsyncGenerator<Uint8Array> {
+  for (let from = 0; from < data.size; from += CHUNK_BYTES)
+    yield new Uint8Array(await data.slice(from, from + CHUNK_BYTES).arrayBuffer());
+}
+
+/** Throws ImportError for a bad option. */
+export function importJob(
+  session: Session,
+  { data, db, table, options }: ImportOrder,
+  signal: AbortSignal,
+): ImportJob {
+  return {
+    open: () => chunksOf(data),
+    target: { db, name: table },
+    options: parseImportOptions({ ...options, create: 'yes' }),
+    maxSqlBytes: MAX_SQL_BYTES,
+    signal,
+    database: {
+      query: (sql) => queryAll(session, sql, signal),
+      async execute(sql) {
+        const answer = await runSql(session, sql, { dialect: 2, signal });
+        return answer.kind === 'affected' ? answer.rows : 0;
+      },
+    },
+  };
+}
+
+/** As CSV, because `restfulRowLimit` would cut a schema short in JSON. */
+async function queryAll(
+  session: Session,
+  sql: string,
+  signal: AbortSignal,
+): Promise<Record<string, string | null>[]> {
+  let text = '';
+  for await (const piece of await postSql(session, sql, { dialect: 2, signal, accept: 'text/csv' }))
+    text += piece;
+  const [names = [], ...rows] = new RecordReader(RFC_4180).push(text).map(({ fields }) => fields);
+  return rows.map((fields) =>
+    Object.fromEntries(names.map((name, i) => [name ?? '', fields[i] ?? null])),
+  );
+}
+
+/** Writes points of line protocol; throws the server's reason. */
+export async function writeLines(
+  session: Session,
+  db: string,
+  lines: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const answer = await fetch(`/write?db=${encodeURIComponent(db)}`, {
+    method: 'POST',
+    headers: { Authorization: session.authorization },
+    body: lines.join('\n'),
+    signal,
+  });
+  if (answer.ok) return;
+  const told = answer.headers.get('X-Influxdb-Error');
+  throw told === null ? await refusalOf(answer) : new Error(told);
+}

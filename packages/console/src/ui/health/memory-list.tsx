@@ -1,0 +1,24 @@
+/** How this dnode uses its memory limit. */
+import type { MemoryPart } from '../../model/cluster-state.ts';
+import { bytesText } from '../../model/format.ts';
+import { useWords } from '../../words/choose.ts';
+import { List, type ListColumn } from '../list.tsx';
+
+type NamedPart = MemoryPart & { readonly name: string };
+
+/** A row for the total and one for each part. */
+export function MemoryList({ parts }: { readonly parts: Readonly<Record<string, MemoryPart>> }) {
+  const { health } = useWords();
+  const names: Readonly<Record<string, string>> = health.parts;
+  const rows = Object.entries(parts).map(([name, part]) => ({ name, ...part }));
+  const columns: ListColumn<NamedPart>[] = [
+    { head: health.part, cell: ({ name }) => names[name] ?? name },
+    { head: health.used, cell: ({ bytes }) => bytesText(bytes), isNumber: true },
+    {
+      head: health.limit,
+      cell: ({ limit }) => (limit === undefined ? '–' : bytesText(limit)),
+      isNumber: true,
+    },
+  ];
+  return <List title={health.memory} rows={rows} columns={columns} empty="–" />;
+}

@@ -1,0 +1,69 @@
+/** Fields for the importer's options. They carry the options' own names, which its messages use. */
+import { useWords } from '../../words/choose.ts';
+
+/** Option values as typed; an empty one is detected. */
+export type OptionValues = Readonly<Record<string, string>>;
+
+/** Each option, with the values to suggest. */
+const SUGGESTIONS: Readonly<Record<string, readonly string[]>> = {
+  encoding: ['utf-8', 'gbk', 'windows-1252', 'big5', 'shift_jis'],
+  separator: [',', ';', 'tab', '|'],
+  decimal: ['.', ','],
+  date_order: ['dmy', 'mdy', 'ymd'],
+  timezone: [new Intl.DateTimeFormat().resolvedOptions().timeZone, 'UTC'],
+  time: [],
+  time_unit: ['s', 'ms', 'us', 'ns', 'excel'],
+  header: ['yes', 'no'],
+  skip: [],
+  tags: [],
+  tbname: [],
+  types: [],
+  ignore: [],
+  quote: ['"'],
+  escape: ['none', 'backslash'],
+  formulas: ['keep', 'unescape'],
+  max_errors: [],
+};
+
+/** A panel that opens by itself when `isNeeded`. */
+export function ImportOptions({
+  values,
+  onChange,
+  isNeeded,
+}: {
+  readonly values: OptionValues;
+  readonly onChange: (values: OptionValues) => void;
+  readonly isNeeded: boolean;
+}) {
+  const words = useWords().import;
+  return (
+    <details
+      class="import-options"
+      ref={(panel) => {
+        if (panel !== null && isNeeded) panel.open = true;
+      }}
+    >
+      <summary>{words.options}</summary>
+      <div>
+        {Object.entries(SUGGESTIONS).map(([name, suggestions]) => (
+          <label key={name}>
+            {name}
+            <input
+              name={name}
+              list={`import-${name}`}
+              spellcheck={false}
+              placeholder={words.automatic}
+              value={values[name] ?? ''}
+              onInput={({ currentTarget }) => onChange({ ...values, [name]: currentTarget.value })}
+            />
+            <datalist id={`import-${name}`}>
+              {suggestions.map((value) => (
+                <option key={value} value={value} />
+              ))}
+            </datalist>
+          </label>
+        ))}
+      </div>
+    </details>
+  );
+}

@@ -1,0 +1,60 @@
+/** Analyzes the beginning of the data whenever it, the target or an option changes. */
+import { TextStreamDecoder } from '@tdnode/common';
+import { previewCsv, type ImportPreview } from '@tdnode/csv';
+import { useEffect, useState } from 'preact/hooks';
+import { isLineProtocol } from '../../model/line-protocol.ts';
+import { sentenceOf } from '../../net/failure.ts';
+import { importJob, type ImportOrder } from '../../net/import.ts';
+import type { Session } from '../../net/session.ts';
+
+/** What the data turned out to be. */
+export type Preview =
+  | { readonly kind: 'nothing' | 'lines' }
+  | { readonly kind: 'table'; readonly table: ImportPreview }
+  | { readonly kind: 'invalid'; readonly reason: string };
+
+const PREVIEWED_ROWS = 10_000;
+const HEAD_BYTES = 1 << 16;
+/** Typing pauses for this long before the data is analyzed again. */
+const DELAY_MS = 200;
+
+/** The previous preview stays until the next is ready; `isCurrent` tells them apart. */
+export function usePreview(
+  session: Session,
+  order: ImportOrder,
+): { readonly preview: Preview; readonly isCurrent: boolean } {
+  const [last, setLast] = useState<{ preview: Preview; order?: ImportOrder }>({
+    preview: { kind: 'nothing' },
+  });
+  useEffect(() => {
+    const controller = new AbortController();
+    const update = async (): Promise<void> => {
+      const preview = await analyze(session, order, controller.signal);
+      if (!controller.signal.aborted) setLast({ preview, order });
+    };
+    const timer = setTimeout(() => void update(), DELAY_MS);
+    return () => {
+      clearTimeout(timer);
+      controller.abort();
+    };
+  }, [order]);
+  return { preview: last.preview, isCurrent: last.order === order };
+}
+
+async function analyze(
+  session: Session,
+  order: ImportOrder,
+  signal: AbortSignal,
+): Promise<Preview> {
+  if (order.data.size === 0) return { kind: 'nothing' };
+  try {
+    const job = importJob(session, order, signal);
+    const head = new Uint8Array(await order.data.slice(0, HEAD_BYTES).arrayBuffer());
+    const decoder = new TextStreamDecoder({ encoding: job.options.encoding, marksInvalid: true });
+    if (isLineProtocol(decoder.push(head))) return { kind: 'lines' };
+    const target = { ...job.target, name: order.table || 'imported' };
+    return { kind: 'table', table: await previewCsv({ ...job, target }, PREVIEWED_ROWS) };
+  } catch (error) {
+    return { kind: 'invalid', reason: sentenceOf(error) };
+  }
+}

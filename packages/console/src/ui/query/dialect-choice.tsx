@@ -1,0 +1,47 @@
+/** The SQL dialect of the editor's statements, which the browser remembers. */
+import type { SqlDialect } from '@tdnode/common';
+import { useState } from 'preact/hooks';
+import { useWords } from '../../words/choose.ts';
+
+/** The chosen dialect, and how to change it. */
+export interface DialectState {
+  /** undefined: the user's dialect, or else the server's. */
+  readonly chosen: SqlDialect | undefined;
+  readonly choose: (dialect: SqlDialect | undefined) => void;
+}
+
+const KEY = 'tdnode-dialect';
+const DIALECTS = [2, 3] as const;
+
+function dialectNamed(text: string | null): SqlDialect | undefined {
+  return DIALECTS.find((dialect) => String(dialect) === text);
+}
+
+/** One choice for all sheets. */
+export function useDialect(): DialectState {
+  const [chosen, setChosen] = useState(() => dialectNamed(localStorage.getItem(KEY)));
+  const choose = (dialect: SqlDialect | undefined): void => {
+    localStorage.setItem(KEY, String(dialect ?? ''));
+    setChosen(dialect);
+  };
+  return { chosen, choose };
+}
+
+/** The selector. */
+export function DialectChoice({ state: { chosen, choose } }: { readonly state: DialectState }) {
+  const { query } = useWords();
+  return (
+    <select
+      aria-label={query.dialect}
+      value={chosen ?? ''}
+      onChange={({ currentTarget }) => choose(dialectNamed(currentTarget.value))}
+    >
+      <option value="">{query.defaultDialect}</option>
+      {DIALECTS.map((dialect) => (
+        <option key={dialect} value={dialect}>
+          {query.dialectNumber(dialect)}
+        </option>
+      ))}
+    </select>
+  );
+}

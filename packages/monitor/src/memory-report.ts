@@ -1,0 +1,19 @@
+/** How a dnode uses its memory limit, as `/metrics` and the console show it. */
+
+/** One part of the resident memory. */
+export interface MemoryPart {
+  readonly usedBytes: number;
+  /** What it may hold now; omitted for `other`, which is whatever the other parts do not account for. */
+  readonly limitBytes?: number;
+}
+
+/** The parts, and what memory pressure has caused since the start. */
+export interface MemoryReport {
+  readonly limitBytes: number;
+  readonly parts: Readonly<
+    Record<'memtables' | 'caches' | 'queries' | 'writes' | 'other', MemoryPart>
+  >;
+  readonly earlyFlushes: number;
+  readonly delayedWrites: number;
+  readonly refusedWrites: number;
+}
