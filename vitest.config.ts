@@ -24,12 +24,11 @@ const ofTaosd = (names: string): string[] =>
 const LONG = [
   'common/src/names/name-map',
   'common/src/time/zone',
-  'ingest/src/taos-ws/bind-message',
-  'ingest/src/telegraf/metric',
   'mnode/src/auth/credentials',
   'mnode/src/balance/moves',
   'mnode/src/durability',
   'mnode/src/sdb/integrity',
+  'protocols/src/telegraf/metric',
   'query/src/exec/*oracle',
   'rpc/src/auth/cluster-secret',
   'sim/src/differential/differential',
@@ -40,10 +39,11 @@ const LONG = [
   'tsdb/src/store/store.property',
   'vnode/src/integrity/damage',
   'vnode/src/vnode-crash',
+  'websocket/src/bind-message',
 ].map((name) => `packages/${name}.test.ts`);
 
 /** The end-to-end tests of `npm test`. They need no privileges and no other program. */
-const SMOKE = ofTaosd('smoke statements doors websocket shell-door');
+const SMOKE = ofTaosd('smoke statements doors points websocket shell-door');
 
 /** End-to-end tests that watch timeouts, latency or memory, and so need the machine to themselves. */
 const SERIAL = ofTaosd(

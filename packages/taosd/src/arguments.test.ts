@@ -19,16 +19,22 @@ test.each([
       isConfirmed: true,
     },
   ],
-  ['--take-over', { kind: 'wrong', text: 'option --take-over needs the name of the lost dnode' }],
   [
     '--reset-root-password',
     { kind: 'resetRootPassword', configPath: '/etc/taos', isExplicit: false },
   ],
   ['-V', { kind: 'version' }],
   ['--help', { kind: 'help' }],
-  ['-c', { kind: 'wrong', text: 'option -c needs a folder or a file' }],
-  ['-x', { kind: 'wrong', text: 'unknown option -x' }],
-  ['start', { kind: 'wrong', text: 'unknown option start' }],
 ])('taosd %s', (line, command) => {
   expect(parseArguments(line === '' ? [] : line.split(' '))).toEqual(command);
+});
+
+test.each([
+  ['--take-over', 'option --take-over needs a value'],
+  ['--probe up', 'option --probe: up is not one of healthy, ready'],
+  ['-c', 'option -c needs a value'],
+  ['-x', 'unknown option -x'],
+  ['start', 'unexpected argument start'],
+])('taosd %s is refused', (line, message) => {
+  expect(() => parseArguments(line.split(' '))).toThrow(message);
 });

@@ -1,5 +1,37 @@
-/** The command line: `taosd [-c dir|file] [-C] [-V]`, as 2.1.2 takes it, and `--check`, `--repair`, `--take-over`, `--reset-root-password`. */
+/** The command line of `taosd`: -c, -C and -V as in TDengine 2.1.2, and the maintenance commands. */
+import { parseCommandLine, type Program } from '@tdnode/cli';
 import type { ProbeKind } from './probe.ts';
+
+/** The options, for the parser and for `--help`. */
+export const program = {
+  name: 'taosd',
+  options: {
+    configPath: { flags: '-c <path>', help: 'configuration folder or file', default: '/etc/taos' },
+    dump: { flags: '-C', help: 'print the configuration and exit' },
+    version: { flags: '-V, --version', help: 'print the version and exit' },
+    help: { flags: '-h, --help', help: 'print this help and exit' },
+    probe: {
+      section: 'Maintenance',
+      flags: '--probe <state>',
+      help: 'exit with status 0 if the server is up (healthy) or accepts statements (ready), else 1; states',
+      choices: ['healthy', 'ready'],
+    },
+    check: { flags: '--check', help: 'verify all files in dataDir, report damage and exit' },
+    repair: {
+      flags: '--repair',
+      help: 'repair damaged files, report what is lost and exit (docs/recovery.md)',
+    },
+    takeOver: {
+      flags: '--take-over <dnodes>',
+      help: 'continue without permanently lost dnodes, a comma-separated list (docs/operations/cluster.md)',
+    },
+    yes: { flags: '--yes', help: 'skip the confirmation of --take-over' },
+    resetRootPassword: {
+      flags: '--reset-root-password',
+      help: "read a new password for root from standard input; the next start sets it and drops root's tokens (docs/operations/security.md)",
+    },
+  },
+} as const satisfies Program;
 
 /** What the command line asks for. */
 export type Command =
@@ -23,78 +55,19 @@ export type Command =
       readonly state: ProbeKind;
     }
   | { readonly kind: 'version' }
-  | { readonly kind: 'help' }
-  | { readonly kind: 'wrong'; readonly text: string };
+  | { readonly kind: 'help' };
 
-const DEFAULT_CONFIG = '/etc/taos';
-
-/** What `-h` and a wrong option print. */
-export const usage = `usage: taosd [-c <folder or file>] [-C] [-V] [--check | --repair | --take-over <dnode> | --reset-root-password]
-  -c  configuration folder or file (default ${DEFAULT_CONFIG})
-  -C  print the configuration and exit
-  -V  print the version and exit
-  --probe healthy|ready
-            exit with status 0 if the server is up (healthy) or accepts statements (ready), else 1
-  --check   verify all files in dataDir, report damage and exit
-  --take-over <dnode>[,<dnode>] [--yes]
-            continue without a permanently lost dnode; --yes skips the confirmation
-            (docs/operations/cluster.md)
-  --repair  repair damaged files, report what is lost and exit (docs/recovery.md)
-  --reset-root-password
-            read a new password for root from standard input; the next start sets it and
-            drops root's tokens (docs/operations/security.md)
-`;
-
-/** Parses the words behind the program's name. */
+/** Parses the arguments after the program's name; throws UsageError. */
 export function parseArguments(words: readonly string[]): Command {
-  let configPath = DEFAULT_CONFIG;
-  let isExplicit = false;
-  let kind: 'run' | 'dump' | 'check' | 'repair' | 'resetRootPassword' = 'run';
-  let gone: string | undefined;
-  let state: ProbeKind | undefined;
-  let isConfirmed = false;
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i]!;
-    if (word === '-V' || word === '--version') return { kind: 'version' };
-    if (word === '-h' || word === '--help') return { kind: 'help' };
-    if (word === '-C' || word === '--check' || word === '--repair') {
-      kind = word === '-C' ? 'dump' : word === '--check' ? 'check' : 'repair';
-      continue;
-    }
-    if (word === '--probe') {
-      const value = words[++i];
-      if (value !== 'healthy' && value !== 'ready')
-        return {
-          kind: 'wrong',
-          text: `option --probe takes healthy or ready, not ${value ?? 'nothing'}`,
-        };
-      state = value;
-      continue;
-    }
-    if (word === '--reset-root-password') {
-      kind = 'resetRootPassword';
-      continue;
-    }
-    if (word === '--yes') {
-      isConfirmed = true;
-      continue;
-    }
-    if (word === '--take-over') {
-      gone = words[++i];
-      if (gone === undefined)
-        return {
-          kind: 'wrong',
-          text: 'option --take-over needs the name of the lost dnode',
-        };
-      continue;
-    }
-    if (!word.startsWith('-c')) return { kind: 'wrong', text: `unknown option ${word}` };
-    const value = word.length > 2 ? word.slice(2) : words[++i];
-    if (value === undefined) return { kind: 'wrong', text: 'option -c needs a folder or a file' };
-    configPath = value;
-    isExplicit = true;
-  }
-  if (state !== undefined) return { kind: 'probe', configPath, isExplicit, state };
-  if (gone !== undefined) return { kind: 'takeOver', configPath, isExplicit, gone, isConfirmed };
-  return { kind, configPath, isExplicit };
+  const given = parseCommandLine(program, words);
+  const [asked] = given.inOrder('help', 'version');
+  if (asked !== undefined) return { kind: asked };
+  const config = { configPath: given.get('configPath'), isExplicit: given.has('configPath') };
+  const state = given.get('probe');
+  if (state !== undefined) return { kind: 'probe', ...config, state };
+  const gone = given.get('takeOver');
+  if (gone !== undefined)
+    return { kind: 'takeOver', ...config, gone, isConfirmed: given.has('yes') };
+  const kind = given.inOrder('dump', 'check', 'repair', 'resetRootPassword').at(-1) ?? 'run';
+  return { kind, ...config };
 }

@@ -22,9 +22,9 @@ export interface ConfigFile {
 export function readConfigFile(place: string, isExplicit: boolean): ConfigFile {
   const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;
   const file = isFile ? place : path.join(place, 'taos.cfg');
-  const text = textOf(file, isExplicit);
-  const isMissing = text === undefined;
-  const loaded = parseConfig(text ?? '', file, readHostDefaults());
+  const bytes = bytesOf(file, isExplicit);
+  const isMissing = bytes === undefined;
+  const loaded = parseConfig(bytes ?? '', file, readHostDefaults());
   const config = { ...loaded.config, configDir: path.dirname(file) };
   return {
     config: isMissing ? withUserFolders(config) : config,
@@ -34,9 +34,9 @@ export function readConfigFile(place: string, isExplicit: boolean): ConfigFile {
   };
 }
 
-function textOf(file: string, isExplicit: boolean): string | undefined {
+function bytesOf(file: string, isExplicit: boolean): Uint8Array | undefined {
   try {
-    return fs.readFileSync(file, 'utf8');
+    return fs.readFileSync(file);
   } catch (error) {
     if (!isExplicit && errnoOf(error) === 'ENOENT') return undefined;
     const why = errnoOf(error) === 'ENOENT' ? 'it does not exist' : reasonOf(error);

@@ -1,7 +1,7 @@
 /** The console of this dnode: the page for browsers, and the events that it shows. */
 import { systemClock, type Config } from '@tdnode/common';
 import type { Dnode } from '@tdnode/dnode';
-import { siteRoutes } from '@tdnode/http';
+import { siteRoutes, type WebRoute } from '@tdnode/http';
 import {
   ClusterWatch,
   demandRoom,
@@ -9,7 +9,7 @@ import {
   type EventSource,
   type Monitor,
 } from '@tdnode/monitor';
-import type { WebRoute } from '@tdnode/taosc';
+import type { MemoryGovernor } from './memory-governor.ts';
 
 /** Its routes are for the REST port; it has to be closed before that, for its answers have no end. */
 export interface Console {
@@ -30,6 +30,7 @@ export function newConsole(
   { version, timezone }: Config,
   dnode: Dnode,
   { meter }: Monitor,
+  memory: MemoryGovernor,
 ): Console {
   const watch = new ClusterWatch({
     mnode: dnode.mnode,
@@ -38,6 +39,11 @@ export function newConsole(
     version,
     timezone,
     dnodeId: () => dnode.dnodeId,
+    memory: () => memory.report(),
+    compactionBacklog: async () => {
+      const vnodes = await dnode.vnodeStats();
+      return vnodes.reduce((sum, { stats }) => sum + (stats?.compactionBacklog ?? 0), 0);
+    },
   });
   return {
     routes: consoleRoutes(watch),

@@ -81,7 +81,7 @@ function openLog(config: Config, say: (line: string) => void): Promise<FileLogge
   return openFileLogger(config, {
     clock: systemClock,
     zone: timeZone(config.timezone),
-    thread: process.pid,
+    pid: process.pid,
     terminal: (line) => say(line.trimEnd()),
   });
 }

@@ -1,6 +1,7 @@
 /** The program `taosd`: reads its command line and does one thing. Exit status 0: as asked; 1: not, and why is on stderr. */
+import { UsageError, helpText } from '@tdnode/cli';
 import { defaultConfig, dumpConfig, formatProblem, systemClock } from '@tdnode/common';
-import { parseArguments, usage } from './arguments.ts';
+import { parseArguments, program } from './arguments.ts';
 import { readConfigFile } from './config-file.ts';
 import { runDaemon } from './daemon.ts';
 import { chooseDataDir } from './data-dir.ts';
@@ -16,7 +17,7 @@ export async function main(words: readonly string[]): Promise<number> {
   try {
     return await run(words);
   } catch (error) {
-    complain(`taosd: ${startupSentence(error)}`);
+    complain(`taosd: ${error instanceof UsageError ? error.message : startupSentence(error)}`);
     return 1;
   }
 }
@@ -25,12 +26,8 @@ async function run(words: readonly string[]): Promise<number> {
   keepFromOthers();
   const command = parseArguments(words);
   if (command.kind === 'help') {
-    process.stdout.write(usage);
+    process.stdout.write(helpText(program));
     return 0;
-  }
-  if (command.kind === 'wrong') {
-    process.stderr.write(`taosd: ${command.text}\n${usage}`);
-    return 1;
   }
   if (command.kind === 'version') {
     versionLines(defaultConfig()).forEach(print);

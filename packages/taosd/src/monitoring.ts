@@ -4,12 +4,13 @@ import { mayAccess, systemClock, threadWatch, timeOutside } from '@tdnode/common
 import type { Config, HeldThread, Logger } from '@tdnode/common';
 import type { Dnode, Part } from '@tdnode/dnode';
 import type { MetricsSource } from '@tdnode/http';
-import type { Ingest } from '@tdnode/ingest';
 import { Monitor, readHostCounters, scraper } from '@tdnode/monitor';
-import type { CertificateFiles } from '@tdnode/rpc';
+import type { Protocols } from '@tdnode/protocols';
+import { NO_STREAM_PROGRESS, type CertificateFiles, type StreamProgress } from '@tdnode/rpc';
 import type { Audit, QueryRoom, SqlService, StreamRunner } from '@tdnode/taosc';
 import type { AllWork } from './door-threads/all-work.ts';
 import type { DoorThreads } from './door-threads/door-threads.ts';
+import type { MemoryGovernor } from './memory-governor.ts';
 
 /** A monitor that counts, and does not write yet. */
 export function newMonitor({ dataDir }: Config, logger: Logger): Monitor {
@@ -63,6 +64,17 @@ export function partsBeside(monitor: Monitor, streams: StreamRunner | undefined)
   ];
 }
 
+/** The items in databases that the user may know of; without a user, all. */
+async function visibleTo<Item extends { readonly db: string }>(
+  user: string | undefined,
+  items: readonly Item[],
+  { mnode }: Dnode,
+): Promise<readonly Item[]> {
+  if (user === undefined) return items;
+  const rights = await mnode.user(user);
+  return items.filter(({ db }) => mayAccess(rights, { db, right: 'any' }));
+}
+
 /** The page of `/metrics`. */
 export function metricsSource(
   { version }: Config,
@@ -71,36 +83,44 @@ export function metricsSource(
     readonly dnode: Dnode;
     readonly work: AllWork;
     readonly audit: Audit;
-    readonly ingest: Ingest;
+    readonly protocols: Protocols;
     readonly room: QueryRoom;
+    readonly memory: MemoryGovernor;
     readonly certificates: CertificateFiles;
+    readonly progress: ReadonlyMap<number, StreamProgress>;
     /** Doors beside the main thread. */
     readonly doors: DoorThreads | undefined;
   },
 ): MetricsSource {
-  const { dnode, work, audit, ingest, room, doors } = parts;
+  const { dnode, work, audit, protocols, room, doors } = parts;
   const scrape = scraper({
     version,
     meter,
     held,
     refusedLogins: () => audit.refusedLogins + (doors?.counts.refusedLogins ?? 0),
     doors: () => {
-      const { points, refusedPoints, refusedSeries } = ingest.counts;
+      const { points, refusedPoints, refusedSeries, unstoredItems } = protocols.counts;
       const others = doors?.counts;
       return {
         points: points + (others?.points ?? 0),
         refusedPoints: refusedPoints + (others?.refusedPoints ?? 0),
         refusedSeries: refusedSeries + (others?.refusedSeries ?? 0),
+        unstoredItems: unstoredItems + (others?.unstoredItems ?? 0),
       };
     },
     doorConnections: () => doors?.connections ?? [],
     certificates: () => parts.certificates.validities,
+    memory: () => parts.memory.report(),
     dnodeId: () => dnode.dnodeId,
-    vnodes: async (user) => {
-      const all = await dnode.vnodeStats();
-      if (user === undefined) return all;
-      const rights = await dnode.mnode.user(user);
-      return all.filter(({ stats: { db } }) => mayAccess(rights, { db, right: 'any' }));
+    mnodeDamagedFiles: () => dnode.mnodeDamagedFiles,
+    vnodes: async (user) => visibleTo(user, await dnode.vnodeStats(), dnode),
+    streams: (user) => {
+      const all = (dnode.streams ?? []).map(({ uid, db, table }) => ({
+        ...(parts.progress.get(uid) ?? NO_STREAM_PROGRESS),
+        db,
+        table,
+      }));
+      return visibleTo(user, all, dnode);
     },
     work: async () => {
       const { connections, queries } = await work.list();

@@ -18,11 +18,7 @@ export async function probe(config: Config, kind: ProbeKind): Promise<string | u
   const port = config.serverPort + (hasRest ? REST_PORT_OFFSET : 0);
   try {
     if (!hasRest) return await accepts(port);
-    const status = await statusOf(
-      port,
-      `/-/${kind}`,
-      config.restfulTls.toLowerCase() === 'require',
-    );
+    const status = await statusOf(port, `/-/${kind}`, config.restfulTls === 'require');
     return status === 200 ? undefined : `port ${port} answers /-/${kind} with status ${status}`;
   } catch (error) {
     return `port ${port} does not answer: ${reasonOf(error)}`;

@@ -6,10 +6,7 @@ import { StartupError } from './startup-error.ts';
 
 /** What taos.cfg says of TLS on the REST port; undefined: it speaks none. Throws StartupError. */
 export function restTls(config: Config, certificate: TlsOptions | undefined): RestTls | undefined {
-  const choice = config.restfulTls.toLowerCase();
-  if (choice !== 'allow' && choice !== 'require')
-    throw new StartupError(`restfulTls ${config.restfulTls} is neither allow nor require`);
-  const isRequired = choice === 'require';
+  const isRequired = config.restfulTls === 'require';
   if (certificate !== undefined) return { certificate, isRequired };
   if (isRequired) throw new StartupError('restfulTls require needs tlsCert and tlsKey');
   return undefined;

@@ -1,8 +1,11 @@
 /** The REST port and the threads that serve it. */
+import { systemClock } from '@tdnode/common';
 import type { MetricsSource } from '@tdnode/http';
 import { RestServer } from '@tdnode/http';
-import type { Ingest } from '@tdnode/ingest';
-import type { Audit, SqlService } from '@tdnode/taosc';
+import type { Protocols } from '@tdnode/protocols';
+import type { StreamProgress } from '@tdnode/rpc';
+import type { Audit, DataService } from '@tdnode/taosc';
+import { webSocketRoutes } from '@tdnode/websocket';
 import type { Console } from './console.ts';
 import { startDoors, type DoorThreadsOptions } from './door-threads/door-threads.ts';
 import { metricsSource } from './monitoring.ts';
@@ -12,17 +15,19 @@ import { portError, reasonOf } from './startup-error.ts';
 
 /** What the port stands on. */
 export interface RestParts extends Omit<DoorThreadsOptions, 'metrics' | 'follow'> {
-  readonly service: SqlService;
+  readonly service: DataService;
   readonly audit: Audit;
-  readonly ingest: Ingest;
+  readonly protocols: Protocols;
   readonly console: Console;
+  /** The continuous queries of this dnode, by uid. */
+  readonly progress: ReadonlyMap<number, StreamProgress>;
 }
 
 /** Opens the port, unless `http` is 0; throws StartupError. The result closes it. */
 export async function startRest(
   parts: RestParts,
 ): Promise<{ readonly close: () => Promise<void> } | undefined> {
-  const { config, monitor, service, ingest, console, isReady } = parts;
+  const { config, monitor, service, protocols, console, isReady } = parts;
   if (config.http !== 1) return undefined;
   const settings = restSettings(config, 1, parts.certificates.tls); // what is wrong with them is said before anything starts
   const doors = await startDoors({
@@ -33,14 +38,13 @@ export async function startRest(
   const metrics: MetricsSource = metricsSource(config, monitor, { ...parts, doors });
   const { logger } = monitor;
   const rest = new RestServer({
-    ...settings,
-    maxConnections: Math.ceil(settings.maxConnections / (doors === undefined ? 1 : parts.doors)),
+    ...restSettings(config, doors === undefined ? 1 : parts.doors, parts.certificates.tls),
     service,
     logger,
     isReady,
     metrics,
-    routes: [...ingest.routes, ...console.routes],
-    sockets: ingest.sockets,
+    routes: [...protocols.routes, ...console.routes],
+    sockets: webSocketRoutes(service, systemClock),
     ...(doors === undefined ? {} : { passOn: (socket) => doors.passOn(socket) }),
   });
   try {
@@ -51,7 +55,7 @@ export async function startRest(
   }
   logger.info('HTP', `HTTP server listening on port ${settings.port}`);
   rest.loadFramework(quietMoment).catch((error: unknown) => {
-    logger.error('HTP', `pages cannot be served: ${reasonOf(error)}`);
+    logger.error('HTP', `HTTP requests cannot be served: ${reasonOf(error)}`);
   });
   return { close: async () => void (await Promise.all([rest.close(), doors?.close()])) };
 }

@@ -1,9 +1,9 @@
 /** How statements are taken and answered, as taos.cfg says: the same in every thread that serves clients. */
-import { systemClock, timeZone, type Config } from '@tdnode/common';
+import { systemClock, timeZone, type Config, type Logger } from '@tdnode/common';
 import type { DialectChoice, RestOptions } from '@tdnode/http';
 import type { TlsOptions } from '@tdnode/rpc';
 import type { CoordinatorOptions } from '@tdnode/taosc';
-import { queryMemoryBytes } from './query-room.ts';
+import { capsOf, queryMemoryBytes } from './memory-limit.ts';
 import { restConnections } from './startup-checks.ts';
 import { restTls } from './rest-tls.ts';
 import { StartupError } from './startup-error.ts';
@@ -11,17 +11,26 @@ import { StartupError } from './startup-error.ts';
 /** REST listens on serverPort plus this. */
 const REST_OFFSET = 11;
 
-/** A coordinator's settings. */
+/** The settings of the coordinator of one HTTP thread, given the number of these threads. */
 export function coordinatorSettings(
   config: Config,
+  doors: number,
+  logger: Logger,
 ): Omit<CoordinatorOptions, 'mnode' | 'vnodes' | 'audit' | 'work' | 'merges'> {
   return {
     clock: systemClock,
     timezone: config.timezone,
+    dialect: config.sqlDialect === 3 ? 3 : 2,
     version: config.version,
     maxSqlLength: config.maxSQLLength,
     keepColumnName: config.keepColumnName === 1,
     queryMemoryBytes: queryMemoryBytes(config),
+    catalogBytes: capsOf(config).catalogs / doors,
+    points: {
+      createsDatabases: config.smlAutoCreateDB === 1,
+      maxSeries: config.smlMaxSeries,
+      logger,
+    },
   };
 }
 
@@ -41,6 +50,7 @@ export function restSettings(
     recordSql: config.httpEnableRecordSql === 1,
     takesDefaultPassword: config.restDefaultPassword === 1,
     maxConnections: Math.ceil(restConnections(config) / doors),
+    bodyBytes: capsOf(config).bodies / doors,
   };
 }
 

@@ -13,7 +13,6 @@ function logger(): FileLogger & { flags: DebugFlags[]; warnings: string[]; turns
     warnings,
     turns,
     warn: (_, text) => void warnings.push(text),
-    entry: () => {},
     setFlags: (next) => void flags.push(next),
     turnOver: () => void turns.push('turned'),
     flush: () => {},

@@ -3,11 +3,11 @@ import { systemClock } from '@tdnode/common';
 import type { Config, Logger } from '@tdnode/common';
 import type { Dnode } from '@tdnode/dnode';
 import type { StreamProgress } from '@tdnode/rpc';
-import { StreamRunner, type MergeThreads } from '@tdnode/taosc';
-import { queryMemoryBytes } from './query-room.ts';
+import { StreamRunner, type DataService, type MergeThreads } from '@tdnode/taosc';
+import { queryMemoryBytes } from './memory-limit.ts';
 
 /** Who tells the mnode that a query has ended of itself. */
-const ROOT = { user: 'root', db: undefined, timezone: 'UTC' };
+const ROOT = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 } as const;
 
 /** Begins to run them; `config` says delays as they are when it begins, `isOn` whether they run at all. */
 export function startStreams(
@@ -19,9 +19,11 @@ export function startStreams(
     /** Where `show streams` looks. */
     readonly progress: Map<number, StreamProgress>;
     readonly merges: MergeThreads;
+    /** The coordinator, which writes the results. */
+    readonly service: DataService;
   },
 ): StreamRunner {
-  const { logger, isOn, progress, merges } = parts;
+  const { logger, isOn, progress, merges, service } = parts;
   const runner = new StreamRunner({
     environment: {
       mnode: dnode.mnode,
@@ -32,6 +34,7 @@ export function startStreams(
       clock: systemClock,
       merges,
     },
+    writer: service,
     clock: systemClock,
     logger,
     definitions: () => dnode.streams,

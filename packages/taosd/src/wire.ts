@@ -1,20 +1,27 @@
 /** The only place that builds everything: from a configuration to running services. */
-import { nodeFileSystem, showVariables, systemClock, systemResources } from '@tdnode/common';
-import type { Config, FileLogger } from '@tdnode/common';
+import {
+  collectWhenTight,
+  nodeFileSystem,
+  showVariables,
+  systemClock,
+  systemResources,
+} from '@tdnode/common';
+import type { Config, FileLogger, Logger } from '@tdnode/common';
 import { Dnode, type DnodeOptions } from '@tdnode/dnode';
-import type { Monitor } from '@tdnode/monitor';
+import { Protocols } from '@tdnode/protocols';
 import { CertificateFiles, type StreamProgress } from '@tdnode/rpc';
 import { Audit, Coordinator, MergeThreads, RunningWork, UseMemory } from '@tdnode/taosc';
-import type { CoordinatorOptions, StreamRunner } from '@tdnode/taosc';
+import type { CoordinatorOptions, QueryRoom, StreamRunner } from '@tdnode/taosc';
 import { newConsole } from './console.ts';
 import { warnOfDefaultPassword } from './default-password.ts';
 import { AllWork } from './door-threads/all-work.ts';
 import { doorCount } from './door-threads/door-count.ts';
-import { newIngest, openPorts } from './doors.ts';
+import { MemoryGovernor } from './memory-governor.ts';
+import { capsOf, queryRoom, reducedSettings } from './memory-limit.ts';
 import { newMonitor, partsBeside, startMonitor, watchThreads } from './monitoring.ts';
 import { PasswordReset } from './password-reset/submit.ts';
-import { queryRoom } from './query-room.ts';
-import { startRest } from './rest.ts';
+import { openPorts } from './protocols.ts';
+import { startRest, type RestParts } from './rest.ts';
 import { coordinatorSettings } from './serving.ts';
 import { Settings } from './settings.ts';
 import { portError } from './startup-error.ts';
@@ -38,16 +45,14 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
   const monitor = newMonitor(config, file);
   const { logger } = monitor;
   watchThreads((piece) => monitor.held.note(piece));
-  const cores = systemResources().cores();
+  const { cores, room, memory } = divideResources(config, logger);
   const doors = doorCount(config, cores, logger);
-  logger.info('DND', resourcesLine(cores));
   const work = new AllWork(new RunningWork(systemClock, { first: 1, step: doors }));
   const setVariable: SetVariable = (name, value) => settings.change(name, value);
   const progress = new Map<number, StreamProgress>();
   const { dropped, lost, ...endCallbacks } = endNotices();
   const passwordReset = new PasswordReset(nodeFileSystem, config.dataDir, logger);
   const certificates = new CertificateFiles(config, systemClock, logger);
-  const room = queryRoom(config);
   const merges = MergeThreads.over(room, logger);
   const dnode = await Dnode.open({
     config,
@@ -57,6 +62,7 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
     cores,
     tls: certificates.tls,
     queryPool: room.memory,
+    ledger: memory.ledger,
     variables: () => showVariables(settings.config, systemClock.now()),
     setVariable,
     work,
@@ -67,19 +73,19 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
   try {
     const audit = new Audit(logger, systemClock);
     const own = { work: work.own, use: new UseMemory(systemClock), setVariable, audit, merges };
-    const service = coordinatorOf(config, dnode, monitor, own);
+    const service = coordinatorOf({ config, doors, dnode, monitor }, own);
     await join(config, dnode, service);
     await passwordReset.submit(dnode.mnode);
-    const ingest = newIngest(config, dnode, service, logger);
-    const console = newConsole(config, dnode, monitor);
-    const parts = { config, doors, dnode, monitor, room, ingest, console, service };
+    const protocols = new Protocols(service, systemClock, logger);
+    const console = newConsole(config, dnode, monitor, memory);
+    const parts = { config, doors, dnode, monitor, room, memory, protocols, console, service };
     const isReady = (): Promise<void> => dnode.ready(partsBeside(monitor, streams));
-    const rest = await startRest({ ...own, ...parts, certificates, work, isReady });
-    await openPorts(ingest, config);
+    const rest = await startRest({ ...own, ...parts, certificates, work, isReady, progress });
+    await openPorts(protocols, config);
     startMonitor(monitor, service, { dnode, settings });
     void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
-    streams = startStreams(config, dnode, { logger, isOn, progress, merges });
+    streams = startStreams(config, dnode, { logger, isOn, progress, merges, service });
     return {
       dropped,
       lost,
@@ -89,7 +95,7 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
         passwordReset.close();
         console.close();
         await rest?.close();
-        await ingest.close();
+        await protocols.close();
         await monitor.close();
         await streams?.close();
         merges.close();
@@ -114,9 +120,28 @@ function endNotices(): Pick<Services, 'dropped' | 'lost'> &
   return { dropped, lost, onDropped, onLost };
 }
 
-function resourcesLine(cores: number): string {
-  const mebibytes = Math.round(systemResources().memory().totalBytes / 1024 ** 2);
-  return `usable resources: ${cores} cores, ${mebibytes} MiB of memory`;
+/** Sizes the threads for the memory limit, and begins to enforce it. */
+function divideResources(
+  config: Config,
+  logger: Logger,
+): { readonly cores: number; readonly room: QueryRoom; readonly memory: MemoryGovernor } {
+  const caps = capsOf(config);
+  const cores = systemResources().cores(caps.total);
+  const mebibytes = Math.round(caps.total / 1024 ** 2);
+  logger.info('DND', `usable resources: ${cores} cores, ${mebibytes} MiB of memory`);
+  for (const line of reducedSettings(config, caps)) logger.warn('DND', line);
+  const room = queryRoom(config);
+  const memory = new MemoryGovernor({
+    caps,
+    engines: Math.max(1, Math.round(cores * config.numOfThreadsPerCore)),
+    queries: room.memory,
+    clock: systemClock,
+    logger,
+    resident: () => process.memoryUsage.rss(),
+  });
+  memory.start();
+  collectWhenTight(memory.ledger);
+  return { cores, room, memory };
 }
 
 async function join({ serverPort }: Config, dnode: Dnode, sql: Coordinator): Promise<void> {
@@ -131,13 +156,11 @@ type SetVariable = (name: string, value: string | undefined) => void;
 
 /** The coordinator over mnode and vnodes. */
 function coordinatorOf(
-  config: Config,
-  dnode: Dnode,
-  monitor: Monitor,
+  { config, doors, dnode, monitor }: Pick<RestParts, 'config' | 'doors' | 'dnode' | 'monitor'>,
   own: Pick<CoordinatorOptions, 'work' | 'use' | 'setVariable' | 'audit' | 'merges'>,
 ): Coordinator {
   return new Coordinator({
-    ...coordinatorSettings(config),
+    ...coordinatorSettings(config, doors, monitor.logger),
     ...own,
     mnode: dnode.mnode,
     vnodes: dnode.vnodes,

@@ -1,4 +1,4 @@
-/** `npm run bench`: it fills a server, and the answers in both languages have as many rows as they should. */
+/** `npm run bench`: it fills a server, and the answers in both languages have as many rows as they should. `iot`, `analytics` and the fleets check every value. */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
@@ -15,6 +15,12 @@ test('every schema is written and asked, by SQL and by InfluxQL', async () => {
     // Throws what the program says when it fails.
     const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words, ...options]);
     expect(stdout.match(/newest five minutes +[\d.]+ ms .* ms /gu)).toHaveLength(4);
+    const [iot, analytics, ...fleets] = stdout.split(/^(?:iot|analytics|fleet-\w+): /mu).slice(1);
+    expect(iot!.match(/[\d.]+ ms /gu)).toHaveLength(12);
+    expect(analytics!.match(/relative to DuckDB +[\d.]+ x/gu)).toHaveLength(4);
+    expect(fleets.map((fleet) => fleet.match(/relative to DuckDB +[\d.]+ x/gu)?.length)).toEqual([
+      3, 3, 3,
+    ]);
   } finally {
     await taosd.dispose();
   }

@@ -10,9 +10,12 @@ const PATIENCE_MS = 60_000;
 export class TestCluster {
   readonly dnodes: Taosd[] = [];
   readonly #settings: Settings;
+  readonly #program: string | undefined;
 
-  constructor(settings: Settings = {}) {
+  /** `program` replaces this checkout's `bin/taosd`. */
+  constructor(settings: Settings = {}, program?: string) {
     this.#settings = settings;
+    this.#program = program;
   }
 
   /** The dnode that founded the cluster. */
@@ -26,7 +29,7 @@ export class TestCluster {
   async add(settings: Settings = {}): Promise<Taosd> {
     const [first] = this.dnodes;
     const firstEp: Settings = first === undefined ? {} : { firstEp: endPoint(first) };
-    const dnode = await newTaosd({ ...firstEp, ...this.#settings, ...settings });
+    const dnode = await newTaosd({ ...firstEp, ...this.#settings, ...settings }, this.#program);
     this.dnodes.push(dnode);
     return dnode;
   }

@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { AWKWARD_COLUMNS, AWKWARD_ROWS } from './awkward-values.ts';
 import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
 import { pause, skipUnless, type Taosd } from './harness.ts';
 
@@ -121,6 +122,29 @@ test('statements run, are drawn, and fail at their place', async (context) => {
   expect(await page.locator('.cm-lintRange-error').innerText()).toBe('vv');
 });
 
+test('the editor runs in the chosen dialect, which is remembered', async (context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  await sql(cluster.first, 'create table d.notes (ts timestamp, note binary(9))');
+  await sql(cluster.first, String.raw`insert into d.notes values (1700000000000, 'in2\x')`);
+  const page = await open({ timezoneId: 'UTC' }, '/#query');
+  await logIn(page).catch(() => undefined);
+  const probe = String.raw`select ts, concat(note, '\y') from d.notes`;
+  await ask(page, probe);
+  await page
+    .getByRole('grid')
+    .getByText(String.raw`in2\x\y`)
+    .waitFor();
+  await page.getByLabel('SQL dialect').selectOption('Dialect 3');
+  await ask(page, probe);
+  await page
+    .getByRole('grid')
+    .getByText(String.raw`in2\xy`)
+    .waitFor();
+  await page.getByRole('grid').getByText('2023-11-14 22:13:20.000').waitFor();
+  await page.reload();
+  expect(await page.getByLabel('SQL dialect').inputValue()).toBe('3');
+});
+
 test('a chart follows the time that is dragged out of it, and back', async (context) => {
   skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
   await sql(cluster.first, 'create table d.curve (`at` timestamp, v int)');
@@ -231,12 +255,95 @@ test('a pasted table is looked at and written', async (context) => {
   await page
     .getByLabel('数据', { exact: true })
     .fill(`time,place,t\n2026-12-18 17:00:00,"${HOSTILE.replaceAll('"', '""')}",3.5\nnever,x,1`);
-  await page.getByText('第 3 行没有时间').waitFor();
+  await page.getByText('第 3 行：').waitFor();
   await page.getByRole('combobox', { name: '数据库' }).fill('d');
   await page.getByRole('button', { name: '写入' }).click();
   await page.getByText('已写入 1 行').waitFor();
   expect(await sql(cluster.first, 'select place, t from d.imported')).toEqual([[HOSTILE, 3.5]]);
 });
+
+test('a file with devices gets tags and types from the preview', async (context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  const page = await open();
+  await logIn(page);
+  await page.getByRole('link', { name: 'Import' }).click();
+  await page.getByRole('combobox', { name: 'Database' }).fill('files');
+  const buffer = Buffer.from(
+    'Zeit;Gerät;v\n02.01.2012 08:00;Süd;1,5\n02.01.2012 08:00;Nord;2\n',
+    'latin1',
+  );
+  await page
+    .locator('input[type=file]')
+    .setInputFiles({ name: 'm.csv', mimeType: 'text/csv', buffer });
+  await page.getByText('line 2 is not valid UTF-8').waitFor();
+  await page.locator('input[name=encoding]').fill('windows-1252');
+  await page.getByText('1 rows have the same time').waitFor();
+  await page.getByLabel('Type of v').fill('float');
+  await page.getByLabel('Type of v').blur();
+  await page.getByLabel('gerät is a tag').check();
+  await page.getByText('2 rows can be written').waitFor();
+  await page.getByRole('button', { name: 'Write' }).click();
+  await page.getByText('2 rows written').waitFor();
+  const stored = await sql(cluster.first, 'select `gerät`, v from files.m order by v');
+  expect(stored).toEqual([
+    ['Süd', 1.5],
+    ['Nord', 2],
+  ]);
+  expect(await sql(cluster.first, 'describe files.m')).toContainEqual(['v', 'FLOAT', 4, '']);
+  await sql(cluster.first, 'drop database files');
+});
+
+test.for([10_000, 3])(
+  'the CSV button exports all rows with restfulRowLimit %i, and they import back',
+  async (restfulRowLimit, context) => {
+    skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+    const own = new TestCluster({ restfulRowLimit });
+    context.onTestFinished(() => own.dispose());
+    const dnode = await own.join();
+    await sql(dnode, "create database d keep 36500 precision 'ns'");
+    for (const table of ['a', 'b'])
+      await sql(dnode, `create table d.${table} (${AWKWARD_COLUMNS})`);
+    await sql(dnode, `insert into d.a values ${AWKWARD_ROWS}`);
+    const page = await (
+      await browser.newContext({ locale: 'en-US', timezoneId: 'Europe/Berlin' })
+    ).newPage();
+    const url = `http://localhost:${dnode.port + 11}`;
+    await page.goto(url);
+    await page.locator('input[name=user]').fill('root');
+    await page.locator('input[type=password]').fill('taosdata');
+    await page.keyboard.press('Enter');
+    await page.getByRole('link', { name: 'Query', exact: true }).click();
+    await page.locator('.editor .cm-content').click();
+    await page.keyboard.press('Control+a');
+    await page.keyboard.insertText('select * from d.a');
+    await page.keyboard.press('Control+Enter');
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'CSV' }).click(),
+    ]);
+    const buffer = readFileSync(await download.path());
+    expect(buffer.toString()).toContain(`,"'=1+1",`);
+    await page.getByRole('link', { name: 'Import' }).click();
+    await page.getByRole('combobox', { name: 'Database' }).fill('d');
+    await page
+      .locator('input[type=file]')
+      .setInputFiles({ name: 'b.csv', mimeType: 'text/csv', buffer });
+    await page.getByRole('button', { name: 'Write' }).click();
+    await page.getByText('rows written').waitFor();
+    const exported = async (table: string): Promise<string> => {
+      const headers = { authorization: `Basic ${btoa('root:taosdata')}`, accept: 'text/csv' };
+      return (
+        await fetch(`${url}/rest/sqlt`, {
+          method: 'POST',
+          headers,
+          body: `select * from d.${table}`,
+        })
+      ).text();
+    };
+    expect(await exported('b')).toBe(await exported('a'));
+    await page.close();
+  },
+);
 
 test('no page has a serious fault for those who do not see or use a mouse', async (context) => {
   skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');

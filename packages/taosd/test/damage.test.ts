@@ -7,6 +7,7 @@ import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
+import { until } from './cluster-harness.ts';
 import { newTaosd, type Taosd } from './harness.ts';
 
 const program = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd.mjs');
@@ -28,7 +29,7 @@ function run(taosd: Taosd, option: string): Promise<{ code: number | null; outpu
   return new Promise((resolve) => child.once('close', (code) => resolve({ code, output })));
 }
 
-/** A server with databases `good` and `bad`, each a table with two rows. */
+/** A server with databases `good` and `bad`, each with two tables whose columns differ, so that they share no block. */
 async function twoDatabases(): Promise<Taosd> {
   const taosd = await newTaosd();
   started.push(taosd);
@@ -36,7 +37,7 @@ async function twoDatabases(): Promise<Taosd> {
   for (const db of ['good', 'bad']) {
     expect((await taosd.sql(`create database ${db} keep 36500`)).status).toBe('succ');
     await taosd.sql(`create table ${db}.t (ts timestamp, v int)`);
-    await taosd.sql(`create table ${db}.u (ts timestamp, v int)`);
+    await taosd.sql(`create table ${db}.u (ts timestamp, v bigint)`);
     await taosd.sql(
       `insert into ${db}.t values (1600000000000, 1) (1600000001000, 2) ${db}.u values (1600000000000, 7)`,
     );
@@ -70,7 +71,7 @@ test('a damaged block of a segment: its table answers a code, all else serves, a
   });
   const name = readdirSync(path.join(folder, 'tsdb')).find((file) => file.endsWith('.seg'))!;
   const segment = path.join(folder, 'tsdb', name);
-  flip(segment, 16);
+  flip(segment, 48); // the values of t
   await taosd.start();
   expect(await count(taosd, 'good.t')).toEqual([[2]]);
   expect((await taosd.sql('select * from bad.u')).data).toHaveLength(1);
@@ -98,7 +99,18 @@ test('a damaged block of a segment: its table answers a code, all else serves, a
   expect(await count(taosd, 'bad.t')).toEqual([[1]]);
 });
 
-test.each(['manifest', 'config.json', 'meta'])(
+test('a corrupt config.json is rewritten from the metadata, without --repair', async () => {
+  const taosd = await twoDatabases();
+  const folder = await badFolder(taosd);
+  expect(await taosd.stop()).toBe(0);
+  flip(path.join(folder, 'config.json'), 72);
+  expect((await run(taosd, '--check')).output).toContain('config.json ');
+  await taosd.start();
+  await until(async () => (await taosd.sql('select * from bad.t')).status === 'succ');
+  expect(await count(taosd, 'bad.t')).toEqual([[2]]);
+});
+
+test.each(['manifest', 'meta'])(
   'a damaged %s: the vnode is out of service, the others serve, a repair does what it can',
   async (part) => {
     const taosd = await twoDatabases();
@@ -112,9 +124,7 @@ test.each(['manifest', 'config.json', 'meta'])(
       expect(await taosd.stop()).toBe(0);
     }
     const meta = readdirSync(path.join(folder, 'meta')).find((file) => file.endsWith('.log'))!;
-    const file = { manifest: 'tsdb/manifest', 'config.json': 'config.json', meta: `meta/${meta}` }[
-      part
-    ]!;
+    const file = part === 'meta' ? `meta/${meta}` : 'tsdb/manifest';
     flip(path.join(folder, file), 72);
     await taosd.start();
     expect(await count(taosd, 'good.t')).toEqual([[2]]);
@@ -126,6 +136,8 @@ test.each(['manifest', 'config.json', 'meta'])(
       status: 'error',
       code: CORRUPT,
     });
+    const metrics = await (await fetch(`${taosd.rest}/metrics`)).text();
+    expect(metrics).toMatch(/^tdnode_vnode_quarantined\{vgroup="\d+",db="bad"\} 1$/mu);
     expect(await taosd.stop()).toBe(0);
     const checked = await run(taosd, '--check');
     expect(checked.code).toBe(1);

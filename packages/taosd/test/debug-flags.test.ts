@@ -5,7 +5,6 @@ import { startTaosd } from './harness.ts';
 
 test.each<[Record<string, number>, string, boolean]>([
   [{ tsdbDebugFlag: 135 }, 'show databases', true],
-  [{}, 'alter dnode 1 debugFlag 135', true],
   [{ debugFlag: 131 }, 'show databases', false],
 ])('with %j and "%s" a flush is logged: %s', async (settings, statement, isLogged) => {
   const taosd = await startTaosd(settings);
@@ -16,4 +15,20 @@ test.each<[Record<string, number>, string, boolean]>([
   await sql(taosd, 'insert into d.t values (now, 1)');
   expect(await taosd.stop()).toBe(0);
   expect(/ TDB .*: commit, 1 files/.test(taosd.logTail())).toBe(isLogged);
+});
+
+test('with logFormat json, a flag changed at run time reaches an engine thread', async () => {
+  const taosd = await startTaosd({ logFormat: 'JSON' });
+  onTestFinished(() => taosd.dispose());
+  await sql(taosd, 'create database d');
+  await sql(taosd, 'create table d.t (ts timestamp, v int)');
+  await sql(taosd, 'alter dnode 1 debugFlag 135');
+  await sql(taosd, 'insert into d.t values (now, 1)');
+  expect(await taosd.stop()).toBe(0);
+  const lines = taosd.logTail(1000).trimEnd().split('\n');
+  const records = lines.map((line) => JSON.parse(line) as Record<string, string>);
+  expect(records[0]).toMatchObject({ level: 'info', module: 'DND', thread: 'main' });
+  const flush = records.find(({ message }) => message!.includes('commit, 1 files'));
+  expect(flush).toMatchObject({ level: 'debug', module: 'TDB' });
+  expect(flush?.['thread']).toMatch(/^engine-\d+$/);
 });

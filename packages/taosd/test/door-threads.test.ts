@@ -3,12 +3,15 @@
  * takes its connections with it and nothing else.
  */
 import { Agent, request, type IncomingMessage } from 'node:http';
+import { SqlClient } from '@tdnode/rpc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from './cluster-harness.ts';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
 
 const DOORS = 3;
-const preload = new URL('end-doors.mjs', import.meta.url).href;
+const preloads = ['end-doors.mjs', 'slow-workers.mjs'].map(
+  (file) => `--import=${new URL(file, import.meta.url).href}`,
+);
 const { NODE_OPTIONS = '' } = process.env;
 
 /** A client with one connection that stays open. */
@@ -31,16 +34,22 @@ class Client {
     return text;
   }
 
+  async status(path: string, body: string, auth?: string): Promise<number | undefined> {
+    const answer = await this.#send(path, body, auth);
+    await answer.toArray();
+    return answer.statusCode;
+  }
+
   /** Sends a statement and reads nothing of its answer but the head. */
   async begin(text: string): Promise<void> {
     const answer = await this.#send('/rest/sql', text);
     answer.on('error', () => undefined); // it is broken off
   }
 
-  #send(path: string, body: string | undefined): Promise<IncomingMessage> {
+  #send(path: string, body: string | undefined, auth = 'root:taosdata'): Promise<IncomingMessage> {
     const { port } = new URL(this.#taosd.rest);
     const method = body === undefined ? 'GET' : 'POST';
-    const how = { port, path, method, agent: this.#agent, auth: 'root:taosdata' };
+    const how = { port, path, method, agent: this.#agent, auth };
     return new Promise((resolve, reject) => {
       request(how, resolve).on('error', reject).end(body);
     });
@@ -55,7 +64,7 @@ let taosd: Taosd;
 let clients: Client[];
 
 beforeAll(async () => {
-  process.env['NODE_OPTIONS'] = `${NODE_OPTIONS} --import=${preload}`;
+  process.env['NODE_OPTIONS'] = `${NODE_OPTIONS} ${preloads.join(' ')}`;
   taosd = await startTaosd({ doorThreads: DOORS, restfulRowLimit: 10_000_000 });
   process.env['NODE_OPTIONS'] = NODE_OPTIONS;
   clients = await spread();
@@ -148,6 +157,48 @@ test('doors that end cost their clients a connection, and are there again', asyn
   // What `use` said before holds there, too.
   const counts = await Promise.all(clients.map((client) => client.sql('select sum(v) from m')));
   expect(counts.map(({ data }) => data)).toEqual(clients.map(() => [[15]]));
+});
+
+test('a catalog change holds on every worker when its statement returns, however late workers get it', async () => {
+  // The shell's port is served by the main thread, whose responses are not delayed.
+  const shell = new SqlClient({
+    endPoint: `localhost:${taosd.port}`,
+    user: 'root',
+    password: 'taosdata',
+  });
+  const writes = async (auth: string) => [
+    ...new Set(
+      await Promise.all(
+        clients.map((client) => client.status('/write?db=points', 'm,door=0 v=1', auth)),
+      ),
+    ),
+  ];
+  await shell.execute("create user guest pass 'first'");
+  await shell.execute('grant write on points.* to guest');
+  const { data } = await clients[0]!.sql('create token ci from user guest');
+  const token = `guest:${String(data![0]![0])}`;
+  process.kill(taosd.pid, 'SIGURG');
+  for (const [auth, statement, before, after] of [
+    [token, 'drop token ci', 204, 401],
+    ['guest:first', "alter user guest pass 'second'", 204, 401],
+    ['guest:second', 'revoke write on points.* from guest', 204, 403],
+    ['guest:second', 'grant write on points.* to guest', 403, 204],
+    ['guest:second', 'drop user guest', 204, 401],
+  ] as const) {
+    expect(await writes(auth), `before ${statement}`).toEqual([before]);
+    await shell.execute(statement);
+    expect(await writes(auth), `after ${statement}`).toEqual([after]);
+  }
+  const inserts = async (values: string) => {
+    const results = clients.map((client) =>
+      client.sql(`insert into doors.t0 values (now, ${values})`),
+    );
+    return [...new Set((await Promise.all(results)).map(({ status }) => status))];
+  };
+  expect(await inserts('1, 2')).toEqual(['succ']);
+  await shell.execute('alter table doors.m add column x int');
+  expect(await inserts('1, 2, 3')).toEqual(['succ']);
+  await shell.close();
 });
 
 test('a stop ends all doors in good order', async () => {

@@ -49,7 +49,7 @@ async function takeOver(dnode: Taosd, secret: string): Promise<unknown> {
     clock: systemClock,
     random: systemRandom,
   });
-  const session = { user: 'root', db: undefined, timezone: 'UTC' };
+  const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
   const answer = await mnode.execute("create user evil pass 'evil'", session).catch((e) => e);
   mnode.close();
   await client.close();

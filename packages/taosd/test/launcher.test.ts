@@ -59,6 +59,24 @@ test('a running server needs none of its files', async () => {
   const taosd = await newTaosd({ doorThreads: 2 }, program);
   onTestFinished(() => taosd.dispose());
   await taosd.startSomewhere();
+  // The HTTP worker starts after the server is ready, and loads its native addons then. New connections reach it once it serves.
+  const onNewConnections = (page, init = { headers: {} }) =>
+    Promise.all(
+      Array.from({ length: 4 }, () =>
+        fetch(taosd.rest + page, { ...init, headers: { ...init.headers, connection: 'close' } }),
+      ),
+    );
+  await vi.waitFor(
+    async () => {
+      const pages = await Promise.all(
+        (await onNewConnections('/metrics')).map((one) => one.text()),
+      );
+      expect(pages.some((page) => /^tdnode_door_connections\{door="1"\} [1-9]/m.test(page))).toBe(
+        true,
+      );
+    },
+    { timeout: 60_000 },
+  );
   // Overwritten in place, as `cp` does. The native addons are mapped into memory, and can only be unlinked.
   for (const entry of readdirSync(path.join(folder, 'dist'), {
     recursive: true,
@@ -82,7 +100,8 @@ test('a running server needs none of its files', async () => {
   for (const page of ['/', '/metrics', '/-/ready'])
     expect((await fetch(taosd.rest + page, { headers })).status, page).toBe(200);
   const nothing = { method: 'POST', headers, body: new Uint8Array([0]) }; // snappy for no bytes
-  expect((await fetch(`${taosd.rest}/api/v1/write`, nothing)).status).toBe(204);
+  for (const { status } of await onNewConnections('/api/v1/write', nothing))
+    expect(status).toBe(204);
 });
 
 test('an ordinary user without a taos.cfg gets a server and is told where its data is', async (context) => {

@@ -69,6 +69,25 @@ test('damaged copies, of a vnode and of the metadata, are filled again by the ot
   expect(await sql(second, 'select count(*) from d.t')).toEqual([[3]]);
 });
 
+test('two dnodes of three that start with a corrupt config.json and checkpoint heal', async () => {
+  const damaged = [second, third];
+  await Promise.all([cluster.first, ...damaged].map((dnode) => dnode.stop('SIGKILL')));
+  for (const { dataDir } of damaged)
+    for (const file of ['vnode/vnode2/config.json', 'mnode/checkpoint'])
+      writeFileSync(path.join(dataDir, file), 'not what was written');
+  await Promise.all([cluster.first, ...damaged].map((dnode) => dnode.start()));
+  for (const dnode of damaged) {
+    await until(async () => {
+      const metrics = await (await fetch(`${dnode.rest}/metrics`)).text();
+      return metrics.match(/^tdnode_[vm]node_damaged_files\S* 0$/gmu)?.length === 2;
+    });
+  }
+  await untilMnodesFollow();
+  await untilFilled();
+  expect(existsSync(path.join(third.dataDir, 'mnode_bak'))).toBe(false);
+  await expectEqualReplicas(second, 'd');
+});
+
 test("another host takes a dead one's place under a name of its own, and is filled", async () => {
   await third.stop('SIGKILL');
   const heir = await cluster.add();

@@ -132,16 +132,16 @@ test('a dump holds every digit', async () => {
   await askAll();
 });
 
-test('times that are not kept, and a condition on the time of a group, are refused; continuous queries run', async () => {
+test('times that are not kept are refused; continuous queries run; having compares nanoseconds', async () => {
   const codeOf = async (sql: string): Promise<number | undefined> => (await taosd.sql(sql)).code;
   expect(await codeOf("insert into n.t1 values ('2200-01-01 00:00:00', 1, null)")).toBe(1547);
   expect(await codeOf('insert into n.t1 values (9223372036854775807, 1, null)')).toBe(1547);
   const stream = 'create table n.s as select count(*) from n.t1 interval(1s)';
   expect(await taosd.sql(stream)).toMatchObject({ status: 'succ' });
   expect(await taosd.sql('drop table n.s')).toMatchObject({ status: 'succ' });
-  const having =
-    "select last(ts) from n.st group by tbname having last(ts) > '2021-01-01 00:00:00'";
-  expect(await taosd.sql(having)).toMatchObject({ status: 'error' });
+  expect(await done('select spread(at) from n.t1')).toEqual([[864_197_532]]);
+  const having = `select last(ts) from n.st group by tbname having last(ts) > '${DAY}000000002'`;
+  expect(await done(having)).toEqual([[`${DAY}000000008`, 't1']]);
 });
 
 test('delete takes the very rows', async () => {

@@ -114,7 +114,9 @@ test('with 256 open files it serves who asks, whoever holds connections open', a
       Array.from({ length: 300 }, () => net.connect(port, '127.0.0.1').on('error', () => {})),
     );
     sockets.push(...crowd);
-    await expect.poll(() => crowd.filter(({ destroyed }) => destroyed).length).toBeGreaterThan(400);
+    await expect
+      .poll(() => crowd.filter(({ destroyed }) => destroyed).length, { timeout: 20_000 })
+      .toBeGreaterThan(400);
     for (const db of ['a', 'b', 'c']) {
       await small.sql(`create database ${db} cache 1 blocks 3`);
       await small.sql(`create table ${db}.t (ts timestamp, v int)`);

@@ -168,5 +168,12 @@ test('the dnode that runs it is killed: another goes on, without a gap', async (
   const calm = rows.filter((_, i) => Math.abs(times[i]! - killedAt) > 4000);
   expect(calm.length).toBeGreaterThan(0);
   for (const [ts, n] of calm) expect(n).toBe(wanted.get(ts) ?? null);
+  // The dnode that runs it reports an error to the mnode.
+  await sql(other, 'drop stable d.m');
+  for (const dnode of dnodes.filter((one) => one !== runner))
+    await until(async () => {
+      const [state] = await sql(dnode, 'show cluster streams');
+      return state![3] === 'failing' && Number(state![4]) > 0 && String(state![6]).includes('d.m');
+    });
   await expectEqualReplicas(other, 'd', [runnerId]);
 });

@@ -202,10 +202,10 @@ test('a dump that is killed goes on, and so does a restore', async () => {
     into,
     () => existsSync(state) && readFileSync(state, 'utf8').split('\n').length > 3,
   );
-  const restored = readFileSync(state, 'utf8').split('\n').slice(0, -1);
-  await dump(...into);
+  const wasInterrupted = existsSync(state);
+  expect((await dump(...into)).out.startsWith('resuming: ')).toBe(wasInterrupted);
   await dump(...at(to), '-i', 'killed', '--verify');
-  expect(readFileSync(state, 'utf8').split('\n').slice(0, restored.length)).toEqual(restored);
+  expect(existsSync(state)).toBe(false);
 });
 
 /** Runs the tool until something is true, and kills it then; it may have ended by itself. */

@@ -9,6 +9,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
 import { pause, type Taosd } from './harness.ts';
 import { runTool } from './run-tool.ts';
@@ -130,6 +131,62 @@ test('the fixtures hold every released format of replica state and manifest', ()
   const formats = (name: string): number[] => fixtures.flatMap((one) => formatsOf(one, name));
   expect(formats('replica')).toEqual(expect.arrayContaining([1, 2, 3]));
   expect(formats('manifest')).toEqual(expect.arrayContaining([2, 3]));
+});
+
+/** The formats of a dnode's segment files, which have it in byte 8. Undefined: compaction removed a file meanwhile. */
+function segmentFormats({ dataDir }: Taosd): number[] | undefined {
+  try {
+    const formats = readdirSync(dataDir, { recursive: true, encoding: 'utf8' })
+      .filter((file) => file.endsWith('.seg'))
+      .map((file) => readFileSync(path.join(dataDir, file))[8]!);
+    return [...new Set(formats)];
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+test('segment format 2 is written only after the last dnode is upgraded', async () => {
+  // No release can run beside this build, so the dnodes report the level of a build that reads only format 1.
+  const cluster = newCluster();
+  const first = await cluster.join({ maxFeatureLevel: 34 });
+  const second = await cluster.join({ maxFeatureLevel: 34 });
+  const restart = async (dnode: Taosd, maxFeatureLevel: number): Promise<void> => {
+    await dnode.stop();
+    dnode.change({ maxFeatureLevel });
+    await dnode.start();
+    await until(async () => (await first.sql('flush database d')).status === 'succ');
+  };
+  const insert = async (v: number): Promise<void> => {
+    const rows = [0, 1, 2].map((g) => `('t${g}', ${g}, ${1_700_000_000_000 + v}, ${v})`);
+    await sql(first, `insert into d.m (tbname, g, ts, v) values ${rows.join(' ')}`);
+    await sql(first, 'flush database d');
+  };
+  const allHave = (format: number): Promise<void> =>
+    until(async () =>
+      cluster.dnodes.every((dnode) => String(segmentFormats(dnode)) === `${format}`),
+    );
+  await sql(first, 'create database d replica 2 keep 36500');
+  await sql(first, 'create table d.m (ts timestamp, v int) tags (g int)');
+  await insert(1);
+  await restart(first, 255);
+  await until(async () => first.logTail(200).includes('segment format 2 waits for dnode 2'));
+  await insert(2);
+  await allHave(1);
+
+  await restart(second, 255);
+  await insert(3);
+  await allHave(2);
+
+  // The dnode remembers the level, so the parameter no longer lowers it.
+  await restart(second, 34);
+  await cluster.untilReady(second);
+  await insert(4);
+  await allHave(2);
+  expect(await sql(second, 'select count(*), sum(v) from d.m group by g')).toEqual(
+    [0, 1, 2].map((g) => [4, 10, g]),
+  );
+  await expectEqualReplicas(first, 'd');
 });
 
 describe.each(releases)('release %s', (release) => {

@@ -15,8 +15,8 @@ export class SocketClient {
     this.#answers = on(socket, 'message', { close: ['close'] });
   }
 
-  static async open(rest: string): Promise<SocketClient> {
-    const socket = new WebSocket(`${rest.replace('http', 'ws')}/ws`);
+  static async open(rest: string, path = '/ws'): Promise<SocketClient> {
+    const socket = new WebSocket(`${rest.replace('http', 'ws')}${path}`);
     const client = new SocketClient(socket);
     await once(socket, 'open');
     return client;
@@ -36,6 +36,12 @@ export class SocketClient {
     const text = (await this.#next()).toString();
     expect(text).toContain(id);
     return JSON.parse(text) as Answer;
+  }
+
+  /** Sends a text whose response is binary. */
+  askForBytes(action: string, args: object): Promise<Buffer> {
+    this.#socket.send(JSON.stringify({ action, args }));
+    return this.#next();
   }
 
   /** Sends `{ u64 request id, u64 id, u64 action }` and what follows. */
@@ -62,7 +68,7 @@ export class SocketClient {
 export type Bound = readonly [
   type: number,
   width: 0 | 4 | 8,
-  values: readonly (number | string | null)[],
+  values: readonly (number | string | Uint8Array | null)[],
 ];
 
 /** The message that binds values of several tables, behind its first 24 bytes. */
@@ -103,6 +109,7 @@ export function bindMessage(
 function boundColumn([type, width, values]: Bound): Buffer {
   const nulls = Buffer.from(values.map((value) => (value === null ? 1 : 0)));
   const parts = values.map((value) => {
+    if (value instanceof Uint8Array) return value;
     if (width === 0) return Buffer.from(String(value ?? ''));
     const bytes = Buffer.alloc(width);
     if (type === 7) bytes.writeDoubleLE(Number(value ?? 0));

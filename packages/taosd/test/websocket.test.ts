@@ -147,7 +147,7 @@ test('what does not fit its column is refused by name, and a statement may be bo
   await client.send(9, id, one('nine char'));
   expect(await execute(id)).toMatchObject({
     code: 512,
-    message: expect.stringContaining('column "s" takes 8, a bound value has 9'),
+    message: expect.stringContaining('column "s" is NCHAR(8), and the value has length 9'),
   });
   await client.send(9, id, one('eight ch'));
   expect(await execute(id)).toMatchObject({ code: 0, affected: 1 });

@@ -2,8 +2,8 @@
  * What door threads and the main thread ask of each other besides metadata and vnodes: everything that a dnode has once. The
  * calls stay within the program.
  */
-import type { HeldThread, LogModule } from '@tdnode/common';
-import type { DoorCounts } from '@tdnode/ingest';
+import type { HeldThread, LogEntry } from '@tdnode/common';
+import type { ProtocolCounts } from '@tdnode/protocols';
 import type { MetricsPage } from '@tdnode/monitor';
 import {
   defineCall,
@@ -22,17 +22,10 @@ function plain<T extends object>(): Shape<T> {
 }
 
 /** What a door has counted since its last report. */
-export interface DoorReport extends DoorCounts {
+export interface DoorReport extends ProtocolCounts {
   /** As `StatementMeter.take` gives it. */
   readonly statements: readonly number[];
   readonly refusedLogins: number;
-}
-
-/** A line for the log. */
-export interface LogLine {
-  readonly level: 'error' | 'warn' | 'info' | 'debug';
-  readonly module: LogModule;
-  readonly text: string;
 }
 
 /** A call between the threads. */
@@ -50,7 +43,7 @@ export const slowStatement = within('slow', plain<StatementEvent>(), nothing);
 export const heldThread = within('held', plain<HeldThread>(), nothing);
 
 /** Door to main: a line for the log. */
-export const logLine = within('log', plain<LogLine>(), nothing);
+export const logLine = within('log', plain<LogEntry>(), nothing);
 
 /** Both ways: somebody chose a database. Answered when all other threads know it. */
 export const useDatabase = within('use', plain<UseChoice>(), nothing);
@@ -72,7 +65,7 @@ export const followCluster = defineStream({
   isIdempotent: false,
 });
 
-/** Main to door: the catalog has changed. */
+/** Main thread to HTTP worker: the catalog has changed. Returns when the worker's caches are invalidated. */
 export const catalogNews = within('news', plain<ChangeNews>(), nothing);
 
 /** Main to door: answered when all that was counted has been reported. */

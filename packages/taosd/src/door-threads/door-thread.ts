@@ -1,10 +1,18 @@
 /** Entry of a door thread: a REST server without a port, over a coordinator whose metadata and vnodes the main thread passes on. */
 import { Socket } from 'node:net';
-import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
-import { assert, collectAtRest, systemClock, systemRandom, type Logger } from '@tdnode/common';
+import { parentPort, workerData } from 'node:worker_threads';
+import {
+  MemoryLedger,
+  assert,
+  collectAtRest,
+  collectWhenTight,
+  systemClock,
+  systemRandom,
+  threadLogger,
+} from '@tdnode/common';
 import { RestServer } from '@tdnode/http';
-import type { Ingest } from '@tdnode/ingest';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
+import { Protocols } from '@tdnode/protocols';
 import {
   ReloadableTls,
   RemoteDnodeOperations,
@@ -14,9 +22,10 @@ import {
   type Call,
 } from '@tdnode/rpc';
 import { Audit, Coordinator, MergeThreads, QueryRoom, RunningWork, UseMemory } from '@tdnode/taosc';
-import { VisitedEngines, engineAt } from '@tdnode/vnode';
+import { VisitedEngines, engineAt, nodeScheduler } from '@tdnode/vnode';
+import { webSocketRoutes } from '@tdnode/websocket';
 import { consoleRoutes } from '../console.ts';
-import { newIngest } from '../doors.ts';
+import { capsOf } from '../memory-limit.ts';
 import { watchThreads } from '../monitoring.ts';
 import { coordinatorSettings, restSettings } from '../serving.ts';
 import {
@@ -61,13 +70,7 @@ function tell<Q>(call: Call<Q, void>, news: Q): void {
   void ask(call, news);
 }
 
-const logger: Logger = {
-  error: (module, text) => tell(logLine, { level: 'error', module, text }),
-  warn: (module, text) => tell(logLine, { level: 'warn', module, text }),
-  info: (module, text) => tell(logLine, { level: 'info', module, text }),
-  // The main thread filters: it has the current flags.
-  debug: (module, text) => tell(logLine, { level: 'debug', module, text: text() }),
-};
+const logger = threadLogger(`http-${index}`, (entry) => tell(logLine, entry));
 
 /** The beginning of a statement, for the log. */
 function beginningOf<T extends string | Uint8Array>(sql: T): T {
@@ -84,7 +87,7 @@ const mnode = new RemoteMnodeService({
   random: systemRandom,
   searchMs: 0, // the main thread looks for the master
 });
-const engines = new VisitedEngines(index);
+const engines = new VisitedEngines(index, nodeScheduler, capsOf(config).writes);
 const vnodes = new NearVnodes(main, engines, solitude);
 const operations = new RemoteDnodeOperations(main, () => '');
 const work = new RunningWork(clock, { first: index + 1, step: doors });
@@ -95,7 +98,7 @@ const audit = new Audit(logger, clock);
 const merges = MergeThreads.over(QueryRoom.shared(share), logger);
 
 const sql = new Coordinator({
-  ...coordinatorSettings(config),
+  ...coordinatorSettings(config, doors, logger),
   mnode,
   vnodes,
   merges,
@@ -108,7 +111,7 @@ const sql = new Coordinator({
     if (event.elapsedMs >= SLOW_MS) tell(slowStatement, { ...event, sql: beginningOf(event.sql) });
   },
 });
-const ingest: Ingest = newIngest(config, { mnode, vnodes }, sql, logger);
+const protocols = new Protocols(sql, clock, logger);
 
 /** The lines that the main thread has for a user's console. */
 async function* follow(user: string, signal: AbortSignal): AsyncGenerator<string> {
@@ -126,9 +129,8 @@ const rest = new RestServer({
   logger,
   isReady: () => ask(askReady, undefined),
   metrics: (user) => ask(askMetrics, { user }),
-  routes: [...ingest.routes, ...consoleRoutes({ isFull: false, follow })],
-  sockets: ingest.sockets,
-  onRequest: hearMain,
+  routes: [...protocols.routes, ...consoleRoutes({ isFull: false, follow })],
+  sockets: webSocketRoutes(sql, clock),
 });
 
 function receive(message: ToDoor): void {
@@ -136,23 +138,6 @@ function receive(message: ToDoor): void {
   else if (message.kind === 'connection') take(message.descriptor);
   else if (message.kind === 'certificate') tls?.replace(message.pem);
   else engines.connect(message.engine, message.engines, engineAt(message.port));
-}
-
-let hasHeardMain = false;
-
-/**
- * Takes up what the main thread has said, once a turn of the event loop: a client may have been told by another door of what he
- * counts on here, a new column say.
- */
-function hearMain(): void {
-  if (hasHeardMain) return;
-  hasHeardMain = true;
-  setImmediate(() => (hasHeardMain = false));
-  for (;;) {
-    const next = receiveMessageOnPort(port!) as { readonly message: ToDoor } | undefined;
-    if (next === undefined) return;
-    receive(next.message);
-  }
 }
 
 const connections = new ConnectionCounts(doors, cells);
@@ -166,7 +151,7 @@ function take(descriptor: number): void {
   rest.take(socket);
 }
 
-const countsNow = () => ({ ...ingest.counts, refusedLogins: audit.refusedLogins });
+const countsNow = () => ({ ...protocols.counts, refusedLogins: audit.refusedLogins });
 let reported = countsNow();
 
 /** Tells the main thread what was counted since the last time, if anything. */
@@ -176,6 +161,7 @@ function reportCounts(): void {
     points: now.points - reported.points,
     refusedPoints: now.refusedPoints - reported.refusedPoints,
     refusedSeries: now.refusedSeries - reported.refusedSeries,
+    unstoredItems: now.unstoredItems - reported.unstoredItems,
     refusedLogins: now.refusedLogins - reported.refusedLogins,
   };
   reported = now;
@@ -199,10 +185,11 @@ main.handle(reportNow, async () => reportCounts());
 main.handle(openDoor, async () => rest.open());
 main.handle(closeDoor, async () => {
   await rest.close();
-  await ingest.close();
+  await protocols.close();
   merges.close();
   reportCounts();
 });
 
 port.on('message', receive);
 collectAtRest();
+collectWhenTight(new MemoryLedger((workerData as DoorData).ledger));

@@ -7,10 +7,10 @@
  */
 import type { Socket } from 'node:net';
 import { Worker, type MessagePort } from 'node:worker_threads';
-import { sentenceOf, threadEntry, type Config } from '@tdnode/common';
+import { relayLogEntry, sentenceOf, threadEntry, type Config } from '@tdnode/common';
 import type { Dnode } from '@tdnode/dnode';
 import type { MetricsSource, ReadyProbe } from '@tdnode/http';
-import type { DoorCounts } from '@tdnode/ingest';
+import type { ProtocolCounts } from '@tdnode/protocols';
 import type { Monitor } from '@tdnode/monitor';
 import {
   RemoteDnodeOperations,
@@ -18,12 +18,14 @@ import {
   registerDnodeOperations,
   registerMnodeCalls,
   registerVnodeCalls,
+  type Call,
   type CertificateFiles,
   type FragmentStream,
   type Parcel,
   type TlsPem,
 } from '@tdnode/rpc';
 import type { QueryRoom, RoomShare, UseChoice, UseMemory } from '@tdnode/taosc';
+import type { MemoryGovernor } from '../memory-governor.ts';
 import type { AllWork } from './all-work.ts';
 import {
   askMetrics,
@@ -53,6 +55,7 @@ export interface DoorThreadsOptions {
   readonly work: AllWork;
   readonly use: UseMemory;
   readonly room: QueryRoom;
+  readonly memory: MemoryGovernor;
   readonly setVariable: (name: string, value: string | undefined) => void;
   readonly isReady: ReadyProbe;
   readonly metrics: () => MetricsSource;
@@ -68,6 +71,8 @@ export interface DoorData {
   /** As the main thread has validated it; the files may be in the middle of a renewal. */
   readonly pem: TlsPem | undefined;
   readonly room: RoomShare;
+  /** Of the `MemoryLedger`. */
+  readonly ledger: SharedArrayBuffer;
   readonly connections: SharedArrayBuffer;
   /** See `EngineVisits`. */
   readonly solitude: SharedArrayBuffer;
@@ -120,8 +125,7 @@ export class DoorThreads {
   readonly #connections: ConnectionCounts;
   /** By number, from 1 on. */
   readonly #doors = new Map<number, Door>();
-  #counts = { points: 0, refusedPoints: 0, refusedSeries: 0, refusedLogins: 0 };
-  readonly #tasks: (() => void)[] = [];
+  #counts = { points: 0, refusedPoints: 0, refusedSeries: 0, unstoredItems: 0, refusedLogins: 0 };
   #isClosing = false;
 
   /** Starts the threads; connections go to each as soon as it serves. */
@@ -139,7 +143,7 @@ export class DoorThreads {
   }
 
   /** What came by these doors, and who was not let in, since the start. */
-  get counts(): DoorCounts & { readonly refusedLogins: number } {
+  get counts(): ProtocolCounts & { readonly refusedLogins: number } {
     return this.#counts;
   }
 
@@ -189,21 +193,23 @@ export class DoorThreads {
     );
   }
 
-  /** All doors are told in one go: what one answers to its client, the others have heard by then. */
-  #soon(task: () => void): void {
-    if (this.#tasks.push(task) > 1) return;
-    setImmediate(() => {
-      for (const one of this.#tasks.splice(0)) one();
-    });
-  }
-
   #start(index: number): void {
     const { config, doors, room, dnode } = this.#options;
     const share = room.newShare();
     const connections = this.#connections.cells;
     const { solitude } = dnode.visits;
+    const ledger = this.#options.memory.ledger.buffer;
     const pem = this.#options.certificates.tls?.pem;
-    const workerData: DoorData = { config, index, doors, pem, room: share, connections, solitude };
+    const workerData: DoorData = {
+      config,
+      index,
+      doors,
+      pem,
+      room: share,
+      ledger,
+      connections,
+      solitude,
+    };
     const worker = new Worker(threadEntry(new URL('./door-thread.js', import.meta.url)), {
       workerData,
       execArgv: [],
@@ -213,12 +219,12 @@ export class DoorThreads {
         const message: ToDoor = { kind: 'parcels', parcels };
         worker.postMessage(message, transfer as ArrayBuffer[]);
       },
-      soon: (task) => this.#soon(task),
+      soon: (task) => void setImmediate(task),
     });
     const door: Door = { worker, calls, isOpen: false };
     this.#doors.set(index, door);
     worker.on('message', (parcels: readonly Parcel[]) => calls.receive(parcels));
-    const stopServing = this.#serve(index, calls);
+    const stopServing = this.#serve(index, door);
     const stopVisits = dnode.visits.admit(index, (engine, engines, port) => {
       const message: ToDoor = { kind: 'engine', engine, engines, port };
       worker.postMessage(message, [port]);
@@ -236,7 +242,7 @@ export class DoorThreads {
       calls.end('the HTTP worker has exited');
       if (!this.#isClosing) this.#startAnew(index, cause);
     });
-    for (const choice of this.#options.use.choices()) void this.#tell(door, choice);
+    for (const choice of this.#options.use.choices()) void notify(door, useDatabase, choice);
     calls.call('', openDoor, undefined).then(
       () => (door.isOpen = true),
       () => undefined, // it has ended, and says so there
@@ -255,13 +261,12 @@ export class DoorThreads {
   }
 
   /** Answers what the door asks; returns the way to stop that. */
-  #serve(index: number, calls: ThreadCalls): () => void {
+  #serve(index: number, door: Door): () => void {
+    const { calls } = door;
     const { dnode, monitor, work, use, setVariable, isReady, metrics, follow } = this.#options;
     const stop = registerMnodeCalls(calls, dnode.mnode, {
       demandMaster: () => undefined, // whoever leads is asked
-      tell: (news) => {
-        calls.call('', catalogNews, news).catch(() => undefined); // the door has ended
-      },
+      tell: (news) => dnode.mnode.trackDelivery(notify(door, catalogNews, news)),
     });
     registerVnodeCalls(calls, dnode.vnodes);
     const operations = {
@@ -277,10 +282,7 @@ export class DoorThreads {
     });
     calls.handle(slowStatement, async (event) => monitor.noteSlow(event));
     calls.handle(heldThread, async (piece) => monitor.held.note(piece));
-    calls.handle(logLine, async ({ level, module, text }) => {
-      if (level === 'debug') monitor.logger.debug(module, () => text);
-      else monitor.logger[level](module, text);
-    });
+    calls.handle(logLine, async (entry) => relayLogEntry(monitor.logger, entry));
     calls.handle(useDatabase, async (choice) => {
       use.learn(choice);
       await this.#tellChoice(choice, index);
@@ -291,12 +293,13 @@ export class DoorThreads {
     return stop;
   }
 
-  #count(counts: DoorCounts & { readonly refusedLogins: number }): void {
+  #count(counts: ProtocolCounts & { readonly refusedLogins: number }): void {
     const before = this.#counts;
     this.#counts = {
       points: before.points + counts.points,
       refusedPoints: before.refusedPoints + counts.refusedPoints,
       refusedSeries: before.refusedSeries + counts.refusedSeries,
+      unstoredItems: before.unstoredItems + counts.unstoredItems,
       refusedLogins: before.refusedLogins + counts.refusedLogins,
     };
   }
@@ -304,17 +307,17 @@ export class DoorThreads {
   /** Tells all doors but the one where it was made; resolves when those know it that have clients. */
   async #tellChoice(choice: UseChoice, maker: number | undefined): Promise<void> {
     const others = [...this.#doors].filter(([index]) => index !== maker);
-    const told = others.map(([, door]) => {
-      const answer = this.#tell(door, choice);
-      return door.isOpen ? answer : Promise.resolve();
-    });
-    await Promise.all(told);
+    await Promise.all(others.map(([, door]) => notify(door, useDatabase, choice)));
   }
+}
 
-  /** A door that ends meanwhile needs to know nothing. */
-  #tell({ calls }: Door, choice: UseChoice): Promise<void> {
-    return calls.call('', useDatabase, choice).catch(() => undefined);
-  }
+/**
+ * Sends a change to a worker, and resolves when none of its clients can see the old state: once it has applied the change, or has
+ * exited. A worker that is still starting has no clients.
+ */
+function notify<Q>({ calls, isOpen }: Door, call: Call<Q, void>, change: Q): Promise<void> {
+  const applied = calls.call('', call, change).catch(() => undefined);
+  return isOpen ? applied : Promise.resolve();
 }
 
 /** Lines as a stream of bytes, which ends when its reader goes. */

@@ -7,7 +7,7 @@ import { readResetRequest, removeResetRequest } from './request.ts';
 type Mnode = Pick<MnodeService, 'execute'>;
 
 const RETRY_MS = 1000;
-const session: Session = { user: ROOT_USER, db: undefined, timezone: 'UTC' };
+const session: Session = { user: ROOT_USER, db: undefined, timezone: 'UTC', dialect: 2 };
 
 /** The request found in dataDir at the start, if any. Every step can be repeated, and the request is removed last. */
 export class PasswordReset {

@@ -1,0 +1,53 @@
+/** The limits of the parts as the process fills up and empties again. */
+import { SharedPool, memoryCaps, silentLogger } from '@tdnode/common';
+import { ManualClock } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
+import { MemoryGovernor } from './memory-governor.ts';
+
+const MIB = 1024 ** 2;
+
+function governed() {
+  const caps = memoryCaps(1280 * MIB);
+  const queries = SharedPool.ofSize(caps.queries);
+  const warnings: string[] = [];
+  let resident = 0;
+  const governor = new MemoryGovernor({
+    caps,
+    engines: 4,
+    queries,
+    clock: new ManualClock(),
+    logger: { ...silentLogger, warn: (_module, text) => void warnings.push(text as string) },
+    resident: () => resident * MIB,
+  });
+  const half = { memtables: 160 * MIB, caches: 40 * MIB, flushing: 0, largest: 0, writes: 0 };
+  for (const engine of [0, 1]) governor.ledger.publish(engine, { ...half, vnodes: 1 });
+  const limitsAt = (mebibytes: number) => {
+    resident = mebibytes;
+    governor.adjust();
+    const { caches, memtables } = governor.ledger.limits;
+    return [caches, memtables, queries.limitBytes].map((bytes) => bytes / MIB);
+  };
+  return { governor, queries, warnings, limitsAt };
+}
+
+test('memtables and caches shrink first, then queries, each down to an eighth', () => {
+  const { limitsAt, queries, governor } = governed();
+  queries.change(0, 200 * MIB);
+  expect(limitsAt(600)).toEqual([80, 320, 320]);
+  expect(governor.ledger.isTight).toBe(false);
+  expect(limitsAt(1056)).toEqual([40, 160, 320]);
+  expect(governor.ledger.isTight).toBe(true);
+  expect(limitsAt(1194)).toEqual([10, 40, 222]);
+  expect(queries.change(0, 30 * MIB)).toBe(false);
+  expect(limitsAt(2000)).toEqual([10, 40, 40]);
+  expect(limitsAt(700)).toEqual([80, 320, 320]);
+  expect(queries.change(0, 30 * MIB)).toBe(true);
+});
+
+test('an exceeded limit is logged once, with the parts', () => {
+  const { limitsAt, warnings } = governed();
+  for (const resident of [1280, 1300, 1400]) limitsAt(resident);
+  expect(warnings).toEqual([
+    expect.stringContaining('1280 MiB (memtables 320, caches 80, queries 0, writes 0, other 900'),
+  ]);
+});

@@ -1,0 +1,90 @@
+/** Keeps a dnode within `memoryLimit`: compares the process's resident memory with it, and sets the limits of the parts. */
+import { MemoryLedger, isMemoryTight, partLimits } from '@tdnode/common';
+import type { Clock, Logger, MemoryCaps, MemoryParts, SharedPool } from '@tdnode/common';
+import type { MemoryReport } from '@tdnode/monitor';
+
+const MIB = 1024 ** 2;
+/** Time between two measurements, ms. Below half of the limit the caps alone suffice, and an idle server should sleep. */
+const PERIOD_MS = { near: 50, far: 500 } as const;
+/** The log reports an exceeded limit at most this often, ms. */
+const WARNING_MS = 600_000;
+
+/** What a governor works with. */
+export interface GovernorOptions {
+  readonly caps: MemoryCaps;
+  readonly engines: number;
+  readonly queries: SharedPool;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** The resident memory of the process, in bytes. */
+  readonly resident: () => number;
+}
+
+/** Runs in the main thread. */
+export class MemoryGovernor {
+  readonly ledger: MemoryLedger;
+  readonly #options: GovernorOptions;
+  #limits: MemoryParts;
+  #warnedAt = -Infinity;
+
+  constructor(options: GovernorOptions) {
+    this.ledger = MemoryLedger.of(options.engines);
+    const caches = Math.min(options.caps.caches, this.ledger.limits.caches);
+    const caps = { ...options.caps, caches };
+    this.#options = { ...options, caps };
+    this.#limits = this.ledger.limits = caps;
+  }
+
+  /** Measures and adjusts from now on, without keeping the process alive. */
+  start(): void {
+    const isNear = this.adjust() > this.#options.caps.total / 2;
+    setTimeout(() => this.start(), isNear ? PERIOD_MS.near : PERIOD_MS.far).unref();
+  }
+
+  /** Sets the limits for the memory in use now; returns the resident bytes. */
+  adjust(): number {
+    const { caps, queries } = this.#options;
+    const resident = this.#options.resident();
+    this.#limits = partLimits(caps, { resident, queries: queries.takenBytes });
+    this.ledger.limits = { ...this.#limits, writes: caps.writes };
+    this.ledger.isTight = isMemoryTight(caps, resident);
+    queries.limitBytes = this.#limits.queries;
+    if (resident > caps.total) this.#warn();
+    return resident;
+  }
+
+  /** The figures for `/metrics` and the console. */
+  report(): MemoryReport {
+    const { caps, queries: pool, resident } = this.#options;
+    const { memtables, caches, writes } = this.ledger.sum();
+    const queries = pool.takenBytes;
+    const other = Math.max(0, resident() - memtables - caches - queries - writes);
+    return {
+      limitBytes: caps.total,
+      parts: {
+        memtables: { usedBytes: memtables, limitBytes: this.#limits.memtables },
+        caches: { usedBytes: caches, limitBytes: this.#limits.caches },
+        queries: { usedBytes: queries, limitBytes: this.#limits.queries },
+        writes: { usedBytes: writes, limitBytes: caps.writes },
+        other: { usedBytes: other },
+      },
+      earlyFlushes: this.ledger.count('earlyFlushes'),
+      delayedWrites: this.ledger.count('delayedWrites'),
+      refusedWrites: this.ledger.count('refusedWrites'),
+    };
+  }
+
+  #warn(): void {
+    const { clock, logger } = this.#options;
+    if (clock.monotonic() - this.#warnedAt < WARNING_MS) return;
+    this.#warnedAt = clock.monotonic();
+    const { limitBytes, parts } = this.report();
+    const uses = Object.entries(parts).map(
+      ([name, { usedBytes }]) => `${name} ${Math.round(usedBytes / MIB)}`,
+    );
+    logger.warn(
+      'DND',
+      `memory use exceeds the limit of ${Math.round(limitBytes / MIB)} MiB (${uses.join(', ')} MiB): if this lasts, raise memoryLimit or add dnodes`,
+    );
+  }
+}

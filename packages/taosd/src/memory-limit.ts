@@ -1,0 +1,55 @@
+/** The memory limit of this dnode and the caps within it, from taos.cfg, the cgroup and the host. */
+import { memoryCaps, parameters, systemResources } from '@tdnode/common';
+import type { Config, MemoryCaps } from '@tdnode/common';
+import { QueryRoom } from '@tdnode/taosc';
+import { StartupError } from './startup-error.ts';
+
+const MIB = 1024 ** 2;
+const GIB = 1024 ** 3;
+
+/** An idle server takes almost half of this. */
+const MIN_LIMIT_MB = 256;
+
+/** One query never leaves the others without. */
+const SHARE_OF_ONE = 1 / 2;
+
+type Resources = Pick<ReturnType<typeof systemResources>, 'memoryLimitBytes'>;
+
+/** Throws StartupError for a `memoryLimit` that no server fits into. */
+export function capsOf(
+  { memoryLimit, queryBufferSize }: Config,
+  resources: Resources = systemResources(),
+): MemoryCaps {
+  if (memoryLimit > 0 && memoryLimit < MIN_LIMIT_MB)
+    throw new StartupError(`memoryLimit ${memoryLimit} must be 0 or at least ${MIN_LIMIT_MB} (MB)`);
+  const total = resources.memoryLimitBytes(memoryLimit > 0 ? memoryLimit * MIB : undefined);
+  return memoryCaps(total, queryBufferSize >= 0 ? queryBufferSize * MIB : undefined);
+}
+
+/** A line for each parameter that asks for more than there is. */
+export function reducedSettings(config: Config, caps: MemoryCaps): string[] {
+  const settings = [
+    ['memoryLimit', caps.total, 'the memory of the cgroup or the host'],
+    ['queryBufferSize', caps.queries, 'three quarters of the memory limit'],
+  ] as const;
+  return settings
+    .filter(([name, bytes]) => config[name] * MIB > bytes)
+    .map(
+      ([name, bytes, why]) =>
+        `${name} ${config[name]} is reduced to ${Math.floor(bytes / MIB)} MB, ${why}`,
+    );
+}
+
+/** What all queries of this dnode share. */
+export function queryRoom(config: Config): QueryRoom {
+  const { dataDir, tempDir, maxTmpDirGB, minimalTmpDirGB } = config;
+  return QueryRoom.of(capsOf(config).queries, maxTmpDirGB * GIB, {
+    folder: tempDir === parameters.tempDir.default ? `${dataDir}/tmp` : tempDir,
+    reserveBytes: minimalTmpDirGB * GIB,
+  });
+}
+
+/** Bytes that one query may hold at the coordinator, and in each fragment. */
+export function queryMemoryBytes(config: Config, resources?: Resources): number {
+  return capsOf(config, resources).queries * SHARE_OF_ONE;
+}

@@ -1,0 +1,135 @@
+/**
+ * Random queries that combine clauses give DuckDB's results, even cases on one dnode and odd ones on three. Case n is made from the seed n alone;
+ * `TDNODE_SEED` is the first case and `TDNODE_CASES` their number.
+ */
+import { fileURLToPath } from 'node:url';
+import { DuckDBInstance, DuckDBTimestampValue, type DuckDBConnection } from '@duckdb/node-api';
+import { Agent, request } from 'undici';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { TestCluster, sql } from './cluster-harness.ts';
+import { difference, type Row } from './duckdb/compare.ts';
+import { makeDataSet, type DataSet } from './duckdb/data.ts';
+import { makeCase, type Case } from './duckdb/query.ts';
+import type { SqlAnswer, Taosd } from './harness.ts';
+
+const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
+const END =
+  FIRST +
+  Number(process.env['TDNODE_CASES'] ?? (process.env['TDNODE_FULL'] === '1' ? 50_000 : 2000));
+/** So many consecutive cases read the same rows. */
+const PER_DATA_SET = 500;
+const AT_ONCE = 4;
+const SHOWN_FAILURES = 20;
+
+// One engine thread each: every thread compiles the same code anew.
+const settings = {
+  numOfThreadsPerCore: 0,
+  maxVgroupsPerDb: 3,
+  minTablesPerVnode: 4,
+  tableIncStepPerVnode: 4,
+};
+const program = fileURLToPath(new URL('duckdb/taosd-no-opt', import.meta.url));
+const [single, triple] = [new TestCluster(settings, program), new TestCluster(settings, program)];
+const dispatcher = new Agent();
+let instance: DuckDBInstance;
+let connections: DuckDBConnection[];
+
+beforeAll(async () => {
+  instance = await DuckDBInstance.create(':memory:', {
+    threads: '1',
+    autoinstall_known_extensions: 'false',
+    autoload_known_extensions: 'false',
+    enable_external_access: 'false',
+  });
+  connections = await Promise.all(Array.from({ length: AT_ONCE }, () => instance.connect()));
+  // On so few rows, optimizing takes longer than it saves.
+  for (const duck of connections) await duck.run('pragma disable_optimizer');
+  for (const cluster of [single, triple, triple, triple]) await cluster.join();
+});
+afterAll(async () => {
+  await Promise.all([dispatcher.close(), single.dispose(), triple.dispose()]);
+  for (const duck of connections) duck.closeSync();
+  instance.closeSync();
+});
+
+async function duckRows(duck: DuckDBConnection, { duck: text }: Case): Promise<Row[]> {
+  const rows = (await duck.runAndReadAll(text)).getRows();
+  return rows.map((row) =>
+    row.map((value) => {
+      if (value instanceof DuckDBTimestampValue) return Number(value.micros / 1000n);
+      return value === null || typeof value === 'string' ? value : Number(value);
+    }),
+  );
+}
+
+/** The rows, or the error as a text. */
+async function tdnodeRows(
+  dnode: Taosd,
+  db: string,
+  { td, dialect, columns }: Case,
+  { ticksPerMs }: DataSet,
+): Promise<Row[] | string> {
+  const { body, headers } = await request(`${dnode.rest}/rest/sqlt/${db}?dialect=${dialect}`, {
+    method: 'POST',
+    body: td,
+    headers: { authorization: `Basic ${btoa('root:taosdata')}` },
+    dispatcher,
+  });
+  const { data, desc } = (await body.json()) as SqlAnswer;
+  if (data === undefined) return `refused: ${desc}: ${String(headers['x-taos-detail'])}`;
+  return data.map((row) =>
+    row.map((value, at) => {
+      if (value === null || typeof value === 'string') return value;
+      return columns[at]?.type === 'time' ? Math.round(Number(value) / ticksPerMs) : Number(value);
+    }),
+  );
+}
+
+const slices: [from: number, to: number][] = [];
+for (let from = FIRST; from < END; from = slices.at(-1)![1] + 1)
+  slices.push([from, Math.min(END, from - (from % PER_DATA_SET) + PER_DATA_SET) - 1]);
+
+test.each(slices)('cases %i to %i', async (from, to) => {
+  const number = Math.floor(from / PER_DATA_SET);
+  const db = `d${number}`;
+  const data = makeDataSet(number, db);
+  for (const statement of data.duck) await connections[0]!.run(statement);
+  for (const { first } of [single, triple])
+    for (const statement of data.td) await sql(first, statement);
+  expect(await sql(single.first, `show ${db}.vgroups`)).toHaveLength(3);
+  for (const dnode of triple.dnodes)
+    expect((await triple.stateOf(dnode))?.vnodes).toBeGreaterThan(0);
+
+  const failed: number[] = [];
+  let nonEmpty = 0;
+  const check = async (duck: DuckDBConnection, seed: number): Promise<void> => {
+    const one = makeCase(seed);
+    // The last of three dnodes has no mnode, and one of the vgroups.
+    const { dnodes } = seed % 2 === 0 ? single : triple;
+    const [expected, actual] = await Promise.all([
+      duckRows(duck, one).catch((error: unknown) => `DuckDB refused: ${String(error)}`),
+      tdnodeRows(dnodes.at(-1)!, db, one, data),
+    ]);
+    if (expected.length > 0) nonEmpty++;
+    const fault =
+      typeof expected === 'string'
+        ? expected
+        : typeof actual === 'string'
+          ? actual
+          : difference(one, actual, expected);
+    if (fault !== undefined && failed.push(seed) <= SHOWN_FAILURES)
+      process.stderr.write(
+        `TDNODE_SEED=${seed}, dialect ${one.dialect}, ${dnodes.length} dnodes: ${fault}\nTDnode:${one.td}\nDuckDB:${one.duck}\n\n`,
+      );
+  };
+  let next = from;
+  await Promise.all(
+    connections.map(async (duck) => {
+      while (next <= to) await check(duck, next++);
+    }),
+  );
+  for (const { first } of [single, triple]) await sql(first, `drop database ${db}`);
+
+  expect(failed, 'the seeds of failed cases').toEqual([]);
+  if (to - from >= 100) expect(nonEmpty / (to - from + 1)).toBeGreaterThan(0.5);
+});

@@ -1,0 +1,171 @@
+/** Random groups and aggregates. For DuckDB they are a subquery, whose columns stand for TDnode's keys and calls. */
+import { anyValue, condition, expression, plainSite, type Site } from './expressions.ts';
+import {
+  clause,
+  hasUniqueTimes,
+  list,
+  sql,
+  typed,
+  type Maker,
+  type Relation,
+  type Shape,
+  type Sql,
+  type Type,
+  type Value,
+} from './sql.ts';
+import { fillClause, intervalWindow, rowWindow, type TimeWindow } from './time-windows.ts';
+
+export interface Groups extends Shape {
+  /** DuckDB's `from` clause, given the rows that pass `where`. */
+  readonly duck: (rows: string) => string;
+  readonly partitionBy: readonly Value[];
+  readonly groupBy: readonly Value[];
+  /** TDnode's window and fill clauses. */
+  readonly window: string;
+  /** With fill: the condition on the time that it requires. */
+  readonly range: Sql | undefined;
+  /** What the select list must have. */
+  readonly required: readonly Value[];
+}
+
+/** An aggregate that works with and without `over`. */
+export function aggregateCall(site: Site, mayFilter = true): Value {
+  const { dice } = site.maker;
+  const number = (): Value =>
+    expression(site, dice.pick(['int', 'float']), dice.chance(0.3) ? 1 : 0);
+  const call = (name: string | Sql, value: Value, type: Type = value.type): Value =>
+    typed(type, sql`${name}(${value})`);
+  const chosen = dice.either(
+    () => typed('int', sql`count(*)`),
+    () => call('count', counted(site), 'int'),
+    () => call('sum', number()),
+    () => call('sum', number()),
+    () => call(dice.pick(['min', 'max']), anyValue(site)),
+    () => call(dice.pick(['min', 'max']), number()),
+    () => call(dice.pick(['avg', 'avg', 'stddev_pop', 'var_samp']), number(), 'inexact'),
+  );
+  return mayFilter && dice.chance(0.15) ? filtered(site, chosen) : chosen;
+}
+
+/** In dialect 2, `count` of a tag counts tables. */
+function counted(site: Site): Value {
+  const value = anyValue(site);
+  return site.maker.dialect === 2 && value.isTag === true
+    ? typed('bool', sql`(${value} is null)`)
+    : value;
+}
+
+function filtered(site: Site, call: Value): Value {
+  return typed(call.type, sql`${call} filter (where ${condition(site, 0)})`);
+}
+
+/** `time` is given if it orders the rows of each group. */
+function groupCall(site: Site, time: Value | undefined): Value {
+  const { dice } = site.maker;
+  if (time !== undefined && dice.chance(0.35)) {
+    const { type, td, duck } = anyValue(site);
+    const [own, other] = dice.pick([
+      ['first', 'arg_min'],
+      ['last', 'arg_max'],
+      ['last_row', 'arg_max_null'],
+    ]);
+    return { type, td: `${own}(${td})`, duck: `${other}(${duck}, ${time.duck})` };
+  }
+  if (dice.chance(0.8)) return aggregateCall(site);
+  const call = dice.either(
+    () => typed('int', sql`count(distinct ${anyValue(site)})`),
+    () => typed('int', sql`count(distinct ${anyValue(site)})`),
+    () => typed('float', sql`median(${expression(site, 'float', 0)})`),
+    () => typed('bool', sql`${dice.pick(['bool_and', 'bool_or'])}(${condition(site, 0)})`),
+  );
+  return dice.chance(0.2) ? filtered(site, call) : call;
+}
+
+/** `isWhole`: one group, without keys and windows. `isValue`: of a subquery in an expression. `mayFill`: the select can have `fill`. */
+export function groupsOf(
+  maker: Maker,
+  from: Relation,
+  site: Site,
+  { isWhole, isValue, mayFill }: Record<'isWhole' | 'isValue' | 'mayFill', boolean>,
+): Groups {
+  const { dice, dialect } = maker;
+  const plain = plainSite(maker, from.columns);
+  const time = !isWhole && dice.chance(0.55) ? from.time : undefined;
+  const tbname = from.key?.find(({ isTag }) => isTag);
+  const anyKey = (): Value => (tbname && dice.chance(0.35) ? tbname : anyValue(plain));
+  const chosen = isWhole
+    ? []
+    : dice.several(time || dice.chance(0.2) ? 0 : 1, dice.chance(0.3) ? 2 : 1, anyKey);
+  const keys = chosen.filter((key, i) => chosen.findIndex(({ td }) => td === key.td) === i);
+  const isOrdered = hasUniqueTimes(from, keys);
+  const id = maker.name('w');
+  let window: TimeWindow | undefined;
+  if (time)
+    window = dice.chance(0.5)
+      ? intervalWindow(dice, time, id)
+      : rowWindow(plain, time, keys, id, isOrdered);
+  const { interval } = window ?? {};
+  const fill =
+    interval && mayFill && dialect === 3 && dice.chance(0.45)
+      ? fillClause(dice, time!, interval, id)
+      : undefined;
+  const anyCall = (): Value => {
+    if (fill?.mode === 'linear') return typed('inexact', sql`avg(${expression(plain, 'int', 0)})`);
+    const call = groupCall(dice.chance(0.2) ? site : plain, isOrdered ? from.time : undefined);
+    return fill && !['int', 'float', 'inexact'].includes(call.type) ? anyCall() : call;
+  };
+  const calls = dice.several(1, 3, anyCall);
+  if (dialect === 2 || (!fill && calls.every(({ type }) => type === 'inexact')))
+    calls.push(typed('int', sql`count(*)`));
+  const bounds =
+    time && !interval
+      ? [
+          { td: '_wstart', duck: `min(${time.duck})` },
+          { td: '_wend', duck: `max(${time.duck})` },
+        ].map((one) => typed('time', one))
+      : [];
+  const items: string[] = [];
+  const output = ({ type, td, duck }: Value): Value => {
+    const name = maker.name('g');
+    items.push(`${duck}${type === 'int' ? '::bigint' : ''} as ${name}`);
+    return { type, td, duck: name };
+  };
+  const [keyColumns, callColumns, boundColumns] = [
+    keys.map(output),
+    calls.map(output),
+    bounds.map(output),
+  ];
+  if (interval)
+    boundColumns.push(
+      { type: 'time', td: '_wstart', duck: `epoch_ms(${id})` },
+      { type: 'time', td: '_wend', duck: `epoch_ms(${id} + ${interval.width})` },
+    );
+  const duck = (rows: string): string => {
+    const by = [...keys.map((_, i) => sql`${i + 1}`), ...(window ? [sql`${id}`] : [])];
+    // Dialect 2 has no row for an aggregate of no rows, except as a value.
+    const having = dialect === 2 && !isValue ? ' having count(*) > 0' : '';
+    const groups = `(select ${[...items, ...(window ? [id] : [])].join(', ')} from ${window?.numbered(rows) ?? rows}${clause('group by', by).duck}${having})`;
+    return fill?.filled(groups, keyColumns, callColumns) ?? groups;
+  };
+  // The groups of `group by` differ in dialect 2.
+  const partitioned = window || dialect === 2 || dice.chance(0.25) ? keys.length : 0;
+  const [start] = boundColumns;
+  return {
+    duck,
+    columns: [...keyColumns, ...boundColumns, ...callColumns],
+    key: start ? [...keyColumns, start] : keyColumns,
+    time: start,
+    size: keys.length === 0 && !window ? 1 : Math.max(from.size, fill ? 30 * 8 ** keys.length : 0),
+    partitionBy: keyColumns.slice(0, partitioned),
+    groupBy: keyColumns.slice(partitioned),
+    window: list([sql`${window?.td ?? ''}`, sql`${fill?.td ?? ''}`], '').td,
+    range: fill?.range,
+    // Only an aggregate makes groups of partitions. Without `_wstart`, dialect 2 adds a column; without `count(*)`, it drops rows of NULLs.
+    required:
+      dialect === 2
+        ? [...(start ? [start] : []), callColumns.at(-1)!]
+        : partitioned === keys.length && !window
+          ? [dice.pick(callColumns)]
+          : [],
+  };
+}

@@ -1,0 +1,81 @@
+/** A whole random query for a seed: common table expressions, then a select or a set operation. */
+import { select } from './select.ts';
+import {
+  clause,
+  Dice,
+  EXACT_TYPES,
+  list,
+  sql,
+  type Maker,
+  type Query,
+  type Wanted,
+} from './sql.ts';
+import { direction } from './window-functions.ts';
+
+export interface Case extends Query {
+  readonly dialect: 2 | 3;
+}
+
+export function makeCase(seed: number): Case {
+  const dice = new Dice(seed);
+  let names = 0;
+  const maker: Maker = {
+    dice,
+    dialect: dice.chance(0.15) ? 2 : 3,
+    named: new Map(),
+    name: (prefix) => prefix + String(++names),
+    query: (wanted) =>
+      !wanted.atMostOneRow && !wanted.outer?.length && dice.chance(0.12)
+        ? setOperation(maker, wanted)
+        : select(maker, wanted),
+  };
+  while (maker.named.size < 2 && dice.chance(0.12)) {
+    const query = maker.query({ depth: 0 });
+    maker.named.set(maker.name('q'), query);
+  }
+  const query = maker.query({ depth: dice.pick([0, 0, 1, 1, 1, 1, 1, 2]) });
+  const definitions = [...maker.named].map(([name, one]) => sql`${name} as (${one})`);
+  return { ...query, ...sql`${clause('with', definitions)} ${query}`, dialect: maker.dialect };
+}
+
+function setOperation(maker: Maker, wanted: Wanted): Query {
+  const { dice, dialect } = maker;
+  const types = wanted.types ?? dice.several(1, 2, () => dice.pick(EXACT_TYPES));
+  const branches = dice.several(2, dice.chance(0.3) ? 3 : 2, () =>
+    select(maker, { depth: Math.max(0, wanted.depth - 1), types }),
+  );
+  const operators = [
+    'union',
+    'union all',
+    'union all',
+    'except',
+    'except all',
+    'intersect',
+    'intersect all',
+  ];
+  const text = list(
+    branches.map((branch, i) => {
+      const isEnclosed = /order by|limit/.test(branch.td) || dice.chance(0.3);
+      return sql`${i === 0 ? '' : ` ${dice.pick(operators)} `}${isEnclosed ? sql`(${branch})` : branch}`;
+    }),
+    '',
+  );
+  const { columns } = branches[0]!;
+  // In dialect 2, an order after `union all` belongs to the last select.
+  const keys =
+    dialect === 3 && dice.chance(0.4)
+      ? columns.map((column, i) => sql`${dice.chance(0.5) ? column : i + 1}${direction(dice)}`)
+      : [];
+  const limit =
+    keys.length > 0 && dice.chance(0.5)
+      ? ` limit ${dice.between(1, 9)} offset ${dice.between(0, 2)}`
+      : '';
+  return {
+    ...sql`${text}${clause('order by', keys)}${limit}`,
+    columns,
+    key: undefined,
+    time: undefined,
+    size: branches.reduce((sum, { size }) => sum + size, 0),
+    orderedBy: keys.map((_, i) => i),
+  };
+}

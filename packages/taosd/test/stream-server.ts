@@ -1,0 +1,162 @@
+/** A server in memory that runs continuous queries, under a clock that the test moves. */
+import { silentLogger, vectorValue, type Batch, type FileSystem } from '@tdnode/common';
+import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
+import { LineParser, timeUnitOf } from '@tdnode/protocols';
+import { runFragment, type Fragment, type Scan } from '@tdnode/query';
+import type { StreamProgress } from '@tdnode/rpc';
+import { Coordinator, StreamRunner } from '@tdnode/taosc';
+import { MemoryFileSystem, type ManualClock } from '@tdnode/testkit';
+import { nodeScheduler, startLocalEngine, type EngineClient } from '@tdnode/vnode';
+
+const DELAYS = { ratio: 0.1, maxMs: 20_000, firstMs: 1000, retryMs: 10_000 };
+const VERSION = '2.1.2.0';
+
+/** A server on `fs`; every open one is closed before the next is opened. */
+export class Server {
+  readonly progress: Map<number, StreamProgress>;
+  readonly #clock: ManualClock;
+  readonly #engine: EngineClient;
+  readonly #mnode: Mnode;
+  readonly #coordinator: Coordinator;
+  readonly #runner: StreamRunner;
+
+  static async open(fs: FileSystem, clock: ManualClock): Promise<Server> {
+    const engine = await startLocalEngine({
+      place: { fs, dataDir: '/data', keepDropped: false },
+      clock,
+      logger: silentLogger,
+      scheduler: nodeScheduler,
+      runFragment: (fragment: object, scan: Scan) => runFragment(fragment as Fragment, scan),
+      dnodeId: 1,
+    });
+    const progress = new Map<number, StreamProgress>();
+    const mnode = await openMnode({
+      fs,
+      dir: '/data/mnode',
+      clock,
+      logger: silentLogger,
+      vnodes: engine,
+      config: defaultMnodeConfig,
+      dnode: { id: 1, endPoint: 'localhost:6030', cores: 2 },
+      variables: () => [],
+      streamRuns: progress,
+    });
+    return new Server(clock, engine, mnode, progress);
+  }
+
+  private constructor(
+    clock: ManualClock,
+    engine: EngineClient,
+    mnode: Mnode,
+    progress: Map<number, StreamProgress>,
+  ) {
+    this.progress = progress;
+    this.#clock = clock;
+    this.#engine = engine;
+    this.#mnode = mnode;
+    this.#coordinator = new Coordinator({
+      mnode,
+      vnodes: engine,
+      clock,
+      timezone: 'UTC',
+      dialect: 2,
+      version: VERSION,
+      maxSqlLength: 1 << 20,
+      keepColumnName: false,
+      queryMemoryBytes: 64 << 20,
+    });
+    this.#runner = new StreamRunner({
+      environment: {
+        mnode,
+        vnodes: engine,
+        version: VERSION,
+        keepColumnName: false,
+        memoryBudgetBytes: 64 << 20,
+        clock,
+      },
+      writer: this.#coordinator,
+      clock,
+      logger: silentLogger,
+      definitions: () => mnode.streams(),
+      isOn: () => true,
+      finish: async ({ id }) => {
+        await mnode.execute(`kill stream ${id}`, {
+          user: 'root',
+          db: undefined,
+          timezone: 'UTC',
+          dialect: 2,
+        });
+      },
+      delays: DELAYS,
+      progress: this.progress,
+    });
+  }
+
+  /** Rows of a statement's answer. */
+  async sql(text: string): Promise<unknown[][]> {
+    const result = await this.#coordinator.execute(Buffer.from(text), {
+      user: 'root',
+      password: '',
+      pathDb: 'd',
+      signal: undefined,
+      clientAddress: '127.0.0.1',
+    });
+    if (result.kind === 'affected') return [];
+    const rows: unknown[][] = [];
+    for await (const batch of result.batches) rows.push(...rowsOf(batch));
+    return rows;
+  }
+
+  /** Writes line protocol, with times in ms. */
+  async writeLines(lines: string): Promise<void> {
+    const { refusals } = await this.#coordinator.writePoints(
+      'd',
+      (batch) =>
+        new LineParser().parse(Buffer.from(lines), timeUnitOf('ms')!, this.#clock.now(), batch),
+      { user: 'root' },
+    );
+    if (refusals.length > 0) throw new Error(refusals[0]!.reason);
+  }
+
+  /** Moves the clock on, and lets everything run that is due then. */
+  async pass(ms: number): Promise<void> {
+    this.#clock.advance(ms);
+    for (let i = 0; i < 4; i++) {
+      this.#runner.tick();
+      await this.#runner.idle();
+    }
+  }
+
+  get streams(): number {
+    return this.#mnode.streams().length;
+  }
+
+  async close(): Promise<void> {
+    await this.#runner.close();
+    await this.#mnode.close();
+    await this.#engine.close();
+  }
+}
+
+function rowsOf(batch: Batch): unknown[][] {
+  return Array.from({ length: batch.rows }, (_, row) =>
+    batch.columns.map((vector) => {
+      const value = vectorValue(vector, row);
+      return value instanceof Uint8Array ? Buffer.from(value).toString() : value;
+    }),
+  );
+}
+
+/** A new server with the supertable `d.m` and its subtables `a` and `b`. */
+export async function openServer(
+  clock: ManualClock,
+  options = '',
+): Promise<{ server: Server; fs: FileSystem }> {
+  const fs = new MemoryFileSystem();
+  fs.makeFolder('/data');
+  const server = await Server.open(fs, clock);
+  await server.sql(`create database d ${options}`);
+  await server.sql('create table m (ts timestamp, v int, f double, s nchar(8)) tags (g int)');
+  await server.sql('create table a using m tags (1) b using m tags (2)');
+  return { server, fs };
+}
