@@ -26,6 +26,13 @@ function sharedModules(root) {
       page.onResolve({ filter: /^console:placement$/ }, () => ({
         path: path.join(root, 'packages/mnode/dist/allocate/placement.js'),
       }));
+      // The page uses pure modules of `common`. Its others, and the libraries that they import, are dropped as unused.
+      const common = path.join(root, 'packages/common/dist');
+      page.onResolve({ filter: /./ }, ({ path: name, resolveDir }) => {
+        if (!resolveDir.startsWith(common)) return undefined;
+        if (!name.startsWith('.')) return { external: true, sideEffects: false };
+        return { path: path.join(resolveDir, name), sideEffects: false };
+      });
       const filter = /^console:dialect$/;
       page.onResolve({ filter }, ({ path: name }) => ({ path: name, namespace: 'console' }));
       page.onLoad({ filter, namespace: 'console' }, () => {
@@ -68,6 +75,11 @@ export async function buildConsole(root) {
     legalComments: 'none',
     plugins: [sharedModules(root)],
   });
+  const missing = Object.values(metafile.outputs)
+    .flatMap(({ imports }) => imports)
+    .find(({ external, kind }) => external && kind !== 'url-token');
+  if (missing !== undefined)
+    throw new Error(`the console imports ${missing.path}, which browsers do not have`);
   const file = (ending) => outputFiles.find((one) => one.path.endsWith(ending)).contents;
   const script = named('app.js', file('.js'));
   const style = named('app.css', file('.css'));

@@ -3,14 +3,37 @@
 //
 // Writes and asks the same of each server in turn, and prints a table: docs/performance.md.
 import { parseArgs } from 'node:util';
+import { median } from './checked-query.mjs';
 import { Server } from './server.mjs';
 import { loads, placeOf, questions, scaled, workloads } from './workloads.mjs';
+import { concurrently, writeCell, WRITERS } from './writes.mjs';
+
+const ofDialect3 = (file) => ({
+  needs: 'SQL dialect 3',
+  runsOn: (server) => server.hasDialect3(),
+  load: () => import(file),
+});
+const ofFleet = (shape) => ({
+  needs: "TDengine's REST",
+  runsOn: (server) => server.kind === 'taos',
+  load: async () => (await import('./fleet.mjs')).fleetSuite(shape),
+});
+
+/** Workloads with their own data and checked results. */
+const suites = {
+  iot: ofDialect3('./iot.mjs'),
+  analytics: ofDialect3('./analytics.mjs'),
+  'fleet-years': ofFleet('years'),
+  'fleet-wide': ofFleet('wide'),
+  'fleet-dense': ofFleet('dense'),
+};
+const names = [...Object.keys(workloads), ...Object.keys(suites)];
 
 const HELP = `Measures servers that speak TDengine's REST (taos=) or InfluxDB's (influx=, victoria= for writes).
 
   npm run bench -- taos=http://localhost:6041 taos=http://localhost:7041 influx=http://localhost:8086
 
-  --only meters,wide   some of: ${Object.keys(workloads).join(', ')}
+  --only meters,wide   some of: ${names.join(', ')}
   --scale 0.1          fewer rows, to try it out
   --turns 30           how often a question is asked
 
@@ -19,7 +42,7 @@ It fills databases of its own, tdnode_bench_1, …, and leaves them there. CPU t
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    only: { type: 'string', default: Object.keys(workloads).join(',') },
+    only: { type: 'string', default: names.join(',') },
     scale: { type: 'string', default: '1' },
     turns: { type: 'string', default: '30' },
     help: { type: 'boolean', short: 'h' },
@@ -30,34 +53,17 @@ if (values.help === true || positionals.length === 0) {
   process.exit(values.help === true ? 0 : 2);
 }
 
-/** Requests that are under way at once while rows are written. */
-const WRITERS = 4;
 const WIDTH = 22;
 
-const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
 /** Progress, in one line that the next one replaces. */
 const tell = (text) => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`);
 
-/** Runs `work` on each of a list, several at a time. */
-async function spread(list, work) {
-  let next = 0;
-  const worker = async () => {
-    while (next < list.length) await work(list[next++]);
-  };
-  await Promise.all(Array.from({ length: WRITERS }, worker));
-}
-
 /** Writes rows; returns how fast, and what it cost. */
-async function load(server, workload, requestsOf) {
+function load(server, workload, requestsOf) {
   const all = [...requestsOf(workload)];
   const requests = all.map((parts) => server.dialect.write(workload, parts));
   const rows = all.flat().reduce((sum, [, from, to]) => sum + to - from, 0);
-  const [cpuMs, from] = [server.cpuMs, performance.now()];
-  await spread(requests, (request) => server.send(request));
-  const seconds = (performance.now() - from) / 1000;
-  const cost =
-    cpuMs === undefined ? '' : ` ${((server.cpuMs - cpuMs) / 1000 / (rows / 1e6)).toFixed(1)} s`;
-  return { value: rows / seconds, text: `${Math.round(rows / seconds / 1000)} k/s${cost}` };
+  return writeCell(server, rows, () => concurrently(requests, (request) => server.send(request)));
 }
 
 /** Asks one question again and again; returns how long it takes. */
@@ -82,10 +88,34 @@ async function ask(server, workload, name) {
 /** A line of the table; with two servers, how many times faster the first one is. */
 function print(name, cells) {
   const [first, second] = cells;
-  const ratio = first && second ? (first.value / second.value).toFixed(2).padStart(7) : '';
+  const ratio =
+    first?.value && second?.value ? (first.value / second.value).toFixed(2).padStart(7) : '';
   const texts = cells.map((cell) => (cell?.text ?? '–').padStart(WIDTH));
   tell('');
   console.log(`  ${name.padEnd(36)}${texts.join('')}${ratio}`);
+}
+
+/** Runs one of `suites` on the servers that can, and prints its cells in their columns. */
+async function runSuite(name, servers) {
+  const { needs, runsOn, load: loadSuite } = suites[name];
+  const able = [];
+  for (const server of servers) if (await runsOn(server)) able.push(server);
+  if (able.length === 0) {
+    console.log(`${name}: skipped, because no server has ${needs}`);
+    return;
+  }
+  const { says, run } = await loadSuite();
+  console.log(`${name}: ${says}`);
+  await run(able, {
+    scale: Number(values.scale),
+    turns: Number(values.turns),
+    tell,
+    print: (title, cells) =>
+      print(
+        title,
+        servers.map((server) => cells[able.indexOf(server)]),
+      ),
+  });
 }
 
 const servers = positionals.map(
@@ -94,7 +124,11 @@ const servers = positionals.map(
 console.log(`Rows a second and CPU seconds a million rows; median time and CPU ms a question.\n`);
 console.log(' '.repeat(38) + servers.map(({ name }) => name.padStart(WIDTH)).join(''));
 for (const name of values.only.split(',')) {
-  if (!Object.hasOwn(workloads, name)) throw new Error(`--only: there is no ${name}`);
+  if (!names.includes(name)) throw new Error(`--only: there is no ${name}`);
+  if (Object.hasOwn(suites, name)) {
+    await runSuite(name, servers);
+    continue;
+  }
   const workload = scaled(workloads[name], Number(values.scale));
   console.log(`${name}: ${workload.says}`);
   for (const server of servers)

@@ -34,7 +34,7 @@ function findProcess(port) {
   });
 }
 
-/** See the head of this file. */
+/** A server's address, login and dialect, and its database for the benchmark. */
 export class Server {
   /** `word`: `taos=http://localhost:6041`, with a login before the host if it is not that of a new server. */
   constructor(word, { db, connections }) {
@@ -42,6 +42,8 @@ export class Server {
     const kind = word.slice(0, at);
     if (!Object.hasOwn(dialects, kind))
       throw new Error(`${word}: wanted ${Object.keys(dialects).join('=, ')}= and an address`);
+    this.kind = kind;
+    this.db = db;
     this.dialect = dialects[kind](db);
     const url = new URL(word.slice(at + 1));
     const login = url.username === '' ? DEFAULT_LOGIN : `${url.username}:${url.password}`;
@@ -57,16 +59,77 @@ export class Server {
   }
 
   /** Sends one request; returns the rows of its answer. */
-  async send({ path, body, headers = {} }) {
-    const answer = await this.pool.request({
+  async send(request) {
+    return this.dialect.rowsOf(await this.#post(request));
+  }
+
+  /** The rows of a statement in SQL dialect 3 and UTC, with times as numbers. */
+  rows(sql) {
+    return this.#rows(sql, '?dialect=3&tz=UTC');
+  }
+
+  /** This server as an engine whose `rows` takes SQL dialect 2, the only one of TDengine 2 and TDnode 0.1. */
+  async inDialect2() {
+    const parameters = (await this.hasDialect3()) ? '?dialect=2&tz=UTC' : '';
+    const { name, pid } = this;
+    return {
+      name,
+      get cpuMs() {
+        return cpuOf(pid);
+      },
+      rows: (sql) => this.#rows(sql, parameters),
+    };
+  }
+
+  async #rows(sql, parameters) {
+    const path = `/rest/sqlt/${this.db}${parameters}`;
+    const text = await this.#post({ path, body: sql });
+    const { status, data } = JSON.parse(text);
+    if (status !== 'succ') throw new Error(`${this.name}: ${text} for ${sql.slice(0, 1000)}`);
+    return data;
+  }
+
+  /** Replaces the database by an empty one. */
+  async recreate() {
+    for (const body of [
+      `drop database if exists ${this.db}`,
+      `create database ${this.db} keep 36500`,
+    ])
+      await this.send({ path: '/rest/sql', body });
+  }
+
+  /** Replaces the database by what the SQL statements create, and flushes it, so that queries read data files. */
+  async refill(statements) {
+    await this.recreate();
+    for (const statement of statements) await this.rows(statement);
+    await this.rows(`flush database ${this.db}`);
+  }
+
+  /** Whether it has SQL dialect 3, in which a literal `\t` is one character. TDengine 2 and TDnode 0.1 do not. */
+  async hasDialect3() {
+    if (this.kind !== 'taos') return false;
+    const answer = await this.#request({
+      path: '/rest/sql?dialect=3',
+      body: `select length('\\t')`,
+    });
+    const text = await answer.body.text();
+    return answer.statusCode === 200 && JSON.parse(text).data?.[0]?.[0] === 1;
+  }
+
+  async #post(request) {
+    const answer = await this.#request(request);
+    const text = await answer.body.text();
+    if (answer.statusCode >= 300) throw new Error(`${this.name}: ${answer.statusCode} ${text}`);
+    return text;
+  }
+
+  #request({ path, body, headers = {} }) {
+    return this.pool.request({
       method: 'POST',
       path,
       body,
       headers: { ...this.headers, ...headers },
     });
-    const text = await answer.body.text();
-    if (answer.statusCode >= 300) throw new Error(`${this.name}: ${answer.statusCode} ${text}`);
-    return this.dialect.rowsOf(text);
   }
 
   close() {

@@ -6,7 +6,7 @@
 export const START = Date.UTC(2026, 0, 1);
 
 /** A number that looks random and is always the same for the same place. */
-function noise(device, row, column) {
+export function noise(device, row, column) {
   let hash =
     Math.imul(device + 1, 0x9e3779b1) ^ Math.imul(row + 1, 0x85ebca6b) ^ (column * 0x27d4eb2f);
   hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);

@@ -1,0 +1,74 @@
+#!/usr/bin/env node
+// node scripts/bench/csv-import.mjs [--mb 1000] [--port 6030] [--create]
+//
+// Generates a CSV file of 1,000 devices, imports it into a server on this machine with the shell, and prints the shell's throughput
+// and peak memory. It replaces the database tdnode_bench_csv and drops it afterwards.
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { parseArgs } from 'node:util';
+
+const { values } = parseArgs({
+  options: {
+    mb: { type: 'string', default: '1000' },
+    port: { type: 'string', default: '6030' },
+    create: { type: 'boolean', default: false },
+  },
+});
+const TAOS = path.join(import.meta.dirname, '../../packages/taos/bin/taos.mjs');
+const DB = 'tdnode_bench_csv';
+const DEVICES = 1000;
+const START = Date.UTC(2026, 0, 1);
+
+/** Returns the number of rows. */
+function generate(file, bytes) {
+  appendFileSync(file, 'ts,device,current,voltage,phase,mode\n');
+  let rows = 0;
+  for (let size = 0; size < bytes;) {
+    const time = new Date(START + rows).toISOString().slice(0, -1).replace('T', ' ');
+    let text = '';
+    for (let device = 0; device < DEVICES; device++, rows++) {
+      const mode = rows % 7 === 0 ? '"stopped, by hand"' : 'running';
+      text += `${time},meter-${device},${(rows % 2003) / 100},${200 + (rows % 41)},0.${rows % 997},${mode}\n`;
+    }
+    appendFileSync(file, text);
+    size += text.length;
+  }
+  return rows;
+}
+
+/** The largest resident size of a process so far, in MiB; 0 once it has ended. */
+function peakMiB(pid) {
+  return (
+    Number(/VmHWM:\s+(\d+)/u.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1024
+  );
+}
+
+const shell = (sql) => [TAOS, '-h', 'localhost', '-P', values.port, '--strict', '-s', sql];
+const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-csv-'));
+try {
+  const file = path.join(folder, 'meters.csv');
+  const rows = generate(file, Number(values.mb) * 1e6);
+  const table = `create table ${DB}.m (ts timestamp, current float, voltage int, phase float, mode binary(20)) tags (device binary(16))`;
+  const setup = `drop database if exists ${DB}; create database ${DB} keep 36500; ${values.create ? '' : table}`;
+  execFileSync(process.execPath, shell(setup));
+  const started = performance.now();
+  const child = spawn(
+    process.execPath,
+    shell(`insert into ${DB}.m file '${file}' with (tags='device')`),
+    { stdio: 'inherit' },
+  );
+  let peak = 0;
+  const watch = setInterval(() => (peak = Math.max(peak, peakMiB(child.pid))), 100);
+  [process.exitCode] = await once(child, 'exit');
+  clearInterval(watch);
+  const seconds = (performance.now() - started) / 1000;
+  console.log(
+    `${rows} rows in ${seconds.toFixed(1)} s, ${Math.round(rows / seconds)} per second; peak memory ${Math.round(peak)} MiB`,
+  );
+  execFileSync(process.execPath, shell(`drop database ${DB}`));
+} finally {
+  rmSync(folder, { recursive: true });
+}

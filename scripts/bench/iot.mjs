@@ -1,0 +1,30 @@
+// The workload `iot`: loads the fleet, then times and checks the twelve queries.
+import { Timings } from './checked-query.mjs';
+import { generateFleet, statementsOf } from './iot-fleet.mjs';
+import { iotQueries, PLACES } from './iot-queries.mjs';
+
+export const says = 'the twelve IoT queries of TSBS';
+
+export async function run(servers, { scale, turns, print, tell }) {
+  const trucks = generateFleet(scale);
+  for (const server of servers) {
+    tell(`iot: loading ${server.name}`);
+    await server.refill(statementsOf(trucks));
+  }
+  for (const [name, query] of Object.entries(iotQueries)) {
+    tell(`iot: ${name}`);
+    // Queries over the whole fleet are the same at every place.
+    const results = new Map();
+    for (const place of PLACES)
+      if (!results.has(query.sql(place)))
+        results.set(query.sql(place), query.expected(trucks, place));
+    const cases = [...results];
+    const timings = servers.map((server) => new Timings(server, name));
+    for (let turn = 0; turn < Math.max(turns, cases.length); turn++)
+      for (const timing of timings) await timing.run(...cases[turn % cases.length]);
+    print(
+      name,
+      timings.map(({ cell }) => cell),
+    );
+  }
+}

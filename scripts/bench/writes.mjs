@@ -1,0 +1,23 @@
+// Sending and timing writes.
+
+/** Requests that are under way at once while rows are written. */
+export const WRITERS = 4;
+
+/** Runs `work` on each item of an iterable, `WRITERS` at a time. */
+export async function concurrently(items, work) {
+  const shared = items[Symbol.iterator]();
+  const worker = async () => {
+    for (const item of shared) await work(item);
+  };
+  await Promise.all(Array.from({ length: WRITERS }, worker));
+}
+
+/** Times `write`, which stores so many rows; returns a cell with the rate and the CPU seconds per million rows. */
+export async function writeCell(server, rows, write) {
+  const [cpuMs, from] = [server.cpuMs, performance.now()];
+  await write();
+  const seconds = (performance.now() - from) / 1000;
+  const cost =
+    cpuMs === undefined ? '' : ` ${((server.cpuMs - cpuMs) / 1000 / (rows / 1e6)).toFixed(1)} s`;
+  return { value: rows / seconds, text: `${Math.round(rows / seconds / 1000)} k/s${cost}` };
+}
