@@ -61,6 +61,8 @@ export default defineConfig({
   resolve: resolveFromSource,
   test: {
     maxWorkers: '100%',
+    // A server writes its log in the background, so tests poll for a line.
+    expect: { poll: { timeout: 30_000 } },
     // scripts/test.mjs says which projects make up which tier.
     projects: [
       { name: 'unit', include: [UNIT], exclude: LONG, ...inProcess },

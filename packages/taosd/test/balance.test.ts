@@ -348,7 +348,7 @@ describe('roles and absence', () => {
     await gone.stop('SIGKILL');
     await until(async () => (await cluster.stateOf(gone))?.reason === 'status msg timeout');
     await until(async () => (await cluster.stateOf(gone)) === undefined);
-    expect(first.logTail()).toContain('exceeded offlineThreshold and is dropped');
+    await expect.poll(() => first.logTail()).toContain('exceeded offlineThreshold and is dropped');
     await until(async () => {
       const all = await vgroups(first, 'd');
       return all.every(({ replicas }) => {

@@ -71,9 +71,9 @@ test('dnodes notice new files on all ports and threads, trust the new authority,
   fs.writeFileSync(`${stem}.pem`, 'not a certificate');
   process.kill(a.pid, 'SIGHUP');
   await until(async () => a.logTail(100).includes('certificate reload requested: failed'));
-  expect(a.logTail(100)).toContain(
-    `the previous ones stay in use: tlsCert ${stem}.pem holds no certificate`,
-  );
+  await expect
+    .poll(() => a.logTail(100))
+    .toContain(`the previous ones stay in use: tlsCert ${stem}.pem holds no certificate`);
   expect(await serialsOn(...ports)).toEqual([serialNumber]);
   expect(await a.stop()).toBe(0);
 });

@@ -88,7 +88,9 @@ test('settings that differ keep a dnode out, with the name of the first that doe
   second.launch();
   await until(async () => (await cluster.stateOf(second))?.reason === 'interval not match');
   await until(async () => second.logTail().includes('statusInterval is 2 in its taos.cfg'));
-  expect(cluster.first.logTail()).toContain(`${endPoint(second)} is refused: statusInterval is 2`);
+  await expect
+    .poll(() => cluster.first.logTail())
+    .toContain(`${endPoint(second)} is refused: statusInterval is 2`);
 });
 
 test('who does not know the secret is refused, and both sides say so', async () => {

@@ -218,7 +218,7 @@ test('a damaged record in the middle of a log: what came before it is back after
   await taosd.start();
   expect(await count(taosd, 'good.t')).toEqual([[1]]);
   expect(await taosd.sql('select * from bad.t')).toMatchObject({ status: 'error', code: CORRUPT });
-  expect(taosd.logTail(200)).toContain(`${log}: record checksum mismatch`);
+  await expect.poll(() => taosd.logTail(200)).toContain(`${log}: record checksum mismatch`);
   expect(await taosd.stop()).toBe(0);
   const checked = await run(taosd, '--check');
   expect(checked.code).toBe(1);

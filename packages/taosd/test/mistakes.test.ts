@@ -48,9 +48,9 @@ test('firstEp corrected after a start that founded a cluster', async () => {
   await dnode.stop();
   dnode.change({ firstEp: 'hadoop1:6030' });
   await dnode.start();
-  expect(dnode.logTail()).toContain(
-    'firstEp hadoop1:6030 is ignored: it is not a dnode of cluster',
-  );
+  await expect
+    .poll(() => dnode.logTail())
+    .toContain('firstEp hadoop1:6030 is ignored: it is not a dnode of cluster');
 });
 
 test('firstEp with the port of REST instead of serverPort', async () => {

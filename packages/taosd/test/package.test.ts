@@ -77,7 +77,7 @@ test.each([
   const taosd = await newTaosd({ doorThreads: 2, asyncLog: 0 }, bin('taosd'));
   onTestFinished(() => taosd.dispose());
   await taosd.startSomewhere();
-  expect(taosd.logTail(1000)).toContain(release);
+  await expect.poll(() => taosd.logTail(1000)).toContain(release);
   expect(readFileSync(`/proc/${taosd.pid}/cmdline`, 'utf8')).toContain('--v8-pool-size=');
   expect(readFileSync(`/proc/${taosd.pid}/environ`, 'utf8')).toContain('MALLOC_TRIM_THRESHOLD_=');
   const get = async (page: string) => {

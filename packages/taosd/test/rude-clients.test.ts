@@ -109,7 +109,7 @@ test('with 256 open files it serves who asks, whoever holds connections open', a
   const small = await newTaosd();
   try {
     await small.start(['sh', '-c', 'ulimit -n 256; exec "$0" "$@"']);
-    expect(small.logTail()).toContain('the open file limit is 256,');
+    await expect.poll(() => small.logTail()).toContain('the open file limit is 256,');
     const crowd = [small.port, small.port + 11].flatMap((port) =>
       Array.from({ length: 300 }, () => net.connect(port, '127.0.0.1').on('error', () => {})),
     );

@@ -155,7 +155,7 @@ describe('who is not of this cluster', () => {
     const [own, foreign] = await Promise.all([clusterId(cluster.first), clusterId(stranger)]);
     const sentence = `${endPoint(stranger)} belongs to cluster ${foreign}, this one is ${own}`;
     await until(async () => cluster.first.logTail().includes(sentence));
-    expect(cluster.first.logTail()).toContain('empty its dataDir');
+    await expect.poll(() => cluster.first.logTail()).toContain('empty its dataDir');
     await until(async () => stranger.logTail().includes(`cluster ${own} contacted this dnode`));
     expect(await sql(stranger, 'show dnodes')).toHaveLength(1);
   });
