@@ -46,6 +46,8 @@ export interface LogOptions {
   readonly segmentBytes?: number;
   /** Versions up to this one are in files already; the log need not hold them. 0. */
   readonly committedVersion?: number;
+  /** Whether segments that are in files already stay in the log when it is opened, for an archive that may lack them. */
+  readonly keepsFlushed?: boolean;
 }
 
 const SEGMENT_BYTES = 64 * 1024 * 1024;
@@ -87,7 +89,7 @@ export class Log {
     this.#logger = options.logger;
     this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
     const committed = options.committedVersion ?? 0;
-    const found = recoverLog(fs, folder, committed, options.logger);
+    const found = recoverLog(fs, folder, committed, options.logger, options.keepsFlushed);
     this.#segments = found.segments;
     this.#lastVersion = found.lastVersion;
     this.#lastTime = found.lastTime;

@@ -40,8 +40,9 @@ export function recoverLog(
   folder: string,
   committedVersion: number,
   logger: Logger,
+  keepsFlushed = false,
 ): Recovered {
-  const segments = dropCommitted(fs, folder, committedVersion);
+  const segments = dropCommitted(fs, folder, keepsFlushed ? -1 : committedVersion);
   const first = segments[0];
   if (first !== undefined && first.firstVersion > committedVersion + 1) {
     throw new CorruptionError(

@@ -139,7 +139,8 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
   const heartbeatTicks = options.heartbeatTicks ?? 2;
   const electionTicks = options.electionTicks ?? Math.max(10, 3 * heartbeatTicks);
   const { term, votedFor } = start.hardState;
-  const leadsNow = options.leadsFirst === true && term === 0 && start.log.lastVersion === 0;
+  const leadsNow =
+    options.leadsFirst === true && term === 0 && start.log.lastVersion < start.log.firstVersion;
   return {
     settings: {
       id: options.id,

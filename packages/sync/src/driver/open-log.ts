@@ -38,6 +38,8 @@ export interface OpenLog {
   /** The members when the group was made; counts only the first time. */
   readonly config: Config;
   readonly machine: Pick<StateMachine, 'filesVersion'>;
+  /** See `ReplicaServices.heldFrom`. */
+  readonly heldFrom?: (logBytes: number) => number;
 }
 
 /** What was opened. */
@@ -80,13 +82,20 @@ export function openLog(options: OpenLog): OpenedLog {
 /** A replica with peers repairs damage that costs no record, because it could not vote otherwise. */
 function openWal(options: OpenLog, hasPeers: boolean): Log {
   const { fs, folder, clock, logger, segmentBytes, machine } = options;
-  const open = (): Log =>
+  const open = (keepsFlushed = false): Log =>
     Log.open(fs, `${folder}/wal`, {
       clock,
       logger,
+      keepsFlushed,
       committedVersion: machine.filesVersion,
       ...(segmentBytes === undefined ? {} : { segmentBytes }),
     });
+  try {
+    if ((options.heldFrom?.(0) ?? Infinity) <= machine.filesVersion) return open(true);
+  } catch (error) {
+    if (!(error instanceof CorruptionError)) throw error;
+    logger.warn('WAL', `${error.message}; opening the WAL without its flushed segments`);
+  }
   try {
     return open();
   } catch (error) {

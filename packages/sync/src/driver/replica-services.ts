@@ -48,6 +48,11 @@ export interface ReplicaServices {
   readonly onSynced?: () => void;
   /** Bounds what goes out as files, over all replicas that share it. Left out: no bound. */
   readonly bandwidth?: Bandwidth;
+  /**
+   * The first version that readers outside the group still need, given the log's size in bytes; Infinity: none. Such a log keeps its
+   * flushed segments when it is opened. Omitted: there are no such readers.
+   */
+  readonly heldFrom?: (logBytes: number) => number;
   /** Makes the core; the simulation plants bugs here. */
   readonly createCore?: (start: CoreStart, options: CoreOptions) => Core;
 }

@@ -348,8 +348,10 @@ export class Replica {
     const { filesVersion } = this.#services.machine;
     this.#guard(() => this.#holding.inFiles());
     this.#log.flushed(filesVersion);
-    const copied = this.#restore.keepLogFrom(this.#log.log.sizeBytes);
-    const needed = this.#log.neededFrom(Math.min(this.#core.keepLogFrom, copied));
+    const { sizeBytes } = this.#log.log;
+    const copied = this.#restore.keepLogFrom(sizeBytes);
+    const held = this.#services.heldFrom?.(sizeBytes) ?? Infinity;
+    const needed = this.#log.neededFrom(Math.min(this.#core.keepLogFrom, copied, held));
     this.#log.dropBefore(Math.min(filesVersion + 1, needed), (version) =>
       this.#stable.logBegins(this.#anchorOf(version)),
     );
@@ -378,6 +380,22 @@ export class Replica {
   /** Records [from, to] of the log, the group's own among them (types of `OWN_TYPES` and above). */
   records(from: number, to: number): Iterable<LogRecord> {
     return this.#log.read(from, to);
+  }
+
+  /**
+   * Final records from `from` on, with their headers: about `maxBytes`, none if `from` is not final yet. Undefined: the log does not
+   * have that version any more, or never had the one before. Throws DamagedRecordError.
+   */
+  copyFinal(
+    from: number,
+    maxBytes: number,
+  ): { readonly bytes: Uint8Array<ArrayBuffer>; readonly last: number } | undefined {
+    const { log } = this.#log;
+    if (from < log.firstVersion || from > log.lastVersion + 1) return undefined;
+    const final = Math.min(this.#core.final, log.lastVersion);
+    if (from > final) return { bytes: new Uint8Array(0), last: from - 1 };
+    const last = Math.min(final, log.take(from, maxBytes).to);
+    return { bytes: log.readRecords(from, last)[0]!, last };
   }
 
   /** Closes the log; the machine is its owner's. */
