@@ -3,6 +3,7 @@ export type * from './ast/name.ts';
 export type * from './ast/query.ts';
 export type * from './ast/table.ts';
 export type * from './ast/admin.ts';
+export type * from './ast/operations.ts';
 export type * from './ast/statement.ts';
 export { expressionsOf, mapParts, partsOf, someExpression } from './ast/map-parts.ts';
 export { KnownSelects } from './known/known-selects.ts';

@@ -20,6 +20,32 @@ function databasesOf(entries: readonly ChildTableEntry[]): readonly Named[] {
   return Array.from(databases, (db) => ({ db }));
 }
 
+/** Statements that check the user's privilege themselves: root may run them, and any user some of them for himself. */
+type SelfChecked =
+  | 'showCreateUser'
+  | 'createUser'
+  | 'alterUser'
+  | 'dropUser'
+  | 'grant'
+  | 'revoke'
+  | 'createToken'
+  | 'alterToken'
+  | 'dropToken'
+  | 'createAccount'
+  | 'alterAccount'
+  | 'dropAccount'
+  | 'createDnode'
+  | 'dropDnode'
+  | 'dropVgroup'
+  | 'alterDnode'
+  | 'alterLocal'
+  | 'backup'
+  | 'verifyBackup'
+  | 'restore'
+  | 'splitVgroup'
+  | 'balanceDatabase'
+  | 'kill';
+
 /** `db`: the database of bare names; what has none is refused later for that. */
 export function accessesOf(statement: Statement, db: string | undefined): readonly Access[] {
   const to = (right: Access['right'], ...tables: readonly Named[]): Access[] =>
@@ -62,28 +88,19 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'checkDatabase':
     case 'compactVnodes':
       return [{ db: ALL_DATABASES, right: 'write' }]; // databases themselves are for who may write to all
+    case 'undrop':
+    case 'purge': {
+      const { object } = statement;
+      const isTable = object !== undefined && object.what !== 'database';
+      return to('write', isTable ? object : { db: ALL_DATABASES }); // as for the drop
+    }
+    case 'explainBalance':
+      return to('any', { db: statement.name ?? ALL_DATABASES });
     case 'insert':
     case 'resetQueryCache':
       return [];
-    // Who may do these, they ask by themselves: root, and in part everybody for himself.
-    case 'showCreateUser':
-    case 'createUser':
-    case 'alterUser':
-    case 'dropUser':
-    case 'grant':
-    case 'revoke':
-    case 'createToken':
-    case 'alterToken':
-    case 'dropToken':
-    case 'createAccount':
-    case 'alterAccount':
-    case 'dropAccount':
-    case 'createDnode':
-    case 'dropDnode':
-    case 'dropVgroup':
-    case 'alterDnode':
-    case 'alterLocal':
-    case 'kill':
+    default:
+      statement.kind satisfies SelfChecked;
       return [];
   }
 }

@@ -23,6 +23,8 @@ export interface AlterDatabase extends Span {
   readonly topic: boolean;
   readonly name: string;
   readonly options: readonly Option[];
+  /** `vgroups 4`: vgroups are split until there are so many. */
+  readonly vgroups?: number;
 }
 
 /** `drop database [if exists] d`, `drop topic …`. */
@@ -66,6 +68,7 @@ export interface CompactDatabase extends Span {
 /** What plain `show` lists. */
 export type ShowWhat =
   | 'accounts'
+  | 'backups'
   | 'cluster'
   | 'cluster alive'
   | 'cluster dnodes'
@@ -74,7 +77,9 @@ export type ShowWhat =
   | 'connections'
   | 'databases'
   | 'dnodes'
+  | 'dropped'
   | 'grants'
+  | 'jobs'
   | 'mnodes'
   | 'modules'
   | 'queries'
@@ -92,7 +97,7 @@ export type ShowWhat =
   | 'views'
   | 'vnodes';
 
-/** `show what`: `db` of `show d.tables`, `like` of tables and stables, `table` of vgroups, `argument` of vnodes. */
+/** `show what`: `db` of `show d.tables`, `like` of tables and stables, `table` of vgroups, `argument` of vnodes and jobs. */
 export interface Show extends Span {
   readonly kind: 'show';
   readonly what: ShowWhat;
@@ -254,10 +259,10 @@ export interface ResetQueryCache extends Span {
   readonly kind: 'resetQueryCache';
 }
 
-/** `kill connection 1`, `kill query 1:2`, `kill stream 1:2`. */
+/** `kill connection 1`, `kill query 1:2`, `kill stream 1:2`, `kill job 1`. */
 export interface Kill extends Span {
   readonly kind: 'kill';
-  readonly what: 'connection' | 'query' | 'stream';
+  readonly what: 'connection' | 'query' | 'stream' | 'job';
   /** As written: `1` or `1:2`. */
   readonly id: string;
 }

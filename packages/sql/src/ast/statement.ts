@@ -3,6 +3,7 @@
  * and hold what was written: ranges, types and names are judged by those who execute them.
  */
 import type * as admin from './admin.ts';
+import type { OperationStatement } from './operations.ts';
 import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 import type * as table from './table.ts';
@@ -14,6 +15,7 @@ export type Statement =
   | TableStatement
   | DatabaseStatement
   | AdminStatement
+  | OperationStatement
   | admin.Explain
   | admin.InsertSelect
   | admin.Delete;

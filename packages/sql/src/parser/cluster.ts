@@ -46,13 +46,13 @@ export function parseReset(cursor: Cursor): ast.ResetQueryCache {
   return { kind: 'resetQueryCache', start, end: cursor.previousEnd };
 }
 
-/** kill ::= 'kill' ('connection' INTEGER | ('query' | 'stream') INTEGER ':' INTEGER) */
+/** kill ::= 'kill' (('connection' | 'job') INTEGER | ('query' | 'stream') INTEGER ':' INTEGER) */
 export function parseKill(cursor: Cursor): ast.Kill {
   const start = cursor.start;
   cursor.expectKeyword('kill');
   const what = parseKillWhat(cursor);
   let id = parseId(cursor);
-  if (what !== 'connection') {
+  if (what === 'query' || what === 'stream') {
     cursor.expect(TokenKind.COLON, ':');
     id += `:${parseId(cursor)}`;
   }
@@ -63,10 +63,13 @@ function parseKillWhat(cursor: Cursor): ast.Kill['what'] {
   if (cursor.optionalKeyword('connection')) return 'connection';
   if (cursor.optionalKeyword('query')) return 'query';
   if (cursor.optionalKeyword('stream')) return 'stream';
-  return cursor.fail('connection, query or stream');
+  if (!cursor.atWord('job')) return cursor.fail('connection, query, stream or job');
+  cursor.next();
+  return 'job';
 }
 
-function parseId(cursor: Cursor): string {
+/** id ::= INTEGER */
+export function parseId(cursor: Cursor): string {
   const text = cursor.text();
   cursor.expect(TokenKind.INTEGER, 'an id');
   return text;

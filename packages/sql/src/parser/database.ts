@@ -72,11 +72,22 @@ export function parseAlterDatabase(
   topic: boolean,
 ): ast.AlterDatabase {
   const name = parseName(cursor, 'a database name');
-  const options = parseOptions(cursor, topic ? alterTopicOptions : alterOptions);
+  const all = parseOptions(cursor, topic ? alterTopicOptions : alterOptions, true);
+  const options = all.filter((option) => option.name !== 'vgroups');
+  const count = all.findLast((option) => option.name === 'vgroups')?.values[0];
+  const vgroups = count === undefined ? {} : { vgroups: Number(count.text) };
   const fixed = createOptions.get(cursor.kind);
   if (fixed !== undefined)
     throw syntaxError(`${fixed} cannot be changed after a database is created`, cursor.start);
-  return { kind: 'alterDatabase', topic, name, options, start, end: cursor.previousEnd };
+  return {
+    kind: 'alterDatabase',
+    topic,
+    name,
+    options,
+    ...vgroups,
+    start,
+    end: cursor.previousEnd,
+  };
 }
 
 /** dropDatabase ::= ifExists name */
@@ -117,8 +128,8 @@ export function parseFlushDatabase(cursor: Cursor): ast.FlushDatabase {
   return { ...parseCheckDatabase(cursor), kind: 'flushDatabase' };
 }
 
-/** option* — any order, repeats kept */
-export function parseOptions(cursor: Cursor, names: OptionNames): Option[] {
+/** option* — any order, repeats kept. Unless `splits`, `vgroups` is among those that change nothing. */
+export function parseOptions(cursor: Cursor, names: OptionNames, splits = false): Option[] {
   const options: Option[] = [];
   for (;;) {
     const start = cursor.start;
@@ -127,6 +138,12 @@ export function parseOptions(cursor: Cursor, names: OptionNames): Option[] {
       cursor.next();
       const values = [parseDays(cursor)];
       options.push({ kind: 'option', name: 'future', values, start, end: cursor.previousEnd });
+      continue;
+    }
+    if (splits && cursor.kind === Keyword.vgroups && cursor.peek().kind === TokenKind.INTEGER) {
+      cursor.next();
+      const values = [parseLiteral(cursor)];
+      options.push({ kind: 'option', name: 'vgroups', values, start, end: cursor.previousEnd });
       continue;
     }
     const later = isOfDatabase ? parseLaterOption(cursor) : undefined;

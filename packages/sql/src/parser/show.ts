@@ -28,11 +28,14 @@ const showByKind: ReadonlyMap<number, ast.ShowWhat> = new Map(
   kinds.map((what) => [Keyword[what], what]),
 );
 
+/** Lists whose names are no keywords. */
+const unreserved = ['backups', 'dropped', 'jobs', 'tokens'] as const;
+
 const LISTS = 'tables, stables, databases, dnodes, queries or another list';
 
 type ShowStatement = ast.Show | ast.ShowCreateDatabase | ast.ShowCreateTable | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'tokens' | 'users' 'full' | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'backups' | 'dropped' | 'jobs' INTEGER? | 'tokens' | 'users' 'full' | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
@@ -45,7 +48,12 @@ export function parseShow(cursor: Cursor): ShowStatement {
     if (db === 'views' && cursor.kind !== TokenKind.DOT)
       return parseViews(cursor, start, undefined);
     if (db === 'cluster' && cursor.kind !== TokenKind.DOT) return parseShowCluster(cursor, start);
-    if (db === 'tokens' && cursor.kind !== TokenKind.DOT) return plainShow(cursor, start, 'tokens');
+    const list = cursor.kind === TokenKind.DOT ? undefined : unreserved.find((word) => word === db);
+    if (list !== undefined) {
+      const argument =
+        list === 'jobs' && cursor.kind === TokenKind.INTEGER ? parseWord(cursor) : undefined;
+      return { ...plainShow(cursor, start, list), argument };
+    }
     if (!cursor.optional(TokenKind.DOT)) cursor.failAt(from, LISTS);
   }
   if (cursor.atWord('views')) {

@@ -1,5 +1,6 @@
 /** The start of the grammar: one statement, and behind its `;` none. */
 import type { Delete, Explain, InsertSelect } from '../ast/admin.ts';
+import type { ExplainBalance } from '../ast/operations.ts';
 import type { Statement } from '../ast/statement.ts';
 import { insertSelectForm } from '../insert/insert-select.ts';
 import { mayBeginStatement } from '../lexer/characters.ts';
@@ -12,6 +13,7 @@ import type { ParseOptions } from './cursor.ts';
 import * as database from './database.ts';
 import { parseExpression } from './expression.ts';
 import { parseName, parseTableName } from './name.ts';
+import { parseExplainBalance, parseOperation } from './operations.ts';
 import { statementInsteadOf } from './other-dialects.ts';
 import { parseGrant, parseRevoke } from './rights.ts';
 import { parseSelectStatement } from './select.ts';
@@ -45,7 +47,7 @@ export function parseStatement(sql: string, options?: ParseOptions): Statement {
   return statement;
 }
 
-/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke */
+/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke | operation */
 function parseOne(cursor: Cursor): Statement {
   switch (cursor.kind) {
     case Keyword.select:
@@ -80,7 +82,7 @@ function parseOne(cursor: Cursor): Statement {
       if (cursor.atWord('delete')) return parseDelete(cursor);
       if (cursor.atWord('grant')) return parseGrant(cursor);
       if (cursor.atWord('revoke')) return parseRevoke(cursor);
-      return cursor.fail(statementInsteadOf(cursor.text().toLowerCase()));
+      return parseOperation(cursor) ?? cursor.fail(statementInsteadOf(cursor.text().toLowerCase()));
   }
 }
 
@@ -178,10 +180,11 @@ function parseDrop(cursor: Cursor): Statement {
   }
 }
 
-/** explain ::= 'explain' 'analyze'? union */
-function parseExplain(cursor: Cursor): Explain {
+/** explain ::= 'explain' 'analyze'? union | explainBalance */
+function parseExplain(cursor: Cursor): Explain | ExplainBalance {
   const start = cursor.start;
   cursor.next();
+  if (cursor.atWord('balance')) return parseExplainBalance(cursor, start);
   const analyze = cursor.atWord('analyze');
   if (analyze) cursor.next();
   const select = parseSelectStatement(cursor);

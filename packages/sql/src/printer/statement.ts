@@ -3,6 +3,7 @@ import type { InsertStatement, Statement } from '../ast/statement.ts';
 import { printAdminStatement, printDatabaseStatement } from './admin.ts';
 import { printExpression } from './expression.ts';
 import { printName, printTableName } from './name.ts';
+import { printOperation } from './operations.ts';
 import { printSelect } from './select.ts';
 import { printTableStatement } from './table.ts';
 
@@ -37,6 +38,15 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'compactDatabase':
     case 'checkDatabase':
       return printDatabaseStatement(statement);
+    case 'undrop':
+    case 'purge':
+    case 'backup':
+    case 'verifyBackup':
+    case 'restore':
+    case 'splitVgroup':
+    case 'balanceDatabase':
+    case 'explainBalance':
+      return printOperation(statement);
     default:
       return printAdminStatement(statement);
   }

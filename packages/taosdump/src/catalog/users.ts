@@ -52,7 +52,8 @@ export async function restoreUsers(
     const sql = line.trim().replace(/;$/, '');
     if (sql === '' || /^(#|--)/.test(sql)) continue;
     const statement = parseStatement(sql);
-    const user = 'user' in statement ? statement.user : 'name' in statement ? statement.name : '';
+    const user =
+      ('user' in statement ? statement.user : 'name' in statement ? statement.name : '') ?? '';
     if (present.has(user)) continue;
     try {
       await client.execute(sql);

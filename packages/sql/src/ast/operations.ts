@@ -1,0 +1,73 @@
+/** Statements that undo drops, back up and restore data, and redistribute it. None of them is in 2.1.2. */
+import type { Literal } from './name.ts';
+import type { Span } from './span.ts';
+
+/** A database, or a table or supertable in one. */
+export type DataObject =
+  | { readonly what: 'database'; readonly name: string }
+  | { readonly what: 'table' | 'stable'; readonly db: string | undefined; readonly name: string };
+
+/** `undrop database d [as e]`, `undrop table d.t [as u]`, `undrop stable …`. */
+export interface Undrop extends Span {
+  readonly kind: 'undrop';
+  readonly object: DataObject;
+  readonly newName: string | undefined;
+}
+
+/** `purge database d`, `purge table d.t`, `purge stable …`; without an object, `purge dropped`. */
+export interface Purge extends Span {
+  readonly kind: 'purge';
+  readonly object: DataObject | undefined;
+}
+
+/** A statement that runs as a job on the mnode leader. */
+interface Job extends Span {
+  /** Written with `async`: it returns at once. */
+  readonly isAsync: boolean;
+}
+
+/** `backup database d`; without a database, `backup cluster`. */
+export interface Backup extends Job {
+  readonly kind: 'backup';
+  readonly db: string | undefined;
+}
+
+/** `verify backup ['id']`; without an id, the newest backup of each database. */
+export interface VerifyBackup extends Job {
+  readonly kind: 'verifyBackup';
+  readonly backupId: string | undefined;
+}
+
+/** `restore database d [as e] [from 'id'] [until 'time']`, `restore table …`; without an object, `restore cluster`. */
+export interface Restore extends Job {
+  readonly kind: 'restore';
+  readonly object: DataObject | undefined;
+  /** `db` only for a table that is restored into another database. */
+  readonly newName: { readonly db: string | undefined; readonly name: string } | undefined;
+  readonly backupId: string | undefined;
+  readonly until: Literal | undefined;
+}
+
+/** `split vgroup 4`. */
+export interface SplitVgroup extends Job {
+  readonly kind: 'splitVgroup';
+  readonly vgId: number;
+}
+
+/** `balance database d`. */
+export interface BalanceDatabase extends Job {
+  readonly kind: 'balanceDatabase';
+  readonly name: string;
+}
+
+/** `explain balance [database d]`. */
+export interface ExplainBalance extends Span {
+  readonly kind: 'explainBalance';
+  readonly name: string | undefined;
+}
+
+/** Those that run as jobs. */
+export type JobStatement = Backup | VerifyBackup | Restore | SplitVgroup | BalanceDatabase;
+
+/** Any of these statements. */
+export type OperationStatement = JobStatement | Undrop | Purge | ExplainBalance;

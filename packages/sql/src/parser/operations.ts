@@ -1,0 +1,132 @@
+/** Productions for undrop, backup, restore, split and balance. They reserve no word. */
+import type * as ast from '../ast/operations.ts';
+import type { Span } from '../ast/span.ts';
+import { TokenKind } from '../lexer/token-kind.ts';
+import type { Cursor } from './cursor.ts';
+import { parseId } from './cluster.ts';
+import { parseLiteral, parseName, parseNewTableName, parseTableName } from './name.ts';
+
+type Production = (cursor: Cursor, start: number) => ast.OperationStatement;
+
+const productions: ReadonlyMap<string, Production> = new Map<string, Production>([
+  ['undrop', parseUndrop],
+  ['purge', parsePurge],
+  ['backup', parseBackup],
+  ['verify', parseVerify],
+  ['restore', parseRestore],
+  ['split', parseSplit],
+  ['balance', parseBalance],
+]);
+
+/** operation ::= undrop | purge | backup | verify | restore | split | balance — undefined if another word comes first */
+export function parseOperation(cursor: Cursor): ast.OperationStatement | undefined {
+  const { start, kind } = cursor;
+  const parse = kind === TokenKind.ID ? productions.get(cursor.text().toLowerCase()) : undefined;
+  if (parse === undefined) return undefined;
+  cursor.next();
+  return parse(cursor, start);
+}
+
+/** explainBalance ::= 'explain' 'balance' ('database' name)? */
+export function parseExplainBalance(cursor: Cursor, start: number): ast.ExplainBalance {
+  cursor.expectWord('balance');
+  const name = cursor.optionalKeyword('database') ? parseDatabaseName(cursor) : undefined;
+  return { kind: 'explainBalance', name, start, end: cursor.previousEnd };
+}
+
+/** undrop ::= 'undrop' object ('as' name)? */
+function parseUndrop(cursor: Cursor, start: number): ast.Undrop {
+  const object = parseObject(cursor, 'database, stable or table');
+  const from = cursor.start;
+  const newName = parseNewName(cursor, object);
+  if (newName?.db !== undefined) cursor.failAt(from, 'a new name without a database');
+  return { kind: 'undrop', object, newName: newName?.name, start, end: cursor.previousEnd };
+}
+
+/** purge ::= 'purge' ('dropped' | object) */
+function parsePurge(cursor: Cursor, start: number): ast.Purge {
+  const isAll = optionalWord(cursor, 'dropped');
+  const object = isAll ? undefined : parseObject(cursor, 'dropped, database, stable or table');
+  return { kind: 'purge', object, start, end: cursor.previousEnd };
+}
+
+/** backup ::= 'backup' ('cluster' | 'database' name) 'async'? */
+function parseBackup(cursor: Cursor, start: number): ast.Backup {
+  const isCluster = optionalWord(cursor, 'cluster');
+  if (!isCluster && !cursor.optionalKeyword('database')) cursor.fail('database or cluster');
+  const db = isCluster ? undefined : parseDatabaseName(cursor);
+  return { kind: 'backup', db, ...parseJobEnd(cursor, start) };
+}
+
+/** verify ::= 'verify' 'backup' STRING? 'async'? */
+function parseVerify(cursor: Cursor, start: number): ast.VerifyBackup {
+  cursor.expectWord('backup');
+  const backupId = cursor.kind === TokenKind.STRING ? parseBackupId(cursor) : undefined;
+  return { kind: 'verifyBackup', backupId, ...parseJobEnd(cursor, start) };
+}
+
+/** restore ::= 'restore' ('cluster' | object ('as' tableName)?) ('from' STRING)? ('until' (STRING | INTEGER))? 'async'? */
+function parseRestore(cursor: Cursor, start: number): ast.Restore {
+  const isCluster = optionalWord(cursor, 'cluster');
+  const object = isCluster ? undefined : parseObject(cursor, 'cluster, database, stable or table');
+  const newName = object === undefined ? undefined : parseNewName(cursor, object);
+  const backupId = cursor.optionalKeyword('from') ? parseBackupId(cursor) : undefined;
+  const hasTime = optionalWord(cursor, 'until');
+  if (hasTime && cursor.kind !== TokenKind.STRING && cursor.kind !== TokenKind.INTEGER)
+    cursor.fail('a time in quotes');
+  const until = hasTime ? parseLiteral(cursor) : undefined;
+  return { kind: 'restore', object, newName, backupId, until, ...parseJobEnd(cursor, start) };
+}
+
+/** split ::= 'split' 'vgroup' INTEGER 'async'? */
+function parseSplit(cursor: Cursor, start: number): ast.SplitVgroup {
+  cursor.expectWord('vgroup');
+  return { kind: 'splitVgroup', vgId: Number(parseId(cursor)), ...parseJobEnd(cursor, start) };
+}
+
+/** balance ::= 'balance' 'database' name 'async'? */
+function parseBalance(cursor: Cursor, start: number): ast.BalanceDatabase {
+  cursor.expectKeyword('database');
+  return {
+    kind: 'balanceDatabase',
+    name: parseDatabaseName(cursor),
+    ...parseJobEnd(cursor, start),
+  };
+}
+
+/** object ::= 'database' name | ('table' | 'stable') tableName */
+function parseObject(cursor: Cursor, expected: string): ast.DataObject {
+  if (cursor.optionalKeyword('database'))
+    return { what: 'database', name: parseDatabaseName(cursor) };
+  const what = cursor.optionalKeyword('stable') ? 'stable' : 'table';
+  if (what === 'table' && !cursor.optionalKeyword('table')) cursor.fail(expected);
+  const { db, name } = parseTableName(cursor);
+  return { what, db, name };
+}
+
+function parseNewName(cursor: Cursor, { what }: ast.DataObject): ast.Restore['newName'] {
+  if (!cursor.optionalKeyword('as')) return undefined;
+  const from = cursor.start;
+  const { db, name } = parseNewTableName(cursor);
+  if (what === 'database' && db !== undefined) cursor.failAt(from, 'a database name');
+  return { db, name };
+}
+
+function parseDatabaseName(cursor: Cursor): string {
+  return parseName(cursor, 'a database name');
+}
+
+function parseBackupId(cursor: Cursor): string {
+  if (cursor.kind !== TokenKind.STRING) cursor.fail('the id of a backup in quotes');
+  return parseLiteral(cursor).text;
+}
+
+function parseJobEnd(cursor: Cursor, start: number): Span & { readonly isAsync: boolean } {
+  return { isAsync: optionalWord(cursor, 'async'), start, end: cursor.previousEnd };
+}
+
+function optionalWord(cursor: Cursor, word: string): boolean {
+  if (!cursor.atWord(word)) return false;
+  cursor.next();
+  return true;
+}

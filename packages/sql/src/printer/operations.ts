@@ -1,0 +1,47 @@
+/** Undrop, backup, restore, split and balance as SQL. */
+import type * as ast from '../ast/operations.ts';
+import { printLiteral, printName, printTableName } from './name.ts';
+
+/** SQL of one of these statements. */
+export function printOperation(statement: ast.OperationStatement): string {
+  switch (statement.kind) {
+    case 'undrop': {
+      const { object, newName } = statement;
+      return `undrop ${printObject(object)}${newName === undefined ? '' : ` as ${printName(newName)}`}`;
+    }
+    case 'purge':
+      return `purge ${statement.object === undefined ? 'dropped' : printObject(statement.object)}`;
+    case 'explainBalance':
+      return `explain balance${statement.name === undefined ? '' : ` database ${printName(statement.name)}`}`;
+    default:
+      return `${printJob(statement)}${statement.isAsync ? ' async' : ''}`;
+  }
+}
+
+function printJob(statement: ast.JobStatement): string {
+  switch (statement.kind) {
+    case 'backup':
+      return `backup ${statement.db === undefined ? 'cluster' : `database ${printName(statement.db)}`}`;
+    case 'verifyBackup':
+      return `verify backup${printBackupId('', statement)}`;
+    case 'restore': {
+      const { object, newName, until } = statement;
+      const renamed = newName === undefined ? '' : ` as ${printTableName(newName)}`;
+      const time = until === undefined ? '' : ` until ${printLiteral(until)}`;
+      return `restore ${object === undefined ? 'cluster' : printObject(object)}${renamed}${printBackupId(' from', statement)}${time}`;
+    }
+    case 'splitVgroup':
+      return `split vgroup ${statement.vgId}`;
+    case 'balanceDatabase':
+      return `balance database ${printName(statement.name)}`;
+  }
+}
+
+function printObject(object: ast.DataObject): string {
+  return `${object.what} ${object.what === 'database' ? printName(object.name) : printTableName(object)}`;
+}
+
+function printBackupId(prefix: string, { backupId: text }: ast.Restore | ast.VerifyBackup): string {
+  if (text === undefined) return '';
+  return `${prefix} ${printLiteral({ form: 'string', text })}`;
+}
