@@ -9,6 +9,7 @@
  * An empty default of a text is worked out from the host.
  */
 
+import { backupParameters } from './table/backup.ts';
 import { clusterParameters } from './table/cluster.ts';
 import { logParameters } from './table/log.ts';
 import { serviceParameters } from './table/service.ts';
@@ -17,7 +18,12 @@ import type { NumberParameter } from './table/row.ts';
 export type { NumberParameter, Parameter, TextParameter } from './table/row.ts';
 
 /** The table. */
-export const parameters = { ...clusterParameters, ...serviceParameters, ...logParameters } as const;
+export const parameters = {
+  ...clusterParameters,
+  ...serviceParameters,
+  ...logParameters,
+  ...backupParameters,
+} as const;
 
 /** A name in the table. */
 export type ParameterName = keyof typeof parameters;

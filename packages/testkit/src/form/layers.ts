@@ -12,6 +12,7 @@ export const LAYERS: Readonly<Record<string, number>> = {
   query: 2,
   tsdb: 2,
   sync: 2,
+  backup: 2,
   taosc: 3,
   vnode: 3,
   mnode: 3,
@@ -57,6 +58,7 @@ export const PURE_FOLDERS: readonly string[] = [
 
 /** Packages of which every export has a docstring; the list only grows. */
 export const DOCUMENTED: ReadonlySet<string> = new Set([
+  'backup',
   'cli',
   'common',
   'csv',

@@ -1,0 +1,121 @@
+/** A backup target in a folder. An object is written beside its name, synced and renamed. */
+import { randomUUID } from 'node:crypto';
+import fs from 'node:fs/promises';
+import path from 'node:path';
+import { byKey, targetError, type ObjectStore, type StoredObject } from './object-store.ts';
+
+const UNFINISHED = '.unfinished';
+/** An unfinished object that has not changed for this long was left by a crash, ms. */
+const ABANDONED_MS = 3_600_000;
+
+/** The folder must exist: if its file system is not mounted, backups must fail instead of filling another disk. */
+export class FolderStore implements ObjectStore {
+  readonly #root: string;
+
+  constructor(root: string) {
+    this.#root = path.resolve(root);
+  }
+
+  put(
+    key: string,
+    _size: number,
+    chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  ): Promise<void> {
+    return attempt('write', key, async () => {
+      const file = path.join(this.#root, key);
+      await this.#makeFolder(path.dirname(file));
+      const unfinished = `${file}.${randomUUID().slice(0, 8)}${UNFINISHED}`;
+      const handle = await fs.open(unfinished, 'wx', 0o600);
+      try {
+        for await (const chunk of chunks) await handle.writeFile(chunk);
+        await handle.datasync();
+        await fs.rename(unfinished, file);
+      } finally {
+        await handle.close();
+        await fs.rm(unfinished, { force: true });
+      }
+      await syncFolder(path.dirname(file));
+    });
+  }
+
+  get(
+    key: string,
+    _signal: AbortSignal,
+    range?: { readonly offset: number; readonly length: number },
+  ): Promise<Uint8Array<ArrayBuffer> | undefined> {
+    return attempt('read', key, async () => {
+      const handle = await fs.open(path.join(this.#root, key)).catch(undefinedIfAbsent);
+      if (handle === undefined) return undefined;
+      try {
+        const { offset, length } = range ?? { offset: 0, length: (await handle.stat()).size };
+        const bytes = new Uint8Array(length);
+        let filled = 0;
+        while (filled < length) {
+          const { bytesRead } = await handle.read(bytes, filled, length - filled, offset + filled);
+          if (bytesRead === 0) break;
+          filled += bytesRead;
+        }
+        return bytes.subarray(0, filled);
+      } finally {
+        await handle.close();
+      }
+    });
+  }
+
+  list(prefix: string): Promise<StoredObject[]> {
+    return attempt('list', prefix, async () => {
+      await fs.access(this.#root);
+      const folder = path.join(this.#root, prefix);
+      const names = await fs.readdir(folder, { recursive: true }).catch(undefinedIfAbsent);
+      const objects: StoredObject[] = [];
+      for (const name of names ?? []) {
+        const file = path.join(folder, name);
+        const stats = await fs.stat(file).catch(undefinedIfAbsent);
+        if (stats?.isFile() !== true) continue;
+        if (!name.endsWith(UNFINISHED)) objects.push({ key: prefix + name, size: stats.size });
+        else if (Date.now() - stats.mtimeMs > ABANDONED_MS) await fs.rm(file, { force: true });
+      }
+      return objects.sort(byKey);
+    });
+  }
+
+  async remove(keys: readonly string[]): Promise<void> {
+    for (const key of keys)
+      await attempt('remove', key, () => fs.rm(path.join(this.#root, key), { force: true }));
+  }
+
+  /** Makes the folders below the root, each with its name on the disk. */
+  async #makeFolder(folder: string): Promise<void> {
+    if (folder === this.#root) return fs.access(folder);
+    if ((await fs.stat(folder).catch(undefinedIfAbsent)) !== undefined) return undefined;
+    await this.#makeFolder(path.dirname(folder));
+    await fs.mkdir(folder, { recursive: true });
+    return syncFolder(path.dirname(folder));
+  }
+}
+
+async function syncFolder(folder: string): Promise<void> {
+  const handle = await fs.open(folder);
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
+
+function undefinedIfAbsent(error: unknown): undefined {
+  if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+  throw error;
+}
+
+/** Reports an error of the system without its path, which is the target's. */
+async function attempt<T>(action: string, key: string, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    const { syscall, code, message } = error as NodeJS.ErrnoException;
+    if (syscall === undefined) throw error;
+    const isAbsent = code === 'ENOENT' && syscall === 'access';
+    throw targetError(action, key, isAbsent ? 'its folder does not exist' : message.split(',')[0]!);
+  }
+}

@@ -1,0 +1,8 @@
+export { openTarget, type TargetSettings } from './target.ts';
+export { FolderStore } from './folder-store.ts';
+export type { ObjectStore, StoredObject } from './object-store.ts';
+export { Repository, backupId } from './repository.ts';
+export type * from './manifest.ts';
+export { RateLimit } from './rate-limit.ts';
+export { objectsOf, pruneBackups } from './prune.ts';
+export { verifyBackup } from './verify.ts';

@@ -1,0 +1,69 @@
+/** The JSON objects of a backup target. Page: docs/format/backup.md. Times are in ms since 1970. */
+import type { ImageFile } from '@tdnode/rpc';
+
+/** Another object, by which it can be checked. */
+export interface ObjectRef {
+  readonly key: string;
+  readonly size: number;
+  /** CRC-32. */
+  readonly crc: number;
+}
+
+/** The snapshot of one vgroup. */
+export interface VgroupBackup {
+  readonly vgId: number;
+  /** The replica that was copied. The next backup prefers it, because replicas hold the same rows in different files. */
+  readonly dnodeId: number;
+  readonly version: number;
+  readonly files: readonly StoredFile[];
+}
+
+/** A file of a snapshot. Its objects, in order, are its bytes. */
+export interface StoredFile extends ImageFile {
+  readonly objects: readonly ObjectRef[];
+}
+
+/** One backup of one database. It is written last, so a backup exists only when it is complete. */
+export interface DatabaseBackup {
+  readonly id: string;
+  readonly db: string;
+  readonly clusterId: string;
+  /** When the snapshots and the catalog had been taken: the earliest time to which this backup can be restored. */
+  readonly takenAt: number;
+  readonly tables: number;
+  /** The bytes that the target did not have yet. */
+  readonly sentBytes: number;
+  /** The database's mnode records, as of `catalogVersion` of the mnode's WAL. */
+  readonly catalog: ObjectRef;
+  readonly catalogVersion: number;
+  readonly vgroups: readonly VgroupBackup[];
+  /** The archive that continues this backup, from its index `seq` on. Omitted: the WAL was not archived. */
+  readonly wal?: { readonly archive: string; readonly seq: number };
+}
+
+/** A backup of the whole cluster. Each of its databases has a backup with the same id. */
+export interface ClusterBackup {
+  readonly id: string;
+  readonly clusterId: string;
+  readonly takenAt: number;
+  readonly databases: readonly string[];
+  /** The mnode records of users, grants and tokens. */
+  readonly users: ObjectRef;
+}
+
+/** WAL records `from` to `to` of a vgroup. For vgroup 1, the mnode's, only those about the database. */
+export interface WalChunk extends ObjectRef {
+  readonly vgId: number;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** One step of a database's WAL archive. It is written after its chunks. */
+export interface WalIndex {
+  readonly seq: number;
+  /** With this step, the archive has every record that was written before this time. */
+  readonly through: number;
+  readonly chunks: readonly WalChunk[];
+  /** The last archived version of each vgroup, and of the mnode as vgroup 1. */
+  readonly positions: Readonly<Record<number, number>>;
+}

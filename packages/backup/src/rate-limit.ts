@@ -1,0 +1,30 @@
+/** Limits the bytes per second of concurrent transfers together. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Clock } from '@tdnode/common';
+
+/** Unused time is saved up for this long, ms. */
+const BURST_MS = 100;
+
+/** Each transfer waits until the bytes before it, and its own, have had their time. */
+export class RateLimit {
+  readonly #clock: Clock;
+  readonly #bytesPerMs: number;
+  #freeAt = -Infinity;
+
+  /** 0: no limit. */
+  constructor(clock: Clock, bytesPerSecond: number) {
+    this.#clock = clock;
+    this.#bytesPerMs = bytesPerSecond / 1000;
+  }
+
+  /** Resolves when `bytes` may be sent; rejects with the signal's reason. */
+  async take(bytes: number, signal: AbortSignal): Promise<void> {
+    if (this.#bytesPerMs > 0) {
+      const now = this.#clock.monotonic();
+      this.#freeAt = Math.max(this.#freeAt, now - BURST_MS) + bytes / this.#bytesPerMs;
+      if (this.#freeAt > now)
+        await Promise.allSettled([sleep(this.#freeAt - now, undefined, { signal })]);
+    }
+    signal.throwIfAborted();
+  }
+}

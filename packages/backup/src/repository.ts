@@ -1,0 +1,198 @@
+/** The layout of backups in an object store: docs/format/backup.md. Everything that is read is checked against its checksum. */
+import { crc32 } from 'node:zlib';
+import type { ImageFile } from '@tdnode/rpc';
+import type { ClusterBackup, DatabaseBackup, ObjectRef, WalIndex } from './manifest.ts';
+import { damagedObject, type ObjectStore } from './object-store.ts';
+
+const FORMAT = 1;
+/** Files are read in pieces of this size. */
+const READ_BYTES = 4 * 1024 * 1024;
+const KEY = /^[\w%-][\w%.-]*(?:\/[\w%-][\w%.-]*)*$/;
+
+/** The id of a backup that a cluster begins at a time. Ids sort by that time. */
+export function backupId(timeMs: number, clusterId: string): string {
+  return `${new Date(timeMs).toISOString().replaceAll(/[-:.]/g, '')}-${clusterTag(clusterId)}`;
+}
+
+/** A cluster in keys; the ids of its backups and archives end with it. */
+export function clusterTag(clusterId: string): string {
+  return clusterId.replaceAll(/\W/g, '').slice(0, 8);
+}
+
+/** A database's name as a part of a key: all but lower-case letters, digits and `_` as `%` and two hex digits per byte. */
+function keyPart(db: string): string {
+  return db.replaceAll(/[^a-z0-9_]/gu, (character) =>
+    Buffer.from(character).toString('hex').replaceAll(/../g, '%$&'),
+  );
+}
+
+/** One job's view of the target; `signal` ends its calls. */
+export class Repository {
+  readonly store: ObjectStore;
+  readonly signal: AbortSignal;
+
+  constructor(store: ObjectStore, signal: AbortSignal) {
+    this.store = store;
+    this.signal = signal;
+  }
+
+  /** The backups of one database or of all, oldest first. A damaged manifest throws, unless `onDamaged` takes its error. */
+  async databaseBackups(
+    db?: string,
+    onDamaged?: (error: unknown) => void,
+  ): Promise<DatabaseBackup[]> {
+    const prefix = db === undefined ? 'databases/' : `databases/${keyPart(db)}/`;
+    const backups = await this.#manifests<DatabaseBackup>(prefix, onDamaged);
+    return backups.sort((a, b) => a.takenAt - b.takenAt);
+  }
+
+  /** Oldest first. */
+  clusterBackups(onDamaged?: (error: unknown) => void): Promise<ClusterBackup[]> {
+    return this.#manifests('clusters/', onDamaged);
+  }
+
+  async #manifests<T>(prefix: string, onDamaged?: (error: unknown) => void): Promise<T[]> {
+    const found: T[] = [];
+    for (const { key } of await this.store.list(prefix, this.signal)) {
+      if (!key.endsWith('.json')) continue;
+      const bytes = await this.store.get(key, this.signal);
+      try {
+        if (bytes !== undefined) found.push(decodeJson(key, bytes) as T); // else it has just expired
+      } catch (error) {
+        if (onDamaged === undefined) throw error;
+        onDamaged(error);
+      }
+    }
+    return found;
+  }
+
+  /** The key of a manifest. */
+  keyOf(backup: DatabaseBackup | ClusterBackup): string {
+    return 'db' in backup
+      ? `databases/${keyPart(backup.db)}/${backup.id}.json`
+      : `clusters/${backup.id}.json`;
+  }
+
+  /** Completes a backup. */
+  putManifest(backup: DatabaseBackup | ClusterBackup): Promise<void> {
+    return this.#putJson(this.keyOf(backup), backup);
+  }
+
+  /** Where one cluster's files of a database are. Clusters that share a target share no object. */
+  filesPrefix(db: string, clusterId: string): string {
+    return `files/${keyPart(db)}/${clusterTag(clusterId)}/`;
+  }
+
+  /**
+   * The object for a snapshot's file, or for its piece at `offset`. The key has the content's size and CRC-32 instead of the file's
+   * sequence number. It also has the vgroup, and the time partition or offset, so that few objects could collide.
+   */
+  objectOf(prefix: string, vgId: number, { name, size, crc }: ImageFile, offset = 0): ObjectRef {
+    const [folder = '', base = ''] = name.split('/');
+    const isSegment = base.endsWith('.seg');
+    const place = isSegment ? `p${base.slice(0, base.lastIndexOf('-'))}` : `${folder}${offset}`;
+    return { key: `${prefix}${vgId}-${place}-${size}-${crc.toString(16)}`, size, crc };
+  }
+
+  /** Stores a small object. */
+  async putBytes(key: string, bytes: Uint8Array): Promise<ObjectRef> {
+    await this.store.put(key, bytes.length, [bytes], this.signal);
+    return { key, size: bytes.length, crc: crc32(bytes) };
+  }
+
+  /** An object in pieces. The last piece comes only if the whole is sound; an empty object has one empty piece. */
+  async *read({ key, size, crc }: ObjectRef): AsyncGenerator<Uint8Array<ArrayBuffer>> {
+    if (!KEY.test(key)) throw damagedObject(JSON.stringify(key), 'has an invalid name');
+    if (size === 0) yield new Uint8Array(0);
+    let found = 0;
+    for (let offset = 0; offset < size; offset += READ_BYTES) {
+      this.signal.throwIfAborted();
+      const length = Math.min(READ_BYTES, size - offset);
+      const bytes = await this.store.get(key, this.signal, { offset, length });
+      if (bytes === undefined) throw damagedObject(key, 'is missing');
+      if (bytes.length !== length) throw damagedObject(key, `is not ${size} bytes long`);
+      found = crc32(bytes, found);
+      if (offset + length === size && found !== crc)
+        throw damagedObject(key, 'has a wrong checksum');
+      yield bytes;
+    }
+  }
+
+  /** A small object. */
+  async readAll(object: ObjectRef): Promise<Uint8Array<ArrayBuffer>> {
+    const pieces: Uint8Array<ArrayBuffer>[] = [];
+    for await (const piece of this.read(object)) pieces.push(piece);
+    return pieces.length === 1 ? pieces[0]! : new Uint8Array(Buffer.concat(pieces));
+  }
+
+  /** Where all archives of a database are. */
+  walPrefix(db: string): string {
+    return `wal/${keyPart(db)}/`;
+  }
+
+  /** The start of the keys of one step of an archive. */
+  stepPrefix(db: string, archive: string, seq: number): string {
+    return `${this.walPrefix(db)}${archive}/${String(seq).padStart(12, '0')}`;
+  }
+
+  /** Completes a step. `term` keeps a deposed mnode leader from overwriting its successor's index. */
+  putIndex(db: string, archive: string, term: number, index: WalIndex): Promise<void> {
+    return this.#putJson(`${this.stepPrefix(db, archive, index.seq)}-${term}.json`, index);
+  }
+
+  /** The keys of the indexes that continue a backup, in order. */
+  async indexKeys({ db, wal }: DatabaseBackup): Promise<string[]> {
+    if (wal === undefined) return [];
+    const first = this.stepPrefix(db, wal.archive, wal.seq);
+    if (!KEY.test(first)) throw damagedObject(JSON.stringify(first), 'has an invalid name');
+    const objects = await this.store.list(`${this.walPrefix(db)}${wal.archive}/`, this.signal);
+    return objects.map(({ key }) => key).filter((key) => key.endsWith('.json') && key >= first);
+  }
+
+  /** Throws if the index is missing or damaged. */
+  async index(key: string): Promise<WalIndex> {
+    const bytes = await this.store.get(key, this.signal);
+    if (bytes === undefined) throw damagedObject(key, 'is missing');
+    return decodeJson(key, bytes) as WalIndex;
+  }
+
+  /** The indexes that continue a backup, in order. Throws at one that is missing or damaged. */
+  async *indexes(backup: DatabaseBackup): AsyncGenerator<WalIndex> {
+    let next = backup.wal?.seq ?? 0;
+    for (const key of await this.indexKeys(backup)) {
+      const index = await this.index(key);
+      if (index.seq > next)
+        throw damagedObject(
+          `${this.stepPrefix(backup.db, backup.wal!.archive, next)}-*.json`,
+          'is missing',
+        );
+      next = index.seq + 1;
+      yield index;
+    }
+  }
+
+  /** The archive's last step since a backup; undefined: there is none. */
+  async lastIndex(backup: DatabaseBackup): Promise<WalIndex | undefined> {
+    const key = (await this.indexKeys(backup)).at(-1);
+    return key === undefined ? undefined : this.index(key);
+  }
+
+  async #putJson(key: string, content: object): Promise<void> {
+    const wrapped = { format: FORMAT, crc32: crc32(JSON.stringify(content)), content };
+    await this.putBytes(key, Buffer.from(`${JSON.stringify(wrapped)}\n`));
+  }
+}
+
+function decodeJson(key: string, bytes: Uint8Array): unknown {
+  let wrapped: { format?: unknown; crc32?: unknown; content?: unknown } | null;
+  try {
+    wrapped = JSON.parse(new TextDecoder().decode(bytes)) as typeof wrapped;
+  } catch {
+    throw damagedObject(key, 'is not JSON');
+  }
+  if (wrapped?.format !== FORMAT)
+    throw damagedObject(key, `is not of format ${FORMAT}, which this release reads`);
+  if (wrapped.content === undefined || wrapped.crc32 !== crc32(JSON.stringify(wrapped.content)))
+    throw damagedObject(key, 'has a wrong checksum');
+  return wrapped.content;
+}

@@ -1,0 +1,75 @@
+/** Parameters for undoing drops, backups and splits. The mnode leader's values apply, so they should be equal on all dnodes. */
+import { float, int32, int8, text } from './row.ts';
+
+/** Rows of the parameter table. */
+export const backupParameters = {
+  dropGrace: int32(
+    86_400,
+    0,
+    31_536_000,
+    'server',
+    'How long a dropped database, supertable or table can be brought back with `undrop`. 0: drops are final.',
+    's',
+  ),
+  splitGrace: int32(
+    600,
+    0,
+    86_400,
+    'server',
+    'How long a vgroup keeps the tables that a split has moved, for queries that began earlier. A query that runs longer fails.',
+    's',
+  ),
+  backupTarget: text(
+    '',
+    1024,
+    'server secret',
+    'Where backups are stored: `file:///folder` or `s3://bucket/prefix`. Empty: `TAOS_BACKUP_TARGET`.',
+  ),
+  backupS3Endpoint: text(
+    '',
+    1024,
+    'server secret',
+    'URL of an S3-compatible server. Empty: `AWS_ENDPOINT_URL`, or else Amazon S3.',
+  ),
+  backupS3Region: text(
+    '',
+    64,
+    'server',
+    'Region of the bucket. Empty: `AWS_REGION`, or else `us-east-1`.',
+  ),
+  backupS3AccessKey: text('', 256, 'server secret', 'Access key id. Empty: `AWS_ACCESS_KEY_ID`.'),
+  backupS3SecretKey: text('', 256, 'server secret', 'Secret key. Empty: `AWS_SECRET_ACCESS_KEY`.'),
+  backupRate: float(0, 0, 100_000, 'server', 'How fast backups are sent. 0: no limit.', 'MiB/s'),
+  backupInterval: int32(
+    0,
+    0,
+    31_536_000,
+    'server',
+    'Time between scheduled backups of the whole cluster. 0: no schedule.',
+    's',
+  ),
+  backupKeep: int32(
+    0,
+    0,
+    2_000_000_000,
+    'server',
+    'How far back a restore must be possible. What is not needed for that is removed after each backup. 0: all is kept.',
+    's',
+  ),
+  backupWal: int8(
+    0,
+    0,
+    1,
+    'server',
+    '1: the WAL of each database that has a backup is archived, so that it can be restored to any second.',
+  ),
+  backupWalInterval: int32(10, 1, 3600, 'server', 'How often new WAL records are archived.', 's'),
+  backupWalMaxSize: int32(
+    1024,
+    1,
+    1_048_576,
+    'server',
+    'The most WAL that a vnode keeps while the backup target cannot be reached. Beyond it, the archive has a gap until the next backup, which starts by itself.',
+    'MiB',
+  ),
+} as const;
