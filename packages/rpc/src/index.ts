@@ -171,3 +171,8 @@ export type {
   RowWrite,
   RowsWritten,
 } from './services/row-set.ts';
+export type * from './services/image-service.ts';
+export { readUids, writeUids, type MarkChange } from './services/change.ts';
+export { remoteImages } from './client/remote-dnode-commands.ts';
+export { registerImages } from './server/dnode-handlers.ts';
+export { pausedForSplit, retryAfterSplit } from './client/split-retry.ts';

@@ -10,6 +10,7 @@ interface ShapedFragment {
   readonly tables: unknown;
   readonly filter: unknown;
   readonly scan: { readonly from: number; readonly to: number };
+  readonly lastSplit?: number | undefined;
 }
 
 interface PackedFragment {
@@ -19,6 +20,7 @@ interface PackedFragment {
   readonly filter: unknown;
   readonly from: number;
   readonly to: number;
+  readonly lastSplit?: number;
 }
 
 /** By shape. */
@@ -27,13 +29,14 @@ const written = new WeakMap<object, string>();
 /** What is sent in place of a fragment to a thread that unpacks it. */
 export function packFragment(fragment: object): object {
   if (!('shape' in fragment)) return fragment;
-  const { shape, tables, filter, scan } = fragment as ShapedFragment;
+  const { shape, tables, filter, scan, lastSplit } = fragment as ShapedFragment;
   let common = written.get(shape);
   if (common === undefined) {
     common = serialize(fragment).toString('latin1');
     written.set(shape, common);
   }
-  return { common, tables, filter, from: scan.from, to: scan.to } satisfies PackedFragment;
+  const packed: PackedFragment = { common, tables, filter, from: scan.from, to: scan.to };
+  return lastSplit === undefined ? packed : { ...packed, lastSplit };
 }
 
 /** Strings that are remembered; beyond, all are forgotten. */
@@ -43,12 +46,12 @@ const read = new Map<string, ShapedFragment>();
 /** The fragment that was packed, or `fragment` itself. */
 export function unpackFragment(fragment: object): object {
   if (!('common' in fragment)) return fragment;
-  const { common, tables, filter, from, to } = fragment as PackedFragment;
+  const { common, tables, filter, from, to, lastSplit } = fragment as PackedFragment;
   let known = read.get(common);
   if (known === undefined) {
     if (read.size === MOST_READ) read.clear();
     known = deserialize(Buffer.from(common, 'latin1')) as ShapedFragment;
     read.set(common, known);
   }
-  return { ...known, tables, filter, scan: { ...known.scan, from, to } };
+  return { ...known, tables, filter, lastSplit, scan: { ...known.scan, from, to } };
 }

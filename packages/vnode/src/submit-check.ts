@@ -27,6 +27,10 @@ export function checkGroup(meta: Meta, group: SubmitGroup): Uint32Array {
   for (let i = 0; i < tids.length; i++) {
     if (tids[i] === 0) throw unknownTable(group.uids[i]!);
   }
+  if (!meta.marks.isEmpty) {
+    meta.checkWritable(group.schemaUid);
+    for (const uid of group.uids) meta.checkWritable(uid);
+  }
   if (group.schemaVersion !== (schema.schema.version & 0xffff)) checkColumns(schema, group);
   return tids;
 }

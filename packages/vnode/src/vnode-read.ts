@@ -12,6 +12,7 @@ import { runDigest } from './digest/run-digest.ts';
 import { advanceFlush } from './flush-request.ts';
 import { childTids } from './meta/child-tids.ts';
 import type { MetaSchema } from './meta/meta.ts';
+import { outdatedPlacement } from './meta/table-marks.ts';
 import { unpackFragment } from './packed-fragment.ts';
 import type { Vnode } from './vnode.ts';
 
@@ -26,11 +27,27 @@ export function* readVnode(
     if (isWrittenQuestion(fragment)) yield encodeWrittenTimes(vnode.writtenTimes(fragment));
     else if (isDigestRequest(fragment)) yield* runDigest(vnode.readViews, fragment, vnode.clock);
     else if (isFlushRequest(fragment)) yield encodeFlushProgress(advanceFlush(vnode, fragment));
-    else yield* runFragment(unpackFragment(fragment), new VnodeScan(vnode));
+    else yield* readRows(vnode, unpackFragment(fragment), runFragment);
   } catch (error) {
     vnode.healer.noteError(error);
     throw error;
   }
+}
+
+/** A fragment names the last split that its query knows of, and reads the tables that the vgroup had then. */
+function* readRows(
+  vnode: Vnode,
+  fragment: { readonly lastSplit?: number | undefined },
+  runFragment: (fragment: object, scan: Scan) => Generator<Uint8Array | undefined>,
+): Generator<Uint8Array | undefined> {
+  const { lastSplit = 0 } = fragment;
+  const { marks } = vnode.meta;
+  if (marks.lastSplit < lastSplit && vnode.replica.role !== 'master') throw vnode.redirect();
+  for (const batch of runFragment(fragment, new VnodeScan(vnode, lastSplit))) {
+    if (marks.purgedSplit > lastSplit) break;
+    yield batch;
+  }
+  if (marks.purgedSplit > lastSplit) throw outdatedPlacement(marks.purgedSplit);
 }
 
 class VnodeTable implements ScanTable {
@@ -58,6 +75,7 @@ class VnodeTable implements ScanTable {
 /** The rows of a vnode as they are now; tables dropped while a scan runs read as empty. */
 export class VnodeScan implements Scan {
   readonly #vnode: Vnode;
+  readonly #lastSplit: number;
   #lastTypes:
     | {
         readonly typeOf: Uint8Array;
@@ -66,22 +84,38 @@ export class VnodeScan implements Scan {
       }
     | undefined;
 
-  constructor(vnode: Vnode) {
+  /** `lastSplit`: tables that moved in the splits up to this one are left out. */
+  constructor(vnode: Vnode, lastSplit = 0) {
     this.#vnode = vnode;
+    this.#lastSplit = lastSplit;
   }
 
   table(uid: number): ScanTable | undefined {
-    const tid = this.#vnode.meta.tables.find(uid);
+    const { tables, marks } = this.#vnode.meta;
+    const tid = marks.excludes(uid, this.#lastSplit) ? 0 : tables.find(uid);
     return tid === 0 ? undefined : new VnodeTable(this.#vnode, tid);
   }
 
   childTables(stableUid: number, tests: readonly TagTest[] = []): Iterable<ScanTable> {
     const vnode = this.#vnode;
-    return childTids(vnode.meta, { stableUid, tests }, (tid) => new VnodeTable(vnode, tid));
+    const all = childTids(vnode.meta, { stableUid, tests }, (tid) => new VnodeTable(vnode, tid));
+    return vnode.meta.marks.isEmpty ? all : this.#served(all);
+  }
+
+  *#served(tables: Iterable<ScanTable>): Generator<ScanTable> {
+    const { marks } = this.#vnode.meta;
+    for (const table of tables) if (!marks.excludes(table.uid, this.#lastSplit)) yield table;
   }
 
   childTableCount(stableUid: number): number {
-    return this.#vnode.meta.schema(stableUid)?.tids.size ?? 0;
+    const { meta } = this.#vnode;
+    const tids = meta.schema(stableUid)?.tids;
+    if (tids === undefined || meta.marks.isEmpty) return tids?.size ?? 0;
+    let count = 0;
+    for (const tid of tids.all())
+      if (meta.tables.has(tid) && !meta.marks.excludes(meta.tables.uid(tid), this.#lastSplit))
+        count++;
+    return count;
   }
 
   open(table: ScanTable, spec: ScanSpec): BlockCursor {

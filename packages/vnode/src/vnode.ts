@@ -12,7 +12,6 @@
  */
 import {
   dnodeOf,
-  readSubmit,
   type Clock,
   type CorruptionError,
   type DbOptions,
@@ -22,7 +21,6 @@ import {
 } from '@tdnode/common';
 import {
   RedirectError,
-  decodeChanges,
   type VnodeConfig,
   type VnodeStats,
   type WrittenQuestion,
@@ -31,18 +29,18 @@ import {
 import type { Replica, Role } from '@tdnode/sync';
 import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
-import { deleteRows } from './delete-rows.ts';
 import { ReadViews } from './digest/read-views.ts';
 import { closeVnodeFiles, openVnodeFiles, type VnodeFiles } from './heal/open-files.ts';
 import { VnodeHealer } from './heal/vnode-healer.ts';
+import { ImagePins } from './image/pins.ts';
 import type { MetaStore } from './meta/meta-store.ts';
-import { RecordType, unknownRecord } from './record-type.ts';
+import { RecordType } from './record-type.ts';
+import { replayWrite } from './replay-record.ts';
 import { finishInstall, stagingFolder } from './replication/install.ts';
 import { durabilityOf, openReplica, type ReplicationServices } from './replication/open-replica.ts';
 import { Retention } from './retention/retention.ts';
 import { replicationStats } from './replication/stats.ts';
 import { WaitingWrites } from './replication/waiting-writes.ts';
-import { tidsOfGroup } from './submit-check.ts';
 import { WrittenLog } from './written-log.ts';
 
 /** What a vnode stands on. */
@@ -64,6 +62,8 @@ export interface VnodeServices {
   readonly confirmations?: () => number;
   /** The newest segment format that every dnode reads; omitted: 2. */
   readonly segmentFormat?: () => 1 | 2;
+  /** Bytes of WAL that are kept for the archive, at most; omitted or 0: nothing is archived. */
+  readonly archiveBytes?: number;
   readonly replication: ReplicationServices;
 }
 
@@ -93,6 +93,8 @@ export class Vnode {
   readonly waiting = new WaitingWrites();
   /** What `check database` reads. */
   readonly readViews: ReadViews;
+  /** What backups and splits read. */
+  readonly pins: ImagePins;
   readonly #services: VnodeServices;
   readonly #folder: string;
   readonly #written: WrittenLog;
@@ -129,6 +131,7 @@ export class Vnode {
     this.clock = services.clock;
     this.#written = new WrittenLog(services.clock);
     this.readViews = new ReadViews(services.clock);
+    this.pins = new ImagePins(services, folder);
     this.logger = services.logger;
     this.#services = services;
     this.#folder = folder;
@@ -191,17 +194,7 @@ export class Vnode {
     if (record.type === RecordType.retention) return this.retention.replay(version, payload);
     if (record.type === RecordType.digest)
       return this.readViews.open(version, this.meta, this.store);
-    if (record.type === RecordType.change) {
-      const changes = decodeChanges(payload);
-      const gone = this.metaStore.apply(version, payload, changes);
-      if (gone.length > 0) this.dropTables(version, gone);
-      deleteRows(this, version, changes);
-      return;
-    }
-    if (record.type !== RecordType.submit) throw unknownRecord(version, record.type);
-    for (const group of readSubmit(payload)) {
-      this.append(version, group, tidsOfGroup(this.meta, group));
-    }
+    replayWrite(this, record);
   }
 
   /** Removes the rows of dropped tables from the store. */
@@ -326,6 +319,7 @@ export class Vnode {
     this.#flushWanted = 0;
     this.#written.forget();
     this.readViews.clear();
+    this.pins.clear();
     this.healer.stop();
     closeVnodeFiles(this);
     between();
@@ -368,6 +362,7 @@ export class Vnode {
     if (!this.replica.isAlone && this.store.commitLimit === Infinity)
       this.store.commitLimit = this.#restingLimit;
     this.readViews.expire(now);
+    this.pins.expire(now);
     this.healer.tick();
     if (this.unopened !== undefined) return;
     this.retention.tick();
@@ -471,7 +466,7 @@ export class Vnode {
     const { repairs } = this.healer;
     return {
       db: this.#config.db,
-      tables: this.meta.tables.size,
+      tables: this.meta.servedTables,
       rows: stats.memoryRows + stats.fileRows,
       version: this.appliedVersion,
       memoryBytes: stats.memoryBytes,
@@ -494,6 +489,7 @@ export class Vnode {
       this.healer.stop();
     } finally {
       this.readViews.clear();
+      this.pins.clear();
       closeVnodeFiles(this);
     }
   }

@@ -5,9 +5,11 @@ import {
   changeMembers,
   createVnode,
   dropVnode,
+  imageOperation,
   reportVnode,
 } from '../messages/dnode-commands.ts';
 import type { DnodeCommands, MemberChange, VnodeReport } from '../services/cluster-status.ts';
+import type { ImageService } from '../services/image-service.ts';
 import type { VnodeConfig } from '../services/vnode-service.ts';
 import type { RpcClient } from './rpc-client.ts';
 
@@ -41,4 +43,16 @@ export class RemoteDnodeCommands implements DnodeCommands {
   async vnodeReport(dnodeId: number, vgId: VgId): Promise<VnodeReport | undefined> {
     return this.#client.call(this.#endPointOf(dnodeId), reportVnode, { vgId });
   }
+}
+
+/** The images of other dnodes. `endPointOf` throws TaosError for a dnode that is not there. */
+export function remoteImages(
+  client: RpcClient,
+  endPointOf: (dnodeId: number) => string,
+): ImageService {
+  return async (dnodeId, vgId, operation, request) => {
+    const message = { operation, request };
+    const response = await client.call(endPointOf(dnodeId), imageOperation, { vgId, message });
+    return (response as { readonly value: never }).value;
+  };
 }

@@ -158,7 +158,11 @@ export const resultColumn = struct<ResultColumn>({
 /** The columns of a result. */
 export const resultColumns = list(resultColumn, MAX_COLUMNS);
 
-const vgroup = struct<VgroupMeta>({ vgId, replicas: list(count, MAX_REPLICAS) });
+const vgroup = struct<VgroupMeta>({
+  vgId,
+  replicas: list(count, MAX_REPLICAS),
+  lastSplit: optional(count),
+});
 
 /** A database. */
 export const dbMeta = struct<DbMeta>({

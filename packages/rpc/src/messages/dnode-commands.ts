@@ -1,7 +1,9 @@
-/** What the mnode's master asks of a dnode: the calls of DnodeCommands. Each may be repeated. */
+/** What the mnode's master asks of a dnode: the calls of DnodeCommands, which may be repeated, and of ImageService. */
 import type { VgId } from '@tdnode/common';
+import { plainObject } from '../codec/plain-data.ts';
 import { vgId, vnodeConfig } from '../codec/service-shapes.ts';
 import { count, nothing, optional, struct, union } from '../codec/shape.ts';
+import { MAX_LARGE_BYTES } from '../limits/limits.ts';
 import type { MemberChange, VnodeReport } from '../services/cluster-status.ts';
 import type { VnodeConfig } from '../services/vnode-service.ts';
 import { defineCall } from './call.ts';
@@ -58,4 +60,14 @@ export const reportVnode = defineCall<{ vgId: VgId }, VnodeReport | undefined>({
   isIdempotent: true,
   lane: 'control',
   deadlineMs: DEADLINE_MS,
+});
+
+/** One operation of `ImageService`. The request is an `ImageRequest`, the response `{ value }`. It may wait for a flush. */
+export const imageOperation = defineCall<{ vgId: VgId; message: object }, object>({
+  name: 'dnode.image',
+  request: struct<{ vgId: VgId; message: object }>({ vgId, message: plainObject }),
+  response: plainObject,
+  isIdempotent: false,
+  maxBytes: MAX_LARGE_BYTES,
+  deadlineMs: 300_000,
 });

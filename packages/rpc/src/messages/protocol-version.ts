@@ -8,6 +8,6 @@
  * 4  reports carry continuous queries
  * 5  changes of tables are numbered, and tags travel by id; reports name damaged files, and the lag and errors of
  *    continuous queries
- * 6  sessions, users and continuous queries have an SQL dialect
+ * 6  sessions, users and continuous queries have an SQL dialect; vgroups can be copied and split
  */
 export const PROTOCOL_VERSION = 6;

@@ -4,6 +4,7 @@ import {
   changeMembers,
   createVnode,
   dropVnode,
+  imageOperation,
   reportVnode,
 } from '../messages/dnode-commands.ts';
 import type { CallServer } from '../messages/call-ends.ts';
@@ -12,6 +13,7 @@ import { ping, type GreetAnswer } from '../messages/ping.ts';
 import { status } from '../messages/status.ts';
 import type { DnodeCommands, StatusAnswer, StatusReport } from '../services/cluster-status.ts';
 import type { DnodeOperations } from '../services/dnode-operations.ts';
+import type { ImageRequest, ImageService } from '../services/image-service.ts';
 import type { CallContext, RpcServer } from './rpc-server.ts';
 
 /** Answers `ping` by what `whoAmI` says now; the caller may be of another cluster. */
@@ -54,4 +56,16 @@ export function registerDnodeOperations(
   server.handle(listWork, () => operations.work(dnodeId()));
   server.handle(killWork, (target) => operations.kill(dnodeId(), target));
   server.handle(setVariable, ({ name, value }) => operations.setVariable(dnodeId(), name, value));
+}
+
+/** Lets the mnode leader copy and seed the vnodes of this dnode, whose id is `dnodeId()`. */
+export function registerImages(
+  server: CallServer,
+  images: ImageService,
+  dnodeId: () => number,
+): void {
+  server.handle(imageOperation, async ({ vgId, message }) => {
+    const { operation, request } = message as ImageRequest;
+    return { value: await images(dnodeId(), vgId, operation, request) };
+  });
 }

@@ -50,7 +50,25 @@ export type Change =
       readonly isStable: boolean;
       readonly from: number;
       readonly to: number;
-    };
+    }
+  /** Tables or supertables were dropped and may come back: they keep their rows. `isComplete`: no others are hidden. */
+  | { readonly kind: 'hide'; readonly uids: readonly number[]; readonly isComplete: boolean }
+  /** A hidden table or supertable is back, a table under `name`. */
+  | { readonly kind: 'reveal'; readonly uid: number; readonly name: string }
+  /**
+   * These tables take no more changes, because they move to vgroup `target`. Splits after the one to `after` were given up, and their
+   * tables stay. With `target` equal to `after` and no tables, that is all it does.
+   */
+  | {
+      readonly kind: 'release';
+      readonly after: number;
+      readonly target: number;
+      readonly uids: readonly number[];
+    }
+  /** Drops the tables that moved to vgroups up to `upTo`. */
+  | { readonly kind: 'purgeMoved'; readonly upTo: number }
+  /** The deletes of this payload were planned after the vgroup's split to `lastSplit`. */
+  | { readonly kind: 'placement'; readonly lastSplit: number };
 
 /** Which tags the values of new child tables belong to. */
 export interface TagLayout {
@@ -74,6 +92,11 @@ const Kind = {
   setTag: 5,
   deleteRows: 6,
   sequence: 7,
+  hide: 9,
+  reveal: 10,
+  release: 11,
+  purgeMoved: 12,
+  placement: 13,
 } as const;
 
 /** `createTables` with a layout. */
@@ -122,8 +145,7 @@ function writeChange(writer: ByteWriter, change: Change): void {
       }
       return;
     case 'dropTables':
-      writer.varint(change.uids.length);
-      for (const uid of change.uids) writer.f64(uid);
+      writeUids(writer, change.uids);
       return;
     case 'dropStable':
       writer.f64(change.uid);
@@ -139,7 +161,48 @@ function writeChange(writer: ByteWriter, change: Change): void {
       writer.f64(change.from);
       writer.f64(change.to);
       return;
+    default:
+      writeMark(writer, change);
   }
+}
+
+/** The changes of undrop and split, which mark tables instead of altering them. */
+export type MarkChange = Extract<
+  Change,
+  { readonly kind: 'hide' | 'reveal' | 'release' | 'purgeMoved' | 'placement' }
+>;
+
+function writeMark(writer: ByteWriter, change: MarkChange): void {
+  switch (change.kind) {
+    case 'hide':
+      writer.u8(change.isComplete ? 1 : 0);
+      return writeUids(writer, change.uids);
+    case 'reveal':
+      writer.f64(change.uid);
+      return writer.string(change.name);
+    case 'release':
+      writer.u32(change.after);
+      writer.u32(change.target);
+      return writeUids(writer, change.uids);
+    case 'purgeMoved':
+      return writer.u32(change.upTo);
+    case 'placement':
+      return writer.u32(change.lastSplit);
+  }
+}
+
+/** A count, then each uid as an f64. */
+export function writeUids(writer: ByteWriter, uids: readonly number[]): void {
+  writer.varint(uids.length);
+  for (const uid of uids) writer.f64(uid);
+}
+
+/** Reads what `writeUids` wrote. */
+export function readUids(reader: ByteReader): number[] {
+  const uids: number[] = [];
+  for (let left = reader.varint(); left > 0 && reader.error === undefined; left--)
+    uids.push(reader.f64());
+  return uids;
 }
 
 /** Decodes a change payload; throws CorruptionError (file empty: the caller knows which) when it is malformed. */
@@ -176,12 +239,8 @@ function readChange(reader: ByteReader): Change {
         tables.push(readNewTable(reader));
       return { kind: 'createTables', schemaUid, ...layout, tables };
     }
-    case Kind.dropTables: {
-      const uids: number[] = [];
-      const count = reader.varint();
-      for (let i = 0; i < count && reader.error === undefined; i++) uids.push(reader.f64());
-      return { kind: 'dropTables', uids };
-    }
+    case Kind.dropTables:
+      return { kind: 'dropTables', uids: readUids(reader) };
     case Kind.dropStable:
       return { kind: 'dropStable', uid: reader.f64() };
     case Kind.setTag:
@@ -199,6 +258,23 @@ function readChange(reader: ByteReader): Change {
         from: reader.f64(),
         to: reader.f64(),
       };
+    default:
+      return readMark(reader, kind);
+  }
+}
+
+function readMark(reader: ByteReader, kind: number): MarkChange {
+  switch (kind) {
+    case Kind.hide:
+      return { kind: 'hide', isComplete: reader.u8() === 1, uids: readUids(reader) };
+    case Kind.reveal:
+      return { kind: 'reveal', uid: reader.f64(), name: reader.string() };
+    case Kind.release:
+      return { kind: 'release', after: reader.u32(), target: reader.u32(), uids: readUids(reader) };
+    case Kind.purgeMoved:
+      return { kind: 'purgeMoved', upTo: reader.u32() };
+    case Kind.placement:
+      return { kind: 'placement', lastSplit: reader.u32() };
     default:
       throw new CorruptionError('', reader.offset, `change payload: unknown kind ${kind}`);
   }

@@ -50,6 +50,8 @@ export interface VgroupMeta {
   readonly vgId: VgId;
   /** dnode ids of the replicas; the first is where to ask first. */
   readonly replicas: readonly number[];
+  /** The vgroup that took tables in this one's last split. Queries and deletes tell it to the vnode. Omitted: it was never split. */
+  readonly lastSplit?: number;
 }
 
 export interface DbMeta {

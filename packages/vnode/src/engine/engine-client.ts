@@ -16,6 +16,7 @@ import {
 } from '@tdnode/common';
 import type {
   FragmentStream,
+  ImageRequest,
   MemberChange,
   VnodeCatalog,
   VnodeConfig,
@@ -189,6 +190,11 @@ export class EngineClient implements VnodeService {
 
   async flush(vgId: VgId): Promise<void> {
     await this.#call(vgId, 'flush');
+  }
+
+  /** An operation of `ImageService` on a vnode here. */
+  image(vgId: VgId, request: ImageRequest): Promise<unknown> {
+    return this.#call(vgId, 'image', request);
   }
 
   /** Before a planned end: hands masterships to other replicas; resolves when that is done, or came to nothing. */

@@ -36,7 +36,7 @@ assert(port !== null, 'engine-thread is the entry of a worker thread');
 const { dataDir, keepDropped, reserveBytes, index, count } = workerData as ThreadData;
 const { dnodeId, hasArbitrator, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new SharedPool(memory);
-const { ledger: cells } = workerData as ThreadData;
+const { ledger: cells, archiveBytes, dropGraceMs } = workerData as ThreadData;
 const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(cells);
 const heard = new Uint8Array((workerData as ThreadData).heard);
 
@@ -76,6 +76,7 @@ const engine = new Engine({
   count,
   ledger,
   scrubRate,
+  archiveBytes,
   hasArbitrator,
   electionTimeoutMs,
   ...(dnodeId === undefined ? {} : { dnodeId }),
@@ -110,7 +111,7 @@ engine.start();
 collectAtRest();
 collectWhenTight(ledger);
 if (index === 0) {
-  const dropped = droppedVnodes(place, { clock: systemClock, logger });
+  const dropped = droppedVnodes(place, { clock: systemClock, logger }, dropGraceMs);
   dropped.tick();
   setInterval(() => dropped.tick(), DROPPED_LOOK_MS).unref();
 }

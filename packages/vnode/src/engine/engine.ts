@@ -19,7 +19,7 @@ import {
   type Random,
   type VgId,
 } from '@tdnode/common';
-import { optionsHash, type MemberChange, type VnodeConfig } from '@tdnode/rpc';
+import { optionsHash, type ImageRequest, type MemberChange, type VnodeConfig } from '@tdnode/rpc';
 import type { Scan } from '@tdnode/query';
 import { OpenFiles, PageCache } from '@tdnode/tsdb';
 import { shareScrubBytes } from '../heal/scrub.ts';
@@ -29,6 +29,7 @@ import type { VnodeWrite } from '../vnode-write.ts';
 import { runWrites } from '../run-writes.ts';
 import { BackgroundTurns } from './background-turns.ts';
 import { DelayedWrites } from './delayed-writes.ts';
+import { EngineImages } from './engine-images.ts';
 import { EngineMemory } from './engine-memory.ts';
 import { firstMembers } from './first-members.ts';
 import { FragmentRunner, type RunningFragment } from './fragment-runner.ts';
@@ -85,6 +86,8 @@ export interface EngineServices {
   readonly scrubRate?: number;
   /** The memory of all engines; left out: only `cache` × `blocks` limits it. */
   readonly ledger?: MemoryLedger;
+  /** See `VnodeServices.archiveBytes`. */
+  readonly archiveBytes?: number;
   /** Of elections; left out: the system's. */
   readonly random?: Random;
 }
@@ -100,6 +103,7 @@ export class Engine {
   readonly #memory: EngineMemory<Vnode>;
   readonly #turns = new BackgroundTurns<Vnode>();
   readonly #delayed: DelayedWrites;
+  readonly #images: EngineImages;
   /** Batches that have been carried out and not answered. */
   #done: WriteBatch[] = [];
   #isScheduled = false;
@@ -161,6 +165,30 @@ export class Engine {
       },
       services.dnodeId,
     );
+    this.#images = this.#newImages();
+  }
+
+  #newImages(): EngineImages {
+    const { place, scheduler, clock, logger, segmentFormat } = this.#services;
+    const files = { fs: place.fs, clock, logger, openFiles: this.#openFiles, cache: this.#cache };
+    return new EngineImages({
+      place,
+      scheduler,
+      files: segmentFormat === undefined ? files : { ...files, segmentFormat },
+      dnodeId: () => this.#replication.dnodeId,
+      has: (vgId) => this.#slots.has(vgId),
+      get: (vgId) => this.#slots.get(vgId),
+      open: (config) => {
+        this.#slots.open(config);
+        this.#replication.arm([this.#slots.get(config.vgId)]);
+        this.#replication.flush();
+      },
+      touch: (vnode) => {
+        this.#replication.touch(vnode);
+        this.#replication.endTurn();
+        this.#schedule();
+      },
+    });
   }
 
   /** Opens the vnodes on disk and says so. */
@@ -396,9 +424,24 @@ export class Engine {
         this.#replication.handOver(call);
         return;
       }
+      if (message.method === 'image') {
+        void this.#answerImage(call, message.vgId, message.argument as ImageRequest);
+        return;
+      }
       this.#services.post({ kind: 'reply', call, value: this.#call(message) }, []);
     } catch (error) {
       this.#services.post({ kind: 'reply', call, error: toWire(error) }, []);
+    }
+  }
+
+  async #answerImage(call: number, vgId: VgId, request: ImageRequest): Promise<void> {
+    const { post } = this.#services;
+    try {
+      const value = await this.#images.run(vgId, request);
+      const transfer = value instanceof Uint8Array ? [value.buffer as ArrayBuffer] : [];
+      post({ kind: 'reply', call, value }, transfer);
+    } catch (error) {
+      post({ kind: 'reply', call, error: toWire(error) }, []);
     }
   }
 
@@ -424,6 +467,7 @@ export class Engine {
         return this.#slots.get(vgId).flush();
       case 'changeMembers':
       case 'handOver':
+      case 'image':
       case 'ping':
         return undefined;
       case 'close':
@@ -477,6 +521,7 @@ export class Engine {
     this.#cancelTimer?.();
     this.#cancelMemoryTimer?.();
     this.#replication.close();
+    this.#expireSeeds(Infinity);
     this.#delayed.rejectAll(new TaosError(ErrorCode.VND_IS_CLOSING));
     let failure: unknown;
     for (const vnode of this.#slots.vnodes()) {
@@ -545,6 +590,14 @@ export class Engine {
     this.#cancelTimer = scheduler.later(Math.max(0, due - clock.monotonic()), () => this.#tick());
   }
 
+  #expireSeeds(now: number): void {
+    try {
+      this.#images.expire(now);
+    } catch (error) {
+      this.#services.logger.warn('VND', `an unfinished vnode was not removed: ${String(error)}`);
+    }
+  }
+
   #grantScrub(): void {
     const { clock, scrubRate = 0 } = this.#services;
     if (scrubRate === 0) return;
@@ -563,6 +616,7 @@ export class Engine {
       vnode.hasWork = true;
     }
     this.#grantScrub();
+    this.#expireSeeds(this.#services.clock.monotonic());
     this.#manageMemory();
     this.#replication.arm();
     this.#schedule();

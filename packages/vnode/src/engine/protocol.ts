@@ -30,6 +30,8 @@ export type CallMethod =
   | 'flush'
   | 'changeMembers'
   | 'handOver'
+  /** An operation of `ImageService`; it may take several turns. */
+  | 'image'
   /** Answers nothing, in its turn. */
   | 'ping'
   | 'close';

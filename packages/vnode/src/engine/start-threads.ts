@@ -15,6 +15,10 @@ export interface EngineThreadsOptions {
   readonly keepDropped: boolean;
   /** Free space below which nothing that was removed is kept (`minimalDataDirGB`). */
   readonly reserveBytes?: number;
+  /** How long a drop can be undone; omitted: 0. */
+  readonly dropGraceMs?: number;
+  /** See `VnodeServices.archiveBytes`. */
+  readonly archiveBytes?: number;
   /** Bytes per second that the scrub may read, over all engines; omitted or 0: no scrub. */
   readonly scrubRate?: number;
   /**
@@ -42,6 +46,8 @@ export interface ThreadData {
   readonly dataDir: string;
   readonly keepDropped: boolean;
   readonly reserveBytes: number;
+  readonly dropGraceMs: number;
+  readonly archiveBytes: number;
   /** This engine's share. */
   readonly scrubRate: number;
   readonly heard: SharedArrayBuffer;
@@ -66,6 +72,8 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         dataDir,
         keepDropped,
         reserveBytes,
+        dropGraceMs: options.dropGraceMs ?? 0,
+        archiveBytes: options.archiveBytes ?? 0,
         scrubRate: (options.scrubRate ?? 0) / count,
         heard,
         index,

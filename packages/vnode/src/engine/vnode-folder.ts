@@ -25,7 +25,7 @@ export const CONFIG = 'config.json';
 const DROPPED = '.dropped';
 /** In the name of a copy in vnode_bak/ that is not to be removed. */
 const SUPERSEDED = '.superseded-';
-/** Uptime for which a dropped vnode stays in vnode_bak/. */
+/** Uptime for which a dropped vnode stays in vnode_bak/, at least, unless it is purged. */
 const KEEP_DROPPED_MS = 7 * 86_400_000;
 
 /** Where the vnodes of a dnode are. */
@@ -117,10 +117,10 @@ function hasLog(fs: FileSystem, folder: string): boolean {
   return fs.exists(`${folder}/wal`) && fs.list(`${folder}/wal`).length > 0;
 }
 
-/** Removes what a drop that was cut off left. */
+/** Removes what an interrupted drop or seed left. */
 function clearDropped({ fs, dataDir }: VnodePlace, isMine: (vgId: number) => boolean): void {
   for (const name of fs.list(`${dataDir}/vnode`)) {
-    const vgId = /^vnode(\d+)\.dropped$/.exec(name)?.[1];
+    const vgId = /^vnode(\d+)\.(?:dropped|seed)$/.exec(name)?.[1];
     if (vgId !== undefined && isMine(Number(vgId))) fs.removeFolder(`${dataDir}/vnode/${name}`);
   }
 }
@@ -171,10 +171,12 @@ function configCrc(config: VnodeConfig): number {
 export function droppedVnodes(
   { fs, dataDir, reserveBytes = 0 }: VnodePlace,
   services: { readonly clock: Clock; readonly logger: Logger },
+  dropGraceMs = 0,
 ): Trash {
   const folder = `${dataDir}/vnode_bak`;
+  const keepMs = Math.max(KEEP_DROPPED_MS, dropGraceMs);
   const isPrecious = (name: string): boolean => name.includes(SUPERSEDED);
-  return new Trash({ fs, ...services, folder, keepMs: KEEP_DROPPED_MS, reserveBytes, isPrecious });
+  return new Trash({ fs, ...services, folder, keepMs, reserveBytes, isPrecious });
 }
 
 /**
@@ -224,4 +226,46 @@ export function dropVnodeFolder(place: VnodePlace, vgId: VgId): void {
     fs.removeFolder(dropped);
   }
   fs.syncFolder(`${dataDir}/vnode`);
+}
+
+/** Moves a dropped vnode back from vnode_bak/ and gives it `config`. False: it is not there. */
+export function attachDropped(place: VnodePlace, config: VnodeConfig): boolean {
+  const { fs, dataDir } = place;
+  const kept = `${dataDir}/vnode_bak/vnode${config.vgId}`;
+  if (!fs.exists(`${kept}/${CONFIG}`)) return false;
+  moveIntoService(place, kept, config);
+  fs.syncFolder(`${dataDir}/vnode_bak`);
+  return true;
+}
+
+/** Removes a dropped vnode from vnode_bak/. Its configuration goes first, so that a part of it is never attached. */
+export function purgeDropped({ fs, dataDir }: VnodePlace, vgId: VgId): void {
+  const kept = `${dataDir}/vnode_bak/vnode${vgId}`;
+  if (fs.exists(`${kept}/${CONFIG}`)) fs.unlink(`${kept}/${CONFIG}`);
+  fs.removeFolder(kept);
+}
+
+/** Where a new vnode is built from an image. */
+export function seedFolder(place: VnodePlace, vgId: VgId): string {
+  return `${vnodeFolder(place, vgId)}.seed`;
+}
+
+/** Turns the finished seed in `folder` into a vnode. */
+export function installSeed(
+  place: VnodePlace,
+  folder: string,
+  config: VnodeConfig,
+  first: FirstState,
+): void {
+  foundReplica(place.fs, folder, first);
+  moveIntoService(place, folder, config);
+}
+
+function moveIntoService(place: VnodePlace, from: string, config: VnodeConfig): void {
+  const { fs, dataDir } = place;
+  writeConfigFile(fs, from, config);
+  fs.makeFolder(`${dataDir}/vnode`);
+  fs.rename(from, vnodeFolder(place, config.vgId));
+  fs.syncFolder(`${dataDir}/vnode`);
+  fs.syncFolder(dataDir);
 }

@@ -101,6 +101,7 @@ export class MetaLoader {
       meta.restoreTable(schema, { uid, name, tags, tid });
     }
     if (reader.remaining > 0) meta.lastChange = reader.f64();
+    if (reader.remaining > 0) meta.marks.read(reader);
     this.#check(reader);
     meta.tables.skipTo(end);
     return version;

@@ -187,6 +187,15 @@ export class MetaStore {
     this.#version = version;
   }
 
+  /** Replaces all that the folder holds by `meta` as of `version`, and closes it. */
+  closeAs(meta: Meta, version: number): void {
+    try {
+      this.#log.replaceBy(checkpointPieces(meta, version));
+    } finally {
+      this.close();
+    }
+  }
+
   /** Bytes on disk. */
   get sizeBytes(): number {
     return this.#log.sizeBytes;
@@ -243,7 +252,7 @@ export function firstInFolder(fs: FileSystem, folder: string): number {
   return first === undefined ? 0 : Number(first.slice(0, -4)) - 1;
 }
 
-/** All of `meta`, as pieces: version, end of tids, schemas (first piece only), tables, last change (if any). */
+/** All of `meta`, as pieces: version, end of tids, schemas (first piece only), tables, last change (if any), marks (last piece only). */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;
   const schemas = [...meta.schemas()];
@@ -270,7 +279,9 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
     }
     head.varint(count);
     head.bytes(body.view());
-    if (meta.lastChange > 0) head.f64(meta.lastChange);
+    const hasMarks = tid >= tables.end && meta.marks.isUsed;
+    if (meta.lastChange > 0 || hasMarks) head.f64(meta.lastChange);
+    if (hasMarks) meta.marks.write(head);
     const type = tid >= tables.end ? MetaRecord.lastPiece : MetaRecord.piece;
     yield { type, payload: head.view() };
   } while (tid < tables.end);

@@ -7,8 +7,10 @@
  * list of children may name tables that were dropped, never lack one that lives.
  */
 import { ErrorCode, TaosError, type Column, type Schema, type TagValue } from '@tdnode/common';
-import type { Change, VnodeCatalog } from '@tdnode/rpc';
+import { TABLE_NAME } from '@tdnode/query';
+import type { Change, MarkChange, VnodeCatalog } from '@tdnode/rpc';
 import { TableMap } from './table-map.ts';
+import { TableMarks, outdatedPlacement } from './table-marks.ts';
 import { encodeTags, findTag, replaceTag, withFloats } from './tag-codec.ts';
 import { TagIndex } from './tag-index.ts';
 import { TidList } from './tid-list.ts';
@@ -35,10 +37,12 @@ export interface MetaSchema {
 /** See the head of this file. */
 export class Meta {
   readonly tables = new TableMap();
+  readonly marks = new TableMarks();
   /** The number of the last change of the mnode's stream. */
   lastChange = 0;
   readonly #schemas = new Map<number, MetaSchema>();
   #byNumber: (MetaSchema | undefined)[] = [undefined];
+  #servedTables: number | undefined;
 
   /** The schemas, in the order they were made. */
   schemas(): Iterable<MetaSchema> {
@@ -97,7 +101,13 @@ export class Meta {
   check(changes: readonly Change[]): void {
     const schemas = new Map<number, Schema>();
     const made = new Set<number>();
+    const { marks } = this;
+    let lastSplit = 0;
     for (const change of changes) {
+      if (change.kind === 'placement') ({ lastSplit } = change);
+      if (change.kind === 'deleteRows' && lastSplit < marks.lastSplit)
+        throw outdatedPlacement(marks.lastSplit);
+      if (change.kind === 'setTag' || change.kind === 'deleteRows') this.checkWritable(change.uid);
       if (change.kind === 'sequence' && change.after !== this.lastChange)
         throw new TaosError(ErrorCode.TDB_INVALID_ACTION, undefined, {
           detail: `these changes follow number ${change.after}, and this vnode's last is ${this.lastChange}`,
@@ -114,6 +124,34 @@ export class Meta {
     }
   }
 
+  /** Throws if a table or supertable is hidden, or has moved to another vgroup. */
+  checkWritable(uid: number): void {
+    const { hidden, moved } = this.marks;
+    if (hidden.has(uid)) throw unknownTable(uid);
+    const split = moved.get(uid);
+    if (split !== undefined) throw outdatedPlacement(split);
+  }
+
+  /** The tables that are neither hidden nor moved. */
+  get servedTables(): number {
+    if (this.marks.isEmpty) return this.tables.size;
+    return (this.#servedTables ??= this.#countServed());
+  }
+
+  #countServed(): number {
+    const { marks, tables } = this;
+    let count = tables.size;
+    for (const uid of marks.hidden) {
+      const schema = this.#schemas.get(uid);
+      if (schema?.isStable === true) count -= schema.tids.size;
+    }
+    for (const uid of new Set([...marks.hidden, ...marks.moved.keys()])) {
+      const schema = this.schemaOf(tables.find(uid));
+      if (schema !== undefined && !(schema.isStable && marks.hidden.has(schema.uid))) count--;
+    }
+    return count;
+  }
+
   /**
    * Applies the changes of one payload; returns the tids of tables that are no more. Release 0.1.0 could log a table with more
    * values than its supertable had tags, and then failed there. The payload ends at the same table here, so that later tables get
@@ -121,6 +159,7 @@ export class Meta {
    */
   applyAll(changes: readonly Change[]): number[] {
     const gone: number[][] = [];
+    this.#servedTables = undefined;
     for (const change of changes) {
       if (change.kind !== 'createTables') gone.push(this.apply(change));
       else if (!this.#createTables(change)) break;
@@ -154,7 +193,18 @@ export class Meta {
         this.schemaOf(tid)?.tagIndexes.delete(change.colId);
         return [];
       }
+      default:
+        return this.#mark(change);
     }
+  }
+
+  #mark(change: MarkChange): number[] {
+    const tid = change.kind === 'reveal' ? this.tables.find(change.uid) : 0;
+    if (change.kind === 'reveal' && tid !== 0) {
+      this.tables.setName(tid, encoder.encode(change.name));
+      this.schemaOf(tid)?.tagIndexes.delete(TABLE_NAME);
+    }
+    return this.marks.apply(change).flatMap((uid) => this.#dropTable(uid));
   }
 
   #putSchema(change: Extract<Change, { kind: 'putSchema' }>): void {
@@ -209,6 +259,7 @@ export class Meta {
 
   #dropTable(uid: number): number[] {
     const tid = this.tables.find(uid);
+    this.marks.forget(uid);
     if (tid === 0) return [];
     const schema = this.#byNumber[this.tables.schema(tid)]!;
     this.tables.remove(tid);
@@ -219,9 +270,11 @@ export class Meta {
 
   #dropStable(uid: number): number[] {
     const schema = this.#schemas.get(uid);
+    this.marks.forget(uid);
     if (schema === undefined) return [];
     const gone: number[] = [];
     for (const tid of schema.tids.all()) if (this.tables.has(tid)) gone.push(tid);
+    if (!this.marks.isEmpty) for (const tid of gone) this.marks.forget(this.tables.uid(tid));
     this.tables.removeAll(gone);
     this.#forget(schema);
     return gone;

@@ -128,6 +128,12 @@ export class TableMap {
     if (this.#garbage * 2 > this.#arena.end) this.#compact();
   }
 
+  setName(tid: number, name: Uint8Array): void {
+    this.#garbage += this.#nameLength[tid]!;
+    this.#nameAt[tid] = this.#arena.add(name);
+    this.#nameLength[tid] = name.length;
+  }
+
   /** Forgets tables that live, each named once: the hash and the names are gone over once for all of them. */
   removeAll(tids: readonly number[]): void {
     for (const tid of tids) {

@@ -1,0 +1,144 @@
+/** An engine's part of `ImageService`: it reads images of its vnodes, builds seeds, and reopens dropped vnodes. */
+import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
+import type { FinishedSeed, ImageRequest, SeedEnd, VnodeConfig } from '@tdnode/rpc';
+import { copyLog, pinImage, type ImageSource } from '../image/read-image.ts';
+import { Seed, type SeedServices } from '../image/seed.ts';
+import type { Vnode } from '../vnode.ts';
+import { firstMembers } from './first-members.ts';
+import type { Scheduler } from './port.ts';
+import {
+  attachDropped,
+  installSeed,
+  purgeDropped,
+  seedFolder,
+  type VnodePlace,
+} from './vnode-folder.ts';
+
+/** How often a waiting operation looks at its vnode, ms. */
+const POLL_MS = 2;
+/** A seed that gets no call for this long is removed, ms: its mnode leader is gone. */
+const SEED_IDLE_MS = 600_000;
+
+/** What the engine provides. */
+export interface ImageHost {
+  readonly place: VnodePlace;
+  readonly scheduler: Scheduler;
+  readonly files: Omit<SeedServices, 'pause'>;
+  dnodeId(): number;
+  has(vgId: VgId): boolean;
+  /** Throws if the vnode is not open. */
+  get(vgId: VgId): Vnode;
+  /** Opens a vnode whose folder is in place; throws if that fails. */
+  open(config: VnodeConfig): void;
+  /** Sends and schedules what an operation has begun on a vnode. */
+  touch(vnode: Vnode): void;
+}
+
+/** The seeds of one engine, and the operations on them and on its vnodes. */
+export class EngineImages {
+  readonly #host: ImageHost;
+  readonly #seeds = new Map<VgId, { readonly seed: Seed; usedAt: number }>();
+
+  constructor(host: ImageHost) {
+    this.#host = host;
+  }
+
+  /** Resolves with the operation's response. */
+  async run(vgId: VgId, { operation, request }: ImageRequest): Promise<unknown> {
+    const host = this.#host;
+    switch (operation) {
+      case 'pin':
+        return pinImage(this.#source(vgId), request.minVersion);
+      case 'readFile': {
+        const { snapshot } = host.get(vgId).pins.use(request.pinId);
+        return snapshot.read(request.file, request.offset, request.length);
+      }
+      case 'renew':
+        host.get(vgId).pins.use(request.pinId).logFrom = request.logFrom;
+        return undefined;
+      case 'unpin':
+        return host.get(vgId).pins.release(request.pinId);
+      case 'readLog':
+        return copyLog(this.#source(vgId), request.from);
+      case 'holdLog':
+        return this.#holdLog(host.get(vgId), request.from);
+      case 'beginSeed': {
+        this.#discard(vgId);
+        const pause = (): Promise<void> => new Promise((resolve) => host.scheduler.soon(resolve));
+        const folder = seedFolder(host.place, vgId);
+        const seed = new Seed({ ...host.files, pause }, folder, request.options);
+        return void this.#seeds.set(vgId, { seed, usedAt: host.files.clock.monotonic() });
+      }
+      case 'writeSeed':
+        return this.#seed(vgId).write(request.file, request.offset, request.bytes);
+      case 'replaySeed':
+        return this.#seed(vgId).replay(request.bytes, request.flushes);
+      case 'finishSeed':
+        return this.#finish(vgId, request);
+      case 'discardSeed':
+        return this.#discard(vgId);
+      case 'attach':
+        return this.#attach(request.config);
+      case 'purge':
+        return purgeDropped(host.place, vgId);
+    }
+  }
+
+  /** Removes the seeds that were not used since `now` (monotonic ms) less their idle time. */
+  expire(now: number): void {
+    for (const [vgId, { usedAt }] of this.#seeds)
+      if (now - usedAt >= SEED_IDLE_MS) this.#discard(vgId);
+  }
+
+  #source(vgId: VgId): ImageSource {
+    const host = this.#host;
+    return {
+      vnode: () => host.get(vgId),
+      wait: () => {
+        host.touch(host.get(vgId));
+        return new Promise((resolve) => void host.scheduler.later(POLL_MS, resolve));
+      },
+    };
+  }
+
+  #holdLog(vnode: Vnode, from: number): void {
+    const { pins, store } = vnode;
+    const wasHeld = pins.archiveFrom <= store.committedVersion;
+    if (wasHeld && from > pins.archiveFrom) vnode.hasOldLog = true;
+    pins.archiveFrom = from;
+  }
+
+  #seed(vgId: VgId): Seed {
+    const entry = this.#seeds.get(vgId);
+    if (entry === undefined)
+      throw new TaosError(ErrorCode.VND_APP_ERROR, undefined, {
+        detail: `the unfinished vnode of vgroup ${vgId} was removed, as after a restart`,
+      });
+    entry.usedAt = this.#host.files.clock.monotonic();
+    return entry.seed;
+  }
+
+  async #finish(vgId: VgId, end: SeedEnd): Promise<FinishedSeed> {
+    const host = this.#host;
+    const seed = this.#seed(vgId);
+    const finished = await seed.finish(end);
+    const first = firstMembers(end.config, 0, host.dnodeId());
+    installSeed(host.place, seed.folder, end.config, { ...first, filesVersion: finished.version });
+    this.#seeds.delete(vgId);
+    host.open(end.config);
+    return finished;
+  }
+
+  #discard(vgId: VgId): void {
+    const entry = this.#seeds.get(vgId);
+    this.#seeds.delete(vgId);
+    entry?.seed.discard();
+  }
+
+  #attach(config: VnodeConfig): boolean {
+    if (this.#host.has(config.vgId)) return true;
+    if (!attachDropped(this.#host.place, config)) return false;
+    this.#host.open(config);
+    return true;
+  }
+}

@@ -1,0 +1,67 @@
+/** The source side of a copy: pins a replica's snapshot, and reads its files and WAL. */
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { LogCopy, PinnedImage } from '@tdnode/rpc';
+import type { Vnode } from '../vnode.ts';
+
+/** Bytes of WAL in one response, unless a single record is longer. */
+const LOG_COPY_BYTES = 4 * 1024 * 1024;
+/** How long a replica may take to get a version, or to make it final, ms. */
+const REPLICATION_WAIT_MS = 10_000;
+/** The same for a flush. */
+const FLUSH_WAIT_MS = 240_000;
+
+/** One vnode in its engine. */
+export interface ImageSource {
+  /** The vnode as it is now; throws if it is not open. */
+  readonly vnode: () => Vnode;
+  /** Lets the engine send and do what the vnode has begun, and resolves a little later. */
+  readonly wait: () => Promise<void>;
+}
+
+/** Flushes up to `minVersion` and pins the files. Throws if the replica stays behind or is damaged. */
+export async function pinImage(source: ImageSource, minVersion: number): Promise<PinnedImage> {
+  const isApplied = (vnode: Vnode): boolean => vnode.appliedVersion >= minVersion;
+  await until(source, isApplied, REPLICATION_WAIT_MS, `has not received version ${minVersion}`);
+  const isFlushed = (vnode: Vnode): boolean => vnode.flushUpTo(minVersion);
+  await until(source, isFlushed, FLUSH_WAIT_MS, 'has not finished its flush');
+  const { healer, store, pins, config } = source.vnode();
+  const snapshot = store.healer.holes.length > 0 ? undefined : healer.openSnapshot();
+  if (snapshot === undefined)
+    throw new TaosError(ErrorCode.TDB_FILE_CORRUPTED, undefined, {
+      detail: `this replica of vgroup ${config.vgId} has damaged files`,
+    });
+  const files = snapshot.files.map(({ name, size, crc }) => ({ name, size, crc }));
+  return { pinId: pins.add(snapshot), version: snapshot.version, files };
+}
+
+/** Final records from a version on. A leader waits until all that it has logged so far are final. */
+export async function copyLog(source: ImageSource, from: number): Promise<LogCopy | undefined> {
+  const { replica } = source.vnode();
+  replica.wake();
+  const end = replica.lastVersion;
+  const isLeader = replica.role === 'master';
+  if (isLeader && end >= from) {
+    replica.requestFinal(end);
+    const isFinal = (vnode: Vnode): boolean => vnode.replica.finalVersion >= end;
+    await until(source, isFinal, REPLICATION_WAIT_MS, 'cannot sync its WAL with a majority');
+  }
+  const copy = source.vnode().replica.copyFinal(from, LOG_COPY_BYTES);
+  return copy === undefined ? undefined : { ...copy, end, isLeader };
+}
+
+async function until(
+  source: ImageSource,
+  isDone: (vnode: Vnode) => boolean,
+  limitMs: number,
+  problem: string,
+): Promise<void> {
+  const { clock, config } = source.vnode();
+  const deadline = clock.monotonic() + limitMs;
+  while (!isDone(source.vnode())) {
+    if (clock.monotonic() > deadline)
+      throw new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
+        detail: `this replica of vgroup ${config.vgId} ${problem} after ${limitMs / 1000} s`,
+      });
+    await source.wait();
+  }
+}

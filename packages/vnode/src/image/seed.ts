@@ -1,0 +1,191 @@
+/**
+ * A new vnode while it is built from an image: first the files of a snapshot, then WAL records, then the choice of its tables. It has
+ * no WAL of its own, and a crash discards it. The same calls give every replica the same tables, tids and rows.
+ */
+import { crc32 } from 'node:zlib';
+import {
+  CorruptionError,
+  assert,
+  type DbOptions,
+  type FileHandle,
+  type SubmitGroup,
+} from '@tdnode/common';
+import { decodeChanges, type FinishedSeed, type ImageFile, type SeedEnd } from '@tdnode/rpc';
+import { Store } from '@tdnode/tsdb';
+import { OWN_TYPES, beginLog, recordsIn } from '@tdnode/wal';
+import type { FileOptions } from '../heal/open-files.ts';
+import type { Meta } from '../meta/meta.ts';
+import { MetaStore } from '../meta/meta-store.ts';
+import { RecordType } from '../record-type.ts';
+import { replayWrite, type ReplayTarget } from '../replay-record.ts';
+import { decodeRetention } from '../retention/retention-record.ts';
+import { VNODE_FOLDERS } from '../vnode.ts';
+import { selectTables } from './select-tables.ts';
+
+/** The memtable is flushed at this size. */
+const MEMORY_BYTES = 16 * 1024 * 1024;
+/** Work between two pauses, ms. */
+const SLICE_MS = 5;
+/** Names come from a backup, which anybody may have written. */
+const FILE_NAME = /^(?:meta|tsdb)\/[\w-][\w.-]*$/;
+
+/** What a seed stands on. */
+export interface SeedServices extends Omit<FileOptions, 'options'> {
+  /** Lets the thread do other work. */
+  readonly pause: () => Promise<void>;
+}
+
+/** Its caller awaits each call before the next. */
+export class Seed {
+  readonly folder: string;
+  readonly #services: SeedServices;
+  readonly #options: DbOptions;
+  #writing: { readonly handle: FileHandle; size: number; crc: number } | undefined;
+  /** Complete files are synced in the background while the next ones arrive. */
+  readonly #syncs = new Set<Promise<unknown>>();
+  #syncError: Error | undefined;
+  #files: OpenSeed | undefined;
+
+  /** Replaces whatever is in `folder`. */
+  constructor(services: SeedServices, folder: string, options: DbOptions) {
+    this.folder = folder;
+    this.#services = services;
+    this.#options = options;
+    services.fs.removeFolder(folder);
+    for (const name of VNODE_FOLDERS) services.fs.makeFolder(`${folder}/${name}`);
+  }
+
+  /** Appends to a file. Throws CorruptionError if the complete file does not match its checksum. */
+  async write(file: ImageFile, offset: number, bytes: Uint8Array): Promise<void> {
+    const path = `${this.folder}/${file.name}`;
+    if (!FILE_NAME.test(file.name)) throw new CorruptionError(path, 0, 'not a file of a vnode');
+    this.#writing ??= { handle: this.#services.fs.open(path, 'create'), size: 0, crc: 0 };
+    const writing = this.#writing;
+    assert(offset === writing.size && this.#files === undefined, 'files arrive first, in order');
+    writing.handle.write(bytes, offset);
+    writing.size += bytes.length;
+    writing.crc = bytes.length === 0 ? writing.crc : crc32(bytes, writing.crc);
+    if (writing.size < file.size) return;
+    if (writing.size > file.size || writing.crc !== file.crc)
+      throw new CorruptionError(file.name, 0, 'wrong file checksum');
+    this.#writing = undefined;
+    this.#syncAndClose(writing.handle);
+    if (this.#syncs.size >= 8) await Promise.race(this.#syncs);
+  }
+
+  #syncAndClose(handle: FileHandle): void {
+    const sync = synced(handle)
+      .catch((error: unknown) => (this.#syncError ??= error as Error))
+      .finally(() => {
+        this.#syncs.delete(sync);
+        handle.close();
+      });
+    this.#syncs.add(sync);
+  }
+
+  /** Applies the records that the seed lacks. They ascend; the caller knows where a gap is intended. */
+  async replay(bytes: Uint8Array, flushes: boolean): Promise<void> {
+    const files = await this.#open();
+    // A copy: payloads must begin at a multiple of 8, and the memtable keeps them.
+    for (const record of recordsIn(new Uint8Array(bytes), 'the copied WAL')) {
+      const { version, type, payload } = record;
+      if (version <= files.version) continue;
+      if (type === RecordType.retention) files.expire(version, payload);
+      else if (type !== RecordType.digest && type < OWN_TYPES) replayWrite(files, record);
+      files.version = version;
+    }
+    if (flushes || files.store.memoryBytes > MEMORY_BYTES) await this.#flush(files);
+  }
+
+  /** Drops all other tables and closes the files, which are then on the disk. */
+  async finish({ catalog, uidShift, isReleased, config }: SeedEnd): Promise<FinishedSeed> {
+    const { fs } = this.#services;
+    const files = await this.#open();
+    const wanted = { changes: decodeChanges(catalog), uidShift };
+    const chosen = selectTables(files.meta, wanted, isReleased ? config.vgId : undefined);
+    const version = (files.version = Math.max(files.version, files.metaStore.version) + 1);
+    files.store.dropTables(version, chosen.droppedTids);
+    await this.#flush(files);
+    this.#files = undefined;
+    files.store.close();
+    files.metaStore.closeAs(chosen.meta, version);
+    beginLog(fs, `${this.folder}/wal`, version);
+    for (const name of VNODE_FOLDERS) fs.syncFolder(`${this.folder}/${name}`);
+    return { version, missing: new Uint8Array(Float64Array.from(chosen.missing).buffer) };
+  }
+
+  /** Closes and removes everything. */
+  discard(): void {
+    this.#writing?.handle.close();
+    this.#files?.store.close();
+    this.#files?.metaStore.close();
+    this.#writing = this.#files = undefined;
+    this.#services.fs.removeFolder(this.folder);
+  }
+
+  async #open(): Promise<OpenSeed> {
+    await Promise.all(this.#syncs);
+    if (this.#syncError !== undefined) throw this.#syncError;
+    assert(this.#writing === undefined, 'the last file is complete');
+    return (this.#files ??= new OpenSeed(this.#services, this.folder, this.#options));
+  }
+
+  async #flush(files: OpenSeed): Promise<void> {
+    const { clock, pause } = this.#services;
+    const { store, version } = files;
+    store.beginCommit(version);
+    while (store.committedVersion < version) {
+      store.runSlice(clock.monotonic() + SLICE_MS, false);
+      if (store.flushError !== undefined) throw new Error(store.flushError);
+      await pause();
+      assert(this.#files === files, 'the seed is not discarded during a flush');
+    }
+  }
+}
+
+async function synced(handle: FileHandle): Promise<void> {
+  if (handle.syncLater === undefined) return handle.sync();
+  const error = await new Promise<Error | undefined>((resolve) => handle.syncLater!(resolve));
+  if (error !== undefined) throw error;
+  return undefined;
+}
+
+/** The table metadata and store of a seed. */
+class OpenSeed implements ReplayTarget {
+  readonly metaStore: MetaStore;
+  readonly store: Store;
+  /** The last version that is applied. */
+  version: number;
+
+  constructor(services: SeedServices, folder: string, options: DbOptions) {
+    const { fs, clock, logger } = services;
+    this.metaStore = MetaStore.open(fs, `${folder}/meta`, { clock, logger });
+    try {
+      const columnsOf = (tid: number): ReturnType<Meta['columnsOf']> => this.meta.columnsOf(tid);
+      this.store = Store.open({ ...services, options, dir: `${folder}/tsdb`, columnsOf });
+    } catch (error) {
+      this.metaStore.close();
+      throw error;
+    }
+    this.version = this.store.committedVersion;
+  }
+
+  get meta(): Meta {
+    return this.metaStore.meta;
+  }
+
+  dropTables(version: number, tids: Iterable<number>): void {
+    this.store.dropTables(version, tids);
+  }
+
+  append(version: number, group: SubmitGroup, tids: Uint32Array): void {
+    this.store.append(version, group, tids);
+  }
+
+  /** Applies a retention record. */
+  expire(version: number, payload: Uint8Array): void {
+    const { time, partitions } = decodeRetention(payload);
+    this.store.time = time;
+    if (partitions.length > 0) this.store.removePartitions(version, partitions);
+  }
+}

@@ -1,0 +1,68 @@
+/** The table metadata of a new vnode: the mnode's schemas, names and uids, with the tids and tags of an image. Pure. */
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { Change } from '@tdnode/rpc';
+import { Meta, type MetaSchema } from '../meta/meta.ts';
+
+const encoder = new TextEncoder();
+
+/** What becomes of an image's tables. */
+export interface Selection {
+  readonly meta: Meta;
+  /** All other tids that the image has given out. */
+  readonly droppedTids: readonly number[];
+  /** Uids of the wanted child tables that the image lacks; nothing else has their tags. */
+  readonly missing: readonly number[];
+}
+
+interface Wanted {
+  /** `putSchema` and `createTables`. */
+  readonly changes: readonly Change[];
+  readonly uidShift: number;
+}
+
+interface KeptTable {
+  readonly schema: MetaSchema;
+  readonly uid: number;
+  readonly name: string;
+}
+
+/** With `split`, throws unless the image has released each wanted table to that vgroup: it might still take writes. */
+export function selectTables(
+  image: Meta,
+  { changes, uidShift }: Wanted,
+  split: number | undefined,
+): Selection {
+  const meta = new Meta();
+  const kept = new Map<number, KeptTable>();
+  const absent: KeptTable[] = [];
+  for (const change of changes) {
+    if (change.kind === 'putSchema') meta.apply(change);
+    if (change.kind !== 'createTables') continue;
+    const schema = meta.schema(change.schemaUid)!;
+    for (const { uid, name } of change.tables) {
+      const tid = image.tables.find(uid - uidShift);
+      if (split !== undefined && (tid === 0 || image.marks.moved.get(uid) !== split))
+        throw new TaosError(ErrorCode.VND_APP_ERROR, undefined, {
+          detail: `the old vgroup has not released table ${name}`,
+        });
+      if (tid === 0) absent.push({ schema, uid, name });
+      else kept.set(tid, { schema, uid, name });
+    }
+  }
+  const droppedTids: number[] = [];
+  for (let tid = 1; tid < image.tables.end; tid++) {
+    const table = kept.get(tid);
+    if (table === undefined) droppedTids.push(tid);
+    else add(meta, table, image.tables.tags(tid), tid);
+  }
+  meta.tables.skipTo(image.tables.end);
+  for (const { schema, uid, name } of absent)
+    if (!schema.isStable)
+      meta.apply({ kind: 'createTables', schemaUid: uid, tables: [{ uid, name, tags: [] }] });
+  const missing = absent.flatMap(({ schema, uid }) => (schema.isStable ? [uid] : []));
+  return { meta, droppedTids, missing };
+}
+
+function add(meta: Meta, { schema, uid, name }: KeptTable, tags: Uint8Array, tid: number): void {
+  meta.restoreTable(schema, { uid, name: encoder.encode(name), tags, tid });
+}

@@ -1,0 +1,85 @@
+/**
+ * Tables that a vnode still stores but no longer serves in full. A hidden one was dropped and may come back. A moved one belongs to
+ * another vgroup after a split; it takes no changes, and is read only by queries that were planned before that split.
+ */
+import { ErrorCode, TaosError, type ByteReader, type ByteWriter } from '@tdnode/common';
+import { readUids, writeUids, type MarkChange } from '@tdnode/rpc';
+
+/** Part of a vnode's replicated state. A split is named by the id of its new vgroup; those ids ascend. */
+export class TableMarks {
+  /** Uids of tables and supertables. */
+  readonly hidden = new Set<number>();
+  /** The split that took a table, by uid. */
+  readonly moved = new Map<number, number>();
+  /** The last split that has begun and was not given up; 0: none. */
+  lastSplit = 0;
+  /** The tables of splits up to this one are gone. */
+  purgedSplit = 0;
+
+  /** Whether no table is marked. */
+  get isEmpty(): boolean {
+    return this.hidden.size === 0 && this.moved.size === 0;
+  }
+
+  /** Applies a change; returns the uids of the tables that are to be dropped. */
+  apply(change: MarkChange): number[] {
+    switch (change.kind) {
+      case 'hide':
+        if (change.isComplete) this.hidden.clear();
+        for (const uid of change.uids) this.hidden.add(uid);
+        return [];
+      case 'reveal':
+        this.hidden.delete(change.uid);
+        return [];
+      case 'release':
+        for (const [uid, split] of this.moved) if (split > change.after) this.moved.delete(uid);
+        for (const uid of change.uids) this.moved.set(uid, change.target);
+        this.lastSplit = change.target;
+        return [];
+      case 'purgeMoved':
+        this.purgedSplit = Math.max(this.purgedSplit, change.upTo);
+        return [...this.moved].flatMap(([uid, split]) => (split <= change.upTo ? [uid] : []));
+      case 'placement':
+        return [];
+    }
+  }
+
+  /** A table or supertable was dropped for good. */
+  forget(uid: number): void {
+    this.hidden.delete(uid);
+    this.moved.delete(uid);
+  }
+
+  /** Whether a query that knows of the splits up to `lastSplit` must leave a table out. */
+  excludes(uid: number, lastSplit: number): boolean {
+    return this.hidden.has(uid) || (this.moved.get(uid) ?? Infinity) <= lastSplit;
+  }
+
+  /** Whether a checkpoint has to contain the marks. */
+  get isUsed(): boolean {
+    return !this.isEmpty || this.lastSplit > 0;
+  }
+
+  write(writer: ByteWriter): void {
+    writer.u32(this.lastSplit);
+    writer.u32(this.purgedSplit);
+    writeUids(writer, [...this.hidden]);
+    writeUids(writer, [...this.moved.keys()]);
+    for (const split of this.moved.values()) writer.u32(split);
+  }
+
+  /** Takes what `write` wrote. */
+  read(reader: ByteReader): void {
+    this.lastSplit = reader.u32();
+    this.purgedSplit = reader.u32();
+    for (const uid of readUids(reader)) this.hidden.add(uid);
+    for (const uid of readUids(reader)) this.moved.set(uid, reader.u32());
+  }
+}
+
+/** Refuses work that was planned before a split. Nothing was done, and the coordinator plans it again. */
+export function outdatedPlacement(split: number): TaosError {
+  return new TaosError(ErrorCode.TDB_TABLE_RECONFIGURE, undefined, {
+    detail: `a split has moved tables of this statement to vgroup ${split}; try again`,
+  });
+}

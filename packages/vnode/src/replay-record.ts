@@ -1,0 +1,36 @@
+/** Applies a record of a vnode's WAL, for a running vnode and for a seed alike. */
+import { readSubmit, type SubmitGroup } from '@tdnode/common';
+import { decodeChanges } from '@tdnode/rpc';
+import type { Store } from '@tdnode/tsdb';
+import type { LogRecord } from '@tdnode/wal';
+import { deleteRows } from './delete-rows.ts';
+import type { Meta } from './meta/meta.ts';
+import type { MetaStore } from './meta/meta-store.ts';
+import { RecordType, unknownRecord } from './record-type.ts';
+import { tidsOfGroup } from './submit-check.ts';
+
+/** What records change. */
+export interface ReplayTarget {
+  readonly meta: Meta;
+  readonly metaStore: MetaStore;
+  readonly store: Store;
+  dropTables(version: number, tids: Iterable<number>): void;
+  append(version: number, group: SubmitGroup, tids: Uint32Array): void;
+}
+
+/** Applies a submit or a change; throws for any other type. */
+export function replayWrite(
+  target: ReplayTarget,
+  { version, type, payload }: Omit<LogRecord, 'term'>,
+): void {
+  if (type === RecordType.change) {
+    const changes = decodeChanges(payload);
+    const gone = target.metaStore.apply(version, payload, changes);
+    if (gone.length > 0) target.dropTables(version, gone);
+    deleteRows(target, version, changes);
+    return;
+  }
+  if (type !== RecordType.submit) throw unknownRecord(version, type);
+  for (const group of readSubmit(payload))
+    target.append(version, group, tidsOfGroup(target.meta, group));
+}
