@@ -16,6 +16,7 @@ import {
   knock,
   registerDnodeCommands,
   registerDnodeOperations,
+  registerImages,
   registerMnodeCalls,
   registerPing,
   registerSqlCalls,
@@ -23,6 +24,7 @@ import {
   registerVnodeCalls,
   renewSecret,
   type DnodeAddress,
+  type ImageService,
   type DnodeCommands,
   type DnodeOperations,
   type SqlBackend,
@@ -62,6 +64,7 @@ export interface House {
   readonly vnodes: VnodeService;
   readonly mnodes: MnodeRouter;
   readonly commands: DnodeCommands;
+  readonly images: ImageService;
   readonly operations: DnodeOperations;
   /** Users' statements: the coordinator. */
   readonly sql: SqlBackend;
@@ -141,6 +144,7 @@ export class Door {
     const { vnodes, mnodes, commands, operations, sql, demandMaster } = house;
     registerVnodeCalls(this.#server, vnodes);
     registerDnodeCommands(this.#server, commands, dnodeId);
+    registerImages(this.#server, house.images, dnodeId);
     registerDnodeOperations(this.#server, operations, dnodeId);
     this.#stopChanges = registerMnodeCalls(this.#server, ownMnode(mnodes), { demandMaster });
     registerSqlCalls(this.#server, sql);

@@ -1,4 +1,5 @@
 /** What the mnode is told of taos.cfg. */
+import { openTarget } from '@tdnode/backup';
 import type { Config, Precision } from '@tdnode/common';
 import type { MnodeConfig } from '@tdnode/mnode';
 
@@ -44,6 +45,15 @@ export function mnodeConfig(config: Config): MnodeConfig {
       timezone: config.timezone,
     },
     adjustMaster: config.adjustMaster === 1,
+    dropGraceMs: config.dropGrace * 1000,
+    splitGraceMs: config.splitGrace * 1000,
+    backup: {
+      openTarget: () => openTarget(config, process.env),
+      bytesPerSecond: config.backupRate * 1024 ** 2,
+      intervalMs: config.backupInterval * 1000,
+      keepMs: config.backupKeep * 1000,
+      walIntervalMs: config.backupWal * config.backupWalInterval * 1000,
+    },
     version: config.version,
   };
 }

@@ -17,7 +17,7 @@ import {
   type MemoryLedger,
   type SharedPool,
 } from '@tdnode/common';
-import { EarlyCheckpoint, MNODE_VGID, toldVersion } from '@tdnode/mnode';
+import { EarlyCheckpoint, MNODE_VGID, toldVersion, type BackupAge } from '@tdnode/mnode';
 import {
   MasterFinder,
   RedirectError,
@@ -25,9 +25,12 @@ import {
   RemoteDnodeOperations,
   RemoteMnodeService,
   VerifiedCredentials,
+  remoteImages,
   type DnodeCommands,
   type DnodeOperations,
   type DnodeRole,
+  type ImageRequest,
+  type ImageService,
   type MasterFinderOptions,
   type MnodeService,
   type SqlBackend,
@@ -130,6 +133,8 @@ export class Dnode {
       keepDropped: config.vnodeBak === 1,
       reserveBytes: config.minimalDataDirGB * GIB,
       scrubRate: config.scrubRate * MIB,
+      dropGraceMs: config.dropGrace * 1000,
+      archiveBytes: config.backupWal * config.backupWalMaxSize * MIB,
       heard,
       logger,
       electionTimeoutMs: config.electionTimeout,
@@ -263,6 +268,11 @@ export class Dnode {
     return this.#host.damagedFiles;
   }
 
+  /** Empty unless the mnode leader is here. */
+  get backupAges(): readonly BackupAge[] {
+    return this.#mnodes.local?.backupAges() ?? [];
+  }
+
   /** serverPorts of all dnodes. */
   get endPoints(): readonly string[] {
     return this.#map.dnodes.map(({ endPoint }) => endPoint);
@@ -275,6 +285,7 @@ export class Dnode {
       vnodes: this.#engines,
       mnodes: this.#mnodes,
       commands: this.#commands(),
+      images: this.#images,
       operations: this.#operations(),
       sql,
       demandMaster: () => this.#demandMaster(),
@@ -445,6 +456,7 @@ export class Dnode {
     const endPointById = (id: number): string => this.#map.endPointOf(id);
     const remote = new RemoteDnodeCommands(client, endPointById);
     const remoteOperations = new RemoteDnodeOperations(client, endPointById);
+    const othersImages = remoteImages(client, endPointById);
     return new MnodeHost({
       fs,
       dir: mnodeFolder(config),
@@ -466,6 +478,7 @@ export class Dnode {
         askWho: (asked) => this.#door.admission.askWho(asked),
         courier: this.#door.admission,
         commands: new CommandRouter(dnodeId, this.#commands(), remote),
+        images: (id, ...call) => (id === dnodeId ? this.#images : othersImages)(id, ...call),
         operations: new OperationsRouter(dnodeId, this.#operations(), remoteOperations),
         ...(streamRuns === undefined ? {} : { streamRuns }),
       }),
@@ -494,10 +507,21 @@ export class Dnode {
           ? this.#host.reports()[0]
           : this.#executor.vnodeReport(id, vgId),
     };
-    return reported(own, async () => {
-      const late = new Promise<void>((resolve) => setTimeout(resolve, HEARD_MS).unref());
-      await Promise.race([this.#membership.beat(), late]);
-    });
+    return reported(own, () => this.#reportNow());
+  }
+
+  /** This dnode's own images. */
+  readonly #images: ImageService = async (_dnodeId, vgId, operation, request) => {
+    // A drop in the response to an earlier report must not come after the vnode is back.
+    if (operation === 'attach') await this.#reportNow();
+    const response = await this.#executor.image(vgId, { operation, request } as ImageRequest);
+    if (operation === 'attach' || operation === 'finishSeed') await this.#reportNow();
+    return response as never;
+  };
+
+  async #reportNow(): Promise<void> {
+    const late = new Promise<void>((resolve) => setTimeout(resolve, HEARD_MS).unref());
+    await Promise.race([this.#membership.beat(), late]);
   }
 }
 

@@ -6,6 +6,7 @@ import { ErrorCode, TaosError, isLaterLife, lifeOf, type Logger, type VgId } fro
 import {
   optionsHash,
   type DnodeCommands,
+  type ImageRequest,
   type MemberChange,
   type VnodeCommand,
   type VnodeConfig,
@@ -90,6 +91,22 @@ export class VnodeExecutor implements DnodeCommands {
       this.#known.delete(vgId);
       this.#logger.info('VND', `vgId:${vgId} is removed here`);
     });
+  }
+
+  /** An operation of `ImageService`. Those that open or remove a vnode wait for its other commands. */
+  async image(vgId: VgId, message: ImageRequest): Promise<unknown> {
+    const { operation, request } = message;
+    if (operation !== 'attach' && operation !== 'finishSeed' && operation !== 'purge')
+      return this.#engines.image(vgId, message);
+    let response: unknown;
+    await this.#inTurn(vgId, async () => {
+      response = await this.#engines.image(vgId, message);
+      if (operation === 'purge' || response === false || this.#known.has(vgId)) return;
+      this.#known.set(vgId, knownOf(request.config));
+      const origin = operation === 'attach' ? 'vnode_bak' : 'a snapshot';
+      this.#logger.info('VND', `vgId:${vgId} is created here from ${origin}`);
+    });
+    return response;
   }
 
   changeMembers(_dnodeId: number, vgId: VgId, change: MemberChange): Promise<void> {

@@ -1,4 +1,5 @@
 /** What the mnode must be told of taos.cfg, with TDengine 2.1.2's defaults. */
+import type { ObjectStore } from '@tdnode/backup';
 import type { DbOptions } from '@tdnode/common';
 import type { ClusterParameters } from '@tdnode/rpc';
 import type { PlacementConfig } from './allocate/placement.ts';
@@ -12,8 +13,23 @@ export interface MnodeConfig {
   readonly cluster: ClusterParameters;
   /** taos.cfg `adjustMaster`: masters are spread evenly. */
   readonly adjustMaster: boolean;
+  /** taos.cfg `dropGrace`; 0: drops are final. */
+  readonly dropGraceMs: number;
+  /** taos.cfg `splitGrace`. */
+  readonly splitGraceMs: number;
+  readonly backup: BackupConfig;
   /** Of this program, as dnodes report theirs. */
   readonly version: string;
+}
+
+/** The `backup…` parameters of taos.cfg. In each number, 0 turns the feature off. */
+export interface BackupConfig {
+  /** Resolves with undefined if no target is set. */
+  readonly openTarget: () => Promise<ObjectStore | undefined>;
+  readonly bytesPerSecond: number;
+  readonly intervalMs: number;
+  readonly keepMs: number;
+  readonly walIntervalMs: number;
 }
 
 /** TDengine 2.1.2's defaults. */
@@ -42,5 +58,14 @@ export const defaultMnodeConfig: MnodeConfig = {
   },
   cluster: defaultParameters,
   adjustMaster: true,
+  dropGraceMs: 0,
+  splitGraceMs: 600_000,
+  backup: {
+    openTarget: () => Promise.resolve(undefined),
+    bytesPerSecond: 0,
+    intervalMs: 0,
+    keepMs: 0,
+    walIntervalMs: 0,
+  },
   version: '2.1.2.0',
 };

@@ -1,6 +1,6 @@
 /** What the statements of the catalog work with, and the one way in which they change it. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { DnodeOperations, Session, VnodeService } from '@tdnode/rpc';
+import type { DnodeOperations, ImageService, Session, VnodeService } from '@tdnode/rpc';
 import type { Cluster } from './cluster/cluster.ts';
 import type { ClusterContext } from './cluster/cluster-context.ts';
 import type { ClusterWork } from './cluster/cluster-work.ts';
@@ -24,6 +24,9 @@ export interface Context extends ClusterContext {
   readonly work: ClusterWork;
   readonly operations: DnodeOperations;
   readonly streamRuns: StreamRuns;
+  readonly images: ImageService;
+  /** Archives a database's newest WAL, if it has an archive, before its vnodes close. Never rejects, and waits only briefly. */
+  readonly archiveNow: (db: string) => Promise<void>;
   /** Of the statement under way. `isAgreed`: what it changed is the cluster's for ever, and nothing came after that. */
   readonly outcome?: { isAgreed: boolean };
 }

@@ -15,6 +15,7 @@ import { createStable, createTable, dropTable } from './catalog/tables.ts';
 import * as tokens from './catalog/tokens.ts';
 import * as users from './catalog/users.ts';
 import { requireUser, type Context } from './context.ts';
+import type { Operations } from './operations/operations.ts';
 import { showCreateUser } from './show/create-user.ts';
 import { showCreateDatabase } from './show/databases.ts';
 import { describe, showCreateTable } from './show/definition.ts';
@@ -26,6 +27,7 @@ export interface ExecutionAids {
   readonly sql: string;
   /** Passwords of this user are not to be trusted from memory any more. */
   readonly forgetUser: (name: string) => void;
+  readonly operations: Operations;
 }
 
 /** Runs one statement; rejects with TaosError. */
@@ -36,6 +38,8 @@ export async function executeStatement(
   aids: ExecutionAids,
 ): Promise<AdminResult> {
   requireAccess(requireUser(context, session.user), accessesOf(statement, session.db));
+  const operation = aids.operations.execute(context, statement, session);
+  if (operation !== undefined) return operation;
   switch (statement.kind) {
     case 'createDatabase':
       return databases.createDatabase(context, statement, session);

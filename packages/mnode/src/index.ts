@@ -20,3 +20,5 @@ export type { UsedIds } from './sdb/integrity.ts';
 export { hashPassword, readHash, writeHash } from './auth/password.ts';
 export type { PasswordHash } from './auth/password.ts';
 export { PASSWORD_BYTES_MAX } from './catalog/users.ts';
+export type { BackupAge } from './backup/backups.ts';
+export type { BackupConfig } from './config.ts';

@@ -3,6 +3,7 @@ import type { Clock, FileSystem, Logger } from '@tdnode/common';
 import type {
   DnodeCommands,
   DnodeOperations,
+  ImageService,
   KnockAnswer,
   MemberChange,
   MnodeService,
@@ -14,6 +15,7 @@ import type {
   VnodeService,
   StreamDefinition,
 } from '@tdnode/rpc';
+import type { BackupAge } from './backup/backups.ts';
 import type { SecretCourier } from './cluster/doorkeeper.ts';
 import type { AskWho } from './cluster/prober.ts';
 import type { StreamRuns } from './cluster/stream-runs.ts';
@@ -37,6 +39,8 @@ export interface MnodeOptions {
   readonly variables: () => readonly (readonly [name: string, value: string])[];
   /** How dnodes are reached; without it there is this one only. */
   readonly commands?: DnodeCommands;
+  /** How vgroups are copied; without it there is no undrop of vgroups, backup, restore or split. */
+  readonly images?: ImageService;
   /** Since when, ms, `tarbitrator` is connected that taos.cfg names; undefined: it is not. */
   readonly arbitratorSince?: () => number | undefined;
   /** How `show connections`, `show queries`, `kill` and `alter dnode` reach dnodes; without it there is nothing to show. */
@@ -72,6 +76,8 @@ export interface Mnode extends MnodeService {
   readonly isSuperseded: boolean;
   /** The continuous queries that this dnode runs; for the master: others hear theirs by the answers to their reports. */
   streams(): readonly StreamDefinition[];
+  /** How old the backups of this cluster are; empty unless this mnode is the leader. */
+  backupAges(): readonly BackupAge[];
   /** Throws RedirectError or 828 unless this mnode is the master. */
   demandMaster(): void;
   /** Takes a frame that the mnode of another dnode sent; the frame may be kept. Never throws. */

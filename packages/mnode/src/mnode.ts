@@ -37,11 +37,12 @@ import { parseStatement, type Statement } from '@tdnode/sql';
 import { Logins } from './auth/logins.ts';
 import { isValidToken } from './auth/tokens.ts';
 import { userMetaOf } from './auth/user-meta.ts';
+import type { BackupAge } from './backup/backups.ts';
 import { tableMeta, toldOf } from './catalog/tables.ts';
 import { firstUsers } from './catalog/users.ts';
 import { ChildTableCalls } from './catalog/wanted-children.ts';
 import { Cluster } from './cluster/cluster.ts';
-import { localCommands } from './cluster/local-commands.ts';
+import { localCommands, noImages } from './cluster/local-commands.ts';
 import { ClusterWork, nothingRuns } from './cluster/cluster-work.ts';
 import { noStreamRuns } from './cluster/stream-runs.ts';
 import { absenceOf, askOrder, findVgroup, hasCorruptCheckpoint } from './cluster/view.ts';
@@ -50,6 +51,7 @@ import { vnodeConfig, type DnodeInfo } from './cluster/cluster-context.ts';
 import { ChangeSender } from './delivery/change-sender.ts';
 import { executeStatement } from './execute.ts';
 import type { Mnode, MnodeOptions } from './mnode-face.ts';
+import { Operations } from './operations/operations.ts';
 import { UndecidedError, notReady } from './sdb/refusals.ts';
 import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
 import { Sdb } from './sdb/sdb.ts';
@@ -69,10 +71,21 @@ const GATHERING = 'the new mnode master has not received status from all dnodes 
 /** How often vgroups that lack changes are tried again. */
 const RETRY_MS = 1000;
 
+/** With `backupWal 1`, every mnode keeps this much of its WAL, for when it becomes the leader; the leader up to four times as much. */
+const HELD_BYTES = 64 * 1024 * 1024;
+
+function heldFrom(logBytes: number, archivedFrom = Infinity): number {
+  if (logBytes < HELD_BYTES) return 0;
+  return logBytes < 4 * HELD_BYTES ? archivedFrom : Infinity;
+}
+
 /** Opens the metadata; throws CorruptionError when files are damaged. */
 export async function openMnode(options: MnodeOptions): Promise<Mnode> {
   const { fs, dir, clock, logger, dnode, replication } = options;
+  const opened: { mnode?: LocalMnode } = {}; // the log asks while it opens, before there is an mnode
+  const isArchived = options.config.backup.walIntervalMs > 0;
   const sdb = new Sdb({
+    heldFrom: isArchived ? (logBytes) => heldFrom(logBytes, opened.mnode?.archivedFrom) : undefined,
     fs,
     dir,
     clock,
@@ -81,7 +94,7 @@ export async function openMnode(options: MnodeOptions): Promise<Mnode> {
     early: options.early,
     ...(replication === undefined ? {} : { replication }),
   });
-  const mnode = new LocalMnode(options, sdb);
+  const mnode = (opened.mnode = new LocalMnode(options, sdb));
   await mnode.start();
   return mnode;
 }
@@ -93,6 +106,7 @@ class LocalMnode implements Mnode {
   readonly #logins: Logins;
   readonly #childTables: ChildTableCalls;
   readonly #replication: MnodeReplication | undefined;
+  #operations: Operations;
   #isCheckpointing = false;
   #retryAt = 0;
 
@@ -149,7 +163,10 @@ class LocalMnode implements Mnode {
       operations,
       work: new ClusterWork(operations, () => [...sdb.state.dnodes.keys()].filter(isOnline)),
       streamRuns: options.streamRuns ?? noStreamRuns,
+      images: options.images ?? noImages,
+      archiveNow: (db) => this.#operations.backups.archiveNow(db),
     };
+    this.#operations = new Operations(this.#context);
     this.#childTables = new ChildTableCalls(this.#context);
   }
 
@@ -174,6 +191,15 @@ class LocalMnode implements Mnode {
     return cluster.streamsOf(dnode.id);
   }
 
+  /** The first version of this mnode's WAL that the archive lacks. */
+  get archivedFrom(): number {
+    return this.isMaster ? this.#operations.backups.catalogFrom : Infinity;
+  }
+
+  backupAges(): readonly BackupAge[] {
+    return this.isMaster ? this.#operations.backups.ages() : [];
+  }
+
   demandMaster(): void {
     this.#context.sdb.demandMaster();
   }
@@ -191,7 +217,9 @@ class LocalMnode implements Mnode {
       'MND',
       isMaster ? 'this mnode is the master now' : 'another mnode is becoming master',
     );
+    this.#operations.stop();
     if (isMaster) {
+      this.#operations = new Operations(this.#context);
       void this.#lead().catch((error: unknown) =>
         logger.error('MND', `pending work of the previous master is delayed: ${String(error)}`),
       );
@@ -247,6 +275,7 @@ class LocalMnode implements Mnode {
         await nextTurn(TURNS_OF_SHORT);
       return await executeStatement({ outcome, ...this.#context }, statement, session, {
         sql,
+        operations: this.#operations,
         forgetUser: (name) => this.#context.notify({ db: '', table: undefined, user: name }),
       });
     } catch (error) {
@@ -298,12 +327,18 @@ class LocalMnode implements Mnode {
   }
 
   async database(name: string): Promise<DbMeta | undefined> {
+    const meta = this.#databaseNow(name);
     await this.#context.sdb.settled();
+    return meta;
+  }
+
+  #databaseNow(name: string): DbMeta | undefined {
     const db = this.#context.sdb.state.dbs.get(name);
     if (db === undefined) return undefined;
     const vgroups = db.vgroups.map((vgroup) => ({
       vgId: vgroup.vgId as VgId,
       replicas: askOrder(this.#context.cluster, vgroup),
+      ...(vgroup.marks.lastSplit === 0 ? {} : { lastSplit: vgroup.marks.lastSplit }),
     }));
     return { name, options: db.options, vgroups };
   }
@@ -409,6 +444,7 @@ class LocalMnode implements Mnode {
     if (clock.monotonic() < this.#retryAt) return;
     this.#retryAt = clock.monotonic() + RETRY_MS;
     void this.#retry();
+    this.#operations.tick();
   }
 
   onChange(listener: (change: CatalogChange) => void): () => void {
@@ -418,6 +454,7 @@ class LocalMnode implements Mnode {
 
   async close(): Promise<void> {
     const { sdb, cluster } = this.#context;
+    this.#operations.stop();
     await cluster.close();
     if (this.isMaster) await this.#retry();
     if (sdb.isAlone) {

@@ -60,6 +60,7 @@ function page(
     mnodeDamagedFiles: () => 1,
     vnodes: async () => vnodes.map((vnode) => ({ ...vnode, db: 'd' })),
     streams: async () => [{ db: 'd', table: 'r', lagMs: 1500, isFailing: true }],
+    backups: async () => [{ db: 'd', backupSeconds: 3600, restoreSeconds: 7 }],
     work: async () => ({ connections: 2, queries: 1, memoryBytes: 65_536, diskBytes: 0 }),
   });
 }
@@ -78,6 +79,8 @@ test('a vnode: role, versions, lag, sizes', async () => {
     'tdnode_stream_lag_seconds{db="d",table="r"} 1.5',
     'tdnode_stream_failing{db="d",table="r"} 1',
     'tdnode_tls_certificate_expiry_timestamp_seconds{parameter="tlsCert"} 5',
+    'tdnode_backup_age_seconds{db="d"} 3600',
+    'tdnode_backup_restore_point_age_seconds{db="d"} 7',
     'tdnode_logins_refused_total 7',
     'tdnode_vnode_role{vgroup="5",db="d",role="slave"} 1',
     'tdnode_vnode_lag_versions{vgroup="5",db="d"} 1',

@@ -33,6 +33,13 @@ export interface StreamGauges {
   readonly isFailing: boolean;
 }
 
+/** One database that has a backup. */
+export interface BackupGauges {
+  readonly db: string;
+  readonly backupSeconds: number;
+  readonly restoreSeconds: number;
+}
+
 /** Where the figures come from; all asked at a request. */
 export interface MetricsSources {
   readonly version: string;
@@ -46,6 +53,8 @@ export interface MetricsSources {
   streams(user: string | undefined): Promise<readonly StreamGauges[]>;
   /** 0 on a dnode without an mnode. */
   mnodeDamagedFiles(): number;
+  /** Of the databases that the user may know of; empty unless the mnode leader is here. */
+  backups(user: string | undefined): Promise<readonly BackupGauges[]>;
   /** The TLS certificates in use; empty without TLS. */
   certificates(): readonly CertificateValidity[];
   /** Since the start. */
@@ -136,11 +145,13 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   );
   const fillVnodes = registerVnodes(registry);
   const fillStreams = registerStreams(registry);
+  const fillBackups = registerBackups(registry);
   const fillMemory = registerMemory(registry);
   return async (user) => {
     const [vnodes, streams] = await Promise.all([sources.vnodes(user), sources.streams(user)]);
     fillVnodes(vnodes);
     fillStreams(streams);
+    fillBackups(await sources.backups(user));
     fillMemory(sources.memory());
     return { contentType: registry.contentType, text: await registry.metrics() };
   };
@@ -160,6 +171,24 @@ function registerStreams(registry: Registry): (streams: readonly StreamGauges[])
     for (const { db, table, lagMs, isFailing } of streams) {
       lag.set({ db, table }, lagMs / 1000);
       failing.set({ db, table }, Number(isFailing));
+    }
+  };
+}
+
+function registerBackups(registry: Registry): (backups: readonly BackupGauges[]) => void {
+  const gauge = (name: string, help: string): Gauge =>
+    new Gauge({ name, help, labelNames: ['db'], registers: [registry] });
+  const age = gauge('tdnode_backup_age_seconds', 'Age of the newest backup of a database');
+  const restoreAge = gauge(
+    'tdnode_backup_restore_point_age_seconds',
+    'Age of the latest time to which a database can be restored',
+  );
+  return (backups) => {
+    age.reset();
+    restoreAge.reset();
+    for (const { db, backupSeconds, restoreSeconds } of backups) {
+      age.set({ db }, backupSeconds);
+      restoreAge.set({ db }, restoreSeconds);
     }
   };
 }

@@ -38,6 +38,7 @@ import {
   type Statement,
 } from '@tdnode/sql';
 import type { Audit } from './audit.ts';
+import { awaitJob } from './await-job.ts';
 import { CatalogCache } from './catalog-cache.ts';
 import { Catalog } from './catalog.ts';
 import type { DataService, QueryResult, WriteContext } from './data-service.ts';
@@ -385,10 +386,25 @@ export class Coordinator implements DataService, SqlBackend {
         return this.#adminResult(answer);
       }
       default:
-        requirePassword(statement, context.password);
-        this.#work.seen(clientOf(context));
-        return this.#adminResult(await this.#options.mnode.execute(text, session, statement));
+        return this.#executeOnMnode(statement, text, session, context);
     }
+  }
+
+  async #executeOnMnode(
+    statement: Statement,
+    text: string,
+    session: Session,
+    context: RequestContext,
+  ): Promise<SqlResult> {
+    const { mnode } = this.#options;
+    requirePassword(statement, context.password);
+    this.#work.seen(clientOf(context));
+    const result = await mnode.execute(text, session, statement);
+    const splits = statement.kind === 'alterDatabase' && statement.vgroups !== undefined;
+    const waits = 'isAsync' in statement ? !statement.isAsync : splits;
+    if (!waits) return this.#adminResult(result);
+    const finished = await awaitJob(result, { mnode, session, signal: context.signal });
+    return splits ? { kind: 'affected', rows: 0 } : this.#adminResult(finished);
   }
 
   /** A system database can be used though the mnode has no such database. */

@@ -5,13 +5,14 @@
  */
 import { vectorValue, type Batch, type TimeZone, type VgId } from '@tdnode/common';
 import { planDelete, type DeletePlan, type PlanTable } from '@tdnode/query';
-import { encodeChanges, type Change, type Session } from '@tdnode/rpc';
+import { encodeChanges, retryAfterSplit, type Change, type Session } from '@tdnode/rpc';
 import { printExpression, printTableName, tablesOf, type Delete } from '@tdnode/sql';
 import type { Expression } from '@tdnode/sql';
 import { splitDeleteCondition } from './delete-condition.ts';
 import { oneNumber } from './one-call.ts';
 import { parseSelect } from './parse-select.ts';
 import { afterProgress } from './partial-failure.ts';
+import type { PlacedVnodes } from './placed-vnodes.ts';
 import { requireRights } from './rights.ts';
 import { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';
 import type { StopSignal } from './stop-signal.ts';
@@ -29,6 +30,9 @@ interface Deletion {
   readonly session: Session & { readonly zone: TimeZone };
   readonly environment: SelectEnvironment;
   readonly signal: StopSignal;
+  readonly vnodes: PlacedVnodes;
+  /** The largest count of any attempt. */
+  readonly counted: { rows: number };
 }
 
 /** A child table and the number of its rows in the range. */
@@ -48,10 +52,17 @@ export async function executeDelete(
   const nowMs = shared.clock.now();
   const clock = { now: () => nowMs, monotonic: () => shared.clock.monotonic() };
   const environment = { ...shared, clock };
-  const deletion = { statement, session, environment, signal };
+  // Vgroups that a split does not hold up have deleted their rows by the next attempt, which then counts fewer.
+  const counted = { rows: 0 };
+  return retryAfterSplit(() => deleteOnce({ statement, session, environment, signal, counted }));
+}
+
+async function deleteOnce(attempt: Omit<Deletion, 'vnodes'>): Promise<number> {
+  const { statement, session, environment } = attempt;
   const { table: name, where } = statement;
   const all = parseSelect(`select * from ${printTableName(name)}`);
   const planEnvironment = await planEnvironmentOf(all, session, environment);
+  const deletion = { ...attempt, vnodes: planEnvironment.vnodes };
   const table = planEnvironment.table(name.db, name.name);
   const { time, tables } =
     table === undefined ? { time: where, tables: undefined } : splitDeleteCondition(where, table);
@@ -69,13 +80,14 @@ async function deleteRange(
   deletion: Deletion,
 ): Promise<number> {
   if (from > to) return 0;
-  const { statement, environment, signal } = deletion;
+  const { statement, vnodes, signal, counted } = deletion;
   const rows = (await oneNumber(query('count(*)', statement.where, '', deletion))) ?? 0;
+  counted.rows = Math.max(counted.rows, rows);
   signal.throwIfAborted();
   const isStable = table.kind === 'stable';
   const payload = encodeChanges([{ kind: 'deleteRows', uid: table.uid, isStable, from, to }]);
-  await allSettled(vgIds.map((vgId) => environment.vnodes.write(vgId as VgId, 'change', payload)));
-  return rows;
+  await allSettled(vgIds.map((vgId) => vnodes.write(vgId as VgId, 'change', payload)));
+  return counted.rows;
 }
 
 /**
@@ -105,8 +117,12 @@ async function findTargets(
 async function deleteFromTables(
   targets: readonly Target[],
   { from, to }: TimeRange,
-  { environment, signal }: Deletion,
+  { vnodes, signal, counted }: Deletion,
 ): Promise<number> {
+  counted.rows = Math.max(
+    counted.rows,
+    targets.reduce((sum, { rows }) => sum + rows, 0),
+  );
   const byVgroup = new Map<VgId, Target[]>();
   for (const target of targets) {
     if (!byVgroup.has(target.vgId)) byVgroup.set(target.vgId, []);
@@ -124,7 +140,7 @@ async function deleteFromTables(
         from,
         to,
       }));
-      await environment.vnodes.write(vgId, 'change', encodeChanges(changes));
+      await vnodes.write(vgId, 'change', encodeChanges(changes));
       for (const { rows } of some) deleted += rows;
     }
   };
@@ -133,7 +149,7 @@ async function deleteFromTables(
   } catch (error) {
     throw afterProgress(error, `${deleted} rows were deleted before the error`);
   }
-  return deleted;
+  return counted.rows;
 }
 
 /** Reads the table of the statement, for which the right to write suffices. */

@@ -33,7 +33,7 @@ export async function* explain(plan: QueryPlan): AsyncGenerator<Batch> {
 export async function* explainAnalyze(
   plan: QueryPlan,
   parts: {
-    readonly vnodes: VnodeService;
+    readonly vnodes: Pick<VnodeService, 'query'>;
     readonly clock: Clock;
     readonly merges?: MergeThreads;
   },

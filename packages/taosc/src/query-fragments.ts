@@ -8,14 +8,14 @@ import type { StopSignal } from './stop-signal.ts';
 
 /** See the head of this file. Whoever asks for a stream calls `end`, too. */
 export class QueryFragments {
-  readonly #vnodes: VnodeService;
+  readonly #vnodes: Pick<VnodeService, 'query'>;
   readonly #signal: StopSignal;
   readonly #work: QueryWork;
   readonly #streams = new Map<PlanTarget, FragmentStream>();
   readonly #cancel = (): void => this.#streams.forEach((stream) => stream.cancel());
 
   /** Aborting `signal` ends them. */
-  constructor(vnodes: VnodeService, signal: StopSignal, work: QueryWork) {
+  constructor(vnodes: Pick<VnodeService, 'query'>, signal: StopSignal, work: QueryWork) {
     this.#vnodes = vnodes;
     this.#signal = signal;
     this.#work = work;

@@ -60,7 +60,8 @@ function admitsHost(statement: Statement): boolean {
 
 /** Throws 771 where who is in by a token changes users or tokens or lets a host in: whoever found it could stay when it is taken back. */
 export function requirePassword(statement: Statement, password: string): void {
-  const isAboutLogins = ABOUT_LOGINS.has(statement.kind);
+  const restoresUsers = statement.kind === 'restore' && statement.object === undefined;
+  const isAboutLogins = restoresUsers || ABOUT_LOGINS.has(statement.kind);
   if (!isAboutLogins && !admitsHost(statement)) return;
   if (tokenOwner(password) === undefined) return;
   const what = isAboutLogins ? 'managing users and tokens' : 'adding dnodes';

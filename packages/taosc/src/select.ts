@@ -29,6 +29,7 @@ import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
 import { explain, explainAnalyze, EXPLAIN_COLUMNS } from './explain.ts';
 import { mergedAnswer } from './merge/merged-answer.ts';
 import type { Asker, MergeThreads } from './merge/merge-threads.ts';
+import { placedVnodes, type PlacedVnodes } from './placed-vnodes.ts';
 import { QueryFragments } from './query-fragments.ts';
 import { QueryWork } from './query-work.ts';
 import { namedTables } from './named-tables.ts';
@@ -65,9 +66,10 @@ export async function executeSelect(
   signal: StopSignal,
 ): Promise<SelectResult> {
   const work = new QueryWork(environment.clock);
-  const plan = await makePlan(statement, session, environment, work);
+  const known = await planEnvironmentOf(statement, session, environment);
+  const plan = await makePlan(statement, known, environment, work);
   const { columns, precision } = plan;
-  const fragments = new QueryFragments(environment.vnodes, signal, work);
+  const fragments = new QueryFragments(known.vnodes, signal, work);
   try {
     const batches = await fragments.shortAnswer(plan, environment.merges?.pool);
     if (batches !== undefined) {
@@ -96,9 +98,10 @@ export async function executeExplain(
   signal: StopSignal,
 ): Promise<SelectResult> {
   const work = new QueryWork(environment.clock);
-  const plan = await makePlan(select, session, environment, work);
+  const known = await planEnvironmentOf(select, session, environment);
+  const plan = await makePlan(select, known, environment, work);
   const batches = analyze
-    ? explainAnalyze(plan, environment, { user: session.user, signal })
+    ? explainAnalyze(plan, { ...environment, vnodes: known.vnodes }, { user: session.user, signal })
     : explain(plan);
   return { kind: 'rows', columns: EXPLAIN_COLUMNS, precision: plan.precision, batches };
 }
@@ -109,11 +112,10 @@ const WIDE_ITEMS = 500;
 /** Plans a SELECT with what the mnode knows of its tables. */
 async function makePlan(
   statement: SelectStatement,
-  session: Session & { readonly zone: TimeZone },
+  known: PlanEnvironment,
   environment: SelectEnvironment,
   work: QueryWork,
 ): Promise<QueryPlan> {
-  const known = await planEnvironmentOf(statement, session, environment);
   const plan = environment.plans?.find(statement, known);
   if (plan !== undefined) return plan;
   if (statement.branches.some(({ items }) => items.length >= WIDE_ITEMS))
@@ -134,17 +136,18 @@ async function makePlan(
   }
 }
 
-/** Fetches the metadata that a SELECT needs. */
+/** Fetches the metadata that a SELECT needs. A plan made with it must use its `vnodes`. */
 export async function planEnvironmentOf(
   statement: SelectStatement,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
-): Promise<PlanEnvironment> {
+): Promise<PlanEnvironment & { readonly vnodes: PlacedVnodes }> {
   const metadata = await readMetadata(statement, session, environment);
   const named = await namedVgroups(statement, metadata, environment.mnode);
   const precision = metadata.precision;
   const nowMs = environment.clock.now();
   return {
+    vnodes: placedVnodes(environment.vnodes, metadata.databases.values()),
     table: (db, name) => metadata.tables.get(tableKey(db ?? session.db ?? '', name)),
     listing: (db, name) => metadata.listings.get(tableKey(db ?? session.db ?? '', name)),
     vgroups: (db) =>
@@ -173,7 +176,9 @@ async function namedVgroups(
   const tables = await mnode.tables(db.name, names);
   const vgIds = new Set<number>();
   for (const table of tables) if (table !== undefined && table.vgId !== 0) vgIds.add(table.vgId);
-  return vgIds.size === 0 ? undefined : [...vgIds].toSorted((a, b) => a - b);
+  // A vgroup that is newer than `db` may come from a split that the query must not see.
+  const isKnown = [...vgIds].every((id) => db.vgroups.some(({ vgId }) => vgId === id));
+  return vgIds.size === 0 || !isKnown ? undefined : [...vgIds].toSorted((a, b) => a - b);
 }
 
 /** Cells of an answer that its reader surely prints in less than a turn's time, and those that take it all. */

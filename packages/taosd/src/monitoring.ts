@@ -122,6 +122,7 @@ export function metricsSource(
       }));
       return visibleTo(user, all, dnode);
     },
+    backups: (user) => visibleTo(user, dnode.backupAges, dnode),
     work: async () => {
       const { connections, queries } = await work.list();
       return { connections: connections.length, queries: queries.length, ...room.taken };

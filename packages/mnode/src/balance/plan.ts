@@ -31,6 +31,8 @@ export interface BalanceVgroup {
   readonly master: number | undefined;
   /** Members whose dnode is there but has no such vnode: their copy is lost. */
   readonly lost: readonly number[];
+  /** It was placed by its real load, so evening out scores does not move it. */
+  readonly isPinned?: boolean;
   /** Members that report damaged files. */
   readonly damaged?: readonly number[];
   /** Dnodes that learn without anybody wanting it: what a move that was given up left in the vgroup's log. */
@@ -189,7 +191,8 @@ class Draft {
   movable(source: number, target: number): BalanceVgroup | undefined {
     if (!this.#isFree(source) || !this.#isFree(target)) return undefined;
     const fitting = this.idle().filter(
-      ({ replicas }) => replicas.includes(source) && !replicas.includes(target),
+      ({ replicas, isPinned }) =>
+        isPinned !== true && replicas.includes(source) && !replicas.includes(target),
     );
     return fitting.find(({ master }) => master !== source) ?? fitting[0];
   }

@@ -15,6 +15,7 @@ import {
 } from '@tdnode/common';
 import {
   encodeChanges,
+  retryAfterSplit,
   type AdminResult,
   type Change,
   type Session,
@@ -68,7 +69,11 @@ export async function alterTable(
   if (statement.stable && table.kind !== 'stable')
     throw invalidOperation('table is not super table', table.name);
   checkTarget(action, table);
-  if (action.kind === 'setTag') return setTag(context, db, table, action);
+  if (action.kind === 'setTag')
+    return retryAfterSplit(() => {
+      const current = requireDb(context, statement.table.db, session);
+      return setTag(context, current, requireTable(current, table.name), action);
+    });
   if (action.kind === 'setKeep') {
     const { days } = action;
     checkStableKeep(db, days);

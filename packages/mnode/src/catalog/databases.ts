@@ -14,6 +14,7 @@ import { commit, stateOf, type Context } from '../context.ts';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { changeOptions, newOptions } from './db-options.ts';
+import { softDropRecord } from './soft-drop.ts';
 
 const NAME_BYTES_MAX = 64;
 /** The value of `update` with which a second row under a timestamp changes the columns that it names, as in TDengine 3. */
@@ -75,6 +76,7 @@ export async function dropDatabase(
 ): Promise<AdminResult> {
   const { name } = statement;
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('invalid name', name);
+  await context.archiveNow(name);
   const db = stateOf(context).dbs.get(name);
   if (db === undefined) {
     if (statement.ifExists) return done;
@@ -90,13 +92,26 @@ export async function dropDatabase(
     dnodeIds: holdersOf(vgroup),
   }));
   try {
-    await commit(context, [{ kind: 'dropDb', name, vgIds }], commands);
+    await commit(
+      context,
+      [softDropRecord(context, name) ?? { kind: 'dropDb', name, vgIds }],
+      commands,
+    );
   } finally {
     context.notify({ db: name, table: undefined });
     // Their grants went with it.
     for (const user of granted) context.notify({ db: '', table: undefined, user });
   }
   return done;
+}
+
+/** Throws unless a new database may have this name. */
+export function requireFreeDbName(context: Context, name: string): void {
+  if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
+  if (stateOf(context).dbs.has(name))
+    throw new TaosError(ErrorCode.MND_DB_ALREADY_EXIST, undefined, {
+      detail: `database ${name} exists; choose another name with: as <name>`,
+    });
 }
 
 /** Only says whether there is such a database: what is in use is the session's. */

@@ -1,7 +1,7 @@
 /** Gives new tables a vgroup, making vgroups where the plan wants them. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { planPlacement, vgroupLimit, type Placement } from '../allocate/placement.ts';
-import { chooseReplicas } from '../allocate/replicas.ts';
+import { chooseReplicas, type PlaceableDnode } from '../allocate/replicas.ts';
 import { hasRoom } from '../balance/score.ts';
 import { absenceOf, coresOnline, usableDnodes, vnodeCount } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
@@ -61,11 +61,7 @@ function planWithReplicas(
   const limit = vgroupLimit(config.placement, coresOnline(cluster));
   const plan = planPlacement(before, count, config.placement, limit);
   if (plan.newVgroups === 0) return { plan, places: [] };
-  const usable = usableDnodes(cluster).map((dnode) => ({
-    ...dnode,
-    vnodes: vnodeCount(cluster.state, dnode.id),
-    masters: cluster.state.vgroups.firstsOn(dnode.id),
-  }));
+  const usable = placeableDnodes(context);
   const { replica } = db.options;
   const placesOn = (dnodes: typeof usable): number[][] | undefined =>
     chooseReplicas(dnodes, plan.newVgroups, replica, config.cluster.mnodeEqualVnodeNum);
@@ -83,6 +79,15 @@ function planWithReplicas(
   throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
     detail: `${db.name} has replica ${replica}, but only ${usable.length} online dnodes accept vnodes`,
   });
+}
+
+/** The dnodes that take vnodes now, with what they have. */
+export function placeableDnodes({ cluster }: Pick<Context, 'cluster'>): PlaceableDnode[] {
+  return usableDnodes(cluster).map((dnode) => ({
+    ...dnode,
+    vnodes: vnodeCount(cluster.state, dnode.id),
+    masters: cluster.state.vgroups.firstsOn(dnode.id),
+  }));
 }
 
 /** 820: every vgroup has as many tables as it may. */

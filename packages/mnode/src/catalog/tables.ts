@@ -16,6 +16,7 @@ import { schemaOfTable, vgroupOf, type DbState } from '../sdb/db-state.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
 import { noRoom, placeTables } from './place.ts';
+import { softDropRecord } from './soft-drop.ts';
 import { checkStableKeep, stableKeep } from './stable-keep.ts';
 
 const NAME_BYTES_MAX = 192;
@@ -122,8 +123,10 @@ export async function dropTable(
   statement: DropTable,
   session: Session,
 ): Promise<AdminResult> {
-  const db = requireDb(context, statement.table.db, session);
   const { name } = statement.table;
+  const before = requireDb(context, statement.table.db, session);
+  if (isLastOfVgroup(before, name)) await context.archiveNow(before.name);
+  const db = requireDb(context, statement.table.db, session);
   const stable = db.stables.get(name);
   const ordinal = stable === undefined ? db.tables.findText(name) : -1;
   if (stable === undefined && ordinal < 0) {
@@ -132,7 +135,8 @@ export async function dropTable(
   }
   try {
     if (stable !== undefined) {
-      await commit(context, [{ kind: 'dropStable', db: db.name, uid: stable.uid }]);
+      const final = { kind: 'dropStable', db: db.name, uid: stable.uid } as const;
+      await commit(context, [softDropRecord(context, db.name, stable) ?? final]);
     } else {
       if (statement.stable) {
         throw new TaosError(ErrorCode.MND_INVALID_TABLE_TYPE, undefined, {
@@ -147,6 +151,11 @@ export async function dropTable(
   return done;
 }
 
+function isLastOfVgroup(db: DbState, name: string): boolean {
+  const ordinal = db.tables.findText(name);
+  return ordinal >= 0 && vgroupOf(db, db.tables.vgId(ordinal)).tables === 1;
+}
+
 /**
  * Drops a child table or a normal one. The last table of a vgroup takes the vgroup with it: an empty one would count
  * against `maxVgroupsPerDb` and keep its threads and files busy.
@@ -155,13 +164,16 @@ async function dropOne(context: Context, db: DbState, name: string): Promise<voi
   const ordinal = db.tables.findText(name);
   const uid = db.tables.uid(ordinal);
   const vgId = db.tables.vgId(ordinal);
-  const records: SdbRecord[] = [{ kind: 'dropTables', db: db.name, tables: [{ name, uid, vgId }] }];
+  const soft = softDropRecord(context, db.name, { name, uid });
+  const records: SdbRecord[] = [
+    soft ?? { kind: 'dropTables', db: db.name, tables: [{ name, uid, vgId }] },
+  ];
   const vgroup = vgroupOf(db, vgId);
   if (vgroup.tables > 1) {
     await commit(context, records);
     return;
   }
-  records.push({ kind: 'dropVgroup', db: db.name, vgId });
+  if (soft === undefined) records.push({ kind: 'dropVgroup', db: db.name, vgId });
   const dnodeIds = holdersOf(vgroup);
   try {
     await commit(context, records, [{ kind: 'drop', vgId, dnodeIds }]);

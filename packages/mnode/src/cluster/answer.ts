@@ -52,7 +52,7 @@ export function repairCommands(
     there.add(vgId);
     const place = findVgroup(view.state, vgId);
     if (place === undefined) {
-      const wasHere = vgId > 1 && vgId < view.state.nextVgId;
+      const wasHere = vgId > 1 && vgId < view.state.nextVgId && view.building?.has(vgId) !== true;
       if (wasHere && !mayBeLostVgroup(view.state, vgId)) commands.push({ kind: 'drop', vgId });
     } else if (!holdersOf(place.vgroup).includes(dnodeId)) {
       if (isOutside(view, place.vgroup, dnodeId)) commands.push({ kind: 'drop', vgId });

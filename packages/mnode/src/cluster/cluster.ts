@@ -28,6 +28,7 @@ export class Cluster implements ClusterView {
   readonly doorkeeper: Doorkeeper;
   readonly joiningMnodes: JoiningMnodes;
   readonly streamRuns = new ReportedRuns();
+  readonly building = new Set<number>();
   readonly #context: ClusterContext;
   readonly #runner: Runner;
   readonly #formatGate: FormatGate;

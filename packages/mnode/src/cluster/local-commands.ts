@@ -1,6 +1,6 @@
 /** Dnode commands where there is one dnode only: its own vnodes, in process. */
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
-import type { DnodeCommands, VnodeService } from '@tdnode/rpc';
+import type { DnodeCommands, ImageService, VnodeService } from '@tdnode/rpc';
 import { dropVnode, vnodeExists } from '../delivery/vnode-commands.ts';
 
 /** Commands that reach `self`, and nobody else. */
@@ -33,3 +33,11 @@ export function localCommands(vnodes: VnodeService, self: number): DnodeCommands
     },
   };
 }
+
+/** Where nothing can copy vnodes. */
+export const noImages: ImageService = () =>
+  Promise.reject(
+    new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
+      detail: 'this program runs without a dnode, so it cannot copy vnodes',
+    }),
+  );

@@ -21,6 +21,8 @@ export interface ClusterView {
   readonly liveness: Liveness;
   /** This dnode, which is there without reports. */
   readonly self: number;
+  /** Vgroups that this leader is about to add. Their vnodes are opened first, and must not be dropped as unknown meanwhile. */
+  readonly building?: ReadonlySet<number>;
 }
 
 /** All vgroups, by database in order of creation. */
@@ -215,6 +217,7 @@ export function balanceVgroups(
       replicas,
       wanted: db.options.replica,
       move,
+      isPinned: vgroup.marks.pinnedAt === view.state.nextDnodeId,
       master: master?.dnodeId,
       lost: replicas.filter((id) => isLost(vgId, id)),
       damaged: replicas.filter((id) => view.liveness.of(id).vnodes.get(vgId)?.damaged),

@@ -1,9 +1,12 @@
 /** The changes that bring a vnode's catalog in line with the mnode's, where the numbered changes cannot. Pure. */
 import { decodeChanges, type Change, type VnodeCatalog } from '@tdnode/rpc';
-import { normalTableChanges, schemaChange } from '../sdb/change-queue.ts';
-import { schemaOfTable } from '../sdb/db-state.ts';
+import { normalTableChanges, schemaChange, type SchemaDefinition } from '../sdb/change-queue.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { recordsOf } from '../sdb/dropped.ts';
+import { SEGMENT_FORMAT_2_LEVEL } from '../sdb/records.ts';
 import { isSkippedUid } from '../sdb/skipped-ids.ts';
 import type { SdbState } from '../sdb/state.ts';
+import { entryOf, visitTableRows, type TableEntry } from '../sdb/table-rows.ts';
 import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 
 const decoder = new TextDecoder();
@@ -23,29 +26,48 @@ function wasIssued({ nextUid, skipped }: SdbState, uid: number): boolean {
 }
 
 /** Each child table that is created by a change still in the queue, as a change of its own. */
-function queuedChildren({ vgroup }: VgroupPlace): Map<number, Change> {
+function queuedChildren(queue: readonly Change[]): Map<number, Change> {
   const children = new Map<number, Change>();
-  for (const change of vgroup.changes.payloads.flatMap((payload) => decodeChanges(payload))) {
+  for (const change of queue) {
     if (change.kind !== 'createTables') continue;
     for (const table of change.tables) children.set(table.uid, { ...change, tables: [table] });
   }
   return children;
 }
 
+/** What vnodes hold of a database: its catalog, and what was dropped and is not purged yet. */
+function storedIn(db: DbState): {
+  readonly schemas: ReadonlyMap<number, SchemaDefinition>;
+  readonly visitTables: (visit: (table: TableEntry) => void) => void;
+} {
+  const dropped = [...db.dropped.values()].flatMap((entry) => recordsOf(entry, db.name));
+  const schemas = new Map<number, SchemaDefinition>(db.schemaByUid);
+  for (const record of dropped) if (record.kind === 'putSchema') schemas.set(record.uid, record);
+  return {
+    schemas,
+    visitTables(visit) {
+      db.tables.forEach((name, ordinal) => visit(entryOf(db, name, ordinal)));
+      for (const record of dropped)
+        if (record.kind === 'putTables') visitTableRows(record.rows, visit);
+    },
+  };
+}
+
 /** Compares what a vnode has with what its vgroup is to have. */
 export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCatalog): Resync {
   const { db, vgroup } = place;
-  const changes = [...db.stables.values()].map(schemaChange);
+  const { schemas, visitTables } = storedIn(db);
+  const changes = [...schemas.values()].filter(({ isStable }) => isStable).map(schemaChange);
   const surplus = new Set(found.tableUids);
   const versions = new Map(
     Array.from(found.schemaUids, (uid, i) => [uid, found.schemaVersions[i]!]),
   );
-  const queued = queuedChildren(place);
+  const queue = vgroup.changes.payloads.flatMap((payload) => decodeChanges(payload));
+  const queued = queuedChildren(queue);
   const untagged: string[] = [];
-  db.tables.forEach((nameBytes, ordinal) => {
-    if (db.tables.vgId(ordinal) !== vgroup.vgId) return;
-    const uid = db.tables.uid(ordinal);
-    const entry = schemaOfTable(db, ordinal);
+  visitTables(({ name: nameBytes, uid, vgId, schemaUid }) => {
+    const entry = schemas.get(schemaUid);
+    if (vgId !== vgroup.vgId || entry === undefined) return;
     const isThere = surplus.delete(uid);
     if (!entry.isStable) {
       if (!isThere || versions.get(uid) !== entry.schema.version)
@@ -55,17 +77,25 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
     } else if (!isThere) {
       const name = decoder.decode(nameBytes);
       untagged.push(name);
-      changes.push({
-        kind: 'createTables',
-        schemaUid: entry.uid,
-        tables: [{ uid, name, tags: [] }],
-      });
+      changes.push({ kind: 'createTables', schemaUid, tables: [{ uid, name, tags: [] }] });
     }
   });
   const uids = [...surplus].filter((uid) => wasIssued(state, uid));
   if (uids.length > 0) changes.push({ kind: 'dropTables', uids });
   for (const uid of found.schemaUids)
-    if (!db.schemaByUid.has(uid) && wasIssued(state, uid))
-      changes.push({ kind: 'dropStable', uid });
-  return { changes, dropped: uids.length, untagged };
+    if (!schemas.has(uid) && wasIssued(state, uid)) changes.push({ kind: 'dropStable', uid });
+  const marks = state.featureLevel < SEGMENT_FORMAT_2_LEVEL ? [] : markChanges(place, queue);
+  return { changes: changes.concat(marks), dropped: uids.length, untagged };
+}
+
+/** Which tables are hidden or moved. An open split keeps its tables: it may still finish. */
+function markChanges({ db, vgroup }: VgroupPlace, queue: readonly Change[]): Change[] {
+  const { openSplit, lastSplit } = vgroup.marks;
+  const uids = [...db.dropped.keys()].filter((id) => id > 0);
+  const changes: Change[] = queue.filter(({ kind }) => kind === 'reveal'); // for the new names
+  changes.push({ kind: 'hide', uids, isComplete: true });
+  if (openSplit === 0)
+    changes.push({ kind: 'release', after: lastSplit, target: lastSplit, uids: [] });
+  if (lastSplit > 0) changes.push({ kind: 'purgeMoved', upTo: lastSplit });
+  return changes;
 }

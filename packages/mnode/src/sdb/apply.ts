@@ -4,18 +4,22 @@
  */
 import { assert } from '@tdnode/common';
 import { visitNewTables } from '@tdnode/rpc';
+import { applyOperation } from './apply-operations.ts';
 import { applyToUsers, forgetGrants } from './apply-users.ts';
 import type { FillMark } from './record-fields.ts';
 import { gatedKind } from './known-kinds.ts';
+import { isOperationRecord } from './operation-records.ts';
 import {
   SEGMENT_FORMAT_2_LEVEL,
   type ChildRun,
   type PutSchema,
+  type RecordInDb,
   type SdbRecord,
 } from './records.ts';
 import { MNODE_VGID } from './replication.ts';
 import type { SdbState } from './state.ts';
 import {
+  NO_MARKS,
   emptyDb,
   schemaOfTable,
   vgroupOf,
@@ -90,11 +94,12 @@ export function applyRecord(state: SdbState, record: SdbRecord): void {
       return;
     }
     default:
-      applyInDb(state, record);
+      if (isOperationRecord(record)) applyOperation(state, record, applyRecord);
+      else applyInDb(state, record);
   }
 }
 
-function applyInDb(state: SdbState, record: Extract<SdbRecord, { readonly db: string }>): void {
+function applyInDb(state: SdbState, record: RecordInDb): void {
   if (isOfReports(record)) {
     setMembers(state, record);
     return;
@@ -198,6 +203,7 @@ function addVgroup(
     changes: { isNumbered: false, trimmed: 0, payloads: [] },
     owed: [],
     tables: 0,
+    marks: NO_MARKS,
   };
   db.vgroups.push(vgroup);
   state.vgroups.add(db, vgroup);

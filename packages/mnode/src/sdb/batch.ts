@@ -48,3 +48,9 @@ export function decodeBatch(payload: Uint8Array): SdbRecord[] {
     throw new CorruptionError('', reader.offset, `metadata batch: ${reader.error}`);
   return records;
 }
+
+/** A batch without room for a WAL header, as dropped objects and backups keep it. */
+export function encodeBatch(records: readonly SdbRecord[]): Uint8Array {
+  const { bytes, length } = new BatchEncoder().encode(records);
+  return bytes.subarray(RECORD_HEADER_BYTES, RECORD_HEADER_BYTES + length);
+}

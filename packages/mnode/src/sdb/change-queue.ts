@@ -14,18 +14,16 @@ export function lastChangeOf({ changes }: VgroupState): number {
   return changes.trimmed + changes.payloads.length;
 }
 
+/** What a vnode must know of a supertable or a normal table. */
+export type SchemaDefinition = Pick<SchemaState, 'uid' | 'name' | 'isStable' | 'schema'>;
+
 /** The change that gives a vnode the current schema of a supertable or a normal table. */
-export function schemaChange({
-  uid,
-  name,
-  isStable,
-  schema,
-}: Pick<SchemaState, 'uid' | 'name' | 'isStable' | 'schema'>): Change {
+export function schemaChange({ uid, name, isStable, schema }: SchemaDefinition): Change {
   return { kind: 'putSchema', uid, name, isStable, schema };
 }
 
 /** The changes that create a normal table. */
-export function normalTableChanges(entry: SchemaState): Change[] {
+export function normalTableChanges(entry: SchemaDefinition): Change[] {
   const { uid, name } = entry;
   return [
     schemaChange(entry),
@@ -67,6 +65,9 @@ export function queueChanges(state: SdbState, record: SdbRecord): void {
         );
       }
       return;
+    case 'queueChange':
+      vgroupOf(db, record.vgId).changes.payloads.push(new Uint8Array(record.payload));
+      return;
     case 'dropTables':
       for (const { uid, vgId } of record.tables)
         append([vgroupOf(db, vgId)], [{ kind: 'dropTables', uids: [uid] }]);
@@ -75,7 +76,8 @@ export function queueChanges(state: SdbState, record: SdbRecord): void {
   }
 }
 
-function append(vgroups: readonly VgroupState[], changes: readonly Change[]): void {
+/** Queues changes as one payload for each of the vgroups. */
+export function append(vgroups: readonly VgroupState[], changes: readonly Change[]): void {
   if (vgroups.length === 0) return;
   const payload = encodeChanges(changes);
   for (const vgroup of vgroups) vgroup.changes.payloads.push(payload);

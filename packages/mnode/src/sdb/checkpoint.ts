@@ -8,16 +8,11 @@
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CorruptionError, type FileSystem } from '@tdnode/common';
 import { applyRecord, beginWithTables } from './apply.ts';
-import {
-  SEGMENT_FORMAT_2_LEVEL,
-  decodeRecord,
-  streamRecords,
-  writeRecord,
-  type SdbRecord,
-} from './records.ts';
+import { SEGMENT_FORMAT_2_LEVEL, decodeRecord, writeRecord, type SdbRecord } from './records.ts';
 import { MNODE_VGID } from './replication.ts';
 import { emptyState, type SdbState } from './state.ts';
-import type { DbState, VgroupState } from './db-state.ts';
+import type { DbState } from './db-state.ts';
+import { databaseDefinitions, userRecords } from './definitions.ts';
 import type { TableList } from './table-index.ts';
 
 /** Its name in the mnode's folder. */
@@ -171,54 +166,15 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   if (state.clusterId !== '')
     records.push({ kind: 'cluster', id: state.clusterId, created: state.clusterCreated });
   if (state.featureLevel >= SEGMENT_FORMAT_2_LEVEL) records.push({ kind: 'enableSegmentFormat2' });
-  for (const user of state.users.values()) {
-    records.push({ kind: 'putUser', user });
-    if (user.grants !== undefined)
-      records.push({ kind: 'setGrants', user: user.name, grants: user.grants });
-    if (user.tokens !== undefined)
-      records.push({ kind: 'setTokens', user: user.name, tokens: user.tokens });
-    if (user.dialect !== undefined)
-      records.push({ kind: 'setUserDialect', user: user.name, dialect: user.dialect });
-  }
+  for (const user of state.users.values()) records.push(...userRecords(user));
   for (const dnode of state.dnodes.values()) records.push({ kind: 'putDnode', dnode });
   for (const mnode of state.mnodes.values()) records.push({ kind: 'putMnode', mnode });
   if (state.lastMnodeLife > 0)
     records.push({ kind: 'setLife', vgId: MNODE_VGID, life: state.lastMnodeLife });
   for (const ids of state.skipped) records.push({ kind: 'skipIds', ids });
-  for (const db of state.dbs.values()) {
-    records.push({ kind: 'putDb', name: db.name, created: db.created, options: db.options });
-    for (const vgroup of db.vgroups) records.push(...vgroupRecords(db.name, vgroup));
-    for (const entry of db.schemaByUid.values()) {
-      const { uid, name, isStable, created, nextColId, nextTagId, schema, keep } = entry;
-      records.push({
-        kind: 'putSchema',
-        db: db.name,
-        uid,
-        name,
-        isStable,
-        created,
-        nextColId,
-        nextTagId,
-        schema,
-      });
-      if (keep !== undefined) records.push({ kind: 'setStableKeep', db: db.name, uid, days: keep });
-    }
-    for (const stream of db.streams.values()) records.push(...streamRecords(db.name, stream));
-  }
-  return records;
-}
-
-function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
-  const { vgId, replicas, membersVersion, move, lastLife, hasBegun, changes, owed } = vgroup;
-  const records: SdbRecord[] = [{ kind: 'addVgroup', db, vgId, replicas }];
-  if (membersVersion > 0) records.push({ kind: 'setReplicas', db, vgId, membersVersion, replicas });
-  if (move !== undefined) records.push({ kind: 'setMove', db, vgId, move });
-  if (lastLife > 0) records.push({ kind: 'setLife', vgId, life: lastLife });
-  if (hasBegun) records.push({ kind: 'beginVgroup', db, vgId });
-  if (owed.length > 0) records.push({ kind: 'owe', db, vgId, records: owed });
-  const { isNumbered, trimmed, payloads } = changes;
-  if (isNumbered) records.push({ kind: 'setChanges', db, vgId, trimmed, payloads });
-  return records;
+  for (const dropped of state.dropped.values())
+    records.push({ kind: 'putDropped', db: '', dropped });
+  return records.concat([...state.dbs.values()].flatMap(databaseDefinitions));
 }
 
 /** The tables of one database, as they are now. */

@@ -73,6 +73,52 @@ export interface VgroupState {
   /** Records, encoded, that a checkpoint of release 0.1.0 owed to it: see old-changes.ts. */
   owed: readonly Uint8Array[];
   tables: number;
+  marks: VgroupMarks;
+}
+
+/** What splits and balancing have to remember of a vgroup. A split is named by the id of its new vgroup; 0: none. */
+export interface VgroupMarks {
+  /** The split that has stopped writes to some tables and is not finished. */
+  readonly openSplit: number;
+  /** The last finished split. */
+  readonly lastSplit: number;
+  /** Its vnodes still hold tables that splits have moved. */
+  readonly hasMovedTables: boolean;
+  /** Its files have many rows of tables that are gone. */
+  readonly needsCompaction: boolean;
+  /** The vgroup that it was split from, and the last version of that one which it has. */
+  readonly parent: number;
+  readonly parentVersion: number;
+  /** `balance database` placed it. The balance by scores leaves it there while `nextDnodeId` has this value. */
+  readonly pinnedAt: number;
+}
+
+/** The marks of a new vgroup. */
+export const NO_MARKS: VgroupMarks = {
+  openSplit: 0,
+  lastSplit: 0,
+  hasMovedTables: false,
+  needsCompaction: false,
+  parent: 0,
+  parentVersion: 0,
+  pinnedAt: 0,
+};
+
+/** Something that was dropped and can be brought back. A vgroup is among them while it holds only dropped tables. */
+export interface Dropped {
+  /** The uid of a table or supertable, the negated id of a vgroup, or for a database the WAL version of its drop. */
+  readonly id: number;
+  readonly what: 'database' | 'stable' | 'table' | 'vgroup';
+  readonly name: string;
+  /** Ms since 1970. */
+  readonly droppedAt: number;
+  /** The supertable of a child table; otherwise 0. */
+  readonly stableUid: number;
+  readonly tables: number;
+  /** The vgroups that have its rows. */
+  readonly vgIds: readonly number[];
+  /** The batch of records that creates it again. */
+  readonly records: Uint8Array;
 }
 
 export interface DbState {
@@ -93,6 +139,8 @@ export interface DbState {
   readonly tables: TableIndex;
   /** By the uid of the table that they write. */
   readonly streams: Map<number, StreamState>;
+  /** By id, oldest first. */
+  readonly dropped: Map<number, Dropped>;
 }
 
 /** A move of a vgroup in which the target, if there is one, gets the next life. */
@@ -117,6 +165,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     schemaByUid: new Map(),
     tables: new TableIndex(),
     streams: new Map(),
+    dropped: new Map(),
   };
 }
 

@@ -21,7 +21,8 @@ export function lastKindOf(told: string): number {
 
 /** What a dnode has to say that it reads, for this record. Every dnode of this RPC protocol reads the change queues. */
 export function gatedKind(record: SdbRecord): number {
-  return record.kind === 'setChanges' || record.kind === 'trimChanges' ? 0 : kindNumber(record);
+  if (record.kind === 'setChanges' || record.kind === 'trimChanges') return 0;
+  return Math.min(kindNumber(record), LAST_KIND);
 }
 
 /** The newest kind among records that some dnode may not read; 0: all do. */

@@ -14,6 +14,13 @@ import {
 } from '@tdnode/common';
 import { readSchema, writeSchema } from '@tdnode/rpc';
 import type { TokenState } from '../auth/tokens.ts';
+import {
+  OperationKind,
+  isOperationRecord,
+  readOperation,
+  writeOperation,
+  type OperationRecord,
+} from './operation-records.ts';
 import * as fields from './record-fields.ts';
 import type { FillMark } from './record-fields.ts';
 import type { SkippedIds } from './skipped-ids.ts';
@@ -47,6 +54,7 @@ export interface PutSchema {
 }
 
 export type SdbRecord =
+  | OperationRecord
   | { readonly kind: 'cluster'; readonly id: string; readonly created: number }
   | { readonly kind: 'putUser'; readonly user: UserState }
   | { readonly kind: 'dropUser'; readonly name: string }
@@ -212,10 +220,11 @@ const Kind = {
   /** `putSchema` with a JSON or VARBINARY type, which older builds must not receive. */
   putSchemaWithNewTypes: 34,
   enableSegmentFormat2: 35,
+  ...OperationKind,
 } as const satisfies { readonly [K in SdbRecord['kind'] | 'putSchemaWithNewTypes']: number };
 
-/** The kinds that this program reads are those up to this one: see sdb/known-kinds.ts. */
-export const LAST_KIND = Math.max(...Object.values(Kind));
+/** The feature level of this build: see sdb/known-kinds.ts. The kinds of `OperationKind` came with level 35. */
+export const LAST_KIND: number = Kind.enableSegmentFormat2;
 
 /** The feature level from which vnodes write segment format 2. */
 export const SEGMENT_FORMAT_2_LEVEL: number = Kind.enableSegmentFormat2;
@@ -306,11 +315,13 @@ export function writeRecord(writer: ByteWriter, record: SdbRecord): void {
       return;
     default:
       writer.string(record.db);
-      writeInDb(writer, record);
+      if (isOperationRecord(record)) writeOperation(writer, record);
+      else writeInDb(writer, record);
   }
 }
 
-type RecordInDb = Extract<SdbRecord, { readonly db: string }>;
+/** The records that change one existing database's catalog or vgroups. */
+export type RecordInDb = Exclude<Extract<SdbRecord, { readonly db: string }>, OperationRecord>;
 
 function writePutSchema(writer: ByteWriter, record: PutSchema): void {
   writer.f64(record.uid);
@@ -462,8 +473,10 @@ function readRecord(reader: ByteReader): SdbRecord {
       return { kind: 'enableSegmentFormat2' };
     case Kind.setLife:
       return { kind: 'setLife', vgId: reader.u32(), life: reader.u32() };
-    default:
-      return readInDb(reader, kind, reader.string());
+    default: {
+      const db = reader.string();
+      return readOperation(reader, kind, db) ?? readInDb(reader, kind, db);
+    }
   }
 }
 

@@ -53,6 +53,8 @@ export interface SdbOptions extends Pick<MachineOptions, 'early'> {
   readonly dnodeId: number;
   /** Left out: this mnode is the only one. */
   readonly replication?: MnodeReplication;
+  /** See `ReplicaServices.heldFrom`. */
+  readonly heldFrom?: ((logBytes: number) => number) | undefined;
 }
 
 /** A leader without a checkpoint offers its leadership at this interval: 2 s. */
@@ -458,7 +460,7 @@ export class Sdb {
 }
 
 function openReplica(options: SdbOptions, machine: SdbMachine, onSynced: () => void): Replica {
-  const { fs, dir, clock, logger, dnodeId, replication } = options;
+  const { fs, dir, clock, logger, dnodeId, replication, heldFrom } = options;
   const { bandwidth, segmentBytes, createCore } = replication ?? {};
   return Replica.open(
     {
@@ -469,6 +471,7 @@ function openReplica(options: SdbOptions, machine: SdbMachine, onSynced: () => v
       onSynced,
       random: replication?.random ?? systemRandom,
       send: (to, parts, lane) => replication?.send(to, parts, lane),
+      ...(heldFrom === undefined ? {} : { heldFrom }),
       ...(bandwidth === undefined ? {} : { bandwidth }),
       ...(createCore === undefined ? {} : { createCore }),
     },

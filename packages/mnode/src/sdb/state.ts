@@ -4,7 +4,7 @@
  */
 import { replicaIdOf, type SqlDialect, type UserRights } from '@tdnode/common';
 import type { DnodeAddress, DnodeRole } from '@tdnode/rpc';
-import type { DbState } from './db-state.ts';
+import type { DbState, Dropped } from './db-state.ts';
 import type { SkippedIds } from './skipped-ids.ts';
 import type { TokenState } from '../auth/tokens.ts';
 import { VgroupIndex } from './vgroup-index.ts';
@@ -61,6 +61,8 @@ export interface SdbState {
   /** By dnode id, in order of creation. */
   readonly mnodes: Map<number, MnodeState>;
   readonly dbs: Map<string, DbState>;
+  /** Databases that can be brought back, by id, oldest first. */
+  readonly dropped: Map<number, Dropped>;
   /** Of all databases. */
   readonly vgroups: VgroupIndex;
   /** Ids that are not given out because of take-overs, by epoch. */
@@ -83,6 +85,7 @@ export function emptyState(): SdbState {
     addresses: undefined,
     mnodes: new Map(),
     dbs: new Map(),
+    dropped: new Map(),
     vgroups: new VgroupIndex(),
     skipped: [],
   };

@@ -104,6 +104,12 @@ export class TableIndex {
     });
   }
 
+  /** Puts the tables with these uids into another vgroup. */
+  move(uids: ReadonlySet<number>, vgId: number): void {
+    for (let ordinal = 0; ordinal < this.#rows; ordinal++)
+      if (uids.has(this.#uids[ordinal]!)) this.#vgIds[ordinal] = vgId;
+  }
+
   uid(ordinal: number): number {
     return this.#uids[ordinal]!;
   }

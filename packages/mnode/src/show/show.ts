@@ -6,6 +6,7 @@ import type { Context } from '../context.ts';
 import * as cluster from './cluster.ts';
 import { showClusterDnodes, showClusterVnodes } from './cluster-picture.ts';
 import { showDatabases } from './databases.ts';
+import { showDropped } from './dropped.ts';
 import { showPrivileges } from './privileges.ts';
 import { rowsResult, text } from './rows.ts';
 import { showTokens } from './tokens.ts';
@@ -27,6 +28,8 @@ export async function show(
       return showStables(context, statement, session);
     case 'vgroups':
       return showVgroups(context, statement, session);
+    case 'dropped':
+      return showDropped(context, session);
     case 'views':
       return rowsResult([text('view_name', 192)], []); // there is no `create view`
     case 'cluster':
@@ -65,6 +68,8 @@ export async function show(
     case 'vnodes':
       if (statement.argument === undefined) throw invalidOperation('No specified ip of dnode');
       return cluster.showVnodes(context, statement.argument.text);
+    case 'backups': // these two: operations.ts
+    case 'jobs':
     case 'accounts':
     case 'grants':
     case 'topics':

@@ -171,6 +171,12 @@ function apply(vnode: FakeVnode, change: Change): void {
     case 'setTag':
       vnode.tables.get(change.uid)!.tags.set(change.colId, change.value);
       return;
+    case 'hide':
+    case 'reveal':
+    case 'release':
+    case 'purgeMoved':
+    case 'placement':
+      return; // these decide which tables queries see; tests read them from `log`
     case 'deleteRows':
       throw new Error('the mnode deletes no rows');
   }

@@ -3,7 +3,7 @@
  * and retry once if the catalog was outdated. A retry leaves out the tables whose rows are already stored.
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { VnodeService } from '@tdnode/rpc';
+import { pausedForSplit, type VnodeService } from '@tdnode/rpc';
 import { Submission, type VgroupSubmit } from './submission.ts';
 
 /** What earlier attempts of a write have stored. */
@@ -16,7 +16,7 @@ export interface WriteSource<Result> {
    * anything else runs. If tables must first be looked up, created or altered, it returns that work and is called again afterwards.
    */
   next(progress: Progress): readonly VgroupSubmit[] | Promise<void>;
-  /** Forgets what may have caused an error, and returns whether another attempt can succeed. Called at most once. */
+  /** Forgets what may have caused an error, and returns whether another attempt can succeed. Called once, and again while a split lasts. */
   recover(error: TaosError): boolean;
   /** The outcome, once the payloads returned last are stored. */
   result(): Result;
@@ -32,7 +32,7 @@ export async function runWrite<Result>(
 ): Promise<Result> {
   const submission = new Submission(vnodes);
   let isRetry = false;
-  for (let round = 0; round < MAX_ROUNDS; round++) {
+  for (let round = 0, pauses = 0; round < MAX_ROUNDS; round++) {
     const step = source.next(submission);
     let failure: TaosError | undefined;
     if (step instanceof Promise) {
@@ -41,6 +41,11 @@ export async function runWrite<Result>(
     } else {
       failure = await submission.send(step);
       if (failure === undefined) return source.result();
+    }
+    if (await pausedForSplit(failure, pauses++)) {
+      source.recover(failure);
+      round = 0;
+      continue;
     }
     if (isRetry || !source.recover(failure)) throw failure;
     isRetry = true;

@@ -5,7 +5,13 @@
  * delete, so a retry must leave out `storedTables`. Progress is kept by table, not by vgroup: a table that was dropped and
  * created again may now be in a vgroup that has already accepted other rows.
  */
-import { TaosError, summarizeSubmit, type SubmitSummary, type VgId } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  summarizeSubmit,
+  type SubmitSummary,
+  type VgId,
+} from '@tdnode/common';
 import type { VnodeService } from '@tdnode/rpc';
 import { isUnstored } from './write-errors.ts';
 
@@ -81,7 +87,10 @@ export class Submission {
 
   /** One error for all vgroups. It allows a retry only if all do: any other write may have been stored. */
   #combine(failures: readonly Failure[]): TaosError {
-    const { error } = failures.find((one) => !isUnstored(one.error)) ?? failures[0]!;
+    const { error } =
+      failures.find((one) => !isUnstored(one.error)) ??
+      failures.find((one) => one.error.code !== ErrorCode.TDB_TABLE_RECONFIGURE) ??
+      failures[0]!;
     const total = failures.reduce((sum, { rows }) => sum + rows, this.#storedRows);
     const vgroups = failures.map(({ vgId }) => vgId).join(', ');
     const count = `${this.#storedRows} of ${total} rows are stored; those for vgroup ${vgroups} are not`;

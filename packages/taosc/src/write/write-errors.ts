@@ -4,6 +4,8 @@ import { ErrorCode, type TaosError } from '@tdnode/common';
 const STALE: ReadonlySet<number> = new Set([
   ErrorCode.TDB_INVALID_TABLE_ID,
   ErrorCode.TDB_IVD_TB_SCHEMA_VERSION,
+  // A split is moving the table.
+  ErrorCode.TDB_TABLE_RECONFIGURE,
   // The vgroup is gone, or the mnode has just changed its leader.
   ErrorCode.VND_INVALID_VGROUP_ID,
 ]);

@@ -1,0 +1,148 @@
+/**
+ * Long work of the mnode leader: backups, restores, splits and balancing. Jobs on one database run one after the other. They are kept
+ * in memory only; each leaves the cluster consistent wherever it is interrupted.
+ */
+import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
+
+/** Finished jobs that `show jobs` still lists. */
+const FINISHED_KEPT = 100;
+/** Jobs that may wait or run. */
+const UNFINISHED_MAX = 100;
+
+/** A job, as its work sees it. */
+export interface Job {
+  readonly id: number;
+  /** Aborted by `kill job`, and when this mnode stops being the leader. */
+  readonly signal: AbortSignal;
+  /** What it is doing; afterwards its result or error. */
+  message: string;
+  doneBytes: number;
+  totalBytes: number;
+}
+
+/** A job, as `show jobs` lists it. */
+export interface ListedJob extends Job {
+  readonly statement: string;
+  readonly user: string;
+  readonly created: number;
+  state: 'waiting' | 'running' | 'done' | 'failed';
+  /** The error code of a failed job; otherwise 0. */
+  code: number;
+}
+
+/** A job to start. */
+export interface NewJob {
+  readonly statement: string;
+  readonly user: string;
+  /** The databases that no other job may work on meanwhile; undefined: all. */
+  readonly databases: readonly string[] | undefined;
+  /** Resolves with a sentence about the result. */
+  readonly run: (job: Job) => Promise<string>;
+}
+
+interface Entry {
+  readonly job: ListedJob;
+  readonly databases: readonly string[] | undefined;
+  readonly controller: AbortController;
+  /** Never rejects. */
+  readonly ended: Promise<void>;
+}
+
+/** The jobs of one mnode. */
+export class Jobs {
+  readonly #clock: Clock;
+  readonly #logger: Logger;
+  readonly #unfinished = new Map<number, Entry>();
+  #finished: ListedJob[] = [];
+  #lastId = 0;
+
+  constructor(clock: Clock, logger: Logger) {
+    this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  /** Returns the job at once. Its id is the time, so that another leader does not reuse it. */
+  start({ statement, user, databases, run }: NewJob): ListedJob {
+    if (this.#unfinished.size >= UNFINISHED_MAX)
+      throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
+        detail: `${UNFINISHED_MAX} jobs are waiting or running; see show jobs`,
+      });
+    const created = this.#clock.now();
+    const id = (this.#lastId = Math.max(this.#lastId + 1, Math.floor(created)));
+    const controller = new AbortController();
+    const progress = {
+      state: 'waiting',
+      message: '',
+      doneBytes: 0,
+      totalBytes: 0,
+      code: 0,
+    } as const;
+    const job: ListedJob = { id, statement, user, created, signal: controller.signal, ...progress };
+    const earlier = [...this.#unfinished.values()].filter(
+      (other) => databases?.some((db) => other.databases?.includes(db) ?? true) ?? true,
+    );
+    this.#unfinished.set(id, { job, databases, controller, ended: this.#run(job, earlier, run) });
+    return job;
+  }
+
+  /** All that are known, oldest first. */
+  list(): ListedJob[] {
+    const unfinished = Array.from(this.#unfinished.values(), ({ job }) => job);
+    return [...this.#finished, ...unfinished].sort((a, b) => a.id - b.id);
+  }
+
+  /** Asks a job to stop; false if no such job waits or runs. */
+  kill(id: number): boolean {
+    const entry = this.#unfinished.get(id);
+    entry?.controller.abort(
+      new TaosError(ErrorCode.TSC_QUERY_CANCELLED, undefined, { detail: 'the job was killed' }),
+    );
+    return entry !== undefined;
+  }
+
+  /** Stops all jobs, because this mnode is no longer the leader. */
+  abandon(): void {
+    const reason = new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
+      detail: 'the mnode leader changed or stopped; run the statement again',
+    });
+    for (const { controller } of this.#unfinished.values()) controller.abort(reason);
+  }
+
+  async #run(job: ListedJob, earlier: readonly Entry[], run: NewJob['run']): Promise<void> {
+    try {
+      if (earlier.length > 0) job.message = `waiting for job ${earlier[0]!.job.id}`;
+      const aborted = new Promise((resolve) => job.signal.addEventListener('abort', resolve));
+      await Promise.race([Promise.all(earlier.map(({ ended }) => ended)), aborted]);
+      job.signal.throwIfAborted();
+      job.state = 'running';
+      job.message = await run(job);
+      job.state = 'done';
+    } catch (error) {
+      job.state = 'failed';
+      job.message = sentenceOf(error);
+      job.code = error instanceof TaosError ? error.code : ErrorCode.MND_APP_ERROR;
+    }
+    const line = `job ${job.id} (${job.statement}) ${job.state}: ${job.message}`;
+    this.#logger[job.state === 'done' ? 'info' : 'error']('MND', line);
+    this.#unfinished.delete(job.id);
+    this.#finished = [...this.#finished.slice(1 - FINISHED_KEPT), job];
+  }
+}
+
+/** Works on `items`, some at a time. After a failure it starts no more, waits for those that run, and throws the first. */
+export async function forEachLimited<T>(
+  items: Iterable<T>,
+  limit: number,
+  work: (item: T) => Promise<void>,
+): Promise<void> {
+  const queue = [...items].values();
+  const failures: unknown[] = [];
+  const worker = async (): Promise<void> => {
+    for (const item of queue) {
+      await work(item).catch((error: unknown) => failures.push(error));
+      if (failures.length > 0) return;
+    }
+  };
+  await Promise.all(Array.from({ length: limit }, worker));
+  if (failures.length > 0) throw failures[0];
+}

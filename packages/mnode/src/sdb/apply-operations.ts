@@ -1,0 +1,55 @@
+/** What the records of operation-records.ts do to the state. */
+import { assert } from '@tdnode/common';
+import { vgroupOf, type DbState } from './db-state.ts';
+import { droppedIn, purge, softDrop, undrop, type Apply } from './dropped.ts';
+import type { OperationRecord } from './operation-records.ts';
+import type { SdbState } from './state.ts';
+import { visitTableRows } from './table-rows.ts';
+
+/** `apply` takes the other records that some of these stand for. */
+export function applyOperation(state: SdbState, record: OperationRecord, apply: Apply): void {
+  const db = state.dbs.get(record.db);
+  assert(db !== undefined || record.db === '', `${record.kind} names a database that exists`);
+  switch (record.kind) {
+    case 'softDrop':
+      return softDrop(state, db!, record, apply);
+    case 'undrop':
+      return undrop(state, db, record, apply);
+    case 'purge':
+      return purge(state, db, record.ids);
+    case 'putDropped': {
+      const { dropped } = record;
+      droppedIn(state, db).set(dropped.id, { ...dropped, records: dropped.records.slice() });
+      return;
+    }
+    case 'putTables':
+      return putTables(db!, record.rows);
+    case 'moveTables':
+      db!.tables.move(new Set(record.uids), record.to);
+      vgroupOf(db!, record.from).tables -= record.uids.length;
+      vgroupOf(db!, record.to).tables += record.uids.length;
+      return;
+    case 'setMarks':
+      vgroupOf(db!, record.vgId).marks = record.marks;
+      return;
+    case 'queueChange': // change-queue.ts
+      return;
+    case 'reserveIds':
+      state.nextVgId = Math.max(state.nextVgId, record.nextVgId);
+      state.nextUid = Math.max(state.nextUid, record.nextUid);
+  }
+}
+
+/** A table whose vgroup was given up by `drop vgroup` is left out. */
+function putTables(db: DbState, rows: Uint8Array): void {
+  const vgroups = new Map(db.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
+  visitTableRows(rows, ({ name, uid, vgId, schemaUid, created }) => {
+    const vgroup = vgroups.get(vgId);
+    if (vgroup === undefined) return;
+    const schema = db.schemaByUid.get(schemaUid);
+    assert(schema !== undefined, 'a table follows its schema');
+    db.tables.add(name, { uid, vgId, schema: schema.ordinal, created });
+    schema.tables++;
+    vgroup.tables++;
+  });
+}

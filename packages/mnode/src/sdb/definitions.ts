@@ -1,0 +1,77 @@
+/** Parts of the state as the records that would create them, for checkpoints, dropped objects and backups. */
+import { NO_MARKS, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
+import type { FillMark } from './record-fields.ts';
+import { streamRecords, type SdbRecord } from './records.ts';
+import type { UserState } from './state.ts';
+import { encodeTableRows, entryOf } from './table-rows.ts';
+
+/** A user with grants, tokens and dialect. */
+export function userRecords(user: UserState): SdbRecord[] {
+  const { name, grants, tokens, dialect } = user;
+  const records: SdbRecord[] = [{ kind: 'putUser', user }];
+  if (grants !== undefined) records.push({ kind: 'setGrants', user: name, grants });
+  if (tokens !== undefined) records.push({ kind: 'setTokens', user: name, tokens });
+  if (dialect !== undefined) records.push({ kind: 'setUserDialect', user: name, dialect });
+  return records;
+}
+
+/** A database, but for its tables and fill mark. */
+export function databaseDefinitions(db: DbState): SdbRecord[] {
+  const { name, created, options } = db;
+  return [
+    { kind: 'putDb', name, created, options },
+    ...db.vgroups.flatMap((vgroup) => vgroupRecords(name, vgroup)),
+    ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
+    ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
+    ...Array.from(db.dropped.values(), (dropped) => ({
+      kind: 'putDropped' as const,
+      db: name,
+      dropped,
+    })),
+  ];
+}
+
+/** A whole database. */
+export function databaseRecords(db: DbState): SdbRecord[] {
+  const rows = encodeTableRows((add) =>
+    db.tables.forEach((name, ordinal) => add(entryOf(db, name, ordinal))),
+  );
+  return [
+    ...databaseDefinitions(db),
+    { kind: 'putTables', db: db.name, rows },
+    fillRecord(db.name, db),
+  ];
+}
+
+/** Sets where a database's next table goes. */
+export function fillRecord(db: string, { room, current }: FillMark): SdbRecord {
+  return { kind: 'putChildren', db, created: 0, fill: { room, current }, runs: [] };
+}
+
+/** A supertable, or the schema of a normal table. */
+export function schemaRecords(
+  db: string,
+  entry: Omit<SchemaState, 'ordinal' | 'tables'>,
+): SdbRecord[] {
+  const { uid, name, isStable, created, nextColId, nextTagId, schema, keep } = entry;
+  const records: SdbRecord[] = [
+    { kind: 'putSchema', db, uid, name, isStable, created, nextColId, nextTagId, schema },
+  ];
+  if (keep !== undefined) records.push({ kind: 'setStableKeep', db, uid, days: keep });
+  return records;
+}
+
+/** A vgroup with its queue of changes. */
+export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
+  const { vgId, replicas, membersVersion, move, lastLife, hasBegun, changes, owed, marks } = vgroup;
+  const records: SdbRecord[] = [{ kind: 'addVgroup', db, vgId, replicas }];
+  if (membersVersion > 0) records.push({ kind: 'setReplicas', db, vgId, membersVersion, replicas });
+  if (move !== undefined) records.push({ kind: 'setMove', db, vgId, move });
+  if (lastLife > 0) records.push({ kind: 'setLife', vgId, life: lastLife });
+  if (hasBegun) records.push({ kind: 'beginVgroup', db, vgId });
+  if (owed.length > 0) records.push({ kind: 'owe', db, vgId, records: owed });
+  if (marks !== NO_MARKS) records.push({ kind: 'setMarks', db, vgId, marks });
+  const { isNumbered, trimmed, payloads } = changes;
+  if (isNumbered) records.push({ kind: 'setChanges', db, vgId, trimmed, payloads });
+  return records;
+}

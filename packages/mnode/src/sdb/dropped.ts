@@ -1,0 +1,195 @@
+/**
+ * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that would create it again. Vnodes hide
+ * dropped tables; a vgroup without other tables is closed, and its vnodes wait in vnode_bak. Page: docs/format/mnode.md.
+ */
+import { encodeChanges } from '@tdnode/rpc';
+import { decodeBatch, encodeBatch } from './batch.ts';
+import { append, lastChangeOf, schemaChange } from './change-queue.ts';
+import {
+  schemaOfTable,
+  vgroupOf,
+  type DbState,
+  type Dropped,
+  type SchemaState,
+  type VgroupState,
+} from './db-state.ts';
+import { databaseRecords, schemaRecords, vgroupRecords } from './definitions.ts';
+import type { OperationRecord } from './operation-records.ts';
+import { streamRecords, type SdbRecord } from './records.ts';
+import type { SdbState } from './state.ts';
+import { encodeTableRows, entryOf, visitTableRows } from './table-rows.ts';
+
+/** `applyRecord`. */
+export type Apply = (state: SdbState, record: SdbRecord) => void;
+
+type SoftDrop = Extract<OperationRecord, { readonly kind: 'softDrop' }>;
+type Undrop = Extract<OperationRecord, { readonly kind: 'undrop' }>;
+
+const encoder = new TextEncoder();
+
+/** What was dropped in a database, or without one the dropped databases. */
+export function droppedIn(state: SdbState, db: DbState | undefined): Map<number, Dropped> {
+  return (db ?? state).dropped;
+}
+
+/** The closed vgroups among these. */
+export function closedVgroups(db: DbState, vgIds: readonly number[]): Dropped[] {
+  return vgIds.flatMap((vgId) => db.dropped.get(-vgId) ?? []);
+}
+
+/** Applies `softDrop`. */
+export function softDrop(state: SdbState, db: DbState, record: SoftDrop, apply: Apply): void {
+  const stable = db.stables.get(record.name);
+  if (record.name === '') dropDatabase(state, db, record, apply);
+  else if (stable === undefined) dropTable(state, db, record, apply);
+  else dropStable(state, db, stable, record, apply);
+}
+
+function dropDatabase(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): void {
+  const { id, droppedAt } = drop;
+  const { name } = db;
+  const grants = [...state.users.values()].flatMap((user): SdbRecord[] => {
+    const own = user.grants?.filter((grant) => grant.db === name) ?? [];
+    return own.length === 0 ? [] : [{ kind: 'setGrants', user: user.name, grants: own }];
+  });
+  const records = encodeBatch([...databaseRecords(db), ...grants]);
+  const closed = [...db.dropped.values()].filter(({ what }) => what === 'vgroup');
+  const vgIds = [...db.vgroups.map(({ vgId }) => vgId), ...closed.flatMap((one) => one.vgIds)];
+  const what = { id, what: 'database', name, droppedAt, stableUid: 0 } as const;
+  state.dropped.set(id, { ...what, tables: db.tables.size, vgIds, records });
+  apply(state, { kind: 'dropDb', name, vgIds });
+}
+
+function dropStable(
+  state: SdbState,
+  db: DbState,
+  stable: SchemaState,
+  { id, name, droppedAt }: SoftDrop,
+  apply: Apply,
+): void {
+  const vgIds = new Set<number>();
+  const rows = encodeTableRows((add) =>
+    db.tables.forEach((child, ordinal) => {
+      if (db.tables.schema(ordinal) !== stable.ordinal) return;
+      vgIds.add(db.tables.vgId(ordinal));
+      add(entryOf(db, child, ordinal));
+    }),
+  );
+  const records = encodeBatch([...definitionOf(db, stable), { kind: 'putTables', db: '', rows }]);
+  const what = { id, what: 'stable', name, droppedAt, stableUid: 0 } as const;
+  db.dropped.set(id, { ...what, tables: stable.tables, vgIds: [...vgIds], records });
+  apply(state, { kind: 'dropStable', db: db.name, uid: stable.uid });
+  append(db.vgroups, [{ kind: 'hide', uids: [stable.uid], isComplete: false }]);
+}
+
+function dropTable(state: SdbState, db: DbState, drop: SoftDrop, apply: Apply): void {
+  const { id, name, droppedAt } = drop;
+  const ordinal = db.tables.findText(name);
+  const schema = schemaOfTable(db, ordinal);
+  const table = entryOf(db, encoder.encode(name), ordinal);
+  const { uid, vgId } = table;
+  const records = encodeBatch([
+    ...(schema.isStable ? [] : definitionOf(db, schema)),
+    { kind: 'putTables', db: '', rows: encodeTableRows((add) => add(table)) },
+  ]).slice(); // without the encoder's padding: there may be very many
+  const stableUid = schema.isStable ? schema.uid : 0;
+  const common = { droppedAt, vgIds: [vgId] };
+  db.dropped.set(id, { ...common, id, what: 'table', name, stableUid, tables: 1, records });
+  apply(state, { kind: 'dropTables', db: db.name, tables: [{ name, uid, vgId }] });
+  const vgroup = vgroupOf(db, vgId);
+  append([vgroup], [{ kind: 'hide', uids: [uid], isComplete: false }]);
+  if (vgroup.tables > 0) return;
+  const closed = { id: -vgId, what: 'vgroup', name: '', stableUid: 0, tables: 0 } as const;
+  db.dropped.set(-vgId, { ...common, ...closed, records: encodeBatch(vgroupRecords('', vgroup)) });
+  apply(state, { kind: 'dropVgroup', db: db.name, vgId });
+}
+
+/** A schema, and the continuous query that writes it. */
+function definitionOf(db: DbState, schema: SchemaState): SdbRecord[] {
+  const stream = db.streams.get(schema.uid);
+  return [...schemaRecords('', schema), ...(stream === undefined ? [] : streamRecords('', stream))];
+}
+
+/** Applies `undrop`. */
+export function undrop(
+  state: SdbState,
+  db: DbState | undefined,
+  record: Undrop,
+  apply: Apply,
+): void {
+  const entry = droppedIn(state, db).get(record.id)!;
+  droppedIn(state, db).delete(record.id);
+  if (db === undefined) return undropDatabase(state, entry, record.name, apply);
+  for (const closed of closedVgroups(db, entry.vgIds)) {
+    db.dropped.delete(closed.id);
+    for (const one of recordsOf(closed, db.name)) apply(state, one);
+    forceResync(vgroupOf(db, -closed.id));
+  }
+  const { name } = record;
+  for (const one of recordsOf(entry, db.name)) {
+    if (one.kind === 'putSchema') apply(state, { ...one, name });
+    else if (one.kind !== 'putTables' || entry.what === 'stable') apply(state, one);
+    else apply(state, { ...one, rows: renamed(one.rows, name) });
+  }
+  const schema = db.schemaByUid.get(entry.id);
+  append(entry.what === 'stable' ? db.vgroups : [vgroupOf(db, entry.vgIds[0]!)], [
+    ...(schema === undefined ? [] : [schemaChange(schema)]),
+    { kind: 'reveal', uid: entry.id, name },
+  ]);
+  return undefined;
+}
+
+/** Continuous queries stay only under the old name: their text may name the database. */
+function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Apply): void {
+  for (const record of recordsOf(entry, name)) {
+    if (record.kind === 'putStream' && name !== entry.name) continue;
+    if (record.kind !== 'setGrants') {
+      apply(state, record);
+      continue;
+    }
+    const user = state.users.get(record.user);
+    if (user?.grants === undefined || user.created > entry.droppedAt) continue; // or another of that name
+    const others = user.grants.filter((grant) => grant.db !== name);
+    const own = record.grants!.map((grant) => ({ ...grant, db: name }));
+    apply(state, { ...record, grants: [...others, ...own] });
+  }
+}
+
+/** The records of a dropped object, in or of a database that now has this name. */
+export function recordsOf({ records }: Pick<Dropped, 'records'>, db: string): SdbRecord[] {
+  return decodeBatch(records).map((record) => {
+    if (record.kind === 'putDb') return { ...record, name: db };
+    return 'db' in record ? { ...record, db } : record;
+  });
+}
+
+function renamed(rows: Uint8Array, name: string): Uint8Array {
+  return encodeTableRows((add) =>
+    visitTableRows(rows, (table) => add({ ...table, name: encoder.encode(name) })),
+  );
+}
+
+/** A vgroup that was closed has missed changes: its queue gets numbers that no vnode has. */
+function forceResync(vgroup: VgroupState): void {
+  vgroup.changes.trimmed = lastChangeOf(vgroup) + 1;
+  vgroup.changes.payloads.push(encodeChanges([]));
+}
+
+/** Applies `purge`. A supertable takes its dropped children along, and a closed vgroup goes with its last dropped table. */
+export function purge(state: SdbState, db: DbState | undefined, ids: readonly number[]): void {
+  const entries = ids.flatMap((id) => droppedIn(state, db).get(id) ?? []);
+  for (const id of ids) droppedIn(state, db).delete(id);
+  if (db === undefined) return;
+  const stables = new Set(entries.filter(({ what }) => what === 'stable').map(({ id }) => id));
+  for (const uid of stables) append(db.vgroups, [{ kind: 'dropStable', uid }]);
+  for (const vgroup of db.vgroups) {
+    const own = entries.filter(({ what, vgIds }) => what === 'table' && vgIds[0] === vgroup.vgId);
+    if (own.length > 0) append([vgroup], [{ kind: 'dropTables', uids: own.map(({ id }) => id) }]);
+  }
+  const needed = new Set<number>();
+  for (const { id, what, stableUid, vgIds } of db.dropped.values()) {
+    if (stables.has(stableUid)) db.dropped.delete(id);
+    else if (what !== 'vgroup') for (const vgId of vgIds) needed.add(vgId);
+  }
+  for (const id of db.dropped.keys()) if (id < 0 && !needed.has(-id)) db.dropped.delete(id);
+}

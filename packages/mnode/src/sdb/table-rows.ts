@@ -1,0 +1,47 @@
+/** Tables of the index as bytes, for `putTables`: each a name, then uid, vgroup, schema uid and creation time as varints. */
+import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
+import { schemaOfTable, type DbState } from './db-state.ts';
+
+/** A table as the index knows it. */
+export interface TableEntry {
+  /** UTF-8; possibly a view that holds only during a visit. */
+  readonly name: Uint8Array;
+  readonly uid: number;
+  readonly vgId: number;
+  readonly schemaUid: number;
+  readonly created: number;
+}
+
+/** The table with this name and ordinal. */
+export function entryOf(db: DbState, name: Uint8Array, ordinal: number): TableEntry {
+  const { tables } = db;
+  const [uid, vgId, created] = [tables.uid(ordinal), tables.vgId(ordinal), tables.created(ordinal)];
+  return { name, uid, vgId, schemaUid: schemaOfTable(db, ordinal).uid, created };
+}
+
+/** Encodes the tables that `fill` adds. */
+export function encodeTableRows(fill: (add: (table: TableEntry) => void) => void): Uint8Array {
+  const writer = new ByteWriter(64);
+  fill(({ name, uid, vgId, schemaUid, created }) => {
+    writer.varint(name.length);
+    writer.bytes(name);
+    writer.varint(uid);
+    writer.varint(vgId);
+    writer.varint(schemaUid);
+    writer.varint(Math.max(0, Math.floor(created)));
+  });
+  return writer.copy();
+}
+
+/** Calls `visit` with each table. Throws CorruptionError. */
+export function visitTableRows(rows: Uint8Array, visit: (table: TableEntry) => void): void {
+  const reader = new ByteReader(rows);
+  while (reader.remaining > 0) {
+    const name = reader.bytes(reader.varint());
+    const [uid, vgId, schemaUid] = [reader.varint(), reader.varint(), reader.varint()];
+    const created = reader.varint();
+    if (reader.error !== undefined)
+      throw new CorruptionError('', reader.offset, `table rows: ${reader.error}`);
+    visit({ name, uid, vgId, schemaUid, created });
+  }
+}

@@ -1,0 +1,41 @@
+/** `show dropped`: what `undrop` can bring back, in the databases that the user may know of. */
+import { mayAccess } from '@tdnode/common';
+import type { AdminResult, Session } from '@tdnode/rpc';
+import { requireUser, stateOf, type Context } from '../context.ts';
+import type { Dropped } from '../sdb/db-state.ts';
+import { int, rowsResult, text, time } from './rows.ts';
+
+const COLUMNS = [
+  text('kind', 8),
+  text('db_name', 64),
+  text('name', 192),
+  int('tables'),
+  time('dropped_time'),
+  time('purge_time'),
+];
+
+/** Newest first. */
+export function showDropped(context: Context, session: Session): AdminResult {
+  const { dbs, dropped } = stateOf(context);
+  const user = requireUser(context, session.user);
+  const all: (Dropped & { readonly db: string })[] = [
+    ...Array.from(dropped.values(), (entry) => ({ ...entry, db: entry.name })),
+    ...[...dbs.values()].flatMap((db) =>
+      Array.from(db.dropped.values(), (entry) => ({ ...entry, db: db.name })),
+    ),
+  ];
+  const { dropGraceMs } = context.config;
+  const rows = all
+    .filter(({ what, db }) => what !== 'vgroup' && mayAccess(user, { db, right: 'any' }))
+    .reverse()
+    .sort((a, b) => b.droppedAt - a.droppedAt)
+    .map(({ what, db, name, tables, droppedAt: at }) => [
+      what,
+      db,
+      name,
+      tables,
+      at,
+      at + dropGraceMs,
+    ]);
+  return rowsResult(COLUMNS, rows);
+}

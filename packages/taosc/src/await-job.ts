@@ -1,0 +1,50 @@
+/** Waits for a job that a statement has started on the mnode leader. The job goes on if the client leaves. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ErrorCode, TaosError, vectorValue } from '@tdnode/common';
+import type { AdminResult, MnodeService, Session } from '@tdnode/rpc';
+import type { StopSignal } from './stop-signal.ts';
+
+/** Between these bounds, the pause between polls is a tenth of the time waited so far. */
+const MIN_POLL_MS = 10;
+const MAX_POLL_MS = 500;
+
+/** `started` is the job's row of `show jobs`. Resolves with its last one, or throws the job's error. */
+export async function awaitJob(
+  started: AdminResult,
+  {
+    mnode,
+    session,
+    signal,
+  }: {
+    readonly mnode: MnodeService;
+    readonly session: Session;
+    readonly signal: StopSignal | undefined;
+  },
+): Promise<AdminResult> {
+  const id = cell(started, 'job_id');
+  if (id === undefined) return started; // nothing was left to do
+  for (let waitedMs = 0; ;) {
+    const pauseMs = Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, waitedMs / 10));
+    await sleep(pauseMs);
+    waitedMs += pauseMs;
+    signal?.throwIfAborted();
+    const row = await mnode.execute(`show jobs ${id}`, session);
+    const state = cell(row, 'state');
+    if (state === 'done') return row;
+    if (state === 'failed')
+      throw new TaosError(Number(cell(row, 'code')), undefined, { detail: cell(row, 'message')! });
+    if (state === undefined)
+      throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
+        detail: `the mnode leader changed during job ${id}, which may or may not have finished; check before you run it again`,
+      });
+  }
+}
+
+/** A value of the first row as text; undefined if there is no row. */
+function cell(result: AdminResult, name: string): string | undefined {
+  if (result.kind !== 'rows') return undefined;
+  const vector = result.batches[0]?.columns[result.columns.findIndex((one) => one.name === name)];
+  if (vector === undefined) return undefined;
+  const value = vectorValue(vector, 0);
+  return value instanceof Uint8Array ? Buffer.from(value).toString() : String(value);
+}

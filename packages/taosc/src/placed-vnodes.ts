@@ -1,0 +1,21 @@
+/** Tells vnodes which splits a statement knows of, so that it reads and deletes every table in exactly one vgroup. */
+import { encodeChanges, joinChanges, type DbMeta, type VnodeService } from '@tdnode/rpc';
+
+/** What a planned query or delete does with vnodes. */
+export type PlacedVnodes = Pick<VnodeService, 'query' | 'write'>;
+
+/** `vnodes`, for a statement that was planned with these databases. Its writes must be changes. */
+export function placedVnodes(vnodes: VnodeService, databases: Iterable<DbMeta>): PlacedVnodes {
+  let splits: Map<number, number> | undefined;
+  for (const { vgroups } of databases)
+    for (const { vgId, lastSplit } of vgroups)
+      if (lastSplit !== undefined) (splits ??= new Map()).set(vgId, lastSplit);
+  if (splits === undefined) return vnodes;
+  return {
+    query: (vgId, fragment) => vnodes.query(vgId, { ...fragment, lastSplit: splits.get(vgId) }),
+    write: (vgId, kind, payload) => {
+      const placement = encodeChanges([{ kind: 'placement', lastSplit: splits.get(vgId) ?? 0 }]);
+      return vnodes.write(vgId, kind, joinChanges([placement, payload]));
+    },
+  };
+}
