@@ -30,7 +30,7 @@ export interface ObjectStore {
 
 /** The target refused or did not answer. `cause` must not contain its address or credentials. */
 export function targetError(action: string, key: string, cause: string): TaosError {
-  return new TaosError(ErrorCode.MND_APP_ERROR, undefined, {
+  return new TaosError(ErrorCode.MND_APP_ERROR, 'Backup target failed', {
     detail: `the backup target failed to ${action} ${key}: ${cause}`,
   });
 }

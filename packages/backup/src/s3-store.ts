@@ -41,6 +41,8 @@ export class S3Store implements ObjectStore {
   constructor(settings: S3Settings) {
     const { endpoint, region, credentials } = settings;
     this.#settings = settings;
+    // The client's version is pinned, so its notice about the Node.js versions of later ones does not concern operators.
+    process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
     this.#client = new s3.S3Client({
       ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
       region,

@@ -37,8 +37,6 @@ export interface MnodeHostOptions {
   readonly dnodeId: () => number;
   /** Dnodes with an mnode, as last heard. */
   readonly mnodes: () => readonly number[];
-  /** Whether there is nobody else to look after. */
-  readonly isAlone: () => boolean;
   /** Everything else that an mnode needs. */
   readonly open: (dnodeId: number) => Omit<MnodeOptions, 'fs' | 'dir' | 'logger' | 'replication'>;
   readonly send: MnodeReplication['send'];
@@ -179,7 +177,7 @@ export class MnodeHost {
     const mnode = this.#mnode;
     if (mnode === undefined) return;
     mnode.tickReplica();
-    if (++this.#ticks % WORK_TICKS === 0 && !this.#options.isAlone()) void mnode.tick();
+    if (++this.#ticks % WORK_TICKS === 0) void mnode.tick();
     if (mnode.failure === undefined || this.#isTurning) return;
     if (mnode.isSuperseded) this.#setAside(mnode);
     else this.#reopen(mnode);

@@ -464,7 +464,6 @@ export class Dnode {
       logger,
       dnodeId: () => this.#membership.dnodeId,
       mnodes: () => this.#map.mnodes.map(({ dnodeId }) => dnodeId),
-      isAlone: () => this.#map.isAlone,
       open: (dnodeId) => ({
         clock,
         early,

@@ -99,8 +99,8 @@ export interface Mnode extends MnodeService {
   /** Hears a dnode that has no secret; while this mnode is the master. */
   onKnock(stranger: Stranger): KnockAnswer;
   /**
-   * Moves, drops, mnodes, masters: to be called about every 100 ms while this mnode is the master of a cluster of
-   * several dnodes. Never rejects; a call while the last one runs does nothing.
+   * Moves, drops, mnodes, masters: to be called about every 100 ms; it works only while this mnode is the master.
+   * Never rejects; a call while the last one runs does nothing.
    */
   tick(): Promise<void>;
   /** Waits for running deliveries, writes a checkpoint where this is the only mnode, closes the log. */

@@ -16,6 +16,18 @@ const HARMLESS: ReadonlySet<StatementKind> = new Set<StatementKind>([
   'kill',
 ]);
 
+/** First words of other statements that take no password. */
+const HARMLESS_WORDS: ReadonlySet<string> = new Set([
+  'backup',
+  'balance',
+  'compact',
+  'purge',
+  'restore',
+  'split',
+  'undrop',
+  'verify',
+]);
+
 /** What may be created and altered without a password. */
 const HARMLESS_OBJECTS: ReadonlySet<string> = new Set([
   'database',
@@ -35,7 +47,7 @@ const decoder = new TextDecoder();
 export function recordedText(sql: Uint8Array, maxBytes: number): string {
   const kind = statementKind(sql);
   const object = kind === 'create' || kind === 'alter' ? firstWord(sql, afterWord(sql)) : '';
-  if (HARMLESS.has(kind) || HARMLESS_OBJECTS.has(object))
+  if (HARMLESS.has(kind) || HARMLESS_OBJECTS.has(object) || HARMLESS_WORDS.has(firstWord(sql)))
     return decoder
       .decode(sql.subarray(0, maxBytes))
       .replaceAll(/\p{Cc}+/gu, ' ')

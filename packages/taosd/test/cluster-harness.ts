@@ -111,3 +111,12 @@ export async function until(isTrue: () => Promise<boolean>, limitMs = PATIENCE_M
     await pause(50);
   }
 }
+
+/** Runs a statement that must fail, and gives its error text and detail. */
+export async function refusal(dnode: Taosd, text: string): Promise<string> {
+  const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
+  const response = await fetch(`${dnode.rest}/rest/sql`, { method: 'POST', headers, body: text });
+  const { status, desc } = (await response.json()) as SqlAnswer;
+  if (status !== 'error') throw new Error(`${text}: did not fail`);
+  return `${desc}: ${response.headers.get('x-taos-detail')}`;
+}

@@ -1,11 +1,13 @@
 /**
  * Concurrent clients run a random mix of statements (`model/operations.ts`) against three dnodes that suffer faults
  * (`model/faults.ts`). In the end every dnode must answer what the model allows, every table must accept rows, and all replicas
- * must be equal.
+ * must be equal. The same must hold after each database is dropped and restored from its backups.
  *
  * TDNODE_MODEL_SEED and TDNODE_MODEL_SECONDS choose the run. The seed fixes each client's sequence of choices, not their timing.
  * Odd seeds run with one mnode, even seeds with three.
  */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql, until } from './cluster-harness.ts';
@@ -113,11 +115,36 @@ async function verify(client: Client, { model, dnodes }: World): Promise<void> {
   }
 }
 
+/** Drops each database and restores it from its last backup and the WAL archive. It must still agree with the model. */
+async function verifyRestored(clients: readonly Client[], world: World): Promise<void> {
+  const dnode = world.dnodes[0]!;
+  const isBackedUp = new Set((await sql(dnode, 'show backups')).map(([, db]) => db));
+  for (const { name } of world.model.databases) {
+    if (!isBackedUp.has(name)) await sql(dnode, `backup database ${name}`);
+    // If a fault has ended the archive, the mnode is about to take a new backup.
+    const now = Date.now();
+    await until(
+      () => clients[0]!.execute(`restore database ${name} as probe until ${now}`),
+      120_000,
+    );
+    await sql(dnode, 'drop database probe');
+    await sql(dnode, `drop database ${name}`);
+    await sql(dnode, `restore database ${name} until 'latest'`);
+  }
+  await Promise.all(clients.map((client) => verify(client, world)));
+}
+
 test(
   `statements and faults at random, seed ${SEED}`,
   { timeout: (SECONDS + 1200) * 1000 },
   async () => {
+    const backups = mkdtempSync(`${tmpdir()}/tdnode-backups-`);
+    onTestFinished(() => rmSync(backups, { recursive: true, force: true }));
     const cluster = new TestCluster({
+      backupTarget: `file://${backups}`,
+      backupWal: 1,
+      backupWalInterval: 2,
+      splitGrace: 5,
       numOfMnodes: MNODES,
       electionTimeout: 2000,
       minTablesPerVnode: 4,
@@ -131,6 +158,7 @@ test(
       await run.execute(world, clients);
       await Promise.all(clients.map((client) => verify(client, world)));
       for (const { name } of world.model.databases) await expectEqualReplicas(cluster.first, name);
+      await verifyRestored(clients, world);
     } catch (error) {
       for (const { history } of clients) process.stdout.write(`${history.join('\n')}\n`);
       for (const dnode of cluster.dnodes) process.stdout.write(`${dnode.logTail(60)}\n`);

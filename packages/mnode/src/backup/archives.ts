@@ -86,8 +86,9 @@ export class Archives {
    * Before a backup takes its snapshots. Returns where the present archive continues it; undefined: there is none, and the backup
    * calls `started` with a new one. It calls `started` in any case, with undefined if it has nothing to set.
    */
-  prepare(db: string): Promise<DatabaseBackup['wal']> {
+  prepare(db: string, signal: AbortSignal): Promise<DatabaseBackup['wal']> {
     return this.#inTurn(db, async (entry) => {
+      signal.throwIfAborted();
       entry.isStarting = true;
       await this.#catchUp(db, entry, false);
       await this.#hold(db, entry);

@@ -4,7 +4,7 @@ import { RateLimit, Repository, backupId, pruneBackups } from '@tdnode/backup';
 import type { DatabaseBackup, ObjectStore } from '@tdnode/backup';
 import { ErrorCode, ROOT_USER, TaosError, sentenceOf } from '@tdnode/common';
 import { stateOf, type Context } from '../context.ts';
-import type { Job, Jobs, ListedJob } from '../operations/jobs.ts';
+import { unlessKilled, type Job, type Jobs, type ListedJob } from '../operations/jobs.ts';
 import { encodeBatch } from '../sdb/batch.ts';
 import { userRecords } from '../sdb/definitions.ts';
 import { Archives } from './archives.ts';
@@ -93,7 +93,7 @@ export class Backups {
   async backUp(job: Job, name: string | undefined): Promise<string> {
     const context = this.#context;
     const repository = await this.repository(job.signal);
-    const known = await this.#load();
+    const known = await unlessKilled(job, this.#load());
     const { clusterId, dbs } = stateOf(context);
     const id = backupId(context.clock.now(), clusterId);
     const { archives } = known;

@@ -5,7 +5,7 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 import type { ImageFile } from '@tdnode/rpc';
 import { dbByName } from '../catalog/databases.ts';
 import { stateOf, type Context } from '../context.ts';
-import { forEachLimited, type Job } from '../operations/jobs.ts';
+import { forEachLimited, unlessKilled, type Job } from '../operations/jobs.ts';
 import { PinnedSnapshot } from '../operations/pinned-snapshot.ts';
 import { encodeBatch } from '../sdb/batch.ts';
 import { databaseRecords } from '../sdb/definitions.ts';
@@ -42,7 +42,7 @@ export async function takeBackup(context: Context, order: BackupOrder): Promise<
   let beginsArchive = false;
   try {
     job.message = `flushing ${name}`;
-    const continued = await archives?.prepare(name);
+    const continued = archives && (await unlessKilled(job, archives.prepare(name, job.signal)));
     const { records, ...taken } = await takeSnapshots(context, order, snapshots);
     beginsArchive = archives !== undefined && continued === undefined;
     archives?.started(

@@ -2,6 +2,7 @@
  * Long work of the mnode leader: backups, restores, splits and balancing. Jobs on one database run one after the other. They are kept
  * in memory only; each leaves the cluster consistent wherever it is interrupted.
  */
+import { once } from 'node:events';
 import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
 
 /** Finished jobs that `show jobs` still lists. */
@@ -111,9 +112,7 @@ export class Jobs {
   async #run(job: ListedJob, earlier: readonly Entry[], run: NewJob['run']): Promise<void> {
     try {
       if (earlier.length > 0) job.message = `waiting for job ${earlier[0]!.job.id}`;
-      const aborted = new Promise((resolve) => job.signal.addEventListener('abort', resolve));
-      await Promise.race([Promise.all(earlier.map(({ ended }) => ended)), aborted]);
-      job.signal.throwIfAborted();
+      await unlessKilled(job, Promise.all(earlier.map(({ ended }) => ended)));
       job.state = 'running';
       job.message = await run(job);
       job.state = 'done';
@@ -127,6 +126,14 @@ export class Jobs {
     this.#unfinished.delete(job.id);
     this.#finished = [...this.#finished.slice(1 - FINISHED_KEPT), job];
   }
+}
+
+/** Waits for work that the job shares with others, and that goes on if the job is killed. */
+export async function unlessKilled<T>({ signal }: Job, work: Promise<T>): Promise<T> {
+  const aborted = signal.aborted ? undefined : once(signal, 'abort');
+  await Promise.race([Promise.allSettled([work]), aborted]);
+  signal.throwIfAborted();
+  return work;
 }
 
 /** Works on `items`, some at a time. After a failure it starts no more, waits for those that run, and throws the first. */

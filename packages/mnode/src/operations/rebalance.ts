@@ -132,7 +132,7 @@ export async function balanceDatabase(
         detail: `vgroup ${vgId} did not move to dnode ${target}; see the mnode's log`,
       });
   }
-  return `${splits.length} splits and ${moves.length} moves; the busiest dnode has ${rounded(skew)} times the mean load`;
+  return `splits: ${splits.length}, moves: ${moves.length}, skew of the busiest dnode: ${rounded(skew)}`;
 }
 
 async function pin(context: Context, db: DbState): Promise<void> {

@@ -52,7 +52,7 @@ function parsePurge(cursor: Cursor, start: number): ast.Purge {
 
 /** backup ::= 'backup' ('cluster' | 'database' name) 'async'? */
 function parseBackup(cursor: Cursor, start: number): ast.Backup {
-  const isCluster = optionalWord(cursor, 'cluster');
+  const isCluster = cursor.optionalKeyword('cluster');
   if (!isCluster && !cursor.optionalKeyword('database')) cursor.fail('database or cluster');
   const db = isCluster ? undefined : parseDatabaseName(cursor);
   return { kind: 'backup', db, ...parseJobEnd(cursor, start) };
@@ -67,7 +67,7 @@ function parseVerify(cursor: Cursor, start: number): ast.VerifyBackup {
 
 /** restore ::= 'restore' ('cluster' | object ('as' tableName)?) ('from' STRING)? ('until' (STRING | INTEGER))? 'async'? */
 function parseRestore(cursor: Cursor, start: number): ast.Restore {
-  const isCluster = optionalWord(cursor, 'cluster');
+  const isCluster = cursor.optionalKeyword('cluster');
   const object = isCluster ? undefined : parseObject(cursor, 'cluster, database, stable or table');
   const newName = object === undefined ? undefined : parseNewName(cursor, object);
   const backupId = cursor.optionalKeyword('from') ? parseBackupId(cursor) : undefined;

@@ -26,6 +26,8 @@ export interface Operation extends Weighted {
 /** Usable tables per client and supertable, and added columns or tags per supertable. */
 const MAX_TABLES = 6;
 const MAX_FIELDS = 4;
+/** Per database. */
+const MAX_VGROUPS = 5;
 /** Some rows carry this many bytes, so that memtables are flushed. */
 const PAD_BYTES = 4000;
 /** The first removes old rows; none removes recent ones. */
@@ -50,6 +52,13 @@ export const OPERATIONS: readonly Operation[] = [
   { name: 'delete', weight: 60, run: deleteRows },
   { name: 'alter keep', weight: 10, run: alterKeep },
   { name: 'replace supertable', weight: 2, run: replaceSupertable },
+  { name: 'drop and undrop', weight: 30, run: dropAndUndrop },
+  { name: 'split', weight: 6, run: splitVgroup },
+  {
+    name: 'backup',
+    weight: 3,
+    run: (client, { db }) => client.execute(`backup database ${db.name}`),
+  },
   { name: 'read', weight: 30, run: read },
 ];
 
@@ -156,6 +165,29 @@ async function dropTable(client: Client, st: Supertable): Promise<boolean | unde
   const statement = client.execute(`drop table ${st.db.name}.${table.name}`);
   await table.drop(statement);
   return statement;
+}
+
+/** The table comes back under a new name, so that statements that arrive late cannot drop it again. */
+async function dropAndUndrop(client: Client, st: Supertable): Promise<boolean | undefined> {
+  const table = client.dice.pick(ownTables(client, st));
+  if (table === undefined) return undefined;
+  const path = `${st.db.name}.${table.name}`;
+  const dropping = client.execute(`drop table ${path}`);
+  await table.drop(dropping);
+  if (!(await dropping)) return false;
+  const renamed = new Table(client.id, client.model.nextId());
+  for (const [tag, value] of table.tags) renamed.tags.set(tag, value);
+  for (const [ts, row] of table.rows) renamed.rows.set(ts, row);
+  st.tables.push(renamed);
+  await renamed.create(client.execute(`undrop table ${path} as ${renamed.name}`));
+  return renamed.isUsable;
+}
+
+async function splitVgroup(client: Client, { db }: Supertable): Promise<boolean | undefined> {
+  const vgroups = (await client.query(`show ${db.name}.vgroups`)) ?? [];
+  const [vgId] = client.dice.pick(vgroups.filter(([, tables]) => Number(tables) > 1)) ?? [];
+  if (vgId === undefined || vgroups.length >= MAX_VGROUPS) return undefined;
+  return client.execute(`split vgroup ${Number(vgId)}`);
 }
 
 async function setTag(client: Client, st: Supertable): Promise<boolean | undefined> {
