@@ -144,5 +144,6 @@ export type { MemoryCaps, MemoryParts } from './resources/memory-plan.ts';
 export type { CpuTimes } from './resources/resources.ts';
 export { release, releaseName } from './launch/release.ts';
 export { threadEntry } from './launch/thread-entry.ts';
+export { readDiskSpace } from './fs/disk-space.ts';
 export type { DataDirLine } from './config/load.ts';
 export { electionTicksOf, masterSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';
