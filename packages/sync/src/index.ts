@@ -28,7 +28,7 @@ export { Arbitrator } from './driver/arbitrator.ts';
 export type { ArbitratorServices } from './driver/arbitrator.ts';
 export { damageOfState, foundReplica, hasReplica } from './driver/found-replica.ts';
 export type { FirstState } from './driver/found-replica.ts';
-export { inspectReplica } from './driver/inspect-replica.ts';
+export { inspectReplica, replicaIdIn } from './driver/inspect-replica.ts';
 export type { ReplicaSummary } from './driver/inspect-replica.ts';
 export { orderTakeOver } from './driver/take-over.ts';
 export { SupersededError, refusalError } from './driver/refusal-error.ts';

@@ -19,5 +19,6 @@ export type { VnodeWrite } from './vnode-write.ts';
 export { checkVnode, highestUid } from './integrity/check.ts';
 export { repairVnode } from './integrity/repair.ts';
 export type { VnodeToRepair } from './integrity/repair.ts';
-export { readConfig, restoreConfig, vnodeFolder, vnodeIds } from './engine/vnode-folder.ts';
+export { readConfig, restoreConfig, vnodeFolder } from './engine/vnode-folder.ts';
+export { ambiguousCopies, findVnodes } from './engine/vnode-copies.ts';
 export { Handovers } from './engine/handovers.ts';

@@ -1,5 +1,5 @@
 /** What a replica's folder says of it while nobody has it open; changes nothing. */
-import { ByteReader, type FileSystem } from '@tdnode/common';
+import { ByteReader, CorruptionError, type FileSystem } from '@tdnode/common';
 import { firstLogVersion, visitSound } from '@tdnode/wal';
 import { decodeConfig } from '../core/config-codec.ts';
 import type { Config } from '../core/types.ts';
@@ -32,4 +32,14 @@ export function inspectReplica(fs: FileSystem, folder: string): ReplicaSummary |
   const first = fs.exists(`${folder}/wal`) ? firstLogVersion(fs, `${folder}/wal`) : undefined;
   const start = state.anchors.find(({ version }) => version >= (first ?? 0) - 1) ?? anchor;
   return { config, lastVersion, logStart: start.version };
+}
+
+/** The id of the replica in `folder`; undefined: its state is missing or corrupt, which opening it reports. */
+export function replicaIdIn(fs: FileSystem, folder: string): number | undefined {
+  try {
+    return loadState(fs, folder)?.owner;
+  } catch (error) {
+    if (error instanceof CorruptionError) return undefined;
+    throw error;
+  }
 }

@@ -6,13 +6,8 @@ import { Seed, type SeedServices } from '../image/seed.ts';
 import type { Vnode } from '../vnode.ts';
 import { firstMembers } from './first-members.ts';
 import type { Scheduler } from './port.ts';
-import {
-  attachDropped,
-  installSeed,
-  purgeDropped,
-  seedFolder,
-  type VnodePlace,
-} from './vnode-folder.ts';
+import type { VnodeDisks } from './vnode-disks.ts';
+import { installSeed, seedFolder, type VnodePlace } from './vnode-folder.ts';
 
 /** How often a waiting operation looks at its vnode, ms. */
 const POLL_MS = 2;
@@ -21,7 +16,7 @@ const SEED_IDLE_MS = 600_000;
 
 /** What the engine provides. */
 export interface ImageHost {
-  readonly place: VnodePlace;
+  readonly disks: VnodeDisks;
   readonly scheduler: Scheduler;
   readonly files: Omit<SeedServices, 'pause'>;
   dnodeId(): number;
@@ -34,10 +29,16 @@ export interface ImageHost {
   touch(vnode: Vnode): void;
 }
 
+interface SeedEntry {
+  readonly seed: Seed;
+  readonly disk: VnodePlace;
+  usedAt: number;
+}
+
 /** The seeds of one engine, and the operations on them and on its vnodes. */
 export class EngineImages {
   readonly #host: ImageHost;
-  readonly #seeds = new Map<VgId, { readonly seed: Seed; usedAt: number }>();
+  readonly #seeds = new Map<VgId, SeedEntry>();
 
   constructor(host: ImageHost) {
     this.#host = host;
@@ -65,14 +66,15 @@ export class EngineImages {
       case 'beginSeed': {
         this.#discard(vgId);
         const pause = (): Promise<void> => new Promise((resolve) => host.scheduler.soon(resolve));
-        const folder = seedFolder(host.place, vgId);
+        const disk = host.disks.forSeed(vgId);
+        const folder = seedFolder(disk, vgId);
         const seed = new Seed({ ...host.files, pause }, folder, request.options);
-        return void this.#seeds.set(vgId, { seed, usedAt: host.files.clock.monotonic() });
+        return void this.#seeds.set(vgId, { seed, disk, usedAt: host.files.clock.monotonic() });
       }
       case 'writeSeed':
-        return this.#seed(vgId).write(request.file, request.offset, request.bytes);
+        return this.#use(vgId).seed.write(request.file, request.offset, request.bytes);
       case 'replaySeed':
-        return this.#seed(vgId).replay(request.bytes, request.flushes);
+        return this.#use(vgId).seed.replay(request.bytes, request.flushes);
       case 'finishSeed':
         return this.#finish(vgId, request);
       case 'discardSeed':
@@ -80,7 +82,7 @@ export class EngineImages {
       case 'attach':
         return this.#attach(request.config);
       case 'purge':
-        return purgeDropped(host.place, vgId);
+        return host.disks.purge(vgId);
     }
   }
 
@@ -108,22 +110,22 @@ export class EngineImages {
     pins.archiveFrom = from;
   }
 
-  #seed(vgId: VgId): Seed {
+  #use(vgId: VgId): SeedEntry {
     const entry = this.#seeds.get(vgId);
     if (entry === undefined)
       throw new TaosError(ErrorCode.VND_APP_ERROR, undefined, {
         detail: `the unfinished vnode of vgroup ${vgId} was removed, as after a restart`,
       });
     entry.usedAt = this.#host.files.clock.monotonic();
-    return entry.seed;
+    return entry;
   }
 
   async #finish(vgId: VgId, end: SeedEnd): Promise<FinishedSeed> {
     const host = this.#host;
-    const seed = this.#seed(vgId);
+    const { seed, disk } = this.#use(vgId);
     const finished = await seed.finish(end);
     const first = firstMembers(end.config, 0, host.dnodeId());
-    installSeed(host.place, seed.folder, end.config, { ...first, filesVersion: finished.version });
+    installSeed(disk, seed.folder, end.config, { ...first, filesVersion: finished.version });
     this.#seeds.delete(vgId);
     host.open(end.config);
     return finished;
@@ -137,7 +139,7 @@ export class EngineImages {
 
   #attach(config: VnodeConfig): boolean {
     if (this.#host.has(config.vgId)) return true;
-    if (!attachDropped(this.#host.place, config)) return false;
+    if (!this.#host.disks.attach(config)) return false;
     this.#host.open(config);
     return true;
   }

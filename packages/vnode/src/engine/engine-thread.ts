@@ -37,6 +37,7 @@ const { dataDir, keepDropped, reserveBytes, index, count } = workerData as Threa
 const { dnodeId, hasArbitrator, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new SharedPool(memory);
 const { ledger: cells, archiveBytes, dropGraceMs } = workerData as ThreadData;
+const { secondaryDirs, placementLock } = workerData as ThreadData;
 const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(cells);
 const heard = new Uint8Array((workerData as ThreadData).heard);
 
@@ -64,6 +65,8 @@ const place = { fs: nodeFileSystem, dataDir, keepDropped, reserveBytes };
 const answers = new AnswerRouter(post);
 const engine = new Engine({
   place,
+  secondaryDirs,
+  placementLock,
   othersAgree: () => Atomics.load(heard, 0) === 1,
   ...(heard.length > 1 ? { confirmations: () => Atomics.load(heard, 1) } : {}),
   segmentFormat: () => (heard.length > 2 && Atomics.load(heard, 2) === 1 ? 1 : 2),
@@ -111,7 +114,10 @@ engine.start();
 collectAtRest();
 collectWhenTight(ledger);
 if (index === 0) {
-  const dropped = droppedVnodes(place, { clock: systemClock, logger }, dropGraceMs);
-  dropped.tick();
-  setInterval(() => dropped.tick(), DROPPED_LOOK_MS).unref();
+  for (const folder of [dataDir, ...secondaryDirs]) {
+    const disk = { ...place, dataDir: folder };
+    const dropped = droppedVnodes(disk, { clock: systemClock, logger }, dropGraceMs);
+    dropped.tick();
+    setInterval(() => dropped.tick(), DROPPED_LOOK_MS).unref();
+  }
 }

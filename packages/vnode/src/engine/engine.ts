@@ -15,7 +15,6 @@ import {
   TaosError,
   systemRandom,
   type Clock,
-  type Logger,
   type Random,
   type VgId,
 } from '@tdnode/common';
@@ -37,14 +36,8 @@ import { WriteBatch } from './mailbox.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
 import { toWire, type FlushAnswer, type OpenedVnode, type ToEngine } from './protocol.ts';
 import { EngineReplication } from './replication.ts';
-import {
-  createVnodeFolder,
-  dropVnodeFolder,
-  listVnodes,
-  setVnodeAside,
-  writeConfig,
-  type VnodePlace,
-} from './vnode-folder.ts';
+import { VnodeDisks, type DiskServices } from './vnode-disks.ts';
+import { createVnodeFolder, setVnodeAside, writeConfig } from './vnode-folder.ts';
 import { VnodeSlots } from './vnode-slots.ts';
 
 /** Longest time that queries run between two drains, ms. */
@@ -59,10 +52,8 @@ const MEMORY_TICK_MS = 20;
 const TICK_MS = 1000;
 
 /** What an engine stands on. */
-export interface EngineServices {
-  readonly place: VnodePlace;
+export interface EngineServices extends DiskServices {
   readonly clock: Clock;
-  readonly logger: Logger;
   readonly scheduler: Scheduler;
   readonly post: PostFromEngine;
   /** Package query's `runFragment`. */
@@ -95,6 +86,7 @@ export interface EngineServices {
 /** See the head of this file. */
 export class Engine {
   readonly #services: EngineServices;
+  readonly #disks: VnodeDisks;
   readonly #slots: VnodeSlots;
   readonly #openFiles = new OpenFiles();
   readonly #cache = new PageCache();
@@ -116,9 +108,10 @@ export class Engine {
   constructor(services: EngineServices) {
     this.#services = services;
     this.#runner = new FragmentRunner(services.post, services.clock);
-    const { clock, logger, scheduler, post, place, random = systemRandom } = services;
+    const { clock, logger, scheduler, post, random = systemRandom } = services;
+    this.#disks = new VnodeDisks(services);
     this.#slots = new VnodeSlots({
-      place,
+      disks: this.#disks,
       clock,
       logger,
       open: (folder, config) => this.#open(folder, config),
@@ -172,7 +165,7 @@ export class Engine {
     const { place, scheduler, clock, logger, segmentFormat } = this.#services;
     const files = { fs: place.fs, clock, logger, openFiles: this.#openFiles, cache: this.#cache };
     return new EngineImages({
-      place,
+      disks: this.#disks,
       scheduler,
       files: segmentFormat === undefined ? files : { ...files, segmentFormat },
       dnodeId: () => this.#replication.dnodeId,
@@ -193,9 +186,9 @@ export class Engine {
 
   /** Opens the vnodes on disk and says so. */
   start(): void {
-    const { place, index, count, post } = this.#services;
+    const { index, count, post } = this.#services;
     const opened: OpenedVnode[] = [];
-    for (const { vgId, config } of listVnodes(place, (id) => id % count === index)) {
+    for (const { vgId, config } of this.#disks.list((id) => id % count === index)) {
       const isReadable = !(config instanceof CorruptionError);
       const error = isReadable ? this.#slots.open(config) : this.#slots.quarantine(vgId, config);
       this.#relieveAfterReplay();
@@ -271,7 +264,7 @@ export class Engine {
   #reopen(vnode: Vnode): void {
     if (!vnode.mayReopen) return;
     const { config, replica } = vnode;
-    const { place, logger } = this.#services;
+    const { logger } = this.#services;
     this.#runner.abort(config.vgId, toWire(new TaosError(ErrorCode.VND_NOT_SYNCED)));
     try {
       vnode.close();
@@ -279,7 +272,8 @@ export class Engine {
       logger.warn('VND', `vgId:${config.vgId}, not closed cleanly: ${String(error)}`);
     }
     const { failure } = replica;
-    if (replica.isSuperseded) setVnodeAside(place, config.vgId);
+    if (replica.isSuperseded)
+      for (const disk of this.#disks.holders(config.vgId)) setVnodeAside(disk, config.vgId);
     const isOut = replica.isSuperseded || failure instanceof CorruptionError;
     if (isOut) this.#slots.quarantine(config.vgId, failure);
     else this.#slots.open(config);
@@ -487,7 +481,7 @@ export class Engine {
   #create(config: VnodeConfig, life: number): void {
     if (this.#slots.has(config.vgId)) return;
     const first = firstMembers(config, life, this.#replication.dnodeId);
-    createVnodeFolder(this.#services.place, config, first);
+    createVnodeFolder(this.#disks.forVnode(config.vgId), config, first);
     this.#slots.open(config);
     this.#replication.arm([this.#slots.get(config.vgId)]);
   }
@@ -497,7 +491,7 @@ export class Engine {
     const vnode = this.#slots.get(config.vgId);
     this.#replication.touch(vnode);
     vnode.setConfig(config); // first: a longer `keep` holds even where the disk is too full for the file
-    writeConfig(this.#services.place, config);
+    writeConfig(this.#disks.of(config.vgId), config);
   }
 
   #drop(vgId: VgId): void {
@@ -511,7 +505,7 @@ export class Engine {
     try {
       vnode?.close();
     } finally {
-      dropVnodeFolder(this.#services.place, vgId);
+      this.#disks.drop(vgId);
     }
   }
 

@@ -9,6 +9,8 @@ import type { FromEngine } from './protocol.ts';
 /** How the engines of a dnode are started. */
 export interface EngineThreadsOptions {
   readonly dataDir: string;
+  /** See `DiskServices`. */
+  readonly secondaryDirs?: readonly string[];
   /** Threads; one per core. */
   readonly engines: number;
   /** Whether a dropped vnode is kept in vnode_bak/ (`vnodeBak`). */
@@ -44,6 +46,8 @@ export interface EngineThreadsOptions {
 /** What a thread is told at its start. */
 export interface ThreadData {
   readonly dataDir: string;
+  readonly secondaryDirs: readonly string[];
+  readonly placementLock: SharedArrayBuffer;
   readonly keepDropped: boolean;
   readonly reserveBytes: number;
   readonly dropGraceMs: number;
@@ -63,13 +67,16 @@ export interface ThreadData {
 /** Starts the threads; resolves when all vnodes on disk are open (or known not to be). */
 export function startEngineThreads(options: EngineThreadsOptions): Promise<EngineClient> {
   const { dataDir, keepDropped, engines: count, logger, onLost, queryPool } = options;
-  const { hasArbitrator = false } = options;
+  const { hasArbitrator = false, secondaryDirs = [] } = options;
+  const placementLock = new SharedArrayBuffer(4);
   const { reserveBytes = 0, heard = new SharedArrayBuffer(1) } = options;
   const starts = Array.from({ length: count }, (_, index): StartEngine => {
     return (dnodeId = options.dnodeId) => {
       const memory = queryPool?.newPlace();
       const data = {
         dataDir,
+        secondaryDirs,
+        placementLock,
         keepDropped,
         reserveBytes,
         dropGraceMs: options.dropGraceMs ?? 0,

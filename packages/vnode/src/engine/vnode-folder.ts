@@ -28,7 +28,7 @@ const SUPERSEDED = '.superseded-';
 /** Uptime for which a dropped vnode stays in vnode_bak/, at least, unless it is purged. */
 const KEEP_DROPPED_MS = 7 * 86_400_000;
 
-/** Where the vnodes of a dnode are. */
+/** One disk with vnodes; `vnode-disks.ts` chooses among several. */
 export interface VnodePlace {
   readonly fs: FileSystem;
   readonly dataDir: string;
@@ -132,6 +132,11 @@ export function vnodeIds({ fs, dataDir }: Pick<VnodePlace, 'fs' | 'dataDir'>): V
   return names.map((name) => Number(name.slice(5)) as VgId).sort((a, b) => a - b);
 }
 
+/** Vnodes and seeds on a disk; throws if it has no vnode/. */
+export function vnodeCount({ fs, dataDir }: VnodePlace): number {
+  return fs.list(`${dataDir}/vnode`).filter((name) => /^vnode\d+(?:\.seed)?$/.test(name)).length;
+}
+
 /** The configuration in a vnode's folder, or why it cannot be read. */
 export function readConfig(
   fs: FileSystem,
@@ -217,7 +222,7 @@ export function dropVnodeFolder(place: VnodePlace, vgId: VgId): void {
   const folder = vnodeFolder(place, vgId);
   if (!fs.exists(folder)) return;
   if (keepDropped) {
-    moveToBak(place, folder, `${dataDir}/vnode_bak/vnode${vgId}`);
+    moveToBak(place, folder, droppedFolder(place, vgId));
   } else {
     const dropped = `${folder}${DROPPED}`;
     fs.removeFolder(dropped);
@@ -228,19 +233,26 @@ export function dropVnodeFolder(place: VnodePlace, vgId: VgId): void {
   fs.syncFolder(`${dataDir}/vnode`);
 }
 
-/** Moves a dropped vnode back from vnode_bak/ and gives it `config`. False: it is not there. */
-export function attachDropped(place: VnodePlace, config: VnodeConfig): boolean {
-  const { fs, dataDir } = place;
-  const kept = `${dataDir}/vnode_bak/vnode${config.vgId}`;
-  if (!fs.exists(`${kept}/${CONFIG}`)) return false;
-  moveIntoService(place, kept, config);
-  fs.syncFolder(`${dataDir}/vnode_bak`);
-  return true;
+/** Where a dropped vnode is kept. */
+export function droppedFolder({ dataDir }: VnodePlace, vgId: VgId): string {
+  return `${dataDir}/vnode_bak/vnode${vgId}`;
+}
+
+/** Whether vnode_bak/ has the whole vnode. */
+export function hasDropped(place: VnodePlace, vgId: VgId): boolean {
+  return place.fs.exists(`${droppedFolder(place, vgId)}/${CONFIG}`);
+}
+
+/** Moves a dropped vnode back from vnode_bak/ and gives it `config`. */
+export function attachDropped(place: VnodePlace, config: VnodeConfig): void {
+  moveIntoService(place, droppedFolder(place, config.vgId), config);
+  place.fs.syncFolder(`${place.dataDir}/vnode_bak`);
 }
 
 /** Removes a dropped vnode from vnode_bak/. Its configuration goes first, so that a part of it is never attached. */
-export function purgeDropped({ fs, dataDir }: VnodePlace, vgId: VgId): void {
-  const kept = `${dataDir}/vnode_bak/vnode${vgId}`;
+export function purgeDropped(place: VnodePlace, vgId: VgId): void {
+  const { fs } = place;
+  const kept = droppedFolder(place, vgId);
   if (fs.exists(`${kept}/${CONFIG}`)) fs.unlink(`${kept}/${CONFIG}`);
   fs.removeFolder(kept);
 }

@@ -15,21 +15,15 @@ import {
 } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/rpc';
 import type { Vnode } from '../vnode.ts';
-import {
-  CONFIG,
-  readConfig,
-  restoreConfig,
-  vnodeFolder,
-  writeConfig,
-  type VnodePlace,
-} from './vnode-folder.ts';
+import type { VnodeDisks } from './vnode-disks.ts';
+import { CONFIG, readConfig, restoreConfig, vnodeFolder, writeConfig } from './vnode-folder.ts';
 
 /** How long the disk is left alone after it refused, ms: an attempt may read a long log. */
 const RETRY_MS = 10_000;
 
 /** What the slots stand on. */
 export interface SlotServices {
-  readonly place: VnodePlace;
+  readonly disks: VnodeDisks;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Opens the vnode in a folder; throws why that is not possible. */
@@ -54,10 +48,11 @@ export class VnodeSlots {
 
   /** Opens a vnode; returns why that is not possible, or undefined. */
   open(config: VnodeConfig): unknown {
-    const { place, open } = this.#services;
+    const { disks, open } = this.#services;
     const { vgId } = config;
     try {
-      this.#slots.set(vgId, { vnode: open(vnodeFolder(place, vgId), config), error: undefined });
+      const folder = vnodeFolder(disks.of(vgId), vgId);
+      this.#slots.set(vgId, { vnode: open(folder, config), error: undefined });
       return undefined;
     } catch (error) {
       if (!(error instanceof CorruptionError)) this.#retryLater();
@@ -78,7 +73,9 @@ export class VnodeSlots {
    * false if it is not such a vnode. Throws what the disk throws.
    */
   restoreConfig(config: VnodeConfig): boolean {
-    const { place, logger } = this.#services;
+    const { disks, logger } = this.#services;
+    const [place, ...more] = disks.holders(config.vgId);
+    if (place === undefined || more.length > 0) return false;
     const folder = vnodeFolder(place, config.vgId);
     const error = this.#slots.get(config.vgId)?.error;
     if (!(error instanceof CorruptionError) || error.file !== `${folder}/${CONFIG}`) return false;
@@ -102,12 +99,12 @@ export class VnodeSlots {
   /** Opens all that are closed and not damaged; whether there was one. */
   openClosed(): boolean {
     this.#retryAt = Infinity;
-    const { place } = this.#services;
     let isAnyOpen = false;
     for (const [vgId, { error }] of this.#slots) {
       if (error === undefined || error instanceof CorruptionError) continue;
-      const config = readConfig(place.fs, vnodeFolder(place, vgId), vgId);
-      if (config instanceof CorruptionError) this.#retryLater();
+      const [place] = this.#services.disks.holders(vgId);
+      const config = place && readConfig(place.fs, vnodeFolder(place, vgId), vgId);
+      if (config === undefined || config instanceof CorruptionError) this.#retryLater();
       else if (this.open(config) === undefined) isAnyOpen = true;
     }
     return isAnyOpen;

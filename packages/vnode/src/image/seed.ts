@@ -51,8 +51,10 @@ export class Seed {
     this.folder = folder;
     this.#services = services;
     this.#options = options;
-    services.fs.removeFolder(folder);
-    for (const name of VNODE_FOLDERS) services.fs.makeFolder(`${folder}/${name}`);
+    // The folder itself stays, because other engines count it when they choose a disk.
+    const { fs } = services;
+    if (fs.exists(folder)) for (const name of fs.list(folder)) fs.removeFolder(`${folder}/${name}`);
+    for (const name of VNODE_FOLDERS) fs.makeFolder(`${folder}/${name}`);
   }
 
   /** Appends to a file. Throws CorruptionError if the complete file does not match its checksum. */
