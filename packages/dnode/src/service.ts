@@ -64,6 +64,10 @@ const GIB = 1024 ** 3;
 
 export interface DnodeOptions {
   readonly config: Config;
+  /** Folders for vnodes besides `config.dataDir`. */
+  readonly secondaryDirs: readonly string[];
+  /** This dnode got its identity; called before it creates a vnode. */
+  readonly onJoined: (identity: DnodeIdentity) => void;
   readonly fs: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -128,6 +132,7 @@ export class Dnode {
     );
     const starting = startEngineThreads({
       dataDir: config.dataDir,
+      secondaryDirs: options.secondaryDirs,
       engines: ledger.engines,
       ledger,
       keepDropped: config.vnodeBak === 1,
@@ -386,7 +391,7 @@ export class Dnode {
     identity: DnodeIdentity | undefined,
     features: FeatureLevel,
   ): Membership {
-    const { config, clock, logger, cores, streamRuns = new Map() } = this.#options;
+    const { config, clock, logger, cores, secondaryDirs, streamRuns = new Map() } = this.#options;
     const endPoint = endPointOf(config);
     return new Membership(
       {
@@ -404,7 +409,7 @@ export class Dnode {
           obey: (command) => this.#executor.obey(command),
         },
         streamRuns,
-        load: new LoadMeter(config.dataDir, config.minimalDataDirGB * GIB),
+        load: new LoadMeter([config.dataDir, ...secondaryDirs], config.minimalDataDirGB * GIB),
         finder: new MasterFinder({ ...this.#search(), searchMs: SEARCH_MS }),
         hasSecret: () => !this.#door.secret.isMissing,
         mayAnswer: (dnodeId) => this.#wires.mayAnswer(dnodeId),
@@ -412,7 +417,10 @@ export class Dnode {
         doors: doorsOf(config),
         clock,
         logger,
-        onJoined: ({ dnodeId }) => this.#engines.identify(dnodeId),
+        onJoined: (joined) => {
+          this.#options.onJoined(joined);
+          this.#engines.identify(joined.dnodeId);
+        },
         onHeard: (isHeard) => void Atomics.store(this.#heard, 0, isHeard ? 1 : 0),
         onConfirmed: () => void Atomics.add(this.#heard, 1, 1),
         onFeatureLevel: (level) => features.raise(level),

@@ -35,7 +35,7 @@ test('fields by name; 0 where there is none', () => {
 });
 
 test('this host has a memory, a disk and a process', async () => {
-  const counters = await readHostCounters('/');
+  const counters = await readHostCounters(['/']);
   expect(counters.cores).toBeGreaterThan(0);
   expect(counters.processMemoryBytes).toBeGreaterThan(1e6);
   expect(counters.memoryTotalBytes).toBeGreaterThan(counters.memoryAvailableBytes);

@@ -2,8 +2,8 @@
  * What Linux says of this process and its host (proc(5)): counters that only grow, and amounts. Parsing is apart from reading;
  * what the difference of two readings means is `sample.ts`'s.
  */
-import { readFile, statfs } from 'node:fs/promises';
-import { systemResources } from '@tdnode/common';
+import { readFile } from 'node:fs/promises';
+import { readDiskSpace, systemResources } from '@tdnode/common';
 
 /** One reading; bytes and clock ticks. */
 export interface HostCounters {
@@ -27,8 +27,8 @@ export interface HostCounters {
 
 const KIB = 1024;
 
-/** Reads all counters. `dataDir` names the file system that counts. */
-export async function readHostCounters(dataDir: string): Promise<HostCounters> {
+/** Reads all counters. `dataDirs` name the file systems that count. */
+export async function readHostCounters(dataDirs: readonly string[]): Promise<HostCounters> {
   const [stat, processStat, processStatus, network, io, disk] = await Promise.all([
     readFile('/proc/stat', 'utf8'),
     readFile('/proc/self/stat', 'utf8'),
@@ -36,7 +36,7 @@ export async function readHostCounters(dataDir: string): Promise<HostCounters> {
     readFile('/proc/net/dev', 'utf8'),
     // A container may forbid it: then nothing is known of this process's reading and writing.
     readFile('/proc/self/io', 'utf8').catch(() => ''),
-    statfs(dataDir),
+    readDiskSpace(dataDirs),
   ]);
   const memory = systemResources().memory();
   return {
@@ -46,8 +46,8 @@ export async function readHostCounters(dataDir: string): Promise<HostCounters> {
     processMemoryBytes: field(processStatus, 'VmRSS') * KIB,
     memoryTotalBytes: memory.totalBytes,
     memoryAvailableBytes: memory.availableBytes,
-    diskTotalBytes: disk.blocks * disk.bsize,
-    diskFreeBytes: disk.bavail * disk.bsize,
+    diskTotalBytes: disk.totalBytes,
+    diskFreeBytes: disk.freeBytes,
     networkBytes: parseNetworkBytes(network),
     readBytes: field(io, 'read_bytes'),
     writtenBytes: field(io, 'write_bytes'),

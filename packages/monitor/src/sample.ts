@@ -18,7 +18,7 @@ export interface DnodeSample {
   readonly memTaosd: number;
   readonly memSystem: number;
   readonly memTotal: number;
-  /** GiB of the file system of `dataDir`. */
+  /** GiB of the file systems of all `dataDir` folders. */
   readonly diskUsed: number;
   readonly diskTotal: number;
   /** Mbit/s. */

@@ -13,9 +13,8 @@ import {
   timeZone,
 } from '@tdnode/common';
 import type { Config, FileLogger } from '@tdnode/common';
-import type { ConfigFile } from './config-file.ts';
-import type { DataLock } from './data-lock.ts';
-import { lockDataDir } from './data-lock.ts';
+import type { DataDirChoice } from './data-dir.ts';
+import { openDisks, type DataDisks } from './data-disks.ts';
 import type { ServiceState } from './service-manager.ts';
 import { tellServiceManager } from './service-manager.ts';
 import { onLogSignals, onReloadSignal, onStopSignal } from './signals.ts';
@@ -34,7 +33,7 @@ const VERBOSE_FLAG = 143;
 const DROPPED_STATUS = 78;
 
 /** Runs until a signal; resolves with the exit status. */
-export async function runDaemon(file: ConfigFile, say: (line: string) => void): Promise<number> {
+export async function runDaemon(file: DataDirChoice, say: (line: string) => void): Promise<number> {
   const { config, problems } = file;
   const loadingServices = import('./wire.ts'); // the slow part of a start: beside the checks
   loadingServices.catch(() => undefined); // awaited below
@@ -42,7 +41,7 @@ export async function runDaemon(file: ConfigFile, say: (line: string) => void): 
   let services: Services | undefined;
   onReloadSignal(() => services?.reloadCertificates()); // a change during the start is found by polling
   let logger: FileLogger | undefined;
-  let lock: DataLock | undefined;
+  let disks: DataDisks | undefined;
   try {
     if (problems.some(({ level }) => level === 'error')) {
       throw new StartupError('the configuration has errors, taosd does not start');
@@ -56,11 +55,16 @@ export async function runDaemon(file: ConfigFile, say: (line: string) => void): 
     for (const problem of problems) logger.warn('UTL', describeProblem(problem));
     logStart(config, logger);
     warnOfLimits(config, logger);
-    lock = lockDataDir(config.dataDir);
+    disks = openDisks(file.dirs);
+    for (const folder of disks.secondary) logger.info('DND', `dataDir ${folder} also holds vnodes`);
+    for (const failure of disks.failures) {
+      say(`taosd: ${failure}`);
+      logger.error('DND', failure);
+    }
     const warning = await resolving;
     if (warning !== undefined) logger.warn('DND', warning);
     const { startServices } = await loadingServices;
-    services = await startServices(config, logger);
+    services = await startServices(config, disks.secondary, logger);
     logger.info('DND', 'TDengine is initialized successfully');
     if (file.isMissing) for (const line of welcomeLines(config)) say(line);
     collectAtRest();
@@ -72,7 +76,7 @@ export async function runDaemon(file: ConfigFile, say: (line: string) => void): 
     logger?.error('DND', sentence);
     return 1;
   } finally {
-    lock?.release();
+    disks?.release();
     await logger?.close();
   }
 }

@@ -1,80 +1,147 @@
 /**
- * Chooses among several `dataDir` lines. A dnode keeps everything in one folder, so the folder that already holds data wins over
- * line order and the primary mark: starting in any other would found an empty cluster beside the real one.
+ * Sorts the `dataDir` lines into the primary folder, usable secondary folders and unusable ones. Changes nothing on disk.
+ *
+ * The folder with the dnode's identity is primary, whatever the line order and the primary mark say: starting in any other
+ * would found an empty cluster beside the real one.
  */
 import fs from 'node:fs';
 import path from 'node:path';
-import type { ConfigProblem, DataDirLine } from '@tdnode/common';
+import type { DataDirLine } from '@tdnode/common';
+import type { DnodeIdentity } from '@tdnode/dnode';
 import type { ConfigFile } from './config-file.ts';
-import { errnoOf, reasonOf, StartupError } from './startup-error.ts';
+import { readContents, readIdentity, readUsedFolders, type FolderContents } from './disk-files.ts';
+import { reasonOf, StartupError } from './startup-error.ts';
 
-/** A configuration whose `dataDir` is settled. */
-export interface DataDirChoice extends ConfigFile {
-  /** One warning for each folder that is not used; `problems` includes them. */
-  readonly ignored: readonly ConfigProblem[];
+/** The data folders of a dnode. */
+export interface DataDirs {
+  readonly primary: string;
+  /** Folders for vnodes only. New ones may not exist yet. */
+  readonly secondary: readonly string[];
+  /** One sentence for each secondary folder that cannot be used. */
+  readonly failures: readonly string[];
 }
 
-/** Throws StartupError if several of the folders hold data, or if one of them cannot be inspected. */
-export function chooseDataDir(file: ConfigFile): DataDirChoice {
-  const lines = file.dataDirs;
-  if (lines.length < 2) return { ...file, ignored: [] };
-  const candidates = lines.map((line) => ({ ...line, ...inspect(line) }));
-  const withData = new Map(
-    candidates.filter(({ hasData }) => hasData).map((one) => [one.realPath, one]),
-  );
-  if (withData.size > 1) {
-    const folders = Array.from(withData.values(), ({ folder, line }) => `${folder} (line ${line})`);
+/** A configuration whose `dataDir` is the primary folder. */
+export interface DataDirChoice extends ConfigFile {
+  readonly dirs: DataDirs;
+}
+
+interface Candidate extends DataDirLine {
+  readonly realPath: string;
+  /** Undefined: the folder cannot be read, and `failure` says why. */
+  readonly contents?: FolderContents;
+  readonly failure?: string;
+}
+
+/** Throws StartupError if the folders are not those of one dnode, or if its primary folder is not among them. */
+export function chooseDataDirs(file: ConfigFile): DataDirChoice {
+  const { configDir, dataDir } = file.config;
+  const implied = { file: configDir, line: 0, folder: dataDir, isPrimary: undefined };
+  const candidates = (file.dataDirs.length > 0 ? file.dataDirs : [implied]).map(inspect);
+  const primary = choosePrimary(candidates);
+  const others = distinct(candidates).filter(({ realPath }) => realPath !== primary.realPath);
+  const identity = others.length > 0 ? readIdentity(primary.folder) : undefined;
+  const used = others.length > 0 ? readUsedFolders(primary.folder) : [];
+  const secondary: string[] = [];
+  const failures: string[] = [];
+  for (const other of others) {
+    requireOwn(other, primary.folder, identity);
+    const failure = other.failure ?? absenceOf(other, used);
+    if (failure === undefined) secondary.push(other.folder);
+    else failures.push(unusable(other.folder, failure));
+  }
+  const dirs = { primary: primary.folder, secondary, failures };
+  return { ...file, config: { ...file.config, dataDir: primary.folder }, dirs };
+}
+
+/** The sentence for a secondary folder that is left out. */
+export function unusable(folder: string, why: string): string {
+  return `dataDir ${folder} is not used, and its vnodes are missing on this dnode: ${why}`;
+}
+
+function inspect(line: DataDirLine): Candidate {
+  const { folder } = line;
+  const realPath = realPathOf(path.resolve(folder));
+  try {
+    return { ...line, realPath, contents: readContents(folder) };
+  } catch (error) {
+    return { ...line, realPath, failure: reasonOf(error) };
+  }
+}
+
+/** Resolves the links in the part of the path that exists. */
+function realPathOf(folder: string): string {
+  if (fs.existsSync(folder)) return fs.realpathSync(folder);
+  return path.join(realPathOf(path.dirname(folder)), path.basename(folder));
+}
+
+function distinct(candidates: readonly Candidate[]): Candidate[] {
+  return [...new Map(candidates.map((one) => [one.realPath, one])).values()];
+}
+
+function choosePrimary(candidates: readonly Candidate[]): Candidate {
+  const folders = distinct(candidates);
+  const holders = folders.filter(({ contents }) => contents?.hasMetadata === true);
+  if (holders.length > 1) {
+    const names = holders.map(({ folder, line }) => `${folder} (line ${line})`).join(', ');
     throw new StartupError(
-      `several dataDir folders in ${lines[0]!.file} hold data: ${folders.join(', ')}; a dnode uses one folder, so keep only the line of the right one`,
+      `several dataDir folders in ${holders[0]!.file} hold a dnode's identity or an mnode: ${names}; a dnode has one primary folder, so keep only the line of the right one`,
     );
   }
-  const [holder] = withData.values();
-  const chosen =
-    holder ??
+  if (holders[0] !== undefined) return holders[0];
+  for (const { file, line, folder, failure, contents } of folders) {
+    // The checks at the start explain a sole folder's failure.
+    if (failure !== undefined && folders.length > 1)
+      throw new StartupError(
+        `${file}:${line}: cannot tell whether dataDir ${folder} holds data: ${failure}`,
+      );
+    if (contents?.owner !== undefined) throw lostPrimary(folder, contents.owner);
+  }
+  return (
+    folders.find(({ contents }) => contents?.hasVnodes === true) ??
     candidates.findLast(({ isPrimary }) => isPrimary === true) ??
     candidates.findLast(({ isPrimary }) => isPrimary === undefined) ??
-    candidates.at(-1)!;
-  const reason = holder === undefined ? 'no listed folder holds data yet' : 'it holds the data';
-  const ignored = candidates
-    .filter(({ realPath }) => realPath !== chosen.realPath)
-    .map(({ file: name, line, folder }): ConfigProblem => ({
-      level: 'warning',
-      file: name,
-      line,
-      name: 'dataDir',
-      value: folder,
-      text: `ignored, a dnode uses one data folder; using ${chosen.folder} (${reason})`,
-    }));
-  const config = { ...file.config, dataDir: chosen.folder };
-  return { ...file, config, problems: [...file.problems, ...ignored], ignored };
+    candidates.at(-1)!
+  );
 }
 
-/** Lock files do not count as data: a failed start and `--check` leave them behind. */
-function inspect({ folder, file, line }: DataDirLine): {
-  readonly realPath: string;
-  readonly hasData: boolean;
-} {
-  try {
-    const hasData =
-      namesIn(path.join(folder, 'dnode')).includes('dnodeCfg.json') ||
-      namesIn(path.join(folder, 'mnode')).length > 0 ||
-      namesIn(path.join(folder, 'vnode')).length > 0;
-    return {
-      realPath: fs.existsSync(folder) ? fs.realpathSync(folder) : path.resolve(folder),
-      hasData,
-    };
-  } catch (error) {
+function lostPrimary(folder: string, owner: DnodeIdentity): StartupError {
+  return new StartupError(
+    `dataDir ${folder} is a secondary folder of ${nameOf(owner)}, but no dataDir holds that dnode's identity: mount its primary disk, or restore its dataDir line; to start as an empty dnode instead, move everything out of ${folder}`,
+  );
+}
+
+/** Throws if a secondary folder holds what may be another dnode's, whose vnodes the mnode would drop. */
+function requireOwn(
+  { folder, contents }: Candidate,
+  primary: string,
+  identity: DnodeIdentity | undefined,
+): void {
+  const owner = contents?.owner;
+  const remedy = 'remove its line, or move everything out of it';
+  if (owner === undefined) {
+    if (contents?.hasVnodes !== true) return;
     throw new StartupError(
-      `${file}:${line}: cannot tell whether dataDir ${folder} holds data: ${reasonOf(error)}`,
+      `dataDir ${folder} holds vnodes, but no dnode/owner.json that says whose they are: ${remedy}; if they are this dnode's, copy ${primary}/dnode/dnodeCfg.json to ${folder}/dnode/owner.json`,
     );
   }
+  if (identity === undefined) throw lostPrimary(folder, owner);
+  if (owner.dnodeId !== identity.dnodeId || owner.clusterId !== identity.clusterId)
+    throw new StartupError(
+      `dataDir ${folder} belongs to ${nameOf(owner)}, but ${primary} to ${nameOf(identity)}: ${remedy}`,
+    );
 }
 
-function namesIn(folder: string): string[] {
-  try {
-    return fs.readdirSync(folder);
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return [];
-    throw error;
-  }
+/**
+ * A folder that was in use and is blank now may be a mount point without its disk. Vnodes written there would vanish under the
+ * disk when it is mounted, so the operator has to confirm a replacement.
+ */
+function absenceOf({ folder, contents }: Candidate, used: readonly string[]): string | undefined {
+  const isBlank = contents?.owner === undefined && contents?.hasVnodeFolder !== true;
+  if (!isBlank || !used.includes(path.resolve(folder))) return undefined;
+  return `it was in use and is now missing or empty; mount its disk and restart taosd, or, if the disk was replaced, create the folder ${path.join(folder, 'vnode')} and restart taosd`;
+}
+
+function nameOf({ dnodeId, clusterId }: DnodeIdentity): string {
+  return `dnode ${dnodeId} of cluster ${clusterId}`;
 }

@@ -6,18 +6,21 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { StartupError } from './startup-error.ts';
+import { reasonOf, StartupError } from './startup-error.ts';
 
 const OWNER_ONLY = 0o600;
 /** Exit status of `flock` for a lock that another process has. */
 const REFUSED = 1;
+
+/** Another process holds the lock. */
+export class LockedError extends StartupError {}
 
 /** A held lock. */
 export interface DataLock {
   release(): void;
 }
 
-/** Takes the lock of a folder that exists; throws a StartupError that names the holder. */
+/** Takes the lock of a folder that exists; throws a LockedError that names the holder. */
 export function lockDataDir(dataDir: string): DataLock {
   const folder = path.join(dataDir, 'dnode');
   const file = path.join(folder, '.running');
@@ -27,12 +30,17 @@ export function lockDataDir(dataDir: string): DataLock {
   if (!isLocked(lock) || (holder !== undefined && isAlive(holder))) {
     fs.closeSync(lock);
     const who = holder === undefined ? '' : ` (process ${holder.pid})`;
-    throw new StartupError(`another taosd${who} is using the data folder ${dataDir}`);
+    throw new LockedError(`another taosd${who} is using the data folder ${dataDir}`);
   }
   fs.writeFileSync(file, `${process.pid} ${startTimeOf(process.pid)}\n`);
   return {
     release: () => {
-      fs.rmSync(file, { force: true });
+      try {
+        fs.rmSync(file, { force: true });
+      } catch (error) {
+        // The disk has failed. The file names this process, so it holds nothing once the process has ended.
+        process.stderr.write(`taosd: ${file} was not removed: ${reasonOf(error)}\n`);
+      }
       fs.closeSync(lock);
     },
   };

@@ -4,7 +4,7 @@ import { defaultConfig, dumpConfig, formatProblem, systemClock } from '@tdnode/c
 import { parseArguments, program } from './arguments.ts';
 import { readConfigFile } from './config-file.ts';
 import { runDaemon } from './daemon.ts';
-import { chooseDataDir } from './data-dir.ts';
+import { chooseDataDirs } from './data-dir.ts';
 import { becomeOwnerOf, keepFromOthers } from './owner.ts';
 import { startupSentence } from './startup-error.ts';
 import { versionLines } from './version.ts';
@@ -40,9 +40,8 @@ async function run(words: readonly string[]): Promise<number> {
     if (reason !== undefined) complain(`taosd is not ${command.state}: ${reason}`);
     return reason === undefined ? 0 : 1;
   }
-  const file = chooseDataDir(loaded);
+  const file = chooseDataDirs(loaded);
   if (command.kind === 'run') return runDaemon(file, complain);
-  if (command.kind !== 'dump') for (const line of file.ignored) complain(formatProblem(line));
   if (command.kind === 'resetRootPassword') {
     const { runPasswordReset } = await import('./password-reset/command.ts');
     becomeOwnerOf(file.config.dataDir);
@@ -51,14 +50,15 @@ async function run(words: readonly string[]): Promise<number> {
   if (command.kind === 'check' || command.kind === 'repair') {
     const { runIntegrity } = await import('./integrity/run.ts');
     becomeOwnerOf(file.config.dataDir);
-    return runIntegrity(command.kind, file.config.dataDir, { print, complain });
+    return runIntegrity(command.kind, file.dirs, { print, complain });
   }
   if (command.kind === 'takeOver') {
     const { runTakeOver } = await import('./take-over.ts');
     becomeOwnerOf(file.config.dataDir);
-    return runTakeOver({ ...command, dataDir: file.config.dataDir, print });
+    return runTakeOver({ ...command, dirs: file.dirs, print, complain });
   }
   dumpConfig(file.config, systemClock.now()).forEach(print);
+  for (const failure of file.dirs.failures) complain(`warning: ${failure}`);
   for (const problem of file.problems) complain(formatProblem(problem));
   return file.problems.some(({ level }) => level === 'error') ? 1 : 0;
 }

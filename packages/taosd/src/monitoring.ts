@@ -13,8 +13,8 @@ import type { DoorThreads } from './door-threads/door-threads.ts';
 import type { MemoryGovernor } from './memory-governor.ts';
 
 /** A monitor that counts, and does not write yet. */
-export function newMonitor({ dataDir }: Config, logger: Logger): Monitor {
-  return new Monitor({ logger, clock: systemClock, counters: () => readHostCounters(dataDir) });
+export function newMonitor(dataDirs: readonly string[], logger: Logger): Monitor {
+  return new Monitor({ logger, clock: systemClock, counters: () => readHostCounters(dataDirs) });
 }
 
 /**

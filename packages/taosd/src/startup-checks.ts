@@ -29,7 +29,7 @@ export function checkFolder(parameter: string, folder: string): void {
 }
 
 /** Step by step: the runtime's own recursion never ends below /proc. */
-function makeFolder(folder: string): void {
+export function makeFolder(folder: string): void {
   if (fs.existsSync(folder)) return;
   makeFolder(path.dirname(folder));
   fs.mkdirSync(folder);

@@ -5,31 +5,30 @@
  * For somebody at night: the command names the dead host, so that nothing is taken from one that lives; it says what is
  * here and what may be lost; and it changes nothing before the answer is `yes`.
  */
-import { statSync } from 'node:fs';
 import readline from 'node:readline/promises';
 import { nodeFileSystem } from '@tdnode/common';
 import { orderAll, prepareTakeOver, type TakeOver } from '@tdnode/dnode';
-import { lockDataDir } from './data-lock.ts';
-import { StartupError } from './startup-error.ts';
+import type { DataDirs } from './data-dir.ts';
+import { lockDisks } from './data-disks.ts';
 
 /** What is asked for. */
 export interface TakeOverRequest {
-  readonly dataDir: string;
+  readonly dirs: DataDirs;
   /** End points or host names of the dnodes that are gone, with commas between them. */
   readonly gone: string;
   /** Ask nothing: a script has made sure. */
   readonly isConfirmed: boolean;
   readonly print: (line: string) => void;
+  readonly complain: (line: string) => void;
 }
 
 /** See the head of this file; resolves with the exit status, 0: taosd may be started. */
 export async function runTakeOver(request: TakeOverRequest): Promise<number> {
-  const { dataDir, print } = request;
-  if (statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() !== true)
-    throw new StartupError(`there is no data folder ${dataDir}`);
-  const lock = lockDataDir(dataDir);
+  const { print, complain } = request;
+  const disks = lockDisks(request.dirs);
   try {
-    const takeOver = prepareTakeOver(nodeFileSystem, dataDir, request.gone);
+    for (const failure of disks.failures) complain(`taosd: ${failure}`);
+    const takeOver = prepareTakeOver(nodeFileSystem, disks.primary, disks.secondary, request.gone);
     const names = takeOver.gone.map(({ endPoint }) => endPoint).join(' and ');
     takeOverLines(takeOver).forEach(print);
     if (takeOver.taken.length === 0) {
@@ -40,11 +39,11 @@ export async function runTakeOver(request: TakeOverRequest): Promise<number> {
       print('nothing was changed');
       return 1;
     }
-    orderAll(nodeFileSystem, dataDir, takeOver);
+    orderAll(nodeFileSystem, takeOver);
     print('start taosd now: it serves all of them');
     return 0;
   } finally {
-    lock.release();
+    disks.release();
   }
 }
 

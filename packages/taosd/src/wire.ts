@@ -18,6 +18,7 @@ import { AllWork } from './door-threads/all-work.ts';
 import { doorCount } from './door-threads/door-count.ts';
 import { MemoryGovernor } from './memory-governor.ts';
 import { capsOf, queryRoom, reducedSettings } from './memory-limit.ts';
+import { diskOptions } from './data-disks.ts';
 import { newMonitor, partsBeside, startMonitor, watchThreads } from './monitoring.ts';
 import { PasswordReset } from './password-reset/submit.ts';
 import { openPorts } from './protocols.ts';
@@ -40,9 +41,13 @@ export interface Services {
 }
 
 /** Starts everything; throws a StartupError when a port or a folder says no. */
-export async function startServices(config: Config, file: FileLogger): Promise<Services> {
+export async function startServices(
+  config: Config,
+  secondaryDirs: readonly string[],
+  file: FileLogger,
+): Promise<Services> {
   const settings = new Settings(config, file);
-  const monitor = newMonitor(config, file);
+  const monitor = newMonitor([config.dataDir, ...secondaryDirs], file);
   const { logger } = monitor;
   watchThreads((piece) => monitor.held.note(piece));
   const { cores, room, memory } = divideResources(config, logger);
@@ -56,6 +61,7 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
   const merges = MergeThreads.over(room, logger);
   const dnode = await Dnode.open({
     config,
+    ...diskOptions(secondaryDirs, endCallbacks.onLost),
     fs: nodeFileSystem,
     clock: systemClock,
     logger,
@@ -86,21 +92,12 @@ export async function startServices(config: Config, file: FileLogger): Promise<S
     void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
     streams = startStreams(config, dnode, { logger, isOn, progress, merges, service });
+    const front = [certificates, passwordReset, console, rest, protocols];
     return {
       dropped,
       lost,
       reloadCertificates: () => certificates.reload(),
-      stop: async () => {
-        certificates.close();
-        passwordReset.close();
-        console.close();
-        await rest?.close();
-        await protocols.close();
-        await monitor.close();
-        await streams?.close();
-        merges.close();
-        await dnode.close();
-      },
+      stop: () => closeInOrder([...front, monitor, streams, merges, dnode]),
     };
   } catch (error) {
     passwordReset.close();
@@ -167,4 +164,8 @@ function coordinatorOf(
     endPoints: () => dnode.endPoints,
     observer: (event) => monitor.note(event),
   });
+}
+
+async function closeInOrder(parts: readonly ({ close(): unknown } | undefined)[]): Promise<void> {
+  for (const part of parts) await part?.close();
 }

@@ -67,6 +67,11 @@ export class Taosd {
     return path.join(this.dir, 'data');
   }
 
+  /** For a second `dataDir` line. */
+  get secondDataDir(): string {
+    return path.join(this.dir, 'second');
+  }
+
   /** Starts the process, behind the words of `wrapper` if any, and waits until it answers SQL. */
   async start(wrapper: readonly string[] = []): Promise<void> {
     this.launch(wrapper);
@@ -82,7 +87,8 @@ export class Taosd {
       if (!(error instanceof PortTakenError) || this.#hasServed) throw error;
       this.#ports.release();
       this.#ports = await reservePorts();
-      rmSync(this.dataDir, { recursive: true, force: true });
+      for (const folder of [this.dataDir, this.secondDataDir])
+        rmSync(folder, { recursive: true, force: true });
       this.#configure();
       await this.start();
     }

@@ -124,13 +124,12 @@ test('with three mnodes a reset waits for a majority, and then holds without the
   }
 });
 
-test('the server and every offline command use the dataDir that holds the data, and refuse two of them', async () => {
+test('the server and every offline command take the dataDir with the identity as primary, and refuse two of them', async () => {
   const dnode = await cluster.join();
   await sql(dnode, 'create database kept');
   await dnode.stop();
-  const second = path.join(dnode.dir, 'second');
+  const second = dnode.secondDataDir;
   fs.appendFileSync(path.join(dnode.dir, 'cfg/taos.cfg'), `dataDir ${second} 0 1\n`);
-  const choice = `using ${dnode.dataDir} (it holds the data)`;
   const commands = [
     ['-C'],
     ['--check'],
@@ -138,12 +137,14 @@ test('the server and every offline command use the dataDir that holds the data, 
     ['--take-over', 'gone:6030', '--yes'],
     RESET,
   ];
-  for (const words of commands) expect(offline(dnode, words).stderr).toContain(choice);
+  expect(offline(dnode, ['-C']).stdout).toContain(dnode.dataDir);
+  expect(offline(dnode, ['--check']).stdout).toContain('mnode/');
+  expect(offline(dnode, ['--take-over', 'gone:6030']).stderr).toContain('exactly one dnode');
+  expect(fs.existsSync(second)).toBe(false);
   await dnode.start();
   expect((await sql(dnode, 'show databases')).map(([name]) => name)).toEqual(['kept']);
-  await until(async () => dnode.logTail(500).includes(choice));
   await dnode.stop();
-  expect(fs.existsSync(second)).toBe(false);
+  expect(fs.readdirSync(second).sort()).toEqual(['dnode', 'vnode']);
 
   fs.cpSync(dnode.dataDir, second, { recursive: true });
   await expect(dnode.start()).rejects.toThrow('several dataDir folders');

@@ -6,7 +6,7 @@
  *   - a name that nobody knows: a warning with the nearest name;
  *   - a number or a text out of range: a warning, the default stays (as in 2.1.2);
  *   - a value of the wrong type: an error, the server refuses to start.
- * The last of two lines with the same name counts. All `dataDir` lines are returned too, because the server chooses among them.
+ * The last of two lines with the same name counts. All `dataDir` lines are returned too, because the server uses them all.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
 import type { HostDefaults } from './host.ts';

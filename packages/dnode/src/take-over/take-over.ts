@@ -5,7 +5,7 @@
 import { CorruptionError, ErrorCode, TaosError, type FileSystem } from '@tdnode/common';
 import { MNODE_VGID } from '@tdnode/mnode';
 import { inspectReplica, orderTakeOver } from '@tdnode/sync';
-import { readConfig, vnodeFolder, vnodeIds } from '@tdnode/vnode';
+import { ambiguousCopies, findVnodes, readConfig } from '@tdnode/vnode';
 import { IdentityFiles, type DnodeEndPoint } from '../identity.ts';
 import { planTakeOver, type LocalCopy, type TakeOverPlan } from './plan.ts';
 
@@ -18,13 +18,20 @@ export interface GoneDnode extends DnodeEndPoint {
 /** See the head of this file. */
 export interface TakeOver extends TakeOverPlan {
   readonly gone: readonly GoneDnode[];
+  /** Of the replicas here, by vgId. */
+  readonly folders: ReadonlyMap<number, string>;
 }
 
 /**
  * Looks what waits here for the dnodes in `names` (end points or host names, with commas between them); changes nothing.
  * Throws a TaosError that says which names there are.
  */
-export function prepareTakeOver(fs: FileSystem, dataDir: string, names: string): TakeOver {
+export function prepareTakeOver(
+  fs: FileSystem,
+  dataDir: string,
+  secondaryDirs: readonly string[],
+  names: string,
+): TakeOver {
   const files = new IdentityFiles(fs, dataDir);
   const self = files.readIdentity()?.dnodeId;
   if (self === undefined) throw refused(`${dataDir} belongs to no cluster yet`);
@@ -34,12 +41,13 @@ export function prepareTakeOver(fs: FileSystem, dataDir: string, names: string):
     return { ...dnode, lostAt: files.readLostAt(dnode.dnodeId) };
   });
   const ids = new Set(gone.map(({ dnodeId }) => dnodeId));
-  return { gone, ...planTakeOver(localCopies(fs, dataDir), self, ids) };
+  const folders = replicaFolders(fs, dataDir, secondaryDirs);
+  return { gone, folders, ...planTakeOver(localCopies(fs, folders), self, ids) };
 }
 
 /** Has the next start take them over. */
-export function orderAll(fs: FileSystem, dataDir: string, { taken }: TakeOver): void {
-  for (const { vgId } of taken) orderTakeOver(fs, folderOf(dataDir, vgId));
+export function orderAll(fs: FileSystem, { taken, folders }: TakeOver): void {
+  for (const { vgId } of taken) orderTakeOver(fs, folders.get(vgId)!);
 }
 
 function findGone(name: string, dnodes: readonly DnodeEndPoint[], self: number): DnodeEndPoint {
@@ -57,22 +65,31 @@ function findGone(name: string, dnodes: readonly DnodeEndPoint[], self: number):
   return found;
 }
 
-function localCopies(fs: FileSystem, dataDir: string): LocalCopy[] {
-  const mnode = fs.exists(`${dataDir}/mnode`) ? [MNODE_VGID] : [];
-  return [...mnode, ...vnodeIds({ fs, dataDir })].flatMap((vgId) => {
-    const summary = inspectReplica(fs, folderOf(dataDir, vgId));
-    return summary === undefined ? [] : [{ vgId, name: nameOf(fs, dataDir, vgId), ...summary }];
+function replicaFolders(
+  fs: FileSystem,
+  dataDir: string,
+  secondaryDirs: readonly string[],
+): Map<number, string> {
+  const found = new Map<number, string>();
+  if (fs.exists(`${dataDir}/mnode`)) found.set(MNODE_VGID, `${dataDir}/mnode`);
+  for (const { vgId, folders, current } of findVnodes(fs, [dataDir, ...secondaryDirs])) {
+    if (current === undefined) throw ambiguousCopies(folders);
+    found.set(vgId, current);
+  }
+  return found;
+}
+
+function localCopies(fs: FileSystem, folders: ReadonlyMap<number, string>): LocalCopy[] {
+  return [...folders].flatMap(([vgId, folder]) => {
+    const summary = inspectReplica(fs, folder);
+    return summary === undefined ? [] : [{ vgId, name: nameOf(fs, folder, vgId), ...summary }];
   });
 }
 
-function nameOf(fs: FileSystem, dataDir: string, vgId: number): string {
+function nameOf(fs: FileSystem, folder: string, vgId: number): string {
   if (vgId === MNODE_VGID) return '(metadata)';
-  const config = readConfig(fs, folderOf(dataDir, vgId), vgId);
+  const config = readConfig(fs, folder, vgId);
   return config instanceof CorruptionError ? '?' : config.db;
-}
-
-function folderOf(dataDir: string, vgId: number): string {
-  return vgId === MNODE_VGID ? `${dataDir}/mnode` : vnodeFolder({ dataDir }, vgId);
 }
 
 function refused(detail: string): TaosError {

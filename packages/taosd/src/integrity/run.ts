@@ -1,8 +1,7 @@
 /**
- * `taosd --check` and `taosd --repair`: the files of a dataDir on which no taosd runs. Checking changes nothing;
+ * `taosd --check` and `taosd --repair`: the files in all data folders of a stopped dnode. Checking changes nothing;
  * what it finds is a table on stdout. Exit status 0: all files serve; 1: some do not.
  */
-import { statSync } from 'node:fs';
 import {
   nodeFileSystem,
   type FileFinding,
@@ -10,8 +9,9 @@ import {
   type RepairReport,
 } from '@tdnode/common';
 import { checkMnode, readVnodeConfigs, repairMnode } from '@tdnode/mnode';
-import { checkVnode, highestUid, repairVnode, vnodeFolder, vnodeIds } from '@tdnode/vnode';
-import { lockDataDir } from '../data-lock.ts';
+import { ambiguousCopies, checkVnode, findVnodes, highestUid, repairVnode } from '@tdnode/vnode';
+import type { DataDirs } from '../data-dir.ts';
+import { lockDisks } from '../data-disks.ts';
 import { StartupError } from '../startup-error.ts';
 import { Progress } from './progress.ts';
 import { findingLines, reportLines, summaryLine } from './table.ts';
@@ -25,64 +25,89 @@ export interface Terminal {
 /** Runs one of the two; resolves with the exit status. Throws a StartupError while a taosd runs on the folder. */
 export async function runIntegrity(
   kind: 'check' | 'repair',
-  dataDir: string,
+  dirs: DataDirs,
   terminal: Terminal,
 ): Promise<number> {
-  if (statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() !== true) {
-    throw new StartupError(`there is no data folder ${dataDir}`);
-  }
-  const lock = lockDataDir(dataDir);
+  const disks = lockDisks(dirs);
   try {
-    return kind === 'check' ? check(dataDir, terminal) : repair(dataDir, terminal);
+    for (const failure of disks.failures) terminal.complain(`taosd: ${failure}`);
+    return kind === 'check' ? check(disks, terminal) : repair(disks, terminal);
   } finally {
-    lock.release();
+    disks.release();
   }
 }
 
-function check(dataDir: string, { print }: Terminal): number {
+function check(dirs: DataDirs, { print }: Terminal): number {
   const progress = new Progress(process.stderr);
-  const findings = checkAll(nodeFileSystem, dataDir, (file) => progress.show(file));
+  const findings = checkAll(nodeFileSystem, dirs, (file) => progress.show(file));
   progress.clear();
-  for (const line of findingLines(findings, dataDir)) print(line);
+  for (const line of findingLines(findings, dirs.primary)) print(line);
   print(summaryLine(findings));
-  return findings.some(({ state }) => state === 'damaged') ? 1 : 0;
+  return dirs.failures.length > 0 || findings.some(({ state }) => state === 'damaged') ? 1 : 0;
 }
 
-/** All rows of a dataDir. */
-function checkAll(fs: FileSystem, dataDir: string, onFile?: (file: string) => void): FileFinding[] {
-  const vnodes = vnodeIds({ fs, dataDir });
+/** Leaves out outdated copies of a vnode, which the next start sets aside. */
+function checkAll(
+  fs: FileSystem,
+  { primary, secondary }: DataDirs,
+  onFile: (file: string) => void,
+): FileFinding[] {
   return [
-    ...checkMnode(fs, `${dataDir}/mnode`),
-    ...vnodes.flatMap((vgId) => checkVnode(fs, vnodeFolder({ dataDir }, vgId), vgId, onFile)),
+    ...checkMnode(fs, `${primary}/mnode`),
+    ...findVnodes(fs, [primary, ...secondary]).flatMap(({ vgId, folders, current }) =>
+      current === undefined ? [duplicateFinding(folders)] : checkVnode(fs, current, vgId, onFile),
+    ),
   ];
 }
 
-function repair(dataDir: string, { print }: Terminal): number {
+function duplicateFinding(folders: readonly string[]): FileFinding {
+  const { file, offset, what } = ambiguousCopies(folders);
+  return {
+    part: 'vnode',
+    file,
+    bytes: 0,
+    state: 'damaged',
+    offset,
+    what,
+    affected: 'all its data',
+  };
+}
+
+function repair(dirs: DataDirs, { print }: Terminal): number {
+  // A repaired mnode must not give out ids that the vnodes on the absent disk have.
+  if (dirs.failures.length > 0)
+    throw new StartupError(
+      'nothing was repaired: --repair needs every dataDir; bring the missing disk back, or remove its line',
+    );
   let isWhole = true;
   const say = (name: string, report: RepairReport): void => {
     for (const line of reportLines(name, report)) print(line);
     if (report.failed.length > 0) isWhole = false;
   };
-  repairAll(nodeFileSystem, dataDir, say);
+  repairAll(nodeFileSystem, dirs, say);
   print(isWhole ? 'all data is usable again' : 'some data is still unusable, see above');
   return isWhole ? 0 : 1;
 }
 
-/** Repairs what is damaged of a dataDir; `say` is told of every part that was looked at. */
+/** Repairs what is damaged; `say` is told of every part that was looked at. */
 function repairAll(
   fs: FileSystem,
-  dataDir: string,
+  { primary, secondary }: DataDirs,
   say: (name: string, report: RepairReport) => void,
 ): void {
-  const vnodes = vnodeIds({ fs, dataDir });
+  const vnodes = findVnodes(fs, [primary, ...secondary]);
   const usedIds = () => ({
-    uid: Math.max(0, ...vnodes.map((vgId) => highestUid(fs, vnodeFolder({ dataDir }, vgId)))),
-    vgId: Math.max(0, ...vnodes),
+    uid: Math.max(0, ...vnodes.flatMap(({ folders }) => folders.map((one) => highestUid(fs, one)))),
+    vgId: Math.max(0, ...vnodes.map(({ vgId }) => vgId)),
   });
-  say('mnode', repairMnode(fs, `${dataDir}/mnode`, usedIds));
-  const configs = readVnodeConfigs(fs, `${dataDir}/mnode`);
-  for (const vgId of vnodes) {
-    const folder = vnodeFolder({ dataDir }, vgId);
+  say('mnode', repairMnode(fs, `${primary}/mnode`, usedIds));
+  const configs = readVnodeConfigs(fs, `${primary}/mnode`);
+  for (const { vgId, folders, current: folder } of vnodes) {
+    if (folder === undefined) {
+      const failed = [ambiguousCopies(folders).message];
+      say(`vnode${vgId}`, { done: [], aside: [], lost: [], failed });
+      continue;
+    }
     const configOfMnode = configs.find((config) => config.vgId === vgId);
     if (checkVnode(fs, folder, vgId).every(({ state }) => state === 'ok')) continue;
     say(`vnode${vgId}`, repairVnode({ fs, folder, vgId, configOfMnode }));

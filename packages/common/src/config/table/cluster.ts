@@ -47,7 +47,7 @@ export const clusterParameters = {
     '/var/lib/taos',
     128,
     'server',
-    'Folder of all data. It must be local and writable, preferably on its own disk; taosd locks it. A level and a primary flag (0 or 1) may follow. A dnode uses one folder: of several lines, the one that holds data, or if none does, the primary one, otherwise the last. taosd refuses to start if several hold data.',
+    'Folder of the data. It must be local and writable, preferably on its own disk; taosd locks it. Several lines use several disks, each for whole vnodes. A tier level, which is ignored, and a primary flag (0 or 1) may follow. The primary folder also holds the metadata: it is the one that already does, else the flagged one, otherwise the last.',
     'folder',
   ),
   arbitrator: text(
