@@ -49,10 +49,11 @@ const SPANS = [
   [86_400_000, 'day'],
   [3_600_000, 'hour'],
   [60_000, 'minute'],
+  [1000, 'second'],
 ] as const;
 
 /** A while in the largest unit that it has whole, `[6, 'hour']`. */
 export function wholeSpan(ms: number): readonly [number, (typeof SPANS)[number][1]] {
-  const [size, unit] = SPANS.find(([one]) => ms % one === 0) ?? SPANS[2];
+  const [size, unit] = SPANS.find(([one]) => ms % one === 0) ?? SPANS[3];
   return [ms / size, unit];
 }

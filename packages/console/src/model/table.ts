@@ -79,6 +79,14 @@ export interface Table {
   readonly rows: number;
 }
 
+/** A row of a small result, by column name. */
+export type Row = Readonly<Record<string, string | number | null>>;
+
+/** `2026-12-18 17:05`, in the browser's zone. */
+export function minuteText(ms: number): string {
+  return timeText(ms, 0, 0).slice(0, 16);
+}
+
 /** `2026-12-18 17:05:09.123`, with so many digits, in the browser's zone. */
 export function timeText(ms: number, nanos: number, digits: number): string {
   const at = new Date(ms);

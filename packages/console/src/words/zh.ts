@@ -2,7 +2,7 @@
 import { wholeSpan } from '../model/format.ts';
 import type { Words } from './en.ts';
 
-const UNITS = { day: '天', hour: '小时', minute: '分钟' } as const;
+const UNITS = { day: '天', hour: '小时', minute: '分钟', second: '秒' } as const;
 
 export const zh: Words = {
   language: '中文',
@@ -11,6 +11,8 @@ export const zh: Words = {
     cluster: '集群',
     query: '查询',
     health: '健康',
+    balance: '均衡',
+    recovery: '恢复',
     import: '导入',
     people: '用户',
   },
@@ -229,6 +231,74 @@ export const zh: Words = {
     where: 'dnode',
     event: '事件',
     noLog: 'taos.cfg 中 monitor 为 1 时会记录慢查询和事件，并显示给能看到 log 数据库的用户。',
+  },
+  balance: {
+    noDatabases: '没有此用户可访问的数据库。',
+    noVgroups: '此数据库还没有表。',
+    dnodes: '各 dnode',
+    vgroups: '各 vgroup',
+    onDnodes: '所在 dnode',
+    rate: '每秒写入行数',
+    skew: '倾斜度',
+    skewHelp: '倾斜度是负载与平均值之比，1.00 表示均匀。',
+    plan: '计划',
+    step: '步骤',
+    split: (parts, dnodes) => `拆分为 ${parts} 个 vgroup，新的位于 ${dnodes}`,
+    move: (from, to) => `从 dnode ${from} 迁移到 dnode ${to}`,
+    noSteps: '无需拆分或迁移。',
+    start: '均衡……',
+    startFor: (db) => `均衡数据库 ${db}`,
+    startHelp: '后台任务会按当前负载重新计算并执行计划。拆分后的 vgroup 无法再合并。',
+    onlySuper: '只有超级用户可以执行此计划。',
+  },
+  jobs: {
+    title: '任务',
+    none: '没有任务。均衡、拆分、备份和还原任务会显示在这里。',
+    state: '状态',
+    states: { waiting: '等待中', running: '运行中', done: '已完成', failed: '失败' },
+    progress: '进度',
+    kill: '终止任务',
+    killHelp: '任务将停止，已完成的步骤不会撤销。',
+  },
+  recovery: {
+    kinds: { database: '数据库', stable: '超级表', table: '表' },
+    titles: {
+      drop: (name) => `删除${name}`,
+      undrop: (name) => `恢复${name}`,
+      purge: (name) => `彻底清除${name}`,
+    },
+    drop: '删除',
+    undrop: '恢复',
+    purge: '彻底清除',
+    purgeAll: '全部清除',
+    undo: '撤销',
+    grace: (ms) => {
+      const [amount, unit] = wholeSpan(ms);
+      return `可在 ${amount} ${UNITS[unit]}内撤销（dropGrace）。`;
+    },
+    noGrace: 'dropGrace 为 0，此操作无法撤销。',
+    graceUnknown: '可在 dropGrace（默认一天）内撤销。如果 dropGrace 为 0，则无法撤销。',
+    undropHelp: '其数据将一并恢复。如果此名称已被占用，请输入其他名称。',
+    purgeHelp: '所有同名的已删除对象的数据将永久丢失。此操作无法撤销。',
+    purgeAllHelp: '所有已删除的数据库、超级表和表的数据将永久丢失。此操作无法撤销。',
+    wasDropped: (name, until) => `已删除${name}。可在 ${until} 之前撤销。`,
+    undone: (name) => `已恢复${name}。`,
+    undoFailed: (name, why) => `无法恢复${name}：${why}`,
+    lookupFailed: (why) => `无法确认此删除能否撤销：${why}`,
+    dropped: '已删除的对象',
+    nothingDropped: '没有。已删除的数据库和表会在这里保留到 dropGrace 结束。',
+    newestOnly: (count) => `仅显示最新的 ${count} 个，“show dropped”可列出更多。`,
+    older: '请先恢复较新的同名对象。',
+    kind: '类型',
+    droppedAt: '删除时间',
+    purgeAt: '保留至',
+    backups: '备份',
+    noBackups: '没有备份。可用“backup database”或“backup cluster”创建。',
+    noTarget: '尚未配置备份。请在 taos.cfg 中设置 backupTarget。',
+    takenAt: '备份时间',
+    restorableUntil: '可还原至',
+    status: '状态',
+    complete: '完整',
   },
   people: {
     users: '用户',

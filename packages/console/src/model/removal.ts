@@ -1,0 +1,84 @@
+/** Recognizes statements that drop or purge data, and writes the statements that undo a drop or make it final. Pure. */
+import { quoteName } from './quote.ts';
+import { QUOTED } from './statements.ts';
+
+/** A database, supertable or table. */
+export interface DataObject {
+  readonly kind: 'database' | 'stable' | 'table';
+  /** The database of a table; undefined for a database, and if the statement names none. */
+  readonly db: string | undefined;
+  readonly name: string;
+}
+
+/** A statement that must be confirmed. */
+export interface Removal {
+  readonly verb: 'drop' | 'purge';
+  /** Undefined for `purge dropped`, and if the name cannot be read. */
+  readonly object: DataObject | undefined;
+}
+
+const KINDS: ReadonlyMap<string, DataObject['kind']> = new Map([
+  ['database', 'database'],
+  ['topic', 'database'],
+  ['stable', 'stable'],
+  ['table', 'table'],
+]);
+/** Adjacent pieces in the same quotes are one name with a doubled quote. */
+const TOKENS = new RegExp(`(?:\`[^\`]*\`)+|${QUOTED}|[\\p{L}\\p{N}_]+|[^\\s;]`, 'gu');
+/** As in `drop table if exists d . t`, and one more. */
+const MAX_TOKENS = 8;
+
+function firstTokens(sql: string): string[] {
+  const tokens: string[] = [];
+  for (const [token] of sql.matchAll(TOKENS))
+    if (!/^(?:--|\/\*)/u.test(token) && tokens.push(token) === MAX_TOKENS) break;
+  return tokens;
+}
+
+/** Only backquotes preserve case. */
+function nameOf(token: string): string {
+  if (token.startsWith('`')) return token.slice(1, -1).replaceAll('``', '`');
+  return (/^['"]/u.test(token) ? token.slice(1, -1) : token).toLowerCase();
+}
+
+function objectOf(kind: DataObject['kind'], tokens: readonly string[]): DataObject | undefined {
+  const [first = '', dot, second = ''] = tokens;
+  if (tokens.length === 3 && dot === '.' && kind !== 'database')
+    return { kind, db: nameOf(first), name: nameOf(second) };
+  if (tokens.length !== 1) return undefined;
+  const name = nameOf(first);
+  // One pair of quotes may enclose both names: 'd.t'.
+  const at = kind === 'database' || first.startsWith('`') ? -1 : name.indexOf('.');
+  return { kind, db: at < 0 ? undefined : name.slice(0, at), name: name.slice(at + 1) };
+}
+
+/** What a statement drops or purges; undefined for other statements, including drops of users, tokens and dnodes. */
+export function removalOf(sql: string): Removal | undefined {
+  const tokens = firstTokens(sql);
+  const [verb, what = '', third, fourth] = tokens.map((token) => token.toLowerCase());
+  const kind = KINDS.get(what);
+  if (verb !== 'purge' && (verb !== 'drop' || kind === undefined)) return undefined;
+  const ifExists = third === 'if' && fourth === 'exists';
+  const object = kind === undefined ? undefined : objectOf(kind, tokens.slice(ifExists ? 4 : 2));
+  return { verb, object };
+}
+
+/** `d.t`, for display. */
+export function fullName({ db, name }: DataObject): string {
+  return db === undefined ? name : `${db}.${name}`;
+}
+
+function objectSql({ kind, db, name }: DataObject): string {
+  return `${kind} ${db === undefined ? '' : `${quoteName(db)}.`}${quoteName(name)}`;
+}
+
+/** Undoes the latest drop of that name. */
+export function undropSql(object: DataObject, newName = object.name): string {
+  const rename = newName === object.name ? '' : ` as ${quoteName(newName)}`;
+  return `undrop ${objectSql(object)}${rename}`;
+}
+
+/** Makes all drops of that name final. */
+export function purgeSql(object: DataObject): string {
+  return `purge ${objectSql(object)}`;
+}

@@ -1,0 +1,18 @@
+/** Aim: buttons are offered only to users who may use them. Method: rows of `show user privileges`. */
+import { expect, test } from 'vitest';
+import { mayWrite } from './rights.ts';
+
+const rows = [
+  { user_name: 'root', privilege: 'super', db_name: 'all' },
+  { user_name: 'reader', privilege: 'read', db_name: 'all' },
+  { user_name: 'app', privilege: 'write', db_name: 'd' },
+  { user_name: 'app', privilege: 'read', db_name: 'e' },
+];
+
+test.for([
+  ['root', [true, true, true]],
+  ['reader', [false, false, false]],
+  ['app', [true, false, false]],
+] as const)('%s may write as granted', ([user, expected]) => {
+  expect(['d', 'e', undefined].map((db) => mayWrite(rows, user, db))).toEqual(expected);
+});
