@@ -2,8 +2,14 @@
  * The page that a browser gets. Aim: it shows vnodes moving while rows are written, runs, cancels, draws and imports, in both languages,
  * by keyboard alone, for whoever may, and whatever names and values say. Method: Chromium against one cluster of real processes.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from './awkward-values.ts';
@@ -44,12 +50,16 @@ afterAll(async () => {
   await cluster?.dispose();
 });
 
-async function open(options: BrowserContextOptions = {}, path = '/'): Promise<Page> {
+async function open(
+  options: BrowserContextOptions = {},
+  path = '/',
+  dnode = cluster.first,
+): Promise<Page> {
   const context = await browser.newContext({ locale: 'en-US', ...options });
   const page = await context.newPage();
   page.on('pageerror', (error) => faults.push(error.message));
   page.on('dialog', (dialog) => faults.push(dialog.message()));
-  await page.goto(`http://localhost:${cluster.first.port + 11}${path}`);
+  await page.goto(`http://localhost:${dnode.port + 11}${path}`);
   return page;
 }
 
@@ -345,6 +355,181 @@ test.for([10_000, 3])(
   },
 );
 
+/** Confirms the dialog that has this title. */
+async function confirm(page: Page, title: string): Promise<void> {
+  const dialog = page.getByRole('dialog', { name: title, exact: true });
+  await dialog.getByRole('button', { name: 'Run' }).press('Enter');
+  await dialog.waitFor({ state: 'detached' });
+}
+
+async function droppedNames(db: string): Promise<unknown[]> {
+  const rows = await sql(cluster.first, 'show dropped');
+  return rows.filter((row) => row[1] === db).map((row) => row[2]);
+}
+
+test('a drop in the editor is confirmed and can be undone', async (context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  const { first } = cluster;
+  await sql(first, 'create database oops');
+  await sql(first, 'create table oops.t (ts timestamp, v int)');
+  await sql(first, 'insert into oops.t values (now, 7)');
+  const page = await open();
+  await logIn(page);
+  await page.getByRole('link', { name: 'Query' }).click();
+  await ask(page, '-- tidy up\nDROP TABLE oops.T');
+  await page.getByRole('dialog').getByText('You can undo this within').waitFor();
+  await page.keyboard.press('Enter'); // Cancel has the focus
+  await page.locator('.cm-content:focus').waitFor();
+  expect(await sql(first, 'select v from oops.t')).toEqual([[7]]);
+  for (const object of ['table oops.t', 'database oops']) {
+    await ask(page, `drop ${object}`);
+    await confirm(page, `Drop ${object}`);
+    await page.getByText(`Dropped ${object}.`).waitFor();
+    await expect(sql(first, 'select v from oops.t')).rejects.toThrow(/not exist|invalid/iu);
+    await page.getByRole('button', { name: 'Undo' }).press('Enter');
+    await page.getByText(`Restored ${object}.`).waitFor();
+    expect(await sql(first, 'select v from oops.t')).toEqual([[7]]);
+  }
+  await ask(page, 'drop table oops.t');
+  await confirm(page, 'Drop table oops.t');
+  await page.getByText('Dropped table oops.t.').waitFor();
+  await sql(first, 'create table oops.t (ts timestamp, v int)');
+  await page.getByRole('button', { name: 'Undo' }).click();
+  await page.getByText(/Could not restore table oops.t: .*exists/u).waitFor();
+  await ask(page, 'purge table oops.t');
+  await page.getByRole('dialog').getByText('This cannot be undone').waitFor();
+  await confirm(page, 'Purge table oops.t');
+  await until(async () => (await droppedNames('oops')).length === 0);
+});
+
+test('dropped objects are undropped under another name, or purged', async (context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  const { first } = cluster;
+  const name = '<b>A`; b';
+  const table = 'bin.`<b>A``; b`';
+  await sql(first, 'create database bin');
+  await sql(first, `create table ${table} (ts timestamp, v int)`);
+  await sql(first, `insert into ${table} values (now, 7)`);
+  await sql(first, 'create table bin.s (ts timestamp, v int) tags (n int)');
+  await sql(first, `drop table ${table}`);
+  await sql(first, 'drop table bin.s');
+  const page = await open();
+  await logIn(page);
+  await page.getByRole('link', { name: 'Query' }).click();
+  await ask(page, 'drop table bin.none');
+  await page.getByText('You can undo this within 1 day').waitFor();
+  await page.keyboard.press('Escape');
+  await page.getByRole('link', { name: 'Recovery' }).click();
+  await page.getByText('Backups are not configured').waitFor();
+  await page.getByRole('button', { name: `Undrop table bin.${name}` }).click();
+  await page.getByRole('dialog').getByLabel('Name').fill('Back again');
+  await confirm(page, `Undrop table bin.${name}`);
+  expect(await sql(first, 'select v from bin.`Back again`')).toEqual([[7]]);
+  await page.getByRole('cell', { name: `bin.${name}`, exact: true }).waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Purge supertable bin.s' }).click();
+  await confirm(page, 'Purge supertable bin.s');
+  expect(await droppedNames('bin')).toEqual([]);
+});
+
+test('a user with grants sees only the recovery and balance controls that work', async (context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  const { first } = cluster;
+  await sql(first, "create user app pass 'a'");
+  for (const [db, right] of [
+    ['mine', 'all'],
+    ['theirs', 'read'],
+  ]) {
+    await sql(first, `create database ${db}`);
+    await sql(first, `grant ${right} on ${db}.* to app`);
+    for (const table of ['t', 'u'])
+      await sql(first, `create table ${db}.${table} (ts timestamp, v int)`);
+    await sql(first, `drop table ${db}.t`);
+  }
+  const page = await open();
+  await logIn(page, 'app', 'a');
+  await page.getByRole('link', { name: 'Recovery' }).click();
+  await page.getByRole('button', { name: 'Undrop table mine.t' }).waitFor();
+  await page.getByRole('cell', { name: 'theirs.t' }).waitFor();
+  expect(await page.locator('.recovery button').allInnerTexts()).toEqual(['Undrop', 'Purge']);
+  await page.getByRole('link', { name: 'Balance' }).click();
+  await page.getByRole('group', { name: 'Vgroups' }).waitFor();
+  expect(await page.locator('.balance :is(button, .trouble)').count()).toBe(0);
+});
+
+test('a skewed database is balanced by a job, and its backup is listed', async (context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  const folder = mkdtempSync(join(tmpdir(), 'console-backups-'));
+  const own = new TestCluster({ balance: 0, backupTarget: pathToFileURL(folder).href });
+  context.onTestFinished(async () => {
+    await own.dispose();
+    rmSync(folder, { recursive: true });
+  });
+  const dnode = await own.join();
+  await sql(dnode, 'create database d');
+  await sql(dnode, 'create table d.s (ts timestamp, v int) tags (n int)');
+  for (let i = 0; i < TABLES; i++)
+    await sql(dnode, `insert into d.t${i} using d.s tags (${i}) values (now, 1)`);
+  await own.join();
+  const page = await open({}, '/', dnode);
+  await logIn(page);
+  await page.getByRole('link', { name: 'Balance' }).click();
+  await page.getByRole('group', { name: 'Dnodes' }).getByText('2.00 ×').waitFor();
+  await page.getByText('Split into 2 vgroups, new on dnode 2').waitFor();
+  await page.getByRole('button', { name: 'Balance …' }).click();
+  await confirm(page, 'Balance database d');
+  const state = page
+    .getByRole('group', { name: 'Jobs' })
+    .getByRole('cell', { name: /^(?:done|failed)$/u });
+  expect(await state.innerText()).toBe('done');
+  await page.getByText('No split or move is needed').waitFor();
+  expect(await sql(dnode, 'show d.vgroups')).toHaveLength(2);
+  await page.getByRole('link', { name: 'Recovery' }).click();
+  await page.getByText('Take one with').waitFor();
+  await sql(dnode, 'backup database d');
+  await page.getByRole('button', { name: 'Refresh' }).click();
+  await page.getByRole('group', { name: 'Backups' }).getByText('complete').waitFor();
+  await page.close();
+});
+
+test('a waiting job is killed, and with dropGrace 0 a drop offers no undo', async (context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  // A backup target that never answers keeps the first job running and the second waiting.
+  const silent = createServer().listen(0, '127.0.0.1');
+  await once(silent, 'listening');
+  const own = new TestCluster({
+    dropGrace: 0,
+    backupTarget: 's3://bucket/console',
+    backupS3Endpoint: `http://127.0.0.1:${(silent.address() as AddressInfo).port}`,
+    backupS3AccessKey: 'key',
+    backupS3SecretKey: 'secret',
+  });
+  context.onTestFinished(async () => {
+    await own.dispose();
+    silent.close().closeAllConnections();
+  });
+  const dnode = await own.join();
+  await sql(dnode, 'create database d');
+  await sql(dnode, 'create table d.t (ts timestamp, v int)');
+  await sql(dnode, 'verify backup async');
+  await sql(dnode, 'backup database d async');
+  const page = await open({}, '/', dnode);
+  await logIn(page);
+  await page.getByRole('link', { name: 'Balance' }).click();
+  await page.getByRole('progressbar', { name: 'Progress' }).waitFor();
+  await page.getByRole('row', { name: 'backup database d' }).getByRole('button').click();
+  await confirm(page, 'Kill job: backup database d async');
+  await page.getByText('the job was killed').waitFor();
+  await page.getByRole('link', { name: 'Query' }).click();
+  await ask(page, 'drop table d.t');
+  await page.getByRole('dialog').getByText('cannot be undone').waitFor();
+  await confirm(page, 'Drop table d.t');
+  await page.getByText('rows affected').waitFor();
+  await page.getByRole('link', { name: 'Recovery' }).click();
+  await page.getByText('None. Dropped databases').waitFor();
+  expect(await page.getByRole('button', { name: 'Undo' }).count()).toBe(0);
+  await page.close();
+});
+
 test('no page has a serious fault for those who do not see or use a mouse', async (context) => {
   skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
   const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -359,7 +544,7 @@ test('no page has a serious fault for those who do not see or use a mouse', asyn
   };
   await look('login');
   await logIn(page);
-  for (const name of ['Cluster', 'Query', 'Health', 'Import', 'Users']) {
+  for (const name of ['Cluster', 'Query', 'Health', 'Balance', 'Recovery', 'Import', 'Users']) {
     await page.getByRole('link', { name, exact: true }).press('Enter');
     await page.locator('main h1:visible').waitFor();
     await look(name);

@@ -2,7 +2,12 @@
  * Everything that changes something goes through one dialog: it says what will happen, asks what it has to know, shows the SQL, and runs it
  * when told to.
  */
-import { createContext, type TargetedInputEvent, type TargetedSubmitEvent } from 'preact';
+import {
+  createContext,
+  type ComponentChildren,
+  type TargetedInputEvent,
+  type TargetedSubmitEvent,
+} from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
 import type { Table } from '../model/table.ts';
 import { sentenceOf } from '../net/failure.ts';
@@ -23,11 +28,15 @@ export interface Field {
 /** What may be done. */
 export interface Action {
   readonly title: string;
-  readonly help?: string;
+  readonly help?: ComponentChildren;
   readonly fields?: readonly Field[];
   /** The statements for what was filled in. */
   readonly sql: (values: Readonly<Record<string, string>>) => readonly string[];
   readonly isDangerous?: boolean;
+  /** Closes the dialog even if the last statement returns rows. */
+  readonly hidesResult?: boolean;
+  /** Called on confirmation, for a caller that runs the statements itself. */
+  readonly run?: () => void;
   readonly onDone?: () => void;
 }
 
@@ -47,6 +56,21 @@ interface Props {
 
 const HIDDEN = '••••••';
 
+/** Resolves with the result to show, if any. */
+async function perform(
+  action: Action,
+  session: Session,
+  values: Readonly<Record<string, string>>,
+): Promise<string | undefined> {
+  let answer: Answer | undefined;
+  if (action.run !== undefined) action.run();
+  else for (const sql of action.sql(values)) answer = await runSql(session, sql, { dialect: 2 });
+  action.onDone?.();
+  return answer?.kind === 'rows' && action.hidesResult !== true
+    ? plainText(answer.table)
+    : undefined;
+}
+
 /** See the head of this file. */
 export function ActionDialog({ action, session, onClose }: Props) {
   const words = useWords();
@@ -61,15 +85,15 @@ export function ActionDialog({ action, session, onClose }: Props) {
   useEffect(() => dialog.current!.showModal(), []);
   const secrets = fields.filter(({ kind, name }) => kind === 'password' && values[name] !== '');
   const shown = { ...values, ...Object.fromEntries(secrets.map(({ name }) => [name, HIDDEN])) };
+  // Closing the element, unlike removing it, returns the focus to where it was.
+  const close = (): void => dialog.current?.close();
   const submit = async (event: TargetedSubmitEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault();
     setIsBusy(true);
     try {
-      let answer: Answer | undefined;
-      for (const sql of action.sql(values)) answer = await runSql(session, sql, { dialect: 2 });
-      action.onDone?.();
-      if (answer?.kind === 'rows') setResult(plainText(answer.table));
-      else onClose();
+      const text = await perform(action, session, values);
+      if (text === undefined) close();
+      else setResult(text);
     } catch (error) {
       setTrouble(sentenceOf(error));
       setIsBusy(false);
@@ -100,7 +124,7 @@ export function ActionDialog({ action, session, onClose }: Props) {
             <pre>{result}</pre>
           </output>
         )}
-        <Buttons action={action} isBusy={isBusy} isDone={result !== undefined} onClose={onClose} />
+        <Buttons action={action} isBusy={isBusy} isDone={result !== undefined} onClose={close} />
       </form>
     </dialog>
   );

@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
 import { ActionContext, ActionDialog, type Action } from './action.tsx';
+import { BalancePage } from './balance/balance-page.tsx';
 import { ClusterPage } from './cluster/cluster-page.tsx';
 import { HealthPage } from './health/health-page.tsx';
 import { ImportPage } from './import/import-page.tsx';
@@ -10,10 +11,12 @@ import { Mark, pageIcons } from './icons.tsx';
 import { PeoplePage } from './people/people-page.tsx';
 import { Preferences, type LanguageChoice } from './preferences.tsx';
 import { QueryPage } from './query/query-page.tsx';
+import { DropNotices } from './recovery/drop-notice.tsx';
+import { RecoveryPage } from './recovery/recovery-page.tsx';
 import { useCluster, type Live } from './use-cluster.ts';
 
 /** Pages that are there, in the order of the navigation. */
-const PAGES = ['cluster', 'query', 'health', 'import', 'people'] as const;
+const PAGES = ['cluster', 'query', 'health', 'balance', 'recovery', 'import', 'people'] as const;
 type Page = (typeof PAGES)[number];
 
 interface Props extends LanguageChoice {
@@ -85,23 +88,41 @@ export function Frame({ session, onLeave, ...choice }: Props) {
           </button>
         </header>
         <Connection live={live} />
-        <main tabIndex={-1}>
-          {page === 'cluster' && <ClusterPage live={live} session={session} />}
-          {page === 'health' && <HealthPage live={live} session={session} />}
-          {page === 'people' && <PeoplePage live={live} session={session} />}
-          <div hidden={page !== 'import'}>
-            <ImportPage live={live} session={session} />
-          </div>
-          <div hidden={page !== 'query'} class="query-shell">
-            <QueryPage live={live} session={session} />
-          </div>
-        </main>
+        <DropNotices session={session}>
+          <Pages page={page} live={live} session={session} />
+        </DropNotices>
         {page !== 'query' && <footer class="release">{live.state?.here['dnode']?.release}</footer>}
         {action !== undefined && (
           <ActionDialog action={action} session={session} onClose={() => setAction(undefined)} />
         )}
       </div>
     </ActionContext.Provider>
+  );
+}
+
+function Pages({
+  page,
+  live,
+  session,
+}: {
+  readonly page: Page;
+  readonly live: Live;
+  readonly session: Session;
+}) {
+  return (
+    <main tabIndex={-1}>
+      {page === 'cluster' && <ClusterPage live={live} session={session} />}
+      {page === 'health' && <HealthPage live={live} session={session} />}
+      {page === 'balance' && <BalancePage live={live} session={session} />}
+      {page === 'recovery' && <RecoveryPage live={live} session={session} />}
+      {page === 'people' && <PeoplePage live={live} session={session} />}
+      <div hidden={page !== 'import'}>
+        <ImportPage live={live} session={session} />
+      </div>
+      <div hidden={page !== 'query'} class="query-shell">
+        <QueryPage live={live} session={session} />
+      </div>
+    </main>
   );
 }
 

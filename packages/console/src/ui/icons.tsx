@@ -49,6 +49,16 @@ export const pageIcons = {
       <path d="M2 10h4l2-5 4 10 2-5h4" />
     </Icon>
   ),
+  balance: () => (
+    <Icon>
+      <path d="M10 3v14M6.5 17h7M4.5 6h11M2 12l2.5-6L7 12zM13 12l2.5-6 2.5 6z" />
+    </Icon>
+  ),
+  recovery: () => (
+    <Icon>
+      <path d="M7 4L3.5 7.5 7 11M3.5 7.5H12a4.5 4.5 0 0 1 0 9H8" />
+    </Icon>
+  ),
   import: () => (
     <Icon>
       <path d="M10 3v9M6.5 8.5L10 12l3.5-3.5M3 13v3.5h14V13" />

@@ -1,18 +1,17 @@
 /** A small table for what the page asks by itself: a row a thing, with what can be done to it. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import type { Row } from '../model/table.ts';
 import { sentenceOf } from '../net/failure.ts';
 import type { Session } from '../net/session.ts';
 import { askRows } from '../net/sql.ts';
 
-/** A row of an answer by the names of its columns. */
-export type Row = Readonly<Record<string, string | number | null>>;
-
-/** Asks a statement now, and again every `everyMs`; `undefined` until the first answer. */
+/** Runs a statement now, every `everyMs` if given, and when `version` changes; `undefined` until the first answer. */
 export function useRows(
   session: Session,
   sql: string,
-  everyMs: number,
+  everyMs?: number,
+  version = 0,
 ): {
   readonly rows: readonly Row[] | undefined;
   readonly trouble: string;
@@ -32,14 +31,14 @@ export function useRows(
         if (leaving.signal.aborted) return;
         setTrouble(sentenceOf(error));
       }
-      timer = setTimeout(() => void ask(), everyMs);
+      if (everyMs !== undefined) timer = setTimeout(() => void ask(), everyMs);
     };
     void ask();
     return () => {
       leaving.abort();
       clearTimeout(timer);
     };
-  }, [session, sql, everyMs, turn]);
+  }, [session, sql, everyMs, turn, version]);
   return { rows, trouble, ask: () => setTurn(turn + 1) };
 }
 
@@ -56,6 +55,7 @@ export function List<T>({
   rows,
   columns,
   empty,
+  trouble = '',
   children,
 }: {
   readonly title: string;
@@ -63,6 +63,8 @@ export function List<T>({
   readonly columns: readonly ListColumn<T>[];
   /** Said where there are no rows. */
   readonly empty: string;
+  /** Why the rows are missing or out of date. */
+  readonly trouble?: string;
   /** Beside the title. */
   readonly children?: ComponentChildren;
 }) {
@@ -72,8 +74,9 @@ export function List<T>({
         <h2>{title}</h2>
         {children}
       </header>
+      {trouble !== '' && <p class="trouble">{trouble}</p>}
       {rows.length === 0 ? (
-        <p class="hint">{empty}</p>
+        trouble === '' && <p class="hint">{empty}</p>
       ) : (
         <div class="scroll" tabIndex={0} role="group" aria-label={title}>
           <table>

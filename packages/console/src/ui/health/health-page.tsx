@@ -2,11 +2,11 @@
 import { useMemo } from 'preact/hooks';
 import { bytesText, countText, durationText, shortCount } from '../../model/format.ts';
 import { ratesOf, type KindRate } from '../../model/statement-rates.ts';
-import { timeText } from '../../model/table.ts';
+import { timeText, type Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useAct } from '../action.tsx';
-import { List, useRows, type ListColumn, type Row } from '../list.tsx';
+import { List, useRows, type ListColumn } from '../list.tsx';
 import type { Live } from '../use-cluster.ts';
 import { MemoryList } from './memory-list.tsx';
 

@@ -1,11 +1,11 @@
 /** Users and what they may do. */
 import { quoteName, quoteText } from '../../model/quote.ts';
-import { timeText } from '../../model/table.ts';
+import { timeText, type Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import type { Words } from '../../words/en.ts';
 import { useAct, type Action } from '../action.tsx';
-import { List, useRows, type ListColumn, type Row } from '../list.tsx';
+import { List, useRows, type ListColumn } from '../list.tsx';
 import type { Live } from '../use-cluster.ts';
 import { RightsList } from './rights-list.tsx';
 import { TokenList } from './token-list.tsx';

@@ -1,9 +1,10 @@
 /** Who may do what in which database, and the ways to give and take that. */
 import { quoteName } from '../../model/quote.ts';
+import type { Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useAct } from '../action.tsx';
-import { List, useRows, type ListColumn, type Row } from '../list.tsx';
+import { List, useRows, type ListColumn } from '../list.tsx';
 
 interface Props {
   readonly session: Session;

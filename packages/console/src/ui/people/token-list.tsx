@@ -1,10 +1,10 @@
 /** Tokens: logins for one program or host, which can be taken back by themselves. */
 import { quoteName } from '../../model/quote.ts';
-import { timeText } from '../../model/table.ts';
+import { timeText, type Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
 import { useAct } from '../action.tsx';
-import { List, useRows, type ListColumn, type Row } from '../list.tsx';
+import { List, useRows, type ListColumn } from '../list.tsx';
 
 interface Props {
   readonly session: Session;

@@ -22,6 +22,10 @@ import { functions, keywords } from 'console:dialect';
 const TYPES =
   'timestamp bool tinyint smallint int bigint unsigned float double binary nchar varchar varbinary json';
 
+/** Words of statements that the parser does not reserve. */
+const UNRESERVED =
+  'async backup backups balance dropped job jobs purge restore split undrop until verify vgroup';
+
 /** Only single words can be completed: `count distinct` is `count`. */
 const functionList = functions
   .filter(([name]) => !name.includes(' '))
@@ -34,7 +38,7 @@ const functionList = functions
   }));
 
 const dialect = SQLDialect.define({
-  keywords: keywords.filter((word) => !TYPES.includes(word)).join(' '),
+  keywords: [...keywords.filter((word) => !TYPES.includes(word)), UNRESERVED].join(' '),
   types: TYPES,
   backslashEscapes: true,
   doubleQuotedStrings: true,

@@ -6,6 +6,7 @@ import { quoteName } from '../../model/quote.ts';
 import { sentenceOf } from '../../net/failure.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
+import { useDrops } from '../recovery/drop-notice.tsx';
 import type { Live } from '../use-cluster.ts';
 import { DatabaseFacts } from './database-facts.tsx';
 import { childrenOf, columnsOf, tablesOf, type ColumnInfo, type TableInfo } from './schema.ts';
@@ -28,6 +29,7 @@ export function SchemaTree({
   ...hands
 }: Hands & { readonly dbs: readonly string[]; readonly live: Live }) {
   const words = useWords();
+  const { changes } = useDrops();
   return (
     <nav class="tree" aria-label={words.query.databases}>
       <TableSearch session={hands.session} onAsk={hands.onAsk} />
@@ -36,7 +38,7 @@ export function SchemaTree({
         {dbs.map((db) => (
           <Branch key={db} name={db} onInsert={hands.onInsert}>
             <DatabaseFacts live={live} db={db} />
-            <Loaded load={() => tablesOf(hands.session, db)}>
+            <Loaded key={changes} load={() => tablesOf(hands.session, db)}>
               {(tables) =>
                 tables.map((table) => (
                   <TableBranch key={table.name} db={db} table={table} {...hands} />

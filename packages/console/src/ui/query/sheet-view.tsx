@@ -2,12 +2,14 @@
 import type { SQLNamespace } from '@codemirror/lang-sql';
 import { useEffect, useRef } from 'preact/hooks';
 import { countText, durationText } from '../../model/format.ts';
+import { removalOf } from '../../model/removal.ts';
 import type { Sheet } from '../../model/sheets.ts';
 import type { Span } from '../../model/statements.ts';
 import { usesRange } from '../../model/time-range.ts';
 import type { Refusal } from '../../net/failure.ts';
 import type { Session } from '../../net/session.ts';
 import { useWords } from '../../words/choose.ts';
+import { useConfirmRemoval } from '../recovery/confirm-removal.tsx';
 import { AnswerView } from './answer-view.tsx';
 import { DialectChoice, type DialectState } from './dialect-choice.tsx';
 import { Editor } from './editor.ts';
@@ -49,6 +51,31 @@ function markTrouble(editor: Editor, span: Span, text: string, outcome: Outcome)
   editor.setTrouble({ from, to: from + word.length, message: detail || message });
 }
 
+/** Returns a function that runs the selection or the statement at the cursor; a drop or purge only after confirmation. */
+function useRunPart(
+  session: Session,
+  editor: { readonly current: Editor | undefined },
+  asking: Asking,
+): () => void {
+  const confirm = useConfirmRemoval(session);
+  return () => {
+    const part = editor.current?.toRun;
+    if (part === undefined) return;
+    const removal = removalOf(part.text);
+    const send = async (): Promise<boolean> => {
+      editor.current!.setTrouble(undefined);
+      // A refresh that is still running must not discard a confirmed statement.
+      const after = await asking.ask(part.text, removal !== undefined);
+      if (after === undefined) return false;
+      rememberStatement(part.text);
+      markTrouble(editor.current!, part.span, part.text, after);
+      return after.kind === 'answer';
+    };
+    if (removal === undefined) void send();
+    else confirm(removal, part.text, send);
+  };
+}
+
 /** See the head of this file. */
 export function SheetView({
   sheet: { id, text, isAsked },
@@ -64,22 +91,14 @@ export function SheetView({
   const host = useRef<HTMLDivElement>(null);
   const editor = useRef<Editor | undefined>(undefined);
   const asking = useAsking(session, range, isFront, dialect.chosen);
-  const runPart = async (): Promise<void> => {
-    const part = editor.current?.toRun;
-    if (part === undefined) return;
-    editor.current!.setTrouble(undefined);
-    const after = await asking.ask(part.text);
-    if (after === undefined) return;
-    rememberStatement(part.text);
-    markTrouble(editor.current!, part.span, part.text, after);
-  };
+  const runPart = useRunPart(session, editor, asking);
   const hands = useRef({ runPart, onText });
   hands.current = { runPart, onText };
   useEffect(() => {
     const made = new Editor(host.current!, {
       text,
       label: words.query.editor,
-      onRun: () => void hands.current.runPart(),
+      onRun: () => hands.current.runPart(),
       onChange: (changed) => hands.current.onText(changed),
     });
     editor.current = made;
@@ -91,7 +110,7 @@ export function SheetView({
   }, [words]);
   useEffect(() => editor.current!.setSchema(schema), [words, schema]);
   useEffect(() => {
-    if (isAsked) void runPart();
+    if (isAsked) runPart();
   }, []);
   const { answer } = asking.outcome;
   return (
@@ -102,7 +121,7 @@ export function SheetView({
         text={text}
         range={range}
         dialect={dialect}
-        onRun={() => void runPart()}
+        onRun={runPart}
         onText={(sql) => editor.current!.setText(sql)}
       />
       {answer?.kind === 'rows' && (

@@ -12,8 +12,8 @@ const READS = /^(?:--[^\n]*\n|\s)*(?:select|with|show|describe|explain)\b/iu;
 /** See the head of this file. */
 export interface Asking {
   readonly outcome: Outcome;
-  /** Runs a statement for the range; undefined when another one runs. */
-  readonly ask: (sql: string) => Promise<Outcome | undefined>;
+  /** Runs a statement for the range; undefined when another one runs, unless it `replaces` that one. */
+  readonly ask: (sql: string, replaces?: boolean) => Promise<Outcome | undefined>;
   readonly cancel: () => void;
   /** Whether the last statement is asked again when the range changes. */
   readonly followsRange: boolean;
@@ -48,9 +48,9 @@ export function useAsking(
     const timer = setInterval(() => void runNow(last), refreshMs);
     return () => clearInterval(timer);
   }, [refreshMs, last, isFront, range, dialect]);
-  const ask = (sql: string): Promise<Outcome | undefined> => {
+  const ask = (sql: string, replaces = false): Promise<Outcome | undefined> => {
     setLast(sql);
-    return runNow(sql);
+    return runNow(sql, replaces);
   };
   return { outcome, ask, cancel, followsRange, mayRepeat, refreshMs, setRefreshMs };
 }

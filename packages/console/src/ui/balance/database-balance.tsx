@@ -1,0 +1,96 @@
+/** `explain balance` for one database, and the button that carries out its plan. */
+import { balanceOf, type Load, type Step } from '../../model/balance.ts';
+import { bytesText, countText } from '../../model/format.ts';
+import { quoteName } from '../../model/quote.ts';
+import type { Session } from '../../net/session.ts';
+import { useWords } from '../../words/choose.ts';
+import type { Words } from '../../words/en.ts';
+import { useAct } from '../action.tsx';
+import { List, useRows, type ListColumn } from '../list.tsx';
+import type { Live } from '../use-cluster.ts';
+
+interface Props {
+  readonly db: string;
+  readonly live: Live;
+  readonly session: Session;
+  readonly onStarted: () => void;
+}
+
+const EVERY_MS = 3000;
+
+function stepText({ balance }: Words, step: Step): string {
+  if (step.kind === 'split') return balance.split(step.parts, step.dnodes);
+  return step.kind === 'move' ? balance.move(step.from, step.to) : step.text;
+}
+
+/** The columns that vgroups and dnodes share. A full bar is twice the mean, or the largest skew if that is more. */
+function loadColumns({ balance, cluster }: Words, loads: readonly Load[]): ListColumn<Load>[] {
+  const most = Math.max(2, ...loads.map(({ skew }) => skew));
+  return [
+    { head: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
+    { head: cluster.bytes, cell: ({ bytes }) => bytesText(bytes), isNumber: true },
+    { head: balance.rate, cell: ({ rowsPerSecond }) => countText(rowsPerSecond), isNumber: true },
+    {
+      head: balance.skew,
+      cell: ({ skew }) => (
+        <div class="share">
+          <progress value={skew} max={most} aria-hidden="true" />
+          {`${skew.toFixed(2)} ×`}
+        </div>
+      ),
+    },
+  ];
+}
+
+/** See the head of this file. */
+export function DatabaseBalance({ db, live, session, onStarted }: Props) {
+  const words = useWords();
+  const { balance } = words;
+  const act = useAct();
+  const { rows, trouble } = useRows(session, `explain balance database ${quoteName(db)}`, EVERY_MS);
+  if (rows === undefined)
+    return <p class={trouble === '' ? 'hint' : 'trouble'}>{trouble === '' ? '…' : trouble}</p>;
+  if (rows.length === 0) return <p class="hint">{balance.noVgroups}</p>;
+  const { vgroups, dnodes, steps } = balanceOf(rows);
+  const isRoot = live.state?.here['dnode']?.privilege === 'super';
+  const start = (): void =>
+    act({
+      title: balance.startFor(db),
+      help: balance.startHelp,
+      sql: () => [`balance database ${quoteName(db)} async`],
+      hidesResult: true,
+      onDone: onStarted,
+    });
+  const ofDnodes: ListColumn<Load>[] = [
+    { head: 'dnode', cell: ({ id }) => id },
+    { head: words.cluster.endPoint, cell: ({ id }) => live.state?.dnodes[id]?.endPoint },
+    ...loadColumns(words, dnodes),
+  ];
+  const ofVgroups: ListColumn<Load>[] = [
+    { head: 'vgroup', cell: ({ id }) => id },
+    { head: balance.onDnodes, cell: (load) => load.dnodes },
+    ...loadColumns(words, vgroups),
+  ];
+  const ofSteps: ListColumn<Step>[] = [
+    { head: 'vgroup', cell: ({ vgId }) => vgId },
+    { head: balance.step, cell: (step) => stepText(words, step) },
+  ];
+  return (
+    <>
+      <List title={balance.dnodes} rows={dnodes} columns={ofDnodes} empty="–" trouble={trouble}>
+        <p class="hint">{balance.skewHelp}</p>
+      </List>
+      <List title={balance.vgroups} rows={vgroups} columns={ofVgroups} empty="–" />
+      <List title={balance.plan} rows={steps} columns={ofSteps} empty={balance.noSteps}>
+        {steps.length > 0 &&
+          (isRoot ? (
+            <button type="button" class="primary" onClick={start}>
+              {balance.start}
+            </button>
+          ) : (
+            <p class="hint">{balance.onlySuper}</p>
+          ))}
+      </List>
+    </>
+  );
+}

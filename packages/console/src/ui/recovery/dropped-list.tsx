@@ -1,0 +1,96 @@
+/** Dropped databases and tables, with Undrop and Purge for users who may write to them. */
+import { droppedOf, latestDrop, type Dropped } from '../../model/dropped.ts';
+import { countText } from '../../model/format.ts';
+import { fullName, purgeSql, undropSql } from '../../model/removal.ts';
+import { mayWrite } from '../../model/rights.ts';
+import { minuteText } from '../../model/table.ts';
+import type { Session } from '../../net/session.ts';
+import { useWords } from '../../words/choose.ts';
+import { useAct } from '../action.tsx';
+import { List, useRows, type ListColumn } from '../list.tsx';
+import { useDrops } from './drop-notice.tsx';
+
+const EVERY_MS = 15_000;
+const MAX_ROWS = 200;
+
+/** See the head of this file. */
+export function DroppedList({ session }: { readonly session: Session }) {
+  const { recovery, cluster, people } = useWords();
+  const act = useAct();
+  const { changes, report } = useDrops();
+  const { rows, trouble } = useRows(session, 'show dropped', EVERY_MS, changes);
+  const { rows: privileges = [] } = useRows(session, 'show user privileges', EVERY_MS);
+  const all = droppedOf((rows ?? []).slice(0, MAX_ROWS));
+  const purgeAll = (): void =>
+    act({
+      title: recovery.purgeAll,
+      help: recovery.purgeAllHelp,
+      sql: () => ['purge dropped'],
+      isDangerous: true,
+      onDone: report,
+    });
+  const columns: ListColumn<Dropped>[] = [
+    { head: people.name, cell: fullName },
+    { head: recovery.kind, cell: ({ kind }) => recovery.kinds[kind] },
+    { head: cluster.tables, cell: ({ tables }) => countText(tables), isNumber: true },
+    { head: recovery.droppedAt, cell: ({ droppedAt }) => minuteText(droppedAt) },
+    { head: recovery.purgeAt, cell: ({ purgeAt }) => minuteText(purgeAt) },
+    {
+      head: '',
+      cell: (dropped) => {
+        if (!mayWrite(privileges, session.user, dropped.db)) return undefined;
+        if (latestDrop(all, dropped) === dropped) return <Tools dropped={dropped} />;
+        return <p class="hint">{recovery.older}</p>;
+      },
+    },
+  ];
+  return (
+    <List
+      title={recovery.dropped}
+      rows={all}
+      columns={columns}
+      empty={rows === undefined ? '…' : recovery.nothingDropped}
+      trouble={trouble}
+    >
+      {(rows?.length ?? 0) > MAX_ROWS && <p class="hint">{recovery.newestOnly(MAX_ROWS)}</p>}
+      {all.length > 0 && mayWrite(privileges, session.user, undefined) && (
+        <button type="button" onClick={purgeAll}>
+          {recovery.purgeAll}
+        </button>
+      )}
+    </List>
+  );
+}
+
+function Tools({ dropped }: { readonly dropped: Dropped }) {
+  const { recovery, people } = useWords();
+  const act = useAct();
+  const { report } = useDrops();
+  const name = `${recovery.kinds[dropped.kind]} ${fullName(dropped)}`;
+  const undrop = (): void =>
+    act({
+      title: recovery.titles.undrop(name),
+      help: recovery.undropHelp,
+      fields: [{ name: 'name', label: people.name, value: dropped.name }],
+      sql: (values) => [undropSql(dropped, values['name'])],
+      onDone: report,
+    });
+  const purge = (): void =>
+    act({
+      title: recovery.titles.purge(name),
+      help: recovery.purgeHelp,
+      sql: () => [purgeSql(dropped)],
+      isDangerous: true,
+      onDone: report,
+    });
+  return (
+    <div class="buttons">
+      <button type="button" aria-label={recovery.titles.undrop(name)} onClick={undrop}>
+        {recovery.undrop}
+      </button>
+      <button type="button" aria-label={recovery.titles.purge(name)} onClick={purge}>
+        {recovery.purge}
+      </button>
+    </div>
+  );
+}

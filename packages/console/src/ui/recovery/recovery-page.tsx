@@ -1,0 +1,23 @@
+/** Data that can be brought back: dropped objects and backups. */
+import type { Session } from '../../net/session.ts';
+import { useWords } from '../../words/choose.ts';
+import type { Live } from '../use-cluster.ts';
+import { BackupList } from './backup-list.tsx';
+import { DroppedList } from './dropped-list.tsx';
+
+interface Props {
+  readonly live: Live;
+  readonly session: Session;
+}
+
+/** See the head of this file. */
+export function RecoveryPage({ live, session }: Props) {
+  const words = useWords();
+  return (
+    <div class="recovery page">
+      <h1>{words.pages.recovery}</h1>
+      <DroppedList session={session} />
+      {live.state?.here['dnode']?.privilege === 'super' && <BackupList session={session} />}
+    </div>
+  );
+}
