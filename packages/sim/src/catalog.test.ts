@@ -1,6 +1,6 @@
 /**
  * The simulation of the catalog: a real mnode and real vnodes with one or three replicas, under virtual time. Clients create, alter,
- * drop, insert and delete at once, while messages are lost, late and repeated, and the mnode and the vnodes' hosts are killed or lose power.
+ * drop, undrop, split, back up, insert and delete at once, while messages are lost, late and repeated, and the mnode and the vnodes' hosts are killed or lose power.
  * Every tag value tells which table and tag it was meant for. CATALOG_SEEDS=<first>-<last> chooses the seeds.
  */
 import {
@@ -11,13 +11,23 @@ import {
   seededRandom,
   silentLogger,
   encodeSubmit,
+  vectorValue,
   type Random,
   type VgId,
 } from '@tdnode/common';
-import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
+import {
+  defaultMnodeConfig,
+  defaultParameters,
+  openMnode,
+  toldVersion,
+  type Mnode,
+} from '@tdnode/mnode';
 import {
   encodeChanges,
   taggedStable,
+  type ImageRequest,
+  type ImageService,
+  type SeedEnd,
   type TableMeta,
   type VnodeConfig,
   type VnodeService,
@@ -25,6 +35,9 @@ import {
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../vnode/test/test-cluster.ts';
+import { MemoryStore } from '../test/memory-store.ts';
+
+type Host = ReturnType<TestCluster['node']>['client'];
 
 const STEPS = 120;
 const STEP_MS = 50;
@@ -35,6 +48,15 @@ const placement = {
   tableIncStepPerVnode: 6,
   maxTablesPerVnode: 1000,
 };
+const SEED_OPERATIONS = new Set([
+  'beginSeed',
+  'writeSeed',
+  'replaySeed',
+  'finishSeed',
+  'discardSeed',
+  'attach',
+  'purge',
+]);
 const valueOf = (table: number, tag: string) => table * 1000 + Number(tag.slice(1));
 
 /** A submit payload of one row. */
@@ -71,6 +93,13 @@ class World {
   readonly isDurable: boolean;
   /** Rows by their unique value: their table, and whether they must be there, must not, or may. */
   readonly rows = new Map<number, { table: number; isStored: boolean | undefined }>();
+  /** Dropped tables that may be undropped, with their tags. */
+  readonly #undoable = new Map<number, string[]>();
+  readonly #target = new MemoryStore();
+  /** The host whose snapshot is read, by vgroup. */
+  readonly #pins = new Map<number, number>();
+  /** The rows that were certainly stored when the last complete backup began, and those certainly deleted. */
+  backedUp: Map<number, boolean> | undefined;
   readonly #firstTime = this.cluster.clock.now();
   /** Messages that arrive late, or once more. */
   #late: (() => Promise<unknown>)[] = [];
@@ -107,7 +136,7 @@ class World {
   }
 
   /** Asks the hosts in turn. One that dies meanwhile breaks the connection. */
-  async ask<T>(call: (service: VnodeService) => Promise<T>, hosts = this.hosts): Promise<T> {
+  async ask<T>(call: (service: Host) => Promise<T>, hosts = this.hosts): Promise<T> {
     let failure: unknown = new TaosError(11);
     for (const id of hosts) {
       const { client, life } = this.cluster.node(id);
@@ -173,11 +202,101 @@ class World {
         changeMembers: async () => {},
         vnodeReport: async () => undefined,
       },
-      config: { ...defaultMnodeConfig, placement },
+      images: this.#images(run, placed),
+      config: {
+        ...defaultMnodeConfig,
+        placement,
+        dropGraceMs: 3_600_000,
+        splitGraceMs: 1000,
+        backup: { ...defaultMnodeConfig.backup, openTarget: async () => this.#target },
+      },
       dnode: { id: 1, endPoint: 'h1:6030', cores: 2 },
       variables: () => [],
     });
     this.mnode = await (run === 1 ? opening : this.until(opening)); // the first hashes a password, in real time
+    if (run === 1) await this.#report();
+  }
+
+  /** The first status report enables the present feature level. */
+  async #report() {
+    await this.mnode.onStatus({
+      dnodeId: 1,
+      endPoint: 'h1:6030',
+      clusterId: this.mnode.clusterId,
+      version: toldVersion(defaultMnodeConfig.version),
+      cores: 2,
+      role: 0,
+      load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
+      parameters: defaultParameters,
+      vnodes: [],
+    });
+  }
+
+  /** The mnode knows one dnode. Seeds are built on all hosts, and a snapshot is read from any one. */
+  #images(run: number, placed: (config: VnodeConfig) => VnodeConfig): ImageService {
+    return async (_, vgId, operation, request) => {
+      const message = { operation, request } as ImageRequest;
+      const on = async (id: number, what = message) => {
+        if (run !== this.#mnodeRuns || (this.hasFaults && this.random.next() < 0.005))
+          throw new TaosError(11);
+        return (await this.ask((host) => host.image(vgId, structuredClone(what)), [id])) as never;
+      };
+      if (SEED_OPERATIONS.has(operation)) {
+        const { config } = request as Partial<SeedEnd>;
+        const what = {
+          operation,
+          request: { ...request, ...(config && { config: placed(config) }) },
+        } as ImageRequest;
+        return (await Promise.all(this.hosts.map((id) => on(id, what))))[0]!;
+      }
+      if (operation === 'pin') this.#pins.set(vgId, this.pick(this.hosts));
+      return on(this.#pins.get(vgId) ?? 1);
+    };
+  }
+
+  /** Starts a job and waits for it; whether it succeeded. */
+  async job(text: string) {
+    const { mnode, hasFaults } = this;
+    const cell = async (sql: string, column: number) => {
+      const result = await mnode.execute(sql, session);
+      const value =
+        result.kind === 'rows' ? vectorValue(result.batches[0]!.columns[column]!, 0) : '';
+      return String(value instanceof Uint8Array ? Buffer.from(value) : value);
+    };
+    const id = await cell(text, 0);
+    while (mnode === this.mnode) {
+      const state = await cell(`show jobs ${id}`, 4);
+      if (state === 'done' || state === 'failed') {
+        if (state === 'failed' && !hasFaults) throw new Error(await cell(`show jobs ${id}`, 8));
+        return state === 'done';
+      }
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    return false;
+  }
+
+  async split() {
+    const { vgroups } = (await this.mnode.database('d'))!;
+    if (vgroups.length > 0 && vgroups.length < 6)
+      await this.job(`split vgroup ${this.pick(vgroups).vgId}`);
+  }
+
+  async backUp() {
+    const certain = [...this.rows].filter(
+      ([, { table, isStored }]) => isStored !== undefined && this.created.has(table),
+    );
+    const before = new Map(certain.map(([value, { isStored }]) => [value, isStored!]));
+    if (await this.job('backup database d')) this.backedUp = before;
+  }
+
+  async undrop() {
+    const run = this.#mnodeRuns;
+    const [table, names] = this.pick([...this.#undoable]) ?? [];
+    if (table === undefined) return;
+    this.#undoable.delete(table);
+    this.dropped.delete(table);
+    await this.mnode.execute(`undrop table t${table}`, session);
+    if (run === this.#mnodeRuns) this.created.set(table, names!);
   }
 
   /** One client's statement. What an mnode answers after it was killed counts for nothing. */
@@ -203,10 +322,13 @@ class World {
     else if (luck < 0.87) await sql(`alter stable s keep ${serial}`);
     else if (luck < 0.9) await sql(`create table n${serial} (ts timestamp, v int)`);
     else {
+      const given = this.created.get(table);
       this.#tried.add(table);
       this.created.delete(table);
       await sql(`drop table t${table}`);
-      if (run === this.#mnodeRuns) this.dropped.add(table);
+      if (run !== this.#mnodeRuns || given === undefined) return;
+      this.dropped.add(table);
+      this.#undoable.set(table, given);
     }
   }
 
@@ -248,13 +370,13 @@ class World {
     } else await this.ask((service) => service.flush(vgId));
   }
 
-  async checkRows() {
-    const [stable] = await this.mnode.tables('d', ['s']);
+  async #valuesOf(db: string) {
+    const [stable] = await this.mnode.tables(db, ['s']);
     const found: number[] = [];
-    for (const { vgId } of (await this.mnode.database('d'))!.vgroups) {
+    for (const { vgId, lastSplit } of (await this.mnode.database(db))!.vgroups) {
       const read = async (service: VnodeService, atLeast?: number) => {
         const values: number[] = [];
-        for await (const raw of service.query(vgId, { stableUid: stable!.uid }, atLeast))
+        for await (const raw of service.query(vgId, { stableUid: stable!.uid, lastSplit }, atLeast))
           values.push(...(decodeBatch(raw).columns[0] as { data: Float64Array }).data);
         return values;
       };
@@ -264,6 +386,22 @@ class World {
       found.push(...values);
     }
     expect(new Set(found).size).toBe(found.length);
+    return found;
+  }
+
+  /** The last backup has what was stored before it and never deleted or dropped, and nothing that was deleted before it. */
+  async checkBackup() {
+    const found = await this.#valuesOf('e');
+    if (!this.isDurable) return;
+    for (const [value, wasStored] of this.backedUp!) {
+      const { table, isStored } = this.rows.get(value)!;
+      if (isStored === wasStored && !this.#tried.has(table))
+        expect(found.includes(value), `row ${value} in the backup`).toBe(wasStored);
+    }
+  }
+
+  async checkRows() {
+    const found = await this.#valuesOf('d');
     for (const value of found) expect(this.dropped).not.toContain(this.rows.get(value)!.table);
     if (!this.isDurable) return;
     for (const [value, { table, isStored }] of this.rows)
@@ -320,6 +458,9 @@ test.each(seeds)(
       for (let client = 0; client < 2; client++)
         if (random.next() < 0.4) void world.operate().catch(ignoreRefusal);
       void world.write().catch(ignoreRefusal);
+      if (random.next() < 0.1) void world.undrop().catch(ignoreRefusal);
+      if (random.next() < 0.06) void world.split().catch(ignoreRefusal);
+      if (random.next() < 0.04) void world.backUp().catch(ignoreRefusal);
       await world.step();
       const luck = random.next();
       if (luck < 0.02) await world.restartHosts(hosts);
@@ -330,10 +471,15 @@ test.each(seeds)(
     for (let step = 0; step < 100; step++) await world.step();
     // Without faults, every vgroup must accept new tables again.
     for (let i = 0; i < 13; i++) await world.until(world.createTable());
+    if (world.backedUp === undefined) await world.until(world.backUp());
+    await world.until(world.mnode.execute('purge dropped', session));
     await world.restartMnode(true);
     await world.restartHosts(hosts);
     for (let step = 0; step < 100; step++) await world.step();
     await world.until(world.check());
     await world.until(world.checkRows());
+    await world.until(world.job('restore database d as e'));
+    for (let step = 0; step < 100; step++) await world.step();
+    await world.until(world.checkBackup());
   },
 );

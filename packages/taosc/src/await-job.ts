@@ -32,7 +32,7 @@ export async function awaitJob(
     const state = cell(row, 'state');
     if (state === 'done') return row;
     if (state === 'failed')
-      throw new TaosError(Number(cell(row, 'code')), undefined, { detail: cell(row, 'message')! });
+      throw new TaosError(Number(cell(row, 'code')), `job failed: ${cell(row, 'message')}`);
     if (state === undefined)
       throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
         detail: `the mnode leader changed during job ${id}, which may or may not have finished; check before you run it again`,
