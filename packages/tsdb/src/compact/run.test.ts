@@ -4,6 +4,7 @@ import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
 import { DAY, StoreModel, column, readAll, testOptions } from '../../test/store-model.ts';
 import { ColumnEncoder } from '../codec/column-encoder.ts';
+import { SegmentWriter } from '../segment/segment-writer.ts';
 
 const BASE = 18_000 * DAY;
 const columns = [SqlType.INT, SqlType.DOUBLE].map((type, i) => column(i + 2, type));
@@ -60,6 +61,30 @@ test('what was dropped and deleted is not copied', () => {
   expect(rowsOf(model, 1)).toEqual([]);
   expect(rowsOf(model, 2).map(({ ts }) => ts - BASE)).toEqual([10, 12]);
   expect(rowsOf(model, 3).map(({ row }) => row.get(3))).toEqual([null, null, null]);
+});
+
+test('full blocks are copied up to the first one that a later file overlaps', () => {
+  const disk = new MemoryFileSystem();
+  disk.makeFolder('/v');
+  const all = [column(1, SqlType.TIMESTAMP), ...columns];
+  const model = new StoreModel(disk, new ManualClock(BASE), { ...testOptions, maxRows: 200 }, all);
+  for (const [from, length] of [
+    [0, 600],
+    [600, 200],
+    [800, 7],
+    [650.5, 1],
+  ] as const) {
+    const rows = Array.from({ length }, (_, i) => ({
+      ts: BASE + 2 * (from + i),
+      values: [i, from],
+    }));
+    model.write({ columns, segments: [{ tid: 1, rows }] });
+    model.store.flush();
+  }
+  const copy = vi.spyOn(SegmentWriter.prototype, 'addCopy');
+  join(model);
+  expect(copy).toHaveBeenCalledTimes(3);
+  expect(rowsOf(model, 1)).toEqual(model.expected(1, columns, -Infinity, Infinity));
 });
 
 /** A day of 300 tables with three rows each, in one file. */

@@ -2,8 +2,8 @@
  * Merges neighbouring files of a partition into one. Rows with the same time are resolved, short runs are joined, and dropped tables,
  * dropped columns and deleted rows are left out. The generator stops after each block's worth of rows.
  *
- * A table takes the cheapest way that is right: a single long block is copied, a few short runs that do not overlap are appended from
- * their decoded blocks, and everything else goes through the merge cursor.
+ * A table takes the cheapest way that is right: a single long block is copied, and so are the full blocks that it begins with; a few
+ * short runs that do not overlap are appended from their decoded blocks; everything else goes through the merge cursor.
  */
 import type { SegmentOutput } from '../flush/output.ts';
 import { valueColumns } from '../cursor/blocks.ts';
@@ -75,8 +75,10 @@ class Merge {
     let work = 0;
     for (let tid = this.#nextTable(); tid !== Infinity; tid = this.#nextTable()) {
       const columns = this.#input.columnsOf(tid, this.#runs);
-      if (columns !== undefined && !this.#writeDirectly(tid, columns))
-        yield* this.#writeMerged(tid, columns);
+      if (columns !== undefined && !this.#writeDirectly(tid, columns)) {
+        const from = yield* this.#copyFullBlocks(columns);
+        if (from !== Infinity) yield* this.#writeMerged(tid, columns, from);
+      }
       for (const { block } of this.#runs) {
         if (block.tidLast !== tid) continue;
         this.#sources.delete(block);
@@ -131,7 +133,29 @@ class Merge {
     return true;
   }
 
-  *#writeMerged(tid: number, columns: readonly ColumnKind[]): Generator<void, void> {
+  /**
+   * Copies the table's first blocks while they are at least half full and precede all its other rows, so that rows which arrive in
+   * order are encoded once more at most. Returns the time at which the other rows begin; Infinity if there are none.
+   */
+  *#copyFullBlocks(columns: readonly ColumnKind[]): Generator<void, number> {
+    const runs = this.#runs;
+    const { blockRows, shortRows } = this.#output.sizes;
+    const minRows = Math.max(shortRows, blockRows / 2);
+    if (!this.#isVisible || runs[0]!.rows < minRows) return -Infinity;
+    /** The earliest time of the runs from an index on. */
+    const begins = new Float64Array(runs.length + 1).fill(Infinity);
+    for (let i = runs.length - 1; i >= 0; i--)
+      begins[i] = Math.min(runs[i]!.tsFirst, begins[i + 1]!);
+    for (const [i, { block, rows, tsLast }] of runs.entries()) {
+      if (rows < minRows || tsLast >= begins[i + 1]! || block.isShared || !hasOnly(block, columns))
+        return begins[i]!;
+      this.#output.addCopy(block.raw());
+      yield;
+    }
+    return Infinity;
+  }
+
+  *#writeMerged(tid: number, columns: readonly ColumnKind[], start: number): Generator<void, void> {
     const { files, visible, repeats, scratches } = this.#input;
     const { blockRows } = this.#output.sizes;
     const { kinds, colIds, types } = valueColumns(columns);
@@ -140,7 +164,14 @@ class Merge {
     const isStored = colIds.map((colId) => layouts.some((layout) => layout.colIds.includes(colId)));
     const lanes = files.flatMap((file) =>
       visible(file.entry, tid).map(
-        ({ from, to }) => new FileLane([file], tid, { colIds, types, from, to, descending: false }),
+        ({ from, to }) =>
+          new FileLane([file], tid, {
+            colIds,
+            types,
+            from: Math.max(from, start),
+            to,
+            descending: false,
+          }),
       ),
     );
     const spec = { colIds, types, from: -Infinity, to: Infinity, descending: false };

@@ -18,6 +18,9 @@ import {
 /** Footers that are read in one step. */
 const FOOTERS_AT_ONCE = 64;
 
+/** More than a merge begins with. */
+const BEHIND_FILES = 18;
+
 /** What a plan is made from. Getters: the store as it is then. */
 export interface PlannerHost {
   readonly context: JobContext;
@@ -77,6 +80,11 @@ export class JobPlanner {
   get backlogBytes(): number {
     const files = new Set(this.#plans.flat());
     return [...files].reduce((sum, { info }) => sum + info.sizeBytes, 0);
+  }
+
+  /** Whether files pile up faster than they are merged. */
+  get isBehind(): boolean {
+    return this.#plans.some((plan) => plan.length >= BEHIND_FILES);
   }
 
   next(onlyCommit: boolean): Job | undefined {

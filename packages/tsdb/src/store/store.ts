@@ -382,6 +382,11 @@ export class Store {
     this.#planner.compactAll();
   }
 
+  /** Whether a compaction runs, and files pile up meanwhile. */
+  get isCompactionBehind(): boolean {
+    return this.isRewriting && this.#planner.isBehind;
+  }
+
   /** Whether files are left that `compact` is to rewrite. */
   get isCompacting(): boolean {
     return this.#planner.isCompacting;

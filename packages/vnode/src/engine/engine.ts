@@ -44,8 +44,8 @@ import { VnodeSlots } from './vnode-slots.ts';
 const SLICE_MS = 5;
 /** The same of background work: shorter, since few writers wait for their acknowledgements at a time. */
 const BACKGROUND_MS = 1;
-/** The same of a flush that writes are waiting for, or soon will be. */
-const URGENT_FLUSH_MS = 5;
+/** The same of a flush that writes are waiting for, or soon will be, and of a compaction that is falling behind. */
+const URGENT_MS = 5;
 /** How often memory is looked at while it is short, ms: other engines fill and free it too. */
 const MEMORY_TICK_MS = 20;
 /** How often a vnode is asked whether something is due, ms. */
@@ -557,7 +557,8 @@ export class Engine {
     const vnodes = Array.from(this.#slots.vnodes());
     let hasFreed = false;
     this.#turns.run(vnodes, (vnode, mayRewrite) => {
-      const sliceMs = this.#memory.isUrgent(vnode) ? URGENT_FLUSH_MS : BACKGROUND_MS;
+      const isUrgent = this.#memory.isUrgent(vnode) || vnode.store.isCompactionBehind;
+      const sliceMs = isUrgent ? URGENT_MS : BACKGROUND_MS;
       vnode.runSlice(clock.monotonic() + sliceMs, mayRewrite);
       if (!vnode.hasOldLog) return;
       hasFreed = true;
