@@ -2,14 +2,12 @@
 // npm run bench:restore -- <folder of another build>
 //
 // Restores the same dumps with this build and another, in alternating runs: docs/performance.md.
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
-import { Server } from './server.mjs';
+import { DB, OwnServer } from './own-server.mjs';
 
 /** Tables, and rows per table, of taosdemo's meters. */
 const CASES = { large: [100, 20_000], small: [50_000, 20] };
@@ -40,7 +38,6 @@ if (values.help === true || positionals.length !== 1) {
   process.exit(values.help === true ? 0 : 2);
 }
 
-const DB = 'bench';
 const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
 const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
 
@@ -50,37 +47,8 @@ function childrenCpu() {
   return (Number(fields[13]) + Number(fields[14])) / 100;
 }
 
-/** A build, with a server of its own. */
-class Build {
-  constructor(root, port) {
-    this.root = path.resolve(root);
-    this.port = port;
-    const home = path.join(folder, String(port));
-    mkdirSync(home);
-    const settings = `fqdn localhost\nserverPort ${port}\ndataDir ${home}/data\nlogDir ${home}/log\nmonitor 0\n`;
-    writeFileSync(path.join(home, 'taos.cfg'), settings);
-    const taosd = path.join(this.root, 'packages/taosd/bin/taosd');
-    this.process = spawn(taosd, ['-c', home], { stdio: ['ignore', 'ignore', 'inherit'] });
-    this.exited = once(this.process, 'exit');
-  }
-
-  async connect() {
-    for (let attempt = 1; ; attempt++) {
-      this.server = new Server(`taos=http://localhost:${this.port + 11}`, { db: DB });
-      try {
-        return await this.sql('show databases');
-      } catch (error) {
-        await this.server.close();
-        if (attempt === 100) throw error;
-        await pause(300);
-      }
-    }
-  }
-
-  sql(body) {
-    return this.server.send({ path: '/rest/sql', body });
-  }
-
+/** A build, with its server and tools. */
+class Build extends OwnServer {
   tool(name, ...words) {
     const program = path.join(this.root, `packages/${name}/bin/${name}.mjs`);
     const all = [program, '-h', 'localhost', '-P', String(this.port), ...words.map(String)];
@@ -97,11 +65,6 @@ class Build {
     const wall = (performance.now() - start) / 1000;
     const cpu = { tool: childrenCpu() - tool, server: (this.server.cpuMs - server) / 1000 };
     return { wall, ...cpu, cpu: cpu.tool + cpu.server };
-  }
-
-  async stop() {
-    this.process.kill();
-    await this.exited;
   }
 }
 
@@ -126,7 +89,9 @@ async function measure(name, builds) {
 }
 
 const roots = [path.join(import.meta.dirname, '../..'), positionals[0]];
-const builds = roots.map((root, i) => new Build(root, Number(values.port) + 100 * i));
+const builds = roots.map(
+  (root, i) => new Build(root, path.join(folder, String(i)), Number(values.port) + 100 * i),
+);
 try {
   for (const build of builds) await build.connect();
   for (const name of values.only.split(',')) await measure(name, builds);

@@ -1,0 +1,126 @@
+#!/usr/bin/env node
+// npm run bench:backup
+//
+// Backup and restore beside `cp -r` and `sync`, and the longest wait of a statement during a split: docs/performance.md.
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { Fleet, shapes } from './fleet-data.mjs';
+import { DB, OwnServer } from './own-server.mjs';
+import { concurrently } from './writes.mjs';
+
+const { values } = parseArgs({
+  options: {
+    rows: { type: 'string', default: '200000000' },
+    runs: { type: 'string', default: '3' },
+    port: { type: 'string', default: '7030' },
+  },
+});
+
+const { dense } = shapes;
+const fleet = new Fleet({ ...dense, ticks: Math.ceil(Number(values.rows) / dense.devices) }, 1);
+const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-bench-'));
+const [home, target, copy] = ['server', 'target', 'copy'].map((name) => path.join(folder, name));
+mkdirSync(target);
+const root = path.join(import.meta.dirname, '../..');
+const taosd = new OwnServer(root, home, Number(values.port), `backupTarget file://${target}\n`);
+const rows = (sql) => taosd.server.rows(sql);
+const median = (numbers) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
+
+async function seconds(work) {
+  const start = performance.now();
+  await work();
+  return (performance.now() - start) / 1000;
+}
+
+async function expectCount(db, expected) {
+  const [[count]] = await rows(`select count(*) from ${db}.m`);
+  if (count !== expected) throw new Error(`${db} has ${count} rows instead of ${expected}`);
+}
+
+async function load() {
+  await taosd.server.recreate();
+  for (const sql of fleet.createStatements()) await rows(sql);
+  let written = 0;
+  await concurrently(fleet.inserts(), async (insert) => {
+    await rows(insert.sql);
+    written += insert.rows;
+    if (written % 10_000_000 < insert.rows) console.error(`${written} of ${fleet.rows} rows`);
+  });
+  await rows(`compact database ${DB}`);
+}
+
+/** Seconds of a copy, of a backup to an empty target, and of a restore. */
+async function copyOnce() {
+  for (const old of [copy, target]) rmSync(old, { recursive: true, force: true });
+  mkdirSync(target);
+  execFileSync('sync');
+  const cp = await seconds(() => {
+    execFileSync('cp', ['-r', '--reflink=never', path.join(home, 'data/vnode'), copy]);
+    execFileSync('sync');
+  });
+  const backup = await seconds(() => rows(`backup database ${DB}`));
+  const restore = await seconds(() => rows(`restore database ${DB} as restored`));
+  await expectCount('restored', fleet.rows);
+  await rows('drop database restored');
+  await rows('purge dropped');
+  return { cp, backup, restore };
+}
+
+async function measureCopies() {
+  const runs = [];
+  for (let run = 0; run < Number(values.runs); run++) runs.push(await copyOnce());
+  const [cp, ...others] = ['cp', 'backup', 'restore'].map((key) =>
+    median(runs.map((run) => run[key])),
+  );
+  console.log(`cp -r and sync: ${cp.toFixed(2)} s`);
+  for (const [i, name] of ['backup', 'restore'].entries())
+    console.log(`${name}: ${others[i].toFixed(2)} s, ${(others[i] / cp).toFixed(1)} times that`);
+  await rows(`backup database ${DB}`);
+  const [bytes, sent] = (await rows('show backups')).at(-1).slice(7);
+  console.log(
+    `unchanged: ${sent} of ${bytes} bytes sent again, ${((100 * sent) / bytes).toFixed(3)} %`,
+  );
+}
+
+/** One client writes a row to every device and another reads one, until a second after the split. A failed statement ends the run. */
+async function measureSplit() {
+  const state = { isOver: false, ticks: fleet.ticks };
+  const longest = async (statement) => {
+    let most = 0;
+    while (!state.isOver) most = Math.max(most, await seconds(() => rows(statement())));
+    return most.toFixed(2);
+  };
+  const insert = () => {
+    const row = `(ts, c1) values (${fleet.timeOf(state.ticks++)}, 1)`;
+    return `insert into ${Array.from({ length: fleet.devices }, (_, i) => `d${i} ${row}`).join(' ')}`;
+  };
+  const split = async () => {
+    const [[vgId]] = await rows('show vgroups');
+    const took = await seconds(() => rows(`split vgroup ${vgId}`));
+    await pause(1000);
+    state.isOver = true;
+    return took.toFixed(2);
+  };
+  const [took, write, read] = await Promise.all([
+    split(),
+    longest(insert),
+    longest(() => 'select last_row(ts) from d1'),
+  ]);
+  await expectCount(DB, state.ticks * fleet.devices);
+  console.log(`split: ${took} s; longest insert ${write} s, longest query ${read} s`);
+}
+
+try {
+  await taosd.connect();
+  await load();
+  console.log(`${fleet.rows} rows; median of ${values.runs} runs`);
+  await measureCopies();
+  await measureSplit();
+} finally {
+  await taosd.stop();
+  rmSync(folder, { recursive: true });
+}
