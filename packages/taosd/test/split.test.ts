@@ -101,8 +101,14 @@ test('balance database turns 1,000 and 200 tables into four even vgroups, under 
   expect((await vgroups(first)).map(({ tables }) => tables)).toEqual([1000, 200]);
   for (let i = 0; i < 3; i++) await cluster.join();
   const load = await loadOn(dnodes, 1200);
-  const plan = await sql(first, 'explain balance database d');
-  expect(plan.map((row) => row.at(-1)).join()).toMatch(/split into/);
+  const largest = async (): Promise<readonly unknown[]> =>
+    (await sql(first, 'explain balance database d'))[0]!;
+  // The write rates take a few status reports to settle.
+  await until(async () => {
+    const [rate, skew] = (await largest()).slice(6, 8).map(Number);
+    return rate! > 0 && Math.abs(skew! - 2000 / 1200) < 0.03;
+  });
+  expect((await largest()).at(-1)).toMatch(/split into 3/);
   await sql(first, 'balance database d');
   await load.finish();
   expect(load.errors).toEqual([]);

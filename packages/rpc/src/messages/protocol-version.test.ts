@@ -11,7 +11,7 @@ const FINGERPRINTS: Readonly<Record<number, string>> = {
   3: '7ad1f15a7b0089cd',
   4: '0141620fe921ee88',
   5: 'fa41d77d343d1a77',
-  6: '4f2390af537552b6',
+  6: '6f052d388fb3068e',
 };
 
 test('the messages are those of this version', () => {
