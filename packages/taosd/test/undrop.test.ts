@@ -139,6 +139,23 @@ test('drops become final after dropGrace', async () => {
   await until(async () => (await dropped('d', brief)).length + closedVnodes(brief).length === 0);
 });
 
+test('a full disk makes drops final, and the log says so', async () => {
+  const full = await startTaosd(SMALL_VGROUPS);
+  onTestFinished(() => full.dispose());
+  for (const db of ['d', 'e']) await fill(full, db);
+  await sql(full, 'drop table d.t0');
+  await sql(full, 'drop database e');
+  await full.stop();
+  full.change({ minimalDataDirGB: 10_000_000 });
+  await full.start();
+  await expect
+    .poll(() => full.logTail(100))
+    .toContain('purged d.t0, which can no longer be undropped: a disk is full');
+  await expect.poll(() => closedVnodes(full)).toEqual([]);
+  await expect.poll(() => sql(full, 'show dropped')).toEqual([]);
+  await expect.poll(() => full.logTail(100)).toContain('purged e, which');
+});
+
 test('a replicated database comes back after a failover, with one dnode away', async () => {
   const cluster = new TestCluster({ ...SMALL_VGROUPS, numOfMnodes: 3 });
   onTestFinished(() => cluster.dispose());

@@ -4,10 +4,10 @@ import type { AdminResult, Session } from '@tdnode/rpc';
 import type { Purge } from '@tdnode/sql';
 import { hasRoom } from '../balance/score.ts';
 import { commit, stateOf, type Context } from '../context.ts';
-import type { DbState, Dropped } from '../sdb/db-state.ts';
+import type { DbState, Dropped, VgroupState } from '../sdb/db-state.ts';
 import { droppedIn } from '../sdb/dropped.ts';
 import { marksRecord } from './marks.ts';
-import { findDropped } from './undrop.ts';
+import { closedPart, findDropped } from './undrop.ts';
 
 /** Objects in one record. */
 const PURGES_AT_ONCE = 10_000;
@@ -30,7 +30,7 @@ export async function purgeObjects(
   return { kind: 'affected', rows: entries.length };
 }
 
-/** Purges what was dropped before `cutoff`, and the dropped tables on dnodes that are out of space. */
+/** Purges what was dropped before `cutoff`, and what was dropped on dnodes that are out of space. */
 export async function purgeDue(context: Context, cutoff: number): Promise<void> {
   await purgeWhere(context, 'dropGrace has passed', ({ droppedAt }) => droppedAt <= cutoff);
   const { dnodes, vgroups } = stateOf(context);
@@ -38,12 +38,18 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
   const full = [...dnodes.keys()].filter(
     (id) => liveness.isOnline(id) && !hasRoom(liveness.of(id)),
   );
-  // A dnode removes closed vnodes from vnode_bak by itself.
+  if (full.length === 0) return;
   const onFull = new Set(
     full.flatMap((id) => Array.from(vgroups.on(id), ({ vgroup }) => vgroup.vgId)),
   );
-  if (onFull.size > 0)
-    await purgeWhere(context, 'a disk is full', ({ vgIds }) => vgIds.some((id) => onFull.has(id)));
+  // A full dnode empties its vnode_bak by itself, and a database cannot come back without a majority of those copies.
+  const isLost = ({ replicas }: VgroupState): boolean =>
+    replicas.filter((id) => full.includes(id)).length * 2 >= replicas.length;
+  await purgeWhere(context, 'a disk is full', (entry) =>
+    entry.what === 'database'
+      ? closedPart(undefined, entry, entry.name).vgroups.some(isLost)
+      : entry.vgIds.some((id) => onFull.has(id)),
+  );
 }
 
 async function purgeWhere(

@@ -72,7 +72,7 @@ export async function undropObject(
 }
 
 /** A database that has just the vgroups to reopen. */
-function closedPart(db: DbState | undefined, entry: Dropped, name: string): DbState {
+export function closedPart(db: DbState | undefined, entry: Dropped, name: string): DbState {
   if (db === undefined)
     return scratchDatabase(recordsOf(entry, name).filter(({ kind }) => kind !== 'putTables'));
   const { created, options } = db;
