@@ -71,6 +71,38 @@ test('a split keeps schemas, tags, deletes and dropped tables, and frees the mov
   ]);
 });
 
+test('continuous queries go on, and correct late windows, when their sources and results move', async () => {
+  const { first } = await clusterOf(1, {
+    maxFirstStreamCompDelay: 1000,
+    retryStreamCompDelay: 200,
+    splitGrace: 0,
+  });
+  await sql(first, 'create database d update 0');
+  await createMeters(first, 'd', 4);
+  const time = Date.now() - 10 * 3_600_000;
+  const write = (offset: number, value: number): Promise<unknown> =>
+    sql(
+      first,
+      `insert into ${[0, 1, 2, 3].map((i) => `d.t${i} values (${time + offset}, ${value})`).join(' ')}`,
+    );
+  await write(0, 1);
+  const sources = { total: 'd.meters', each: 'd.meters partition by tbname', single: 'd.t1' };
+  for (const [name, source] of Object.entries(sources))
+    await sql(first, `create table d.${name} as select sum(v) s from ${source} interval(1m)`);
+  const sums = (): Promise<unknown[]> =>
+    Promise.all(
+      Object.keys(sources).map(
+        async (name) => (await sql(first, `select sum(s) from d.${name}`))[0]?.[0],
+      ),
+    );
+  await expect.poll(sums).toEqual([4, 4, 1]);
+  await sql(first, 'alter database d vgroups 10');
+  await write(-1, 10);
+  await expect.poll(sums).toEqual([44, 44, 11]);
+  await write(1, 100);
+  await expect.poll(sums).toEqual([444, 444, 111]);
+});
+
 test('a split is refused for a vgroup that does not exist or has one table', async () => {
   const { first } = await clusterOf(1);
   await sql(first, 'create database d');

@@ -86,7 +86,7 @@ export class BoundQuery {
     this.parts = parts;
   }
 
-  /** Checks the user's rights, and returns this query, or a new one if a schema has changed. */
+  /** Checks the user's rights, and returns this query, or a new one if a table has changed or moved. */
   async refreshed(signal: AbortSignal): Promise<BoundQuery> {
     const { definition, host, select, source, table } = this.parts;
     const { environment } = host;
@@ -179,7 +179,8 @@ function merge(all: TableFailures, some: TableFailures): void {
 }
 
 function isUnchanged(before: TableMeta, now: TableMeta): boolean {
-  return before.uid === now.uid && before.schema.version === now.schema.version;
+  const isInPlace = before.kind === 'stable' || before.vgId === now.vgId; // a split may move it
+  return before.uid === now.uid && before.schema.version === now.schema.version && isInPlace;
 }
 
 /** The table that a continuous query reads; throws 866 if it is gone. */

@@ -35,11 +35,13 @@ export class LateRowsWatch {
     this.#environment = environment;
   }
 
-  async ask(): Promise<LateRows> {
-    const { db, kind, vgId } = this.#source;
+  /** `vgId` is where a single source table is now. Its vgroups before a split are asked too, for the rows that came there. */
+  async ask(vgId = this.#source.vgId): Promise<LateRows> {
+    const { db, kind } = this.#source;
     const database = await this.#environment.mnode.database(db);
-    const vgIds =
-      kind === 'stable' ? (database?.vgroups ?? []).map((vgroup) => vgroup.vgId) : [vgId];
+    const all = (database?.vgroups ?? []).map((vgroup) => vgroup.vgId);
+    const earlier = all.filter((id) => id !== vgId && this.#heeded.has(id));
+    const vgIds = kind === 'stable' ? all : [vgId, ...earlier];
     const answers = await Promise.all(vgIds.map((id) => this.#askOne(id as VgId)));
     return {
       stretches: answers.flatMap(({ stretches }) => stretches),

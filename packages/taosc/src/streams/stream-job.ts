@@ -127,7 +127,7 @@ export class StreamJob {
       this.#tagsAt = began + Math.max(POLL_MS, pause);
     }
     if (began < this.#lateAt || this.#backlog !== undefined) return;
-    const late = await this.#late.ask();
+    const late = await this.#late.ask(this.#query.parts.source.vgId);
     const ranges = this.#outdatedBy(late, await oldestKept(this.#query));
     if (ranges.length === 0) late.heeded();
     else this.#backlog = { ranges, late, since: clock.now() };

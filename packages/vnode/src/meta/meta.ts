@@ -105,7 +105,7 @@ export class Meta {
     let lastSplit = 0;
     for (const change of changes) {
       if (change.kind === 'placement') ({ lastSplit } = change);
-      if (change.kind === 'deleteRows' && lastSplit < marks.lastSplit)
+      if (change.kind === 'deleteRows' && change.isStable && lastSplit < marks.lastSplit)
         throw outdatedPlacement(marks.lastSplit);
       if (change.kind === 'setTag' || change.kind === 'deleteRows') this.checkWritable(change.uid);
       if (change.kind === 'sequence' && change.after !== this.lastChange)
