@@ -31,6 +31,8 @@ export interface DatabaseBackup {
   /** When the snapshots and the catalog had been taken: the earliest time to which this backup can be restored. */
   readonly takenAt: number;
   readonly tables: number;
+  /** Nobody asked for it: it began a new archive. A restore uses it only by id or for a time. */
+  readonly isForArchive?: boolean;
   /** The bytes that the target did not have yet. */
   readonly sentBytes: number;
   /** The database's mnode records, as of `catalogVersion` of the mnode's WAL. */

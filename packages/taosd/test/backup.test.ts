@@ -104,7 +104,7 @@ test('a second backup sends only what is new, and each can be restored', async (
 });
 
 test('one table or supertable is restored beside the live data', async () => {
-  const { first } = await clusterOf(1, newTarget());
+  const { first } = await clusterOf(1, newTarget(), ARCHIVING);
   await fill(first, 'd');
   const rowsOf = (table: string): Promise<unknown> => sql(first, `select ts, v, g from ${table}`);
   const [t5, before] = [await rowsOf('d.t5'), await contentsOf(first, 'd')];
@@ -115,6 +115,13 @@ test('one table or supertable is restored beside the live data', async () => {
   await sql(first, 'restore table d.t5 as old5');
   expect(await rowsOf('d.old5')).toEqual(t5);
   expect(await sql(first, 'select count(*) from d.meters where g = 5')).toEqual([[500]]);
+  await until(async () => (await backups(first)).some(({ scope }) => scope === 'archive'));
+  await sql(first, 'alter stable d.meters drop column v');
+  expect(await refusal(first, 'restore table d.t5 as again')).toContain(
+    'v was dropped from meters',
+  );
+  await sql(first, 'restore stable d.meters as old');
+  expect(await rowsOf('d.old_t5')).toEqual(t5);
   await sql(first, 'restore stable d.meters as e.meters');
   await sql(first, 'restore table d.notes as e.notes');
   expect(await contentsOf(first, 'e')).toEqual(before);
@@ -263,6 +270,18 @@ test('a missing or damaged object is named, and the failed restore leaves nothin
   await expect.poll(vnodes).toEqual(before);
   await sql(first, 'restore database d as e');
   expect(await contentsOf(first, 'e')).toEqual(await contentsOf(first, 'd'));
+});
+
+test('a database that cannot be read does not keep the others from being backed up', async () => {
+  const { first, dnodes } = await clusterOf(2, newTarget(), { numOfMnodes: 1, balance: 0 });
+  await fill(first, 'lost');
+  await dnodes[1]!.stop();
+  await until(async () => (await sql(first, 'show dnodes'))[1]![4] === 'offline');
+  await fill(first, 'sound');
+  expect(await refusal(first, 'backup cluster')).toMatch(/1 of 2 databases were backed up.*lost: /);
+  expect((await backups(first)).map((one) => [one['db_name'], one['scope']])).toEqual([
+    ['sound', 'database'],
+  ]);
 });
 
 test('a slow backup shows progress, and the next one continues where it was killed', async () => {

@@ -83,6 +83,40 @@ test('a dropped child table is left out of its supertable, and follows its schem
   ]);
 });
 
+test('a supertable comes back under another name while a schemaless writer has made its successor', async () => {
+  await sql(taosd, 'create database lines');
+  const write = async (body: string): Promise<void> => {
+    const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
+    const { status } = await fetch(`${taosd.rest}/influxdb/v1/write?db=lines`, {
+      method: 'POST',
+      headers,
+      body,
+    });
+    expect(status).toBe(204);
+  };
+  await write('mem,h=a v=1\nmem,h=b v=2');
+  const names = (await sql(taosd, 'select tbname from lines.mem')).map(
+    ([name]) => `old_${String(name)}`,
+  );
+  await sql(taosd, 'drop stable lines.mem');
+  await write('mem,h=a v=10');
+  await sql(taosd, 'undrop stable lines.mem as old');
+  await write('mem,h=b v=20');
+  expect((await sql(taosd, 'select tbname from lines.old')).flat()).toEqual(names);
+  expect(await sql(taosd, `select v from lines.${names[1]}`)).toEqual([[2]]);
+  expect(await sql(taosd, 'select sum(v) from lines.mem')).toEqual([[30]]);
+});
+
+test('a table that was alone in its vgroup comes back under another name', async () => {
+  await sql(taosd, 'create database alone');
+  await createMeters(taosd, 'alone', 5);
+  await sql(taosd, 'insert into alone.t4 values (now, 4)');
+  await sql(taosd, 'drop table alone.t4');
+  await sql(taosd, 'alter stable alone.meters add column w int');
+  await sql(taosd, 'undrop table alone.t4 as back');
+  expect(await sql(taosd, 'select tbname, v, w from alone.meters')).toEqual([['back', 4, null]]);
+});
+
 test('a database comes back under another name beside its successor, the last drop first', async () => {
   const first = await fill(taosd, 'twice');
   await sql(taosd, 'drop database twice');

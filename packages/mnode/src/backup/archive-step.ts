@@ -4,7 +4,7 @@
  * archive ends, and a new backup begins another.
  */
 import type { DatabaseBackup, Repository, WalChunk, WalIndex } from '@tdnode/backup';
-import { sentenceOf, type VgId } from '@tdnode/common';
+import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
 import type { LogCopy } from '@tdnode/rpc';
 import { OWN_TYPES, recordBytes, recordsIn } from '@tdnode/wal';
 import { askOrder } from '../cluster/view.ts';
@@ -171,8 +171,12 @@ export class ArchiveStep {
       }
     }
     if (lacking * 2 > replicas.length)
-      throw new ArchiveEnded(`vgroup ${vgId} no longer has its WAL from version ${from} on`);
-    this.#failure ??= new Error(`vgroup ${vgId} cannot be read: ${problem}`);
+      throw new ArchiveEnded(
+        `vgroup ${vgId} lacks its WAL from version ${from} on, as after a restore or a long outage of the target`,
+      );
+    this.#failure ??= new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, {
+      detail: `vgroup ${vgId} cannot be read: ${problem}`,
+    });
     return undefined;
   }
 

@@ -89,23 +89,35 @@ export class Backups {
     await Promise.race([Promise.allSettled([archived]), sleep(ARCHIVE_WAIT_MS, 0, { ref: false })]);
   }
 
-  /** `backup database`, or without a name `backup cluster`. Resolves with a sentence about the result. */
-  async backUp(job: Job, name: string | undefined): Promise<string> {
+  /**
+   * `backup database`, or without a name `backup cluster`. Resolves with a sentence about the result. If a database fails, the others
+   * are still backed up, but there is no backup of the cluster.
+   */
+  async backUp(job: Job, name: string | undefined, isForArchive = false): Promise<string> {
     const context = this.#context;
     const repository = await this.repository(job.signal);
     const known = await unlessKilled(job, this.#load());
     const { clusterId, dbs } = stateOf(context);
     const id = backupId(context.clock.now(), clusterId);
-    const { archives } = known;
     const send = (bytes: number): Promise<void> => this.#rate.take(bytes, job.signal);
+    const order = { id, job, repository, archives: known.archives, send, isForArchive };
     const taken: DatabaseBackup[] = [];
+    const failures = new Map<string, unknown>();
     for (const db of name === undefined ? Array.from(dbs.keys()) : [name]) {
       if (name === undefined && !stateOf(context).dbs.has(db)) continue;
-      const previous = known.newest.get(db);
-      taken.push(await takeBackup(context, { id, db, job, repository, previous, archives, send }));
-      known.newest.set(db, taken.at(-1)!);
+      try {
+        taken.push(await takeBackup(context, { ...order, db, previous: known.newest.get(db) }));
+        known.newest.set(db, taken.at(-1)!);
+      } catch (error) {
+        if (name !== undefined || job.signal.aborted) throw error;
+        failures.set(db, error);
+      }
     }
     const databases = taken.map(({ db }) => db);
+    if (failures.size > 0) {
+      await this.#prune(repository, databases);
+      throw incomplete(databases, failures);
+    }
     if (name === undefined)
       known.clusterTakenAt = await this.#putCluster(repository, id, databases);
     await this.#prune(repository, name === undefined ? [...known.newest.keys()] : databases);
@@ -172,7 +184,12 @@ export class Backups {
     const startedAt = this.#context.clock.monotonic();
     const last = this.#automatic.get(db ?? '');
     const isOver = last?.job.state === 'done' || last?.job.state === 'failed';
-    const isTooSoon = last?.job.state === 'failed' && startedAt - last.startedAt < RETRY_MS;
+    // Each attempt of the schedule backs up the healthy databases again.
+    const pauseMs = Math.max(
+      RETRY_MS,
+      db === undefined ? this.#context.config.backup.intervalMs / 10 : 0,
+    );
+    const isTooSoon = last?.job.state === 'failed' && startedAt - last.startedAt < pauseMs;
     if ((last !== undefined && !isOver) || isTooSoon || this.#signal.aborted) return;
     const job = this.#jobs.start({
       statement:
@@ -181,7 +198,7 @@ export class Backups {
           : `backup database ${db} (for the WAL archive)`,
       user: ROOT_USER,
       databases: db === undefined ? undefined : [db],
-      run: (running) => this.backUp(running, db),
+      run: (running) => this.backUp(running, db, db !== undefined),
     });
     this.#automatic.set(db ?? '', { job, startedAt });
   }
@@ -213,4 +230,12 @@ export class Backups {
     const archives = isArchiving ? new Archives(context, services) : undefined;
     return (this.#known = { newest, clusterTakenAt: clusters.at(-1)?.takenAt ?? 0, archives });
   }
+}
+
+function incomplete(saved: readonly string[], failures: ReadonlyMap<string, unknown>): TaosError {
+  const [first] = failures.values();
+  const reasons = Array.from(failures, ([db, error]) => `${db}: ${sentenceOf(error)}`);
+  const detail = `${saved.length} of ${saved.length + failures.size} databases were backed up, and the users were not; ${reasons.join('; ')}`;
+  const code = first instanceof TaosError ? first.code : ErrorCode.MND_APP_ERROR;
+  return new TaosError(code, undefined, { detail });
 }

@@ -39,7 +39,11 @@ export async function showBackups(repository: Repository): Promise<AdminResult> 
     const archive = `${db}/${wal?.archive}`;
     if (!ends.has(archive))
       ends.set(archive, (await repository.lastIndex(backup).catch(note))?.through ?? 0);
-    const scope = ofClusters.has(id) ? 'cluster' : 'database';
+    const scope = ofClusters.has(id)
+      ? 'cluster'
+      : backup.isForArchive === true
+        ? 'archive'
+        : 'database';
     const until = Math.max(takenAt, ends.get(archive)! - 1);
     rows.push([
       id,

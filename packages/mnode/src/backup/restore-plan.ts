@@ -2,6 +2,7 @@
 import { ErrorCode, TaosError, invalidOperation, type Column } from '@tdnode/common';
 import { checkTableName, nameTaken } from '../catalog/tables.ts';
 import { schemaOfTable, type DbState, type SchemaState } from '../sdb/db-state.ts';
+import { childName } from '../sdb/dropped.ts';
 
 const decoder = new TextDecoder();
 
@@ -69,10 +70,13 @@ export function selectOne(
   const stable = source.stables.get(name);
   if (stable !== undefined) {
     const schema = { ...stable, name: newName };
-    return {
-      schemas: [schema],
-      tables: tablesOf(source, (one) => (one === stable ? schema : undefined)),
-    };
+    const children = tablesOf(source, (one) => (one === stable ? schema : undefined));
+    const tables = children.map((child) => ({
+      ...child,
+      name: childName(child.name, name, newName),
+    }));
+    for (const child of tables) checkTableName(child.name);
+    return { schemas: [schema], tables };
   }
   const at = isStable ? -1 : source.tables.findText(name);
   if (at < 0)
@@ -98,6 +102,16 @@ export function selectOne(
 
 /** Values are stored by column id, so each id must mean the same in both, now and in the future. */
 function requireCompatible(old: SchemaState, live: SchemaState): void {
+  for (const kind of ['columns', 'tags'] as const) {
+    const lost = old.schema[kind].find(({ colId }) =>
+      live.schema[kind].every((one) => one.colId !== colId),
+    );
+    if (lost !== undefined)
+      throw invalidOperation(
+        'restore failed',
+        `${lost.name} was dropped from ${live.name} after the backup; restore into another database`,
+      );
+  }
   const isLater = old.nextColId <= live.nextColId && old.nextTagId <= live.nextTagId;
   if (isLater && old.uid === live.uid && old.created === live.created) return; // its columns may be renamed
   const fits = (was: readonly Column[], is: readonly Column[], nextId: number): boolean =>

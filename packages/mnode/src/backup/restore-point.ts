@@ -50,7 +50,11 @@ export async function chooseBackup(
     throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
       detail: `the target has no backup ${backupId === undefined ? '' : `${backupId} `}of database ${db}; see show backups`,
     });
-  const chosen = named.findLast(({ takenAt }) => typeof until !== 'number' || takenAt <= until);
+  // A restore of one table starts a backup for the archive, which must not become what the next table is restored from.
+  const requested =
+    until === undefined ? named.findLast((one) => one.isForArchive !== true) : undefined;
+  const chosen =
+    requested ?? named.findLast(({ takenAt }) => typeof until !== 'number' || takenAt <= until);
   if (chosen !== undefined) return chosen;
   throw outOfReach(db, `its earliest backup was taken at ${timeText(named[0]!.takenAt)}`);
 }

@@ -22,6 +22,7 @@ export interface BackupOrder {
   readonly id: string;
   readonly db: string;
   readonly job: Job;
+  readonly isForArchive: boolean;
   readonly repository: Repository;
   /** This cluster's last backup of the database. */
   readonly previous: DatabaseBackup | undefined;
@@ -55,7 +56,18 @@ export async function takeBackup(context: Context, order: BackupOrder): Promise<
     const catalog = await upload.bytes(1, 'catalog/', records, 0);
     const wal = archives && { wal: continued ?? { archive: id, seq: 0 } };
     const { sentBytes } = upload;
-    const backup = { id, db: name, clusterId, ...taken, sentBytes, catalog, vgroups, ...wal };
+    const { isForArchive } = order;
+    const backup = {
+      id,
+      db: name,
+      clusterId,
+      isForArchive,
+      ...taken,
+      sentBytes,
+      catalog,
+      vgroups,
+      ...wal,
+    };
     job.signal.throwIfAborted();
     await repository.putManifest(backup);
     return backup;

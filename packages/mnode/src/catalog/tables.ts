@@ -30,7 +30,8 @@ export function nameTaken(db: DbState, name: string): boolean {
 
 /** Throws 512 for a name that is too long. */
 export function checkTableName(name: string): void {
-  if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
+  if (Buffer.byteLength(name) > NAME_BYTES_MAX)
+    throw invalidOperation('name too long', `${name} is longer than ${NAME_BYTES_MAX} bytes`);
 }
 
 /** 864. */

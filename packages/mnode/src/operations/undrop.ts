@@ -8,7 +8,7 @@ import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { endPointsOf, holdersOf } from '../cluster/view.ts';
 import { commit, requireDb, stateOf, type Context } from '../context.ts';
 import type { DbState, Dropped, VgroupState } from '../sdb/db-state.ts';
-import { closedVgroups, droppedIn, recordsOf } from '../sdb/dropped.ts';
+import { childName, closedVgroups, droppedIn, recordsOf } from '../sdb/dropped.ts';
 import { scratchDatabase } from '../sdb/scratch.ts';
 import { visitTableRows } from '../sdb/table-rows.ts';
 
@@ -101,9 +101,12 @@ function check(context: Context, db: DbState | undefined, entry: Dropped, name: 
   for (const record of recordsOf(entry, db.name))
     if (record.kind === 'putTables')
       visitTableRows(record.rows, (child) => {
-        const text = decoder.decode(child.name);
+        const text = childName(decoder.decode(child.name), entry.name, name);
+        checkTableName(text);
         if (text === name || nameTaken(db, text))
-          throw taken(`the name of its child table ${text} is in use; drop that table first`);
+          throw taken(
+            `the name of its child table ${text} is in use; choose another name for the supertable with: as <name>`,
+          );
       });
   return undefined;
 }
@@ -123,7 +126,10 @@ async function reopen(context: Context, db: DbState, vgroup: VgroupState): Promi
       try {
         if (!context.cluster.liveness.isOnline(id)) problems.set(id, 'is offline');
         else if (!(await context.images(id, vgId as VgId, 'attach', { config })))
-          problems.set(id, 'has no copy in vnode_bak (vnodeBak is 0, or the disk was full)');
+          problems.set(
+            id,
+            'has no copy in vnode_bak (vnodeBak is 0, the disk was full, or a dataDir is missing)',
+          );
       } catch (error) {
         problems.set(id, `failed: ${sentenceOf(error)}`);
       }

@@ -2,7 +2,7 @@
  * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that would create it again. Vnodes hide
  * dropped tables; a vgroup without other tables is closed, and its vnodes wait in vnode_bak. Page: docs/format/mnode.md.
  */
-import { encodeChanges } from '@tdnode/rpc';
+import { encodeChanges, type Change } from '@tdnode/rpc';
 import { decodeBatch, encodeBatch } from './batch.ts';
 import { append, lastChangeOf, schemaChange } from './change-queue.ts';
 import {
@@ -17,7 +17,7 @@ import { databaseRecords, schemaRecords, vgroupRecords } from './definitions.ts'
 import type { OperationRecord } from './operation-records.ts';
 import { streamRecords, type SdbRecord } from './records.ts';
 import type { SdbState } from './state.ts';
-import { encodeTableRows, entryOf, visitTableRows } from './table-rows.ts';
+import { encodeTableRows, entryOf, visitTableRows, type TableEntry } from './table-rows.ts';
 
 /** `applyRecord`. */
 export type Apply = (state: SdbState, record: SdbRecord) => void;
@@ -25,7 +25,11 @@ export type Apply = (state: SdbState, record: SdbRecord) => void;
 type SoftDrop = Extract<OperationRecord, { readonly kind: 'softDrop' }>;
 type Undrop = Extract<OperationRecord, { readonly kind: 'undrop' }>;
 
+/** Changes in one payload. */
+const CHANGES_AT_ONCE = 10_000;
+
 const encoder = new TextEncoder();
+const decoder = new TextDecoder();
 
 /** What was dropped in a database, or without one the dropped databases. */
 export function droppedIn(state: SdbState, db: DbState | undefined): Map<number, Dropped> {
@@ -126,17 +130,40 @@ export function undrop(
     forceResync(vgroupOf(db, -closed.id));
   }
   const { name } = record;
+  const reveals = new Map<number, Change[]>(db.vgroups.map(({ vgId }) => [vgId, []]));
+  const rename = (table: TableEntry): TableEntry => {
+    const old = decoder.decode(table.name);
+    const own = entry.what === 'stable' ? childName(old, entry.name, name) : name;
+    if (entry.what === 'table' || own !== old)
+      reveals.get(table.vgId)?.push({ kind: 'reveal', uid: table.uid, name: own });
+    return { ...table, name: encoder.encode(own) };
+  };
   for (const one of recordsOf(entry, db.name)) {
     if (one.kind === 'putSchema') apply(state, { ...one, name });
-    else if (one.kind !== 'putTables' || entry.what === 'stable') apply(state, one);
-    else apply(state, { ...one, rows: renamed(one.rows, name) });
+    else if (one.kind !== 'putTables') apply(state, one);
+    else {
+      const rows = encodeTableRows((add) =>
+        visitTableRows(one.rows, (table) => add(rename(table))),
+      );
+      apply(state, { ...one, rows });
+    }
   }
   const schema = db.schemaByUid.get(entry.id);
-  append(entry.what === 'stable' ? db.vgroups : [vgroupOf(db, entry.vgIds[0]!)], [
-    ...(schema === undefined ? [] : [schemaChange(schema)]),
-    { kind: 'reveal', uid: entry.id, name },
-  ]);
+  for (const vgroup of entry.what === 'stable' ? db.vgroups : [vgroupOf(db, entry.vgIds[0]!)]) {
+    const changes = [
+      ...(schema === undefined ? [] : [schemaChange(schema)]),
+      ...reveals.get(vgroup.vgId)!,
+    ];
+    if (entry.what === 'stable') changes.push({ kind: 'reveal', uid: entry.id, name });
+    for (let at = 0; at < changes.length; at += CHANGES_AT_ONCE)
+      append([vgroup], changes.slice(at, at + CHANGES_AT_ONCE));
+  }
   return undefined;
+}
+
+/** The name of a child whose supertable comes back as `newStable`. Writers may need the old names for the supertable's successor. */
+export function childName(child: string, stable: string, newStable: string): string {
+  return newStable === stable ? child : `${newStable}_${child}`;
 }
 
 /** Continuous queries stay only under the old name: their text may name the database. */
@@ -161,12 +188,6 @@ export function recordsOf({ records }: Pick<Dropped, 'records'>, db: string): Sd
     if (record.kind === 'putDb') return { ...record, name: db };
     return 'db' in record ? { ...record, db } : record;
   });
-}
-
-function renamed(rows: Uint8Array, name: string): Uint8Array {
-  return encodeTableRows((add) =>
-    visitTableRows(rows, (table) => add({ ...table, name: encoder.encode(name) })),
-  );
 }
 
 /** A vgroup that was closed has missed changes: its queue gets numbers that no vnode has. */
