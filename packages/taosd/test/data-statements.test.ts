@@ -16,6 +16,7 @@ const cluster = new TestCluster({
   maxVgroupsPerDb: 3,
   minTablesPerVnode: 4,
   tableIncStepPerVnode: 4,
+  dropGrace: 0,
 });
 let first: Taosd;
 let second: Taosd;
