@@ -34,7 +34,7 @@ export interface DiskServices {
   readonly logger: Logger;
 }
 
-/** See the head of this file. */
+/** Finds, places, drops and reopens the folders of vnodes. */
 export class VnodeDisks {
   /** The primary one first. */
   readonly #all: readonly VnodePlace[];

@@ -11,7 +11,7 @@ interface Props {
   readonly session: Session;
 }
 
-/** See the head of this file. */
+/** Shows one database at a time; only superusers see the jobs. */
 export function BalancePage({ live, session }: Props) {
   const words = useWords();
   const [chosen, setChosen] = useState('');

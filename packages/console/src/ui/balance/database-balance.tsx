@@ -42,7 +42,7 @@ function loadColumns({ balance, cluster }: Words, loads: readonly Load[]): ListC
   ];
 }
 
-/** See the head of this file. */
+/** Calls `onStarted` when the balancing job has been submitted. */
 export function DatabaseBalance({ db, live, session, onStarted }: Props) {
   const words = useWords();
   const { balance } = words;

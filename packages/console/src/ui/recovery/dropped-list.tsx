@@ -13,7 +13,7 @@ import { useDrops } from './drop-notice.tsx';
 const EVERY_MS = 15_000;
 const MAX_ROWS = 200;
 
-/** See the head of this file. */
+/** Lists the newest drops first. */
 export function DroppedList({ session }: { readonly session: Session }) {
   const { recovery, cluster, people } = useWords();
   const act = useAct();

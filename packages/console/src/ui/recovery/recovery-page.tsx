@@ -10,7 +10,7 @@ interface Props {
   readonly session: Session;
 }
 
-/** See the head of this file. */
+/** Only superusers see the backups. */
 export function RecoveryPage({ live, session }: Props) {
   const words = useWords();
   return (
