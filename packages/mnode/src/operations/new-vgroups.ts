@@ -160,6 +160,7 @@ export class NewVgroups {
         detail: `dnode ${gone} was dropped while it received a new vnode`,
       });
     this.#mayBeCommitted = true;
+    for (const { vgId } of this.#vgroups) context.cluster.liveness.expectVgroup(vgId);
     const changed = new Set(records.flatMap((record) => ('db' in record ? [record.db] : [])));
     const committed = commit(context, records);
     const notify = (): void => changed.forEach((db) => context.notify({ db, table: undefined }));
