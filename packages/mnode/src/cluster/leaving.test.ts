@@ -143,7 +143,7 @@ test('a new dnode that is refused for offlineThreshold is dropped, and can be cr
   expect(await stateOf(harness, 3)).toEqual(['ready', '']);
 });
 
-test.each(['returns', 'is replaced', 'is dropped by hand'])(
+test.each(['returns', 'is replaced', 'is dropped in SQL'])(
   'an expired dnode with one of two copies stays until it %s',
   async (end) => {
     const cluster = { ...config.cluster, offlineThreshold: 8, numOfMnodes: 1 };
@@ -161,7 +161,7 @@ test.each(['returns', 'is replaced', 'is dropped by hand'])(
     await harness.run(10);
     expect(await stateOf(harness, 2)).toEqual(end === 'returns' ? ['ready', ''] : undefined);
     const [vgroup] = await harness.sql('show vgroups', 'd');
-    expect(vgroup![3]).toBe(end === 'is dropped by hand' ? 1 : 2);
+    expect(vgroup![3]).toBe(end === 'is dropped in SQL' ? 1 : 2);
   },
 );
 
