@@ -47,6 +47,7 @@ export function mnodeConfig(config: Config): MnodeConfig {
     adjustMaster: config.adjustMaster === 1,
     dropGraceMs: config.dropGrace * 1000,
     splitGraceMs: config.splitGrace * 1000,
+    feedKeep: { ms: config.feedKeep * 1000, bytes: config.feedMaxSize * 1024 ** 2 },
     backup: {
       openTarget: () => openTarget(config, process.env),
       bytesPerSecond: config.backupRate * 1024 ** 2,

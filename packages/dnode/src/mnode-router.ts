@@ -12,6 +12,7 @@ import {
   type AdminResult,
   type CatalogChange,
   type DbMeta,
+  type FeedService,
   type LoginClient,
   type MnodeService,
   type RemoteMnodeService,
@@ -136,6 +137,9 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
     );
     return this.#placed(db, metas);
   }
+
+  readonly feed: FeedService = (operation, request) =>
+    this.#ask((service) => service.feed(operation, request));
 
   onChange(listener: (change: CatalogChange) => void): () => void {
     const own = (change: CatalogChange): void => listener(change);

@@ -24,6 +24,7 @@ export function ownMnode(router: MnodeRouter): MnodeService {
     tables: async (db, names) => own().tables(db, names),
     ensureChildTables: async (db, stable, tables, session) =>
       own().ensureChildTables(db, stable, tables, session),
+    feed: async (operation, request) => own().feed(operation, request),
     onChange: (listener) => router.onChange(listener),
   };
 }

@@ -22,8 +22,8 @@ interface Known {
   readonly optionsHash: number | undefined;
 }
 
-function knownOf({ db, options, stableKeeps }: VnodeConfig): Known {
-  return { db, optionsHash: optionsHash(options, stableKeeps) };
+function knownOf({ db, options, stableKeeps, feedKeep }: VnodeConfig): Known {
+  return { db, optionsHash: optionsHash(options, stableKeeps, feedKeep) };
 }
 
 /** A vnode of this dnode, for metrics. */

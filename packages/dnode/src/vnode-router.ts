@@ -23,6 +23,7 @@ import {
   RedirectError,
   RemoteVnodeService,
   isDigestRequest,
+  isFeedRequest,
   isFlushRequest,
   type FragmentStream,
   type RpcClient,
@@ -133,13 +134,14 @@ export class VnodeRouter implements VnodeService {
       return this.#service(fragment.dnodeId).query(vgId, fragment, atLeast);
     const search = this.search(vgId, true);
     const replicas = this.#options.places.replicasOf(vgId) ?? [];
-    let slave = this.#slaveReads.next(vgId, replicas);
+    let slave = isFeedRequest(fragment) ? undefined : this.#slaveReads.next(vgId, replicas);
     return new RoutedStream({
       ...(replicas.length > 1 ? { isResumable: isDamage } : {}),
       open: () => {
         search.dnodeId = slave?.dnodeId ?? this.choose(search);
         const service = this.#service(search.dnodeId);
-        return service.query(vgId, fragment, slave?.atLeast ?? atLeast);
+        const floor = slave === undefined ? atLeast : Math.max(slave.atLeast, atLeast ?? 0);
+        return service.query(vgId, fragment, floor);
       },
       retry: async (error) => {
         if (slave !== undefined && (error instanceof RedirectError || isDamage(error)))

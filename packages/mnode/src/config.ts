@@ -1,7 +1,7 @@
 /** What the mnode must be told of taos.cfg, with TDengine 2.1.2's defaults. */
 import type { ObjectStore } from '@tdnode/backup';
 import type { DbOptions } from '@tdnode/common';
-import type { ClusterParameters } from '@tdnode/rpc';
+import type { ClusterParameters, FeedKeep } from '@tdnode/rpc';
 import type { PlacementConfig } from './allocate/placement.ts';
 import { defaultParameters } from './cluster/parameters.ts';
 
@@ -17,6 +17,8 @@ export interface MnodeConfig {
   readonly dropGraceMs: number;
   /** taos.cfg `splitGrace`. */
   readonly splitGraceMs: number;
+  /** taos.cfg `feedKeep` and `feedMaxSize`. */
+  readonly feedKeep: FeedKeep;
   readonly backup: BackupConfig;
   /** Of this program, as dnodes report theirs. */
   readonly version: string;
@@ -60,6 +62,7 @@ export const defaultMnodeConfig: MnodeConfig = {
   adjustMaster: true,
   dropGraceMs: 0,
   splitGraceMs: 600_000,
+  feedKeep: { ms: 86_400_000, bytes: 1024 ** 3 },
   backup: {
     openTarget: () => Promise.resolve(undefined),
     bytesPerSecond: 0,

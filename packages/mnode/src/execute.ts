@@ -38,7 +38,10 @@ export async function executeStatement(
   aids: ExecutionAids,
 ): Promise<AdminResult> {
   requireAccess(requireUser(context, session.user), accessesOf(statement, session.db));
-  const operation = aids.operations.execute(context, statement, session);
+  const { operations, sql } = aids;
+  const operation =
+    operations.execute(context, statement, session) ??
+    operations.feeds.execute(context, statement, session, sql);
   if (operation !== undefined) return operation;
   switch (statement.kind) {
     case 'createDatabase':
@@ -168,6 +171,8 @@ async function administer(
       return cluster.compactVnodes(context, statement);
     case 'createStream':
       return streams.createStream(context, statement, session, aids.sql);
+    case 'dropStream':
+      return streams.dropStream(context, statement, session);
     default:
       throw new TaosError(ErrorCode.MND_MSG_NOT_PROCESSED, undefined, {
         detail: `${statement.kind} is not an mnode statement`,

@@ -20,6 +20,7 @@ import {
   type AdminResult,
   type CatalogChange,
   type DbMeta,
+  type FeedService,
   type LoginClient,
   type KnockAnswer,
   type MemberChange,
@@ -131,6 +132,7 @@ class LocalMnode implements Mnode {
       askWho,
       courier,
       isConnected,
+      fillLogs: async (vgId) => (await this.#operations.feeds.filler.fill(vgId)).isDone,
     });
     const isOnline = (dnodeId: number): boolean => cluster.liveness.isOnline(dnodeId);
     const operations = options.operations ?? nothingRuns;
@@ -374,6 +376,15 @@ class LocalMnode implements Mnode {
       throw this.#hasTooFew(error) ? notReady(GATHERING) : error;
     }
   }
+
+  readonly feed: FeedService = async (operation, request) => {
+    this.demandMaster();
+    try {
+      return await this.#operations.feeds.run(operation, request);
+    } finally {
+      await this.#context.sdb.settled();
+    }
+  };
 
   replicasOf(vgId: number): readonly number[] | undefined {
     const place = findVgroup(this.#context.sdb.state, vgId);

@@ -32,3 +32,6 @@ export type { ScanCounts } from './exec/counting-scan.ts';
 export { compileRe2, type Re2Pattern } from './scalar/re2.ts';
 export { QueryMemory } from './exec/query-memory.ts';
 export { stringVector } from './functions/cells.ts';
+export { planSubscription, subscribedTable, wholeRowsFragment } from './plan/plan-subscription.ts';
+export type { SubscriptionPlan } from './plan/plan-subscription.ts';
+export { withTicks } from './exec/ticks-of-answer.ts';

@@ -48,11 +48,7 @@ export type {
   VnodeReport,
 } from './services/cluster-status.ts';
 export { NO_STREAM_PROGRESS, STREAM_ERROR_CHARACTERS, streamsHash } from './services/stream.ts';
-export {
-  decodeWrittenTimes,
-  encodeWrittenTimes,
-  isWrittenQuestion,
-} from './services/written-times.ts';
+export * from './services/feed.ts';
 export {
   decodeReplicaDigest,
   encodeReplicaDigest,
@@ -65,9 +61,10 @@ export {
 } from './services/replica-flush.ts';
 export type { FlushProgress, FlushRequest } from './services/replica-flush.ts';
 export type { DigestRequest, ReplicaDigest } from './services/replica-digest.ts';
-export type { Stretch, WrittenQuestion, WrittenTimes } from './services/written-times.ts';
+export type * from './services/feed-service.ts';
 export type {
   StreamDefinition,
+  StreamOptions,
   StreamProgress,
   StreamRun,
   StreamsReport,

@@ -14,6 +14,7 @@ import {
   threadWatch,
   timeZone,
   type Clock,
+  type Logger,
   type SqlDialect,
   type TimeZone,
 } from '@tdnode/common';
@@ -33,9 +34,11 @@ import { KnownPlans, QueryMemory } from '@tdnode/query';
 import {
   KnownSelects,
   isInsertSelect,
+  parseStatement,
   type Explain,
   type SelectStatement,
   type Statement,
+  type Subscribe,
 } from '@tdnode/sql';
 import type { Audit } from './audit.ts';
 import { awaitJob } from './await-job.ts';
@@ -43,6 +46,16 @@ import { CatalogCache } from './catalog-cache.ts';
 import { Catalog } from './catalog.ts';
 import type { DataService, QueryResult, WriteContext } from './data-service.ts';
 import { FatalStatements } from './fatal-statements.ts';
+import { joinGroup } from './feed/consumer.ts';
+import { planSource } from './feed/feed-source.ts';
+import type {
+  Consumer,
+  ConsumerOptions,
+  Subscription,
+  SubscriptionSource,
+} from './feed/feed-types.ts';
+import { executeSubscribe } from './feed/live-result.ts';
+import { openSubscription, type SubscriptionStart } from './feed/subscription.ts';
 import { Inserter } from './insert.ts';
 import { killable } from './killable.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
@@ -56,7 +69,7 @@ import { executeExplain, executeSelect, type SelectEnvironment } from './select.
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { isInsert, statementKind } from './statement-kind.ts';
 import { Stop } from './stop-signal.ts';
-import { completeStream } from './streams/create-stream.ts';
+import { createStream } from './streams/create-stream.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
 import { UseMemory } from './use-memory.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
@@ -95,6 +108,8 @@ export interface CoordinatorOptions {
   readonly observer?: StatementObserver;
   /** Hears who administers, and who is not let in. */
   readonly audit?: Audit;
+  /** Omitted: nothing is logged. */
+  readonly logger?: Logger;
   /** Left out: points create no databases, and any number of series. */
   readonly points?: PointSettings;
 }
@@ -248,6 +263,26 @@ export class Coordinator implements DataService, SqlBackend {
     return dialect ?? this.#options.dialect;
   }
 
+  async subscribe(
+    source: SubscriptionSource,
+    start: SubscriptionStart,
+    context: RequestContext,
+  ): Promise<Subscription> {
+    const session = this.#session(context, await this.dialectOf(context));
+    if ('topic' in source) return openSubscription(source, start, session, this.#select);
+    this.#checkLength(Buffer.from(source.sql));
+    const select = parseStatement(source.sql, { dialect: session.dialect });
+    if (select.kind !== 'select') throw syntaxError('a subscription needs a select', select.start);
+    return openSubscription({ select }, start, session, this.#select);
+  }
+
+  consume(
+    options: ConsumerOptions,
+    client: Pick<RequestContext, 'user' | 'clientAddress'>,
+  ): Promise<Consumer> {
+    return joinGroup(options, client, this.#select, this.#options.logger ?? silentLogger);
+  }
+
   catalog(user: string): Catalog {
     return new Catalog(this.#options.mnode, user);
   }
@@ -355,6 +390,7 @@ export class Coordinator implements DataService, SqlBackend {
     switch (statement.kind) {
       case 'select':
       case 'explain':
+      case 'subscribe':
         await requireRights(statement, session, this.#options.mnode);
         return this.#executeQuery(statement, text, session, context);
       case 'insert':
@@ -367,11 +403,16 @@ export class Coordinator implements DataService, SqlBackend {
       case 'checkDatabase':
         await requireRights(statement, session, this.#options.mnode);
         return this.#runListed(statement, text, session, context);
-      case 'createStream': {
+      case 'createStream':
         await requireRights(statement, session, this.#options.mnode);
-        const complete = await completeStream(statement, text, session, this.#select);
-        return this.#adminResult(await this.#options.mnode.execute(complete, session));
-      }
+        return this.#adminResult(await createStream(statement, text, session, this.#select));
+      case 'createTopic':
+        await requireRights(statement, session, this.#options.mnode);
+        await planSource(
+          { source: statement.source, session, now: this.#options.clock.now() },
+          this.#select,
+        );
+        return this.#executeOnMnode(statement, text, session, context);
       case 'use': {
         const result = await this.#useDatabase(statement.name, text, session);
         if (context.connection !== undefined && result.kind === 'affected')
@@ -417,7 +458,7 @@ export class Coordinator implements DataService, SqlBackend {
 
   /** Runs a query under the eyes of `show queries` and `kill query`; one whose client has gone ends too. */
   async #executeQuery(
-    statement: SelectStatement | Explain,
+    statement: SelectStatement | Explain | Subscribe,
     text: string,
     session: Session & { readonly zone: TimeZone },
     context: RequestContext,
@@ -437,7 +478,9 @@ export class Coordinator implements DataService, SqlBackend {
       const result =
         statement.kind === 'select'
           ? await executeSelect(statement, session, this.#select, signal)
-          : await executeExplain(statement, session, this.#select, signal);
+          : statement.kind === 'explain'
+            ? await executeExplain(statement, session, this.#select, signal)
+            : await executeSubscribe(statement, session, this.#select, signal);
       const { batches } = result;
       if (!(Symbol.asyncIterator in batches)) {
         onEnd();

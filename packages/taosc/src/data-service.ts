@@ -3,6 +3,13 @@ import type { SqlDialect } from '@tdnode/common';
 import type { QueryMemory } from '@tdnode/query';
 import type { RowWrite, RowsWritten } from '@tdnode/rpc';
 import type { Catalog } from './catalog.ts';
+import type {
+  Consumer,
+  ConsumerOptions,
+  Subscription,
+  SubscriptionSource,
+} from './feed/feed-types.ts';
+import type { SubscriptionStart } from './feed/subscription.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult, SqlService } from './sql-service.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
 import type { TagInput } from './write/tables/bind-columns.ts';
@@ -21,6 +28,17 @@ export interface DataService extends SqlService {
   writeRows(write: RowWrite<TagInput>, context: WriteContext): Promise<RowsWritten>;
   /** Runs a statement that returns rows. */
   query(sql: string, context: GeneratedSqlContext): Promise<QueryResult>;
+  /** Reads a topic or a select from the change feed, outside any consumer group. The caller closes it. */
+  subscribe(
+    source: SubscriptionSource,
+    start: SubscriptionStart,
+    context: RequestContext,
+  ): Promise<Subscription>;
+  /** Joins a consumer group. The caller closes the consumer. */
+  consume(
+    options: ConsumerOptions,
+    client: Pick<RequestContext, 'user' | 'clientAddress'>,
+  ): Promise<Consumer>;
   /** The dialect that a client's statement runs in: the request's, or else the user's, or else the server's. */
   dialectOf(context: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect>;
   /** The databases and tables that a user may know of. */

@@ -38,3 +38,5 @@ export { isPermanent } from './write/write-errors.ts';
 export { Stop } from './stop-signal.ts';
 export type { StopSignal } from './stop-signal.ts';
 export { namedAsVersion3 } from './names-of-version3.ts';
+export type * from './feed/feed-types.ts';
+export type { SubscriptionStart } from './feed/subscription.ts';

@@ -4,15 +4,26 @@ import { encodeChanges, joinChanges, type DbMeta, type VnodeService } from '@tdn
 /** What a planned query or delete does with vnodes. */
 export type PlacedVnodes = Pick<VnodeService, 'query' | 'write'>;
 
-/** `vnodes`, for a statement that was planned with these databases. Its writes must be changes. */
-export function placedVnodes(vnodes: VnodeService, databases: Iterable<DbMeta>): PlacedVnodes {
+/** `vnodes`, for a statement that was planned with these databases. Its writes must be changes. `floors`: see `SelectEnvironment`. */
+export function placedVnodes(
+  vnodes: VnodeService,
+  databases: Iterable<DbMeta>,
+  floors?: ReadonlyMap<number, number>,
+): PlacedVnodes {
   let splits: Map<number, number> | undefined;
   for (const { vgroups } of databases)
     for (const { vgId, lastSplit } of vgroups)
       if (lastSplit !== undefined) (splits ??= new Map()).set(vgId, lastSplit);
-  if (splits === undefined) return vnodes;
+  if (splits === undefined) {
+    if (floors === undefined) return vnodes;
+    return {
+      query: (vgId, fragment) => vnodes.query(vgId, fragment, floors.get(vgId)),
+      write: (vgId, kind, payload) => vnodes.write(vgId, kind, payload),
+    };
+  }
   return {
-    query: (vgId, fragment) => vnodes.query(vgId, { ...fragment, lastSplit: splits.get(vgId) }),
+    query: (vgId, fragment) =>
+      vnodes.query(vgId, { ...fragment, lastSplit: splits.get(vgId) }, floors?.get(vgId)),
     write: (vgId, kind, payload) => {
       const placement = encodeChanges([{ kind: 'placement', lastSplit: splits.get(vgId) ?? 0 }]);
       return vnodes.write(vgId, kind, joinChanges([placement, payload]));

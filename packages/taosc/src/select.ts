@@ -51,6 +51,8 @@ export interface SelectEnvironment {
   readonly merges?: MergeThreads;
   /** Plans of selects that come again and again; left out: each is planned. */
   readonly plans?: KnownPlans;
+  /** By vgroup, a version that the replica which answers must have applied. */
+  readonly floors?: ReadonlyMap<number, number>;
 }
 
 /** An answer: a short one is whole, the rows of others flow when the caller draws them. */
@@ -147,7 +149,7 @@ export async function planEnvironmentOf(
   const precision = metadata.precision;
   const nowMs = environment.clock.now();
   return {
-    vnodes: placedVnodes(environment.vnodes, metadata.databases.values()),
+    vnodes: placedVnodes(environment.vnodes, metadata.databases.values(), environment.floors),
     table: (db, name) => metadata.tables.get(tableKey(db ?? session.db ?? '', name)),
     listing: (db, name) => metadata.listings.get(tableKey(db ?? session.db ?? '', name)),
     vgroups: (db) =>

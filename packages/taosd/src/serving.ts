@@ -19,6 +19,7 @@ export function coordinatorSettings(
 ): Omit<CoordinatorOptions, 'mnode' | 'vnodes' | 'audit' | 'work' | 'merges'> {
   return {
     clock: systemClock,
+    logger,
     timezone: config.timezone,
     dialect: config.sqlDialect === 3 ? 3 : 2,
     version: config.version,

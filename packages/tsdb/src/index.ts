@@ -24,3 +24,4 @@ export type { AffectedRows, StoreCheck, StoreDamage, StoreFileCheck } from './in
 export { isManifestRebuildable, repairStore } from './integrity/repair.ts';
 export type { StoreKnowledge, StoreRepair } from './integrity/repair.ts';
 export type { KnownDelete } from './integrity/deletes.ts';
+export { WrittenRows, type WrittenCursor } from './memtable/written-rows.ts';

@@ -1,14 +1,9 @@
 /** How query fragments read a vnode: `Scan` over its tables and its store. */
 import { SqlType, type TagValue } from '@tdnode/common';
 import type { BlockCursor, RunBatch, Scan, ScanSpec, ScanTable, TagTest } from '@tdnode/query';
-import {
-  encodeFlushProgress,
-  encodeWrittenTimes,
-  isDigestRequest,
-  isFlushRequest,
-  isWrittenQuestion,
-} from '@tdnode/rpc';
+import { encodeFlushProgress, isDigestRequest, isFeedRequest, isFlushRequest } from '@tdnode/rpc';
 import { runDigest } from './digest/run-digest.ts';
+import { readFeed } from './feed/read-feed.ts';
 import { advanceFlush } from './flush-request.ts';
 import { childTids } from './meta/child-tids.ts';
 import type { MetaSchema } from './meta/meta.ts';
@@ -24,7 +19,7 @@ export function* readVnode(
 ): Generator<Uint8Array | undefined> {
   if (vnode.unopened !== undefined) throw vnode.unopened;
   try {
-    if (isWrittenQuestion(fragment)) yield encodeWrittenTimes(vnode.writtenTimes(fragment));
+    if (isFeedRequest(fragment)) yield* readFeed(vnode, fragment, runFragment);
     else if (isDigestRequest(fragment)) yield* runDigest(vnode.readViews, fragment, vnode.clock);
     else if (isFlushRequest(fragment)) yield encodeFlushProgress(advanceFlush(vnode, fragment));
     else yield* readRows(vnode, unpackFragment(fragment), runFragment);

@@ -19,17 +19,12 @@ import {
   type Logger,
   type SubmitGroup,
 } from '@tdnode/common';
-import {
-  RedirectError,
-  type VnodeConfig,
-  type VnodeStats,
-  type WrittenQuestion,
-  type WrittenTimes,
-} from '@tdnode/rpc';
+import { RedirectError, type VnodeConfig, type VnodeStats } from '@tdnode/rpc';
 import type { Replica, Role } from '@tdnode/sync';
 import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { ReadViews } from './digest/read-views.ts';
+import { RetainedLog } from './feed/retained-log.ts';
 import { closeVnodeFiles, openVnodeFiles, type VnodeFiles } from './heal/open-files.ts';
 import { VnodeHealer } from './heal/vnode-healer.ts';
 import { ImagePins } from './image/pins.ts';
@@ -41,7 +36,6 @@ import { durabilityOf, openReplica, type ReplicationServices } from './replicati
 import { Retention } from './retention/retention.ts';
 import { replicationStats } from './replication/stats.ts';
 import { WaitingWrites } from './replication/waiting-writes.ts';
-import { WrittenLog } from './written-log.ts';
 
 /** What a vnode stands on. */
 export interface VnodeServices {
@@ -95,9 +89,10 @@ export class Vnode {
   readonly readViews: ReadViews;
   /** What backups and splits read. */
   readonly pins: ImagePins;
+  /** The WAL as the change feed and the archive read it. */
+  readonly log: RetainedLog;
   readonly #services: VnodeServices;
   readonly #folder: string;
-  readonly #written: WrittenLog;
   #config: VnodeConfig;
   /** Version of the last write that was applied to memory. */
   appliedVersion: number;
@@ -129,9 +124,9 @@ export class Vnode {
   private constructor(opening: Opening) {
     const { services, folder, config } = opening;
     this.clock = services.clock;
-    this.#written = new WrittenLog(services.clock);
     this.readViews = new ReadViews(services.clock);
-    this.pins = new ImagePins(services, folder);
+    this.pins = new ImagePins(services.clock);
+    this.log = new RetainedLog(services, folder, this);
     this.logger = services.logger;
     this.#services = services;
     this.#folder = folder;
@@ -206,14 +201,6 @@ export class Vnode {
   /** Takes rows of a record of the log into memory; `tids[i]` is the table of segment i, 0: there is none any more. */
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
     this.store.append(version, group, tids);
-    this.#written.note(version, group, this.options.precision);
-  }
-
-  /** Under which times rows of a schema were written after a version of the log. */
-  writtenTimes(question: WrittenQuestion): WrittenTimes {
-    const version = this.appliedVersion;
-    const keptFrom = this.retention.keptFrom(question.schemaUid);
-    return { version, keptFrom, ...this.#written.writtenAfter(question, version) };
   }
 
   /** Whether writes have to wait until a commit has freed memory. */
@@ -317,7 +304,6 @@ export class Vnode {
     this.#services.replication.onRebuilt(this.#config.vgId);
     this.#commitVersion = 0;
     this.#flushWanted = 0;
-    this.#written.forget();
     this.readViews.clear();
     this.pins.clear();
     this.healer.stop();
@@ -367,7 +353,7 @@ export class Vnode {
     if (this.unopened !== undefined) return;
     this.retention.tick();
     if (now < this.#retryAt) return;
-    if (this.hasOldLog) this.#dropLog();
+    if (this.hasOldLog || this.log.isReviewDue(now, this.store.committedVersion)) this.#dropLog();
     if (this.#commitVersion > 0) {
       if (this.store.commitNeeds > this.store.commitLimit) this.#releaseCommit();
     } else if (this.#wantsCommit) {
@@ -430,6 +416,7 @@ export class Vnode {
   #dropLog(): void {
     this.#retryAt = this.clock.monotonic() + COMMIT_RETRY_MS;
     this.replica.dropLog();
+    this.log.dropEarlier();
     this.#retryAt = -Infinity;
     this.hasOldLog = false;
   }

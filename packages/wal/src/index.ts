@@ -1,6 +1,6 @@
 export { Log } from './log.ts';
 export { UNFINISHED, type NewRecord } from './whole-segment.ts';
-export type { LogOptions } from './log.ts';
+export type { LogOptions, LogPiece } from './log.ts';
 export { RECORD_HEADER_BYTES, RecordField, readRecordHeader, recordBytes } from './format.ts';
 export type { LogRecord, RecordHeader } from './format.ts';
 export { DamagedRecordError } from './record-run.ts';

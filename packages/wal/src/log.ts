@@ -50,6 +50,15 @@ export interface LogOptions {
   readonly keepsFlushed?: boolean;
 }
 
+/** Consecutive records that are kept or removed together. */
+export interface LogPiece {
+  readonly firstVersion: number;
+  readonly lastVersion: number;
+  readonly bytes: number;
+  /** None of them was written later, ms since 1970. */
+  readonly lastTime: number;
+}
+
 const SEGMENT_BYTES = 64 * 1024 * 1024;
 const RETRY_MS = 1000;
 
@@ -160,6 +169,16 @@ export class Log {
   get sizeBytes(): number {
     const closed = this.#segments.slice(0, -1);
     return closed.reduce((sum, { index }) => sum + index.endOf(index.lastVersion), this.#size);
+  }
+
+  /** The segments, oldest first. */
+  pieces(): LogPiece[] {
+    return this.#segments.map(({ firstVersion, index, lastTime = this.#lastTime }, i, all) => ({
+      firstVersion,
+      lastVersion: index.lastVersion,
+      bytes: i === all.length - 1 ? this.#size : index.endOf(index.lastVersion),
+      lastTime: i === all.length - 1 ? this.#lastTime : lastTime,
+    }));
   }
 
   /** Starts a batch. Throws the TaosError of the last failure while writes are refused. */
@@ -290,6 +309,14 @@ export class Log {
     const start = index.startOf(from);
     const to = Math.max(from, index.lastWithin(start + maxBytes));
     return { to, bytes: index.endOf(to) - start };
+  }
+
+  /** As `take`, backwards: the first version of the most records that end with `to`. */
+  takeUpTo(to: number, maxBytes: number): number {
+    const { index } = this.#segmentOf(to);
+    const start = index.endOf(to) - maxBytes;
+    const from = start <= SEGMENT_HEADER_BYTES ? index.firstVersion : index.lastWithin(start) + 2;
+    return Math.min(from, to);
   }
 
   /**
@@ -454,6 +481,8 @@ export class Log {
       this.#removeUnfinished(path);
       throw error;
     }
+    const closed = this.#segments.at(-1);
+    if (closed !== undefined) closed.lastTime = this.#lastTime;
     this.#segments.push({ firstVersion, path, index: new SegmentIndex(firstVersion) });
     this.#size = SEGMENT_HEADER_BYTES;
     return handle;

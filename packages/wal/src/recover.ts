@@ -19,6 +19,8 @@ export interface SegmentInfo {
 /** A segment and where its records lie. */
 export interface IndexedSegment extends SegmentInfo {
   readonly index: SegmentIndex;
+  /** No record in it has a later write time. Omitted, and meaningless in the last segment: the log's latest. */
+  lastTime?: number;
 }
 
 /** The state of a log that was found on the disk. */
@@ -62,7 +64,7 @@ export function recoverLog(
     lastVersion = scan.lastVersion;
     lastTime = Math.max(lastTime, scan.lastTime);
     lastBytes = scan.goodBytes;
-    sound.push({ ...segments[i]!, index: scan.index });
+    sound.push({ ...segments[i]!, index: scan.index, lastTime });
     if (scan.bad === undefined) continue;
     refuseCorruption(fs, segments.slice(i), { scan, knownSynced });
     const kept = cutTail(fs, folder, segments.slice(i), scan);

@@ -10,6 +10,7 @@
  */
 
 import { backupParameters } from './table/backup.ts';
+import { feedParameters } from './table/feed.ts';
 import { clusterParameters } from './table/cluster.ts';
 import { logParameters } from './table/log.ts';
 import { serviceParameters } from './table/service.ts';
@@ -23,6 +24,7 @@ export const parameters = {
   ...serviceParameters,
   ...logParameters,
   ...backupParameters,
+  ...feedParameters,
 } as const;
 
 /** A name in the table. */

@@ -2,9 +2,9 @@
 import type { DatabaseBackup, Repository } from '@tdnode/backup';
 import { sentenceOf } from '@tdnode/common';
 import { stateOf, type Context } from '../context.ts';
+import { LogHolds } from '../operations/log-holds.ts';
 import { MNODE_VGID } from '../sdb/replication.ts';
 import { ArchiveEnded, ArchiveStep, resumeArchive, type Archive } from './archive-step.ts';
-import { LogHolds } from './log-holds.ts';
 
 /** The state of one database's archive. */
 interface Entry {
@@ -37,7 +37,7 @@ export class Archives {
   constructor(context: Context, services: ArchiveServices) {
     this.#context = context;
     this.#services = services;
-    this.#holds = new LogHolds(context);
+    this.#holds = new LogHolds(context, 'archive');
   }
 
   /** The first version of the mnode's WAL that some archive lacks. */

@@ -14,7 +14,15 @@ import {
   type NewVgroups,
 } from '../operations/new-vgroups.ts';
 import { schemaChange } from '../sdb/change-queue.ts';
-import { stableKeepsOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
+import {
+  stableKeepsOf,
+  type DbState,
+  type SchemaState,
+  type VgroupMarks,
+} from '../sdb/db-state.ts';
+import { feedRecords } from '../sdb/feed-records.ts';
+import { emptyFeed, type FeedState } from '../sdb/feed-state.ts';
+import { findTopic } from '../sdb/state.ts';
 import { fillRecord, schemaRecords } from '../sdb/definitions.ts';
 import { streamRecords, type SdbRecord } from '../sdb/records.ts';
 import { encodeTableRows } from '../sdb/table-rows.ts';
@@ -49,6 +57,8 @@ export class DatabaseRestore {
   /** The new schemas by those of the selection. */
   readonly #schemas = new Map<SchemaState, SchemaState>();
   /** New uids of child tables that were created too late for their vgroup's image. */
+  /** Where the files of each new vgroup end. */
+  readonly #versions = new Map<number, number>();
   readonly #missing = new Set<number>();
   #uidShift = 0;
 
@@ -120,8 +130,8 @@ export class DatabaseRestore {
       await vgroup.replay(bytes);
       this.#job.doneBytes += bytes.length;
     }
-    const db = { name, options, stables: new Map() };
-    const { missing } = await vgroup.finish({
+    const db = { name, options, stables: new Map(), feed: this.#feed };
+    const { missing, version } = await vgroup.finish({
       config: vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas, this.#stableKeeps()),
       catalog: seedCatalog(
         this.#stables(),
@@ -130,7 +140,29 @@ export class DatabaseRestore {
       uidShift: this.#uidShift,
       isReleased: false,
     });
+    this.#versions.set(vgroup.vgId, version);
     for (const uid of new Float64Array(missing.slice().buffer)) this.#missing.add(uid);
+  }
+
+  /** A new database gets its retention, and under its old name its topics, without consumer groups: their offsets mean nothing now. */
+  get #feed(): FeedState {
+    const { point, target, name, isWhole } = this.#order;
+    if (target !== undefined) return target.feed;
+    const feed = { ...emptyFeed(), keep: point.db.feed.keep };
+    const topics = isWhole && name === point.db.name ? point.db.feed.topics : [];
+    for (const [topic, { definition }] of topics) {
+      const { sourceUid } = definition;
+      const isThere = sourceUid === 0 || this.#hasUid(sourceUid);
+      if (!isThere || findTopic(stateOf(this.#context), topic) !== undefined) continue;
+      const renumbered = { ...definition, sourceUid: sourceUid && sourceUid + this.#uidShift };
+      feed.topics.set(topic, { definition: renumbered, groups: new Map() });
+    }
+    return feed;
+  }
+
+  #hasUid(uid: number): boolean {
+    const { schemas, tables } = this.#order.selection;
+    return schemas.some((one) => one.uid === uid) || tables.some((one) => one.uid === uid);
   }
 
   #renumbered(table: RestoredTable): RestoredTable {
@@ -164,7 +196,10 @@ export class DatabaseRestore {
           add({ name: encoder.encode(name), uid, vgId, schemaUid: schema.uid, created });
       }
     });
-    const marks = { needsCompaction: !isWhole };
+    const marksOf = (vgId: number): Partial<VgroupMarks> => ({
+      needsCompaction: !isWhole,
+      parentVersion: this.#versions.get(vgId)! - 1,
+    });
     const stables = this.#stables().map(schemaChange);
     const streams = this.#keepsStreams ? [...point.db.streams.values()] : [];
     const created = this.#context.clock.now();
@@ -176,8 +211,11 @@ export class DatabaseRestore {
           ]
         : []),
       ...[...this.#schemas.values()].flatMap((schema) => schemaRecords(db, schema)),
-      ...[...this.#vgroups.values()].flatMap((vgroup) => vgroup.records(db, marks, stables)),
+      ...[...this.#vgroups.values()].flatMap((vgroup) =>
+        vgroup.records(db, marksOf(vgroup.vgId), stables),
+      ),
       { kind: 'putTables', db, rows },
+      ...(target === undefined ? feedRecords(db, this.#feed) : []),
       ...streams.flatMap((stream) =>
         streamRecords(db, { ...stream, uid: stream.uid + this.#uidShift }),
       ),

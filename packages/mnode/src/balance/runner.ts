@@ -214,6 +214,10 @@ export class Runner {
         vnode: (id) => liveness.of(id).vnodes.get(vgId),
       });
       if (step.kind === 'wait') return;
+      // The replica that leaves may be the only one with WAL that subscribers have yet to read.
+      const isLeaving =
+        step.kind === 'changeMembers' && ['remove', 'transfer'].includes(step.change.kind);
+      if (isLeaving && (await this.#context.fillLogs?.(vgId)) === false) return;
       await this.#take(place, master.dnodeId, step);
     }
   }

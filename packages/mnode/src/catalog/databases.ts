@@ -13,7 +13,9 @@ import { holdersOf, replicasPossible } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import type { DbState } from '../sdb/db-state.ts';
+import { emptyFeed } from '../sdb/feed-state.ts';
 import { changeOptions, newOptions } from './db-options.ts';
+import { retentionChange, withoutRetention } from './feed-retention.ts';
 import { softDropRecord } from './soft-drop.ts';
 
 const NAME_BYTES_MAX = 64;
@@ -30,20 +32,26 @@ export async function createDatabase(
 ): Promise<AdminResult> {
   const { name, quoted } = statement;
   if (statement.topic)
-    throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, { detail: 'topics' });
+    throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
+      detail: 'a topic needs a source: create topic t as select …, as stable s, or as database d',
+    });
   if (!quoted && !isIdentifier(name)) throw invalidOperation('invalid db name', name);
   if (Buffer.byteLength(name) > NAME_BYTES_MAX) throw invalidOperation('name too long', name);
   const { dbDefaults } = context.config;
   const options = newOptions(
     dialect === 3 ? { ...dbDefaults, update: MERGE_UPDATES } : dbDefaults,
-    statement.options,
+    withoutRetention(statement.options),
     replicasPossible(context.cluster),
   );
   if (stateOf(context).dbs.has(name)) {
     if (statement.ifNotExists) return done;
     throw new TaosError(ErrorCode.MND_DB_ALREADY_EXIST, undefined, { detail: name });
   }
-  await commit(context, [{ kind: 'putDb', name, created: context.clock.now(), options }]);
+  const { records } = retentionChange(context, name, emptyFeed(), statement.options);
+  await commit(context, [
+    { kind: 'putDb', name, created: context.clock.now(), options },
+    ...records,
+  ]);
   context.notify({ db: name, table: undefined });
   return done;
 }
@@ -53,16 +61,21 @@ export async function alterDatabase(
   statement: AlterDatabase,
 ): Promise<AdminResult> {
   const { name } = statement;
-  const change = changeOptions(statement.options);
+  const change = changeOptions(withoutRetention(statement.options));
   const db = dbByName(context, name);
   const options = change(db.options, replicasPossible(context.cluster));
-  const after = { name, options, stables: db.stables };
+  const { records, feed } = retentionChange(context, name, db.feed, statement.options);
+  const after = { name, options, stables: db.stables, feed };
   const commands = db.vgroups.map(({ vgId, replicas }) => ({
     kind: 'alter' as const,
     config: vnodeConfig(context, after, vgId, replicas),
   }));
   try {
-    await commit(context, [{ kind: 'putDb', name, created: db.created, options }], commands);
+    await commit(
+      context,
+      [{ kind: 'putDb', name, created: db.created, options }, ...records],
+      commands,
+    );
   } finally {
     context.notify({ db: name, table: undefined });
   }

@@ -6,21 +6,29 @@ import {
   ErrorCode,
   TaosError,
   assert,
+  requireAccess,
   syntaxError,
   type Column,
   type Schema,
 } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
-import type { CreateStream, Kill } from '@tdnode/sql';
+import type { AdminResult, Session, StreamDefinition } from '@tdnode/rpc';
+import type { CreateStream, DropStream, Kill } from '@tdnode/sql';
 import { streamDefinitions } from '../cluster/stream-places.ts';
 import { findVgroup } from '../cluster/view.ts';
-import { commit, requireDb, requireSuperRight, stateOf, type Context } from '../context.ts';
+import {
+  commit,
+  requireDb,
+  requireSuperRight,
+  requireUser,
+  stateOf,
+  type Context,
+} from '../context.ts';
 import { streamRecords, type SdbRecord } from '../sdb/records.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { nothing } from './cluster.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';
-import { createStable, createTable, tableMeta } from './tables.ts';
+import { checkTableName, createStable, createTable, tableMeta } from './tables.ts';
 
 /**
  * The statement comes with its columns and tags, whoever left them out. A table or stable of that name with these that no
@@ -32,7 +40,10 @@ export async function createStream(
   session: Session,
   sql: string,
 ): Promise<AdminResult> {
-  const { ifNotExists, table, columns, tags, select } = statement;
+  const { table, columns, tags, select, options } = statement;
+  if (options !== undefined && !isFreeName(context, options.name, statement.ifNotExists))
+    return done;
+  const ifNotExists = statement.ifNotExists && options === undefined;
   assert(columns !== undefined, 'a coordinator says the columns of a continuous query');
   const recordsOf = (db: DbState, uid: number): SdbRecord[] =>
     streamRecords(db.name, {
@@ -43,6 +54,7 @@ export async function createStream(
       created: context.clock.now(),
       sql: sql.slice(select.start, select.end),
       ...(session.dialect === 2 ? {} : { dialect: session.dialect }),
+      ...(options === undefined ? {} : { options }),
     });
   const db = requireDb(context, table.db, session);
   const wanted = defineColumns(columns);
@@ -58,6 +70,36 @@ export async function createStream(
   return tags === undefined
     ? createTable(context, definition, session, recordsOf)
     : createStable(context, { ...definition, tags, keep: undefined }, session, recordsOf);
+}
+
+function namedStream(context: Context, name: string): StreamDefinition | undefined {
+  return streamDefinitions(stateOf(context)).find(({ options }) => options?.name === name);
+}
+
+/** Throws for a name that is taken, unless `mayExist`. */
+function isFreeName(context: Context, name: string, mayExist: boolean): boolean {
+  checkTableName(name);
+  const isFree = namedStream(context, name) === undefined;
+  if (isFree || mayExist) return isFree;
+  throw new TaosError(ErrorCode.MND_INVALID_STREAM_ID, 'Stream already exists', { detail: name });
+}
+
+/** Ends a continuous query that `create stream` made; its table stays. */
+export async function dropStream(
+  context: Context,
+  { name, ifExists }: DropStream,
+  session: Session,
+): Promise<AdminResult> {
+  const stream = namedStream(context, name);
+  if (stream === undefined) {
+    if (ifExists) return done;
+    throw new TaosError(ErrorCode.MND_INVALID_STREAM_ID, undefined, {
+      detail: `there is no stream ${name}`,
+    });
+  }
+  requireAccess(requireUser(context, session.user), [{ db: stream.db, right: 'write' }]);
+  await commit(context, [{ kind: 'dropStream', db: stream.db, uid: stream.uid }]);
+  return done;
 }
 
 /** The uid of a table that could hold these results and has no query; undefined: there is none. */

@@ -8,7 +8,7 @@
 import { optionsHash, type DnodeAddress, type StatusReport, type VnodeCommand } from '@tdnode/rpc';
 import type { VnodeConfig, VnodeReport } from '@tdnode/rpc';
 import { mayBeLostVgroup } from '../sdb/skipped-ids.ts';
-import { stableKeepsOf, type DbState, type VgroupState } from '../sdb/db-state.ts';
+import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import {
   findVgroup,
   holdersOf,
@@ -43,10 +43,12 @@ export function repairCommands(
   const commands: VnodeCommand[] = [];
   const there = new Set<number>();
   const hashes = new Map<DbState, number>();
-  const hashOf = (db: DbState): number => {
-    const known = hashes.get(db) ?? optionsHash(db.options, stableKeepsOf(db));
-    hashes.set(db, known);
-    return known;
+  const hashOf = (place: VgroupPlace): number => {
+    if (!hashes.has(place.db)) {
+      const { options, stableKeeps, feedKeep } = configOf(place);
+      hashes.set(place.db, optionsHash(options, stableKeeps, feedKeep));
+    }
+    return hashes.get(place.db)!;
   };
   for (const { vgId, ...vnode } of report.vnodes) {
     there.add(vgId);
@@ -56,7 +58,7 @@ export function repairCommands(
       if (wasHere && !mayBeLostVgroup(view.state, vgId)) commands.push({ kind: 'drop', vgId });
     } else if (!holdersOf(place.vgroup).includes(dnodeId)) {
       if (isOutside(view, place.vgroup, dnodeId)) commands.push({ kind: 'drop', vgId });
-    } else if (needsConfig(vnode, hashOf(place.db))) {
+    } else if (needsConfig(vnode, hashOf(place))) {
       commands.push({ kind: 'alter', config: configOf(place) });
     }
   }

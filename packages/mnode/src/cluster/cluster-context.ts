@@ -3,6 +3,7 @@ import type { Clock, Logger, VgId } from '@tdnode/common';
 import type { CatalogChange, DnodeCommands, VnodeConfig } from '@tdnode/rpc';
 import type { MnodeConfig } from '../config.ts';
 import { stableKeepsOf, type DbState } from '../sdb/db-state.ts';
+import { feedKeepOf } from '../sdb/feed-state.ts';
 import type { Sdb } from '../sdb/sdb.ts';
 import type { SecretCourier } from './doorkeeper.ts';
 import type { AskWho } from './prober.ts';
@@ -25,6 +26,8 @@ export interface ClusterContext {
   /** Tells caches. */
   readonly notify: (change: CatalogChange) => void;
   readonly commands: DnodeCommands;
+  /** Copies a vgroup's retained WAL to its replicas that lack it; resolves with false while there is more to copy. Omitted: none is retained. */
+  readonly fillLogs?: (vgId: number) => Promise<boolean>;
   /** Whether replication reaches a dnode now. */
   readonly isConnected: (dnodeId: number) => boolean;
   /** Asks an end point who is there; undefined: nobody can be asked. */
@@ -35,15 +38,17 @@ export interface ClusterContext {
 
 /** What a vnode of this vgroup has to know. */
 export function vnodeConfig(
-  context: Pick<ClusterContext, 'sdb'>,
-  db: Pick<DbState, 'name' | 'options' | 'stables'>,
+  context: Pick<ClusterContext, 'sdb' | 'config'>,
+  db: Pick<DbState, 'name' | 'options' | 'stables' | 'feed'>,
   vgId: number,
   replicas: readonly number[],
   stableKeeps = stableKeepsOf(db),
 ): VnodeConfig {
   const { dnodes } = context.sdb.state;
+  const feedKeep = feedKeepOf(db.feed, context.config.feedKeep);
   return {
     ...(stableKeeps.length === 0 ? {} : { stableKeeps }),
+    ...(feedKeep === undefined ? {} : { feedKeep }),
     vgId: vgId as VgId,
     db: db.name,
     options: db.options,

@@ -51,6 +51,7 @@ function definitionOf(db: DbState, stream: StreamState): StreamDefinition {
     dialect: stream.dialect ?? 2,
     created: stream.created,
     sql: stream.sql,
+    ...(stream.options === undefined ? {} : { options: stream.options }),
   };
 }
 

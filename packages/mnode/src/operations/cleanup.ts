@@ -4,6 +4,7 @@ import { decodeFlushProgress, encodeChanges, type FlushRequest } from '@tdnode/r
 import { allVgroups, findVgroup, type VgroupPlace } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
 import type { VgroupMarks, VgroupState } from '../sdb/db-state.ts';
+import { feedKeepOf } from '../sdb/feed-state.ts';
 import { changeRecord, marksRecord } from './marks.ts';
 
 /** What this leader remembers of a vgroup while its marks are the same object. */
@@ -44,7 +45,7 @@ export class Cleanup {
     const now = context.clock.monotonic();
     const progress = this.#progress.get(marks) ?? { seenAt: now };
     this.#progress.set(marks, progress);
-    if (marks.hasMovedTables && now - progress.seenAt >= context.config.splitGraceMs) {
+    if (marks.hasMovedTables && now - progress.seenAt >= this.#graceOf(place)) {
       await commit(context, [
         marksRecord(place, { hasMovedTables: false, needsCompaction: true }),
         changeRecord(place, { kind: 'purgeMoved', upTo: marks.lastSplit }),
@@ -53,6 +54,12 @@ export class Cleanup {
       const isUnchanged = findVgroup(stateOf(context), vgroup.vgId)?.vgroup.marks === marks;
       if (isUnchanged) await commit(context, [marksRecord(place, { needsCompaction: false })]);
     }
+  }
+
+  /** Subscribers need the names and tags of moved tables for as long as the WAL has their rows. */
+  #graceOf({ db: { feed } }: VgroupPlace): number {
+    const { splitGraceMs, feedKeep } = this.#context.config;
+    return Math.max(splitGraceMs, feed.topics.size === 0 ? 0 : feedKeepOf(feed, feedKeep)!.ms);
   }
 
   /** Asks each replica that is online to compact, or how far it is. */

@@ -8,6 +8,7 @@ import { showBackups, verifyBackups } from '../backup/inspect.ts';
 import { restoreJob } from '../backup/restore.ts';
 import { alterDatabase, dbByName, done } from '../catalog/databases.ts';
 import { requireSuperRight, requireUser, stateOf, type Context } from '../context.ts';
+import { Feeds } from '../feed/feeds.ts';
 import { SEGMENT_FORMAT_2_LEVEL } from '../sdb/records.ts';
 import { notReady } from '../sdb/refusals.ts';
 import { bigint, int, rowsResult, text, time } from '../show/rows.ts';
@@ -34,6 +35,7 @@ const JOB_COLUMNS = [
 /** Made anew for each leadership, and stopped when that ends. */
 export class Operations {
   readonly backups: Backups;
+  readonly feeds: Feeds;
   readonly #context: Context;
   readonly #stop = new AbortController();
   readonly #jobs: Jobs;
@@ -54,6 +56,7 @@ export class Operations {
     this.#loads = new Loads(cluster);
     this.#cleanup = new Cleanup(context);
     this.#epoch = clock.now() - clock.monotonic();
+    this.feeds = new Feeds(context);
     this.backups = new Backups(context, this.#jobs, this.#stop.signal);
   }
 
@@ -97,6 +100,7 @@ export class Operations {
   tick(): void {
     const context = this.#context;
     const { clock, config, cluster } = context;
+    this.feeds.expireSessions();
     if (stateOf(context).featureLevel < SEGMENT_FORMAT_2_LEVEL) return;
     this.#inBackground('giving up a split', () => giveUpSplits(context));
     if (cluster.isGathering) return;
@@ -105,6 +109,8 @@ export class Operations {
     const cutoff = Math.min(clock.now(), this.#epoch + clock.monotonic()) - config.dropGraceMs;
     this.#inBackground('purging', () => this.#oneAtATime(() => purgeDue(context, cutoff)));
     this.#inBackground('freeing space', () => this.#cleanup.step());
+    this.#inBackground('keeping the WAL for subscribers', () => this.feeds.hold());
+    this.#inBackground('copying retained WAL', () => this.feeds.fillAll());
     this.backups.tick();
   }
 

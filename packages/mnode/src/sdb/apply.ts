@@ -6,6 +6,7 @@ import { assert } from '@tdnode/common';
 import { visitNewTables } from '@tdnode/rpc';
 import { applyOperation } from './apply-operations.ts';
 import { applyToUsers, forgetGrants } from './apply-users.ts';
+import { applyFeedRecord, isFeedRecord } from './feed-records.ts';
 import type { FillMark } from './record-fields.ts';
 import { gatedKind } from './known-kinds.ts';
 import { isOperationRecord } from './operation-records.ts';
@@ -95,6 +96,7 @@ export function applyRecord(state: SdbState, record: SdbRecord): void {
     }
     default:
       if (isOperationRecord(record)) applyOperation(state, record, applyRecord);
+      else if (isFeedRecord(record)) applyFeedRecord(state.dbs.get(record.db)!, record);
       else applyInDb(state, record);
   }
 }

@@ -1,6 +1,7 @@
 /** What the mnode knows of one database: its vgroups, tables and continuous queries; a part of `SdbState`. */
 import { assert, nextLife, type DbOptions, type Schema, type SqlDialect } from '@tdnode/common';
-import type { StableKeep } from '@tdnode/rpc';
+import type { StableKeep, StreamOptions } from '@tdnode/rpc';
+import { emptyFeed, type FeedState } from './feed-state.ts';
 import { TableIndex } from './table-index.ts';
 
 /** A stable, or the schema of one normal table. */
@@ -37,6 +38,8 @@ export interface StreamState {
   readonly sql: string;
   /** The dialect of `sql`, from `setStreamDialect`; left out: 2. */
   readonly dialect?: SqlDialect;
+  /** From `setStreamOptions`. */
+  readonly options?: StreamOptions;
 }
 
 /** What a vgroup's members are to become; how far that is, its own log and the reports say. */
@@ -86,7 +89,7 @@ export interface VgroupMarks {
   readonly hasMovedTables: boolean;
   /** Its files have many rows of tables that are gone. */
   readonly needsCompaction: boolean;
-  /** The vgroup that it was split from, and the last version of that one which it has. */
+  /** The vgroup that it was split from; 0: none. After a split or a restore, its own WAL begins at `parentVersion` + 2. */
   readonly parent: number;
   readonly parentVersion: number;
   /** `balance database` placed it. The balance by scores leaves it there while `nextDnodeId` has this value. */
@@ -139,6 +142,7 @@ export interface DbState {
   readonly tables: TableIndex;
   /** By the uid of the table that they write. */
   readonly streams: Map<number, StreamState>;
+  readonly feed: FeedState;
   /** By id, oldest first. */
   readonly dropped: Map<number, Dropped>;
 }
@@ -165,6 +169,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     schemaByUid: new Map(),
     tables: new TableIndex(),
     streams: new Map(),
+    feed: emptyFeed(),
     dropped: new Map(),
   };
 }

@@ -1,5 +1,6 @@
 /** Parts of the state as the records that would create them, for checkpoints, dropped objects and backups. */
 import { NO_MARKS, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
+import { feedRecords } from './feed-records.ts';
 import type { FillMark } from './record-fields.ts';
 import { streamRecords, type SdbRecord } from './records.ts';
 import type { UserState } from './state.ts';
@@ -23,6 +24,7 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
     ...db.vgroups.flatMap((vgroup) => vgroupRecords(name, vgroup)),
     ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
+    ...feedRecords(name, db.feed),
     ...Array.from(db.dropped.values(), (dropped) => ({
       kind: 'putDropped' as const,
       db: name,

@@ -15,6 +15,13 @@ import {
 import { readSchema, writeSchema } from '@tdnode/rpc';
 import type { TokenState } from '../auth/tokens.ts';
 import {
+  FeedKind,
+  isFeedRecord,
+  readFeedRecord,
+  writeFeedRecord,
+  type FeedRecord,
+} from './feed-records.ts';
+import {
   OperationKind,
   isOperationRecord,
   readOperation,
@@ -55,6 +62,7 @@ export interface PutSchema {
 
 export type SdbRecord =
   | OperationRecord
+  | FeedRecord
   | { readonly kind: 'cluster'; readonly id: string; readonly created: number }
   | { readonly kind: 'putUser'; readonly user: UserState }
   | { readonly kind: 'dropUser'; readonly name: string }
@@ -221,9 +229,10 @@ const Kind = {
   putSchemaWithNewTypes: 34,
   enableSegmentFormat2: 35,
   ...OperationKind,
+  ...FeedKind,
 } as const satisfies { readonly [K in SdbRecord['kind'] | 'putSchemaWithNewTypes']: number };
 
-/** The feature level of this build: see sdb/known-kinds.ts. The kinds of `OperationKind` came with level 35. */
+/** The feature level of this build: see sdb/known-kinds.ts. All later kinds came with level 35. */
 export const LAST_KIND: number = Kind.enableSegmentFormat2;
 
 /** The feature level from which vnodes write segment format 2. */
@@ -242,9 +251,11 @@ export function kindNumber(record: SdbRecord): number {
 
 /** The records that store a continuous query. One in dialect 2 needs no record that older dnodes cannot read. */
 export function streamRecords(db: string, stream: StreamState): SdbRecord[] {
-  const { uid, dialect = 2 } = stream;
-  const put: SdbRecord = { kind: 'putStream', db, stream };
-  return dialect === 2 ? [put] : [put, { kind: 'setStreamDialect', db, uid, dialect }];
+  const { uid, dialect = 2, options } = stream;
+  const records: SdbRecord[] = [{ kind: 'putStream', db, stream }];
+  if (dialect !== 2) records.push({ kind: 'setStreamDialect', db, uid, dialect });
+  if (options !== undefined) records.push({ kind: 'setStreamOptions', db, uid, options });
+  return records;
 }
 
 /** Encodes one record. */
@@ -316,12 +327,16 @@ export function writeRecord(writer: ByteWriter, record: SdbRecord): void {
     default:
       writer.string(record.db);
       if (isOperationRecord(record)) writeOperation(writer, record);
+      else if (isFeedRecord(record)) writeFeedRecord(writer, record);
       else writeInDb(writer, record);
   }
 }
 
 /** The records that change one existing database's catalog or vgroups. */
-export type RecordInDb = Exclude<Extract<SdbRecord, { readonly db: string }>, OperationRecord>;
+export type RecordInDb = Exclude<
+  Extract<SdbRecord, { readonly db: string }>,
+  OperationRecord | FeedRecord
+>;
 
 function writePutSchema(writer: ByteWriter, record: PutSchema): void {
   writer.f64(record.uid);
@@ -475,7 +490,11 @@ function readRecord(reader: ByteReader): SdbRecord {
       return { kind: 'setLife', vgId: reader.u32(), life: reader.u32() };
     default: {
       const db = reader.string();
-      return readOperation(reader, kind, db) ?? readInDb(reader, kind, db);
+      return (
+        readOperation(reader, kind, db) ??
+        readFeedRecord(reader, kind, db) ??
+        readInDb(reader, kind, db)
+      );
     }
   }
 }

@@ -5,6 +5,7 @@
 import { replicaIdOf, type SqlDialect, type UserRights } from '@tdnode/common';
 import type { DnodeAddress, DnodeRole } from '@tdnode/rpc';
 import type { DbState, Dropped } from './db-state.ts';
+import type { TopicState } from './feed-state.ts';
 import type { SkippedIds } from './skipped-ids.ts';
 import type { TokenState } from '../auth/tokens.ts';
 import { VgroupIndex } from './vgroup-index.ts';
@@ -94,4 +95,16 @@ export function emptyState(): SdbState {
 /** Who an mnode is in vgroup 1. */
 export function mnodeReplicaId({ life, dnodeId }: MnodeState): number {
   return replicaIdOf(life, dnodeId);
+}
+
+/** A topic and the database that it reads. Topic names are unique in the cluster. */
+export function findTopic(
+  { dbs }: SdbState,
+  name: string,
+): { readonly db: DbState; readonly topic: TopicState } | undefined {
+  for (const db of dbs.values()) {
+    const topic = db.feed.topics.get(name);
+    if (topic !== undefined) return { db, topic };
+  }
+  return undefined;
 }

@@ -2,6 +2,7 @@
 import { ErrorCode, ROOT_USER, TaosError, mayAccess, type DbOptions } from '@tdnode/common';
 import type { AdminResult, ResultColumn, Session } from '@tdnode/rpc';
 import { printName, type ShowCreateDatabase } from '@tdnode/sql';
+import { printRetention } from '../catalog/feed-retention.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { int, rowsResult, smallint, text, time, tinyint, type Cell } from './rows.ts';
@@ -67,7 +68,7 @@ export function showCreateDatabase(
   const { replica, quorum, days, blocks, future } = db.options;
   const ahead = future === undefined ? '' : ` FUTURE ${future}`;
   const others = dialect === 3 ? otherOptionsSql(db.options) : '';
-  const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}${ahead}${others}`;
+  const sql = `CREATE DATABASE ${printName(db.name)} REPLICA ${replica} QUORUM ${quorum} DAYS ${days} BLOCKS ${blocks}${ahead}${others}${printRetention(db.feed)}`;
   return rowsResult(
     [text('Database', 32), text('Create Database', Buffer.byteLength(sql))],
     [[db.name, sql]],

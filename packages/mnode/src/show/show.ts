@@ -70,9 +70,11 @@ export async function show(
       return cluster.showVnodes(context, statement.argument.text);
     case 'backups': // these two: operations.ts
     case 'jobs':
+    case 'topics': // these three: feeds.ts
+    case 'consumers':
+    case 'subscriptions':
     case 'accounts':
     case 'grants':
-    case 'topics':
       throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
         detail: `show ${statement.what}`,
       });

@@ -27,6 +27,7 @@ const clusterColumns = [
   time('last_error_time'),
   text('last_error', STREAM_ERROR_CHARACTERS),
   int('dialect'),
+  text('stream_name', 193),
 ];
 
 /** `ip:port` is the dnode that runs it; a stream that never ran counts 0. */
@@ -44,7 +45,18 @@ export function showClusterStreams(context: Context, session: Session): AdminRes
     const { id, table, endPoint, isFailing, cycles, lagMs, error, errorAt, dialect } = stream;
     const healthy = cycles === 0 ? 'waiting' : 'running';
     const status = isFailing ? 'failing' : healthy;
-    return [id, table, endPoint, status, lagMs, error === '' ? NaN : errorAt, error, dialect];
+    const failedAt = error === '' ? NaN : errorAt;
+    return [
+      id,
+      table,
+      endPoint,
+      status,
+      lagMs,
+      failedAt,
+      error,
+      dialect,
+      stream.options?.name ?? '',
+    ];
   });
   return rowsResult(clusterColumns, rows);
 }

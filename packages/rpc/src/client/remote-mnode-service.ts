@@ -5,11 +5,13 @@ import {
   mnodeDatabase,
   mnodeEnsureChildTables,
   mnodeExecute,
+  mnodeFeed,
   mnodeTables,
   mnodeUser,
   type ChangeNews,
   type WithNews,
 } from '../messages/mnode-calls.ts';
+import type { FeedService } from '../services/feed-service.ts';
 import type {
   AdminResult,
   CatalogChange,
@@ -101,6 +103,11 @@ export class RemoteMnodeService implements MnodeService {
     const request = { db, stable, tables, session, place: this.#changes.place };
     return [...this.#heard(await this.#finder.call(mnodeEnsureChildTables, request))];
   }
+
+  readonly feed: FeedService = async (operation, request) => {
+    const response = await this.#finder.call(mnodeFeed, { operation, request });
+    return (response as { readonly value: never }).value;
+  };
 
   /** A change of database `''` means that some may have been missed: forget everything. */
   onChange(listener: (change: CatalogChange) => void): () => void {

@@ -13,6 +13,7 @@ import type {
 } from '@tdnode/common';
 import { GRANTS_MAX, decodeBatch, encodeBatch, isSqlType } from '@tdnode/common';
 import { readSchema, readTagValue, writeSchema, writeTagValue } from '../services/change.ts';
+import type { FeedKeep } from '../services/feed.ts';
 import type {
   CatalogChange,
   DbMeta,
@@ -146,6 +147,7 @@ export const vnodeConfig = struct<VnodeConfig>({
     MAX_REPLICAS,
   ),
   stableKeeps: optional(list(struct<StableKeep>({ uid: f64, days: f64 }), MAX_STABLE_KEEPS)),
+  feedKeep: optional(struct<FeedKeep>({ ms: f64, bytes: f64 })),
 });
 
 /** The head of a result column; expressions make long names. */

@@ -3,6 +3,7 @@
  * and bring back the changes since then, so that a client reads what it wrote; `mnode.changes` waits for those of others.
  */
 import type { TagValue } from '@tdnode/common';
+import { plainObject } from '../codec/plain-data.ts';
 import {
   batch,
   catalogChange,
@@ -187,6 +188,16 @@ export const mnodeEnsureChildTables = defineCall<EnsureRequest, WithNews<readonl
   isIdempotent: true,
   maxBytes: MAX_LARGE_BYTES * 4,
   deadlineMs: 120_000,
+});
+
+/** `FeedService`. The request is `{ operation, request }`, the response `{ value }`. */
+export const mnodeFeed = defineCall<object, object>({
+  name: 'mnode.feed',
+  request: plainObject,
+  response: plainObject,
+  isIdempotent: true,
+  maxBytes: MAX_LARGE_BYTES,
+  deadlineMs: 30_000,
 });
 
 /** Answers as soon as there is a change behind `place`, and without one after CHANGE_WAIT_MS. */

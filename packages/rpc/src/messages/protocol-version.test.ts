@@ -12,6 +12,7 @@ const FINGERPRINTS: Readonly<Record<number, string>> = {
   4: '0141620fe921ee88',
   5: 'fa41d77d343d1a77',
   6: '6f052d388fb3068e',
+  7: '1536adf9887d9f1e',
 };
 
 test('the messages are those of this version', () => {

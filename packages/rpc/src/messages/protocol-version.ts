@@ -9,5 +9,6 @@
  * 5  changes of tables are numbered, and tags travel by id; reports name damaged files, and the lag and errors of
  *    continuous queries
  * 6  sessions, users and continuous queries have an SQL dialect; vgroups can be copied and split
+ * 7  the change feed: its call to the mnode, its retention in vnode configurations, and the options of `create stream`
  */
-export const PROTOCOL_VERSION = 6;
+export const PROTOCOL_VERSION = 7;

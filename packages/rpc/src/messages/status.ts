@@ -32,7 +32,12 @@ import type {
   VnodeReport,
 } from '../services/cluster-status.ts';
 import { STREAM_ERROR_CHARACTERS } from '../services/stream.ts';
-import type { StreamDefinition, StreamRun, StreamsReport } from '../services/stream.ts';
+import type {
+  StreamDefinition,
+  StreamOptions,
+  StreamRun,
+  StreamsReport,
+} from '../services/stream.ts';
 import type { VnodeConfig } from '../services/vnode-service.ts';
 import { defineCall } from './call.ts';
 import { damageReport } from './damage-report.ts';
@@ -101,6 +106,13 @@ const stream = struct<StreamDefinition>({
   dialect: sqlDialect,
   created: f64,
   sql: text(STREAM_SQL_BYTES),
+  options: optional(
+    struct<StreamOptions>({
+      name: text(NAME_BYTES),
+      fillsHistory: bool,
+      watermarkMs: optional(f64),
+    }),
+  ),
 });
 
 const streamRun = struct<StreamRun>({

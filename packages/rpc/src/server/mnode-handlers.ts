@@ -1,4 +1,5 @@
 /** Shows the mnode of this dnode to the others. A mnode that is not the master throws RedirectError by itself. */
+import type { FeedOperation } from '../services/feed-service.ts';
 import type { MnodeService } from '../services/mnode-service.ts';
 import {
   mnodeAuthenticate,
@@ -6,6 +7,7 @@ import {
   mnodeDatabase,
   mnodeEnsureChildTables,
   mnodeExecute,
+  mnodeFeed,
   mnodeTables,
   mnodeUser,
   type ChangeNews,
@@ -58,6 +60,11 @@ export function registerMnodeCalls(
   server.handle(mnodeTables, async ({ db, names }) => {
     gate.demandMaster();
     return mnode.tables(db, names);
+  });
+  server.handle(mnodeFeed, async (message) => {
+    gate.demandMaster();
+    const { operation, request } = message as { operation: FeedOperation; request: never };
+    return { value: await mnode.feed(operation, request) };
   });
   server.handle(mnodeChanges, async (place, { signal }) => {
     gate.demandMaster();

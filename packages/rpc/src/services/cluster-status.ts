@@ -5,6 +5,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { DbOptions, VgId } from '@tdnode/common';
+import type { FeedKeep } from './feed.ts';
 import type { StreamDefinition, StreamsReport } from './stream.ts';
 import type { DamageReport, StableKeep, VnodeConfig } from './vnode-service.ts';
 
@@ -70,10 +71,15 @@ export interface VnodeReport {
   readonly damaged?: DamageReport;
 }
 
-/** A number that differs when the options of a vnode do, or the `keep` of stables: the mnode compares it with its own. */
-export function optionsHash(options: DbOptions, stableKeeps: readonly StableKeep[] = []): number {
+/** A number that differs when a vnode's options or retention do: the mnode compares it with its own. */
+export function optionsHash(
+  options: DbOptions,
+  stableKeeps: readonly StableKeep[] = [],
+  feedKeep?: FeedKeep,
+): number {
   const names = Object.keys(options).sort() as (keyof DbOptions)[];
   const keeps = stableKeeps.map(({ uid, days }) => `${uid}=${days}`).sort();
+  if (feedKeep !== undefined) keeps.push(`feed=${feedKeep.ms},${feedKeep.bytes}`);
   return crc32([...names.map((name) => `${name}=${String(options[name])}`), ...keeps].join(';'));
 }
 

@@ -31,6 +31,16 @@ export interface LogCopy {
   readonly isLeader: boolean;
 }
 
+/** Who needs flushed WAL for long. */
+export type LogReader = 'archive' | 'feed';
+
+/** How far back a replica's WAL reaches. */
+export interface LogRange {
+  readonly first: number;
+  /** Whether its readers need earlier records, and its limits have room for them. */
+  readonly wantsEarlier: boolean;
+}
+
 interface Operation<Request, Response = void> {
   readonly request: Request;
   readonly response: Response;
@@ -56,8 +66,13 @@ export interface ImageOperations {
   readonly unpin: Operation<{ readonly pinId: number }>;
   /** Final records from a version on; a leader first makes all its records final. Undefined: the WAL does not reach back so far. */
   readonly readLog: Operation<{ readonly from: number }, LogCopy | undefined>;
-  /** The archive needs the WAL from this version on; Infinity: not at all. */
-  readonly holdLog: Operation<{ readonly from: number }>;
+  /** The archive, or the readers of the change feed, need the WAL from this version on; Infinity: not at all. */
+  readonly holdLog: Operation<{ readonly reader: LogReader; readonly from: number }>;
+  readonly logRange: Operation<Nothing, LogRange>;
+  /** Final records that end just before a version. Undefined: the replica does not have that one. */
+  readonly readLogBefore: Operation<{ readonly before: number }, Uint8Array | undefined>;
+  /** Adds records at the beginning of the retained WAL; ignored unless they end just before it. */
+  readonly prependLog: Operation<{ readonly bytes: Uint8Array }, LogRange>;
   /** Starts an empty seed, in place of an unfinished one. */
   readonly beginSeed: Operation<{ readonly options: DbOptions }>;
   /** Appends to a file of the seed's snapshot. */

@@ -13,6 +13,7 @@ import type {
   UserRights,
   VgId,
 } from '@tdnode/common';
+import type { FeedService } from './feed-service.ts';
 
 export interface Session {
   readonly user: string;
@@ -150,6 +151,8 @@ export interface MnodeService {
     session: Session,
     rowsFollow?: boolean,
   ): Promise<TableMeta[]>;
+  /** Topics, offsets and consumer groups. */
+  readonly feed: FeedService;
   /** Calls back after each change that a cache must know of; returns the way to stop that. */
   onChange(listener: (change: CatalogChange) => void): () => void;
 }

@@ -19,6 +19,17 @@ export interface StreamDefinition {
   readonly created: number;
   /** The select. */
   readonly sql: string;
+  /** Omitted: it was made by `create table … as select`. */
+  readonly options?: StreamOptions;
+}
+
+/** What `create stream` adds to a continuous query. */
+export interface StreamOptions {
+  readonly name: string;
+  /** False: of the windows before its creation, only those are computed that receive rows later. */
+  readonly fillsHistory: boolean;
+  /** How long a window waits for late rows; omitted: as taos.cfg says. */
+  readonly watermarkMs?: number;
 }
 
 /** How far a continuous query is. */

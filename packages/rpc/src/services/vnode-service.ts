@@ -3,6 +3,7 @@
  * before the call returns; buffers that come back belong to the caller.
  */
 import type { DbOptions, TagValue, VgId } from '@tdnode/common';
+import type { FeedKeep } from './feed.ts';
 
 /** Everything a vnode must know to exist; stored as its config.json. */
 export interface VnodeConfig {
@@ -13,6 +14,8 @@ export interface VnodeConfig {
   readonly replicas: readonly { readonly dnodeId: number; readonly endPoint: string }[];
   /** Stables whose rows are kept for fewer days than the database's; undefined: there are none. */
   readonly stableKeeps?: readonly StableKeep[];
+  /** Omitted: the database has no topic and no continuous query reads it. */
+  readonly feedKeep?: FeedKeep;
 }
 
 /** How long the rows of a stable are kept. */

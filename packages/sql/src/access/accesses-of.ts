@@ -5,6 +5,7 @@
  * databases among its rows (`InsertContext.mayWrite`).
  */
 import { ALL_DATABASES, type Access } from '@tdnode/common';
+import type { TopicSource } from '../ast/feed.ts';
 import type { TableName } from '../ast/name.ts';
 import type { SelectStatement } from '../ast/query.ts';
 import type { Statement } from '../ast/statement.ts';
@@ -18,6 +19,12 @@ function databasesOf(entries: readonly ChildTableEntry[]): readonly Named[] {
   const databases = new Set<string | undefined>();
   for (const { table, stable } of entries) databases.add(table.db).add(stable.db);
   return Array.from(databases, (db) => ({ db }));
+}
+
+/** What a topic reads. */
+function tablesOfTopic(source: TopicSource): readonly Named[] {
+  if (source.what === 'select') return tablesOf(source.select);
+  return [source.what === 'stable' ? source.table : source];
 }
 
 /** Statements that check the user's privilege themselves: root may run them, and any user some of them for himself. */
@@ -44,6 +51,9 @@ type SelfChecked =
   | 'restore'
   | 'splitVgroup'
   | 'balanceDatabase'
+  | 'dropTopic'
+  | 'dropConsumerGroup'
+  | 'dropStream'
   | 'kill';
 
 /** `db`: the database of bare names; what has none is refused later for that. */
@@ -73,6 +83,12 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'insertSelect':
     case 'createStream':
       return [...to('write', statement.table), ...reads(statement.select)];
+    case 'createTopic': {
+      const tables = tablesOfTopic(statement.source);
+      return [...to('read', ...tables), ...to('write', ...tables)];
+    }
+    case 'subscribe': // the database of a topic is checked when that is looked up
+      return 'select' in statement.source ? reads(statement.source.select) : [];
     case 'describe':
     case 'showCreateTable':
       return to('any', statement.table);

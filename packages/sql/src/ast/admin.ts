@@ -8,7 +8,7 @@ import type { Span } from './span.ts';
 /** `create database [if not exists] d options`, `create topic …`: options in written order, repeats kept. */
 export interface CreateDatabase extends Span {
   readonly kind: 'createDatabase';
-  /** Written `create topic`: a database that takes `partitions` too. */
+  /** Written `create topic` without `as`: the topic of 2.1's enterprise edition, a database that takes `partitions` too. */
   readonly topic: boolean;
   readonly ifNotExists: boolean;
   readonly name: string;
@@ -27,10 +27,9 @@ export interface AlterDatabase extends Span {
   readonly vgroups?: number;
 }
 
-/** `drop database [if exists] d`, `drop topic …`. */
+/** `drop database [if exists] d`. */
 export interface DropDatabase extends Span {
   readonly kind: 'dropDatabase';
-  readonly topic: boolean;
   readonly ifExists: boolean;
   readonly name: string;
 }
@@ -75,6 +74,7 @@ export type ShowWhat =
   | 'cluster streams'
   | 'cluster vnodes'
   | 'connections'
+  | 'consumers'
   | 'databases'
   | 'dnodes'
   | 'dropped'
@@ -86,6 +86,7 @@ export type ShowWhat =
   | 'scores'
   | 'stables'
   | 'streams'
+  | 'subscriptions'
   | 'tables'
   | 'tokens'
   | 'topics'

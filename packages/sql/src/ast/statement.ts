@@ -3,6 +3,7 @@
  * and hold what was written: ranges, types and names are judged by those who execute them.
  */
 import type * as admin from './admin.ts';
+import type { FeedStatement } from './feed.ts';
 import type { OperationStatement } from './operations.ts';
 import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
@@ -16,6 +17,7 @@ export type Statement =
   | DatabaseStatement
   | AdminStatement
   | OperationStatement
+  | FeedStatement
   | admin.Explain
   | admin.InsertSelect
   | admin.Delete;

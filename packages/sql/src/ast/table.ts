@@ -48,6 +48,15 @@ export interface CreateStream extends Span {
   /** Of a stable with a child table for each one that is read; undefined: as the select says. */
   readonly tags: readonly ColumnDefinition[] | undefined;
   readonly select: SelectStatement;
+  /** Written `create stream name … into t`; `ifNotExists` is then about the name. */
+  readonly options?: StreamClauses;
+}
+
+/** The name and options of `create stream`. */
+export interface StreamClauses {
+  readonly name: string;
+  readonly fillsHistory: boolean;
+  readonly watermarkMs?: number;
 }
 
 /** `drop table`, `drop stable`. */

@@ -27,6 +27,12 @@ export function wholeDuration(
   return { amount: Number(nanoseconds / size), unit: wholeUnit };
 }
 
+/** The length of a duration in ms; undefined for months and years. */
+export function millisecondsOf({ amount, unit }: Duration): number | undefined {
+  const nanoseconds = UNITS.find(([known]) => known === unit)?.[1];
+  return nanoseconds === undefined ? undefined : (amount * Number(nanoseconds)) / 1e6;
+}
+
 const UNIT_WORDS: ReadonlyMap<string, DurationUnit> = new Map(
   Object.entries({
     b: ['b', 'ns', 'nanosecond'],

@@ -44,25 +44,22 @@ export function namesByKind(names: readonly KeywordName[]): OptionNames {
 }
 
 /** createDatabase ::= ifNotExists name option* */
-export function parseCreateDatabase(
-  cursor: Cursor,
-  start: number,
-  topic: boolean,
-): ast.CreateDatabase {
+export function parseCreateDatabase(cursor: Cursor, start: number): ast.CreateDatabase {
   const ifNotExists = parseIfNotExists(cursor);
   const quoted = cursor.kind === TokenKind.QUOTED_NAME;
   const name = parseName(cursor, 'a database name');
-  const options = parseOptions(cursor, topic ? createTopicOptions : createOptions);
-  return {
-    kind: 'createDatabase',
-    topic,
-    ifNotExists,
-    name,
-    quoted,
-    options,
-    start,
-    end: cursor.previousEnd,
-  };
+  const options = parseOptions(cursor, createOptions);
+  const end = cursor.previousEnd;
+  return { kind: 'createDatabase', topic: false, ifNotExists, name, quoted, options, start, end };
+}
+
+/** The options of a `create topic` without `as`. */
+export function parseOlderTopic(
+  cursor: Cursor,
+  head: Pick<ast.CreateDatabase, 'ifNotExists' | 'name' | 'quoted' | 'start'>,
+): ast.CreateDatabase {
+  const options = parseOptions(cursor, createTopicOptions);
+  return { kind: 'createDatabase', topic: true, ...head, options, end: cursor.previousEnd };
 }
 
 /** alterDatabase ::= name option* */
@@ -91,10 +88,10 @@ export function parseAlterDatabase(
 }
 
 /** dropDatabase ::= ifExists name */
-export function parseDropDatabase(cursor: Cursor, start: number, topic: boolean): ast.DropDatabase {
+export function parseDropDatabase(cursor: Cursor, start: number): ast.DropDatabase {
   const ifExists = parseIfExists(cursor);
   const name = parseName(cursor, 'a database name');
-  return { kind: 'dropDatabase', topic, ifExists, name, start, end: cursor.previousEnd };
+  return { kind: 'dropDatabase', ifExists, name, start, end: cursor.previousEnd };
 }
 
 /** use ::= 'use' name */

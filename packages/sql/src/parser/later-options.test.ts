@@ -12,7 +12,7 @@ test.each([
     "create database d days 10 blocks 16 cachelast 3 fsync 3000 keep 365, 730 precision 'ms'",
   ],
   [
-    "create database d vgroups 4 pages 256 strict 'off' stt_trigger 2 wal_retention_period -1 replica 1",
+    "create database d vgroups 4 pages 256 strict 'off' stt_trigger 2 wal_roll_period -1 replica 1",
     'create database d replica 1',
   ],
 ])('%s', (text, expected) => {

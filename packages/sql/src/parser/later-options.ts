@@ -3,14 +3,14 @@
  * and units become these, those that tune storage of another kind are taken and change nothing.
  */
 import type { Literal } from '../ast/name.ts';
-import type { KeywordName } from '../lexer/keyword.ts';
+import { durationOfText, millisecondsOf } from '../lexer/duration.ts';
 import { FIRST_KEYWORD, TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseLiteral } from './name.ts';
 
 /** 2.1's name of an option, and its value. */
 interface LaterOption {
-  readonly name: KeywordName;
+  readonly name: string;
   /** The value as 2.1 counts it; undefined: there is none of this kind. */
   readonly valueOf: (text: string) => number | undefined;
 }
@@ -51,6 +51,9 @@ const known: Readonly<Record<string, LaterOption>> = {
   },
 };
 
+/** The limits of the change feed, in seconds and KiB. */
+const retention: ReadonlySet<string> = new Set(['wal_retention_period', 'wal_retention_size']);
+
 /** What TDnode has no use for: it places tables and writes files in its own way. */
 const idle: ReadonlySet<string> = new Set([
   'cachesize',
@@ -67,8 +70,6 @@ const idle: ReadonlySet<string> = new Set([
   'table_suffix',
   'tsdb_pagesize',
   'vgroups',
-  'wal_retention_period',
-  'wal_retention_size',
   'wal_roll_period',
   'wal_segment_size',
 ]);
@@ -76,12 +77,13 @@ const idle: ReadonlySet<string> = new Set([
 /** An option of TDengine 3 at the cursor: 2.1's name and value, or 'idle'; undefined: there is none. */
 export function parseLaterOption(
   cursor: Cursor,
-): { readonly name: KeywordName; readonly value: Literal } | 'idle' | undefined {
+): { readonly name: string; readonly value: Literal } | 'idle' | undefined {
   if (cursor.kind !== TokenKind.ID && cursor.kind < FIRST_KEYWORD) return undefined;
   const word = cursor.text().toLowerCase();
   const option = Object.hasOwn(known, word) ? known[word] : undefined;
-  if (option === undefined && !idle.has(word)) return undefined;
+  if (option === undefined && !idle.has(word) && !retention.has(word)) return undefined;
   cursor.next();
+  if (retention.has(word)) return { name: word, value: parseRetention(cursor, word) };
   if (option === undefined) {
     cursor.list(skipValue);
     return 'idle';
@@ -103,6 +105,20 @@ function integerHere(cursor: Cursor, value: number): Literal {
   const { start, end } = cursor;
   cursor.next();
   return { kind: 'literal', form: 'integer', text: String(value), start, end };
+}
+
+/** Any value is accepted; 0 stands for one that sets no limit of the database's own. */
+function parseRetention(cursor: Cursor, word: string): Literal {
+  const { start } = cursor;
+  const isDuration = cursor.kind === TokenKind.DURATION && word === 'wal_retention_period';
+  const text = cursor.text().replaceAll(/^['"]|['"]$/gu, '');
+  const ms = isDuration
+    ? millisecondsOf(durationOfText(text) ?? { amount: 0, unit: 's' })
+    : undefined;
+  const value = ms === undefined ? (whole(text) ?? 0) : Math.ceil(ms / 1000);
+  cursor.list(skipValue);
+  const written = String(Math.min(value, Number.MAX_SAFE_INTEGER));
+  return { kind: 'literal', form: 'integer', text: written, start, end: cursor.previousEnd };
 }
 
 function skipValue(cursor: Cursor): void {

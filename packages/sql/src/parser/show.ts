@@ -29,13 +29,13 @@ const showByKind: ReadonlyMap<number, ast.ShowWhat> = new Map(
 );
 
 /** Lists whose names are no keywords. */
-const unreserved = ['backups', 'dropped', 'jobs', 'tokens'] as const;
+const unreserved = ['backups', 'consumers', 'dropped', 'jobs', 'subscriptions', 'tokens'] as const;
 
 const LISTS = 'tables, stables, databases, dnodes, queries or another list';
 
 type ShowStatement = ast.Show | ast.ShowCreateDatabase | ast.ShowCreateTable | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'backups' | 'dropped' | 'jobs' INTEGER? | 'tokens' | 'users' 'full' | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'subscriptions' | 'tokens' | 'users' 'full' | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');

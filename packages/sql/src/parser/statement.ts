@@ -12,6 +12,7 @@ import { Cursor } from './cursor.ts';
 import type { ParseOptions } from './cursor.ts';
 import * as database from './database.ts';
 import { parseExpression } from './expression.ts';
+import * as feed from './feed.ts';
 import { parseName, parseTableName } from './name.ts';
 import { parseExplainBalance, parseOperation } from './operations.ts';
 import { statementInsteadOf } from './other-dialects.ts';
@@ -47,7 +48,7 @@ export function parseStatement(sql: string, options?: ParseOptions): Statement {
   return statement;
 }
 
-/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke | operation */
+/** statement ::= union | create | alter | drop | show | use | describe | reset | kill | syncdb | check | flush | compact | explain | delete | grant | revoke | subscribe | operation */
 function parseOne(cursor: Cursor): Statement {
   switch (cursor.kind) {
     case Keyword.select:
@@ -82,11 +83,12 @@ function parseOne(cursor: Cursor): Statement {
       if (cursor.atWord('delete')) return parseDelete(cursor);
       if (cursor.atWord('grant')) return parseGrant(cursor);
       if (cursor.atWord('revoke')) return parseRevoke(cursor);
+      if (cursor.atWord('subscribe')) return feed.parseSubscribe(cursor);
       return parseOperation(cursor) ?? cursor.fail(statementInsteadOf(cursor.text().toLowerCase()));
   }
 }
 
-/** create ::= 'create' (table | stable | database | topic | user | account | dnode | token) */
+/** create ::= 'create' (table | stable | database | topic | stream | user | account | dnode | token) */
 function parseCreate(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
@@ -100,9 +102,11 @@ function parseCreate(cursor: Cursor): Statement {
     case Keyword.stable:
       return table.parseCreateStable(cursor, start);
     case Keyword.database:
-      return database.parseCreateDatabase(cursor, start, false);
+      return database.parseCreateDatabase(cursor, start);
     case Keyword.topic:
-      return database.parseCreateDatabase(cursor, start, true);
+      return feed.parseCreateTopic(cursor, start);
+    case Keyword.stream:
+      return feed.parseCreateStream(cursor, start);
     case Keyword.user:
       return user.parseCreateUser(cursor, start);
     case Keyword.account:
@@ -147,15 +151,17 @@ function parseAlter(cursor: Cursor): Statement {
   }
 }
 
-/** drop ::= 'drop' (table | stable | database | topic | user | account | dnode | vgroup | token) */
+/** drop ::= 'drop' (table | stable | database | topic | consumer | stream | user | account | dnode | vgroup | token) */
 function parseDrop(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
   const { kind } = cursor;
   const isVgroup = cursor.atWord('vgroup');
+  const isGroup = cursor.atWord('consumer');
   const isToken = cursor.atWord('token');
   cursor.next();
   if (isToken) return token.parseDropToken(cursor, start);
+  if (isGroup) return feed.parseDropConsumerGroup(cursor, start);
   if (isVgroup) return cluster.parseDropVgroup(cursor, start);
   switch (kind) {
     case Keyword.table:
@@ -163,9 +169,11 @@ function parseDrop(cursor: Cursor): Statement {
     case Keyword.stable:
       return table.parseDropTable(cursor, start, true);
     case Keyword.database:
-      return database.parseDropDatabase(cursor, start, false);
+      return database.parseDropDatabase(cursor, start);
     case Keyword.topic:
-      return database.parseDropDatabase(cursor, start, true);
+      return feed.parseDropTopic(cursor, start);
+    case Keyword.stream:
+      return feed.parseDropStream(cursor, start);
     case Keyword.user:
       return user.parseDropUser(cursor, start);
     case Keyword.account:

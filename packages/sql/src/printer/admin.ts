@@ -27,7 +27,7 @@ export function printDatabaseStatement(statement: DatabaseStatement): string {
       return `alter ${databaseOrTopic(statement)} ${name}${printOptions(statement.options)}${vgroups}`;
     }
     case 'dropDatabase':
-      return `drop ${databaseOrTopic(statement)} ${statement.ifExists ? 'if exists ' : ''}${name}`;
+      return `drop database ${statement.ifExists ? 'if exists ' : ''}${name}`;
     case 'use':
       return `use ${name}`;
     case 'syncDatabase':

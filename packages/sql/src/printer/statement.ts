@@ -2,6 +2,7 @@
 import type { InsertStatement, Statement } from '../ast/statement.ts';
 import { printAdminStatement, printDatabaseStatement } from './admin.ts';
 import { printExpression } from './expression.ts';
+import { printFeedStatement } from './feed.ts';
 import { printName, printTableName } from './name.ts';
 import { printOperation } from './operations.ts';
 import { printSelect } from './select.ts';
@@ -47,6 +48,12 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'balanceDatabase':
     case 'explainBalance':
       return printOperation(statement);
+    case 'createTopic':
+    case 'dropTopic':
+    case 'dropConsumerGroup':
+    case 'dropStream':
+    case 'subscribe':
+      return printFeedStatement(statement);
     default:
       return printAdminStatement(statement);
   }

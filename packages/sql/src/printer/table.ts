@@ -16,12 +16,8 @@ export function printTableStatement(statement: TableStatement): string {
       return `create table ${printNew(statement)} (${printColumns(statement.columns)})`;
     case 'createChildTables':
       return `create table ${statement.entries.map(printEntry).join(' ')}`;
-    case 'createStream': {
-      const { columns, tags, select } = statement;
-      const list = columns === undefined ? '' : ` (${printColumns(columns)})`;
-      const tagged = tags === undefined ? '' : ` tags (${printColumns(tags)})`;
-      return `create table ${printNew(statement)}${list}${tagged} as ${printSelect(select)}`;
-    }
+    case 'createStream':
+      return `${printStreamHead(statement)} as ${printSelect(statement.select)}`;
     case 'dropTable': {
       const condition = statement.ifExists ? 'if exists ' : '';
       return `drop ${tableOrStable(statement)} ${condition}${printTableName(statement.table)}`;
@@ -76,4 +72,17 @@ function printAction(action: ast.AlterTableAction): string {
     case 'setTag':
       return `set tag ${action.values.map(({ name, value }) => `${printName(name)} = ${printLiteral(value)}`).join(', ')}`;
   }
+}
+
+/** A continuous query up to its `as`. */
+export function printStreamHead(statement: Omit<ast.CreateStream, 'select'>): string {
+  const { columns, tags, options, ifNotExists, table } = statement;
+  const list = columns === undefined ? '' : ` (${printColumns(columns)})`;
+  const tagged = tags === undefined ? '' : ` tags (${printColumns(tags)})`;
+  if (options === undefined) return `create table ${printNew(statement)}${list}${tagged}`;
+  const { name, fillsHistory, watermarkMs } = options;
+  const watermark = watermarkMs === undefined ? '' : ` watermark ${watermarkMs}a`;
+  const head = `create stream ${ifNotExists ? 'if not exists ' : ''}${printName(name)}${watermark}`;
+  const target = printNew({ ifNotExists: false, table });
+  return `${head} fill_history ${Number(fillsHistory)} into ${target}${list}${tagged}`;
 }

@@ -50,7 +50,7 @@ export interface ReplicaServices {
   readonly bandwidth?: Bandwidth;
   /**
    * The first version that readers outside the group still need, given the log's size in bytes; Infinity: none. Such a log keeps its
-   * flushed segments when it is opened. Omitted: there are no such readers.
+   * flushed segments when it is opened, for which it is asked with 0 bytes. Omitted: there are no such readers.
    */
   readonly heldFrom?: (logBytes: number) => number;
   /** Makes the core; the simulation plants bugs here. */

@@ -8,7 +8,7 @@
  * A failed fsync, or a broken invariant, ends it (`failure`): it falls silent, and the others go on without it.
  */
 import { assert, dnodeOf } from '@tdnode/common';
-import { OWN_TYPES, type LogRecord } from '@tdnode/wal';
+import { OWN_TYPES, type LogPiece, type LogRecord } from '@tdnode/wal';
 import { holders } from '../core/config.ts';
 import { ReplicaCore, type PeerView } from '../core/core.ts';
 import type { AppendOrder, Input, Output } from '../core/step-types.ts';
@@ -396,6 +396,18 @@ export class Replica {
     if (from > final) return { bytes: new Uint8Array(0), last: from - 1 };
     const last = Math.min(final, log.take(from, maxBytes).to);
     return { bytes: log.readRecords(from, last)[0]!, last };
+  }
+
+  /** As `copyFinal`, backwards: records that end with `to`. Undefined: the log does not have that version, or it is not final. */
+  copyFinalUpTo(to: number, maxBytes: number): Uint8Array<ArrayBuffer> | undefined {
+    const { log } = this.#log;
+    if (to < log.firstVersion || to > Math.min(this.#core.final, log.lastVersion)) return undefined;
+    return log.readRecords(log.takeUpTo(to, maxBytes), to)[0];
+  }
+
+  /** The segments of the log, oldest first. */
+  logPieces(): LogPiece[] {
+    return this.#log.log.pieces();
   }
 
   /** Closes the log; the machine is its owner's. */

@@ -1,25 +1,53 @@
 /**
- * `create table t as select …`: plans the select, so that what cannot run is refused now, and says the columns of `t`.
+ * `create table t as select …` and `create stream`: plans the select, so that what cannot run is refused now, and says the columns of `t`.
  * The mnode, which does not plan, gets the same statement with these columns in it.
  */
 import { invalidOperation, typeName, hasLength } from '@tdnode/common';
 import type { TaosError, TimeZone } from '@tdnode/common';
 import { planStream, type PlanColumn } from '@tdnode/query';
-import type { Session } from '@tdnode/rpc';
-import { printStatement, type CreateStream } from '@tdnode/sql';
+import type { AdminResult, Session } from '@tdnode/rpc';
+import { printStreamHead, tablesOf, type CreateStream } from '@tdnode/sql';
 import { planEnvironmentOf, type SelectEnvironment } from '../select.ts';
+import { endOffsets } from './stream-feed.ts';
 
 /** Longest select that is kept, bytes. */
 const SQL_BYTES_MAX = 16_384;
 
-/** The statement for the mnode; `text` is what the client wrote. Throws TaosError. */
-export async function completeStream(
+/** Creates the query and its table; `text` is what the client wrote. Throws TaosError. */
+export async function createStream(
+  statement: CreateStream,
+  text: string,
+  session: Session & { readonly zone: TimeZone },
+  environment: SelectEnvironment,
+): Promise<AdminResult> {
+  const { mnode } = environment;
+  const complete = await completeStream(statement, text, session, environment);
+  if (statement.options?.fillsHistory !== false) return mnode.execute(complete, session);
+  // Without history, rows of earlier windows count if they are written from now on, which is before the first run.
+  const { db = session.db!, name } = tablesOf(statement.select)[0]!;
+  const [source] = await mnode.tables(db, [name]);
+  const offsets = source && (await endOffsets(source, environment));
+  const result = await mnode.execute(complete, session);
+  const [target] = await mnode.tables(statement.table.db ?? session.db!, [statement.table.name]);
+  if (offsets !== undefined && target !== undefined)
+    await mnode.feed('saveStream', {
+      db,
+      uid: target.uid,
+      isFirst: true,
+      offsets,
+      completeBefore: NaN,
+    });
+  return result;
+}
+
+/** The statement for the mnode. */
+async function completeStream(
   statement: CreateStream,
   text: string,
   session: Session & { readonly zone: TimeZone },
   environment: SelectEnvironment,
 ): Promise<string> {
-  const { select, ifNotExists, table } = statement;
+  const { select, table } = statement;
   const sql = text.slice(select.start, select.end);
   if (Buffer.byteLength(sql) > SQL_BYTES_MAX)
     throw invalidOperation('sql too long', `the limit is ${SQL_BYTES_MAX} bytes`);
@@ -39,16 +67,7 @@ export async function completeStream(
     checked(tag, tags?.[i]),
   );
   if ((tagDefinitions?.length ?? 0) < (tags?.length ?? 0)) throw differentColumns();
-  const head = printStatement({
-    ...(tagDefinitions === undefined
-      ? { kind: 'createTable' }
-      : { kind: 'createStable', tags: tagDefinitions, keep: undefined }),
-    ifNotExists,
-    table,
-    columns: definitions,
-    start: statement.start,
-    end: statement.end,
-  });
+  const head = printStreamHead({ ...statement, columns: definitions, tags: tagDefinitions });
   return `${head} as ${sql}`;
 }
 

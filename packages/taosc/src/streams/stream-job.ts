@@ -2,17 +2,18 @@
  * The progress of one continuous query: its next window, the windows that received late rows, and the tables that lack results.
  * Each call does a bounded piece of work, and a call that throws can be repeated.
  *
- * Only the result table is durable: after a restart, or on another dnode, the query resumes after its last row.
+ * After a restart, or on another dnode, the query resumes after the last row of its result table. It then recomputes the windows that
+ * were not known to be complete, and those of the rows in the change feed after its stored offsets.
  */
 import { ticksPerSecond, timeArithmetic } from '@tdnode/common';
-import type { StreamDefinition } from '@tdnode/rpc';
+import type { FeedOffsets, StreamDefinition, TimeSpan } from '@tdnode/rpc';
 import { BoundQuery, type StreamHost, type TimeSlice } from './bound-query.ts';
 import { FailedTables } from './failed-tables.ts';
-import { LateRowsWatch, type LateRows } from './late-rows.ts';
 import type { WindowRange } from './result-batch.ts';
 import type { TableFailures } from './result-subtables.ts';
 import { dueAt, firstPiece, joinRanges, windowAfter, windowAt } from './schedule.ts';
 import type { DelayRules, StreamCourse, StreamStep } from './schedule.ts';
+import { StreamFeed, type WrittenRows } from './stream-feed.ts';
 import { firstTime, lastTime } from './stream-reads.ts';
 
 /** Most windows of one run. With `partition by`, each has a row per table. */
@@ -20,11 +21,13 @@ const WINDOWS_MAX = 4096;
 const PARTITIONED_WINDOWS_MAX = 32;
 /** Stored rows that are held for comparison while windows are recomputed. */
 const COMPARED_ROWS_MAX = 20_000;
-/** Windows that are recomputed when a vnode cannot tell whether rows came late, as after its start. */
+/** Windows that are recomputed when a table has results but its query no stored progress, as after an upgrade or a restore. */
 const UNSURE_WINDOWS = 100;
 const UNSURE_PARTITIONED_WINDOWS = 5;
 /** How often late rows and changed tag values are looked for, in ms. */
 const POLL_MS = 5_000;
+/** How often progress is stored, in ms. */
+const SAVE_MS = 10_000;
 /** Tags of many tables are compared less often: the pause is so many times as long as the comparison, up to a limit. */
 const TAG_PAUSE_FACTOR = 50;
 const TAG_PAUSE_MAX_MS = 300_000;
@@ -36,20 +39,32 @@ type RunStep = Extract<StreamStep, { kind: 'run' }>;
 export interface JobHost extends StreamHost {
   /** The pause before a failed table is tried again. */
   readonly retryMs: number;
+  /** Told when all windows are recomputed, because the feed had removed rows before they were read. */
+  readonly onGap: () => void;
 }
 
 /** Windows that late rows have outdated. */
 interface Backlog {
   readonly ranges: WindowRange[];
-  readonly late: LateRows;
+  readonly written: WrittenRows;
   /** When they were found, in ms since 1970. */
   readonly since: number;
+}
+
+interface Opened {
+  readonly query: BoundQuery;
+  readonly feed: StreamFeed;
+  readonly floors: Map<number, number>;
+  readonly course: StreamCourse;
+  readonly hasResults: boolean;
 }
 
 /** One continuous query on this dnode. */
 export class StreamJob {
   readonly #host: JobHost;
-  readonly #late: LateRowsWatch;
+  readonly #feed: StreamFeed;
+  /** Shared with its queries, so that they see all rows that the feed has shown. */
+  readonly #floors: Map<number, number>;
   readonly #failed = new FailedTables();
   #query: BoundQuery;
   #course: StreamCourse;
@@ -59,6 +74,9 @@ export class StreamJob {
   /** Monotonic ms. */
   #lateAt = -Infinity;
   #tagsAt = -Infinity;
+  #saveAt = -Infinity;
+  /** Windows that an earlier run may have left incomplete; undefined once they are in a backlog. */
+  #unsure: TimeSpan | undefined;
 
   /** Finds out where the query resumes. Throws TaosError if it cannot run. */
   static async open(
@@ -66,16 +84,29 @@ export class StreamJob {
     host: JobHost,
     signal: AbortSignal,
   ): Promise<StreamJob> {
-    const query = await BoundQuery.open(definition, host, signal);
-    return new StreamJob(query, await courseOf(query, signal), host);
+    const floors = new Map<number, number>();
+    const own = { ...host, environment: { ...host.environment, floors } };
+    const query = await BoundQuery.open(definition, own, signal);
+    const feed = await StreamFeed.open(definition.uid, query.parts.source, host.environment);
+    raiseFloors(floors, feed.offsets);
+    return new StreamJob({ query, feed, floors, ...(await courseOf(query, signal)) }, own);
   }
 
-  private constructor(query: BoundQuery, course: StreamCourse, host: JobHost) {
-    const { definition, source } = query.parts;
+  private constructor({ query, feed, floors, course, hasResults }: Opened, host: JobHost) {
     this.#host = host;
-    this.#late = new LateRowsWatch(definition.uid, source, host.environment);
+    this.#feed = feed;
+    this.#floors = floors;
     this.#query = query;
     this.#course = course;
+    const { windows, next, precision } = course;
+    const times = timeArithmetic(precision);
+    const count = query.parts.plan.tags === undefined ? UNSURE_WINDOWS : UNSURE_PARTITIONED_WINDOWS;
+    const from =
+      feed.completeBefore ?? times.add(next, -count * times.between(next, windows.next(next)));
+    this.#unsure =
+      (hasResults || feed.completeBefore !== undefined) && from < next
+        ? { from, to: next }
+        : undefined;
   }
 
   get course(): StreamCourse {
@@ -89,7 +120,9 @@ export class StreamJob {
 
   /** Whether every window before the course's next one is stored. */
   get isComplete(): boolean {
-    return this.#backlog === undefined && this.#failed.oldest === undefined;
+    return (
+      this.#backlog === undefined && this.#unsure === undefined && this.#failed.oldest === undefined
+    );
   }
 
   /** When its oldest pending window became or becomes due, in ms since 1970. */
@@ -102,7 +135,7 @@ export class StreamJob {
   async refreshed(signal: AbortSignal): Promise<StreamJob> {
     const query = await this.#query.refreshed(signal);
     if (query.parts.source.uid !== this.#query.parts.source.uid)
-      return new StreamJob(query, await courseOf(query, signal), this.#host);
+      return StreamJob.open(query.parts.definition, this.#host, signal);
     if (query !== this.#query) this.#tagsAt = -Infinity;
     this.#query = query;
     return this;
@@ -127,11 +160,24 @@ export class StreamJob {
       this.#tagsAt = began + Math.max(POLL_MS, pause);
     }
     if (began < this.#lateAt || this.#backlog !== undefined) return;
-    const late = await this.#late.ask(this.#query.parts.source.vgId);
-    const ranges = this.#outdatedBy(late, await oldestKept(this.#query));
-    if (ranges.length === 0) late.heeded();
-    else this.#backlog = { ranges, late, since: clock.now() };
+    const written = await this.#feed.read(slice.onProgress);
+    raiseFloors(this.#floors, written.offsets);
+    const ranges = this.#outdatedBy(written, await oldestKept(this.#query));
+    if (written.hasGap) this.#host.onGap();
+    this.#unsure = undefined;
     this.#lateAt = began + POLL_MS;
+    if (ranges.length === 0) await this.#accept(written);
+    else this.#backlog = { ranges, written, since: clock.now() };
+  }
+
+  /** All windows that these rows have outdated are recomputed, or noted as failed. */
+  async #accept(written: WrittenRows): Promise<void> {
+    const now = this.#host.environment.clock.monotonic();
+    this.#feed.accept(written);
+    if (now < this.#saveAt) return;
+    this.#saveAt = now + SAVE_MS;
+    const { meta } = this.#query.parts.table.layout;
+    await this.#feed.save(meta, this.#failed.oldest ?? this.#course.next);
   }
 
   /** Recomputes some of the windows that are outdated or were not stored. Returns false if there was nothing to do. */
@@ -144,8 +190,8 @@ export class StreamJob {
       this.#noteFailures(failures, { from, end: next });
       backlog.ranges.splice(-1, 1, ...(next < end ? [{ from: next, end }] : []));
       if (backlog.ranges.length === 0) {
-        backlog.late.heeded();
         this.#backlog = undefined;
+        await this.#accept(backlog.written);
       }
     }
     const retry = this.#failed.due(clock.monotonic());
@@ -177,13 +223,13 @@ export class StreamJob {
   }
 
   /** The computed windows that these rows may belong to. A window that has lost rows to `keep` stays as it is. */
-  #outdatedBy({ stretches, isWhole, keptFrom }: LateRows, oldest: number): WindowRange[] {
-    const { windows, next, precision } = this.#course;
-    const times = timeArithmetic(precision);
-    const { tags, looksBack } = this.#query.parts.plan;
-    const unsure = tags !== undefined ? UNSURE_PARTITIONED_WINDOWS : UNSURE_WINDOWS;
-    const unsureFrom = times.add(next, -unsure * times.between(next, windows.next(next)));
-    const all = isWhole ? stretches : [...stretches, { from: unsureFrom, to: next }];
+  #outdatedBy({ spans, hasGap, keptFrom }: WrittenRows, oldest: number): WindowRange[] {
+    const { windows, next } = this.#course;
+    const { definition, plan, planEnvironment } = this.#query.parts;
+    const { looksBack } = plan;
+    const all = [...spans, ...(this.#unsure === undefined ? [] : [this.#unsure])];
+    const history = definition.options?.fillsHistory === false ? planEnvironment.now : keptFrom;
+    if (hasGap) all.push({ from: history, to: next });
     const begin = Math.max(oldest, windowAfter(windows, keptFrom));
     return joinRanges(
       all.map(({ from, to }) => ({
@@ -206,17 +252,31 @@ async function oldestKept({ parts }: BoundQuery): Promise<number> {
 }
 
 /** Where the windows resume: after the last row of the result table, or at the beginning. */
-async function courseOf(query: BoundQuery, signal: AbortSignal): Promise<StreamCourse> {
-  const { host, select, reader, plan, planEnvironment, table } = query.parts;
+async function courseOf(
+  query: BoundQuery,
+  signal: AbortSignal,
+): Promise<Pick<Opened, 'course' | 'hasResults'>> {
+  const { definition, host, select, reader, plan, planEnvironment, table } = query.parts;
   const { windows, from, to, looksAround, tags } = plan;
   const { precision } = planEnvironment;
   const now = timeArithmetic(precision).fromMs(host.environment.clock.now());
-  const created = windowAt(windows, from ?? planEnvironment.now);
-  const first = from === undefined ? await firstTime(select, reader, signal) : undefined;
+  const fillsHistory = definition.options?.fillsHistory ?? true;
+  const since = fillsHistory
+    ? (from ?? planEnvironment.now)
+    : Math.max(from ?? -Infinity, planEnvironment.now);
+  const created = windowAt(windows, since);
+  const first =
+    from === undefined && fillsHistory ? await firstTime(select, reader, signal) : undefined;
   const begin = first === undefined ? created : Math.min(created, windows.first(first));
   const last = await lastTime(table.layout.meta, now, reader, signal);
   const resumed = last === undefined ? -Infinity : windowAfter(windows, last);
   const next = Math.max(begin, await oldestKept(query), resumed);
   const most = tags === undefined ? WINDOWS_MAX : PARTITIONED_WINDOWS_MAX;
-  return { windows, next, to, precision, windowsMax: looksAround ? 1 : most };
+  const course = { windows, next, to, precision, windowsMax: looksAround ? 1 : most };
+  return { course, hasResults: last !== undefined };
+}
+
+function raiseFloors(floors: Map<number, number>, offsets: FeedOffsets): void {
+  for (const [vgId, offset] of offsets)
+    if (offset > 1 && offset < Infinity) floors.set(vgId, offset - 1);
 }

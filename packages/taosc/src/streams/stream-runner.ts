@@ -206,7 +206,7 @@ export class StreamRunner {
     } finally {
       entry.run = undefined;
       entry.isSlow = clock.monotonic() - run.beganAt >= SLOW_MS;
-      entry.dueAt = entry.job?.dueAt(delays) ?? entry.dueAt;
+      entry.dueAt = entry.job?.dueAt(rulesOf(entry.definition, delays)) ?? entry.dueAt;
       this.#reportLag(entry);
     }
   }
@@ -219,13 +219,18 @@ export class StreamRunner {
     const slice = { signal, onProgress: () => void (run.signAt = clock.monotonic()) };
     if (entry.jumps !== this.#jumps) entry.job = undefined;
     entry.jumps = this.#jumps;
-    const host = { environment, writer, retryMs: delays.retryMs };
+    const host = {
+      environment,
+      writer,
+      retryMs: delays.retryMs,
+      onGap: () => this.#reportGap(entry),
+    };
     const job = await (entry.job?.refreshed(signal) ?? StreamJob.open(definition, host, signal));
     entry.job = job;
     const endAt = clock.monotonic() + TURN_MS;
     for (let steps = 0; steps < STEPS_MAX; steps++) {
       const now = clock.now();
-      const step = planStreamStep(job.course, now, delays);
+      const step = planStreamStep(job.course, now, rulesOf(definition, delays));
       if (step.kind === 'finished' && job.isComplete) {
         await finish(definition);
         return delays.retryMs;
@@ -255,6 +260,15 @@ export class StreamRunner {
     if (lagMs !== entry.progress.lagMs) this.#report(entry, { lagMs });
   }
 
+  /** It stays on display as the last error, though the query goes on. */
+  #reportGap(entry: Entry): void {
+    const { id, db, table } = entry.definition;
+    const error =
+      'it fell behind the retained WAL (feedKeep, feedMaxSize), so all its windows are computed again';
+    this.#options.logger.warn('QRY', `stream ${id} into ${db}.${table}: ${error}`);
+    this.#report(entry, { error, errorAt: this.#options.clock.now() });
+  }
+
   /** An error is logged once, however often it repeats, and stays on display after the query has recovered. */
   #reportError(entry: Entry, reason: string | undefined, retryMs: number): void {
     const { clock, logger } = this.#options;
@@ -271,6 +285,13 @@ export class StreamRunner {
       logger.warn('QRY', `${stream} failed and is retried every ${retryMs} ms: ${reason}`);
     this.#report(entry, { isFailing: true, error, errorAt: clock.now() });
   }
+}
+
+/** A watermark replaces the delays of taos.cfg. */
+function rulesOf({ options }: StreamDefinition, delays: DelayRules): DelayRules {
+  return options?.watermarkMs === undefined
+    ? delays
+    : { ratio: Infinity, maxMs: options.watermarkMs };
 }
 
 function reasonOf(error: unknown): string {

@@ -103,7 +103,7 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
   },
   ins_streams: {
     columns: [
-      text('stream_name', 512, 'dest table'),
+      text('stream_name', 512),
       time('create_time', 'created time'),
       text('stream_id', 20, 'streamId'),
       text('user_name', USER_BYTES, 'user'),
@@ -115,6 +115,28 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
       text('last_error', STREAM_ERROR_CHARACTERS),
     ],
     pages: streamPages,
+  },
+  ins_topics: {
+    columns: [
+      text('topic_name', TABLE_NAME_BYTES),
+      text('db_name', DB_NAME_BYTES),
+      time('create_time'),
+      text('sql', 16_374),
+      text('user', USER_BYTES),
+    ],
+    pages: (scan) => shown(scan, 'show topics'),
+  },
+  ins_subscriptions: {
+    columns: [
+      text('topic_name', TABLE_NAME_BYTES),
+      text('consumer_group', TABLE_NAME_BYTES),
+      int('vgroup_id'),
+      text('consumer_id', 32),
+      bigint('committed_offset'),
+      bigint('end_offset'),
+      bigint('lag'),
+    ],
+    pages: (scan) => shown(scan, 'show subscriptions'),
   },
   ins_configs: {
     columns: [text('name', 64), text('value', 1024)],
@@ -135,6 +157,20 @@ export const performanceTables: Readonly<Record<string, SystemTable>> = {
       time('last_access'),
     ],
     pages: (scan) => shown(scan, 'show connections'),
+  },
+  perf_consumers: {
+    columns: [
+      text('consumer_id', 32),
+      text('consumer_group', TABLE_NAME_BYTES),
+      text('client_id', 256),
+      text('user', USER_BYTES),
+      text('fqdn', 128),
+      text('status', 20),
+      text('topics', TABLE_NAME_BYTES),
+      time('subscribe_time'),
+      time('poll_time'),
+    ],
+    pages: (scan) => shown(scan, 'show consumers'),
   },
   perf_queries: {
     columns: [
@@ -157,7 +193,11 @@ async function* streamPages(scan: Scan): AsyncGenerator<Row[]> {
   const health = new Map<Cell | undefined, Row>();
   for await (const rows of shown(scan, 'show cluster streams'))
     for (const row of rows) health.set(row['stream_id'], row);
-  yield* extended(shown(scan, 'show streams'), (row) => health.get(row['streamId']) ?? {});
+  yield* extended(shown(scan, 'show streams'), (row) => {
+    const own = health.get(row['streamId']);
+    const name = own?.['stream_name'] ?? '';
+    return { ...own, stream_name: name === '' ? row['dest table'] : name };
+  });
 }
 
 const ROLES: ReadonlyMap<Cell | undefined, string> = new Map([

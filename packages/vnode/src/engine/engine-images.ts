@@ -1,7 +1,7 @@
 /** An engine's part of `ImageService`: it reads images of its vnodes, builds seeds, and reopens dropped vnodes. */
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import type { FinishedSeed, ImageRequest, SeedEnd, VnodeConfig } from '@tdnode/rpc';
-import { copyLog, pinImage, type ImageSource } from '../image/read-image.ts';
+import { LOG_COPY_BYTES, copyLog, pinImage, type ImageSource } from '../image/read-image.ts';
 import { Seed, type SeedServices } from '../image/seed.ts';
 import type { Vnode } from '../vnode.ts';
 import { firstMembers } from './first-members.ts';
@@ -62,7 +62,14 @@ export class EngineImages {
       case 'readLog':
         return copyLog(this.#source(vgId), request.from);
       case 'holdLog':
-        return this.#holdLog(host.get(vgId), request.from);
+        return host.get(vgId).log.hold(request.reader, request.from);
+      case 'logRange':
+        return host.get(vgId).log.range;
+      case 'readLogBefore':
+        return host.get(vgId).log.copyBefore(request.before, LOG_COPY_BYTES);
+      case 'prependLog':
+        host.get(vgId).log.prepend(request.bytes);
+        return host.get(vgId).log.range;
       case 'beginSeed': {
         this.#discard(vgId);
         const pause = (): Promise<void> => new Promise((resolve) => host.scheduler.soon(resolve));
@@ -101,13 +108,6 @@ export class EngineImages {
         return new Promise((resolve) => void host.scheduler.later(POLL_MS, resolve));
       },
     };
-  }
-
-  #holdLog(vnode: Vnode, from: number): void {
-    const { pins, store } = vnode;
-    const wasHeld = pins.archiveFrom <= store.committedVersion;
-    if (wasHeld && from > pins.archiveFrom) vnode.hasOldLog = true;
-    pins.archiveFrom = from;
   }
 
   #use(vgId: VgId): SeedEntry {

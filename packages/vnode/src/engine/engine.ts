@@ -196,7 +196,9 @@ export class Engine {
         vgId,
         error: error === undefined ? undefined : toWire(error),
         db: isReadable ? config.db : undefined,
-        optionsHash: isReadable ? optionsHash(config.options, config.stableKeeps) : undefined,
+        optionsHash: isReadable
+          ? optionsHash(config.options, config.stableKeeps, config.feedKeep)
+          : undefined,
       });
     }
     post({ kind: 'ready', vnodes: opened }, []);

@@ -13,11 +13,12 @@ import {
   type Random,
   type VgId,
 } from '@tdnode/common';
-import type { MemberChange } from '@tdnode/rpc';
+import { isFeedRequest, type MemberChange } from '@tdnode/rpc';
 import { holders, refusalError, type Replica } from '@tdnode/sync';
 import { REPLICA_TICK_MS, type ReplicationServices } from '../replication/open-replica.ts';
 import type { Vnode } from '../vnode.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
+import { FeedWaits } from './feed-waits.ts';
 import { Handovers } from './handovers.ts';
 import { visitFrames } from './frame-run.ts';
 import { OutgoingFrames } from './outgoing-frames.ts';
@@ -86,6 +87,7 @@ export class EngineReplication {
   #reads: { readonly query: Query; readonly deadline: number }[] = [];
   #changes: WaitingChange[] = [];
   readonly #handovers: Handovers;
+  readonly #feeds: FeedWaits;
   #touched = new Set<Vnode>();
   #cancelTimer: (() => void) | undefined;
   #isClosed = false;
@@ -94,6 +96,15 @@ export class EngineReplication {
     this.#host = host;
     this.#dnodeId = dnodeId;
     this.#handovers = new Handovers(host);
+    this.#feeds = new FeedWaits({
+      scheduler: host.scheduler,
+      find: (vgId) => host.find(vgId),
+      requestFinal: (vnode, version) =>
+        this.#guard(vnode, (replica) => replica.requestFinal(version)),
+      start: (query) => host.startQuery(query),
+      refuse: (query, error) => this.#refuse(query, error),
+      endTurn: () => this.endTurn(),
+    });
   }
 
   /** Whether it is known which dnode this is. */
@@ -154,8 +165,10 @@ export class EngineReplication {
   /** A read: begun, kept for a moment, or sent elsewhere (thrown). */
   read(query: Query, vnode: Vnode): void {
     this.wake(vnode);
-    const readiness = vnode.readiness(query.atLeast);
+    const { fragment } = query;
+    const readiness = vnode.readiness(isFeedRequest(fragment) ? undefined : query.atLeast);
     if (readiness === 'no') throw vnode.redirect();
+    if (isFeedRequest(fragment)) return this.#feeds.add(query, fragment, vnode);
     if (readiness === 'ready') {
       this.#host.startQuery(query);
       return;
@@ -173,11 +186,13 @@ export class EngineReplication {
   /** The reader of a stream that has not begun is gone. */
   cancelRead(stream: number): void {
     this.#reads = this.#reads.filter(({ query }) => query.stream !== stream);
+    this.#feeds.cancel((query) => query.stream === stream);
   }
 
   /** A thread is gone that has asked (`ASKERS`). */
   cancelReadsOf(asker: number): void {
     this.#reads = this.#reads.filter(({ query }) => query.stream % ASKERS !== asker);
+    this.#feeds.cancel((query) => query.stream % ASKERS === asker);
   }
 
   /** Changes the members, or hands the mastership over; answered when it is committed, or under way. */
@@ -230,12 +245,14 @@ export class EngineReplication {
   /** See the head of this file. */
   endTurn(): void {
     if (!this.#isClosed) {
+      this.#feeds.requestSyncs();
       for (const vnode of this.#touched) {
         this.#guard(vnode, (replica) => replica.persist());
         this.#host.touched(vnode);
       }
       this.#touched.clear();
       this.#settleReads();
+      this.#feeds.settle();
       this.#settleChanges();
       this.#handovers.settle();
     }
@@ -278,6 +295,7 @@ export class EngineReplication {
   close(): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
+    this.#feeds.close();
   }
 
   #tick(): void {
@@ -319,10 +337,13 @@ export class EngineReplication {
       } else if (readiness === 'soon' && host.clock.monotonic() < deadline) {
         this.#reads.push(read);
       } else {
-        const error = toWire(vnode?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
-        host.post({ kind: 'rows', stream: query.stream, batches: [], isLast: true, error }, []);
+        this.#refuse(query, vnode?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
       }
     }
+  }
+
+  #refuse({ stream }: Query, why: unknown): void {
+    this.#host.post({ kind: 'rows', stream, batches: [], isLast: true, error: toWire(why) }, []);
   }
 
   #settleChanges(): void {

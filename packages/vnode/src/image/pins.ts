@@ -1,18 +1,9 @@
-/** What a vnode keeps for readers outside its vgroup: pinned snapshots, and the WAL that they and the archive have yet to copy. */
-import { ErrorCode, TaosError, type Clock, type FileSystem } from '@tdnode/common';
+/** The snapshots that a vnode keeps readable for backups and splits. */
+import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import type { SnapshotSource } from '@tdnode/sync';
 
 /** A pin that is not used for this long is released, ms: its reader may have crashed. */
 const LEASE_MS = 60_000;
-/** Bytes of WAL that a pin may hold. */
-const PINNED_LOG_BYTES = 4 * 1024 ** 3;
-
-interface PinServices {
-  readonly fs: FileSystem;
-  readonly clock: Clock;
-  readonly reserveBytes?: number;
-  readonly archiveBytes?: number;
-}
 
 interface Pin {
   readonly snapshot: SnapshotSource;
@@ -20,23 +11,19 @@ interface Pin {
   expiresAt: number;
 }
 
-/** Nothing here is saved. After a restart there are no pins, and the archive is assumed to need all until it says otherwise. */
+/** Pins do not survive a restart. */
 export class ImagePins {
-  /** The first version that the archive lacks. */
-  archiveFrom = 0;
-  readonly #services: PinServices;
-  readonly #folder: string;
+  readonly #clock: Clock;
   readonly #pins = new Map<number, Pin>();
   #lastId = 0;
 
-  constructor(services: PinServices, folder: string) {
-    this.#services = services;
-    this.#folder = folder;
+  constructor(clock: Clock) {
+    this.#clock = clock;
   }
 
   /** Takes over a snapshot; returns its id, which no earlier process has used. */
   add(snapshot: SnapshotSource): number {
-    const { clock } = this.#services;
+    const clock = this.#clock;
     this.#lastId = Math.max(this.#lastId + 1, Math.floor(clock.now()));
     const expiresAt = clock.monotonic() + LEASE_MS;
     this.#pins.set(this.#lastId, { snapshot, logFrom: snapshot.version + 1, expiresAt });
@@ -50,7 +37,7 @@ export class ImagePins {
       throw new TaosError(ErrorCode.VND_APP_ERROR, undefined, {
         detail: 'the snapshot is no longer pinned: the vnode was reopened, or the copy stalled',
       });
-    pin.expiresAt = this.#services.clock.monotonic() + LEASE_MS;
+    pin.expiresAt = this.#clock.monotonic() + LEASE_MS;
     return pin;
   }
 
@@ -69,13 +56,8 @@ export class ImagePins {
     this.expire(Infinity);
   }
 
-  /** The first version that the WAL must keep. Readers that are too far behind, or fill the disk, lose their records. */
-  heldFrom(logBytes: number): number {
-    const { fs, archiveBytes = 0, reserveBytes = 0 } = this.#services;
-    let from = logBytes < archiveBytes ? this.archiveFrom : Infinity;
-    if (logBytes < PINNED_LOG_BYTES)
-      for (const { logFrom } of this.#pins.values()) from = Math.min(from, logFrom);
-    const isShort = from < Infinity && (fs.freeBytes?.(this.#folder) ?? Infinity) < reserveBytes;
-    return isShort ? Infinity : from;
+  /** The first version of the WAL that a pin has yet to copy; Infinity: none. */
+  get logFrom(): number {
+    return Math.min(...Array.from(this.#pins.values(), ({ logFrom }) => logFrom));
   }
 }

@@ -4,7 +4,7 @@ import type { LogCopy, PinnedImage } from '@tdnode/rpc';
 import type { Vnode } from '../vnode.ts';
 
 /** Bytes of WAL in one response, unless a single record is longer. */
-const LOG_COPY_BYTES = 4 * 1024 * 1024;
+export const LOG_COPY_BYTES = 4 * 1024 * 1024;
 /** How long a replica may take to get a version, or to make it final, ms. */
 const REPLICATION_WAIT_MS = 10_000;
 /** The same for a flush. */
@@ -45,7 +45,7 @@ export async function copyLog(source: ImageSource, from: number): Promise<LogCop
     const isFinal = (vnode: Vnode): boolean => vnode.replica.finalVersion >= end;
     await until(source, isFinal, REPLICATION_WAIT_MS, 'cannot sync its WAL with a majority');
   }
-  const copy = source.vnode().replica.copyFinal(from, LOG_COPY_BYTES);
+  const copy = source.vnode().log.copy(from, LOG_COPY_BYTES);
   return copy === undefined ? undefined : { ...copy, end, isLeader };
 }
 

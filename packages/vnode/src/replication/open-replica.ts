@@ -70,7 +70,7 @@ export function durabilityOf({ walLevel, fsync }: DbOptions): ReplicaOptions['du
 /** The vnode, as far as its replica needs it. */
 export interface ReplicaHost extends MachineHost {
   readonly config: VnodeConfig;
-  readonly pins: { heldFrom(logBytes: number): number };
+  readonly log: { heldFrom(isOpening: boolean): number };
 }
 
 /** See the head of this file. The caller starts it. */
@@ -95,7 +95,7 @@ export function openReplica(
       logger,
       random: replication.random,
       machine: new VnodeMachine(fs, folder, host),
-      heldFrom: (logBytes) => host.pins.heldFrom(logBytes),
+      heldFrom: (logBytes) => host.log.heldFrom(logBytes === 0),
       send: (to, parts, lane) => replication.send(vgId, to, parts, lane),
       ...(createCore === undefined ? {} : { createCore }),
       ...(onSynced === undefined ? {} : { onSynced: () => onSynced(vgId) }),

@@ -1,5 +1,6 @@
-/** Tells replicas how much of their WAL the archives still need. */
+/** Tells replicas how much of their WAL the archives, or the readers of the change feed, still need. */
 import { sentenceOf, type VgId } from '@tdnode/common';
+import type { LogReader } from '@tdnode/rpc';
 import { holdersOf } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
@@ -10,11 +11,13 @@ const HOLD_REPEAT_MS = 60_000;
 /** Remembers what each replica was told, so that idle ones cost no calls. */
 export class LogHolds {
   readonly #context: Context;
+  readonly #reader: LogReader;
   #told = new Map<string, number>();
   #forgetAt = 0;
 
-  constructor(context: Context) {
+  constructor(context: Context, reader: LogReader) {
     this.#context = context;
+    this.#reader = reader;
   }
 
   /** `fromOf` gives a vgroup's first needed version. A replica that does not answer is told the next time. */
@@ -30,7 +33,7 @@ export class LogHolds {
       if (this.#told.get(key) === from || !cluster.liveness.isOnline(dnodeId)) return;
       this.#told.set(key, from);
       try {
-        await images(dnodeId, vgId as VgId, 'holdLog', { from });
+        await images(dnodeId, vgId as VgId, 'holdLog', { reader: this.#reader, from });
       } catch (error) {
         this.#told.delete(key);
         logger.debug('MND', () => `vgId:${vgId} on dnode ${dnodeId}: ${sentenceOf(error)}`);

@@ -1,0 +1,40 @@
+/** The database options `wal_retention_period` (seconds) and `wal_retention_size` (KiB), which limit the change feed. */
+import type { Option } from '@tdnode/sql';
+import { stateOf, type Context } from '../context.ts';
+import type { FeedState } from '../sdb/feed-state.ts';
+import { SEGMENT_FORMAT_2_LEVEL, type SdbRecord } from '../sdb/records.ts';
+
+const PERIOD = 'wal_retention_period';
+const SIZE = 'wal_retention_size';
+
+/** The other options. */
+export function withoutRetention(options: readonly Option[]): Option[] {
+  return options.filter(({ name }) => name !== PERIOD && name !== SIZE);
+}
+
+/** The feed with these options, and the records that set them. They are accepted but not stored while an upgrade is postponed. */
+export function retentionChange(
+  context: Context,
+  db: string,
+  feed: FeedState,
+  options: readonly Option[],
+): { readonly feed: FeedState; readonly records: readonly SdbRecord[] } {
+  const scaled = (name: string, unit: number): number | undefined => {
+    const value = options.findLast((option) => option.name === name)?.values[0];
+    return value && Number(value.text) * unit;
+  };
+  const keep = {
+    ms: scaled(PERIOD, 1000) ?? feed.keep.ms,
+    bytes: scaled(SIZE, 1024) ?? feed.keep.bytes,
+  };
+  const isSame = keep.ms === feed.keep.ms && keep.bytes === feed.keep.bytes;
+  if (isSame || stateOf(context).featureLevel < SEGMENT_FORMAT_2_LEVEL)
+    return { feed, records: [] };
+  return { feed: { ...feed, keep }, records: [{ kind: 'setFeedKeep', db, keep }] };
+}
+
+/** These options as `create database` writes them; empty if it has neither. */
+export function printRetention({ keep: { ms, bytes } }: FeedState): string {
+  const period = ms === 0 ? '' : ` ${PERIOD.toUpperCase()} ${ms / 1000}`;
+  return period + (bytes === 0 ? '' : ` ${SIZE.toUpperCase()} ${bytes / 1024}`);
+}

@@ -1,0 +1,205 @@
+/** One mnode leader's part in the change feed: its statements, the operations of `FeedService`, and the retention of the WAL. */
+import { invalidOperation } from '@tdnode/common';
+import type { AdminResult, ConsumerReport, FeedOperation, FeedOperations } from '@tdnode/rpc';
+import type { FeedProgress, GroupKey, Session, TopicAssignment } from '@tdnode/rpc';
+import type { Statement } from '@tdnode/sql';
+import { dbByName } from '../catalog/databases.ts';
+import { commit, stateOf, type Context } from '../context.ts';
+import { LogHolds } from '../operations/log-holds.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import type { ReaderState } from '../sdb/feed-state.ts';
+import { SEGMENT_FORMAT_2_LEVEL } from '../sdb/records.ts';
+import { assignmentOf, familiesOf } from './assignment.ts';
+import { commitReaders, noSuchTopic, requireTopic } from './commit-feed.ts';
+import { layoutOf } from './layout.ts';
+import { LogFiller, retainsLog } from './log-filler.ts';
+import { Members } from './members.ts';
+import { showConsumers, showSubscriptions, showTopics } from './show-feed.ts';
+import { createTopic, dropConsumerGroup, dropTopic, noSuchGroup } from './topics.ts';
+
+const GROUPS_MAX = 1000;
+/** For this long a new leader leaves consumers what they read, until all have reported, ms. */
+const GATHER_MS = 2000;
+/** How often replicas are compared for retained WAL that one lacks, ms. */
+const FILL_MS = 60_000;
+
+type Request<K extends FeedOperation> = FeedOperations[K]['request'];
+type Handlers = {
+  readonly [K in FeedOperation]: (
+    request: Request<K>,
+  ) => FeedOperations[K]['response'] | Promise<FeedOperations[K]['response']>;
+};
+
+/** Made anew for each leadership. */
+export class Feeds {
+  readonly filler: LogFiller;
+  readonly #context: Context;
+  readonly #members: Members;
+  readonly #holds: LogHolds;
+  readonly #gatheredAt: number;
+  #fillAt = 0;
+
+  readonly #handlers: Handlers = {
+    topic: ({ name }) => {
+      const { db, topic } = requireTopic(this.#context, name);
+      return { ...topic.definition, db: db.name };
+    },
+    layout: ({ db }) => layoutOf(dbByName(this.#context, db)),
+    committed: ({ topic, group }) =>
+      progressOf(requireTopic(this.#context, topic).topic.groups.get(group))?.offsets,
+    createGroup: (request) => this.#createGroup(request),
+    heartbeat: (report) => this.#heartbeat(report),
+    commit: (request) => this.#commit(request),
+    leave: ({ consumerId }) => this.#members.leave(consumerId),
+    streamProgress: ({ db, uid }) => progressOf(dbByName(this.#context, db).feed.streams.get(uid)),
+    saveStream: (request) => this.#saveStream(request),
+    recover: async ({ vgId, offset }) => (await this.filler.fill(vgId)).first <= offset,
+  };
+
+  constructor(context: Context) {
+    this.#context = context;
+    this.filler = new LogFiller(context);
+    this.#members = new Members(context.clock);
+    this.#holds = new LogHolds(context, 'feed');
+    this.#gatheredAt = context.clock.monotonic() + GATHER_MS;
+  }
+
+  /** `FeedService`. The caller waits until the state that was read is committed. */
+  async run<K extends FeedOperation>(
+    operation: K,
+    request: Request<K>,
+  ): Promise<FeedOperations[K]['response']> {
+    return this.#handlers[operation](request);
+  }
+
+  /** Runs a statement in its own `context`; undefined if it is none of these. */
+  execute(
+    context: Context,
+    statement: Statement,
+    session: Session,
+    sql: string,
+  ): Promise<AdminResult> | AdminResult | undefined {
+    const members = this.#members;
+    if (statement.kind === 'createTopic') return createTopic(context, statement, session, sql);
+    if (statement.kind === 'dropTopic') return dropTopic(context, statement, session, members);
+    if (statement.kind === 'dropConsumerGroup')
+      return dropConsumerGroup(context, statement, session, members);
+    if (statement.kind !== 'show') return undefined;
+    if (statement.what === 'topics') return showTopics(context, session);
+    if (statement.what === 'consumers') return showConsumers(context, session, members);
+    return statement.what === 'subscriptions'
+      ? showSubscriptions(context, session, members)
+      : undefined;
+  }
+
+  /** To be called about once a second. */
+  expireSessions(): void {
+    this.#members.expire();
+  }
+
+  /** Forgets the offsets of continuous queries that are gone, and tells replicas what the others need. */
+  async hold(): Promise<void> {
+    const context = this.#context;
+    for (const db of stateOf(context).dbs.values()) {
+      for (const uid of db.feed.streams.keys()) {
+        if (stateOf(context).dbs.get(db.name) !== db || this.#isRunning(uid)) continue;
+        await commitReaders(context, db, {
+          kind: 'dropReader',
+          db: db.name,
+          topic: '',
+          reader: String(uid),
+        });
+      }
+      const { topics, streams } = db.feed;
+      if (topics.size + streams.size > 0)
+        await this.#holds.tell(db, (vgId) => neededFrom(db, vgId));
+    }
+  }
+
+  /** Now and then, gives replicas the retained WAL that they lack. */
+  async fillAll(): Promise<void> {
+    const context = this.#context;
+    if (context.clock.monotonic() < this.#fillAt) return;
+    this.#fillAt = context.clock.monotonic() + FILL_MS;
+    const dbs = [...stateOf(context).dbs.values()].filter((db) => retainsLog(context, db));
+    for (const { vgId, replicas } of dbs.flatMap(({ vgroups }) => vgroups))
+      if (replicas.length > 1 && !(await this.filler.fill(vgId)).isDone) this.#fillAt = 0;
+  }
+
+  #isRunning(uid: number): boolean {
+    for (const { streams } of stateOf(this.#context).dbs.values())
+      if (streams.has(uid)) return true;
+    return false;
+  }
+
+  async #createGroup({ topic: name, group, offsets }: Request<'createGroup'>): Promise<void> {
+    const { db, topic } = requireTopic(this.#context, name);
+    if (topic.groups.has(group)) return;
+    if (topic.groups.size >= GROUPS_MAX)
+      throw invalidOperation(
+        'too many consumer groups',
+        `topic ${name} has ${GROUPS_MAX}, which is the limit; use drop consumer group`,
+      );
+    await this.#putOffsets(db, { topic: name, group }, offsets);
+  }
+
+  #heartbeat(report: ConsumerReport): TopicAssignment[] {
+    const { id, group } = report;
+    const found = report.topics.map(({ name, uid }) => {
+      const { db, topic } = requireTopic(this.#context, name);
+      if (topic.definition.uid !== uid) throw noSuchTopic(name);
+      const state = topic.groups.get(group);
+      if (state === undefined) throw noSuchGroup(name, group);
+      return { name, layout: layoutOf(db), offsets: state.offsets };
+    });
+    const consumer = this.#members.report(report);
+    const isGathering = this.#context.clock.monotonic() < this.#gatheredAt;
+    return found.map(({ name, layout, offsets }) => {
+      const own = consumer.vgIds.get(name)!;
+      const members = this.#members.of({ topic: name, group });
+      const shared = assignmentOf(id, members, familiesOf(layout.vgroups, offsets));
+      const vgIds = isGathering && own.length > 0 ? own : shared;
+      consumer.vgIds.set(name, [...new Set([...own, ...vgIds])]);
+      return { layout, vgIds, committed: [...offsets] };
+    });
+  }
+
+  async #commit({ topic: name, group, consumerId, offsets }: Request<'commit'>): Promise<number[]> {
+    const { db, topic } = requireTopic(this.#context, name);
+    if (!topic.groups.has(group)) throw noSuchGroup(name, group);
+    const others = this.#members.of({ topic: name, group }).filter(({ id }) => id !== consumerId);
+    const taken = new Set(others.flatMap(({ vgIds }) => vgIds));
+    const own = offsets.filter(([vgId]) => !taken.has(vgId));
+    if (own.length > 0) await this.#putOffsets(db, { topic: name, group }, own);
+    return offsets.map(([vgId]) => vgId).filter((vgId) => taken.has(vgId));
+  }
+
+  async #putOffsets(
+    db: DbState,
+    { topic, group }: GroupKey,
+    offsets: FeedProgress['offsets'],
+  ): Promise<void> {
+    const key = { db: db.name, topic, reader: group };
+    await commit(this.#context, [{ kind: 'putOffsets', ...key, offsets, completeBefore: NaN }]);
+  }
+
+  async #saveStream({ uid, isFirst, ...progress }: Request<'saveStream'>): Promise<void> {
+    const db = dbByName(this.#context, progress.db);
+    const record = { kind: 'putOffsets', topic: '', reader: String(uid), ...progress } as const;
+    // While an upgrade is postponed, progress lasts only as long as the query stays on its dnode.
+    if (!this.#isRunning(uid) || stateOf(this.#context).featureLevel < SEGMENT_FORMAT_2_LEVEL)
+      return;
+    if (!db.feed.streams.has(uid)) await commitReaders(this.#context, db, record);
+    else if (!isFirst) await commit(this.#context, [record]);
+  }
+}
+
+function progressOf(state: ReaderState | undefined): FeedProgress | undefined {
+  return state && { offsets: [...state.offsets], completeBefore: state.completeBefore };
+}
+
+/** A topic keeps all that its limits allow, for new groups and for seeks. Continuous queries keep only what they have yet to read. */
+function neededFrom({ feed }: DbState, vgId: number): number {
+  if (feed.topics.size > 0) return 0;
+  return Math.min(...Array.from(feed.streams.values(), ({ offsets }) => offsets.get(vgId) ?? 0));
+}

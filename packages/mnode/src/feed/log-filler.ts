@@ -1,0 +1,108 @@
+/**
+ * Copies retained WAL between the replicas of a vgroup. A replica that began with a snapshot, as after a move, lacks the records before
+ * it, which the change feed and the archive may still need.
+ */
+import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
+import type { LogRange } from '@tdnode/rpc';
+import { findVgroup, holdersOf } from '../cluster/view.ts';
+import { stateOf, type Context } from '../context.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { feedKeepOf } from '../sdb/feed-state.ts';
+
+/** Bytes that one call copies to a replica. */
+const STEP_BYTES = 64 * 1024 * 1024;
+
+type FillContext = Pick<Context, 'sdb' | 'config' | 'cluster' | 'images' | 'logger'>;
+
+/** The outcome of one step. */
+export interface Filled {
+  /** False: there is more to copy. */
+  readonly isDone: boolean;
+  /** The oldest version that any replica has. */
+  readonly first: number;
+}
+
+/** Whether the replicas of a database keep flushed WAL. */
+export function retainsLog({ config }: Pick<Context, 'config'>, db: DbState): boolean {
+  return config.backup.walIntervalMs > 0 || feedKeepOf(db.feed, config.feedKeep) !== undefined;
+}
+
+/** One vgroup has one step at a time; concurrent callers share it. */
+export class LogFiller {
+  readonly #context: FillContext;
+  readonly #running = new Map<number, Promise<Filled>>();
+
+  constructor(context: FillContext) {
+    this.#context = context;
+  }
+
+  /** Takes a step among the replicas that are online. Rejects if one of them cannot store the records. */
+  fill(vgId: number): Promise<Filled> {
+    if (!this.#running.has(vgId))
+      this.#running.set(
+        vgId,
+        this.#step(vgId as VgId).finally(() => this.#running.delete(vgId)),
+      );
+    return this.#running.get(vgId)!;
+  }
+
+  async #step(vgId: VgId): Promise<Filled> {
+    const { cluster } = this.#context;
+    const place = findVgroup(stateOf(this.#context), vgId);
+    if (place === undefined || !retainsLog(this.#context, place.db))
+      return { isDone: true, first: Infinity };
+    const ranges = new Map<number, LogRange>();
+    for (const id of holdersOf(place.vgroup).filter((one) => cluster.liveness.isOnline(one))) {
+      const range = await this.#rangeOf(id, vgId);
+      if (range !== undefined) ranges.set(id, range);
+    }
+    const [source, oldest] = [...ranges].toSorted(([, a], [, b]) => a.first - b.first)[0] ?? [];
+    if (source === undefined || oldest === undefined) return { isDone: true, first: Infinity };
+    let isDone = true;
+    for (const [target, range] of ranges) {
+      if (range.first > oldest.first && !(await this.#copy(vgId, source, target, range)))
+        isDone = false;
+    }
+    return { isDone, first: oldest.first };
+  }
+
+  /** Undefined: the dnode has no replica that could be opened. */
+  async #rangeOf(dnodeId: number, vgId: VgId): Promise<LogRange | undefined> {
+    try {
+      return await this.#context.images(dnodeId, vgId, 'logRange', {});
+    } catch (error) {
+      const report = this.#context.cluster.liveness.of(dnodeId).vnodes.get(vgId);
+      const isAbsent = error instanceof TaosError && error.code === ErrorCode.VND_INVALID_VGROUP_ID;
+      if (isAbsent || report === undefined || report.damage !== undefined) return undefined;
+      throw error;
+    }
+  }
+
+  /** Returns whether the target has all that it wants of the source. */
+  async #copy(vgId: VgId, source: number, target: number, start: LogRange): Promise<boolean> {
+    let range = start;
+    for (let copied = 0; range.wantsEarlier;) {
+      if (copied >= STEP_BYTES) return false;
+      const bytes = await this.#read(vgId, source, range.first);
+      if (bytes === undefined) break;
+      range = await this.#context.images(target, vgId, 'prependLog', { bytes });
+      copied += bytes.length;
+    }
+    return true;
+  }
+
+  /** Records that are corrupt at their source are lost, and must not hold up a move. */
+  async #read(vgId: VgId, source: number, before: number): Promise<Uint8Array | undefined> {
+    const { images, logger } = this.#context;
+    try {
+      return await images(source, vgId, 'readLogBefore', { before });
+    } catch (error) {
+      if (!(error instanceof TaosError) || error.code !== ErrorCode.TDB_FILE_CORRUPTED) throw error;
+      logger.warn(
+        'MND',
+        `vgId:${vgId}, the WAL before version ${before} is not copied: ${sentenceOf(error)}`,
+      );
+      return undefined;
+    }
+  }
+}

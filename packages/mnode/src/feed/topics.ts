@@ -1,0 +1,114 @@
+/** `create topic`, `drop topic` and `drop consumer group`. A coordinator has planned the topic's query before. */
+import { ErrorCode, TaosError, invalidOperation, requireAccess } from '@tdnode/common';
+import type { AdminResult, Session } from '@tdnode/rpc';
+import { tablesOf } from '@tdnode/sql';
+import type { CreateTopic, DropConsumerGroup, DropTopic, TopicSource } from '@tdnode/sql';
+import { dbByName, done } from '../catalog/databases.ts';
+import { checkTableName, tableMeta } from '../catalog/tables.ts';
+import { commit, noSuchTable, requireDb, requireUser, stateOf, type Context } from '../context.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { findTopic } from '../sdb/state.ts';
+import { commitReaders, requireTopic } from './commit-feed.ts';
+import type { Members } from './members.ts';
+
+const TOPICS_MAX = 1000;
+const SQL_BYTES_MAX = 16_384;
+
+/** `sql` is the statement's text. */
+export async function createTopic(
+  context: Context,
+  statement: CreateTopic,
+  session: Session,
+  sql: string,
+): Promise<AdminResult> {
+  const { name, source, ifNotExists, start, end } = statement;
+  const state = stateOf(context);
+  checkTableName(name);
+  if (findTopic(state, name) !== undefined) {
+    if (ifNotExists) return done;
+    throw new TaosError(ErrorCode.MND_TOPIC_ALREADY_EXIST, undefined, { detail: name });
+  }
+  const text = sql.slice(start, end);
+  if (Buffer.byteLength(text) > SQL_BYTES_MAX)
+    throw invalidOperation('sql too long', `the limit is ${SQL_BYTES_MAX} bytes`);
+  const { db, sourceUid } = sourceOf(context, source, session);
+  if (db.feed.topics.size >= TOPICS_MAX)
+    throw invalidOperation(
+      'too many topics',
+      `database ${db.name} has ${TOPICS_MAX}, which is the limit`,
+    );
+  const { user, timezone, dialect } = session;
+  const uid = context.sdb.version + 1;
+  const topic = {
+    name,
+    uid,
+    sourceUid,
+    user,
+    timezone,
+    dialect,
+    created: context.clock.now(),
+    sql: text,
+  };
+  await commitReaders(context, db, { kind: 'putTopic', db: db.name, topic });
+  return done;
+}
+
+function sourceOf(
+  context: Context,
+  source: TopicSource,
+  session: Session,
+): { readonly db: DbState; readonly sourceUid: number } {
+  if (source.what === 'database') return { db: dbByName(context, source.db), sourceUid: 0 };
+  const table = source.what === 'stable' ? source.table : tablesOf(source.select)[0]!;
+  const db = requireDb(context, table.db, session);
+  const meta = tableMeta(db, table.name);
+  if (meta === undefined) throw noSuchTable(`${db.name}.${table.name}`);
+  return { db, sourceUid: meta.uid };
+}
+
+/** Its groups and their offsets go with it. */
+export async function dropTopic(
+  context: Context,
+  { name, ifExists, isForced }: DropTopic,
+  session: Session,
+  members: Members,
+): Promise<AdminResult> {
+  if (ifExists && findTopic(stateOf(context), name) === undefined) return done;
+  const { db, topic } = requireTopic(context, name);
+  requireAccess(requireUser(context, session.user), [{ db: db.name, right: 'write' }]);
+  if (!isForced)
+    for (const group of topic.groups.keys()) requireIdle(members, name, group, 'topic');
+  await commitReaders(context, db, { kind: 'dropTopic', db: db.name, name });
+  return done;
+}
+
+/** The group starts anew when one of its consumers subscribes again. */
+export async function dropConsumerGroup(
+  context: Context,
+  { topic: name, group, ifExists, isForced }: DropConsumerGroup,
+  session: Session,
+  members: Members,
+): Promise<AdminResult> {
+  if (ifExists && findTopic(stateOf(context), name)?.topic.groups.has(group) !== true) return done;
+  const { db, topic } = requireTopic(context, name);
+  requireAccess(requireUser(context, session.user), [{ db: db.name, right: 'write' }]);
+  if (!topic.groups.has(group)) throw noSuchGroup(name, group);
+  if (!isForced) requireIdle(members, name, group, 'consumer group');
+  await commit(context, [{ kind: 'dropReader', db: db.name, topic: name, reader: group }]);
+  return done;
+}
+
+/** 915. */
+export function noSuchGroup(topic: string, group: string): TaosError {
+  return new TaosError(ErrorCode.MND_INVALID_TOPIC_OPTION, 'Consumer group does not exist', {
+    detail: `topic ${topic} has no consumer group ${group}`,
+  });
+}
+
+function requireIdle(members: Members, topic: string, group: string, what: string): void {
+  members.expire();
+  if (members.of({ topic, group }).length === 0) return;
+  throw new TaosError(ErrorCode.MND_INVALID_TOPIC_OPTION, 'Topic is subscribed', {
+    detail: `group ${group} has consumers of topic ${topic}; close them, or use drop ${what} force`,
+  });
+}

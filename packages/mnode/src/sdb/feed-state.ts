@@ -1,0 +1,39 @@
+/** What the mnode stores of one database's change feed: its topics, and how far each reader is. */
+import type { FeedKeep, TopicDefinition } from '@tdnode/rpc';
+
+/** A consumer group in one topic, or a continuous query. */
+export interface ReaderState {
+  /** The next offset to read, by vgroup. */
+  readonly offsets: Map<number, number>;
+  /** See `FeedProgress`. */
+  completeBefore: number;
+}
+
+/** A topic and its consumer groups. */
+export interface TopicState {
+  readonly definition: Omit<TopicDefinition, 'db'>;
+  readonly groups: Map<string, ReaderState>;
+}
+
+/** A part of `DbState`. */
+export interface FeedState {
+  readonly topics: Map<string, TopicState>;
+  /** The continuous queries that read this database, by the uid of their result table, which may be in another one. */
+  readonly streams: Map<number, ReaderState>;
+  /** `wal_retention_period` and `wal_retention_size`; 0: as taos.cfg says. */
+  keep: FeedKeep;
+}
+
+/** That of a new database. */
+export function emptyFeed(): FeedState {
+  return { topics: new Map(), streams: new Map(), keep: { ms: 0, bytes: 0 } };
+}
+
+/** The limits within which vnodes keep flushed WAL for the feed; undefined: it has no readers. */
+export function feedKeepOf(
+  { topics, streams, keep }: FeedState,
+  defaults: FeedKeep,
+): FeedKeep | undefined {
+  if (topics.size === 0 && streams.size === 0) return undefined;
+  return { ms: keep.ms || defaults.ms, bytes: keep.bytes || defaults.bytes };
+}

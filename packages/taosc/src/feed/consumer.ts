@@ -1,0 +1,244 @@
+/** A member of a consumer group. It reports to the mnode leader, which answers with the vgroups that it is to read. */
+import { randomBytes } from 'node:crypto';
+import { ErrorCode, TaosError, invalidOperation, sentenceOf, type Logger } from '@tdnode/common';
+import type { ConsumerReport, FeedOffsets } from '@tdnode/rpc';
+import type { SelectEnvironment } from '../select.ts';
+import type { RequestContext } from '../sql-service.ts';
+import { isTransient } from './feed-requests.ts';
+import type { Consumer, ConsumerOptions, FeedMessage, VgroupAssignment } from './feed-types.ts';
+import { GroupTopic, invalidOffset, type GroupMember } from './group-topic.ts';
+import { Polling, requireRead } from './polling.ts';
+
+const HEARTBEAT_MS = 500;
+/** How often positions are stored that have passed no rows, ms. */
+const IDLE_COMMIT_MS = 10_000;
+const NAME_BYTES_MAX = 192;
+const TOPICS_MAX = 100;
+const SESSION_MS = { least: 2000, most: 1_800_000 };
+
+type Client = Pick<RequestContext, 'user' | 'clientAddress'>;
+
+/** Joins a group. The rows that are acknowledged after this has resolved are delivered to the group. Throws TaosError. */
+export async function joinGroup(
+  options: ConsumerOptions,
+  client: Client,
+  environment: SelectEnvironment,
+  logger: Logger,
+): Promise<Consumer> {
+  checkOptions(options);
+  const consumer = new GroupConsumer(options, client, environment, logger);
+  try {
+    await consumer.join();
+    return consumer;
+  } catch (error) {
+    await consumer.close(false);
+    throw error;
+  }
+}
+
+function checkOptions({ group, clientId, topics, sessionMs }: ConsumerOptions): void {
+  const refuse = (detail: string): never => {
+    throw invalidOperation('invalid consumer option', detail);
+  };
+  if (group === '') refuse('group.id is missing');
+  for (const name of [group, clientId, ...topics])
+    if (Buffer.byteLength(name) > NAME_BYTES_MAX)
+      refuse(`${name.slice(0, 32)}… is longer than ${NAME_BYTES_MAX} bytes`);
+  if (topics.length === 0 || topics.length > TOPICS_MAX)
+    refuse(`${topics.length} topics: must be 1 to ${TOPICS_MAX}`);
+  if (!(sessionMs >= SESSION_MS.least && sessionMs <= SESSION_MS.most))
+    refuse(`session.timeout.ms ${sessionMs}: must be ${SESSION_MS.least} to ${SESSION_MS.most}`);
+}
+
+class GroupConsumer implements Consumer, GroupMember {
+  readonly id = `0x${randomBytes(8).toString('hex')}`;
+  readonly options: ConsumerOptions;
+  readonly environment: SelectEnvironment;
+  readonly onChange: () => void;
+  readonly #client: Client;
+  readonly #logger: Logger;
+  readonly #polling: Polling;
+  readonly #topics = new Map<string, GroupTopic>();
+  /** Ms since 1970. */
+  readonly #subscribedAt: number;
+  #polledAt = 0;
+  #isMember = false;
+  /** Monotonic ms; Infinity during a poll. */
+  #idleSince: number;
+  #autoCommitAt = 0;
+  #idleCommitAt = 0;
+  /** Calls to the mnode follow each other, so that an older offset never replaces a newer one. Never rejects. */
+  #last: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    options: ConsumerOptions,
+    client: Client,
+    environment: SelectEnvironment,
+    logger: Logger,
+  ) {
+    this.options = options;
+    this.environment = environment;
+    this.#client = { user: client.user, clientAddress: client.clientAddress };
+    this.#logger = logger;
+    this.#polling = new Polling(environment, client.user);
+    this.onChange = this.#polling.wake;
+    this.#subscribedAt = environment.clock.now();
+    this.#idleSince = environment.clock.monotonic();
+  }
+
+  get topics(): readonly string[] {
+    return [...this.#topics.keys()];
+  }
+
+  async join(): Promise<void> {
+    for (const name of new Set(this.options.topics)) {
+      const definition = await this.environment.mnode.feed('topic', { name });
+      await requireRead(this.environment, this.#client.user, definition.db);
+      const topic = await GroupTopic.open(definition, this);
+      this.#topics.set(name, topic);
+      this.#polling.topics.push(topic.reader);
+    }
+    await this.#heartbeat();
+    this.#polling.repeat(HEARTBEAT_MS, () => this.#inOrder(() => this.#maintain()));
+  }
+
+  async poll(waitMs: number): Promise<FeedMessage | undefined> {
+    const { clock } = this.environment;
+    this.#polledAt = clock.now();
+    this.#idleSince = Infinity;
+    for (const topic of this.#topics.values()) topic.noteProcessed();
+    try {
+      return await this.#polling.poll(waitMs);
+    } finally {
+      this.#idleSince = clock.monotonic();
+    }
+  }
+
+  async commit(): Promise<void> {
+    await this.#requireRights();
+    await this.#inOrder(() => this.#commitAll((topic) => topic.positions(false)));
+  }
+
+  async commitOffset(name: string, vgId: number, offset: number): Promise<void> {
+    const topic = this.#topic(name);
+    await this.#requireRights();
+    await topic.requireOffset(vgId, offset);
+    const reader = topic.requireReader(vgId);
+    // Storing idle positions must not undo this choice.
+    if (offset < reader.position) reader.takenEnd = Math.max(reader.takenEnd, reader.position);
+    const refused = await this.#inOrder(() => topic.commit([[vgId, offset]]));
+    if (refused.length > 0)
+      throw invalidOffset(`vgroup ${vgId} of topic ${name} has another consumer now`);
+  }
+
+  async committed(name: string, vgId: number): Promise<number | undefined> {
+    const key = { topic: this.#topic(name).reader.name, group: this.options.group };
+    return new Map(await this.environment.mnode.feed('committed', key)).get(vgId);
+  }
+
+  position(name: string, vgId: number): number {
+    return this.#topic(name).requireReader(vgId).position;
+  }
+
+  async seek(name: string, vgId: number, offset: number): Promise<void> {
+    const topic = this.#topic(name);
+    await topic.requireOffset(vgId, offset);
+    topic.requireReader(vgId);
+    if (!this.#polling.isClosed) topic.reader.seek(vgId, offset);
+  }
+
+  assignment(name: string): Promise<VgroupAssignment[]> {
+    const topic = this.#topic(name);
+    const vgIds = [...topic.reader.readers.keys()].toSorted((a, b) => a - b);
+    return Promise.all(vgIds.map((vgId) => topic.assignmentOf(vgId)));
+  }
+
+  async close(isDone: boolean): Promise<void> {
+    if (this.#polling.isClosed) return;
+    this.#polling.close();
+    const isAutomatic = this.options.autoCommitMs !== undefined;
+    const commit = (): Promise<void> =>
+      this.#commitAll((topic) => (isAutomatic ? topic.positions(!isDone) : topic.idlePositions()));
+    const leave = (): Promise<void> =>
+      this.environment.mnode.feed('leave', { consumerId: this.id });
+    for (const step of [commit, leave])
+      await this.#inOrder(step).catch((error: unknown) => {
+        const level = isTransient(error) ? 'warn' : 'info';
+        this.#logger[level](
+          'QRY',
+          `consumer ${this.id} did not leave its group cleanly: ${sentenceOf(error)}`,
+        );
+      });
+  }
+
+  /** Runs in the background. */
+  async #maintain(): Promise<void> {
+    const { autoCommitMs, maxPollMs } = this.options;
+    const now = this.environment.clock.monotonic();
+    if (this.#polling.isClosed) return;
+    if (autoCommitMs !== undefined && now >= this.#autoCommitAt) {
+      this.#autoCommitAt = now + autoCommitMs;
+      await this.#commitAll((topic) => topic.positions(true));
+    }
+    if (now >= this.#idleCommitAt) {
+      this.#idleCommitAt = now + IDLE_COMMIT_MS;
+      await this.#commitAll((topic) => topic.idlePositions());
+    }
+    if (now - this.#idleSince >= maxPollMs) return this.#giveUpVgroups();
+    await this.#heartbeat();
+    for (const { reader } of this.#topics.values()) await reader.checkSource();
+  }
+
+  async #heartbeat(): Promise<void> {
+    this.#isMember = true;
+    const assignments = await this.environment.mnode.feed('heartbeat', this.#report());
+    if (this.#polling.isClosed) return;
+    const lost = [...this.#topics.values()].map(
+      (topic, i) => [topic, topic.assign(assignments[i]!)] as const,
+    );
+    if (this.options.autoCommitMs !== undefined)
+      for (const [topic, offsets] of lost) await topic.commit(offsets);
+  }
+
+  async #giveUpVgroups(): Promise<void> {
+    if (!this.#isMember) return;
+    for (const { reader } of this.#topics.values()) reader.release();
+    await this.environment.mnode.feed('leave', { consumerId: this.id });
+    this.#isMember = false;
+  }
+
+  #report(): ConsumerReport {
+    const { group, clientId, sessionMs } = this.options;
+    const { user, clientAddress: address } = this.#client;
+    const topics = Array.from(this.#topics, ([name, { uid, reader }]) => ({
+      name,
+      uid,
+      vgIds: [...reader.readers.keys()],
+    }));
+    const times = { subscribedAt: this.#subscribedAt, polledAt: this.#polledAt };
+    return { id: this.id, group, clientId, user, address, sessionMs, topics, ...times };
+  }
+
+  async #commitAll(offsetsOf: (topic: GroupTopic) => FeedOffsets): Promise<void> {
+    for (const topic of this.#topics.values()) await topic.commit(offsetsOf(topic));
+  }
+
+  async #requireRights(): Promise<void> {
+    for (const { reader } of this.#topics.values())
+      await requireRead(this.environment, this.#client.user, reader.source.db);
+  }
+
+  #topic(name: string): GroupTopic {
+    const topic = this.#topics.get(name);
+    if (topic !== undefined) return topic;
+    throw new TaosError(ErrorCode.MND_INVALID_TOPIC, undefined, {
+      detail: `this consumer does not subscribe to ${name}`,
+    });
+  }
+
+  #inOrder<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#last.then(work);
+    this.#last = Promise.allSettled([result]);
+    return result;
+  }
+}

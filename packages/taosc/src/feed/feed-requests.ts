@@ -1,0 +1,97 @@
+/** Single requests for the feed of a vgroup. */
+import { ErrorCode, TaosError, assert, type VgId } from '@tdnode/common';
+import { NetworkError, OLDEST_OFFSET, RedirectError, decodeFeedFrame } from '@tdnode/rpc';
+import type { FeedHead, FeedLayout, FeedOffsets, FeedRequest, FeedSplit } from '@tdnode/rpc';
+import type { FragmentStream, VnodeService } from '@tdnode/rpc';
+import type { FeedStart } from './feed-types.ts';
+
+type Vnodes = Pick<VnodeService, 'query'>;
+
+/** Failures that pass when a vgroup or the mnode has a leader again. */
+const TRANSIENT: ReadonlySet<number> = new Set([
+  ErrorCode.APP_NOT_READY,
+  ErrorCode.MND_ACTION_IN_PROGRESS,
+  ErrorCode.MND_NOT_READY,
+  ErrorCode.RPC_NOT_READY,
+  ErrorCode.RPC_NETWORK_UNAVAIL,
+  ErrorCode.VND_INVALID_VGROUP_ID,
+  ErrorCode.VND_IS_BALANCING,
+  ErrorCode.VND_IS_CLOSING,
+  ErrorCode.VND_IS_DROPPING,
+  ErrorCode.VND_NOT_SYNCED,
+]);
+
+/** Whether a reader retries after this error without telling its client. */
+export function isTransient(error: unknown): boolean {
+  if (error instanceof NetworkError || error instanceof RedirectError) return true;
+  return error instanceof TaosError && TRANSIENT.has(error.code);
+}
+
+/** The head of a response, and the frames after it. */
+export async function openResponse(
+  stream: FragmentStream,
+): Promise<{ readonly head: FeedHead; readonly rest: AsyncIterable<Uint8Array> }> {
+  const frames = stream[Symbol.asyncIterator]();
+  const first = await frames.next();
+  if (first.done === true) throw new TaosError(ErrorCode.VND_IS_CLOSING);
+  const head = decodeFeedFrame(first.value);
+  assert(head?.kind === 'head', 'a response of the feed begins with its head');
+  return { head, rest: { [Symbol.asyncIterator]: () => frames } };
+}
+
+/** The response to a request that wants no rows. */
+export async function headOf(
+  vnodes: Vnodes,
+  vgId: number,
+  request: Omit<FeedRequest, 'kind' | 'waitMs'>,
+): Promise<FeedHead> {
+  const stream = vnodes.query(vgId as VgId, {
+    kind: 'feed',
+    waitMs: 0,
+    ...request,
+  } satisfies FeedRequest);
+  try {
+    return (await openResponse(stream)).head;
+  } finally {
+    stream.cancel();
+  }
+}
+
+/** The vgroups that were split from one. */
+export function splitsOf({ vgroups }: FeedLayout, parent: number): FeedSplit[] {
+  const children = vgroups.filter((vgroup) => vgroup.parent === parent);
+  return children.map(({ vgId, parentOffset }) => ({ vgId, offset: parentOffset }));
+}
+
+/** What a vgroup retains, once all that it has logged is final. It keeps its records from `start` on for a while. */
+export function boundsOf(
+  vnodes: Vnodes,
+  vgId: number,
+  splits: readonly FeedSplit[] = [],
+  start: FeedStart = 'latest',
+): Promise<FeedHead> {
+  const from = start === 'earliest' ? OLDEST_OFFSET : Number.MAX_SAFE_INTEGER;
+  return headOf(vnodes, vgId, { selection: { kind: 'bounds' }, from, splits });
+}
+
+/** The offsets of a new reader. A vgroup that comes back with `undrop` is read from wherever it begins then. */
+export async function startOffsets(
+  vnodes: Vnodes,
+  layout: FeedLayout,
+  start: FeedStart,
+): Promise<FeedOffsets> {
+  const open = await Promise.all(
+    layout.vgroups.map(async ({ vgId }) => {
+      const { begin, end } = await boundsOf(vnodes, vgId, splitsOf(layout, vgId), start);
+      return [vgId, start === 'earliest' ? begin : end] as const;
+    }),
+  );
+  return [...open, ...layout.closed.map((vgId) => [vgId, OLDEST_OFFSET] as const)];
+}
+
+/** The error of a reader whose next rows are gone. */
+export function rowsLost(detail: string): TaosError {
+  return new TaosError(ErrorCode.WAL_SIZE_LIMIT, 'Offset is out of range', {
+    detail: `${detail}, so rows were missed. To go on, seek to a retained offset, drop the consumer group, or subscribe without the resume token`,
+  });
+}

@@ -1,0 +1,191 @@
+/** What a topic or subscription selects from the feed, planned against the current schema, and how its responses become rows. */
+import {
+  ErrorCode,
+  TaosError,
+  assert,
+  decodeOwnBatch,
+  invalidOperation,
+  nextTurn,
+  timeZone,
+} from '@tdnode/common';
+import type { Batch, Precision, StrVector } from '@tdnode/common';
+import {
+  planSubscription,
+  runPlan,
+  subscribedTable,
+  withTicks,
+  type QueryPlan,
+} from '@tdnode/query';
+import { decodeFeedFrame } from '@tdnode/rpc';
+import type { FeedSchema, FeedSelection, Session, TableMeta, TopicDefinition } from '@tdnode/rpc';
+import { parseStatement, printExpression, printName, printTableName } from '@tdnode/sql';
+import type { SelectStatement, TopicSource } from '@tdnode/sql';
+import { planEnvironmentOf, type SelectEnvironment } from '../select.ts';
+import type { FeedRows, Subscription } from './feed-types.ts';
+
+/** A source as it was written. */
+export interface SourceText {
+  readonly source: TopicSource;
+  readonly session: Session;
+  /** The value of `now`, ms since 1970. */
+  readonly now: number;
+  /** The table or supertable that it was created for; omitted: whichever has the name. */
+  readonly uid?: number;
+}
+
+/** One plan of a source. */
+export interface FeedSource {
+  readonly db: string;
+  /** Undefined for a database. */
+  readonly table: TableMeta | undefined;
+  readonly selection: FeedSelection;
+  readonly head: Subscription['head'];
+  /** The rows in the frames that follow a head. */
+  rowsOf(frames: AsyncIterable<Uint8Array>): AsyncGenerator<FeedRows>;
+}
+
+/** The source of a stored topic. */
+export function textOfTopic({
+  sql,
+  db,
+  user,
+  timezone,
+  dialect,
+  created,
+  sourceUid,
+}: TopicDefinition): SourceText {
+  const statement = parseStatement(sql, { dialect });
+  assert(statement.kind === 'createTopic', 'a topic keeps the statement that created it');
+  return {
+    source: statement.source,
+    session: { user, db, timezone, dialect },
+    now: created,
+    uid: sourceUid,
+  };
+}
+
+/** Throws TaosError if the source does not exist, or cannot be subscribed to. */
+export async function planSource(
+  text: SourceText,
+  environment: SelectEnvironment,
+): Promise<FeedSource> {
+  const { source, session, now } = text;
+  if (source.what === 'database') return databaseSource(source.db, environment);
+  const table = await tableOf(
+    text,
+    source.what === 'stable' ? source.table : subscribedTable(source.select),
+    environment,
+  );
+  const select = source.what === 'select' ? source.select : stableSelect(source, table, session);
+  const clock = { now: () => now, monotonic: () => environment.clock.monotonic() };
+  const zoned = { ...session, zone: timeZone(session.timezone) };
+  const known = await planEnvironmentOf(select, zoned, { ...environment, clock });
+  const { plan, fragment } = planSubscription(select, { ...known, table: () => table });
+  const { uid, schemaUid, schema, db, name } = table;
+  const hasTables = source.what === 'stable';
+  const columns = hasTables ? plan.columns.slice(0, -1) : plan.columns;
+  const { precision } = plan;
+  return {
+    db,
+    table,
+    selection: { kind: 'rows', uid, schemaUid, schemaVersion: schema.version, fragment },
+    head: { columns, precision, hasTables },
+    async *rowsOf(frames) {
+      for await (const batch of resultOf(plan, frames))
+        if (batch.rows > 0)
+          yield {
+            columns,
+            precision,
+            source: name,
+            ...(hasTables ? withTables(batch) : { batch, tables: undefined }),
+          };
+    },
+  };
+}
+
+function resultOf(plan: QueryPlan, frames: AsyncIterable<Uint8Array>): AsyncGenerator<Batch> {
+  return runPlan(plan, { open: () => frames, pause: () => nextTurn() });
+}
+
+async function tableOf(
+  { session, uid }: SourceText,
+  { db = session.db, name }: { readonly db?: string | undefined; readonly name: string },
+  { mnode }: SelectEnvironment,
+): Promise<TableMeta> {
+  if (db === undefined)
+    throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
+      detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
+    });
+  const [table] = await mnode.tables(db, [name]);
+  if (table !== undefined && table.uid === (uid ?? table.uid)) return table;
+  const detail =
+    uid === undefined
+      ? `there is no table ${db}.${name}`
+      : `the subscribed table ${db}.${name} was dropped; undrop it, or create the topic again`;
+  throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, { detail });
+}
+
+/** All columns, without tags, and then the table's name. */
+function stableSelect(
+  { where }: Extract<TopicSource, { what: 'stable' }>,
+  table: TableMeta,
+  { dialect }: Session,
+): SelectStatement {
+  if (table.kind !== 'stable')
+    throw invalidOperation(
+      'invalid query of a subscription',
+      `${table.name} is not a supertable; use as select`,
+    );
+  const columns = table.schema.columns.map(({ name }) => printName(name)).join(', ');
+  const condition = where === undefined ? '' : ` where ${printExpression(where)}`;
+  const select = parseStatement(
+    `select ${columns}, tbname from ${printTableName(table)}${condition}`,
+    { dialect },
+  );
+  assert(select.kind === 'select', 'this is a select');
+  return select;
+}
+
+async function databaseSource(db: string, { mnode }: SelectEnvironment): Promise<FeedSource> {
+  const meta = await mnode.database(db);
+  if (meta === undefined)
+    throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+      detail: `there is no database ${db}`,
+    });
+  const { precision } = meta.options;
+  const selection = { kind: 'database' } as const;
+  return {
+    db,
+    table: undefined,
+    selection,
+    head: undefined,
+    rowsOf: (frames) => databaseRows(frames, precision),
+  };
+}
+
+async function* databaseRows(
+  frames: AsyncIterable<Uint8Array>,
+  precision: Precision,
+): AsyncGenerator<FeedRows> {
+  let schema: FeedSchema | undefined;
+  for await (const bytes of frames) {
+    const frame = decodeFeedFrame(bytes);
+    if (frame?.kind === 'schema') schema = frame;
+    if (frame !== undefined) continue;
+    assert(schema !== undefined, 'a schema precedes its rows');
+    const { columns, name } = schema;
+    const { batch, tables } = withTables(decodeOwnBatch(bytes));
+    yield {
+      columns,
+      precision,
+      source: name,
+      tables,
+      batch: precision === 'ns' ? withTicks(batch, columns) : batch,
+    };
+  }
+}
+
+/** Takes the last column of a batch as the names of its tables. */
+function withTables({ rows, columns }: Batch): Pick<FeedRows, 'batch' | 'tables'> {
+  return { batch: { rows, columns: columns.slice(0, -1) }, tables: columns.at(-1) as StrVector };
+}

@@ -1,0 +1,67 @@
+/** The result of `subscribe`: the rows of a subscription, until the statement is killed or its client leaves. */
+import {
+  ErrorCode,
+  SqlType,
+  TABLE_NAME_MAX,
+  TaosError,
+  invalidOperation,
+  type Batch,
+} from '@tdnode/common';
+import type { Session } from '@tdnode/rpc';
+import type { Subscribe } from '@tdnode/sql';
+import type { SelectEnvironment, SelectResult } from '../select.ts';
+import type { AnswerColumn } from '../sql-service.ts';
+import type { StopSignal } from '../stop-signal.ts';
+import type { Subscription } from './feed-types.ts';
+import { openSubscription } from './subscription.ts';
+
+const TABLE_COLUMN: AnswerColumn = { name: 'tbname', type: SqlType.BINARY, bytes: TABLE_NAME_MAX };
+
+/** The topic of a supertable gets `tbname` as a last column. Throws TaosError. */
+export async function executeSubscribe(
+  { source, from }: Subscribe,
+  session: Session,
+  environment: SelectEnvironment,
+  signal: StopSignal,
+): Promise<SelectResult> {
+  const subscription = await openSubscription(source, from, session, environment);
+  const { head } = subscription;
+  signal.addEventListener('abort', () => subscription.close());
+  if (head === undefined || signal.aborted) subscription.close();
+  if (head === undefined)
+    throw invalidOperation(
+      'invalid query of a subscription',
+      'the tables of a database have different columns, which one result cannot hold; use a consumer or the HTTP stream',
+    );
+  const columns = head.hasTables ? [...head.columns, TABLE_COLUMN] : head.columns;
+  return {
+    kind: 'rows',
+    columns,
+    precision: head.precision,
+    batches: batchesOf(subscription, head.columns, signal),
+  };
+}
+
+async function* batchesOf(
+  subscription: Subscription,
+  columns: readonly AnswerColumn[],
+  signal: StopSignal,
+): AsyncGenerator<Batch> {
+  const described = JSON.stringify(columns);
+  try {
+    while (!signal.aborted) {
+      const message = await subscription.poll(Infinity);
+      if (message === undefined) return;
+      if (JSON.stringify(message.columns) !== described)
+        throw new TaosError(ErrorCode.TDB_IVD_TB_SCHEMA_VERSION, undefined, {
+          detail: `the columns of ${message.source} have changed; subscribe again`,
+        });
+      const { batch, tables } = message;
+      yield tables === undefined
+        ? batch
+        : { rows: batch.rows, columns: [...batch.columns, tables] };
+    }
+  } finally {
+    subscription.close();
+  }
+}

@@ -1,0 +1,107 @@
+/** What subscriptions and consumers share: waiting for a message, the user's right to read, and work that repeats in the background. */
+import { requireAccess } from '@tdnode/common';
+import type { SelectEnvironment } from '../select.ts';
+import { isTransient } from './feed-requests.ts';
+import type { FeedMessage } from './feed-types.ts';
+import type { TopicReader } from './topic-reader.ts';
+import { Waker } from './waker.ts';
+
+/** A waiting poll checks the user's rights at least this often, ms. */
+const RIGHTS_MS = 1000;
+
+/** Throws 771 unless the user may read the database now. */
+export async function requireRead(
+  { mnode }: SelectEnvironment,
+  name: string,
+  db: string,
+): Promise<void> {
+  requireAccess(mnode.peekUser?.(name) ?? (await mnode.user(name)), [{ db, right: 'read' }]);
+}
+
+/** The topics of one client. */
+export class Polling {
+  /** The one that was served longest ago comes first. */
+  readonly topics: TopicReader[] = [];
+  readonly #environment: SelectEnvironment;
+  readonly #user: string;
+  readonly #polls = new Waker();
+  readonly #background = new Waker();
+  /** The lasting error of the background work. */
+  #problem: unknown;
+  #isClosed = false;
+
+  constructor(environment: SelectEnvironment, user: string) {
+    this.#environment = environment;
+    this.#user = user;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Lets a waiting poll look again. */
+  readonly wake = (): void => this.#polls.wake();
+
+  /** `FeedReader.poll`. */
+  async poll(waitMs: number): Promise<FeedMessage | undefined> {
+    const { clock } = this.#environment;
+    const deadline = clock.monotonic() + waitMs;
+    for (;;) {
+      const mayRead = await this.#mayRead();
+      if (this.#isClosed) return undefined;
+      if (this.#problem !== undefined) throw this.#problem;
+      const message = mayRead ? this.#take() : undefined;
+      const leftMs = deadline - clock.monotonic();
+      if (message !== undefined || leftMs <= 0) return message;
+      await this.#polls.wait(Math.min(leftMs, RIGHTS_MS));
+    }
+  }
+
+  /** Runs `work` until `close`, with a pause before each run. Polls throw its error for as long as it fails, unless that is transient. */
+  repeat(pauseMs: number, work: () => Promise<void>): void {
+    void (async () => {
+      for (
+        await this.#background.wait(pauseMs);
+        !this.#isClosed;
+        await this.#background.wait(pauseMs)
+      ) {
+        try {
+          await work();
+          this.#problem = undefined;
+        } catch (error) {
+          if (!isTransient(error)) this.#problem = error;
+          this.wake();
+        }
+      }
+    })();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const topic of this.topics) topic.close();
+    this.#background.wake();
+    this.wake();
+  }
+
+  /** False while the mnode cannot be asked. */
+  async #mayRead(): Promise<boolean> {
+    try {
+      for (const { source } of this.topics)
+        await requireRead(this.#environment, this.#user, source.db);
+      return true;
+    } catch (error) {
+      if (isTransient(error)) return false;
+      throw error;
+    }
+  }
+
+  #take(): FeedMessage | undefined {
+    for (const [at, topic] of this.topics.entries()) {
+      const message = topic.take();
+      if (message === undefined) continue;
+      this.topics.push(...this.topics.splice(at, 1));
+      return message;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,89 @@
+/** A reader of all vgroups of a topic or select, outside any consumer group. */
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { FeedLayout, Session, TopicDefinition } from '@tdnode/rpc';
+import { subscribedTable } from '@tdnode/query';
+import type { Subscribe } from '@tdnode/sql';
+import type { SelectEnvironment } from '../select.ts';
+import { startOffsets } from './feed-requests.ts';
+import { planSource, textOfTopic, type SourceText } from './feed-source.ts';
+import type { FeedStart, Subscription } from './feed-types.ts';
+import { Polling, requireRead } from './polling.ts';
+import { decodeToken, encodeToken } from './resume-token.ts';
+import { TopicReader } from './topic-reader.ts';
+
+/** How often it looks for new vgroups and changed tables, ms. */
+const REFRESH_MS = 500;
+
+/** Where a subscription begins. */
+export type SubscriptionStart = FeedStart | { readonly token: string };
+
+/** Rows that are acknowledged after it has resolved are delivered. Throws TaosError. */
+export async function openSubscription(
+  what: Subscribe['source'],
+  start: SubscriptionStart,
+  session: Session,
+  environment: SelectEnvironment,
+): Promise<Subscription> {
+  const { mnode, vnodes, clock } = environment;
+  const topic = 'topic' in what ? await mnode.feed('topic', { name: what.topic }) : undefined;
+  const named = 'select' in what ? (subscribedTable(what.select).db ?? session.db) : topic?.db;
+  if (named !== undefined) await requireRead(environment, session.user, named);
+  const text: SourceText =
+    'select' in what
+      ? { source: { what: 'select', select: what.select }, session, now: clock.now() }
+      : textOfTopic(topic!);
+  const source = await planSource(text, environment);
+  const { db } = source;
+  const layout = await mnode.feed('layout', { db });
+  const { created } = layout;
+  const offsets =
+    typeof start === 'string'
+      ? await startOffsets(vnodes, layout, start)
+      : decodeToken(start.token, created);
+  const polling = new Polling(environment, session.user);
+  const reader = new TopicReader({
+    name: topic?.name ?? '',
+    text,
+    source,
+    environment,
+    onChange: polling.wake,
+  });
+  polling.topics.push(reader);
+  reader.assign(layout, vgIdsOf(layout), offsets);
+  polling.repeat(REFRESH_MS, async () => {
+    const now = await currentLayout(environment, { db, created }, topic);
+    if (!polling.isClosed) reader.assign(now, vgIdsOf(now), []);
+    await reader.checkSource();
+  });
+  return {
+    poll: (waitMs) => polling.poll(waitMs),
+    close: () => polling.close(),
+    get head() {
+      return reader.source.head;
+    },
+    get token() {
+      return encodeToken({ created, offsets: reader.offsets });
+    },
+  };
+}
+
+function vgIdsOf({ vgroups }: FeedLayout): number[] {
+  return vgroups.map(({ vgId }) => vgId);
+}
+
+/** Throws if the topic or the database was dropped, also if another has its name now. */
+async function currentLayout(
+  { mnode }: SelectEnvironment,
+  { db, created }: { readonly db: string; readonly created: number },
+  topic: TopicDefinition | undefined,
+): Promise<FeedLayout> {
+  if (topic !== undefined && (await mnode.feed('topic', { name: topic.name })).uid !== topic.uid)
+    throw new TaosError(ErrorCode.MND_INVALID_TOPIC, undefined, {
+      detail: `topic ${topic.name} was dropped`,
+    });
+  const layout = await mnode.feed('layout', { db });
+  if (layout.created === created) return layout;
+  throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+    detail: `database ${db} was dropped`,
+  });
+}

@@ -1,0 +1,152 @@
+/** Reads some vgroups of one topic or select, and hands out their rows in turn. The rows of a table that a split has moved stay in order. */
+import {
+  OLDEST_OFFSET,
+  type FeedLayout,
+  type FeedOffsets,
+  type FeedSplit,
+  type FeedVgroup,
+} from '@tdnode/rpc';
+import type { SelectEnvironment } from '../select.ts';
+import { rowsLost, splitsOf } from './feed-requests.ts';
+import { planSource, type FeedSource, type SourceText } from './feed-source.ts';
+import type { FeedMessage } from './feed-types.ts';
+import { VgroupReader, type VgroupHost } from './vgroup-reader.ts';
+
+/** What it is made of. */
+export interface TopicParts {
+  /** Empty for a select. */
+  readonly name: string;
+  readonly text: SourceText;
+  readonly source: FeedSource;
+  readonly environment: SelectEnvironment;
+  readonly onChange: () => void;
+}
+
+/** It reads nothing until `assign`. */
+export class TopicReader implements VgroupHost {
+  readonly name: string;
+  readonly environment: SelectEnvironment;
+  readonly onChange: () => void;
+  source: FeedSource;
+  readonly #text: SourceText;
+  /** The one that was served longest ago comes first. */
+  readonly #readers = new Map<number, VgroupReader>();
+  /** The last known offsets of the vgroups that it does not read. */
+  readonly #others = new Map<number, number>();
+  /** Vgroups whose position the client has chosen. */
+  readonly #sought = new Set<number>();
+  #layout: FeedLayout = { created: 0, vgroups: [], closed: [] };
+  #vgroups = new Map<number, FeedVgroup>();
+  #replanning: Promise<void> | undefined;
+
+  constructor({ name, text, source, environment, onChange }: TopicParts) {
+    this.name = name;
+    this.#text = { ...text, uid: source.table?.uid ?? 0 };
+    this.source = source;
+    this.environment = environment;
+    this.onChange = onChange;
+  }
+
+  /** The readers of its vgroups. */
+  get readers(): ReadonlyMap<number, VgroupReader> {
+    return this.#readers;
+  }
+
+  /** The offsets after all that was taken, and the last known ones of other vgroups. */
+  get offsets(): FeedOffsets {
+    const own = Array.from(this.#readers, ([vgId, { position }]) => [vgId, position] as const);
+    return [...new Map([...this.#others, ...own])].toSorted(([a], [b]) => a - b);
+  }
+
+  /** Reads these vgroups from now on. One that is new to it begins at its offset in `stored`, or else at its first record. */
+  assign(layout: FeedLayout, vgIds: readonly number[], stored: FeedOffsets): void {
+    this.#layout = layout;
+    this.#vgroups = new Map(layout.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
+    const wanted = new Set(vgIds);
+    for (const [vgId, reader] of this.#readers) {
+      if (wanted.has(vgId)) continue;
+      reader.close();
+      this.#readers.delete(vgId);
+      this.#others.set(vgId, reader.position);
+    }
+    for (const [vgId, offset] of stored) this.#others.set(vgId, offset);
+    for (const vgId of vgIds.filter((id) => !this.#readers.has(id))) {
+      const offset = this.#others.get(vgId) ?? this.#vgroups.get(vgId)!.origin;
+      this.#readers.set(vgId, new VgroupReader(this, vgId, offset));
+    }
+    this.onChange();
+  }
+
+  /** Stops reading all vgroups, until the next `assign`. */
+  release(): void {
+    this.assign(this.#layout, [], []);
+  }
+
+  /** Continues a vgroup that it reads at another offset. */
+  seek(vgId: number, offset: number): void {
+    const before = this.#readers.get(vgId);
+    if (before === undefined) return;
+    before.close();
+    const reader = new VgroupReader(this, vgId, offset);
+    reader.takenEnd = Math.max(before.takenEnd, offset);
+    this.#readers.set(vgId, reader);
+    this.#sought.add(vgId);
+  }
+
+  /** The next message, if one is ready. Throws why a vgroup cannot go on, once its earlier rows are taken. */
+  take(): FeedMessage | undefined {
+    let next: VgroupReader | undefined;
+    for (const reader of this.#readers.values()) {
+      if (this.#waitsForParent(reader.vgId)) continue;
+      if (reader.hasRows) next ??= reader;
+      else if (reader.error !== undefined) throw reader.error;
+    }
+    if (next === undefined) return undefined;
+    const { vgId } = next;
+    const { rows, offset } = next.take()!;
+    this.#readers.delete(vgId);
+    this.#readers.set(vgId, next);
+    return { ...rows, topic: this.name, db: this.source.db, vgId, offset };
+  }
+
+  splitsOf(vgId: number): readonly FeedSplit[] {
+    return splitsOf(this.#layout, vgId);
+  }
+
+  /** Throws TaosError if the source's table is gone, or no longer has a selected column. */
+  replan(): Promise<void> {
+    this.#replanning ??= planSource(this.#text, this.environment)
+      .then((source) => void (this.source = source))
+      .finally(() => (this.#replanning = undefined));
+    return this.#replanning;
+  }
+
+  /** Plans again if the source's table has changed. A vnode notices that only while it has the table. */
+  async checkSource(): Promise<void> {
+    const { table } = this.source;
+    if (table === undefined) return;
+    const [now] = await this.environment.mnode.tables(table.db, [table.name]);
+    if (now?.uid !== table.uid || now.schema.version !== table.schema.version) await this.replan();
+  }
+
+  close(): void {
+    for (const reader of this.#readers.values()) reader.close();
+  }
+
+  /** Whether earlier rows of a vgroup's tables are still to be taken from the vgroup that it was split from. */
+  #waitsForParent(vgId: number): boolean {
+    const { parent, parentOffset } = this.#vgroups.get(vgId)!;
+    if (parent === 0) return false;
+    const reader = this.#readers.get(parent);
+    if (reader !== undefined)
+      return reader.position <= parentOffset || this.#waitsForParent(parent);
+    const offset = this.#others.get(parent) ?? OLDEST_OFFSET;
+    const isUnread = offset !== OLDEST_OFFSET && offset <= parentOffset;
+    const hasBegun =
+      this.#sought.has(vgId) || this.#readers.get(vgId)!.position > this.#vgroups.get(vgId)!.origin;
+    if (this.#vgroups.has(parent) || !isUnread || hasBegun) return false;
+    throw rowsLost(
+      `vgroup ${parent} was dropped with unread rows of tables that are now in vgroup ${vgId}`,
+    );
+  }
+}

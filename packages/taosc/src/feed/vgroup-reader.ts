@@ -1,0 +1,165 @@
+/** Reads the feed of one vgroup ahead of its consumer, by a bounded number of batches. */
+import type { VgId } from '@tdnode/common';
+import { OLDEST_OFFSET } from '@tdnode/rpc';
+import type { FeedHead, FeedRequest, FeedSplit, FragmentStream } from '@tdnode/rpc';
+import type { SelectEnvironment } from '../select.ts';
+import { isTransient, openResponse, rowsLost } from './feed-requests.ts';
+import type { FeedSource } from './feed-source.ts';
+import type { FeedRows } from './feed-types.ts';
+import { Waker } from './waker.ts';
+
+/** Batches that are held for the consumer. The vnode sends a few more, as far as its stream's credit allows. */
+const QUEUED_MAX = 2;
+/** How long a vnode holds a read that has no rows yet, ms. */
+const LONG_POLL_MS = 2000;
+const RETRY_MS = 200;
+/** The pause after an error that the consumer is told, ms. */
+const ERROR_RETRY_MS = 2000;
+
+/** What a vgroup's reader needs of its topic's. */
+export interface VgroupHost {
+  readonly environment: Pick<SelectEnvironment, 'mnode' | 'vnodes'>;
+  readonly source: FeedSource;
+  splitsOf(vgId: number): readonly FeedSplit[];
+  /** Plans the source again; throws TaosError. */
+  replan(): Promise<void>;
+  /** Rows or an error can be taken, or the position has advanced. */
+  onChange(): void;
+}
+
+/** Rows, with the offset of their response. */
+export interface OffsetRows {
+  readonly rows: FeedRows;
+  readonly offset: number;
+}
+
+interface Queued extends OffsetRows {
+  /** The offset after their response. */
+  readonly next: number;
+  /** The position once they are taken: `offset` for all but the last rows of a response. */
+  after: number;
+}
+
+/** It begins at once, and runs until `close`. To seek, make another. */
+export class VgroupReader {
+  readonly vgId: number;
+  /** All rows before this offset have been taken. */
+  position: number;
+  /** No row that was taken has this offset or a later one. */
+  takenEnd = 0;
+  /** Why it cannot go on; it keeps trying. */
+  error: unknown;
+  readonly #host: VgroupHost;
+  readonly #queue: Queued[] = [];
+  readonly #waker = new Waker();
+  #next: number;
+  #stream: FragmentStream | undefined;
+  #isClosed = false;
+
+  constructor(host: VgroupHost, vgId: number, offset: number) {
+    this.#host = host;
+    this.vgId = vgId;
+    this.position = this.#next = offset;
+    void this.#run();
+  }
+
+  get hasRows(): boolean {
+    return this.#queue.length > 0;
+  }
+
+  /** The next rows, if there are any. */
+  take(): OffsetRows | undefined {
+    const queued = this.#queue.shift();
+    if (queued === undefined) return undefined;
+    this.position = queued.after;
+    this.takenEnd = queued.next;
+    if (this.#stream !== undefined) this.#waker.wake();
+    return queued;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#queue.length = 0;
+    this.#stream?.cancel();
+    this.#waker.wake();
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#isClosed) {
+      let pauseMs = 0;
+      try {
+        pauseMs = await this.#readOnce();
+        this.error = undefined;
+      } catch (error) {
+        pauseMs = isTransient(error) ? RETRY_MS : ERROR_RETRY_MS;
+        if (!isTransient(error)) this.error = error;
+        this.#host.onChange();
+      } finally {
+        this.#stream?.cancel();
+        this.#stream = undefined;
+      }
+      if (pauseMs > 0 && !this.#isClosed) await this.#waker.wait(pauseMs);
+    }
+  }
+
+  /** Returns how long to pause. A response that breaks off is read again from its beginning. */
+  async #readOnce(): Promise<number> {
+    const host = this.#host;
+    const { source } = host;
+    const request: FeedRequest = {
+      kind: 'feed',
+      selection: source.selection,
+      from: this.#next,
+      waitMs: LONG_POLL_MS,
+      splits: host.splitsOf(this.vgId),
+    };
+    this.#stream = host.environment.vnodes.query(this.vgId as VgId, request);
+    const { head, rest } = await openResponse(this.#stream);
+    if (head.status === 'ok') {
+      await this.#queueRows(source.rowsOf(rest), head);
+      return 0;
+    }
+    if (head.status === 'missing') await this.#recover(head);
+    else if (source === host.source) await host.replan();
+    return head.status === 'outdated' &&
+      source.table?.schema.version !== host.source.table?.schema.version
+      ? 0
+      : RETRY_MS;
+  }
+
+  /** The last rows are known as such only when the response has ended, so each batch waits for the next. */
+  async #queueRows(all: AsyncIterable<FeedRows>, { begin, next }: FeedHead): Promise<void> {
+    const offset = this.#next === OLDEST_OFFSET ? begin : this.#next;
+    let last: FeedRows | undefined;
+    for await (const rows of all) {
+      if (last !== undefined) await this.#push({ rows: last, offset, next, after: offset });
+      if (this.#isClosed) return;
+      last = rows;
+    }
+    if (this.#isClosed) return;
+    this.#next = next;
+    const newest = this.#queue.at(-1);
+    if (last !== undefined) return this.#push({ rows: last, offset, next, after: next });
+    if (newest === undefined) this.position = next;
+    else newest.after = next;
+    this.#host.onChange();
+  }
+
+  async #push(queued: Queued): Promise<void> {
+    this.#queue.push(queued);
+    this.#host.onChange();
+    while (this.#queue.length >= QUEUED_MAX && !this.#isClosed) await this.#waker.wait(Infinity);
+  }
+
+  /** A leader that began with a snapshot may get the records from another replica. */
+  async #recover({ begin, end, first }: FeedHead): Promise<void> {
+    const { vgId } = this;
+    const offset = this.#next;
+    const mayBeElsewhere = offset < first && begin === first;
+    if (mayBeElsewhere && (await this.#host.environment.mnode.feed('recover', { vgId, offset })))
+      return;
+    throw rowsLost(
+      `offset ${offset} of vgroup ${vgId} is outside the retained WAL, which has offsets ${begin} to ${end}`,
+    );
+  }
+}

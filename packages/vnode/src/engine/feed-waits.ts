@@ -1,0 +1,114 @@
+/** Reads of the change feed that wait for records to be written, or to be synced by a majority. A waiting read starts that sync. */
+import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
+import { OLDEST_OFFSET, type FeedRequest } from '@tdnode/rpc';
+import type { Vnode } from '../vnode.ts';
+import type { Scheduler } from './port.ts';
+import type { ToEngine } from './protocol.ts';
+
+/** How long a majority may take to sync, ms. */
+const SYNC_WAIT_MS = 10_000;
+
+type Query = Extract<ToEngine, { kind: 'query' }>;
+
+/** What the engine provides. */
+export interface FeedWaitHost {
+  readonly scheduler: Scheduler;
+  find(vgId: VgId): Vnode | undefined;
+  requestFinal(vnode: Vnode, version: number): void;
+  start(query: Query): void;
+  refuse(query: Query, error: unknown): void;
+  /** Sends what is pending, and then calls `settle`. */
+  endTurn(): void;
+}
+
+interface Wait {
+  readonly query: Query;
+  /** The read starts when this version is final. */
+  readonly version: number;
+  /** Whether it starts at its deadline, too. */
+  readonly mayBeEmpty: boolean;
+  readonly cancelTimer: () => void;
+  hasRequested: boolean;
+  isLate: boolean;
+}
+
+/** The waiting reads of one engine. */
+export class FeedWaits {
+  readonly #host: FeedWaitHost;
+  readonly #waits = new Set<Wait>();
+
+  constructor(host: FeedWaitHost) {
+    this.#host = host;
+  }
+
+  /** Takes a read of a leader. A read of rows needs one record; the others need all that are logged now. */
+  add(query: Query, { selection, from, waitMs }: FeedRequest, vnode: Vnode): void {
+    const { lastVersion } = vnode.replica;
+    const mayBeEmpty = selection.kind === 'rows' || selection.kind === 'database';
+    const isKnown = from !== OLDEST_OFFSET && from <= lastVersion + 1;
+    const version = mayBeEmpty ? (isKnown ? from : 0) : lastVersion;
+    const cancelTimer = this.#host.scheduler.later(mayBeEmpty ? waitMs : SYNC_WAIT_MS, () => {
+      wait.isLate = true;
+      this.#host.endTurn();
+    });
+    const wait: Wait = {
+      query,
+      version,
+      mayBeEmpty,
+      cancelTimer,
+      hasRequested: false,
+      isLate: false,
+    };
+    this.#waits.add(wait);
+  }
+
+  /** Forgets the reads whose readers are gone. */
+  cancel(isGone: (query: Query) => boolean): void {
+    for (const wait of this.#waits) if (isGone(wait.query)) this.#remove(wait);
+  }
+
+  /** To be called after writes, before logs are persisted. */
+  requestSyncs(): void {
+    for (const wait of this.#waits) {
+      const vnode = wait.hasRequested ? undefined : this.#host.find(wait.query.vgId);
+      if (vnode?.replica.role !== 'master' || vnode.replica.lastVersion < wait.version) continue;
+      wait.hasRequested = true;
+      this.#host.requestFinal(vnode, vnode.replica.lastVersion);
+    }
+  }
+
+  /** Starts the reads that can start, and refuses those that cannot any more. */
+  settle(): void {
+    const host = this.#host;
+    for (const wait of this.#waits) {
+      const { query, version, isLate, mayBeEmpty } = wait;
+      const vnode = host.find(query.vgId);
+      const isLeader = vnode?.replica.role === 'master';
+      const isReady = isLeader && (vnode.replica.finalVersion >= version || (isLate && mayBeEmpty));
+      if (isLeader && !isReady && !isLate) continue;
+      this.#remove(wait);
+      if (isReady) host.start(query);
+      else if (isLeader) host.refuse(query, notSynced(query.vgId));
+      else host.refuse(query, vnode?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
+    }
+  }
+
+  /** The engine stops. */
+  close(): void {
+    for (const wait of this.#waits) {
+      this.#remove(wait);
+      this.#host.refuse(wait.query, new TaosError(ErrorCode.VND_IS_CLOSING));
+    }
+  }
+
+  #remove(wait: Wait): void {
+    wait.cancelTimer();
+    this.#waits.delete(wait);
+  }
+}
+
+function notSynced(vgId: number): TaosError {
+  return new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
+    detail: `a majority of vgroup ${vgId} has not synced its WAL after ${SYNC_WAIT_MS / 1000} s`,
+  });
+}

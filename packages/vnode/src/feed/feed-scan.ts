@@ -1,0 +1,86 @@
+/** The rows of some WAL records, as a query fragment reads them. Names, tags and column types are those of now. */
+import { SqlType, type TagValue } from '@tdnode/common';
+import type { BlockCursor, Scan, ScanSpec, ScanTable } from '@tdnode/query';
+import type { WrittenCursor, WrittenRows } from '@tdnode/tsdb';
+import type { Meta, MetaSchema } from '../meta/meta.ts';
+
+class FeedTable implements ScanTable {
+  readonly uid: number;
+  readonly tid: number;
+  /** Its position among the written tables. */
+  readonly position: number;
+  readonly #meta: Meta;
+
+  constructor(meta: Meta, uid: number, tid: number, position: number) {
+    this.#meta = meta;
+    this.uid = uid;
+    this.tid = tid;
+    this.position = position;
+  }
+
+  get name(): string {
+    return this.#meta.name(this.tid);
+  }
+
+  tag(colId: number): TagValue {
+    return this.#meta.tag(this.tid, colId);
+  }
+}
+
+/**
+ * The tables of one schema, for one rows fragment without an order. Blocks come in the order of writing. Dropped tables are left out;
+ * tables that a split has moved are not, because their rows up to the split are in no other feed.
+ */
+export class FeedScan implements Scan {
+  readonly #meta: Meta;
+  readonly #schema: MetaSchema;
+  readonly #rows: WrittenRows;
+  #cursor: WrittenCursor | undefined;
+
+  constructor(meta: Meta, schema: MetaSchema, rows: WrittenRows) {
+    this.#meta = meta;
+    this.#schema = schema;
+    this.#rows = rows;
+  }
+
+  table(uid: number): ScanTable | undefined {
+    const position = this.#rows.uids.indexOf(uid);
+    return position < 0 ? undefined : this.#tableAt(position);
+  }
+
+  *childTables(): Generator<ScanTable> {
+    for (let position = 0; position < this.#rows.uids.length; position++) {
+      const table = this.#tableAt(position);
+      if (table !== undefined) yield table;
+    }
+  }
+
+  childTableCount(): number {
+    return [...this.childTables()].length;
+  }
+
+  open(table: ScanTable, { colIds }: ScanSpec): BlockCursor {
+    this.#cursor ??= this.#rows.cursor({ colIds, types: colIds.map((id) => this.#typeOf(id)) });
+    this.#cursor.open((table as FeedTable).position);
+    return this.#cursor;
+  }
+
+  countRows(): undefined {
+    return undefined;
+  }
+
+  lastRow(): undefined {
+    return undefined;
+  }
+
+  #tableAt(position: number): ScanTable | undefined {
+    const { tables, marks } = this.#meta;
+    const uid = this.#rows.uids[position]!;
+    const tid = marks.hidden.has(uid) ? 0 : tables.find(uid);
+    return tid === 0 ? undefined : new FeedTable(this.#meta, uid, tid, position);
+  }
+
+  #typeOf(colId: number): SqlType {
+    return (this.#schema.typeOf[colId] ?? SqlType.DOUBLE) as SqlType;
+  }
+}

@@ -1,0 +1,130 @@
+/** Answers one read of the change feed from the final records of the WAL. Page: docs/protocol/feed.md. */
+import { readSubmit, ticksPerSecond, timeArithmetic } from '@tdnode/common';
+import type { Precision, SubmitGroup } from '@tdnode/common';
+import { wholeRowsFragment, type Scan } from '@tdnode/query';
+import { OLDEST_OFFSET, encodeFeedFrame } from '@tdnode/rpc';
+import type { FeedHead, FeedRequest, FeedSelection, TimeSpan } from '@tdnode/rpc';
+import { WrittenRows } from '@tdnode/tsdb';
+import { recordsIn } from '@tdnode/wal';
+import type { Meta } from '../meta/meta.ts';
+import { RecordType } from '../record-type.ts';
+import type { Vnode } from '../vnode.ts';
+import { FeedScan } from './feed-scan.ts';
+
+/** Bytes of WAL that are read at a time, unless one record is longer. A response with rows covers one such read. */
+const CHUNK_BYTES = 1024 * 1024;
+/** The reads that a response with times covers. */
+const TIME_CHUNKS = 32;
+const SPANS_MAX = 256;
+
+type Frames = Generator<Uint8Array | undefined>;
+type RunFragment = (fragment: object, scan: Scan) => Frames;
+type Bounds = Pick<FeedHead, 'kind' | 'first' | 'begin' | 'end'>;
+
+/** Yields the frames of the response, and undefined where other work may run. */
+export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFragment): Frames {
+  const { selection } = request;
+  const { log, meta } = vnode;
+  const end = Math.min(vnode.replica.finalVersion, vnode.appliedVersion) + 1;
+  const begin = Math.max(log.first, selection.kind === 'times' ? 0 : purgedEnd(meta, request));
+  const bounds = { kind: 'head', first: log.first, begin, end: Math.max(begin, end) } as const;
+  const from = request.from === OLDEST_OFFSET ? begin : request.from;
+  const isThere = from >= begin && from <= vnode.replica.lastVersion + 1;
+  log.lease(isThere ? from : end);
+  if (selection.kind === 'bounds') {
+    yield encodeFeedFrame({ ...bounds, status: 'ok', next: bounds.end });
+  } else if (!isThere || isOutdated(meta, selection)) {
+    yield encodeFeedFrame({ ...bounds, status: isThere ? 'outdated' : 'missing', next: from });
+  } else if (selection.kind === 'times') {
+    yield* readTimes(vnode, bounds, from, selection.schemaUid);
+  } else {
+    const { groups, next } = readChunk(vnode, from);
+    yield encodeFeedFrame({ ...bounds, status: 'ok', next });
+    yield* rowsOf(meta, groups, selection, runFragment);
+  }
+}
+
+/** The offset after the last rows of tables that a split has moved away and this vnode has forgotten. */
+function purgedEnd({ marks }: Meta, { splits }: FeedRequest): number {
+  const purged = splits.filter(({ vgId }) => vgId <= marks.purgedSplit);
+  return Math.max(0, ...purged.map(({ offset }) => offset + 1));
+}
+
+function isOutdated(meta: Meta, selection: FeedSelection): boolean {
+  if (selection.kind !== 'rows') return false;
+  const { uid, schemaUid, schemaVersion } = selection;
+  if (meta.marks.hidden.has(uid) || meta.marks.hidden.has(schemaUid)) return true;
+  return (meta.schema(schemaUid)?.schema.version ?? 0) > schemaVersion;
+}
+
+function readChunk(vnode: Vnode, from: number): { groups: SubmitGroup[]; next: number } {
+  const groups: SubmitGroup[] = [];
+  const copy = vnode.log.copy(from, CHUNK_BYTES);
+  if (copy === undefined) return { groups, next: from };
+  for (const { type, payload } of recordsIn(copy.bytes, 'the WAL'))
+    if (type === RecordType.submit) for (const group of readSubmit(payload)) groups.push(group);
+  return { groups, next: copy.last + 1 };
+}
+
+function* rowsOf(
+  meta: Meta,
+  groups: readonly SubmitGroup[],
+  selection: Extract<FeedSelection, { kind: 'rows' | 'database' }>,
+  runFragment: RunFragment,
+): Frames {
+  const bySchema = new Map<number, WrittenRows>();
+  for (const group of groups) {
+    const { schemaUid } = group;
+    if (selection.kind === 'rows' && schemaUid !== selection.schemaUid) continue;
+    if (!bySchema.has(schemaUid)) bySchema.set(schemaUid, new WrittenRows());
+    bySchema.get(schemaUid)!.add(group);
+  }
+  for (const [uid, rows] of bySchema) {
+    const known = meta.marks.hidden.has(uid) ? undefined : meta.schema(uid);
+    if (known === undefined) continue;
+    const scan = new FeedScan(meta, { ...known }, rows);
+    const { name, schema } = known;
+    if (selection.kind === 'rows') {
+      yield* runFragment(selection.fragment, scan);
+      continue;
+    }
+    const columns = schema.columns.map((one) => ({
+      name: one.name,
+      type: one.type,
+      bytes: one.bytes,
+    }));
+    yield encodeFeedFrame({ kind: 'schema', name, columns });
+    yield* runFragment(wholeRowsFragment(uid, schema), scan);
+  }
+}
+
+function* readTimes(vnode: Vnode, bounds: Bounds, from: number, schemaUid: number): Frames {
+  let spans: TimeSpan[] = [];
+  let next = from;
+  for (let chunks = 0; chunks < TIME_CHUNKS && next < bounds.end; chunks++) {
+    const chunk = readChunk(vnode, next);
+    for (const group of chunk.groups)
+      if (group.schemaUid === schemaUid) spans.push({ from: group.tsMin, to: group.tsMax });
+    spans = joinSpans(spans, vnode.options.precision);
+    ({ next } = chunk);
+    yield undefined;
+  }
+  const keptFrom = Math.max(Number.MIN_SAFE_INTEGER, vnode.retention.keptFrom(schemaUid));
+  yield encodeFeedFrame({ ...bounds, status: 'ok', next, spans, keptFrom });
+}
+
+/** At most `SPANS_MAX` ascending spans that cover these; the nearest ones are joined. */
+export function joinSpans(spans: readonly TimeSpan[], precision: Precision): TimeSpan[] {
+  const times = timeArithmetic(precision);
+  let sorted = spans.toSorted((a, b) => a.from - b.from);
+  for (let gap = ticksPerSecond(precision); ; gap *= 4) {
+    const joined: TimeSpan[] = [];
+    for (const span of sorted) {
+      const last = joined.at(-1);
+      if (last === undefined || times.between(last.to, span.from) > gap) joined.push(span);
+      else if (span.to > last.to) joined[joined.length - 1] = { from: last.from, to: span.to };
+    }
+    if (joined.length <= SPANS_MAX) return joined;
+    sorted = joined;
+  }
+}
