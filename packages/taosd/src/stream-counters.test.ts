@@ -37,7 +37,7 @@ test.each([2, 3].flatMap((dialect) => [1, 2].map((seed) => ({ dialect, seed })))
       'create table each as select increase(v) as used from m partition by tbname interval(1s)',
     );
     const streams = await server.sql('show cluster streams');
-    expect(streams.map((row) => row.at(-1))).toEqual([dialect, dialect]);
+    expect(streams.map((row) => row[7])).toEqual([dialect, dialect]);
     const start = clock.now() - 20_000;
     const counters: Record<string, Readings> = { a: new Map(), b: new Map() };
     const stored = (table: string): Promise<unknown[][]> =>

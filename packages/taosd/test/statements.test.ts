@@ -15,6 +15,7 @@ const pages = [
   'differences.md',
   'data-model.md',
   'database-options.md',
+  'subscriptions.md',
 ];
 const examples = pages.flatMap(readExamples);
 

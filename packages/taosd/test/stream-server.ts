@@ -1,6 +1,12 @@
 /** A server in memory that runs continuous queries, under a clock that the test moves. */
 import { silentLogger, vectorValue, type Batch, type FileSystem } from '@tdnode/common';
-import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
+import {
+  defaultMnodeConfig,
+  defaultParameters,
+  openMnode,
+  toldVersion,
+  type Mnode,
+} from '@tdnode/mnode';
 import { LineParser, timeUnitOf } from '@tdnode/protocols';
 import { runFragment, type Fragment, type Scan } from '@tdnode/query';
 import type { StreamProgress } from '@tdnode/rpc';
@@ -14,10 +20,10 @@ const VERSION = '2.1.2.0';
 /** A server on `fs`; every open one is closed before the next is opened. */
 export class Server {
   readonly progress: Map<number, StreamProgress>;
+  readonly coordinator: Coordinator;
   readonly #clock: ManualClock;
   readonly #engine: EngineClient;
   readonly #mnode: Mnode;
-  readonly #coordinator: Coordinator;
   readonly #runner: StreamRunner;
 
   static async open(fs: FileSystem, clock: ManualClock): Promise<Server> {
@@ -28,7 +34,9 @@ export class Server {
       scheduler: nodeScheduler,
       runFragment: (fragment: object, scan: Scan) => runFragment(fragment as Fragment, scan),
       dnodeId: 1,
+      segmentBytes: 16_384,
     });
+    const isNew = !fs.exists('/data/mnode');
     const progress = new Map<number, StreamProgress>();
     const mnode = await openMnode({
       fs,
@@ -41,6 +49,19 @@ export class Server {
       variables: () => [],
       streamRuns: progress,
     });
+    // The first report raises the feature level, from which on the feed's offsets are stored.
+    if (isNew)
+      await mnode.onStatus({
+        dnodeId: 1,
+        endPoint: 'localhost:6030',
+        clusterId: mnode.clusterId,
+        version: toldVersion(VERSION),
+        cores: 2,
+        role: 0,
+        load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
+        parameters: defaultParameters,
+        vnodes: [],
+      });
     return new Server(clock, engine, mnode, progress);
   }
 
@@ -54,7 +75,7 @@ export class Server {
     this.#clock = clock;
     this.#engine = engine;
     this.#mnode = mnode;
-    this.#coordinator = new Coordinator({
+    this.coordinator = new Coordinator({
       mnode,
       vnodes: engine,
       clock,
@@ -74,7 +95,7 @@ export class Server {
         memoryBudgetBytes: 64 << 20,
         clock,
       },
-      writer: this.#coordinator,
+      writer: this.coordinator,
       clock,
       logger: silentLogger,
       definitions: () => mnode.streams(),
@@ -94,7 +115,7 @@ export class Server {
 
   /** Rows of a statement's answer. */
   async sql(text: string): Promise<unknown[][]> {
-    const result = await this.#coordinator.execute(Buffer.from(text), {
+    const result = await this.coordinator.execute(Buffer.from(text), {
       user: 'root',
       password: '',
       pathDb: 'd',
@@ -109,7 +130,7 @@ export class Server {
 
   /** Writes line protocol, with times in ms. */
   async writeLines(lines: string): Promise<void> {
-    const { refusals } = await this.#coordinator.writePoints(
+    const { refusals } = await this.coordinator.writePoints(
       'd',
       (batch) =>
         new LineParser().parse(Buffer.from(lines), timeUnitOf('ms')!, this.#clock.now(), batch),
@@ -138,7 +159,8 @@ export class Server {
   }
 }
 
-function rowsOf(batch: Batch): unknown[][] {
+/** A batch as rows, with strings decoded. */
+export function rowsOf(batch: Batch): unknown[][] {
   return Array.from({ length: batch.rows }, (_, row) =>
     batch.columns.map((vector) => {
       const value = vectorValue(vector, row);
@@ -154,6 +176,7 @@ export async function openServer(
 ): Promise<{ server: Server; fs: FileSystem }> {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/data');
+  fs.syncAll();
   const server = await Server.open(fs, clock);
   await server.sql(`create database d ${options}`);
   await server.sql('create table m (ts timestamp, v int, f double, s nchar(8)) tags (g int)');

@@ -25,6 +25,7 @@ import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { ReadViews } from './digest/read-views.ts';
 import { RetainedLog } from './feed/retained-log.ts';
+import { WrittenTimesCache } from './feed/written-times.ts';
 import { closeVnodeFiles, openVnodeFiles, type VnodeFiles } from './heal/open-files.ts';
 import { VnodeHealer } from './heal/vnode-healer.ts';
 import { ImagePins } from './image/pins.ts';
@@ -91,6 +92,8 @@ export class Vnode {
   readonly pins: ImagePins;
   /** The WAL as the change feed and the archive read it. */
   readonly log: RetainedLog;
+  /** What continuous queries have read of it lately. */
+  readonly writtenTimes = new WrittenTimesCache();
   readonly #services: VnodeServices;
   readonly #folder: string;
   #config: VnodeConfig;

@@ -158,7 +158,8 @@ export class Feeds {
       const own = consumer.vgIds.get(name)!;
       const members = this.#members.of({ topic: name, group });
       const shared = assignmentOf(id, members, familiesOf(layout.vgroups, offsets));
-      const vgIds = isGathering && own.length > 0 ? own : shared;
+      const kept = own.filter((vgId) => layout.vgroups.some((one) => one.vgId === vgId));
+      const vgIds = isGathering && kept.length > 0 ? kept : shared;
       consumer.vgIds.set(name, [...new Set([...own, ...vgIds])]);
       return { layout, vgIds, committed: [...offsets] };
     });

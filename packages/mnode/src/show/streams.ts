@@ -1,6 +1,12 @@
-/** `show streams` with the columns of 2.1.2, and `show cluster streams` with each query's lag, last error and dialect. */
+/** `show streams` with the columns of 2.1.2, and `show cluster streams` with each query's lag, last error, dialect and options. */
 import { NO_STREAM_PROGRESS, STREAM_ERROR_CHARACTERS } from '@tdnode/rpc';
-import type { AdminResult, Session, StreamDefinition, StreamProgress } from '@tdnode/rpc';
+import type {
+  AdminResult,
+  Session,
+  StreamDefinition,
+  StreamOptions,
+  StreamProgress,
+} from '@tdnode/rpc';
 import { printTableName } from '@tdnode/sql';
 import { runnerOf, streamDefinitions } from '../cluster/stream-places.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
@@ -28,6 +34,7 @@ const clusterColumns = [
   text('last_error', STREAM_ERROR_CHARACTERS),
   int('dialect'),
   text('stream_name', 193),
+  text('options', 64),
 ];
 
 /** `ip:port` is the dnode that runs it; a stream that never ran counts 0. */
@@ -56,9 +63,17 @@ export function showClusterStreams(context: Context, session: Session): AdminRes
       error,
       dialect,
       stream.options?.name ?? '',
+      optionsText(stream.options),
     ];
   });
   return rowsResult(clusterColumns, rows);
+}
+
+/** As `create stream` writes them; empty for `create table … as select`. */
+function optionsText(options: StreamOptions | undefined): string {
+  if (options === undefined) return '';
+  const watermark = options.watermarkMs === undefined ? '' : ` watermark ${options.watermarkMs}a`;
+  return `fill_history ${Number(options.fillsHistory)}${watermark}`;
 }
 
 /** `table` includes the database. */

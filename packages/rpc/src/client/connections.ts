@@ -1,5 +1,5 @@
 /**
- * Sockets to other dnodes: two pools an end point, so that heartbeats and commands never queue behind data. undici
+ * Sockets to other dnodes: one pool per endpoint and lane, so that heartbeats never queue behind data, nor data behind subscribers. undici
  * is loaded by the first request, so that engine threads, which import this package for its codecs, do not carry it.
  * A name is resolved again for every new socket.
  */
@@ -10,11 +10,14 @@ import {
   CONNECT_TIMEOUT_MS,
   MAX_CONTROL_SOCKETS,
   MAX_DATA_SOCKETS,
+  MAX_FEED_SOCKETS,
   MAX_HEADER_BYTES,
 } from '../limits/limits.ts';
 
+const SOCKETS = { control: MAX_CONTROL_SOCKETS, data: MAX_DATA_SOCKETS, feed: MAX_FEED_SOCKETS };
+
 /** Which sockets a request takes. */
-export type Lane = 'control' | 'data';
+export type Lane = keyof typeof SOCKETS;
 
 /** See the head of this file. */
 export class Connections {
@@ -41,7 +44,7 @@ export class Connections {
 
   /** Breaks all sockets to an end point: what waits for it fails at once, later requests connect anew. */
   drop(endPoint: string, reason: Error): void {
-    for (const lane of ['control', 'data'] as const) {
+    for (const lane of Object.keys(SOCKETS)) {
       const key = `${lane} ${endPoint}`;
       const pool = this.#pools.get(key);
       this.#pools.delete(key);
@@ -63,7 +66,7 @@ export class Connections {
     if (pool === undefined) {
       const scheme = this.#tls === undefined ? 'http' : 'https';
       pool = new undici.Pool(`${scheme}://${endPoint}`, {
-        connections: lane === 'control' ? MAX_CONTROL_SOCKETS : MAX_DATA_SOCKETS,
+        connections: SOCKETS[lane],
         pipelining: 1,
         keepAliveTimeout: CLIENT_IDLE_MS,
         keepAliveMaxTimeout: CLIENT_IDLE_MS,

@@ -22,6 +22,9 @@ import {
   vnodeWrite,
 } from '../messages/vnode-calls.ts';
 import type { CallClient } from '../messages/call-ends.ts';
+import { isFeedRequest } from '../services/feed.ts';
+
+const feedQuery = { ...vnodeQuery, lane: 'feed' } as const;
 
 /** See the head of this file. */
 export class RemoteVnodeService implements VnodeService {
@@ -48,7 +51,11 @@ export class RemoteVnodeService implements VnodeService {
 
   query(vgId: VgId, fragment: object, atLeast?: number): FragmentStream {
     const request = { vgId, fragment, ...(atLeast === undefined ? {} : { atLeast }) };
-    return this.#client.stream(this.#endPoint(), vnodeQuery, request);
+    return this.#client.stream(
+      this.#endPoint(),
+      isFeedRequest(fragment) ? feedQuery : vnodeQuery,
+      request,
+    );
   }
 
   tids(vgId: VgId, uids: Float64Array): Promise<Uint32Array> {

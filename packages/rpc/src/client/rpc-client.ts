@@ -163,8 +163,9 @@ export class RpcClient implements CallClient {
       isLate = true;
       controller.abort();
     }, call.deadlineMs);
+    const counted = call.lane === 'feed' ? `the change feed of ${endPoint}` : endPoint;
     try {
-      this.#enter(endPoint);
+      this.#enter(counted);
       const answer = await this.#send(endPoint, call, body, controller.signal);
       const { statusCode, signature } = answer;
       if (statusCode === 200 && signature !== undefined) {
@@ -181,7 +182,7 @@ export class RpcClient implements CallClient {
       throw error instanceof TaosError ? error : networkFailure(endPoint, error);
     } finally {
       clearTimeout(timer);
-      this.#leave(endPoint);
+      this.#leave(counted);
     }
   }
 

@@ -27,6 +27,8 @@ export const MAX_SIGNERS = 1024;
 
 /** Sockets to one dnode for data; a stream holds one while it lasts. */
 export const MAX_DATA_SOCKETS = 128;
+/** Sockets to one dnode for reads of the change feed, which wait long and must not hold up other calls. */
+export const MAX_FEED_SOCKETS = 512;
 /** Sockets to one dnode for heartbeats and commands, which never queue behind data. */
 export const MAX_CONTROL_SOCKETS = 8;
 /** Calls to one dnode that run or wait; more are refused at once with `RPC_MAX_SESSIONS`. */

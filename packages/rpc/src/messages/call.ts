@@ -12,7 +12,7 @@ export interface CallOptions {
   /** `any`: also from and to dnodes that have not joined; `unsigned`: from anybody, and neither end proves anything. Default `same`. */
   readonly cluster?: 'same' | 'any' | 'unsigned';
   /** `control` calls have sockets of their own and never queue behind data. Default `data`. */
-  readonly lane?: 'control' | 'data';
+  readonly lane?: 'control' | 'data' | 'feed';
   /** Bytes of the request and of the answer. Default `MAX_SMALL_BYTES`. */
   readonly maxBytes?: number;
   readonly deadlineMs?: number;

@@ -27,7 +27,7 @@ export interface FeedSplit {
   readonly offset: number;
 }
 
-/** The fragment. Only the leader answers. */
+/** The fragment. */
 export interface FeedRequest {
   readonly kind: 'feed';
   readonly selection: FeedSelection;

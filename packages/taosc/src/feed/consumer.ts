@@ -185,6 +185,10 @@ class GroupConsumer implements Consumer, GroupMember {
       await this.#commitAll((topic) => topic.idlePositions());
     }
     if (now - this.#idleSince >= maxPollMs) return this.#giveUpVgroups();
+    await this.#requireRights().catch(async (error: unknown) => {
+      if (!isTransient(error)) await this.#giveUpVgroups();
+      throw error;
+    });
     await this.#heartbeat();
     for (const { reader } of this.#topics.values()) await reader.checkSource();
   }

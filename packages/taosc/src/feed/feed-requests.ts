@@ -12,6 +12,7 @@ const TRANSIENT: ReadonlySet<number> = new Set([
   ErrorCode.APP_NOT_READY,
   ErrorCode.MND_ACTION_IN_PROGRESS,
   ErrorCode.MND_NOT_READY,
+  ErrorCode.RPC_MAX_SESSIONS,
   ErrorCode.RPC_NOT_READY,
   ErrorCode.RPC_NETWORK_UNAVAIL,
   ErrorCode.VND_INVALID_VGROUP_ID,

@@ -1,7 +1,13 @@
 /** Continuous queries: read from the cluster for a dump, and taken up again by a restore. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { answerRows, type ClusterClient } from '@tdnode/rpc';
-import { parseStatement, printStatement, printTableName, type SelectStatement } from '@tdnode/sql';
+import {
+  parseStatement,
+  printName,
+  printStatement,
+  printTableName,
+  type SelectStatement,
+} from '@tdnode/sql';
 import type { Rename } from '../arguments.ts';
 import type { DatabaseDef, StreamDef } from '../format/manifest.ts';
 import { renamed } from '../selection.ts';
@@ -14,17 +20,20 @@ export async function readStreams(
   const dumped = new Set(databases.map(({ name }) => name));
   const selects = await shownPairs(client, 'show streams', ['dest table', 'sql']);
   const dialects = await shownPairs(client, 'show cluster streams', ['table_name', 'dialect']);
+  const names = await shownPairs(client, 'show cluster streams', ['table_name', 'stream_name']);
+  const options = await shownPairs(client, 'show cluster streams', ['table_name', 'options']);
   return [...selects]
     .map(([table, sql]): StreamDef => ({
       db: databaseOf(table),
       table,
       sql,
       ...(dialects.get(table) === '3' ? { dialect: 3 } : {}),
+      ...(names.get(table) ? { name: names.get(table)!, options: options.get(table)! } : {}),
     }))
     .filter(({ db }) => dumped.has(db));
 }
 
-/** Two columns of a listing, as keys and values. Empty for a user who may not see it. */
+/** Two columns of a listing, as keys and values. Empty for a user who may not see it, and on a server that lacks the second. */
 async function shownPairs(
   client: ClusterClient,
   sql: string,
@@ -35,6 +44,7 @@ async function shownPairs(
     const [key, value] = names.map((wanted) =>
       columns.findIndex(({ name }) => name.toLowerCase() === wanted),
     );
+    if (value === -1) return new Map();
     return new Map(rows.map((row) => [String(row[key!]), String(row[value!])]));
   } catch (error) {
     if (error instanceof TaosError && error.code === ErrorCode.MND_NO_RIGHTS) return new Map();
@@ -58,10 +68,15 @@ export async function restoreStreams(
   renames: readonly Rename[],
 ): Promise<readonly string[]> {
   const sentences: string[] = [];
+  const running = await shownPairs(client, 'show streams', ['dest table', 'sql']);
   for (const stream of streams) {
     const { db, table, sql } = renames.length === 0 ? stream : renameStream(stream, renames);
+    if (running.has(table)) continue;
     try {
-      await client.execute(`create table ${table} as ${sql}`, { db, dialect: stream.dialect ?? 2 });
+      await client.execute(`${headOf(stream, table)} as ${sql}`, {
+        db,
+        dialect: stream.dialect ?? 2,
+      });
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
       if (error.code === ErrorCode.MND_TABLE_ALREADY_EXIST) continue;
@@ -70,6 +85,13 @@ export async function restoreStreams(
     }
   }
   return sentences;
+}
+
+/** Stream names are unique in a cluster, so a query into a renamed table gets that table's name in front of its own. */
+function headOf({ name, options = '', table: before }: StreamDef, table: string): string {
+  if (name === undefined) return `create table ${table}`;
+  const own = table === before ? name : `${table.replaceAll(/\W+/g, '_')}_${name}`;
+  return `create stream ${printName(own)} ${options} into ${table}`;
 }
 
 /** The same query between the renamed tables. */

@@ -68,6 +68,9 @@ export interface Manifest {
 
 /** A continuous query. */
 export interface StreamDef {
+  /** If `create stream` made it: its name, and its options as SQL. */
+  readonly name?: string;
+  readonly options?: string;
   /** Of the table; bare names in `sql` belong to it. */
   readonly db: string;
   /** The table that it writes, as SQL has it: `db.table`. */

@@ -166,9 +166,11 @@ export class EngineReplication {
   read(query: Query, vnode: Vnode): void {
     this.wake(vnode);
     const { fragment } = query;
-    const readiness = vnode.readiness(isFeedRequest(fragment) ? undefined : query.atLeast);
+    const readiness = vnode.readiness(query.atLeast);
     if (readiness === 'no') throw vnode.redirect();
-    if (isFeedRequest(fragment)) return this.#feeds.add(query, fragment, vnode);
+    // A follower is asked for the feed only when the leader's WAL is corrupt, and answers with what it has.
+    if (isFeedRequest(fragment) && vnode.replica.role === 'master')
+      return this.#feeds.add(query, fragment, vnode);
     if (readiness === 'ready') {
       this.#host.startQuery(query);
       return;

@@ -1,6 +1,5 @@
 /** Answers one read of the change feed from the final records of the WAL. Page: docs/protocol/feed.md. */
-import { readSubmit, ticksPerSecond, timeArithmetic } from '@tdnode/common';
-import type { Precision, SubmitGroup } from '@tdnode/common';
+import { ErrorCode, TaosError, readSubmit, type SubmitGroup } from '@tdnode/common';
 import { wholeRowsFragment, type Scan } from '@tdnode/query';
 import { OLDEST_OFFSET, encodeFeedFrame } from '@tdnode/rpc';
 import type { FeedHead, FeedRequest, FeedSelection, TimeSpan } from '@tdnode/rpc';
@@ -10,12 +9,13 @@ import type { Meta } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
 import type { Vnode } from '../vnode.ts';
 import { FeedScan } from './feed-scan.ts';
+import { joinSpans } from './time-spans.ts';
+import type { ReadChunk } from './written-times.ts';
 
 /** Bytes of WAL that are read at a time, unless one record is longer. A response with rows covers one such read. */
 const CHUNK_BYTES = 1024 * 1024;
 /** The reads that a response with times covers. */
-const TIME_CHUNKS = 32;
-const SPANS_MAX = 256;
+const TIME_CHUNKS = 64;
 
 type Frames = Generator<Uint8Array | undefined>;
 type RunFragment = (fragment: object, scan: Scan) => Frames;
@@ -41,6 +41,8 @@ export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFr
     const { groups, next } = readChunk(vnode, from);
     yield encodeFeedFrame({ ...bounds, status: 'ok', next });
     yield* rowsOf(meta, groups, selection, runFragment);
+    // Tables that were purged meanwhile have been skipped. The next attempt says so.
+    if (purgedEnd(meta, request) > from) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
   }
 }
 
@@ -57,13 +59,15 @@ function isOutdated(meta: Meta, selection: FeedSelection): boolean {
   return (meta.schema(schemaUid)?.schema.version ?? 0) > schemaVersion;
 }
 
-function readChunk(vnode: Vnode, from: number): { groups: SubmitGroup[]; next: number } {
+function readChunk(vnode: Vnode, from: number, end = Infinity): ReturnType<ReadChunk> {
   const groups: SubmitGroup[] = [];
   const copy = vnode.log.copy(from, CHUNK_BYTES);
   if (copy === undefined) return { groups, next: from };
-  for (const { type, payload } of recordsIn(copy.bytes, 'the WAL'))
+  for (const { version, type, payload } of recordsIn(copy.bytes, 'the WAL')) {
+    if (version >= end) break;
     if (type === RecordType.submit) for (const group of readSubmit(payload)) groups.push(group);
-  return { groups, next: copy.last + 1 };
+  }
+  return { groups, next: Math.min(end, copy.last + 1) };
 }
 
 function* rowsOf(
@@ -99,32 +103,16 @@ function* rowsOf(
 }
 
 function* readTimes(vnode: Vnode, bounds: Bounds, from: number, schemaUid: number): Frames {
+  const { precision } = vnode.options;
+  const read: ReadChunk = (offset, end) => readChunk(vnode, offset, end);
   let spans: TimeSpan[] = [];
   let next = from;
   for (let chunks = 0; chunks < TIME_CHUNKS && next < bounds.end; chunks++) {
-    const chunk = readChunk(vnode, next);
-    for (const group of chunk.groups)
-      if (group.schemaUid === schemaUid) spans.push({ from: group.tsMin, to: group.tsMax });
-    spans = joinSpans(spans, vnode.options.precision);
-    ({ next } = chunk);
+    const times = vnode.writtenTimes.from(next, read, precision);
+    spans = joinSpans([...spans, ...(times.spans.get(schemaUid) ?? [])], precision);
+    ({ next } = times);
     yield undefined;
   }
   const keptFrom = Math.max(Number.MIN_SAFE_INTEGER, vnode.retention.keptFrom(schemaUid));
   yield encodeFeedFrame({ ...bounds, status: 'ok', next, spans, keptFrom });
-}
-
-/** At most `SPANS_MAX` ascending spans that cover these; the nearest ones are joined. */
-export function joinSpans(spans: readonly TimeSpan[], precision: Precision): TimeSpan[] {
-  const times = timeArithmetic(precision);
-  let sorted = spans.toSorted((a, b) => a.from - b.from);
-  for (let gap = ticksPerSecond(precision); ; gap *= 4) {
-    const joined: TimeSpan[] = [];
-    for (const span of sorted) {
-      const last = joined.at(-1);
-      if (last === undefined || times.between(last.to, span.from) > gap) joined.push(span);
-      else if (span.to > last.to) joined[joined.length - 1] = { from: last.from, to: span.to };
-    }
-    if (joined.length <= SPANS_MAX) return joined;
-    sorted = joined;
-  }
 }

@@ -1,0 +1,314 @@
+/** Subscriptions and consumer groups on a whole server in memory. */
+import { ErrorCode, vectorValue } from '@tdnode/common';
+import { ManualClock, type MemoryFileSystem } from '@tdnode/testkit';
+import type { ConsumerOptions, FeedMessage, FeedReader } from '@tdnode/taosc';
+import { expect, onTestFinished, test } from 'vitest';
+import { Server, openServer, rowsOf } from '../test/stream-server.ts';
+
+const CONTEXT = {
+  user: 'root',
+  password: '',
+  pathDb: 'd',
+  dialect: undefined,
+  signal: undefined,
+  clientAddress: '127.0.0.1',
+};
+
+async function start(options = '') {
+  const clock = new ManualClock();
+  const { server, fs } = await openServer(clock, options);
+  return { server, fs: fs as MemoryFileSystem, clock, now: clock.now() };
+}
+
+async function subscribe(server: Server, source: object, from: unknown = 'latest', user = 'root') {
+  const reader = await server.coordinator.subscribe(source as never, from as never, {
+    ...CONTEXT,
+    user,
+  });
+  onTestFinished(() => reader.close());
+  return reader;
+}
+
+function consume(server: Server, options: Partial<ConsumerOptions> = {}) {
+  const defaults = {
+    group: 'g',
+    clientId: '',
+    topics: ['t'],
+    start: 'earliest',
+    autoCommitMs: undefined,
+  } as const;
+  return server.coordinator.consume(
+    { ...defaults, sessionMs: 12_000, maxPollMs: 300_000, ...options },
+    CONTEXT,
+  );
+}
+
+/** With the table's name first, where the message has one. */
+function rowsIn({ batch, tables }: FeedMessage): unknown[][] {
+  return rowsOf(batch).map((row, i) =>
+    tables === undefined
+      ? row
+      : [Buffer.from(vectorValue(tables, i) as Uint8Array).toString(), ...row],
+  );
+}
+
+/** The server's clock stands still, so a poll waits until there is a message. */
+async function take(reader: FeedReader, count: number): Promise<unknown[][]> {
+  const rows: unknown[][] = [];
+  while (rows.length < count) rows.push(...rowsIn((await reader.poll(1000))!));
+  return rows;
+}
+
+test('a select delivers its results for late, repeated and NULL rows, in the order of writing', async () => {
+  const { server, now } = await start('update 0');
+  await server.sql(`insert into a values (${now - 9}, 9, 0, 'before')`);
+  const reader = await subscribe(server, {
+    sql: 'select ts, v * 2, upper(s), g, tbname from m where v > 0 and g = 1',
+  });
+  await server.sql(`insert into a values (${now}, 1, 0, 'äb') b values (${now}, 2, 0, 'other')`);
+  await server.sql(`insert into a values (${now - 5000}, 3, 0, null) (${now + 1}, 0, 0, 'zero')`);
+  await server.sql(`insert into a (ts, v) values (${now}, 4)`);
+  expect(await take(reader, 3)).toEqual([
+    [now, 2, 'ÄB', 1, 'a'],
+    [now - 5000, 6, null, 1, 'a'],
+    [now, 8, null, 1, 'a'],
+  ]);
+  await server.close();
+});
+
+test.each(['ms', 'us', 'ns'])(
+  'every topic delivers what a select returns, of all types, in %s',
+  async (precision) => {
+    const { server } = await start(`precision '${precision}'`);
+    const types =
+      'bool,tinyint,smallint unsigned,int,bigint,bigint unsigned,float,double,binary(8),nchar(8),varbinary(8),timestamp';
+    const columns = types.split(',').map((type, i) => `c${i} ${type}`);
+    await server.sql(`create table wide (ts timestamp, ${columns.join()}) tags (g int)`);
+    await server.sql(
+      `create topic of_select as select ts, ${columns.map((_, i) => `c${i}`).join()} from wide`,
+    );
+    await server.sql('create topic of_stable as stable wide');
+    await server.sql('create topic of_database as database d');
+    const values = [
+      "true, -127, 65534, 7, 9223372036854775807, 18446744073709551614, 1.5, -2.25, 'x', 'é', '\\x00ff', now",
+      columns.map(() => 'null').join(),
+      "false, 1, 2, 3, 4, 5, 6, 7, '', '', '', now",
+    ];
+    for (const [i, row] of values.entries())
+      await server.sql(`insert into w using wide tags (1) values (now + ${i}s, ${row})`);
+    const stored = await server.sql('select * from w');
+    for (const topic of ['of_select', 'of_stable', 'of_database']) {
+      const rows = await take(await subscribe(server, { topic }, 'earliest'), 3);
+      const expected = topic === 'of_select' ? stored : stored.map((row) => ['w', ...row]);
+      expect(rows.map(String), topic).toEqual(expected.map(String));
+    }
+    await server.close();
+  },
+);
+
+test('an insert that is longer than a batch arrives whole, and its token resumes only after its last row', async () => {
+  const { server, now } = await start();
+  const reader = await subscribe(server, { sql: 'select v from a' });
+  const before = reader.token;
+  const values = Array.from({ length: 10_000 }, (_, v) => `(${now + v}, ${v})`);
+  await server.sql(`insert into a (ts, v) values ${values.join('')}`);
+  const first = await take(reader, 1);
+  expect(reader.token).toBe(before);
+  const all = [...first, ...(await take(reader, 10_000 - first.length))];
+  expect(all.flat()).toEqual(values.map((_, v) => v));
+  await server.sql(`insert into a (ts, v) values (${now}, -1)`);
+  expect(
+    await take(await subscribe(server, { sql: 'select v from a' }, { token: reader.token }), 1),
+  ).toEqual([[-1]]);
+  for (const token of ['', 'x', reader.token.slice(0, -3), `1${reader.token}`])
+    await expect(subscribe(server, { sql: 'select v from a' }, { token }), token).rejects.toThrow(
+      /resume token/,
+    );
+  await server.close();
+});
+
+test('rows have the columns that their table has when they are read', async () => {
+  const { server, now } = await start();
+  await server.sql('create topic t as stable m');
+  await server.sql('create topic named as select ts, f from m');
+  const [reader, named] = [
+    await subscribe(server, { topic: 't' }),
+    await subscribe(server, { topic: 'named' }),
+  ];
+  await server.sql('alter table m add column w int');
+  await server.sql('alter table m drop column f');
+  await server.sql(`insert into a (ts, v, w) values (${now}, 1, 2)`);
+  expect(await take(reader, 1)).toEqual([['a', now, 1, null, 2]]);
+  await expect(take(named, 1)).rejects.toThrow(/invalid column/);
+  await server.sql('drop table m');
+  await server.sql('create table m (ts timestamp, v int) tags (g int)');
+  await expect(take(reader, 1)).rejects.toMatchObject({
+    detail: expect.stringMatching(/d.m was dropped/),
+  });
+  await server.close();
+});
+
+test('a group resumes after its commit, through a flush and a power failure', async () => {
+  const { server, fs, clock, now } = await start();
+  await server.sql('create topic t as select v from m');
+  await server.sql(`insert into a (ts, v) values (${now}, 1)`);
+  const consumer = await consume(server);
+  expect(await take(consumer, 1)).toEqual([[1]]);
+  await consumer.commit();
+  await server.sql(`insert into a (ts, v) values (${now + 1}, 2)`);
+  expect(await take(consumer, 1)).toEqual([[2]]);
+  await server.sql('flush database d');
+  const crashed = fs.crash({ data: 'drop', names: 'drop' });
+  await consumer.close(false);
+  await server.close();
+  const again = await Server.open(crashed, clock);
+  const [resumed, other] = [await consume(again), await consume(again, { group: 'new' })];
+  expect(await take(resumed, 1)).toEqual([[2]]);
+  expect(await take(other, 2)).toEqual([[1], [2]]);
+  for (const one of [resumed, other]) await one.close(true);
+  await again.close();
+});
+
+test.each([
+  ['wal_retention_size 32', 0],
+  ['wal_retention_period 60', 61_000],
+])('with %s, a reader that falls behind gets an error until it seeks', async (options, ms) => {
+  const { server, clock, now } = await start(options);
+  await server.sql('create topic t as select v from m');
+  await (await consume(server)).close(true);
+  for (let v = 0; v < 1000; v++)
+    await server.sql(`insert into a (ts, v) values (${now + v}, ${v})`);
+  clock.advance(ms);
+  await server.sql('flush database d');
+  clock.advance(2 * ms); // the first reader's lease runs out
+  await server.sql(`insert into b (ts, v) values (${now}, 1000)`);
+  await server.sql('flush database d');
+  const consumer = await consume(server);
+  await expect(take(consumer, 1)).rejects.toMatchObject({ code: ErrorCode.WAL_SIZE_LIMIT });
+  const [{ vgId, begin, end }] = (await consumer.assignment('t')) as [never];
+  await expect(consumer.seek('t', vgId, begin - 1)).rejects.toThrow(/Invalid offset/);
+  await expect(consumer.seek('t', vgId, end + 1)).rejects.toThrow(/Invalid offset/);
+  await consumer.seek('t', vgId, begin);
+  const rows = await take(consumer, end - begin - 2);
+  expect(rows.at(-1)).toEqual([1000]);
+  await consumer.close(true);
+  await server.close();
+});
+
+test('a database without readers keeps no flushed WAL', async () => {
+  const { server, fs, now } = await start();
+  const walBytes = (): number =>
+    fs
+      .list('/data/vnode/vnode2/wal')
+      .reduce((sum, name) => sum + fs.readFile(`/data/vnode/vnode2/wal/${name}`).length, 0);
+  const write = async (at: number): Promise<void> => {
+    for (let v = 0; v < 300; v++)
+      await server.sql(`insert into a (ts, v) values (${now + at + v}, ${v})`);
+    await server.sql('flush database d');
+  };
+  await server.sql('create topic t as database d');
+  await write(0);
+  expect(walBytes()).toBeGreaterThan(30_000);
+  await server.sql('drop topic t');
+  await write(1000);
+  await expect.poll(walBytes).toBeLessThan(200);
+  await server.close();
+});
+
+test('automatic commits never cover a message that the client may not have processed', async () => {
+  const { server, now } = await start();
+  await server.sql('create topic t as select v from m');
+  const options = { autoCommitMs: 1 };
+  const first = await consume(server, options);
+  await server.sql(`insert into a (ts, v) values (${now}, 1)`);
+  await take(first, 1);
+  await server.sql(`insert into a (ts, v) values (${now + 1}, 2)`);
+  await take(first, 1);
+  await first.close(false);
+  const second = await consume(server, options);
+  expect(await take(second, 1)).toEqual([[2]]);
+  await second.close(true);
+  await server.sql(`insert into a (ts, v) values (${now + 2}, 3)`);
+  const third = await consume(server, options);
+  expect(await take(third, 1)).toEqual([[3]]);
+  await third.close(true);
+  await server.close();
+});
+
+test('topics and groups are listed, and dropped only without consumers or by force', async () => {
+  const { server } = await start();
+  await server.sql('create topic t as stable m');
+  await server.sql('create topic if not exists t as database d');
+  await expect(server.sql('create topic t as database d')).rejects.toMatchObject({ code: 917 });
+  await expect(consume(server, { start: 'none' })).rejects.toThrow(/Invalid offset/);
+  const consumer = await consume(server, { group: 'Group-1', clientId: 'c' });
+  expect((await server.sql('show topics')).map((row) => row[3])).toEqual([
+    'create topic t as stable m',
+  ]);
+  expect(
+    await server.sql(
+      'select consumer_group, client_id, status, `topics` from performance_schema.perf_consumers',
+    ),
+  ).toEqual([['Group-1', 'c', 'ready', 't']]);
+  expect(
+    await server.sql('select topic_name, vgroup_id from information_schema.ins_subscriptions'),
+  ).toEqual([['t', 2]]);
+  for (const text of ['drop topic t', "drop consumer group 'Group-1' on t"])
+    await expect(server.sql(text)).rejects.toThrow(/subscribed/);
+  await server.sql('drop consumer group force `Group-1` on t');
+  await expect(take(consumer, 1)).rejects.toThrow(/group does not exist/);
+  await server.sql('drop topic force t');
+  await consumer.close(true);
+  await server.sql('drop topic if exists t');
+  await expect(server.sql('drop topic d')).rejects.toMatchObject({ code: 914 });
+  expect(await server.sql('show tables')).toHaveLength(2);
+  await server.close();
+});
+
+test('reading needs the right to read, and a revoke ends it', async () => {
+  const { server, now } = await start();
+  await server.sql('create topic t as select v from m');
+  await server.sql("create user u pass 'secret-1'");
+  await server.sql('revoke all on *.* from u');
+  await expect(subscribe(server, { topic: 't' }, 'latest', 'u')).rejects.toMatchObject({
+    code: 771,
+  });
+  await expect(
+    subscribe(server, { sql: 'select v from nosuch' }, 'latest', 'u'),
+  ).rejects.toMatchObject({ code: 771 });
+  await server.sql('grant read on d.* to u');
+  const reader = await subscribe(server, { topic: 't' }, 'latest', 'u');
+  await server.sql(`insert into a (ts, v) values (${now}, 1)`);
+  expect(await take(reader, 1)).toEqual([[1]]);
+  await server.sql('revoke read on d.* from u');
+  await server.sql(`insert into a (ts, v) values (${now + 1}, 2)`);
+  await expect(take(reader, 1)).rejects.toMatchObject({ code: 771 });
+  await server.close();
+});
+
+test.each([
+  ['as select count(*) from m', /aggregates/],
+  ['as select last(v) from m interval(1s)', /a window/],
+  ['as select diff(v) from a', /several rows/],
+  ['as select v, row_number() over (order by ts) from a', /several rows/],
+  ['as select v from m order by ts', /order by/],
+  ['as select v from m limit 1', /limit/],
+  ['as select distinct v from m', /distinct/],
+  ['as select tbname from m', /only tags/],
+  ['as select 1', /one table/],
+  ['as select a.v from a, b where a.ts = b.ts', /one table/],
+  ['as select v from (select v from m)', /one table/],
+  ['as select v from m where v in (select v from b)', /subquery/],
+  ['as select * from information_schema.ins_tables', /no database/],
+  ['as select nosuch from m', /nosuch/],
+  ['as stable a', /not a supertable/],
+  ['as database nosuch', /no database/],
+  ['with meta as database d', /rows only/],
+])('create topic t %s is refused', async (rest, detail) => {
+  const { server } = await start();
+  await expect(server.sql(`create topic t ${rest}`)).rejects.toMatchObject({
+    detail: expect.stringMatching(detail),
+  });
+  expect(await server.sql('show topics')).toEqual([]);
+  await server.close();
+});

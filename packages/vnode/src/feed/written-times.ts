@@ -1,0 +1,61 @@
+/**
+ * The times of the rows in stretches of the WAL. All continuous queries of a database read the same records at about the same time, so
+ * the result of each read is cached for the others. Final records never change, so nothing is ever invalid.
+ */
+import type { Precision, SubmitGroup } from '@tdnode/common';
+import type { TimeSpan } from '@tdnode/rpc';
+import { joinSpans, spansOf } from './time-spans.ts';
+
+/** Spans that one vnode caches; an entry counts as one more. */
+const CACHED_SPANS = 10_000;
+
+/** The rows of some records. */
+export interface WrittenTimes {
+  /** By the uid of their supertable or normal table. */
+  readonly spans: ReadonlyMap<number, readonly TimeSpan[]>;
+  /** The offset after those records. */
+  readonly next: number;
+}
+
+/** Reads some records from an offset on, but none from `end` on. */
+export type ReadChunk = (
+  from: number,
+  end: number,
+) => { readonly groups: readonly SubmitGroup[]; readonly next: number };
+
+/** By first offset, oldest entry first. */
+export class WrittenTimesCache {
+  readonly #entries = new Map<number, WrittenTimes & { readonly size: number }>();
+  #size = 0;
+
+  /** A read ends where a cached one begins, so that readers at different offsets come to share their reads. */
+  from(offset: number, read: ReadChunk, precision: Precision): WrittenTimes {
+    const cached = this.#entries.get(offset);
+    if (cached !== undefined) return cached;
+    let end = Infinity;
+    for (const first of this.#entries.keys()) if (first > offset && first < end) end = first;
+    const { groups, next } = read(offset, end);
+    const spans = new Map<number, TimeSpan[]>();
+    for (const group of groups) {
+      if (!spans.has(group.schemaUid)) spans.set(group.schemaUid, []);
+      spans.get(group.schemaUid)!.push(...spansOf(group, precision));
+    }
+    let size = 1;
+    for (const [uid, all] of spans) {
+      spans.set(uid, joinSpans(all, precision));
+      size += spans.get(uid)!.length;
+    }
+    if (next > offset) this.#remember(offset, { spans, next, size });
+    return { spans, next };
+  }
+
+  #remember(offset: number, entry: WrittenTimes & { readonly size: number }): void {
+    this.#entries.set(offset, entry);
+    this.#size += entry.size;
+    for (const [first, { size }] of this.#entries) {
+      if (this.#size <= CACHED_SPANS) return;
+      this.#entries.delete(first);
+      this.#size -= size;
+    }
+  }
+}
