@@ -1,4 +1,10 @@
 /** Messages of TDengine 3's WebSocket protocol: JSON texts, and bytes whose head is two numbers and an action. Pure. */
+import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
+
+/** The version that connectors are told; they refuse servers below 3.3.2.0. */
+export const SERVER_VERSION = '3.3.8.0';
+/** taosAdapter's code for its own errors. */
+export const ADAPTER_ERROR = 0xffff;
 
 /** Actions of binary messages. */
 export const BinaryAction = { setTags: 1, bind: 2, query: 6, fetch: 7, bind2: 9 } as const;
@@ -109,4 +115,18 @@ export function blockResponse(resultId: number, elapsedMs: number, block: Uint8A
   view.setBigUint64(8, BigInt(resultId), true);
   bytes.set(block, 16);
   return bytes;
+}
+
+/** An error as a response reports it. */
+export interface Failure extends Members {
+  readonly code: number;
+  readonly message: string;
+}
+
+/** The code of an error, and its text with the detail. */
+export function failureOf(error: unknown): Failure {
+  const code = error instanceof TaosError ? error.code : ErrorCode.TSC_APP_ERROR;
+  if (!(error instanceof TaosError)) return { code, message: sentenceOf(error) };
+  const { message, detail } = error;
+  return { code, message: detail === undefined ? message : `${message}: ${detail}` };
 }

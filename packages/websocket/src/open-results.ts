@@ -2,12 +2,11 @@
 import { TaosError, type Batch } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/rpc';
 import type { QueryResult } from '@tdnode/taosc';
+import { ADAPTER_ERROR } from './messages.ts';
 import { rawBlockOf } from './raw-block.ts';
 
 /** Results that a connection may leave open. */
 const MAX_RESULTS = 1000;
-/** taosAdapter's code for its own errors. */
-const ADAPTER_ERROR = 0xffff;
 
 interface OpenResult {
   readonly columns: readonly ResultColumn[];

@@ -8,52 +8,81 @@
  *
  * NCHAR is UTF-32, JSON is UTF-8 text; times are ticks of the result's precision. Pure.
  */
-import {
-  SqlType,
-  isNullString,
-  ticksOfStored,
-  typeWidth,
-  vectorValue,
-  isStringType,
-  type Batch,
-  type StrVector,
-  type Vector,
-} from '@tdnode/common';
+import { SqlType, isStringType, typeWidth, type Batch, type Precision } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/rpc';
+import type { Members } from './messages.ts';
+import { dataBytes, nullBytes, writeColumn, type Output, type RowRange } from './raw-column.ts';
 
 const HEAD_BYTES = 28;
 const FLAGS = 0x80000000;
+const PRECISION_CODES: Readonly<Record<Precision, number>> = { ms: 0, us: 1, ns: 2 };
 
-/** One batch as a block. */
-export function rawBlockOf({ rows, columns }: Batch, heads: readonly ResultColumn[]): Uint8Array {
-  const data = heads.map(({ type }, i) => {
-    const vector = columns[i]!;
-    return vector.kind === 'str' ? texts(vector, rows, type) : numbers(vector, rows, type);
-  });
-  const headBytes = HEAD_BYTES + heads.length * 9;
-  const length = data.reduce(
-    (sum, column) => sum + column.head.length + column.body.length,
-    headBytes + 1,
-  );
-  const block = new Uint8Array(length);
-  const view = new DataView(block.buffer);
-  view.setInt32(0, 1, true);
-  view.setInt32(4, length, true);
-  view.setInt32(8, rows, true);
-  view.setInt32(12, heads.length, true);
-  view.setUint32(16, FLAGS, true);
-  heads.forEach((head, i) => {
-    view.setInt8(HEAD_BYTES + i * 5, head.type);
-    view.setInt32(HEAD_BYTES + i * 5 + 1, widthOf(head), true);
-    view.setInt32(HEAD_BYTES + heads.length * 5 + i * 4, data[i]!.body.length, true);
-  });
-  let at = headBytes;
-  for (const { head, body } of data) {
-    block.set(head, at);
-    block.set(body, at + head.length);
-    at += head.length + body.length;
+/** A batch, or some of its rows, as a block. */
+export function rawBlockOf(
+  batch: Batch,
+  heads: readonly ResultColumn[],
+  range: RowRange = { from: 0, to: batch.rows },
+): Uint8Array {
+  const bytes = new Uint8Array(rawBlockBytes(batch, heads, range));
+  writeRawBlock({ bytes, view: new DataView(bytes.buffer), at: 0 }, batch, heads, range);
+  return bytes;
+}
+
+/** The exact size of the block of some rows of a batch. */
+export function rawBlockBytes(
+  { columns }: Batch,
+  heads: readonly ResultColumn[],
+  range: RowRange,
+): number {
+  let bytes = HEAD_BYTES + heads.length * 9 + 1;
+  for (let i = 0; i < heads.length; i++)
+    bytes += nullBytes(columns[i]!, range) + dataBytes(columns[i]!, heads[i]!.type, range);
+  return bytes;
+}
+
+/** Appends the block of some rows of a batch. Throws TaosError if a value is too long for the format. */
+export function writeRawBlock(
+  output: Output,
+  { columns }: Batch,
+  heads: readonly ResultColumn[],
+  range: RowRange,
+): void {
+  const { view, at: start } = output;
+  const typesAt = start + HEAD_BYTES;
+  const lengthsAt = typesAt + heads.length * 5;
+  output.at = lengthsAt + heads.length * 4;
+  for (let i = 0; i < heads.length; i++) {
+    const head = heads[i]!;
+    view.setInt8(typesAt + i * 5, head.type);
+    view.setInt32(typesAt + i * 5 + 1, widthOf(head), true);
+    view.setInt32(lengthsAt + i * 4, writeColumn(output, columns[i]!, head, range), true);
   }
-  return block;
+  output.at++;
+  view.setInt32(start, 1, true);
+  view.setInt32(start + 4, output.at - start, true);
+  view.setInt32(start + 8, range.to - range.from, true);
+  view.setInt32(start + 12, heads.length, true);
+  view.setUint32(start + 16, FLAGS, true);
+}
+
+/** The number by which the protocol names a precision. */
+export function precisionCode(precision: Precision): number {
+  return PRECISION_CODES[precision];
+}
+
+/** The members of a response that describe the columns of its blocks. */
+export function fieldsOf(columns: readonly ResultColumn[], precision: Precision): Members {
+  return {
+    fields_count: columns.length,
+    fields_names: columns.map(({ name }) => name),
+    fields_types: columns.map(({ type }) => type),
+    fields_lengths: columns.map((column) =>
+      isStringType(column.type) ? column.bytes : widthOf(column),
+    ),
+    precision: precisionCode(precision),
+    fields_precisions: columns.map(() => 0),
+    fields_scales: columns.map(() => 0),
+  };
 }
 
 /** A block's number of rows, and the bytes of each column's data. */
@@ -70,71 +99,4 @@ export function sizesOf(block: Uint8Array): { readonly rows: number; readonly le
 export function widthOf({ type, bytes }: ResultColumn): number {
   if (type === SqlType.NCHAR) return bytes * 4 + 2;
   return isStringType(type) ? bytes + 2 : typeWidth(type);
-}
-
-interface ColumnBytes {
-  readonly head: Uint8Array;
-  readonly body: Uint8Array;
-}
-
-function numbers(vector: Vector, rows: number, type: SqlType): ColumnBytes {
-  const width = typeWidth(type);
-  const nulls = new Uint8Array((rows + 7) >> 3);
-  const body = new Uint8Array(rows * width);
-  const view = new DataView(body.buffer);
-  for (let row = 0; row < rows; row++) {
-    const value = vectorValue(vector, row);
-    if (value === null || value instanceof Uint8Array) nulls[row >> 3]! |= 0x80 >> (row & 7);
-    else setNumber(view, row * width, type, value);
-  }
-  return { head: nulls, body };
-}
-
-function setNumber(view: DataView, at: number, type: SqlType, value: number | bigint): void {
-  switch (type) {
-    case SqlType.FLOAT:
-      return view.setFloat32(at, Number(value), true);
-    case SqlType.DOUBLE:
-      return view.setFloat64(at, Number(value), true);
-    case SqlType.TIMESTAMP:
-      return view.setBigInt64(at, typeof value === 'bigint' ? value : ticksOfStored(value), true);
-    case SqlType.BIGINT:
-    case SqlType.UBIGINT:
-      return view.setBigInt64(at, BigInt.asIntN(64, BigInt(value)), true);
-    case SqlType.INT:
-    case SqlType.UINT:
-      return view.setInt32(at, Number(value), true);
-    case SqlType.SMALLINT:
-    case SqlType.USMALLINT:
-      return view.setInt16(at, Number(value), true);
-    default:
-      return view.setInt8(at, Number(value));
-  }
-}
-
-function texts(vector: StrVector, rows: number, type: SqlType): ColumnBytes {
-  const head = new Uint8Array(rows * 4);
-  const offsets = new DataView(head.buffer);
-  const parts: Uint8Array[] = [];
-  let end = 0;
-  for (let row = 0; row < rows; row++) {
-    if (isNullString(vector, row)) {
-      offsets.setInt32(row * 4, -1, true);
-      continue;
-    }
-    offsets.setInt32(row * 4, end, true);
-    const utf8 = vector.bytes.subarray(vector.offsets[row], vector.offsets[row + 1]);
-    const value = type === SqlType.NCHAR ? utf32(utf8) : utf8;
-    parts.push(Uint8Array.of(value.length & 0xff, value.length >> 8), value);
-    end += value.length + 2;
-  }
-  return { head, body: Buffer.concat(parts, end) };
-}
-
-function utf32(utf8: Uint8Array): Uint8Array {
-  const points = Array.from(Buffer.from(utf8).toString(), (character) => character.codePointAt(0)!);
-  const bytes = new Uint8Array(points.length * 4);
-  const view = new DataView(bytes.buffer);
-  points.forEach((point, i) => view.setUint32(i * 4, point, true));
-  return bytes;
 }

@@ -3,24 +3,17 @@
  * block by block, and line protocol (docs/protocol/websocket.md).
  */
 import { randomBytes } from 'node:crypto';
-import {
-  ErrorCode,
-  TaosError,
-  isStringType,
-  sentenceOf,
-  loginAs,
-  timeZone,
-  type Clock,
-  type Precision,
-  type SqlDialect,
-} from '@tdnode/common';
+import { ErrorCode, TaosError, timeZone, type Clock, type SqlDialect } from '@tdnode/common';
 import type { WebSocketListener, WebSocketPeer } from '@tdnode/http';
 import type { SqlConnection } from '@tdnode/rpc';
 import { printName } from '@tdnode/sql';
 import { namedAsVersion3, type DataService } from '@tdnode/taosc';
+import { logIn, recheckLogin, type Credentials } from './login.ts';
 import {
   BinaryAction,
+  SERVER_VERSION,
   blockResponse,
+  failureOf,
   fetchAnswer,
   readBinary,
   readText,
@@ -33,7 +26,8 @@ import {
 } from './messages.ts';
 import { OpenResults } from './open-results.ts';
 import { PreparedStatements } from './prepared-statements.ts';
-import { sizesOf, widthOf } from './raw-block.ts';
+import { fieldsOf, sizesOf } from './raw-block.ts';
+import { RequestQueue } from './request-queue.ts';
 import { pointsOfInsert } from './schemaless.ts';
 
 /** What a session works with. */
@@ -42,15 +36,10 @@ export interface SocketServices {
   readonly clock: Clock;
 }
 
-/** The version that connectors ask for; they refuse servers below 3.3.2.0. */
-const VERSION = '3.3.8.0';
-const precisions: readonly Precision[] = ['ms', 'us', 'ns'];
 /** Option numbers of `options_connection`. */
 const TIMEZONE_OPTION = 1;
 
-interface Login {
-  readonly user: string;
-  readonly password: string;
+interface Login extends Credentials {
   db: string | undefined;
   timezone: string | undefined;
   /** From the URL; undefined: the user's, or else the server's. */
@@ -62,12 +51,11 @@ export class TaosSession implements WebSocketListener {
   readonly #peer: WebSocketPeer;
   readonly #services: SocketServices;
   readonly #abort = new AbortController();
+  readonly #requests = new RequestQueue();
   readonly #results = new OpenResults();
   readonly #connection: SqlConnection;
   readonly #statements: PreparedStatements;
   #login: Login | undefined;
-  /** Messages are answered one after the other, as they came. */
-  #turn: Promise<void> = Promise.resolve();
 
   constructor(peer: WebSocketPeer, services: SocketServices) {
     this.#peer = peer;
@@ -83,18 +71,13 @@ export class TaosSession implements WebSocketListener {
   }
 
   message(data: string | Uint8Array): Promise<void> {
-    this.#turn = this.#after(this.#turn, data);
-    return this.#turn;
-  }
-
-  async #after(turn: Promise<void>, data: string | Uint8Array): Promise<void> {
-    await turn;
-    if (this.#abort.signal.aborted) return;
-    if (typeof data === 'string') await this.#onText(data);
-    else await this.#onBytes(data);
+    return this.#requests.add(() =>
+      typeof data === 'string' ? this.#onText(data) : this.#onBytes(data),
+    );
   }
 
   closed(): void {
+    this.#requests.close();
     this.#abort.abort();
     this.#results.freeAll();
   }
@@ -120,10 +103,10 @@ export class TaosSession implements WebSocketListener {
   async #act({ action, args }: TextMessage, begun: number): Promise<Members | undefined> {
     switch (action) {
       case 'version':
-        return { version: VERSION };
+        return { version: SERVER_VERSION };
       case 'conn':
         await this.#connect(args);
-        return { version: VERSION };
+        return { version: SERVER_VERSION };
       case 'check_server_status':
         return { status: 2, details: '' };
       default:
@@ -161,7 +144,7 @@ export class TaosSession implements WebSocketListener {
       case 'get_current_db':
         return { db: login.db ?? '' };
       case 'get_server_info':
-        return { info: VERSION };
+        return { info: SERVER_VERSION };
       case 'insert':
         return this.#insert(args, login);
       default:
@@ -172,24 +155,18 @@ export class TaosSession implements WebSocketListener {
   }
 
   async #connect(args: Members): Promise<void> {
-    const text = (name: string): string | undefined => {
-      const value = args[name];
-      return typeof value === 'string' && value !== '' ? value : undefined;
-    };
-    const given = text('bearer_token') ?? text('password') ?? '';
-    const { user, password } = loginAs(text('user') ?? '', given);
-    await this.#peer.login(user, password);
+    const { user, password } = await logIn(this.#peer, args);
     const { dialect, zone } = this.#peer.sqlParameters();
     const login = {
       user,
       password,
       db: undefined,
-      timezone: zoneName(text('tz')) ?? zone?.name,
+      timezone: zoneName(args['tz']) ?? zone?.name,
       dialect,
     };
     this.#login = login;
-    const db = text('db');
-    if (db !== undefined) await this.#query(Buffer.from(`use ${printName(db)}`));
+    const db = textOf(args['db']);
+    if (db !== '') await this.#query(Buffer.from(`use ${printName(db)}`));
   }
 
   #requireLogin(): Login {
@@ -197,10 +174,9 @@ export class TaosSession implements WebSocketListener {
     throw new TaosError(ErrorCode.RPC_AUTH_REQUIRED, undefined, { detail: 'send conn first' });
   }
 
-  /** A connection ends with its token or password, not only when it is made anew. */
   async #stillLoggedIn(): Promise<Login> {
     const login = this.#requireLogin();
-    await this.#peer.login(login.user, login.password);
+    await recheckLogin(this.#peer, login);
     return login;
   }
 
@@ -263,20 +239,7 @@ export class TaosSession implements WebSocketListener {
     }
     const id = this.#results.open(answer);
     const { columns, precision } = answer;
-    return {
-      is_update: false,
-      affected_rows: 0,
-      id,
-      fields_count: columns.length,
-      fields_names: columns.map(({ name }) => name),
-      fields_types: columns.map(({ type }) => type),
-      fields_lengths: columns.map((column) =>
-        isStringType(column.type) ? column.bytes : widthOf(column),
-      ),
-      precision: precisions.indexOf(precision),
-      fields_precisions: columns.map(() => 0),
-      fields_scales: columns.map(() => 0),
-    };
+    return { is_update: false, affected_rows: 0, id, ...fieldsOf(columns, precision) };
   }
 
   async #fetch(message: BinaryMessage, begun: number): Promise<void> {
@@ -323,11 +286,4 @@ const noFields = {
 /** The time zone that a message names, if any. Throws 512 for an unknown one. */
 function zoneName(value: unknown): string | undefined {
   return typeof value === 'string' && value !== '' ? timeZone(value).name : undefined;
-}
-
-function failureOf(error: unknown): { readonly code: number; readonly message: string } {
-  const code = error instanceof TaosError ? error.code : ErrorCode.TSC_APP_ERROR;
-  if (!(error instanceof TaosError)) return { code, message: sentenceOf(error) };
-  const { message, detail } = error;
-  return { code, message: detail === undefined ? message : `${message}: ${detail}` };
 }
