@@ -3,12 +3,19 @@ import type { Clock } from '@tdnode/common';
 import type { WebSocketRoute } from '@tdnode/http';
 import type { DataService } from '@tdnode/taosc';
 import { TaosSession } from './session.ts';
+import { TmqSession } from './tmq/tmq-session.ts';
 
-/** taosAdapter began with one path for each group of actions. Here all paths take all actions. */
+/** taosAdapter began with one path for each group of actions. Here each of these takes all but those of subscriptions. */
 const PATHS = ['/ws', '/rest/ws', '/rest/stmt', '/rest/schemaless'];
 
 /** The routes over one coordinator. */
 export function webSocketRoutes(data: DataService, clock: Clock): WebSocketRoute[] {
   const services = { data, clock };
-  return PATHS.map((path) => ({ path, accept: (peer) => new TaosSession(peer, services) }));
+  return [
+    ...PATHS.map((path): WebSocketRoute => ({
+      path,
+      accept: (peer) => new TaosSession(peer, services),
+    })),
+    { path: '/rest/tmq', accept: (peer) => new TmqSession(peer, services) },
+  ];
 }
