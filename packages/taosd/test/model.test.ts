@@ -1,7 +1,7 @@
 /**
  * Concurrent clients run a random mix of statements (`model/operations.ts`) against three dnodes that suffer faults
  * (`model/faults.ts`). In the end every dnode must answer what the model allows, every table must accept rows, and all replicas
- * must be equal. The same must hold after each database is dropped and restored from its backups.
+ * must be equal. Consumer groups (`model/consumers.ts`) must have received the rows of the replicated databases. The same must hold after each database is dropped and restored from its backups.
  *
  * TDNODE_MODEL_SEED and TDNODE_MODEL_SECONDS choose the run. The seed fixes each client's sequence of choices, not their timing.
  * Odd seeds run with one mnode, even seeds with three.
@@ -14,6 +14,7 @@ import { TestCluster, sql, until } from './cluster-harness.ts';
 import { pause } from './harness.ts';
 import { Client, type World } from './model/client.ts';
 import { expectModel } from './model/compare.ts';
+import { Consumers } from './model/consumers.ts';
 import { Dice } from './model/dice.ts';
 import { FAULTS } from './model/faults.ts';
 import { Model, usable } from './model/model.ts';
@@ -153,11 +154,17 @@ test(
     });
     onTestFinished(() => cluster.dispose());
     const { world, clients } = await setUp(cluster);
+    const replicated = world.model.databases.filter(({ replica }) => replica > 1);
+    const groups = await Promise.all(replicated.map((db) => Consumers.start(world.dnodes, db)));
+    const stopGroups = () => Promise.all(groups.map((group) => group.stop())).then(() => {});
+    onTestFinished(stopGroups);
     const run = new Run();
     try {
       await run.execute(world, clients);
       await Promise.all(clients.map((client) => verify(client, world)));
       for (const { name } of world.model.databases) await expectEqualReplicas(cluster.first, name);
+      for (const group of groups) await group.verify(clients[0]!);
+      await stopGroups();
       await verifyRestored(clients, world);
     } catch (error) {
       for (const { history } of clients) process.stdout.write(`${history.join('\n')}\n`);

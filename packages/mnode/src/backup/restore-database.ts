@@ -154,7 +154,8 @@ export class DatabaseRestore {
       const { sourceUid } = definition;
       const isThere = sourceUid === 0 || this.#hasUid(sourceUid);
       if (!isThere || findTopic(stateOf(this.#context), topic) !== undefined) continue;
-      const renumbered = { ...definition, sourceUid: sourceUid && sourceUid + this.#uidShift };
+      const uid = this.#context.sdb.version + 1;
+      const renumbered = { ...definition, uid, sourceUid: sourceUid && sourceUid + this.#uidShift };
       feed.topics.set(topic, { definition: renumbered, groups: new Map() });
     }
     return feed;

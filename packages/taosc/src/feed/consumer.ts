@@ -173,24 +173,30 @@ class GroupConsumer implements Consumer, GroupMember {
 
   /** Runs in the background. */
   async #maintain(): Promise<void> {
-    const { autoCommitMs, maxPollMs } = this.options;
     const now = this.environment.clock.monotonic();
     if (this.#polling.isClosed) return;
+    try {
+      await this.#commitIfDue(now);
+      if (now - this.#idleSince >= this.options.maxPollMs) return await this.#giveUpVgroups();
+      await this.#requireRights();
+      for (const { reader } of this.#topics.values()) await reader.checkSource();
+      await this.#heartbeat();
+    } catch (error) {
+      // A consumer that cannot read must not keep others from it.
+      if (!isTransient(error)) await this.#giveUpVgroups();
+      throw error;
+    }
+  }
+
+  async #commitIfDue(now: number): Promise<void> {
+    const { autoCommitMs } = this.options;
     if (autoCommitMs !== undefined && now >= this.#autoCommitAt) {
       this.#autoCommitAt = now + autoCommitMs;
       await this.#commitAll((topic) => topic.positions(true));
     }
-    if (now >= this.#idleCommitAt) {
-      this.#idleCommitAt = now + IDLE_COMMIT_MS;
-      await this.#commitAll((topic) => topic.idlePositions());
-    }
-    if (now - this.#idleSince >= maxPollMs) return this.#giveUpVgroups();
-    await this.#requireRights().catch(async (error: unknown) => {
-      if (!isTransient(error)) await this.#giveUpVgroups();
-      throw error;
-    });
-    await this.#heartbeat();
-    for (const { reader } of this.#topics.values()) await reader.checkSource();
+    if (now < this.#idleCommitAt) return;
+    this.#idleCommitAt = now + IDLE_COMMIT_MS;
+    await this.#commitAll((topic) => topic.idlePositions());
   }
 
   async #heartbeat(): Promise<void> {

@@ -136,6 +136,19 @@ export class Database {
   }
 }
 
+/** One row of an insert. */
+export interface Write {
+  readonly supertable: Supertable;
+  readonly table: Table;
+  readonly ts: number;
+  /** Its value of `v`. */
+  readonly id: number;
+  /** Ascends with the inserts of a client. */
+  readonly statement: number;
+  /** Whether it was acknowledged, and cannot be lost. */
+  isCertain: boolean;
+}
+
 const DAY_MS = 86_400_000;
 /** Rows are written at these two ages. */
 export const AGE_DAYS = { recent: 2, old: 20 } as const;
@@ -143,6 +156,10 @@ export const AGE_DAYS = { recent: 2, old: 20 } as const;
 /** All databases, and the source of names and timestamps. */
 export class Model {
   readonly databases = [new Database(3, 2), new Database(3, 1), new Database(1, 1)] as const;
+  /** All rows that were sent. */
+  readonly writes: Write[] = [];
+  /** The timestamps that a delete was sent for. */
+  readonly deleted = new Set<number>();
   readonly #startedAt = Date.now();
   #lastId = 0;
 

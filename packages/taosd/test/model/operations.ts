@@ -14,6 +14,7 @@ import {
   type Database,
   type Row,
   type Value,
+  type Write,
 } from './model.ts';
 
 /** Sends statements about a usable supertable and records their outcome in the model. */
@@ -88,7 +89,8 @@ export async function insert(
 ): Promise<boolean | undefined> {
   if (tables.length === 0) return undefined;
   const { dice, model } = client;
-  const written: [Register<Row | undefined>, Row][] = [];
+  const written: [Register<Row | undefined>, Row, Write][] = [];
+  const statement = model.nextId();
   const pad = dice.oneIn(4) ? 'x'.repeat(PAD_BYTES) : null;
   const clauses = tables.map((table, i) => {
     const columns = dice.subset(usable(st.columns));
@@ -101,14 +103,19 @@ export async function insert(
     const values = times.map((ts) => {
       const row = { id: model.nextId(), columns };
       if (!table.rows.has(ts)) table.rows.set(ts, new Register<Row | undefined>(undefined));
-      written.push([table.rows.get(ts)!, row]);
+      const write = { supertable: st, table, ts, id: row.id, statement, isCertain: false };
+      model.writes.push(write);
+      written.push([table.rows.get(ts)!, row, write]);
       return literals([ts, row.id, pad, ...columns.map((column) => column.valueAt(row.id))]);
     });
     const names = ['ts', 'v', 'pad', ...columns.map(({ name }) => name)].join();
     return `${st.db.name}.${table.name} ${i === 0 ? using : ''} (${names}) values ${values.join('')}`;
   });
   const isAcknowledged = await client.execute(`insert into ${clauses.join(' ')}`);
-  for (const [register, row] of written) register.write(row, isAcknowledged && st.db.isDurable);
+  for (const [register, row, write] of written) {
+    write.isCertain = isAcknowledged && st.db.isDurable;
+    register.write(row, write.isCertain);
+  }
   return isAcknowledged;
 }
 
@@ -244,8 +251,11 @@ async function deleteRows(client: Client, st: Supertable): Promise<boolean | und
     `delete from ${target} where ts between ${from} and ${to}`,
   );
   for (const { rows } of isWide ? st.tables.filter(({ owner }) => owner === client.id) : [table])
-    for (const [ts, row] of rows)
-      if (ts >= from && ts <= to) row.write(undefined, isAcknowledged && st.db.isDurable);
+    for (const [ts, row] of rows) {
+      if (ts < from || ts > to) continue;
+      row.write(undefined, isAcknowledged && st.db.isDurable);
+      model.deleted.add(ts);
+    }
   return isAcknowledged;
 }
 
