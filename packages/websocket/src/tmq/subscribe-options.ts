@@ -9,7 +9,7 @@ export interface SubscribeOptions {
   /** Its topics are sorted and distinct, so that equal subscriptions compare equal. */
   readonly consumer: ConsumerOptions;
   readonly withTableNames: boolean;
-  /** Whether the client is `@tdengine/websocket`, which needs two exceptions from the protocol. */
+  /** Whether the client is `@tdengine/websocket`, which needs a few exceptions from the protocol. */
   readonly isNodeConnector: boolean;
   /** `td.connect.token`, or empty. */
   readonly token: string;

@@ -134,7 +134,9 @@ export class TmqSession implements WebSocketListener {
     const isSame =
       before?.credentials.user === user &&
       isDeepStrictEqual({ ...before.options, token: options.token }, options);
-    if (!isSame) await this.#takeDelivery()?.finish();
+    // The Node connector gives the socket of a closed consumer to a new one, which must begin at the committed offsets.
+    if (options.isNodeConnector) await this.#takeDelivery()?.abandon();
+    else if (!isSame) await this.#takeDelivery()?.finish();
     if (this.#delivery === undefined && !this.#requests.isClosed) {
       const { clientAddress } = this.#peer;
       const consumer = await this.#services.data.consume(options.consumer, { user, clientAddress });
