@@ -56,7 +56,7 @@ export class TmqError extends Error {
   }
 }
 
-/** One connection. Calls must not overlap, except `close`. */
+/** One connection. Responses are matched with requests by their order. */
 export class TmqClient {
   readonly #socket: WebSocket;
   readonly #responses: AsyncIterator<unknown>;
