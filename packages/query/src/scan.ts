@@ -13,6 +13,8 @@ export interface ScanTable {
   readonly uid: number;
   readonly tid: number;
   readonly name: string;
+  /** The name as UTF-8, where that saves encoding it. */
+  nameBytes?(): Uint8Array;
   /** The value of the stable's tag with this colId; NULL where the table predates the tag. */
   tag(colId: number): TagValue;
 }

@@ -157,14 +157,15 @@ test('a group resumes after its commit, through a flush and a power failure', as
   await consumer.commit();
   await server.sql(`insert into a (ts, v) values (${now + 1}, 2)`);
   expect(await take(consumer, 1)).toEqual([[2]]);
+  await consumer.close(false);
+  await server.sql(`insert into a (ts, v) values (${now + 2}, 3)`); // no reader syncs this one
   await server.sql('flush database d');
   const crashed = fs.crash({ data: 'drop', names: 'drop' });
-  await consumer.close(false);
   await server.close();
   const again = await Server.open(crashed, clock);
   const [resumed, other] = [await consume(again), await consume(again, { group: 'new' })];
-  expect(await take(resumed, 1)).toEqual([[2]]);
-  expect(await take(other, 2)).toEqual([[1], [2]]);
+  expect(await take(resumed, 2)).toEqual([[2], [3]]);
+  expect(await take(other, 3)).toEqual([[1], [2], [3]]);
   for (const one of [resumed, other]) await one.close(true);
   await again.close();
 });

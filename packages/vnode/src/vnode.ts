@@ -107,6 +107,8 @@ export class Vnode {
   /** The highest version that `flush database` waits for. */
   #flushWanted = 0;
   #syncDue = Infinity;
+  /** The flush for which a sync of the log was started last. */
+  #syncedFor = 0;
   /** No commit is begun before, monotonic ms: the last one could not be. */
   #retryAt = -Infinity;
   /** A commit has ended since the log was cut: `tick` is to be called. */
@@ -401,12 +403,23 @@ export class Vnode {
   #releaseCommit(): void {
     const needs = this.store.commitNeeds;
     if (this.replica.flushLimit < needs) return this.replica.requestFinal(needs);
+    if (this.#waitsForLog && this.#syncedFor !== this.#commitVersion) {
+      this.#syncedFor = this.#commitVersion;
+      this.replica.syncLater();
+    }
+    if (this.#waitsForLog) return;
     this.#retryAt = this.clock.monotonic() + COMMIT_RETRY_MS;
     this.replica.noteFiles(this.#commitVersion);
     this.metaStore.save(this.#commitVersion);
     this.#retryAt = -Infinity;
     this.store.commitLimit = needs;
     this.hasWork = true;
+  }
+
+  /** Files ahead of the synced log would make a restart after a power failure begin a new log, without the records kept for the feed. */
+  get #waitsForLog(): boolean {
+    const isKept = this.#config.feedKeep !== undefined && !this.#hasLostLog;
+    return isKept && this.replica.isAlone && this.replica.syncedVersion < this.#commitVersion;
   }
 
   /** The next commit has to be released anew. */
@@ -444,6 +457,7 @@ export class Vnode {
 
   /** Finishes the commit that has begun, unless it may yet be undone. */
   #finishCommit(): void {
+    if (this.#waitsForLog) this.replica.sync();
     if (this.store.commitNeeds > this.store.commitLimit) this.#releaseCommit();
     if (this.store.commitNeeds > this.store.commitLimit) return;
     this.store.finishCommit();

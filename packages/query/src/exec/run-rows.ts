@@ -4,7 +4,7 @@ import type { RowsFragment } from '../plan/fragment.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
 import type { WantedRows } from '../operators/block-rows.ts';
 import { Projector } from '../operators/project.ts';
-import type { Scan, ScanBlock } from '../scan.ts';
+import type { Scan, ScanBlock, ScanSpec } from '../scan.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { Slice } from './slice.ts';
 import { orderedTables } from './table-list.ts';
@@ -15,6 +15,7 @@ interface Run {
   readonly projector: Projector;
   readonly slice: Slice;
   readonly finder: BlockRowsFinder;
+  readonly spec: ScanSpec;
   /** Rows still wanted: in all, and of the table at hand. */
   left: number;
   leftOfTable: number;
@@ -26,11 +27,14 @@ export function* runRows(
   scan: Scan,
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {
+  const { columns, from, to } = fragment.scan;
+  const descending = fragment.descending && fragment.order !== 'name';
   const run: Run = {
     fragment,
     projector: new Projector(fragment.outputs, fragment.scan.columns),
     slice: new Slice(),
     finder: new BlockRowsFinder(fragment.scan),
+    spec: { colIds: columns.map(({ colId }) => colId), from, to, descending },
     left: fragment.limit ?? Infinity,
     leftOfTable: 0,
   };
@@ -47,12 +51,9 @@ function* runTable(
   filtered: FilteredTable,
   scan: Scan,
 ): Generator<Uint8Array | undefined> {
-  const { fragment, projector, slice, finder } = run;
-  const { columns, from, to } = fragment.scan;
-  const colIds = columns.map((column) => column.colId);
-  const descending = fragment.descending && fragment.order !== 'name';
+  const { fragment, projector, slice, finder, spec } = run;
   finder.turnTo(fragment.scan, filtered.condition);
-  const cursor = scan.open(filtered.table, { colIds, from, to, descending });
+  const cursor = scan.open(filtered.table, spec);
   const values = projector.valuesOf(filtered.table);
   run.leftOfTable = Math.min(run.left, fragment.tableLimit ?? Infinity);
   try {
@@ -60,8 +61,8 @@ function* runTable(
       const block = cursor.next();
       if (block === undefined) break;
       const rows = finder.find(block);
-      if (rows.count > 0) yield* appendRows(run, block, { ...rows, descending }, values);
-      if (slice.spend(rows.units + block.rows * (columns.length + 1))) yield undefined;
+      if (rows.count > 0) yield* appendRows(run, block, rows, values);
+      if (slice.spend(rows.units + block.rows * (spec.colIds.length + 1))) yield undefined;
     }
   } finally {
     cursor.close();
@@ -71,12 +72,12 @@ function* runTable(
 function* appendRows(
   run: Run,
   block: ScanBlock,
-  rows: WantedRows & { readonly descending: boolean },
+  rows: WantedRows,
   values: readonly TagValue[],
 ): Generator<Uint8Array | undefined> {
   const { projector } = run;
   const vectors = projector.vectorsOf(block);
-  const selection = rows.descending ? reversed(rows) : rows.selection;
+  const selection = run.spec.descending ? reversed(rows) : rows.selection;
   const base = selection === undefined ? rows.from : 0;
   let at = 0;
   while (at < rows.count && run.leftOfTable > 0) {

@@ -35,7 +35,11 @@ export class ColumnBuilder {
   /** Appends rows `[from, to)`. */
   appendRange(vector: Vector, from: number, to: number): void {
     if (vector.kind === 'f64' && this.#wide === undefined) {
-      this.#numbers.set(vector.data.subarray(from, to), this.#rows);
+      const numbers = this.#numbers;
+      const { data } = vector;
+      // A view costs more than copying a few values.
+      if (to - from > 16) numbers.set(data.subarray(from, to), this.#rows);
+      else for (let i = from, at = this.#rows; i < to; i++) numbers[at++] = data[i]!;
       this.#rows += to - from;
       return;
     }

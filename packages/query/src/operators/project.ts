@@ -124,7 +124,7 @@ function valueOfTable(output: RowOutput, table: ScanTable): TagValue {
     case 'tag':
       return table.tag(output.colId);
     case 'tbname':
-      return encoder.encode(table.name);
+      return table.nameBytes?.() ?? encoder.encode(table.name);
     case 'constant':
       return output.value;
     default:

@@ -367,6 +367,11 @@ export class Replica {
     this.#log.log.syncLater();
   }
 
+  /** Versions up to this one are on this replica's disk. */
+  get syncedVersion(): number {
+    return this.#log.log.syncedVersion;
+  }
+
   /** The oldest version that the log can still give. */
   get firstVersion(): number {
     return this.#log.firstVersion;

@@ -147,8 +147,9 @@ class GroupConsumer implements Consumer, GroupMember {
     if (!this.#polling.isClosed) topic.reader.seek(vgId, offset);
   }
 
-  assignment(name: string): Promise<VgroupAssignment[]> {
+  async assignment(name: string): Promise<VgroupAssignment[]> {
     const topic = this.#topic(name);
+    await this.#requireRights();
     const vgIds = [...topic.reader.readers.keys()].toSorted((a, b) => a - b);
     return Promise.all(vgIds.map((vgId) => topic.assignmentOf(vgId)));
   }

@@ -22,6 +22,10 @@ class FeedTable implements ScanTable {
     return this.#meta.name(this.tid);
   }
 
+  nameBytes(): Uint8Array {
+    return this.#meta.tables.name(this.tid);
+  }
+
   tag(colId: number): TagValue {
     return this.#meta.tag(this.tid, colId);
   }
