@@ -117,6 +117,7 @@ export { hasFlag, parameterNames, parameters } from './config/parameters.ts';
 export type { Config, Parameter, ParameterName } from './config/parameters.ts';
 export { defaultConfig, describeProblem, formatProblem, parseConfig } from './config/load.ts';
 export type { ConfigProblem, LoadedConfig } from './config/load.ts';
+export { alertTargetsOf, type AlertTarget } from './config/alert-targets.ts';
 export { readHostDefaults } from './config/host.ts';
 export type { HostDefaults } from './config/host.ts';
 export { dumpConfig, dumpLine, showVariables } from './config/dump.ts';

@@ -1,6 +1,6 @@
 /** What the mnode is told of taos.cfg. */
 import { openTarget } from '@tdnode/backup';
-import type { Config, Precision } from '@tdnode/common';
+import { alertTargetsOf, type Config, type Precision } from '@tdnode/common';
 import type { MnodeConfig } from '@tdnode/mnode';
 
 /** Where the mnode's files are. */
@@ -48,6 +48,7 @@ export function mnodeConfig(config: Config): MnodeConfig {
     dropGraceMs: config.dropGrace * 1000,
     splitGraceMs: config.splitGrace * 1000,
     feedKeep: { ms: config.feedKeep * 1000, bytes: config.feedMaxSize * 1024 ** 2 },
+    alertTargets: alertTargetsOf(config).map(({ name }) => name),
     backup: {
       openTarget: () => openTarget(config, process.env),
       bytesPerSecond: config.backupRate * 1024 ** 2,

@@ -17,7 +17,13 @@ import {
   type MemoryLedger,
   type SharedPool,
 } from '@tdnode/common';
-import { EarlyCheckpoint, MNODE_VGID, toldVersion, type BackupAge } from '@tdnode/mnode';
+import {
+  EarlyCheckpoint,
+  MNODE_VGID,
+  toldVersion,
+  type AlertStore,
+  type BackupAge,
+} from '@tdnode/mnode';
 import {
   MasterFinder,
   RedirectError,
@@ -276,6 +282,11 @@ export class Dnode {
   /** Empty unless the mnode leader is here. */
   get backupAges(): readonly BackupAge[] {
     return this.#mnodes.local?.backupAges() ?? [];
+  }
+
+  /** Undefined unless the mnode leader is here. */
+  get alerts(): AlertStore | undefined {
+    return this.#mnodes.local?.alerts;
   }
 
   /** serverPorts of all dnodes. */

@@ -19,6 +19,8 @@ export interface MnodeConfig {
   readonly splitGraceMs: number;
   /** taos.cfg `feedKeep` and `feedMaxSize`. */
   readonly feedKeep: FeedKeep;
+  /** The names of the `alertTarget` lines. */
+  readonly alertTargets: readonly string[];
   readonly backup: BackupConfig;
   /** Of this program, as dnodes report theirs. */
   readonly version: string;
@@ -63,6 +65,7 @@ export const defaultMnodeConfig: MnodeConfig = {
   dropGraceMs: 0,
   splitGraceMs: 600_000,
   feedKeep: { ms: 86_400_000, bytes: 1024 ** 3 },
+  alertTargets: [],
   backup: {
     openTarget: () => Promise.resolve(undefined),
     bytesPerSecond: 0,

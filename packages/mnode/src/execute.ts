@@ -40,7 +40,7 @@ export async function executeStatement(
   requireAccess(requireUser(context, session.user), accessesOf(statement, session.db));
   const { operations, sql } = aids;
   const operation =
-    operations.execute(context, statement, session) ??
+    operations.execute(context, statement, session, sql) ??
     operations.feeds.execute(context, statement, session, sql);
   if (operation !== undefined) return operation;
   switch (statement.kind) {

@@ -22,3 +22,13 @@ export type { PasswordHash } from './auth/password.ts';
 export { PASSWORD_BYTES_MAX } from './catalog/users.ts';
 export type { BackupAge } from './backup/backups.ts';
 export type { BackupConfig } from './config.ts';
+export { ALERT_TEXT_BYTES } from './alerts/alert-rules.ts';
+export { MESSAGE_EVENTS, type AlertStore, type AlertTransition } from './alerts/alert-store.ts';
+export { alertKey, sizeOfAlert } from './sdb/alert-state.ts';
+export type {
+  AlertEvent,
+  AlertMessage,
+  AlertOrigin,
+  AlertRule,
+  AlertSeries,
+} from './sdb/alert-state.ts';

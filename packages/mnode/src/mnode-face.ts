@@ -15,6 +15,7 @@ import type {
   VnodeService,
   StreamDefinition,
 } from '@tdnode/rpc';
+import type { AlertStore } from './alerts/alert-store.ts';
 import type { BackupAge } from './backup/backups.ts';
 import type { SecretCourier } from './cluster/doorkeeper.ts';
 import type { AskWho } from './cluster/prober.ts';
@@ -76,6 +77,8 @@ export interface Mnode extends MnodeService {
   readonly isSuperseded: boolean;
   /** The continuous queries that this dnode runs; for the master: others hear theirs by the answers to their reports. */
   streams(): readonly StreamDefinition[];
+  /** The alert rules and their state; undefined unless this mnode is the leader. Each leadership has its own. */
+  readonly alerts: AlertStore | undefined;
   /** How old the backups of this cluster are; empty unless this mnode is the leader. */
   backupAges(): readonly BackupAge[];
   /** Throws RedirectError or 828 unless this mnode is the master. */

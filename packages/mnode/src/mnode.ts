@@ -35,6 +35,7 @@ import {
   type StreamDefinition,
 } from '@tdnode/rpc';
 import { parseStatement, type Statement } from '@tdnode/sql';
+import type { AlertStore } from './alerts/alert-store.ts';
 import { Logins } from './auth/logins.ts';
 import { isValidToken } from './auth/tokens.ts';
 import { userMetaOf } from './auth/user-meta.ts';
@@ -196,6 +197,11 @@ class LocalMnode implements Mnode {
   /** The first version of this mnode's WAL that the archive lacks. */
   get archivedFrom(): number {
     return this.isMaster ? this.#operations.backups.catalogFrom : Infinity;
+  }
+
+  get alerts(): AlertStore | undefined {
+    const { alerts } = this.#operations;
+    return this.isMaster && !alerts.signal.aborted ? alerts : undefined;
   }
 
   backupAges(): readonly BackupAge[] {

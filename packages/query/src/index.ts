@@ -21,6 +21,7 @@ export { runFragment } from './exec/run-fragment.ts';
 export { mayMergeAtOnce, mergeAtOnce } from './exec/merge-at-once.ts';
 export { runPlan } from './exec/run-plan.ts';
 export type { PlanHost } from './exec/plan-host.ts';
+export { planIdentity, type ColumnIdentity } from './plan/plan-identity.ts';
 export { planStream } from './plan/plan-stream.ts';
 export type { StreamPlan } from './plan/plan-stream.ts';
 export type { WindowCutter } from './operators/window-cutter.ts';

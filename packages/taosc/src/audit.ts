@@ -28,6 +28,8 @@ const ADMINISTRATIVE: ReadonlySet<Statement['kind']> = new Set<Statement['kind']
   'dropTopic',
   'dropConsumerGroup',
   'dropStream',
+  'createAlert',
+  'dropAlert',
   'undrop',
   'purge',
   'backup',

@@ -8,6 +8,7 @@ import {
   TURNS_OF_SHORT,
   TaosError,
   assert,
+  invalidOperation,
   nextTurn,
   silentLogger,
   syntaxError,
@@ -35,11 +36,13 @@ import {
   KnownSelects,
   isInsertSelect,
   parseStatement,
+  type AlertSource,
   type Explain,
   type SelectStatement,
   type Statement,
   type Subscribe,
 } from '@tdnode/sql';
+import { planAlert, type AlertRows } from './alerts/plan-alert.ts';
 import type { Audit } from './audit.ts';
 import { awaitJob } from './await-job.ts';
 import { CatalogCache } from './catalog-cache.ts';
@@ -68,7 +71,7 @@ import { RunningWork, type Client } from './running-work.ts';
 import { executeExplain, executeSelect, type SelectEnvironment } from './select.ts';
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { isInsert, statementKind } from './statement-kind.ts';
-import { Stop } from './stop-signal.ts';
+import { Stop, type StopSignal } from './stop-signal.ts';
 import { createStream } from './streams/create-stream.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
 import { UseMemory } from './use-memory.ts';
@@ -283,6 +286,27 @@ export class Coordinator implements DataService, SqlBackend {
     return joinGroup(options, client, this.#select, this.#options.logger ?? silentLogger);
   }
 
+  /** Runs the query of an alert rule with the present rights of the session's user. `text` is the rule's statement. */
+  async queryAlert(
+    { source, text }: { readonly source: AlertSource; readonly text: string },
+    creator: Session,
+    signal: StopSignal,
+  ): Promise<AlertRows> {
+    const { user, dialect, timezone } = creator;
+    const session = { ...creator, zone: timeZone(timezone) };
+    const { select, heads, columns } = await planAlert(source, text, session, this.#select);
+    signal.throwIfAborted();
+    const context = { user, password: '', pathDb: undefined, dialect, signal, clientAddress: '' };
+    const result = await this.#executeQuery(select, text, session, context);
+    assert(result.kind === 'rows', 'a query returns rows');
+    const isAsPlanned =
+      result.columns.length === heads.length &&
+      result.columns.every(({ name }, i) => name === heads[i]);
+    if (isAsPlanned) return { columns, result };
+    for await (const _ of result.batches) break; // ends the query
+    throw invalidOperation('table schema changed', 'a table was altered during the evaluation');
+  }
+
   catalog(user: string): Catalog {
     return new Catalog(this.#options.mnode, user);
   }
@@ -412,6 +436,9 @@ export class Coordinator implements DataService, SqlBackend {
           { source: statement.source, session, now: this.#options.clock.now() },
           this.#select,
         );
+        return this.#executeOnMnode(statement, text, session, context);
+      case 'createAlert':
+        await planAlert(statement.source, text, session, this.#select);
         return this.#executeOnMnode(statement, text, session, context);
       case 'use': {
         const result = await this.#useDatabase(statement.name, text, session);

@@ -40,3 +40,4 @@ export type { StopSignal } from './stop-signal.ts';
 export { namedAsVersion3 } from './names-of-version3.ts';
 export type * from './feed/feed-types.ts';
 export type { SubscriptionStart } from './feed/subscription.ts';
+export type { AlertColumn, AlertRows } from './alerts/plan-alert.ts';

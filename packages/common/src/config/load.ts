@@ -6,9 +6,11 @@
  *   - a name that nobody knows: a warning with the nearest name;
  *   - a number or a text out of range: a warning, the default stays (as in 2.1.2);
  *   - a value of the wrong type: an error, the server refuses to start.
- * The last of two lines with the same name counts. All `dataDir` lines are returned too, because the server uses them all.
+ * The last of two lines with the same name counts. All `dataDir` lines are returned too, because the server uses them all,
+ * and `alertTarget` lines add up.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
+import { isTargetName, withAlertTarget } from './alert-targets.ts';
 import type { HostDefaults } from './host.ts';
 import { nearestName } from './nearest-name.ts';
 import type { Config, NumberParameter, Parameter, ParameterName } from './parameters.ts';
@@ -72,9 +74,11 @@ export function parseConfig(
     const tokens = tokensOf(content);
     const [name, ...rest] = tokens;
     if (name === undefined) continue;
-    const value = rest[0] ?? '';
     const known = byLowerName.get(name.toLowerCase());
-    const problem = known === undefined ? unknownName(name) : readValue(values, known, value);
+    const first = rest[0] ?? '';
+    // What stands in place of a target's name may be its URL, which must not be shown.
+    const value = known === 'alertTarget' && !isTargetName(first) ? '' : first;
+    const problem = known === undefined ? unknownName(name) : readLine(values, known, rest);
     if (problem === undefined) set.add(known!);
     else problems.push({ file: fileName, line: index + 1, name, value, ...problem });
     if (problem === undefined && known === 'dataDir') {
@@ -132,6 +136,19 @@ function unknownName(name: string): Finding {
   const nearest = nearestName(name, parameterNames);
   const hint = nearest === undefined ? '' : `; did you mean ${nearest}?`;
   return { level: 'warning', text: `unknown parameter, the line is ignored${hint}` };
+}
+
+/** Stores what the words after a parameter's name say, or says why not. */
+function readLine(
+  values: Values,
+  name: ParameterName,
+  words: readonly string[],
+): Finding | undefined {
+  if (name !== 'alertTarget') return readValue(values, name, words[0] ?? '');
+  const outcome = withAlertTarget(String(values.alertTarget), words);
+  if ('problem' in outcome) return { level: 'error', text: outcome.problem };
+  values.alertTarget = outcome.alertTarget;
+  return undefined;
 }
 
 /** Stores the value, or says why not. */

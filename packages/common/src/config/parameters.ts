@@ -9,6 +9,7 @@
  * An empty default of a text is worked out from the host.
  */
 
+import { alertParameters } from './table/alerts.ts';
 import { backupParameters } from './table/backup.ts';
 import { feedParameters } from './table/feed.ts';
 import { clusterParameters } from './table/cluster.ts';
@@ -25,6 +26,7 @@ export const parameters = {
   ...logParameters,
   ...backupParameters,
   ...feedParameters,
+  ...alertParameters,
 } as const;
 
 /** A name in the table. */

@@ -22,7 +22,7 @@ import {
 } from '../sdb/db-state.ts';
 import { feedRecords } from '../sdb/feed-records.ts';
 import { emptyFeed, type FeedState } from '../sdb/feed-state.ts';
-import { findTopic } from '../sdb/state.ts';
+import { findAlert, findTopic } from '../sdb/state.ts';
 import { fillRecord, schemaRecords } from '../sdb/definitions.ts';
 import { streamRecords, type SdbRecord } from '../sdb/records.ts';
 import { encodeTableRows } from '../sdb/table-rows.ts';
@@ -186,6 +186,19 @@ export class DatabaseRestore {
     return stableKeepsOf({ stables: new Map(this.#stables().map((one) => [one.name, one])) });
   }
 
+  /** A whole database under its old name gets its alert rules, but for those whose names are taken. They start without series. */
+  #alertRecords(): SdbRecord[] {
+    const { point, name: db, isWhole } = this.#order;
+    const uid = this.#context.sdb.version + 1;
+    return [...(isWhole ? point.db.alerts.values() : [])].flatMap((rule): SdbRecord[] => {
+      if (this.#keepsStreams && findAlert(stateOf(this.#context), rule.name) === undefined)
+        return [{ kind: 'putAlert', db, rule: { ...rule, uid } }];
+      const reason = this.#keepsStreams ? 'its name is taken' : 'it may name the old database';
+      this.remarks.push(`alert ${rule.name} is left out, because ${reason}`);
+      return [];
+    });
+  }
+
   /** To be logged in the same event loop iteration. Throws if a name has been taken meanwhile. */
   records(): SdbRecord[] {
     this.#check();
@@ -217,6 +230,7 @@ export class DatabaseRestore {
       ),
       { kind: 'putTables', db, rows },
       ...(target === undefined ? feedRecords(db, this.#feed) : []),
+      ...this.#alertRecords(),
       ...streams.flatMap((stream) =>
         streamRecords(db, { ...stream, uid: stream.uid + this.#uidShift }),
       ),

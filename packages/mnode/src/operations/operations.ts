@@ -1,8 +1,11 @@
-/** One mnode leader's undrops, backups, restores, splits and balancing: their statements, and their background work. */
+/** One mnode leader's undrops, backups, restores, splits, balancing and alerts: their statements, and their background work. */
 import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/rpc';
 import { printStatement } from '@tdnode/sql';
 import type { AlterDatabase, JobStatement, Statement } from '@tdnode/sql';
+import { createAlert, dropAlert } from '../alerts/alert-rules.ts';
+import { AlertStore } from '../alerts/alert-store.ts';
+import { showAlerts, showAlertStates } from '../alerts/show-alerts.ts';
 import { Backups } from '../backup/backups.ts';
 import { showBackups, verifyBackups } from '../backup/inspect.ts';
 import { restoreJob } from '../backup/restore.ts';
@@ -34,6 +37,7 @@ const JOB_COLUMNS = [
 
 /** Made anew for each leadership, and stopped when that ends. */
 export class Operations {
+  readonly alerts: AlertStore;
   readonly backups: Backups;
   readonly feeds: Feeds;
   readonly #context: Context;
@@ -56,6 +60,7 @@ export class Operations {
     this.#loads = new Loads(cluster);
     this.#cleanup = new Cleanup(context);
     this.#epoch = clock.now() - clock.monotonic();
+    this.alerts = new AlertStore(context, this.#stop.signal);
     this.feeds = new Feeds(context);
     this.backups = new Backups(context, this.#jobs, this.#stop.signal);
   }
@@ -65,8 +70,13 @@ export class Operations {
     context: Context,
     statement: Statement,
     session: Session,
+    sql: string,
   ): Promise<AdminResult> | AdminResult | undefined {
     switch (statement.kind) {
+      case 'createAlert':
+        return createAlert(context, statement, session, sql);
+      case 'dropAlert':
+        return dropAlert(context, statement, session);
       case 'undrop':
         return this.#oneAtATime(() => undropObject(context, statement, session));
       case 'purge':
@@ -87,6 +97,9 @@ export class Operations {
       case 'kill':
         return statement.what === 'job' ? this.#kill(Number(statement.id), session) : undefined;
       case 'show':
+        if (statement.what === 'alerts') return showAlerts(context, session, this.alerts);
+        if (statement.what === 'alert states')
+          return showAlertStates(context, session, this.alerts);
         if (statement.what === 'jobs') return this.#showJobs(statement.argument?.text, session);
         if (statement.what !== 'backups') return undefined;
         requireSuperRight(context, session);

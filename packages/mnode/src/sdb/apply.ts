@@ -4,6 +4,8 @@
  */
 import { assert } from '@tdnode/common';
 import { visitNewTables } from '@tdnode/rpc';
+import { isAlertRecord } from './alert-records.ts';
+import { applyAlertRecord } from './apply-alerts.ts';
 import { applyOperation } from './apply-operations.ts';
 import { applyToUsers, forgetGrants } from './apply-users.ts';
 import { applyFeedRecord, isFeedRecord } from './feed-records.ts';
@@ -97,6 +99,7 @@ export function applyRecord(state: SdbState, record: SdbRecord): void {
     default:
       if (isOperationRecord(record)) applyOperation(state, record, applyRecord);
       else if (isFeedRecord(record)) applyFeedRecord(state.dbs.get(record.db)!, record);
+      else if (isAlertRecord(record)) applyAlertRecord(state, record);
       else applyInDb(state, record);
   }
 }

@@ -7,6 +7,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CorruptionError, type FileSystem } from '@tdnode/common';
+import { alertStateRecords } from './apply-alerts.ts';
 import { applyRecord, beginWithTables } from './apply.ts';
 import { SEGMENT_FORMAT_2_LEVEL, decodeRecord, writeRecord, type SdbRecord } from './records.ts';
 import { MNODE_VGID } from './replication.ts';
@@ -174,7 +175,10 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   for (const ids of state.skipped) records.push({ kind: 'skipIds', ids });
   for (const dropped of state.dropped.values())
     records.push({ kind: 'putDropped', db: '', dropped });
-  return records.concat([...state.dbs.values()].flatMap(databaseDefinitions));
+  return records.concat(
+    [...state.dbs.values()].flatMap(databaseDefinitions),
+    alertStateRecords(state.alerts),
+  );
 }
 
 /** The tables of one database, as they are now. */

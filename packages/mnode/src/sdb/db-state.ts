@@ -1,6 +1,7 @@
 /** What the mnode knows of one database: its vgroups, tables and continuous queries; a part of `SdbState`. */
 import { assert, nextLife, type DbOptions, type Schema, type SqlDialect } from '@tdnode/common';
 import type { StableKeep, StreamOptions } from '@tdnode/rpc';
+import type { AlertRule } from './alert-state.ts';
 import { emptyFeed, type FeedState } from './feed-state.ts';
 import { TableIndex } from './table-index.ts';
 
@@ -143,6 +144,8 @@ export interface DbState {
   /** By the uid of the table that they write. */
   readonly streams: Map<number, StreamState>;
   readonly feed: FeedState;
+  /** By name. */
+  readonly alerts: Map<string, AlertRule>;
   /** By id, oldest first. */
   readonly dropped: Map<number, Dropped>;
 }
@@ -170,6 +173,7 @@ export function emptyDb(name: string, created: number, options: DbOptions): DbSt
     tables: new TableIndex(),
     streams: new Map(),
     feed: emptyFeed(),
+    alerts: new Map(),
     dropped: new Map(),
   };
 }

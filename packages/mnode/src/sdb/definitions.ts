@@ -25,6 +25,7 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
     ...[...db.schemaByUid.values()].flatMap((entry) => schemaRecords(name, entry)),
     ...[...db.streams.values()].flatMap((stream) => streamRecords(name, stream)),
     ...feedRecords(name, db.feed),
+    ...Array.from(db.alerts.values(), (rule) => ({ kind: 'putAlert' as const, db: name, rule })),
     ...Array.from(db.dropped.values(), (dropped) => ({
       kind: 'putDropped' as const,
       db: name,

@@ -16,7 +16,7 @@ import {
 import { databaseRecords, schemaRecords, vgroupRecords } from './definitions.ts';
 import type { OperationRecord } from './operation-records.ts';
 import { streamRecords, type SdbRecord } from './records.ts';
-import { findTopic, type SdbState } from './state.ts';
+import { findAlert, findTopic, type SdbState } from './state.ts';
 import { encodeTableRows, entryOf, visitTableRows, type TableEntry } from './table-rows.ts';
 
 /** `applyRecord`. */
@@ -166,11 +166,12 @@ export function childName(child: string, stable: string, newStable: string): str
   return newStable === stable ? child : `${newStable}_${child}`;
 }
 
-/** Continuous queries and topics stay only under the old name: their text may name the database. */
+/** Continuous queries, topics and alert rules stay only under the old name: their text may name the database. */
 function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Apply): void {
   for (const record of recordsOf(entry, name)) {
-    if ((record.kind === 'putStream' || record.kind === 'putTopic') && name !== entry.name)
+    if (['putStream', 'putTopic', 'putAlert'].includes(record.kind) && name !== entry.name)
       continue;
+    if (record.kind === 'putAlert' && findAlert(state, record.rule.name) !== undefined) continue;
     if (record.kind === 'putTopic' && findTopic(state, record.topic.name) !== undefined) continue;
     if (record.kind !== 'setGrants') {
       apply(state, record);

@@ -15,6 +15,13 @@ import {
 import { readSchema, writeSchema } from '@tdnode/rpc';
 import type { TokenState } from '../auth/tokens.ts';
 import {
+  AlertKind,
+  isAlertRecord,
+  readAlertRecord,
+  writeAlertRecord,
+  type AlertRecord,
+} from './alert-records.ts';
+import {
   FeedKind,
   isFeedRecord,
   readFeedRecord,
@@ -63,6 +70,7 @@ export interface PutSchema {
 export type SdbRecord =
   | OperationRecord
   | FeedRecord
+  | AlertRecord
   | { readonly kind: 'cluster'; readonly id: string; readonly created: number }
   | { readonly kind: 'putUser'; readonly user: UserState }
   | { readonly kind: 'dropUser'; readonly name: string }
@@ -230,6 +238,7 @@ const Kind = {
   enableSegmentFormat2: 35,
   ...OperationKind,
   ...FeedKind,
+  ...AlertKind,
 } as const satisfies { readonly [K in SdbRecord['kind'] | 'putSchemaWithNewTypes']: number };
 
 /** The feature level of this build: see sdb/known-kinds.ts. All later kinds came with level 35. */
@@ -325,6 +334,7 @@ export function writeRecord(writer: ByteWriter, record: SdbRecord): void {
       writer.u32(record.life);
       return;
     default:
+      if (isAlertRecord(record)) return writeAlertRecord(writer, record);
       writer.string(record.db);
       if (isOperationRecord(record)) writeOperation(writer, record);
       else if (isFeedRecord(record)) writeFeedRecord(writer, record);
@@ -335,7 +345,7 @@ export function writeRecord(writer: ByteWriter, record: SdbRecord): void {
 /** The records that change one existing database's catalog or vgroups. */
 export type RecordInDb = Exclude<
   Extract<SdbRecord, { readonly db: string }>,
-  OperationRecord | FeedRecord
+  OperationRecord | FeedRecord | AlertRecord
 >;
 
 function writePutSchema(writer: ByteWriter, record: PutSchema): void {
@@ -489,6 +499,8 @@ function readRecord(reader: ByteReader): SdbRecord {
     case Kind.setLife:
       return { kind: 'setLife', vgId: reader.u32(), life: reader.u32() };
     default: {
+      const alert = readAlertRecord(reader, kind);
+      if (alert !== undefined) return alert;
       const db = reader.string();
       return (
         readOperation(reader, kind, db) ??

@@ -4,6 +4,7 @@
  */
 import { replicaIdOf, type SqlDialect, type UserRights } from '@tdnode/common';
 import type { DnodeAddress, DnodeRole } from '@tdnode/rpc';
+import type { AlertRule, AlertState } from './alert-state.ts';
 import type { DbState, Dropped } from './db-state.ts';
 import type { TopicState } from './feed-state.ts';
 import type { SkippedIds } from './skipped-ids.ts';
@@ -68,6 +69,7 @@ export interface SdbState {
   readonly vgroups: VgroupIndex;
   /** Ids that are not given out because of take-overs, by epoch. */
   readonly skipped: SkippedIds[];
+  readonly alerts: AlertState;
 }
 
 /** A cluster that is not founded yet. */
@@ -89,6 +91,7 @@ export function emptyState(): SdbState {
     dropped: new Map(),
     vgroups: new VgroupIndex(),
     skipped: [],
+    alerts: { groups: new Map(), queues: new Map() },
   };
 }
 
@@ -105,6 +108,18 @@ export function findTopic(
   for (const db of dbs.values()) {
     const topic = db.feed.topics.get(name);
     if (topic !== undefined) return { db, topic };
+  }
+  return undefined;
+}
+
+/** An alert rule and its database. Rule names are unique in the cluster. */
+export function findAlert(
+  { dbs }: SdbState,
+  name: string,
+): { readonly db: DbState; readonly rule: AlertRule } | undefined {
+  for (const db of dbs.values()) {
+    const rule = db.alerts.get(name);
+    if (rule !== undefined) return { db, rule };
   }
   return undefined;
 }

@@ -68,7 +68,9 @@ export async function show(
     case 'vnodes':
       if (statement.argument === undefined) throw invalidOperation('No specified ip of dnode');
       return cluster.showVnodes(context, statement.argument.text);
-    case 'backups': // these two: operations.ts
+    case 'alerts': // these four: operations.ts
+    case 'alert states':
+    case 'backups':
     case 'jobs':
     case 'topics': // these three: feeds.ts
     case 'consumers':

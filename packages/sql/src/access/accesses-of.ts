@@ -54,6 +54,8 @@ type SelfChecked =
   | 'dropTopic'
   | 'dropConsumerGroup'
   | 'dropStream'
+  | 'createAlert'
+  | 'dropAlert'
   | 'kill';
 
 /** `db`: the database of bare names; what has none is refused later for that. */

@@ -67,6 +67,8 @@ export interface CompactDatabase extends Span {
 /** What plain `show` lists. */
 export type ShowWhat =
   | 'accounts'
+  | 'alert states'
+  | 'alerts'
   | 'backups'
   | 'cluster'
   | 'cluster alive'

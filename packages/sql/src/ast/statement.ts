@@ -3,6 +3,7 @@
  * and hold what was written: ranges, types and names are judged by those who execute them.
  */
 import type * as admin from './admin.ts';
+import type { AlertStatement } from './alert.ts';
 import type { FeedStatement } from './feed.ts';
 import type { OperationStatement } from './operations.ts';
 import type { SelectStatement } from './query.ts';
@@ -18,6 +19,7 @@ export type Statement =
   | AdminStatement
   | OperationStatement
   | FeedStatement
+  | AlertStatement
   | admin.Explain
   | admin.InsertSelect
   | admin.Delete;

@@ -29,13 +29,21 @@ const showByKind: ReadonlyMap<number, ast.ShowWhat> = new Map(
 );
 
 /** Lists whose names are no keywords. */
-const unreserved = ['backups', 'consumers', 'dropped', 'jobs', 'subscriptions', 'tokens'] as const;
+const unreserved = [
+  'alerts',
+  'backups',
+  'consumers',
+  'dropped',
+  'jobs',
+  'subscriptions',
+  'tokens',
+] as const;
 
 const LISTS = 'tables, stables, databases, dnodes, queries or another list';
 
 type ShowStatement = ast.Show | ast.ShowCreateDatabase | ast.ShowCreateTable | ast.ShowCreateUser;
 
-/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'subscriptions' | 'tokens' | 'users' 'full' | what | (name '.')? ofDatabase) */
+/** show ::= 'show' (create | user | 'cluster' ('alive' | 'dnodes' | 'streams' | 'vnodes')? | 'alerts' | 'alert' 'states' | 'backups' | 'consumers' | 'dropped' | 'jobs' INTEGER? | 'subscriptions' | 'tokens' | 'users' 'full' | what | (name '.')? ofDatabase) */
 export function parseShow(cursor: Cursor): ShowStatement {
   const start = cursor.start;
   cursor.expectKeyword('show');
@@ -48,6 +56,10 @@ export function parseShow(cursor: Cursor): ShowStatement {
     if (db === 'views' && cursor.kind !== TokenKind.DOT)
       return parseViews(cursor, start, undefined);
     if (db === 'cluster' && cursor.kind !== TokenKind.DOT) return parseShowCluster(cursor, start);
+    if (db === 'alert' && cursor.kind !== TokenKind.DOT) {
+      cursor.expectWord('states');
+      return plainShow(cursor, start, 'alert states');
+    }
     const list = cursor.kind === TokenKind.DOT ? undefined : unreserved.find((word) => word === db);
     if (list !== undefined) {
       const argument =

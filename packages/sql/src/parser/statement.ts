@@ -6,6 +6,7 @@ import { insertSelectForm } from '../insert/insert-select.ts';
 import { mayBeginStatement } from '../lexer/characters.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
+import { parseCreateAlert, parseDropAlert } from './alert.ts';
 import { parseAlterTable } from './alter-table.ts';
 import * as cluster from './cluster.ts';
 import { Cursor } from './cursor.ts';
@@ -88,14 +89,16 @@ function parseOne(cursor: Cursor): Statement {
   }
 }
 
-/** create ::= 'create' (table | stable | database | topic | stream | user | account | dnode | token) */
+/** create ::= 'create' (table | stable | database | topic | stream | alert | user | account | dnode | token) */
 function parseCreate(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
   const { kind } = cursor;
   const isToken = cursor.atWord('token');
+  const isAlert = cursor.atWord('alert');
   cursor.next();
   if (isToken) return token.parseCreateToken(cursor, start);
+  if (isAlert) return parseCreateAlert(cursor, start);
   switch (kind) {
     case Keyword.table:
       return table.parseCreateTable(cursor, start);
@@ -151,7 +154,7 @@ function parseAlter(cursor: Cursor): Statement {
   }
 }
 
-/** drop ::= 'drop' (table | stable | database | topic | consumer | stream | user | account | dnode | vgroup | token) */
+/** drop ::= 'drop' (table | stable | database | topic | consumer | stream | alert | user | account | dnode | vgroup | token) */
 function parseDrop(cursor: Cursor): Statement {
   const start = cursor.start;
   cursor.next();
@@ -159,8 +162,10 @@ function parseDrop(cursor: Cursor): Statement {
   const isVgroup = cursor.atWord('vgroup');
   const isGroup = cursor.atWord('consumer');
   const isToken = cursor.atWord('token');
+  const isAlert = cursor.atWord('alert');
   cursor.next();
   if (isToken) return token.parseDropToken(cursor, start);
+  if (isAlert) return parseDropAlert(cursor, start);
   if (isGroup) return feed.parseDropConsumerGroup(cursor, start);
   if (isVgroup) return cluster.parseDropVgroup(cursor, start);
   switch (kind) {

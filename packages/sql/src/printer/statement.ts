@@ -1,6 +1,7 @@
 /** The inverse of the parser: a tree as SQL that parses to the same tree, spans apart. */
 import type { InsertStatement, Statement } from '../ast/statement.ts';
 import { printAdminStatement, printDatabaseStatement } from './admin.ts';
+import { printAlertStatement } from './alert.ts';
 import { printExpression } from './expression.ts';
 import { printFeedStatement } from './feed.ts';
 import { printName, printTableName } from './name.ts';
@@ -54,6 +55,9 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'dropStream':
     case 'subscribe':
       return printFeedStatement(statement);
+    case 'createAlert':
+    case 'dropAlert':
+      return printAlertStatement(statement);
     default:
       return printAdminStatement(statement);
   }

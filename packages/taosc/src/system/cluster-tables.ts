@@ -138,6 +138,33 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
     ],
     pages: (scan) => shown(scan, 'show subscriptions'),
   },
+  ins_alerts: {
+    columns: [
+      text('alert_name', TABLE_NAME_BYTES),
+      text('db_name', DB_NAME_BYTES),
+      text('user', USER_BYTES),
+      text('sql', 16_000),
+      bigint('interval_ms'),
+      bigint('for_ms'),
+      text('targets', 2080),
+      text('status', 7),
+      int('firing'),
+      int('pending'),
+      time('last_evaluation'),
+      text('last_error', 4096),
+    ],
+    pages: (scan) => shown(scan, 'show alerts'),
+  },
+  ins_alert_states: {
+    columns: [
+      text('alert_name', TABLE_NAME_BYTES),
+      text('labels', 16_000),
+      text('state', 7),
+      time('active_since'),
+      text('value', 16_000),
+    ],
+    pages: (scan) => shown(scan, 'show alert states'),
+  },
   ins_configs: {
     columns: [text('name', 64), text('value', 1024)],
     pages: (scan) => shown(scan, 'show variables'),

@@ -1,0 +1,108 @@
+/** `create alert` and `drop alert`. A coordinator has planned the rule's query before, and checked the rights to read it. */
+import { invalidOperation, requireAccess } from '@tdnode/common';
+import type { AdminResult, Session } from '@tdnode/rpc';
+import { millisecondsOf, printExpression, tablesOf } from '@tdnode/sql';
+import type { CreateAlert, DropAlert, DurationLiteral } from '@tdnode/sql';
+import { done } from '../catalog/databases.ts';
+import { checkTableName } from '../catalog/tables.ts';
+import { commit, requireDb, requireUser, stateOf, type Context } from '../context.ts';
+import type { AlertRule } from '../sdb/alert-state.ts';
+import type { DbState } from '../sdb/db-state.ts';
+import { findAlert } from '../sdb/state.ts';
+
+/** The most bytes of a rule's statement, and of the labels or the values of one series. */
+export const ALERT_TEXT_BYTES = 16_000;
+
+const RULES_MAX = 1000;
+const INTERVAL_MIN_MS = 1000;
+const DURATION_MAX_MS = 365 * 86_400_000;
+
+/** Stores a rule; `text` is what `statement` was parsed from. */
+export async function createAlert(
+  context: Context,
+  statement: CreateAlert,
+  session: Session,
+  text: string,
+): Promise<AdminResult> {
+  const { name, every, pendingFor, labels } = statement;
+  const state = stateOf(context);
+  const db = databaseOf(context, statement, session);
+  requireReadAndWrite(context, db, session);
+  checkTableName(name);
+  if (findAlert(state, name) !== undefined) {
+    if (statement.ifNotExists) return done;
+    throw invalidOperation('alert already exists', `the cluster has an alert ${name}`);
+  }
+  const sql = text.slice(statement.start, statement.end);
+  if (Buffer.byteLength(sql) > ALERT_TEXT_BYTES)
+    throw invalidOperation('sql too long', `the limit for an alert is ${ALERT_TEXT_BYTES} bytes`);
+  if (labels.some((label) => label.name === 'alertname'))
+    throw invalidOperation('invalid alert label', 'alertname is always the name of the rule');
+  if ([...state.dbs.values()].reduce((sum, { alerts }) => sum + alerts.size, 0) >= RULES_MAX)
+    throw invalidOperation('too many alerts', `a cluster can have ${RULES_MAX} alert rules`);
+  const rule: AlertRule = {
+    name,
+    uid: context.sdb.version + 1,
+    user: session.user,
+    sessionDb: session.db ?? '',
+    timezone: session.timezone,
+    dialect: session.dialect,
+    created: context.clock.now(),
+    sql,
+    intervalMs: lengthOf('every', every, INTERVAL_MIN_MS),
+    forMs: pendingFor === undefined ? 0 : lengthOf('for', pendingFor, 0),
+    targets: knownTargets(context, statement.targets),
+  };
+  await commit(context, [{ kind: 'putAlert', db: db.name, rule }]);
+  return done;
+}
+
+/** Removes a rule. Its series stay until the evaluator has resolved them. */
+export async function dropAlert(
+  context: Context,
+  { name, ifExists }: DropAlert,
+  session: Session,
+): Promise<AdminResult> {
+  const db = findAlert(stateOf(context), name)?.db;
+  if (db === undefined) {
+    if (ifExists) return done;
+    throw invalidOperation('alert does not exist', `there is no alert ${name}`);
+  }
+  requireReadAndWrite(context, db, session);
+  await commit(context, [{ kind: 'dropAlert', db: db.name, name }]);
+  return done;
+}
+
+/** That of the first table; for a query of no table or only system tables, the one in use. */
+function databaseOf(context: Context, { source }: CreateAlert, session: Session): DbState {
+  const tables = source.what === 'select' ? tablesOf(source.select) : [source.table];
+  const { dbs } = stateOf(context);
+  const first = tables.find(({ db = session.db }) => db !== undefined && dbs.has(db));
+  return requireDb(context, first?.db, session);
+}
+
+function requireReadAndWrite(context: Context, { name: db }: DbState, { user }: Session): void {
+  requireAccess(requireUser(context, user), [
+    { db, right: 'read' },
+    { db, right: 'write' },
+  ]);
+}
+
+function lengthOf(clause: string, duration: DurationLiteral, minMs: number): number {
+  const ms = millisecondsOf(duration) ?? NaN;
+  if (Number.isInteger(ms) && ms >= minMs && ms <= DURATION_MAX_MS) return ms;
+  throw invalidOperation(
+    'invalid alert duration',
+    `${clause} ${printExpression(duration)}: expected ${minMs / 1000}s to 365d in whole milliseconds, not months or years`,
+  );
+}
+
+function knownTargets({ config }: Context, names: readonly string[]): string[] {
+  const unknown = names.find((name) => !config.alertTargets.includes(name));
+  if (unknown === undefined) return [...new Set(names)];
+  const known = config.alertTargets.join(', ') || 'none';
+  throw invalidOperation(
+    'unknown alert target',
+    `taos.cfg of the mnode leader has no alertTarget ${unknown}; it has ${known}`,
+  );
+}

@@ -1,0 +1,194 @@
+/** The alerts as one mnode leader has them: what is stored, and what only this leader knows of evaluations and deliveries. */
+import { invalidOperation } from '@tdnode/common';
+import type { Context } from '../context.ts';
+import type { AlertRecord } from '../sdb/alert-records.ts';
+import { alertKey, sizeOfAlert, sizeOfMessage } from '../sdb/alert-state.ts';
+import type { AlertEvent, AlertMessage, AlertOrigin, AlertRule } from '../sdb/alert-state.ts';
+import type { AlertSeries, MessageQueue, SeriesGroup } from '../sdb/alert-state.ts';
+
+/** One series changes its state. */
+export interface AlertTransition {
+  readonly labels: string;
+  /** Undefined: it is not active any more. */
+  readonly series: AlertSeries | undefined;
+  /** What targets are told; undefined for a series that has not fired. */
+  readonly event: AlertEvent | undefined;
+}
+
+/** The evaluations of one rule by this leader. */
+export interface AlertRun {
+  /** The time of the last one, failed or not. */
+  readonly at: number;
+  /** Empty if the last one succeeded. */
+  readonly error: string;
+  readonly failures: number;
+  /** Of the last successful one, by labels. They are stored only with a transition. */
+  readonly values: ReadonlyMap<string, string>;
+}
+
+/** The deliveries to one target by this leader. */
+export interface TargetHealth {
+  /** Empty if the last request succeeded. */
+  error: string;
+  /** Failed requests. */
+  failures: number;
+  /** Events that were given up or pushed out of a full queue. */
+  dropped: number;
+}
+
+/** A rule with its database and its present state. */
+export interface AlertSummary {
+  readonly db: string;
+  readonly rule: AlertRule;
+  readonly firing: number;
+  readonly pending: number;
+  /** Undefined until this leader has evaluated it. */
+  readonly run: AlertRun | undefined;
+}
+
+/** The most events in one message. */
+export const MESSAGE_EVENTS = 256;
+
+const MIB = 1024 ** 2;
+const QUEUE_BYTES_MAX = 16 * MIB;
+const SERIES_BYTES_MAX = 64 * MIB;
+
+/** Made anew for each leadership. When that has ended, it refuses all changes. */
+export class AlertStore {
+  /** By `alertKey`; the evaluator writes them. */
+  readonly runs = new Map<string, AlertRun>();
+  readonly #health = new Map<string, TargetHealth>();
+  readonly #context: Pick<Context, 'sdb' | 'config' | 'logger'>;
+  /** Aborted when the leadership ends. */
+  readonly signal: AbortSignal;
+
+  constructor(context: Pick<Context, 'sdb' | 'config' | 'logger'>, signal: AbortSignal) {
+    this.#context = context;
+    this.signal = signal;
+  }
+
+  /** The rules of all databases. */
+  rules(): AlertRule[] {
+    return [...this.#context.sdb.state.dbs.values()].flatMap(({ alerts }) => [...alerts.values()]);
+  }
+
+  /** The active series by `alertKey`, including those of dropped rules. */
+  get groups(): ReadonlyMap<string, SeriesGroup> {
+    return this.#context.sdb.state.alerts.groups;
+  }
+
+  /** The unsent messages by target. The newest may not be committed yet: see `settled`. */
+  get queues(): ReadonlyMap<string, MessageQueue> {
+    return this.#context.sdb.state.alerts.queues;
+  }
+
+  /** The names of the targets that a rule notifies. */
+  targetsOf({ targets }: Pick<AlertRule, 'targets'>): readonly string[] {
+    return targets.length > 0 ? targets : this.#context.config.alertTargets;
+  }
+
+  /** The configured targets, and any others that have or had messages. */
+  targets(): string[] {
+    const { alertTargets } = this.#context.config;
+    return [...new Set([...alertTargets, ...this.queues.keys(), ...this.#health.keys()])];
+  }
+
+  /** The counters of a target, for the notifier to update. */
+  healthOf(target: string): TargetHealth {
+    const health = this.#health.get(target) ?? { error: '', failures: 0, dropped: 0 };
+    this.#health.set(target, health);
+    return health;
+  }
+
+  /** One entry per rule. */
+  summaries(): AlertSummary[] {
+    return [...this.#context.sdb.state.dbs.values()].flatMap(({ name: db, alerts }) =>
+      Array.from(alerts.values(), (rule) => {
+        const key = alertKey(rule);
+        const counts = { firing: 0, pending: 0 };
+        for (const { firedAt } of this.groups.get(key)?.series.values() ?? [])
+          counts[firedAt === undefined ? 'pending' : 'firing']++;
+        return { db, rule, ...counts, run: this.runs.get(key) };
+      }),
+    );
+  }
+
+  /** The values of a series at the last evaluation. */
+  valuesOf(origin: AlertOrigin, { labels, values }: AlertSeries): string {
+    return this.runs.get(alertKey(origin))?.values.get(labels) ?? values;
+  }
+
+  /** Resolves when all that can be read now is committed; rejects if this mnode is not the leader any more. */
+  async settled(): Promise<void> {
+    await this.#context.sdb.settled();
+    this.signal.throwIfAborted();
+  }
+
+  /** Applies transitions at once, each in one log entry with its notification. Resolves when they are committed. */
+  async save(origin: AlertOrigin, transitions: readonly AlertTransition[]): Promise<void> {
+    this.signal.throwIfAborted();
+    this.#requireRoom(origin, transitions);
+    const proposals: Promise<void>[] = [];
+    for (let from = 0; from < transitions.length; from += MESSAGE_EVENTS) {
+      const records = this.#recordsOf(origin, transitions.slice(from, from + MESSAGE_EVENTS));
+      proposals.push(this.#context.sdb.propose(records));
+    }
+    await Promise.all(proposals);
+  }
+
+  /** Removes a message that was delivered or given up, unless it has left the head of the queue already. */
+  async remove(target: string, message: AlertMessage): Promise<void> {
+    this.signal.throwIfAborted();
+    if (this.queues.get(target)?.messages[0] !== message) return;
+    await this.#context.sdb.propose([{ kind: 'trimAlertMessages', target, count: 1 }]);
+  }
+
+  #requireRoom(origin: AlertOrigin, transitions: readonly AlertTransition[]): void {
+    const stored = this.groups.get(alertKey(origin))?.series;
+    let growth = 0;
+    for (const { labels, series } of transitions) {
+      const old = stored?.get(labels);
+      growth += (series ? sizeOfAlert(series) : 0) - (old ? sizeOfAlert(old) : 0);
+    }
+    if (growth <= 0) return;
+    const total = [...this.groups.values()].reduce((sum, { bytes }) => sum + bytes, growth);
+    if (total > SERIES_BYTES_MAX)
+      throw invalidOperation(
+        'too many alert series',
+        `the active series of all rules would take more than ${SERIES_BYTES_MAX / MIB} MiB`,
+      );
+  }
+
+  #recordsOf(origin: AlertOrigin, transitions: readonly AlertTransition[]): AlertRecord[] {
+    const put = transitions.flatMap(({ series }) => series ?? []);
+    const removed = transitions.flatMap(({ labels, series }) => (series ? [] : [labels]));
+    const change: AlertRecord = { kind: 'changeAlertSeries', origin, put, removed };
+    const events = transitions.flatMap(({ event }) => event ?? []);
+    const targets = this.targetsOf(origin);
+    if (events.length === 0 || targets.length === 0) return [change];
+    const message = { name: origin.name, annotations: origin.annotations, events };
+    const bytes = sizeOfMessage(message);
+    const trims = targets.flatMap((target) => this.#makeRoom(target, bytes));
+    return [change, ...trims, { kind: 'queueAlertMessage', targets, message }];
+  }
+
+  /** A full queue loses its oldest messages. */
+  #makeRoom(target: string, bytes: number): AlertRecord[] {
+    const queue = this.queues.get(target);
+    if (queue === undefined) return [];
+    let [count, events] = [0, 0];
+    let excess = queue.bytes + bytes - QUEUE_BYTES_MAX;
+    for (; excess > 0 && count < queue.messages.length; count++) {
+      excess -= sizeOfMessage(queue.messages[count]!);
+      events += queue.messages[count]!.events.length;
+    }
+    if (count === 0) return [];
+    const health = this.healthOf(target);
+    const error = `its queue is full (${QUEUE_BYTES_MAX / MIB} MiB), so the oldest notifications are dropped`;
+    if (health.error !== error)
+      this.#context.logger.error('MND', `alert target ${target}: ${error}`);
+    health.error = error;
+    health.dropped += events;
+    return [{ kind: 'trimAlertMessages', target, count }];
+  }
+}

@@ -1,0 +1,70 @@
+/** `no data from t where … for 5m` as an ordinary select. */
+import { ErrorCode, TaosError, invalidOperation, type Schema } from '@tdnode/common';
+import type { MnodeService, Session } from '@tdnode/rpc';
+import { millisecondsOf, parseStatement, partsOf } from '@tdnode/sql';
+import { printExpression, printName, printTableName } from '@tdnode/sql';
+import type { Expression, NoDataSource, SelectStatement } from '@tdnode/sql';
+import { requireRights } from '../rights.ts';
+
+/**
+ * A select of `tbname`, all tags and `last_seen`, with a row for each table whose newest row is too old or missing. `text` is the
+ * statement that `source` was parsed from. Throws TaosError.
+ */
+export async function noDataSelect(
+  { table, where, silence }: NoDataSource,
+  text: string,
+  session: Session,
+  mnode: MnodeService,
+): Promise<SelectStatement> {
+  const silenceMs = millisecondsOf(silence);
+  if (silenceMs === undefined || !Number.isInteger(silenceMs) || silenceMs <= 0)
+    throw invalidOperation(
+      'invalid alert duration',
+      `no data for ${printExpression(silence)}: expected a positive number of whole milliseconds, not months or years`,
+    );
+  const parse = (sql: string): SelectStatement =>
+    parseStatement(sql, { dialect: session.dialect }) as SelectStatement;
+  const name = printTableName(table);
+  await requireRights(parse(`select * from ${name}`), session, mnode);
+  const schema = await schemaOf(table.db ?? session.db, table.name, mnode);
+  if (where !== undefined) requireTagsOnly(where.condition, schema);
+  const from = where === undefined ? name : `${name} where ${text.slice(where.start, where.end)}`;
+  const keys = ['tbname', ...schema.tags.map((tag) => printName(tag.name))];
+  const time = printName(schema.columns[0]!.name);
+  const items = keys.map((key, i) => `listed.k${i} as ${key}`);
+  return parse(
+    `select ${items.join(', ')}, seen.newest as last_seen
+     from (select tags ${keys.map((key, i) => `${key} as k${i}`).join(', ')} from ${from}) listed
+     left join (select tbname as k0, last_row(${time}) as newest from ${from} partition by tbname) seen
+     on listed.k0 = seen.k0
+     where seen.newest is null or seen.newest < now - ${silenceMs}a`,
+  );
+}
+
+async function schemaOf(
+  db: string | undefined,
+  name: string,
+  mnode: MnodeService,
+): Promise<Schema> {
+  if (db === undefined)
+    throw new TaosError(ErrorCode.TSC_DB_NOT_SELECTED, undefined, {
+      detail: `no database is selected for ${name}: run use <database>, or write db.${name}`,
+    });
+  const [meta] = await mnode.tables(db, [name]);
+  if (meta !== undefined) return meta.schema;
+  throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+    detail: `there is no table ${db}.${name}`,
+  });
+}
+
+/** A condition on columns would hide the very tables that have no rows. */
+function requireTagsOnly(part: Expression, schema: Schema): void {
+  const isTag = (name: string): boolean =>
+    name === 'tbname' || schema.tags.some((tag) => tag.name === name);
+  if (part.kind === 'column' && !isTag(part.name))
+    throw invalidOperation(
+      'invalid column name',
+      `${part.name} is not a tag: the condition of no data takes tags and tbname only`,
+    );
+  for (const inner of partsOf(part)) requireTagsOnly(inner, schema);
+}

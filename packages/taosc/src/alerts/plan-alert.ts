@@ -1,0 +1,73 @@
+/** Plans the query of an alert rule without running it, and names its columns as labels and values. */
+import { invalidOperation, type TimeZone } from '@tdnode/common';
+import { planIdentity, planSelect, type ColumnIdentity } from '@tdnode/query';
+import type { Session } from '@tdnode/rpc';
+import type { AlertSource, SelectStatement } from '@tdnode/sql';
+import type { QueryResult } from '../data-service.ts';
+import { requireRights } from '../rights.ts';
+import { planEnvironmentOf, type SelectEnvironment } from '../select.ts';
+import { noDataSelect } from './no-data-select.ts';
+
+/** What one result column becomes in an alert. */
+export interface AlertColumn {
+  /** Its position in the result, from 0. */
+  readonly index: number;
+  /** Valid as the name of a Prometheus label. */
+  readonly name: string;
+  readonly isLabel: boolean;
+}
+
+/** A rule's query, ready to run. */
+export interface AlertPlan {
+  readonly select: SelectStatement;
+  /** The names of the result's columns, as SQL has them. */
+  readonly heads: readonly string[];
+  /** Without the columns that repeat another. */
+  readonly columns: readonly AlertColumn[];
+}
+
+/** The rows of one evaluation, and what their columns mean. */
+export interface AlertRows {
+  readonly columns: readonly AlertColumn[];
+  readonly result: QueryResult;
+}
+
+/** Checks the user's rights to read and plans the query. `text` is the statement that `source` is part of. Throws TaosError. */
+export async function planAlert(
+  source: AlertSource,
+  text: string,
+  session: Session & { readonly zone: TimeZone },
+  environment: SelectEnvironment,
+): Promise<AlertPlan> {
+  const { mnode } = environment;
+  await mnode.user(session.user); // a query without tables needs no rights, but it needs its user
+  const select =
+    source.what === 'select' ? source.select : await noDataSelect(source, text, session, mnode);
+  await requireRights(select, session, mnode);
+  const known = await planEnvironmentOf(select, session, environment);
+  const heads = planSelect(select, known).columns.map(({ name }) => name);
+  return { select, heads, columns: namedColumns(planIdentity(select, known)) };
+}
+
+function namedColumns(identities: readonly ColumnIdentity[]): AlertColumn[] {
+  const taken = new Map<string, ColumnIdentity>();
+  return identities.flatMap((column, index) => {
+    const name = labelName(column.name) || `column_${index + 1}`;
+    const key = `${column.identifies ? 'label' : 'value'} ${name}`;
+    const earlier = taken.get(key);
+    if (earlier?.origin === column.origin) return [];
+    if (earlier !== undefined)
+      throw invalidOperation(
+        'duplicated column names',
+        `${earlier.name} and ${column.name} would both be the ${key}: give one an alias`,
+      );
+    taken.set(key, column);
+    return [{ index, name, isLabel: column.identifies }];
+  });
+}
+
+/** `avg(current)` becomes `avg_current`. Empty if the name has no ASCII letter, digit or `_`. */
+function labelName(head: string): string {
+  const name = (head.match(/\w+/g) ?? []).join('_');
+  return /^\d/.test(name) ? `_${name}` : name;
+}
