@@ -4,6 +4,7 @@ export { readHostCounters } from './host-counters.ts';
 export type { HostCounters } from './host-counters.ts';
 export type { Writer } from './log-tables.ts';
 export type { MetricsPage, MetricsSources, VnodeGauges } from './metrics.ts';
+export type { AlertFigures } from './alert-metrics.ts';
 export type { MemoryReport } from './memory-report.ts';
 export { scraper } from './scrape.ts';
 export { ClusterWatch } from './events/cluster-watch.ts';

@@ -61,6 +61,10 @@ function page(
     vnodes: async () => vnodes.map((vnode) => ({ ...vnode, db: 'd' })),
     streams: async () => [{ db: 'd', table: 'r', lagMs: 1500, isFailing: true }],
     backups: async () => [{ db: 'd', backupSeconds: 3600, restoreSeconds: 7 }],
+    alerts: async () => ({
+      rules: [{ db: 'd', alert: 'hot', firing: 2, pending: 1, failures: 3 }],
+      targets: [{ target: 'ops', queuedBytes: 300, failures: 4, dropped: 5 }],
+    }),
     work: async () => ({ connections: 2, queries: 1, memoryBytes: 65_536, diskBytes: 0 }),
   });
 }
@@ -81,6 +85,11 @@ test('a vnode: role, versions, lag, sizes', async () => {
     'tdnode_tls_certificate_expiry_timestamp_seconds{parameter="tlsCert"} 5',
     'tdnode_backup_age_seconds{db="d"} 3600',
     'tdnode_backup_restore_point_age_seconds{db="d"} 7',
+    'tdnode_alerts{db="d",alert="hot",state="firing"} 2',
+    'tdnode_alert_evaluation_failures_total{db="d",alert="hot"} 3',
+    'tdnode_alert_queue_bytes{target="ops"} 300',
+    'tdnode_alert_notification_failures_total{target="ops"} 4',
+    'tdnode_alert_notifications_dropped_total{target="ops"} 5',
     'tdnode_logins_refused_total 7',
     'tdnode_vnode_role{vgroup="5",db="d",role="slave"} 1',
     'tdnode_vnode_lag_versions{vgroup="5",db="d"} 1',

@@ -12,6 +12,7 @@ import {
 } from 'prom-client';
 import { release } from '@tdnode/common';
 import type { CertificateValidity, VnodeStats } from '@tdnode/rpc';
+import { registerAlerts, type AlertFigures } from './alert-metrics.ts';
 import { heldBounds, type HeldMeter } from './held-meter.ts';
 import { registerMemory } from './memory-metrics.ts';
 import type { MemoryReport } from './memory-report.ts';
@@ -55,6 +56,8 @@ export interface MetricsSources {
   mnodeDamagedFiles(): number;
   /** Of the databases that the user may know of; empty unless the mnode leader is here. */
   backups(user: string | undefined): Promise<readonly BackupGauges[]>;
+  /** With the rules that the user may see; empty unless the mnode leader is here. */
+  alerts(user: string | undefined): Promise<AlertFigures>;
   /** The TLS certificates in use; empty without TLS. */
   certificates(): readonly CertificateValidity[];
   /** Since the start. */
@@ -146,12 +149,19 @@ export function metricsPage(sources: MetricsSources): MetricsScrape {
   const fillVnodes = registerVnodes(registry);
   const fillStreams = registerStreams(registry);
   const fillBackups = registerBackups(registry);
+  const fillAlerts = registerAlerts(registry);
   const fillMemory = registerMemory(registry);
   return async (user) => {
-    const [vnodes, streams] = await Promise.all([sources.vnodes(user), sources.streams(user)]);
+    const [vnodes, streams, backups, alerts] = await Promise.all([
+      sources.vnodes(user),
+      sources.streams(user),
+      sources.backups(user),
+      sources.alerts(user),
+    ]);
     fillVnodes(vnodes);
     fillStreams(streams);
-    fillBackups(await sources.backups(user));
+    fillBackups(backups);
+    fillAlerts(alerts);
     fillMemory(sources.memory());
     return { contentType: registry.contentType, text: await registry.metrics() };
   };

@@ -8,6 +8,7 @@ import { Monitor, readHostCounters, scraper } from '@tdnode/monitor';
 import type { Protocols } from '@tdnode/protocols';
 import { NO_STREAM_PROGRESS, type CertificateFiles, type StreamProgress } from '@tdnode/rpc';
 import type { Audit, QueryRoom, SqlService, StreamRunner } from '@tdnode/taosc';
+import { alertFigures } from './alerts.ts';
 import type { AllWork } from './door-threads/all-work.ts';
 import type { DoorThreads } from './door-threads/door-threads.ts';
 import type { MemoryGovernor } from './memory-governor.ts';
@@ -123,6 +124,7 @@ export function metricsSource(
       return visibleTo(user, all, dnode);
     },
     backups: (user) => visibleTo(user, dnode.backupAges, dnode),
+    alerts: (user) => alertFigures(dnode, user),
     work: async () => {
       const { connections, queries } = await work.list();
       return { connections: connections.length, queries: queries.length, ...room.taken };

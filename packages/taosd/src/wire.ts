@@ -12,6 +12,7 @@ import { Protocols } from '@tdnode/protocols';
 import { CertificateFiles, type StreamProgress } from '@tdnode/rpc';
 import { Audit, Coordinator, MergeThreads, RunningWork, UseMemory } from '@tdnode/taosc';
 import type { CoordinatorOptions, QueryRoom, StreamRunner } from '@tdnode/taosc';
+import { startAlerts } from './alerts.ts';
 import { newConsole } from './console.ts';
 import { warnOfDefaultPassword } from './default-password.ts';
 import { AllWork } from './door-threads/all-work.ts';
@@ -92,12 +93,13 @@ export async function startServices(
     void warnOfDefaultPassword(dnode.mnode, logger);
     const isOn = (): boolean => settings.config.stream === 1;
     streams = startStreams(config, dnode, { logger, isOn, progress, merges, service });
+    const alerts = startAlerts(config, dnode, service, logger);
     const front = [certificates, passwordReset, console, rest, protocols];
     return {
       dropped,
       lost,
       reloadCertificates: () => certificates.reload(),
-      stop: () => closeInOrder([...front, monitor, streams, merges, dnode]),
+      stop: () => closeInOrder([...front, alerts, monitor, streams, merges, dnode]),
     };
   } catch (error) {
     passwordReset.close();

@@ -21,6 +21,7 @@ export const LAYERS: Readonly<Record<string, number>> = {
   influxql: 4,
   console: 4,
   dnode: 4,
+  alerts: 4,
   monitor: 5,
   protocols: 5,
   websocket: 6,
@@ -54,10 +55,12 @@ export const PURE_FOLDERS: readonly string[] = [
   'mnode/src/balance',
   'mnode/src/cluster',
   'mnode/src/sdb',
+  'alerts/src/core',
 ];
 
 /** Packages of which every export has a docstring; the list only grows. */
 export const DOCUMENTED: ReadonlySet<string> = new Set([
+  'alerts',
   'backup',
   'cli',
   'common',

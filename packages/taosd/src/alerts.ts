@@ -1,0 +1,35 @@
+/** The alert rules, which run where the mnode leader is, and their figures for `/metrics`. */
+import { Alerting } from '@tdnode/alerts';
+import { mayAccess, systemClock, type Config, type Logger } from '@tdnode/common';
+import type { Dnode } from '@tdnode/dnode';
+import type { AlertFigures } from '@tdnode/monitor';
+import type { Coordinator } from '@tdnode/taosc';
+
+/** Begins to evaluate and notify whenever this dnode's mnode is the leader. */
+export function startAlerts(
+  config: Config,
+  dnode: Dnode,
+  coordinator: Coordinator,
+  logger: Logger,
+): Alerting {
+  const store = (): Dnode['alerts'] => dnode.alerts;
+  return new Alerting({ config, store, coordinator, clock: systemClock, logger });
+}
+
+/** The rules of the databases that the user may read (without a user, all), and all targets. Empty unless the mnode leader is here. */
+export async function alertFigures(dnode: Dnode, user: string | undefined): Promise<AlertFigures> {
+  const store = dnode.alerts;
+  if (store === undefined) return { rules: [], targets: [] };
+  const rights = user === undefined ? undefined : await dnode.mnode.user(user);
+  const rules = store
+    .summaries()
+    .filter(({ db }) => rights === undefined || mayAccess(rights, { db, right: 'read' }))
+    .map(({ db, rule, firing, pending, run }) => {
+      return { db, alert: rule.name, firing, pending, failures: run?.failures ?? 0 };
+    });
+  const targets = store.targets().map((target) => {
+    const { failures, dropped } = store.healthOf(target);
+    return { target, queuedBytes: store.queues.get(target)?.bytes ?? 0, failures, dropped };
+  });
+  return { rules, targets };
+}
