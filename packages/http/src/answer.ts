@@ -12,14 +12,14 @@ export function headersOf(contentType: string): readonly string[] {
   return contentType === JSON_TYPE ? commonHeaders : ['Content-Type', contentType, ...anyHeaders];
 }
 
-const anyHeaders: readonly string[] = [
-  'Access-Control-Allow-Origin',
-  '*',
-  'Access-Control-Allow-Methods',
-  'POST, GET, OPTIONS, DELETE, PUT',
-  'Access-Control-Allow-Headers',
-  'Accept, Authorization, Content-Type, X-Requested-With',
-];
+/** Headers that let the pages of other sites read a response. */
+export const corsHeaders: Readonly<Record<string, string>> = {
+  'Access-Control-Allow-Origin': '*',
+  'Access-Control-Allow-Methods': 'POST, GET, OPTIONS, DELETE, PUT',
+  'Access-Control-Allow-Headers': 'Accept, Authorization, Content-Type, X-Requested-With',
+};
+
+const anyHeaders: readonly string[] = Object.entries(corsHeaders).flat();
 
 /** Headers of every answer in JSON. */
 export const commonHeaders: readonly string[] = ['Content-Type', JSON_TYPE, ...anyHeaders];

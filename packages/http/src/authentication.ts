@@ -10,10 +10,11 @@ import type { WebRequest } from './web-request.ts';
 
 /**
  * - `rest`: the `Authorization` header as TDengine 2.1 takes it, with that version's error codes.
+ * - `restOrUrl`: as `rest`, but without that header the URL's `u` and `p`, because a browser's `EventSource` cannot set headers.
  * - `protocol`: that header in any form, or else the URL's `u` and `p`, as clients of other databases send them.
  * - `remote`: as `rest`, but a client on this host needs none.
  */
-export type AuthScheme = 'none' | 'rest' | 'protocol' | 'remote';
+export type AuthScheme = 'none' | 'rest' | 'restOrUrl' | 'protocol' | 'remote';
 
 /** What authentication needs. */
 export interface AuthOptions {
@@ -56,7 +57,10 @@ export class Authenticator {
   authenticate(scheme: AuthScheme, request: WebRequest): Promise<void> | undefined {
     const { raw } = request;
     if (scheme === 'none' || (scheme === 'remote' && isLocal(raw))) return undefined;
-    const login = scheme === 'protocol' ? this.#protocolLogin(request) : this.restLogin(raw);
+    const isInUrl =
+      scheme === 'restOrUrl' && raw.headers.authorization === undefined && request.query.has('p');
+    const login =
+      scheme === 'protocol' || isInUrl ? this.#protocolLogin(request) : this.restLogin(raw);
     const checking = this.#check(raw, login);
     request.login = login;
     // A short body is read meanwhile, or a client that sends and closes at once would lose it.

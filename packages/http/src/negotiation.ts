@@ -40,6 +40,9 @@ export async function formatOf(
 }
 
 /** In SQL dialect 3, a time that is printed as text always carries its zone. */
-function timesOf({ dialect }: RowsResult, { form, zone, serverZone }: WantedTimes): TimeOptions {
+export function timesOf(
+  { dialect }: Pick<RowsResult, 'dialect'>,
+  { form, zone, serverZone }: WantedTimes,
+): TimeOptions {
   return { form: dialect === 3 && form !== 'epoch' ? 'rfc3339' : form, zone: zone ?? serverZone };
 }

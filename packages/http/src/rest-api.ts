@@ -19,6 +19,7 @@ import { dialectOf, type DialectChoice } from './dialect.ts';
 import { HEARTBEAT, answerPanelQueries, readPanelQueries } from './grafana/panel-queries.ts';
 import { affectedAnswer, affectedAnswer3, noticeAnswer } from './json/envelope.ts';
 import { formatOf, type WantedTimes } from './negotiation.ts';
+import { argumentsOf } from './path-arguments.ts';
 import { describeError } from './responder.ts';
 import type { RowsResult, TimeForm } from './row-format.ts';
 import { RowStream } from './row-stream.ts';
@@ -44,10 +45,10 @@ export interface RestApiOptions {
   readonly stallTimeoutMs?: number;
 }
 
-/** As long as a whole request may take to arrive. */
-const STALL_TIMEOUT_MS = 120_000;
+/** How long a client may read nothing by default: as long as a whole request may take to arrive. */
+export const STALL_TIMEOUT_MS = 120_000;
 /** Bytes of a statement that go to the log. */
-const MAX_RECORDED_BYTES = 4096;
+export const MAX_RECORDED_BYTES = 4096;
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'TRACE'];
 
 /** The routes of the API, which keep nothing between requests but buffers. */
@@ -198,21 +199,6 @@ export class RestApi {
   #record(user: string, sql: Buffer): void {
     const text = recordedText(sql, MAX_RECORDED_BYTES);
     this.#options.logger.info('HTP', `user:${user} sql:${text}`);
-  }
-}
-
-/** The first segments after `/rest/<action>`, decoded; undefined for an empty one. */
-function argumentsOf({ path }: WebRequest, count: number): (string | undefined)[] {
-  const segments = path.split('/', 3 + count).slice(3);
-  try {
-    return segments.map((segment) =>
-      segment.includes('%') ? decodeURIComponent(segment) : segment || undefined,
-    );
-  } catch (error) {
-    throw new TaosError(ErrorCode.HTTP_INVALID_URL, undefined, {
-      cause: error,
-      detail: 'invalid percent-encoding in the path',
-    });
   }
 }
 

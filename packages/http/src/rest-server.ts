@@ -13,6 +13,7 @@ import { RestApi, type RestApiOptions } from './rest-api.ts';
 import { Router } from './router.ts';
 import { Sockets } from './sockets.ts';
 import { standBefore } from './stand-before.ts';
+import { SubscribeApi, type SubscribeOptions } from './subscribe/subscribe-api.ts';
 import { TlsGate, type RestTls } from './tls-gate.ts';
 import { Turns } from './turns.ts';
 import type { WebRoute, WebSocketRoute } from './web-route.ts';
@@ -34,6 +35,8 @@ export interface RestOptions extends RestApiOptions, Omit<AuthOptions, 'service'
   readonly isReady?: ReadyProbe;
   /** The page of `/metrics`; left out: there is none. */
   readonly metrics?: MetricsSource;
+  /** Left out: there is no `/rest/subscribe`. */
+  readonly subscriptions?: SubscribeOptions;
   /** Routes of other packages. */
   readonly routes?: readonly WebRoute[];
   /** Left out: the port speaks no TLS. */
@@ -55,6 +58,7 @@ export class RestServer {
   readonly #options: RestOptions;
   readonly #router: Router;
   readonly #sockets: Sockets;
+  readonly #subscribe: SubscribeApi | undefined;
   readonly #turns: Turns;
   readonly #connections: SocketShares;
   readonly #server: Server;
@@ -78,7 +82,12 @@ export class RestServer {
       (request, response) => this.#turns.enter(request, response),
     );
     const authenticator = new Authenticator(options);
-    this.#router = routerOf(this.#server, authenticator, options);
+    const { subscriptions, routes = [] } = options;
+    this.#subscribe = subscriptions && new SubscribeApi({ ...options, ...subscriptions });
+    this.#router = routerOf(this.#server, authenticator, {
+      ...options,
+      routes: this.#subscribe === undefined ? routes : [this.#subscribe.route, ...routes],
+    });
     this.#sockets = new Sockets(options.sockets ?? [], authenticator);
     this.#server.on('upgrade', (request, socket, head) => {
       if (wantsWebSocket(request)) this.#sockets.upgrade(request, socket, head);
@@ -142,6 +151,7 @@ export class RestServer {
       this.#server.close(() => resolve());
     });
     this.#sockets.end();
+    this.#subscribe?.close();
     const grace = setTimeout(() => {
       this.#server.closeAllConnections();
       this.#sockets.terminate(); // connections that were upgraded are not the server's any more

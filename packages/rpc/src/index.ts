@@ -132,6 +132,7 @@ export {
 export { registerMnodeCalls } from './server/mnode-handlers.ts';
 export type { MnodeGate } from './server/mnode-handlers.ts';
 export { hostOf, loginOf } from './server/client-address.ts';
+export { watchLogin } from './server/login-watch.ts';
 export { registerSqlCalls } from './server/sql-handler.ts';
 export type { SqlAnswer, SqlBackend, SqlCaller } from './server/sql-handler.ts';
 export type { SqlConnection, SqlWelcome } from './messages/sql.ts';

@@ -10,7 +10,7 @@ import type { Console } from './console.ts';
 import { startDoors, type DoorThreadsOptions } from './door-threads/door-threads.ts';
 import { metricsSource } from './monitoring.ts';
 import { quietMoment } from './quiet-moment.ts';
-import { restSettings } from './serving.ts';
+import { restSettings, subscribeSettings } from './serving.ts';
 import { portError, reasonOf } from './startup-error.ts';
 
 /** What the port stands on. */
@@ -37,9 +37,11 @@ export async function startRest(
   });
   const metrics: MetricsSource = metricsSource(config, monitor, { ...parts, doors });
   const { logger } = monitor;
+  const threads = doors === undefined ? 1 : parts.doors;
   const rest = new RestServer({
-    ...restSettings(config, doors === undefined ? 1 : parts.doors, parts.certificates.tls),
+    ...restSettings(config, threads, parts.certificates.tls),
     service,
+    subscriptions: subscribeSettings(config, threads, service),
     logger,
     isReady,
     metrics,

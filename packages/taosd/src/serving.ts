@@ -2,7 +2,7 @@
 import { systemClock, timeZone, type Config, type Logger } from '@tdnode/common';
 import type { DialectChoice, RestOptions } from '@tdnode/http';
 import type { TlsOptions } from '@tdnode/rpc';
-import type { CoordinatorOptions } from '@tdnode/taosc';
+import type { CoordinatorOptions, DataService } from '@tdnode/taosc';
 import { capsOf, queryMemoryBytes } from './memory-limit.ts';
 import { restConnections } from './startup-checks.ts';
 import { restTls } from './rest-tls.ts';
@@ -10,6 +10,8 @@ import { StartupError } from './startup-error.ts';
 
 /** REST listens on serverPort plus this. */
 const REST_OFFSET = 11;
+/** Open responses of `/rest/subscribe` on one dnode. */
+const MAX_STREAMS = 1000;
 
 /** The settings of the coordinator of one HTTP thread, given the number of these threads. */
 export function coordinatorSettings(
@@ -53,6 +55,16 @@ export function restSettings(
     maxConnections: Math.ceil(restConnections(config) / doors),
     bodyBytes: capsOf(config).bodies / doors,
   };
+}
+
+/** The settings of `/rest/subscribe` in one of `threads`. Its streams leave half of the connections to short requests. */
+export function subscribeSettings(
+  config: Config,
+  threads: number,
+  feed: DataService,
+): NonNullable<RestOptions['subscriptions']> {
+  const streams = Math.min(MAX_STREAMS, restConnections(config) / 2);
+  return { feed, maxStreams: Math.ceil(streams / threads) };
 }
 
 function dialectOf({ restfulDialect }: Config): DialectChoice {

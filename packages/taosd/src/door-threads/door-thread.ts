@@ -27,7 +27,7 @@ import { webSocketRoutes } from '@tdnode/websocket';
 import { consoleRoutes } from '../console.ts';
 import { capsOf } from '../memory-limit.ts';
 import { watchThreads } from '../monitoring.ts';
-import { coordinatorSettings, restSettings } from '../serving.ts';
+import { coordinatorSettings, restSettings, subscribeSettings } from '../serving.ts';
 import {
   askMetrics,
   askReady,
@@ -126,6 +126,7 @@ const tls = pem === undefined ? undefined : new ReloadableTls(pem);
 const rest = new RestServer({
   ...restSettings(config, doors, tls),
   service: sql,
+  subscriptions: subscribeSettings(config, doors, sql),
   logger,
   isReady: () => ask(askReady, undefined),
   metrics: (user) => ask(askMetrics, { user }),
