@@ -24,6 +24,7 @@ import { describeError } from './responder.ts';
 import type { RowsResult, TimeForm } from './row-format.ts';
 import { RowStream } from './row-stream.ts';
 import { sqlParametersOf } from './sql-parameters.ts';
+import { refuseSubscribe } from './subscribe/refusal.ts';
 import type { WebRequest } from './web-request.ts';
 import type { WebRoute } from './web-route.ts';
 
@@ -104,6 +105,7 @@ export class RestApi {
     const sql = await request.body();
     this.#checkLength(sql);
     if (recordSql === true) this.#record(request.user, sql);
+    refuseSubscribe(sql);
     const { dialect: sqlDialect, zone } = sqlParametersOf(raw.url);
     const context = request.context({ db, dialect: sqlDialect, zone });
     const dialect = dialectOf(raw, choice);

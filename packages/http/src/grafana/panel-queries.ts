@@ -1,6 +1,7 @@
 /** `/grafana/query`, as the plug-in of TDengine 2.1 asks it: several statements in one request, each for a line of a panel. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { RequestContext, SqlService } from '@tdnode/taosc';
+import { refuseSubscribe } from '../subscribe/refusal.ts';
 import { Datapoints, type PanelQuery } from './datapoints.ts';
 
 const MAX_QUERIES = 100;
@@ -26,13 +27,14 @@ export function readPanelQueries(body: Uint8Array): PanelQuery[] {
     .filter(({ refId, sql }) => refId !== '' && sql !== '');
 }
 
-/** The answer to all queries; one that fails has no lines, as in 2.1.2. */
+/** The answer to all queries; one that fails has no lines, as in 2.1.2. Throws 512 if one is `subscribe`. */
 export async function answerPanelQueries(
   queries: readonly PanelQuery[],
   service: SqlService,
   context: RequestContext,
   rowLimit: number,
 ): Promise<string> {
+  for (const { sql } of queries) refuseSubscribe(Buffer.from(sql));
   const lines: string[] = [];
   for (const query of queries) {
     const line = await answer(query, service, context, rowLimit);

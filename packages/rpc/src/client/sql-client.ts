@@ -68,7 +68,7 @@ const HELLO_MS = 20_000;
 const HELLO_DEADLINE_MS = 15_000;
 
 /** Statements that may come twice. */
-const READS = /^\s*(select|with|show|describe|desc|explain|use)\b/i;
+const READS = /^\s*(select|with|show|describe|desc|explain|use|subscribe)\b/i;
 
 /** Where their first word ends. */
 const READS_BYTES = 32;

@@ -32,6 +32,7 @@ import type { LoginClient, ResultColumn } from '../services/mnode-service.ts';
 import type { RowWrite, RowsWritten } from '../services/row-set.ts';
 import { sendStream } from './answer-stream.ts';
 import { addressOf, loginOf } from './client-address.ts';
+import { watchLogin } from './login-watch.ts';
 import { readBody } from './request-body.ts';
 import type { RpcServer } from './rpc-server.ts';
 
@@ -105,7 +106,9 @@ async function serveSql(
   const gone = new AbortController();
   response.once('close', () => gone.abort());
   const { user, password } = credentials(request);
-  await service.authenticate(user, password, loginOf(request));
+  const authenticate = (): Promise<unknown> =>
+    service.authenticate(user, password, loginOf(request));
+  await authenticate();
   const body = await readBody(request, MAX_SQL_REQUEST_BYTES);
   const { sql, db, timezone, connection, dialect } = decode(sqlRequest, body);
   const answer = await service.execute(sql, {
@@ -118,7 +121,32 @@ async function serveSql(
   });
   if (response.destroyed) return;
   response.writeHead(200, BINARY);
-  await sendAnswer(response, answer);
+  await sendAnswer(
+    response,
+    answer.kind === 'affected'
+      ? answer
+      : { ...answer, batches: whileLoggedIn(answer.batches, authenticate, gone) },
+  );
+}
+
+/** The same batches, until the login is no longer valid: the result of `subscribe` has no other end. `stop` ends the statement. */
+async function* whileLoggedIn(
+  batches: AsyncIterable<Batch> | Iterable<Batch>,
+  authenticate: () => Promise<unknown>,
+  stop: AbortController,
+): AsyncGenerator<Batch> {
+  let refusal: TaosError | undefined;
+  const stopWatching = watchLogin(authenticate, (error) => {
+    refusal = error;
+    stop.abort();
+  });
+  try {
+    yield* batches;
+  } catch (error) {
+    throw refusal ?? error;
+  } finally {
+    stopWatching();
+  }
 }
 
 async function serveWrite(

@@ -2,24 +2,24 @@
 
 /** Statements begin with these. */
 export const firstWords: readonly string[] =
-  'alter clear create delete describe drop exit explain grant help import insert kill quit reset revoke select set show source use'.split(
+  'alter clear create delete describe drop exit explain grant help import insert kill quit reset revoke select set show source subscribe use'.split(
     ' ',
   );
 
 /** Where a statement goes on. */
 export const keywords: readonly string[] = (
-  'account accounts add all and apercentile as asc avg balance between binary bigint blocks bool bottom by cache cachelast ' +
-  'ceil change column comp connection connections contains count create current databases database days desc diff distinct dnode dnodes ' +
-  'double exists fill first float floor from fsync grants group having if in int interp interval into is json keep last last_row ' +
+  'account accounts add alert alerts all and apercentile as asc avg balance between binary bigint blocks bool bottom by cache cachelast ' +
+  'ceil change column comp connection connections consumer consumers contains count create current databases database days desc diff distinct dnode dnodes ' +
+  'double earliest exists fill first float floor from fsync grants group having if in int interp interval into is json keep last last_row ' +
   'leastsquares like limit linear max max_binary_display_width maxrows min minrows mnodes modify modules nchar next none not now ' +
   'null offset on or order pass percentile precision prev privilege privileges queries query quorum read replica round scores server_status() ' +
-  'server_version() session set slimit sliding smallint soffset spread stable stables state_window stddev stream streams sum ' +
-  'table tables tag tags tbname timestamp tinyint to token tokens top topic twa union unsigned update user users using value values varbinary variables ' +
+  'server_version() session set slimit sliding smallint soffset spread stable stables state_window stddev stream streams subscriptions sum ' +
+  'table tables tag tags tbname timestamp tinyint to token tokens top topic topics twa union unsigned update user users using value values varbinary variables ' +
   'vgroups vnodes wal walLevel where write'
 ).split(' ');
 
 /** What follows `show`. */
 export const showWords: readonly string[] =
-  'accounts connections create databases dnodes grants modules mnodes queries scores stables streams tables tokens user users variables vgroups vnodes'.split(
+  'accounts alert alerts connections consumers create databases dnodes grants modules mnodes queries scores stables streams subscriptions tables tokens topics user users variables vgroups vnodes'.split(
     ' ',
   );

@@ -174,7 +174,7 @@ export class Session {
   }
 
   async #runSql(
-    { sql, output, isLong, isUse }: SqlStatement,
+    { sql, output, isLong, isUse, isLive }: SqlStatement,
     signal: AbortSignal,
     startedMs: number,
   ): Promise<Outcome> {
@@ -191,6 +191,7 @@ export class Session {
       return this.#intoFile(answer, csvPrinter(answer.columns, answer.precision, style), {
         file: output.path,
         startedMs,
+        isLive,
       });
     const printer = (output.kind === 'vertical' ? verticalPrinter : tablePrinter)(
       answer.columns,
@@ -198,27 +199,30 @@ export class Session {
       style,
     );
     const most = isInteractive && isLong ? SHOWN_ROWS : Infinity;
-    return this.#show(answer, { printer, most, startedMs, write: (text) => screen.write(text) });
+    const write = (text: string): Promise<void> => screen.write(text);
+    return this.#show(answer, { printer, most, startedMs, isLive, write });
   }
 
-  /** Draws all rows, shows `most` of them, and says how many there were. */
+  /** Draws all rows, shows `most` of them, and says how many there were. A live result shows its head at once, and Ctrl-C is its normal end. */
   async #show(
     { batches }: Rows,
     to: {
       readonly printer: RowPrinter;
       readonly most: number;
       readonly startedMs: number;
+      readonly isLive: boolean;
       readonly write: (text: string) => Promise<void>;
     },
   ): Promise<Outcome> {
     const { clock, screen } = this.#options;
-    const { printer, most, startedMs } = to;
+    const { printer, most, startedMs, isLive } = to;
     let rows = 0;
     let interruption: TaosError | undefined;
     try {
+      if (isLive) await to.write(printer.head);
       for await (const batch of batches) {
         if (batch.rows === 0) continue;
-        if (rows === 0) await to.write(printer.head);
+        if (rows === 0 && !isLive) await to.write(printer.head);
         const shown = Math.max(0, Math.min(batch.rows, most - rows));
         if (shown > 0) await to.write(printer.rows(batch, 0, shown, rows + 1));
         if (rows <= most && rows + batch.rows > most) await screen.write(NOTICE);
@@ -229,32 +233,36 @@ export class Session {
       interruption = error;
     }
     const end = `${rows} row(s) in set (${elapsed(clock, startedMs)}s)`;
-    if (interruption === undefined) {
+    const isCancelled = this.#running?.signal.aborted === true;
+    if (interruption === undefined || (isLive && isCancelled)) {
       await screen.write(`Query OK, ${end}\n\n`);
-      return 'ok';
+      return interruption === undefined ? 'ok' : 'interrupted';
     }
     await screen.write(`Query interrupted (${interruption.message}), ${end}\n\n`);
     if (screen.hasReader) screen.warn(failureHint(interruption, ''));
-    return this.#running?.signal.aborted === true ? 'interrupted' : 'failed';
+    return isCancelled ? 'interrupted' : 'failed';
   }
 
   async #intoFile(
     answer: Rows,
     printer: RowPrinter,
-    { file, startedMs }: { readonly file: string; readonly startedMs: number },
+    {
+      file,
+      ...how
+    }: { readonly file: string; readonly startedMs: number; readonly isLive: boolean },
   ): Promise<Outcome> {
     let handle: FileHandle | undefined;
     try {
       const opened = await open(fullPath(file), 'w');
       handle = opened;
       const write = async (text: string): Promise<void> => void (await opened.write(text));
-      return await this.#show(answer, { printer, most: Infinity, startedMs, write });
+      return await this.#show(answer, { printer, most: Infinity, write, ...how });
     } catch (error) {
       if (systemCodeOf(error) === undefined) throw error;
       const what = handle === undefined ? 'open' : 'write';
       const why = (error as Error).message;
       this.#options.screen.warn(`ERROR: failed to ${what} file: ${file}: ${why}\n`);
-      if (handle === undefined) await discard(answer);
+      this.cancel(); // nobody reads the rest of the result
       return 'failed';
     } finally {
       await handle?.close();
@@ -279,9 +287,4 @@ export class Session {
     const { zone, isRawTime } = this.#options;
     return { zone, isRawTime, stringWidth: this.#stringWidth };
   }
-}
-
-/** Ends an answer that nobody reads. */
-async function discard({ batches }: Rows): Promise<void> {
-  for await (const batch of batches) if (batch.rows >= 0) return;
 }

@@ -12,10 +12,10 @@ import { standsAlone } from './statement.ts';
 export type LineSource = 'terminal' | 'file';
 
 const FIRST_WORD =
-  /^\s*(?:alter|clear|compact|create|delete|desc|describe|drop|exit|explain|flush|help|import|insert|kill|q|quit|reset|select|set|show|source|use)\b/i;
+  /^\s*(?:alter|clear|compact|create|delete|desc|describe|drop|exit|explain|flush|help|import|insert|kill|q|quit|reset|select|set|show|source|subscribe|use)\b/i;
 /** What cannot be the last word of a statement. */
 const GOES_ON =
-  /(?:[,(=<>+*/-]|\b(?:all|and|as|by|explain|from|in|into|or|select|tags|using|values|where))\s*$/i;
+  /(?:[,(=<>+*/-]|\b(?:all|and|as|by|explain|from|in|into|or|select|subscribe|tags|using|values|where))\s*$/i;
 
 /** See the head of this file. */
 export class LineJoiner {

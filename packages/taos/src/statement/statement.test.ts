@@ -75,7 +75,7 @@ test.each<[string, LineSource, string, string[]]>([
   expect(lines(source, text)).toEqual(expected);
 });
 
-const sql = { kind: 'sql', isLong: false, isUse: false, output: { kind: 'table' } };
+const sql = { kind: 'sql', isLong: false, isUse: false, isLive: false, output: { kind: 'table' } };
 
 test.each([
   ['  ', { kind: 'empty' }],
@@ -89,6 +89,7 @@ test.each([
   ['source ~/x.sql', { kind: 'source', path: '~/x.sql', options: {} }],
   ['show dnodes', { ...sql, sql: 'show dnodes' }],
   ['use d1', { ...sql, sql: 'use d1', isUse: true }],
+  ['subscribe select * from t', { ...sql, sql: 'subscribe select * from t', isLive: true }],
   ['select * from t', { ...sql, sql: 'select * from t', isLong: true }],
   ['select * from t limit 5', { ...sql, sql: 'select * from t limit 5' }],
   [

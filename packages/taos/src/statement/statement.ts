@@ -44,6 +44,8 @@ export type Statement =
       readonly isLong: boolean;
       /** `use`, which answers by a sentence of its own. */
       readonly isUse: boolean;
+      /** `subscribe`, whose result has no end. */
+      readonly isLive: boolean;
     };
 
 const QUIT = /^\s*(?:quit|q|exit)\s*$/i;
@@ -113,7 +115,7 @@ function forServer({ text, mask }: Masked): Statement {
   const sql = text.slice(0, end).trim();
   const { verb, isUnlimitedQuery } = outlineOf(sql);
   const isLong = isUnlimitedQuery && output.kind === 'table';
-  return { kind: 'sql', sql, output, isLong, isUse: verb === 'use' };
+  return { kind: 'sql', sql, output, isLong, isUse: verb === 'use', isLive: verb === 'subscribe' };
 }
 
 /** `insert into t file 'a' [with (…)] [u file 'b' …]`; undefined where no FILE is. */
