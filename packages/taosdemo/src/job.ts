@@ -140,6 +140,31 @@ export interface QueryJob {
     | undefined;
 }
 
+/** The statements of one section of a subscribe file, and how they are consumed. */
+export interface SubscriptionSet {
+  /** For each statement. */
+  readonly workers: number;
+  readonly intervalMs: number;
+  /** Stored progress is ignored. */
+  readonly restarts: boolean;
+  readonly keepsProgress: boolean;
+  /** Consumes after which a worker subscribes again, and after which it ends; Infinity: never. */
+  readonly resubscribeAfter: number;
+  readonly endAfter: number;
+  readonly statements: readonly QueryStatement[];
+}
+
+/** `filetype: subscribe`. */
+export interface SubscribeJob {
+  readonly kind: 'subscribe';
+  readonly connection: Connection;
+  readonly database: string;
+  readonly asksFirst: boolean;
+  readonly specified: SubscriptionSet | undefined;
+  /** `xxxx` in a statement stands for each child table's name. */
+  readonly eachTable: (SubscriptionSet & { readonly stable: string }) | undefined;
+}
+
 /** `-s`: statements of a file, one after the other. */
 export interface ScriptJob {
   readonly kind: 'script';
@@ -150,4 +175,4 @@ export interface ScriptJob {
 }
 
 /** All that taosdemo does. */
-export type Job = InsertJob | QueryJob | ScriptJob;
+export type Job = InsertJob | QueryJob | SubscribeJob | ScriptJob;

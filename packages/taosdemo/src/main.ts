@@ -16,6 +16,7 @@ import type { Run } from './run/run.ts';
 import { openDoors } from './run/open-doors.ts';
 import { runQueryJob } from './run/query-job.ts';
 import { runScriptJob } from './run/script-job.ts';
+import { runSubscribeJob } from './subscribe/subscribe-job.ts';
 
 const VERSION = `version: 2.1.2.0, ${releaseName}`;
 const INTERRUPTED = 130;
@@ -65,6 +66,8 @@ function dispatch(job: Job, run: Run): Promise<void> {
       return runInsertJob(job, run);
     case 'query':
       return runQueryJob(job, run);
+    case 'subscribe':
+      return runSubscribeJob(job, run);
     case 'script':
       return runScriptJob(job, run);
   }

@@ -13,7 +13,7 @@ export const program = {
   name: 'taosdemo',
   usage: [
     '[options]            fill a database with simulated meter readings',
-    '-f <file.json> [-y]  run a job file with filetype insert or query',
+    '-f <file.json> [-y]  run a job file with filetype insert, query or subscribe',
   ],
   description:
     'By default it drops the database test and writes 100 million rows: 10000 tables of 10000 rows.',

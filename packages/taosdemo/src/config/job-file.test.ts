@@ -162,9 +162,9 @@ test.each<[string, Edit, string]>([
     'start_timestamp is "soon", it must be "now", ms since 1970',
   ],
   [
-    'a subscription',
-    (f) => Object.assign(f, { filetype: 'subscribe' }),
-    'a.json: filetype: subscribe is not supported, the server has no subscriptions',
+    'an unknown type of file',
+    (f) => Object.assign(f, { filetype: 'consume' }),
+    'a.json: filetype is "consume", it must be "insert", "query" or "subscribe"',
   ],
 ])('%s is refused in one sentence', (_, edit, sentence) => {
   const file = structuredClone(insertFile);

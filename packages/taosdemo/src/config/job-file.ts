@@ -5,6 +5,7 @@ import { JobError } from '../job-error.ts';
 import { insertConfig, type ConfigContext } from './insert-config.ts';
 import { JsonReader } from './json-reader.ts';
 import { queryConfig } from './query-config.ts';
+import { subscribeConfig } from './subscribe-config.ts';
 
 /** A file's job, and the keys in it that mean nothing. */
 export interface JobFile {
@@ -23,7 +24,7 @@ export function jobFile(
   const job = jobOf(type, json, context);
   const asksFirst = job.asksFirst && !force.answersYes;
   const unknownKeys = json.unknownKeys();
-  if (job.kind === 'query') return { job: { ...job, asksFirst }, unknownKeys };
+  if (job.kind !== 'insert') return { job: { ...job, asksFirst }, unknownKeys };
   const watchesVgroups = job.watchesVgroups || force.watchesVgroups;
   const seed = force.seed ?? job.seed;
   return { job: { ...job, asksFirst, watchesVgroups, seed }, unknownKeys };
@@ -36,13 +37,10 @@ function jobOf(type: string, json: JsonReader, context: ConfigContext) {
     case 'query':
       return queryConfig(json);
     case 'subscribe':
-      throw new JobError(
-        `${json.place('filetype')}: subscribe is not supported, the server has no subscriptions; a query file with ` +
-          'query_interval polls instead',
-      );
+      return subscribeConfig(json);
     default:
       throw new JobError(
-        `${json.place('filetype')} is ${JSON.stringify(type)}, it must be "insert" or "query"`,
+        `${json.place('filetype')} is ${JSON.stringify(type)}, it must be "insert", "query" or "subscribe"`,
       );
   }
 }

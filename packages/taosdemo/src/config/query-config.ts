@@ -19,13 +19,13 @@ export function queryConfig(json: JsonReader): QueryJob {
     specified: specified && {
       intervalMs: intervalOf(specified),
       concurrent: specified.count('concurrent', 1, { least: 1, most: 1000 }),
-      statements: statements(specified),
+      statements: statementsOf(specified),
     },
     eachTable: eachTable && {
       stable: eachTable.text('stblname'),
       intervalMs: intervalOf(eachTable),
       threads: eachTable.count('threads', 1, { least: 1, most: 1000 }),
-      statements: statements(eachTable),
+      statements: statementsOf(eachTable),
     },
   };
 }
@@ -35,7 +35,8 @@ function intervalOf(json: JsonReader): number {
   return json.count('query_interval', 0) * 1000;
 }
 
-function statements(json: JsonReader): readonly QueryStatement[] {
+/** The list `sqls` of a section. */
+export function statementsOf(json: JsonReader): readonly QueryStatement[] {
   return json.objects('sqls').map((one) => {
     const sql = one.text('sql').trim();
     if (sql === '') throw new JobError(`${one.place('sql')} is empty`);

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { parseConfig, readHostDefaults, systemClock } from '@tdnode/common';
-import { ClusterClient, loadClientTls } from '@tdnode/rpc';
+import { ClusterClient, answerRows, loadClientTls, type AnswerRows } from '@tdnode/rpc';
 import type { Connection, Interface } from '../job.ts';
 import { JobError } from '../job-error.ts';
 import type { Terminal } from '../report/terminal.ts';
@@ -16,6 +16,8 @@ export interface Doors {
   /** serverPorts of the dnodes that take part. */
   readonly endPoints: readonly string[];
   door(via: Interface): Door;
+  /** The rows of a query batch by batch, for results that may not fit in memory. `dnode` chooses which is asked first. */
+  batches(sql: string, db: string, dnode: number): AsyncIterable<AnswerRows>;
   close(): Promise<void>;
 }
 
@@ -45,6 +47,11 @@ export async function openDoors(connection: Connection, terminal: Terminal): Pro
   return {
     endPoints: client.endPoints,
     door: (via) => (via === 'rest' ? rest : rpc),
+    async *batches(sql, db, dnode) {
+      const answer = await client.execute(sql, { db, turn: dnode });
+      if (answer.kind !== 'rows') return;
+      for await (const batch of answer.batches) yield answerRows({ ...answer, batches: [batch] });
+    },
     async close() {
       await rpc.close();
       await rest.close();

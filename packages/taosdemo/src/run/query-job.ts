@@ -9,7 +9,7 @@ import type { Run } from './run.ts';
 import { pause, runWorkers, shareOf } from './workers.ts';
 
 /** What stands for a child table's name. */
-const PLACE = 'xxxx';
+export const TABLE_PLACEHOLDER = 'xxxx';
 
 interface Asking {
   readonly job: QueryJob;
@@ -67,7 +67,7 @@ async function askEachTable(
       const started = performance.now();
       for (let table = from; table < to && goesOn(); table++) {
         for (const statement of statements) {
-          const sql = statement.sql.replaceAll(PLACE, String(rows[table]![0]));
+          const sql = statement.sql.replaceAll(TABLE_PLACEHOLDER, String(rows[table]![0]));
           await ask(statement, sql, { asking, worker });
         }
       }
@@ -108,6 +108,11 @@ function report({ latencies, run }: Asking, seconds: number): void {
   );
 }
 
+/** One row as result files have it. */
+export function resultLine(row: AnswerRows['rows'][number]): string {
+  return `${row.map((value) => String(value ?? 'NULL')).join('\t')}\n`;
+}
+
 /** Rows of answers, tab-separated, a file a worker. */
 class ResultFiles {
   readonly #files = new Map<string, WriteStream>();
@@ -121,8 +126,7 @@ class ResultFiles {
       file.on('error', (error) => (this.#failure = error));
       this.#files.set(name, file);
     }
-    for (const row of rows)
-      file.write(`${row.map((value) => String(value ?? 'NULL')).join('\t')}\n`);
+    for (const row of rows) file.write(resultLine(row));
   }
 
   async close(): Promise<void> {

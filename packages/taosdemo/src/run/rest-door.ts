@@ -72,12 +72,10 @@ export class RestDoor implements Door {
   }
 
   #post(endPoint: string, path: string, body: string | Uint8Array): Promise<Buffer> {
-    const colon = endPoint.lastIndexOf(':');
     return new Promise((resolve, reject) => {
       const call = request(
         {
-          host: endPoint.slice(0, colon),
-          port: Number(endPoint.slice(colon + 1)) + REST_OFFSET,
+          ...restAddress(endPoint),
           path: `${path}?dialect=2`,
           method: 'POST',
           agent: this.#agent,
@@ -97,6 +95,12 @@ export class RestDoor implements Door {
       call.end(body);
     });
   }
+}
+
+/** The REST port of the dnode with this serverPort. */
+export function restAddress(endPoint: string): { readonly host: string; readonly port: number } {
+  const colon = endPoint.lastIndexOf(':');
+  return { host: endPoint.slice(0, colon), port: Number(endPoint.slice(colon + 1)) + REST_OFFSET };
 }
 
 /** The answer; throws what the server refused. */
