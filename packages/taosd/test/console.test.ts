@@ -530,6 +530,90 @@ test('a waiting job is killed, and with dropGrace 0 a drop offers no undo', asyn
   await page.close();
 });
 
+test('live rows are appended up to a limit, and stay when the subscription ends', async (context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  const { first } = cluster;
+  await sql(first, 'create database live');
+  await sql(first, 'create table live.t (ts timestamp, v int, note binary(60))');
+  await sql(first, 'create topic notes as select v, note from live.t');
+  const page = await open();
+  await logIn(page);
+  await page.getByRole('link', { name: 'Query' }).click();
+  await ask(page, 'select * from live.t where v >= 0');
+  await page.getByText(/^0 rows/u).waitFor();
+  await page.getByRole('button', { name: 'Live', exact: true }).click();
+  await page.getByText('Live · 0 rows').waitFor();
+  await sql(first, `insert into live.t values (now, 0, '${HOSTILE}') (now + 1s, -1, 'filtered')`);
+  await page.getByRole('gridcell', { name: HOSTILE }).waitFor();
+  const start = Date.now() + 60_000;
+  const rows = Array.from({ length: 12_000 }, (_, i) => `(${start + i}, ${i}, 'row ${i}')`);
+  await sql(first, `insert into live.t values ${rows.join(' ')}`);
+  await page.getByText('Live · 12,001 rows · showing the newest 10,000').waitFor();
+  await page.getByRole('gridcell', { name: 'row 11999' }).waitFor();
+  await page.getByRole('button', { name: 'Stop', exact: true }).click();
+  await page.getByText('Stopped · 12,001 rows').waitFor();
+  await ask(page, 'subscribe topic notes from earliest');
+  await page.getByText('Live · 12,002 rows').waitFor();
+  await ask(page, 'subscribe topic notes');
+  await page.getByText('Live · 0 rows').waitFor();
+  await sql(first, "insert into live.t values (now - 1h, 1, 'late')");
+  await page.getByRole('gridcell', { name: 'late' }).waitFor();
+  await sql(first, 'drop topic notes');
+  await page.getByRole('alert').getByText(/topic/iu).waitFor();
+  expect(await page.getByRole('gridcell').allTextContents()).toEqual(['1', 'late']);
+  expect(faults).toEqual([]);
+});
+
+test('alert rules and what is firing are listed as text', async (context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  const rule = { db_name: 'd', user: 'root', interval_ms: 10_000, for_ms: 60_000, pending: 0 };
+  const labels = JSON.stringify({ city: HOSTILE });
+  const results: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>> = {
+    'show alerts': [
+      {
+        ...rule,
+        alert_name: 'a',
+        sql: 'select 1',
+        status: 'failing',
+        firing: 0,
+        last_error: HOSTILE,
+      },
+      { ...rule, alert_name: 'hot', sql: HOSTILE, status: 'firing', firing: 1, last_error: null },
+    ],
+    'show alert states': [{ alert_name: 'hot', labels, state: 'firing', value: '{"v":81}' }],
+  };
+  const page = await open();
+  await page.route('**/rest/sqlutc*', (route) => {
+    const rows = results[route.request().postData() ?? ''];
+    if (rows === undefined) return route.continue();
+    const head = Object.keys(rows[0]!);
+    const meta = head.map((name) => [name, typeof rows[0]![name] === 'number' ? 5 : 8, 8]);
+    const data = rows.map((row) => Object.values(row));
+    return route.fulfill({ json: { head, column_meta: meta, data, rows: rows.length } });
+  });
+  await logIn(page);
+  await page.getByRole('link', { name: 'Alerts' }).click();
+  const cells = async (list: string): Promise<string[]> => {
+    await page.getByRole('group', { name: list }).waitFor();
+    return page.getByRole('group', { name: list }).getByRole('cell').allTextContents();
+  };
+  const facts = 'every 10 seconds, fires after 1 minute · d · root';
+  expect(await cells('Firing and pending')).toEqual([
+    'hot',
+    'Firing',
+    `city=${HOSTILE}`,
+    'v=81',
+    '–',
+  ]);
+  expect(await cells('Rules')).toEqual(
+    [
+      ['hot', 'Firing', `${HOSTILE}${facts}`, '1', '0', '–'],
+      ['a', 'Failing', `select 1${facts}${HOSTILE}`, '0', '0', '–'],
+    ].flat(),
+  );
+  expect(await page.locator('main img').count()).toBe(0);
+});
+
 test('no page has a serious fault for those who do not see or use a mouse', async (context) => {
   skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
   const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -544,7 +628,16 @@ test('no page has a serious fault for those who do not see or use a mouse', asyn
   };
   await look('login');
   await logIn(page);
-  for (const name of ['Cluster', 'Query', 'Health', 'Balance', 'Recovery', 'Import', 'Users']) {
+  for (const name of [
+    'Cluster',
+    'Query',
+    'Health',
+    'Alerts',
+    'Balance',
+    'Recovery',
+    'Import',
+    'Users',
+  ]) {
     await page.getByRole('link', { name, exact: true }).press('Enter');
     await page.locator('main h1:visible').waitFor();
     await look(name);

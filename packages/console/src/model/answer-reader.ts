@@ -4,7 +4,8 @@
  */
 import { Column, JSON_TYPE, VARBINARY, type Table } from './table.ts';
 
-const DATA = ',"data":[';
+/** What separates the head of a response from its rows. */
+export const DATA = ',"data":[';
 const [QUOTE, BACKSLASH, COMMA, CLOSE, OPEN, N] = [34, 92, 44, 93, 91, 110];
 const [OPEN_BRACE, CLOSE_BRACE] = [123, 125];
 /** More digits than that and a double may be another number. */

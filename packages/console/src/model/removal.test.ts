@@ -4,7 +4,7 @@ import { purgeSql, removalOf, undropSql } from './removal.ts';
 
 test.for([
   ['drop database Power', 'database', undefined, 'power'],
-  ['DROP TOPIC IF EXISTS t;', 'database', undefined, 't'],
+  ['DROP DATABASE IF EXISTS t;', 'database', undefined, 't'],
   ['drop database "a.b"', 'database', undefined, 'a.b'],
   ['-- tidy up\n/* now */ drop/**/stable d.S -- gone', 'stable', 'd', 's'],
   ['drop table if exists `D`.`a``; -- B`', 'table', 'D', 'a`; -- B'],
@@ -29,6 +29,7 @@ test('a drop whose name cannot be read is still confirmed', () => {
 test.for([
   '',
   'drop user u',
+  'drop topic t',
   'undrop table d.t',
   'alter table d.t drop column v',
   "select 'drop table d.t'",

@@ -1,6 +1,6 @@
 /** Recognizes statements that drop or purge data, and writes the statements that undo a drop or make it final. Pure. */
+import { firstTokens, nameOf } from './first-tokens.ts';
 import { quoteName } from './quote.ts';
-import { QUOTED } from './statements.ts';
 
 /** A database, supertable or table. */
 export interface DataObject {
@@ -19,27 +19,9 @@ export interface Removal {
 
 const KINDS: ReadonlyMap<string, DataObject['kind']> = new Map([
   ['database', 'database'],
-  ['topic', 'database'],
   ['stable', 'stable'],
   ['table', 'table'],
 ]);
-/** Adjacent pieces in the same quotes are one name with a doubled quote. */
-const TOKENS = new RegExp(`(?:\`[^\`]*\`)+|${QUOTED}|[\\p{L}\\p{N}_]+|[^\\s;]`, 'gu');
-/** As in `drop table if exists d . t`, and one more. */
-const MAX_TOKENS = 8;
-
-function firstTokens(sql: string): string[] {
-  const tokens: string[] = [];
-  for (const [token] of sql.matchAll(TOKENS))
-    if (!/^(?:--|\/\*)/u.test(token) && tokens.push(token) === MAX_TOKENS) break;
-  return tokens;
-}
-
-/** Only backquotes preserve case. */
-function nameOf(token: string): string {
-  if (token.startsWith('`')) return token.slice(1, -1).replaceAll('``', '`');
-  return (/^['"]/u.test(token) ? token.slice(1, -1) : token).toLowerCase();
-}
 
 function objectOf(kind: DataObject['kind'], tokens: readonly string[]): DataObject | undefined {
   const [first = '', dot, second = ''] = tokens;
@@ -52,9 +34,9 @@ function objectOf(kind: DataObject['kind'], tokens: readonly string[]): DataObje
   return { kind, db: at < 0 ? undefined : name.slice(0, at), name: name.slice(at + 1) };
 }
 
-/** What a statement drops or purges; undefined for other statements, including drops of users, tokens and dnodes. */
+/** What a statement drops or purges; undefined for other statements, including drops of topics, users, tokens and dnodes. */
 export function removalOf(sql: string): Removal | undefined {
-  const tokens = firstTokens(sql);
+  const tokens = firstTokens(sql).map(([token]) => token);
   const [verb, what = '', third, fourth] = tokens.map((token) => token.toLowerCase());
   const kind = KINDS.get(what);
   if (verb !== 'purge' && (verb !== 'drop' || kind === undefined)) return undefined;

@@ -52,6 +52,18 @@ export class Column {
     this.nanos = nanos;
   }
 
+  /** A copy without the rows before `start`. */
+  from(start: number): Column {
+    const copy = new Column(this.name, this.type);
+    copy.numbers = this.numbers.slice(start);
+    copy.nanos = this.nanos.slice(start);
+    for (const text of this.texts.slice(start)) copy.texts.push(text);
+    for (const [row, digits] of this.exact) if (row >= start) copy.exact.set(row - start, digits);
+    copy.digits = this.digits;
+    copy.hasForeignOffset = this.hasForeignOffset;
+    return copy;
+  }
+
   /** Bytes that `rows` rows take, without texts. */
   bytesOf(rows: number): number {
     const WORD = 8;

@@ -1,6 +1,7 @@
 /** Reads `GET /events`, and comes again when the server went away. */
 import type { Message } from '../model/cluster-state.ts';
-import { isLoginOver, refusalOf, sentenceOf } from './failure.ts';
+import { isLoginOver, sentenceOf } from './failure.ts';
+import { readLines } from './lines.ts';
 import type { Session } from './session.ts';
 
 /** What a follower tells. */
@@ -14,8 +15,6 @@ export interface EventListener {
 
 const FIRST_PAUSE_MS = 500;
 const LAST_PAUSE_MS = 5000;
-/** The server sends something every 10 s. */
-const SILENCE_MS = 25_000;
 
 /** Follows until `signal`; never rejects. */
 export async function followEvents(
@@ -26,9 +25,10 @@ export async function followEvents(
   let pauseMs = FIRST_PAUSE_MS;
   while (!signal.aborted) {
     try {
-      await readOnce(session, signal, (message) => {
+      const headers = { Authorization: session.authorization };
+      await readLines('/events', { headers, signal }, (line) => {
         pauseMs = FIRST_PAUSE_MS;
-        listener.message(message);
+        listener.message(JSON.parse(line) as Message);
       });
       if (!signal.aborted) listener.lost('');
     } catch (error) {
@@ -41,31 +41,5 @@ export async function followEvents(
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
     pauseMs = Math.min(pauseMs * 2, LAST_PAUSE_MS);
-  }
-}
-
-async function readOnce(
-  session: Session,
-  signal: AbortSignal,
-  take: (message: Message) => void,
-): Promise<void> {
-  const silence = new AbortController();
-  let timer = setTimeout(() => silence.abort(), SILENCE_MS);
-  try {
-    const answer = await fetch('/events', {
-      headers: { Authorization: session.authorization },
-      signal: AbortSignal.any([signal, silence.signal]),
-    });
-    if (!answer.ok || answer.body === null) throw await refusalOf(answer);
-    let rest = '';
-    for await (const text of answer.body.pipeThrough(new TextDecoderStream())) {
-      clearTimeout(timer);
-      timer = setTimeout(() => silence.abort(), SILENCE_MS);
-      const lines = (rest + text).split('\n');
-      rest = lines.pop()!;
-      for (const line of lines) if (line !== '') take(JSON.parse(line) as Message);
-    }
-  } finally {
-    clearTimeout(timer);
   }
 }

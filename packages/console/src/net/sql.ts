@@ -17,6 +17,8 @@ export type Answer =
       readonly elapsedMs: number;
       /** Who cut it off: the server at `restfulRowLimit`, or this page at its memory. */
       readonly cut: 'server' | 'page' | undefined;
+      /** Of a subscription only: all rows so far. `table` has the newest of them. */
+      readonly received?: number;
     };
 
 /** How a statement runs. */

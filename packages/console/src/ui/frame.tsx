@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
 import { ActionContext, ActionDialog, type Action } from './action.tsx';
+import { AlertsPage } from './alerts/alerts-page.tsx';
 import { BalancePage } from './balance/balance-page.tsx';
 import { ClusterPage } from './cluster/cluster-page.tsx';
 import { HealthPage } from './health/health-page.tsx';
@@ -16,7 +17,16 @@ import { RecoveryPage } from './recovery/recovery-page.tsx';
 import { useCluster, type Live } from './use-cluster.ts';
 
 /** Pages that are there, in the order of the navigation. */
-const PAGES = ['cluster', 'query', 'health', 'balance', 'recovery', 'import', 'people'] as const;
+const PAGES = [
+  'cluster',
+  'query',
+  'health',
+  'alerts',
+  'balance',
+  'recovery',
+  'import',
+  'people',
+] as const;
 type Page = (typeof PAGES)[number];
 
 interface Props extends LanguageChoice {
@@ -113,6 +123,7 @@ function Pages({
     <main tabIndex={-1}>
       {page === 'cluster' && <ClusterPage live={live} session={session} />}
       {page === 'health' && <HealthPage live={live} session={session} />}
+      {page === 'alerts' && <AlertsPage session={session} />}
       {page === 'balance' && <BalancePage live={live} session={session} />}
       {page === 'recovery' && <RecoveryPage live={live} session={session} />}
       {page === 'people' && <PeoplePage live={live} session={session} />}

@@ -49,6 +49,11 @@ export const pageIcons = {
       <path d="M2 10h4l2-5 4 10 2-5h4" />
     </Icon>
   ),
+  alerts: () => (
+    <Icon>
+      <path d="M4 14h12l-1.5-2.5V8a4.5 4.5 0 0 0-9 0v3.5zM8.5 17h3" />
+    </Icon>
+  ),
   balance: () => (
     <Icon>
       <path d="M10 3v14M6.5 17h7M4.5 6h11M2 12l2.5-6L7 12zM13 12l2.5-6 2.5 6z" />

@@ -5,6 +5,11 @@ function vnodes(ids: readonly number[]): string {
   return `${ids.length === 1 ? 'vnode' : 'vnodes'} ${ids.join(', ')}`;
 }
 
+function duration(ms: number): string {
+  const [amount, unit] = wholeSpan(ms);
+  return `${amount} ${unit}${amount === 1 ? '' : 's'}`;
+}
+
 /** See the head of this file. */
 export const en = {
   language: 'English',
@@ -13,6 +18,7 @@ export const en = {
     cluster: 'Cluster',
     query: 'Query',
     health: 'Health',
+    alerts: 'Alerts',
     balance: 'Balance',
     recovery: 'Recovery',
     import: 'Import',
@@ -207,6 +213,40 @@ export const en = {
         `The server truncates results after ${rows} rows (restfulRowLimit in taos.cfg).`,
       page: (rows: string) =>
         `The result is truncated; this page keeps the first ${rows} rows (100 MB).`,
+    },
+  },
+  live: {
+    start: 'Live',
+    help: 'Shows the rows of this select as they are written.',
+    stop: 'Stop',
+    stopped: 'Stopped',
+    newest: (rows: string) => `showing the newest ${rows}`,
+    usage: 'Expected: subscribe topic <name> [from earliest | from latest]',
+    database:
+      'The tables of a database have different columns. Subscribe to a select, or to the topic of a supertable.',
+    ended: 'The server has closed the subscription.',
+  },
+  alerts: {
+    active: 'Firing and pending',
+    noneActive: 'Nothing is firing.',
+    first: (shown: string, all: string) => `The first ${shown} of ${all}`,
+    rules: 'Rules',
+    noRules:
+      'No rules yet. Create one on the Query page: create alert hot every 10s for 1m as select tbname, last(v) as v from d.m group by tbname having last(v) > 80',
+    name: 'Alert',
+    status: 'Status',
+    labels: 'Labels',
+    value: 'Value',
+    since: 'Since',
+    evaluated: 'Last evaluated',
+    schedule: (everyMs: number, forMs: number) =>
+      `every ${duration(everyMs)}${forMs === 0 ? '' : `, fires after ${duration(forMs)}`}`,
+    statuses: {
+      waiting: 'Waiting',
+      ok: 'OK',
+      pending: 'Pending',
+      firing: 'Firing',
+      failing: 'Failing',
     },
   },
   health: {

@@ -4,6 +4,11 @@ import type { Words } from './en.ts';
 
 const UNITS = { day: '天', hour: '小时', minute: '分钟', second: '秒' } as const;
 
+function duration(ms: number): string {
+  const [amount, unit] = wholeSpan(ms);
+  return `${amount} ${UNITS[unit]}`;
+}
+
 export const zh: Words = {
   language: '中文',
   title: 'TDnode',
@@ -11,6 +16,7 @@ export const zh: Words = {
     cluster: '集群',
     query: '查询',
     health: '健康',
+    alerts: '告警',
     balance: '均衡',
     recovery: '恢复',
     import: '导入',
@@ -188,6 +194,39 @@ export const zh: Words = {
     cut: {
       server: (rows) => `服务器在 ${rows} 行后截断结果（taos.cfg 中的 restfulRowLimit）。`,
       page: (rows) => `还有更多数据；本页只保留前 ${rows} 行（100 MB）。`,
+    },
+  },
+  live: {
+    start: '实时',
+    help: '实时显示符合此查询的新写入数据。',
+    stop: '停止',
+    stopped: '已停止',
+    newest: (rows) => `仅显示最新的 ${rows} 行`,
+    usage: '语法应为：subscribe topic <名称> [from earliest | from latest]',
+    database: '数据库中各表的列不同。请订阅 select 语句或超级表的主题。',
+    ended: '服务器已关闭订阅。',
+  },
+  alerts: {
+    active: '触发中和待触发',
+    noneActive: '没有触发中的告警。',
+    first: (shown, all) => `共 ${all} 条，显示前 ${shown} 条`,
+    rules: '规则',
+    noRules:
+      '还没有规则。可在“查询”页创建：create alert hot every 10s for 1m as select tbname, last(v) as v from d.m group by tbname having last(v) > 80',
+    name: '告警',
+    status: '状态',
+    labels: '标签',
+    value: '值',
+    since: '开始时间',
+    evaluated: '上次评估',
+    schedule: (everyMs, forMs) =>
+      `每 ${duration(everyMs)}${forMs === 0 ? '' : `，持续 ${duration(forMs)}后触发`}`,
+    statuses: {
+      waiting: '等待评估',
+      ok: '正常',
+      pending: '待触发',
+      firing: '触发中',
+      failing: '评估失败',
     },
   },
   health: {

@@ -72,7 +72,7 @@ export function AnswerView({
       {isChart ? (
         <Chart table={table} range={isOverTime ? range : undefined} />
       ) : (
-        <Grid table={table} />
+        <Grid table={table} isLive={answer.received !== undefined} />
       )}
     </section>
   );

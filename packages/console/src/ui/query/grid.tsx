@@ -19,8 +19,15 @@ function widthOf(column: Column, rows: number): number {
   return Math.min(WIDTHS_PX[1], Math.max(WIDTHS_PX[0], longest * CHAR_PX + 26));
 }
 
-/** See the head of this file. */
-export function Grid({ table }: { readonly table: Table }) {
+/** A new table is shown from its top. A live one stays at its newest row, unless the user has scrolled away from it. */
+export function Grid({
+  table,
+  isLive = false,
+}: {
+  readonly table: Table;
+  readonly isLive?: boolean;
+}) {
+  const isAtEnd = useRef(true);
   const box = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ top: 0, height: 400 });
   const { columns, rows } = table;
@@ -30,8 +37,13 @@ export function Grid({ table }: { readonly table: Table }) {
   );
   useLayoutEffect(() => {
     const element = box.current!;
-    element.scrollTop = 0;
-    const look = (): void => setView({ top: element.scrollTop, height: element.clientHeight });
+    if (!isLive) element.scrollTop = 0;
+    else if (isAtEnd.current) element.scrollTop = element.scrollHeight;
+    const look = (): void => {
+      const { scrollTop: top, clientHeight: height, scrollHeight } = element;
+      isAtEnd.current = top + height >= scrollHeight - ROW_PX;
+      setView({ top, height });
+    };
     const sizes = new ResizeObserver(look);
     sizes.observe(element);
     element.addEventListener('scroll', look, { passive: true });

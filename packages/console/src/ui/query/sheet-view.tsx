@@ -1,13 +1,15 @@
 /** One text in an editor, and under it the answer of what ran last. */
 import type { SQLNamespace } from '@codemirror/lang-sql';
 import { useEffect, useRef } from 'preact/hooks';
+import { verbOf } from '../../model/first-tokens.ts';
 import { countText, durationText } from '../../model/format.ts';
 import { removalOf } from '../../model/removal.ts';
 import type { Sheet } from '../../model/sheets.ts';
-import type { Span } from '../../model/statements.ts';
+import { statementsOf, type Span } from '../../model/statements.ts';
 import { usesRange } from '../../model/time-range.ts';
 import type { Refusal } from '../../net/failure.ts';
 import type { Session } from '../../net/session.ts';
+import type { Answer } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 import { useConfirmRemoval } from '../recovery/confirm-removal.tsx';
 import { AnswerView } from './answer-view.tsx';
@@ -33,42 +35,49 @@ interface Props {
 }
 
 /** Where a refusal points to: its position, else the last of its words that the statement has. */
-function placeOf({ position, detail }: Refusal, text: string, isAsWritten: boolean): number {
-  if (position !== undefined && isAsWritten) return Math.min(position, text.length - 1);
+function placeOf({ position, detail }: Refusal, text: string, sent: string): number {
+  if (position !== undefined && !usesRange(text))
+    return Math.min(position - (sent.length - text.length), text.length - 1);
   const words = detail.match(/[\w$]+/gu) ?? [];
   const lower = text.toLowerCase();
   return words.reduceRight((at, word) => (at < 0 ? lower.indexOf(word.toLowerCase()) : at), -1);
 }
 
-/** Underlines the word that the server names. */
-function markTrouble(editor: Editor, span: Span, text: string, outcome: Outcome): void {
+/** Underlines the word that the server names. `sent` is the text, possibly behind a keyword. */
+function markTrouble(
+  editor: Editor,
+  { span, text }: { readonly span: Span; readonly text: string },
+  sent: string,
+  outcome: Outcome,
+): void {
   if (outcome.kind !== 'failed' || outcome.refusal === undefined) return;
   const { detail, message } = outcome.refusal;
-  const at = placeOf(outcome.refusal, text, !usesRange(text));
+  const at = placeOf(outcome.refusal, text, sent);
   if (at < 0) return;
   const word = /^(?:[\w$]+|.)/u.exec(text.slice(at))?.[0] ?? ' ';
   const from = span.from + at;
   editor.setTrouble({ from, to: from + word.length, message: detail || message });
 }
 
-/** Returns a function that runs the selection or the statement at the cursor; a drop or purge only after confirmation. */
+/** Returns a function that runs the selection or the statement at the cursor; a drop or purge only after confirmation. `isLive` subscribes to it. */
 function useRunPart(
   session: Session,
   editor: { readonly current: Editor | undefined },
   asking: Asking,
-): () => void {
+): (isLive?: boolean) => void {
   const confirm = useConfirmRemoval(session);
-  return () => {
+  return (isLive = false) => {
     const part = editor.current?.toRun;
     if (part === undefined) return;
-    const removal = removalOf(part.text);
+    const sql = isLive && verbOf(part.text) !== 'subscribe' ? `subscribe ${part.text}` : part.text;
+    const removal = removalOf(sql);
     const send = async (): Promise<boolean> => {
       editor.current!.setTrouble(undefined);
       // A refresh that is still running must not discard a confirmed statement.
-      const after = await asking.ask(part.text, removal !== undefined);
+      const after = await asking.ask(sql, removal !== undefined);
       if (after === undefined) return false;
       rememberStatement(part.text);
-      markTrouble(editor.current!, part.span, part.text, after);
+      markTrouble(editor.current!, part, sql, after);
       return after.kind === 'answer';
     };
     if (removal === undefined) void send();
@@ -149,20 +158,29 @@ function Bar({
   readonly text: string;
   readonly range: RangeHands;
   readonly dialect: DialectState;
-  readonly onRun: () => void;
+  readonly onRun: (isLive: boolean) => void;
   readonly onText: (text: string) => void;
 }) {
-  const { query } = useWords();
+  const { query, live } = useWords();
   const { outcome } = asking;
+  const isBusy = outcome.kind === 'running' || outcome.kind === 'live';
+  const hasSelect = statementsOf(text).some(
+    ({ from, to }) => verbOf(text.slice(from, to)) === 'select',
+  );
   return (
     <div class="bar">
-      {outcome.kind === 'running' ? (
+      {isBusy ? (
         <button type="button" class="primary" onClick={asking.cancel}>
-          {query.stop}
+          {outcome.kind === 'live' ? live.stop : query.stop}
         </button>
       ) : (
-        <button type="button" class="primary" onClick={onRun}>
+        <button type="button" class="primary" onClick={() => onRun(false)}>
           {query.run}
+        </button>
+      )}
+      {hasSelect && !isBusy && (
+        <button type="button" title={live.help} onClick={() => onRun(true)}>
+          {live.start}
         </button>
       )}
       <OutcomeText outcome={outcome} />
@@ -195,8 +213,11 @@ function OutcomeText({ outcome }: { readonly outcome: Outcome }) {
           {outcome.sentence}
         </p>
       );
+    case 'live':
     case 'answer': {
       const { answer } = outcome;
+      if (answer.kind === 'rows' && answer.received !== undefined)
+        return <LiveText answer={answer} isRunning={outcome.kind === 'live'} />;
       const text =
         answer.kind === 'affected'
           ? query.changed(countText(answer.rows))
@@ -204,4 +225,22 @@ function OutcomeText({ outcome }: { readonly outcome: Outcome }) {
       return <p role="status">{`${text} · ${durationText(answer.elapsedMs)}`}</p>;
     }
   }
+}
+
+/** It is not announced while it runs, because it changes several times a second. */
+function LiveText({
+  answer: { table, received = 0 },
+  isRunning,
+}: {
+  readonly answer: Extract<Answer, { readonly kind: 'rows' }>;
+  readonly isRunning: boolean;
+}) {
+  const { query, live } = useWords();
+  const parts = [isRunning ? live.start : live.stopped, query.rows(countText(received))];
+  if (table.rows < received) parts.push(live.newest(countText(table.rows)));
+  return (
+    <p role="status" aria-live={isRunning ? 'off' : 'polite'}>
+      {parts.join(' · ')}
+    </p>
+  );
 }

@@ -48,6 +48,10 @@ export function useAsking(
     const timer = setInterval(() => void runNow(last), refreshMs);
     return () => clearInterval(timer);
   }, [refreshMs, last, isFront, range, dialect]);
+  // A browser opens only six connections to a server, so hidden sheets must not hold any.
+  useEffect(() => {
+    if (!isFront && outcome.kind === 'live') cancel();
+  }, [isFront, outcome.kind]);
   const ask = (sql: string, replaces = false): Promise<Outcome | undefined> => {
     setLast(sql);
     return runNow(sql, replaces);

@@ -1,9 +1,12 @@
 /** Runs one statement at a time, and knows how it goes. */
 import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { verbOf } from '../../model/first-tokens.ts';
 import { Refusal, sentenceOf } from '../../net/failure.ts';
+import { followRows, type LiveOptions } from '../../net/live.ts';
 import type { Session } from '../../net/session.ts';
 import { runSql, type Answer, type RunOptions } from '../../net/sql.ts';
+import { useWords } from '../../words/choose.ts';
 
 /** How a statement goes or went. */
 export type Outcome =
@@ -18,9 +21,10 @@ export type Outcome =
       readonly kind: 'failed';
       readonly sentence: string;
       readonly refusal: Refusal | undefined;
-      readonly answer?: undefined;
+      /** The rows that a subscription delivered before it failed. */
+      readonly answer?: Answer | undefined;
     }
-  | { readonly kind: 'answer'; readonly answer: Answer };
+  | { readonly kind: 'answer' | 'live'; readonly answer: Answer };
 
 const MAX_KEPT_ROWS = 100_000;
 
@@ -31,19 +35,21 @@ function keptAnswer({ answer }: Outcome): Answer | undefined {
 /** What a runner can be told. */
 export interface Runner {
   readonly outcome: Outcome;
-  /** Does nothing while another statement runs, unless it `replaces` that one. */
+  /** Does nothing while another statement runs, unless it `replaces` that one or that is a subscription. */
   readonly run: (sql: string, replaces?: boolean) => Promise<Outcome | undefined>;
   /** Ends the statement, at the server too. */
   readonly cancel: () => void;
 }
 
-/** See the head of this file. */
+/** The runner of one editor. A subscription runs until it is cancelled or replaced. */
 export function useRunner(session: Session, dialect: SqlDialect | undefined): Runner {
   const running = useRef<AbortController | undefined>(undefined);
+  const isLive = useRef(false);
+  const words = useWords().live;
   const [outcome, setOutcome] = useState<Outcome>({ kind: 'nothing' });
   useEffect(() => () => running.current?.abort(), []);
   const run = async (sql: string, replaces = false): Promise<Outcome | undefined> => {
-    if (running.current !== undefined && !replaces) return undefined;
+    if (running.current !== undefined && !replaces && !isLive.current) return undefined;
     running.current?.abort();
     const own = (running.current = new AbortController());
     const noteRows = (rows: number): void => {
@@ -51,7 +57,14 @@ export function useRunner(session: Session, dialect: SqlDialect | undefined): Ru
       setOutcome((before) => ({ kind: 'running', rows, answer: keptAnswer(before) }));
     };
     noteRows(0);
-    const after = await outcomeOf(session, sql, { dialect, signal: own.signal, onRows: noteRows });
+    const onAnswer = (answer: Answer): void => {
+      if (running.current === own) setOutcome({ kind: 'live', answer });
+    };
+    const options = { dialect, signal: own.signal };
+    isLive.current = verbOf(sql) === 'subscribe';
+    const after = isLive.current
+      ? await liveOutcomeOf(session, sql, { ...options, words, onAnswer })
+      : await outcomeOf(session, sql, { ...options, onRows: noteRows });
     if (running.current !== own) return undefined;
     running.current = undefined;
     setOutcome(after);
@@ -69,7 +82,27 @@ async function outcomeOf(
     return { kind: 'answer', answer: await runSql(session, sql, options) };
   } catch (error) {
     if (options.signal.aborted) return { kind: 'cancelled' };
-    const refusal = error instanceof Refusal ? error : undefined;
-    return { kind: 'failed', sentence: sentenceOf(error), refusal };
+    return failureOf(error);
   }
+}
+
+/** The rows of a subscription stay when it is stopped or fails. */
+async function liveOutcomeOf(
+  session: Session,
+  sql: string,
+  options: LiveOptions,
+): Promise<Outcome> {
+  let answer: Answer | undefined;
+  const onAnswer = (newest: Answer): void => options.onAnswer((answer = newest));
+  try {
+    return await followRows(session, sql, { ...options, onAnswer });
+  } catch (error) {
+    if (!options.signal.aborted) return { ...failureOf(error), answer };
+    return answer === undefined ? { kind: 'cancelled' } : { kind: 'answer', answer };
+  }
+}
+
+function failureOf(error: unknown): Extract<Outcome, { readonly kind: 'failed' }> {
+  const refusal = error instanceof Refusal ? error : undefined;
+  return { kind: 'failed', sentence: sentenceOf(error), refusal };
 }

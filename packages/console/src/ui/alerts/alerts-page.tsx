@@ -1,0 +1,109 @@
+/** What is firing or pending, and the alert rules. */
+import { byUrgency, membersText } from '../../model/alerts.ts';
+import { countText } from '../../model/format.ts';
+import { timeText, type Row } from '../../model/table.ts';
+import type { Session } from '../../net/session.ts';
+import { useWords } from '../../words/choose.ts';
+import { List, useRows, type ListColumn } from '../list.tsx';
+
+interface Props {
+  readonly session: Session;
+}
+
+const EVERY_MS = 3000;
+/** One rule can be active for thousands of tables. */
+const MAX_SHOWN = 200;
+
+/** Both lists reload every few seconds. */
+export function AlertsPage({ session }: Props) {
+  const words = useWords();
+  return (
+    <div class="alerts page">
+      <h1>{words.pages.alerts}</h1>
+      <ActiveList session={session} />
+      <RuleList session={session} />
+    </div>
+  );
+}
+
+function secondText(time: Row[string] | undefined): string {
+  return typeof time === 'number' ? timeText(time, 0, 0).slice(0, -1) : '–';
+}
+
+function Status({ status }: { readonly status: string }) {
+  const names: Readonly<Record<string, string>> = useWords().alerts.statuses;
+  return (
+    <span class="alert-status" data-status={status}>
+      {names[status] ?? status}
+    </span>
+  );
+}
+
+function ActiveList({ session }: Props) {
+  const { alerts } = useWords();
+  const { rows, trouble } = useRows(session, 'show alert states', EVERY_MS);
+  const columns: ListColumn<Row>[] = [
+    { head: alerts.name, cell: (row) => row['alert_name'] },
+    { head: alerts.status, cell: (row) => <Status status={String(row['state'])} /> },
+    { head: alerts.labels, cell: (row) => <code>{membersText(String(row['labels']))}</code> },
+    { head: alerts.value, cell: (row) => <code>{membersText(String(row['value']))}</code> },
+    { head: alerts.since, cell: (row) => secondText(row['active_since']) },
+  ];
+  return (
+    <List
+      title={alerts.active}
+      rows={byUrgency(rows ?? [], 'state').slice(0, MAX_SHOWN)}
+      columns={columns}
+      empty={rows === undefined ? '…' : alerts.noneActive}
+      trouble={trouble}
+    >
+      {rows !== undefined && rows.length > MAX_SHOWN && (
+        <p class="hint">{alerts.first(countText(MAX_SHOWN), countText(rows.length))}</p>
+      )}
+    </List>
+  );
+}
+
+function RuleList({ session }: Props) {
+  const { alerts } = useWords();
+  const { rows, trouble } = useRows(session, 'show alerts', EVERY_MS);
+  const countColumn = (name: 'firing' | 'pending'): ListColumn<Row> => ({
+    head: alerts.statuses[name],
+    cell: (row) => countText(Number(row[name])),
+    isNumber: true,
+  });
+  const columns: ListColumn<Row>[] = [
+    { head: alerts.name, cell: (row) => row['alert_name'] },
+    { head: alerts.status, cell: (row) => <Status status={String(row['status'])} /> },
+    { head: 'SQL', cell: (row) => <Rule rule={row} /> },
+    countColumn('firing'),
+    countColumn('pending'),
+    { head: alerts.evaluated, cell: (row) => secondText(row['last_evaluation']) },
+  ];
+  return (
+    <List
+      title={alerts.rules}
+      rows={byUrgency(rows ?? [], 'status')}
+      columns={columns}
+      empty={rows === undefined ? '…' : alerts.noRules}
+      trouble={trouble}
+    />
+  );
+}
+
+function Rule({ rule }: { readonly rule: Row }) {
+  const { alerts } = useWords();
+  const facts = [
+    alerts.schedule(Number(rule['interval_ms']), Number(rule['for_ms'])),
+    rule['db_name'],
+    rule['user'],
+    rule['targets'] && `→ ${rule['targets']}`,
+  ];
+  return (
+    <>
+      <code>{rule['sql']}</code>
+      <p class="hint">{facts.filter(Boolean).join(' · ')}</p>
+      {Boolean(rule['last_error']) && <p class="trouble">{rule['last_error']}</p>}
+    </>
+  );
+}
