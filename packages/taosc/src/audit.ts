@@ -94,10 +94,6 @@ function doneBy(statement: Statement, text: string): string {
     case 'alterToken':
     case 'dropToken':
       return printStatement(statement);
-    case 'createAlert':
-      return text
-        .slice(statement.start, Math.min(statement.end, statement.start + TEXT_BYTES))
-        .replaceAll(/\p{Cc}+/gu, ' ');
     default:
       return recordedText(Buffer.from(text), TEXT_BYTES);
   }

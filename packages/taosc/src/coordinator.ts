@@ -271,7 +271,8 @@ export class Coordinator implements DataService, SqlBackend {
     start: SubscriptionStart,
     context: RequestContext,
   ): Promise<Subscription> {
-    const session = this.#session(context, await this.dialectOf(context));
+    const pathDb = context.pathDb && (await this.#databaseNamed(context.pathDb));
+    const session = this.#session({ ...context, pathDb }, await this.dialectOf(context));
     if ('topic' in source) return openSubscription(source, start, session, this.#select);
     this.#checkLength(Buffer.from(source.sql));
     const select = parseStatement(source.sql, { dialect: session.dialect });
@@ -323,8 +324,11 @@ export class Coordinator implements DataService, SqlBackend {
 
   /** A database that writing points or backquotes have named with capitals is itself; else they say nothing, as in 2.1.2. */
   async #executeIn(db: string, sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
-    const isThere = (await this.#options.mnode.database(db)) !== undefined;
-    return this.#execute(sql, { ...context, pathDb: isThere ? db : db.toLowerCase() });
+    return this.#execute(sql, { ...context, pathDb: await this.#databaseNamed(db) });
+  }
+
+  async #databaseNamed(db: string): Promise<string> {
+    return (await this.#options.mnode.database(db)) === undefined ? db.toLowerCase() : db;
   }
 
   #execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
@@ -497,6 +501,7 @@ export class Coordinator implements DataService, SqlBackend {
     const { signal } = query;
     const onGone = (): void => query.kill('the client disconnected');
     context.signal?.addEventListener('abort', onGone);
+    if (context.signal?.aborted === true) onGone();
     const onEnd = (): void => {
       context.signal?.removeEventListener('abort', onGone);
       query.end();

@@ -24,18 +24,22 @@ const HARMLESS_WORDS: ReadonlySet<string> = new Set([
   'purge',
   'restore',
   'split',
+  'subscribe',
   'undrop',
   'verify',
 ]);
 
 /** What may be created and altered without a password. */
 const HARMLESS_OBJECTS: ReadonlySet<string> = new Set([
+  'alert',
   'database',
   'db',
   'dnode',
   'local',
   'stable',
+  'stream',
   'table',
+  'topic',
 ]);
 
 /** Another statement behind the first. It is refused, but its password may be sent again by itself. */

@@ -1,13 +1,14 @@
 /** The REST port and the threads that serve it. */
+import { systemClock } from '@tdnode/common';
 import type { MetricsSource } from '@tdnode/http';
 import { RestServer } from '@tdnode/http';
 import type { Protocols } from '@tdnode/protocols';
 import type { StreamProgress } from '@tdnode/rpc';
 import type { Audit, DataService } from '@tdnode/taosc';
+import { webSocketRoutes } from '@tdnode/websocket';
 import type { Console } from './console.ts';
 import { startDoors, type DoorThreadsOptions } from './door-threads/door-threads.ts';
 import { metricsSource } from './monitoring.ts';
-import { querySockets } from './query-sockets.ts';
 import { quietMoment } from './quiet-moment.ts';
 import { restSettings, subscribeSettings } from './serving.ts';
 import { portError, reasonOf } from './startup-error.ts';
@@ -45,7 +46,7 @@ export async function startRest(
     isReady,
     metrics,
     routes: [...protocols.routes, ...console.routes],
-    sockets: querySockets(service),
+    sockets: webSocketRoutes(service, systemClock),
     ...(doors === undefined ? {} : { passOn: (socket) => doors.passOn(socket) }),
   });
   try {

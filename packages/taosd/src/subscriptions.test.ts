@@ -59,6 +59,24 @@ async function take(reader: FeedReader, count: number): Promise<unknown[][]> {
   return rows;
 }
 
+test('the database of a request may have capitals, and a client that has left gets no subscription', async () => {
+  const { server, now } = await start();
+  const reader = await server.coordinator.subscribe({ sql: 'select v from m' }, 'latest', {
+    ...CONTEXT,
+    pathDb: 'D',
+  });
+  await server.sql(`insert into a (ts, v) values (${now}, 1)`);
+  expect(await take(reader, 1)).toEqual([[1]]);
+  reader.close();
+  const gone = { ...CONTEXT, signal: AbortSignal.abort() };
+  const result = await server.coordinator.execute(Buffer.from('subscribe select v from m'), gone);
+  const batches = (result as { batches: AsyncGenerator<unknown> }).batches;
+  await expect(batches.next()).rejects.toMatchObject({
+    detail: expect.stringMatching(/disconnected/),
+  });
+  await server.close();
+});
+
 test('a select delivers its results for late, repeated and NULL rows, in the order of writing', async () => {
   const { server, now } = await start('update 0');
   await server.sql(`insert into a values (${now - 9}, 9, 0, 'before')`);

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { ErrorCode, TaosError, timeZone, type Clock, type SqlDialect } from '@tdnode/common';
-import type { WebSocketListener, WebSocketPeer } from '@tdnode/http';
+import { refuseSubscribe, type WebSocketListener, type WebSocketPeer } from '@tdnode/http';
 import type { SqlConnection } from '@tdnode/rpc';
 import { printName } from '@tdnode/sql';
 import { namedAsVersion3, type DataService } from '@tdnode/taosc';
@@ -222,6 +222,7 @@ export class TaosSession implements WebSocketListener {
   async #query(sql: Uint8Array): Promise<Members> {
     const login = this.#requireLogin();
     const { timezone } = login;
+    refuseSubscribe(sql); // connectors fetch a result to its end
     const executed = await this.#services.data.execute(sql, {
       user: login.user,
       password: login.password,

@@ -31,13 +31,8 @@ export function requireTopic(
   name: string,
 ): { readonly db: DbState; readonly topic: TopicState } {
   const found = findTopic(stateOf(context), name);
-  if (found === undefined) throw noSuchTopic(name);
-  return found;
-}
-
-/** 914. */
-export function noSuchTopic(name: string): TaosError {
-  return new TaosError(ErrorCode.MND_INVALID_TOPIC, undefined, {
+  if (found !== undefined) return found;
+  throw new TaosError(ErrorCode.MND_INVALID_TOPIC, undefined, {
     detail: `there is no topic ${name}`,
   });
 }

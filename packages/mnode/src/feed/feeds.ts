@@ -1,5 +1,5 @@
 /** One mnode leader's part in the change feed: its statements, the operations of `FeedService`, and the retention of the WAL. */
-import { invalidOperation } from '@tdnode/common';
+import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { AdminResult, ConsumerReport, FeedOperation, FeedOperations } from '@tdnode/rpc';
 import type { FeedProgress, GroupKey, Session, TopicAssignment } from '@tdnode/rpc';
 import type { Statement } from '@tdnode/sql';
@@ -10,7 +10,7 @@ import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
 import { SEGMENT_FORMAT_2_LEVEL } from '../sdb/records.ts';
 import { assignmentOf, familiesOf } from './assignment.ts';
-import { commitReaders, noSuchTopic, requireTopic } from './commit-feed.ts';
+import { commitReaders, requireTopic } from './commit-feed.ts';
 import { layoutOf } from './layout.ts';
 import { LogFiller, retainsLog } from './log-filler.ts';
 import { Members } from './members.ts';
@@ -147,7 +147,10 @@ export class Feeds {
     const { id, group } = report;
     const found = report.topics.map(({ name, uid }) => {
       const { db, topic } = requireTopic(this.#context, name);
-      if (topic.definition.uid !== uid) throw noSuchTopic(name);
+      if (topic.definition.uid !== uid)
+        throw new TaosError(ErrorCode.MND_INVALID_TOPIC, undefined, {
+          detail: `topic ${name} was created again or restored; subscribe anew`,
+        });
       const state = topic.groups.get(group);
       if (state === undefined) throw noSuchGroup(name, group);
       return { name, layout: layoutOf(db), offsets: state.offsets };

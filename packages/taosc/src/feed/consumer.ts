@@ -99,7 +99,10 @@ class GroupConsumer implements Consumer, GroupMember {
       this.#polling.topics.push(topic.reader);
     }
     await this.#heartbeat();
-    this.#polling.repeat(HEARTBEAT_MS, () => this.#inOrder(() => this.#maintain()));
+    this.#polling.repeat(
+      () => HEARTBEAT_MS,
+      () => this.#inOrder(() => this.#maintain()),
+    );
   }
 
   async poll(waitMs: number): Promise<FeedMessage | undefined> {

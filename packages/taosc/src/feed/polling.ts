@@ -1,5 +1,5 @@
 /** What subscriptions and consumers share: waiting for a message, the user's right to read, and work that repeats in the background. */
-import { requireAccess } from '@tdnode/common';
+import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
 import type { SelectEnvironment } from '../select.ts';
 import { isTransient } from './feed-requests.ts';
 import type { FeedMessage } from './feed-types.ts';
@@ -15,7 +15,16 @@ export async function requireRead(
   name: string,
   db: string,
 ): Promise<void> {
-  requireAccess(mnode.peekUser?.(name) ?? (await mnode.user(name)), [{ db, right: 'read' }]);
+  const user = mnode.peekUser?.(name) ?? (await mnode.user(name).catch(asFailedLogin));
+  requireAccess(user, [{ db, right: 'read' }]);
+}
+
+/** A reader whose user is dropped ends like one whose password has changed. */
+function asFailedLogin(error: unknown): never {
+  if (!(error instanceof TaosError) || error.code !== ErrorCode.MND_INVALID_USER) throw error;
+  throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {
+    detail: error.detail ?? error.message,
+  });
 }
 
 /** The topics of one client. */
@@ -58,12 +67,12 @@ export class Polling {
   }
 
   /** Runs `work` until `close`, with a pause before each run. Polls throw its error for as long as it fails, unless that is transient. */
-  repeat(pauseMs: number, work: () => Promise<void>): void {
+  repeat(pauseMs: () => number, work: () => Promise<void>): void {
     void (async () => {
       for (
-        await this.#background.wait(pauseMs);
+        await this.#background.wait(pauseMs());
         !this.#isClosed;
-        await this.#background.wait(pauseMs)
+        await this.#background.wait(pauseMs())
       ) {
         try {
           await work();

@@ -35,5 +35,5 @@ export function decodeToken(token: string, created: number): FeedOffsets {
 }
 
 function invalidToken(token: string, reason: string): Error {
-  return invalidOperation('invalid resume token', `${token.slice(0, 64)}: ${reason}`);
+  return invalidOperation(`invalid resume token: ${reason}`, token.slice(0, 64));
 }

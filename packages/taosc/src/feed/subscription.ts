@@ -9,6 +9,7 @@ import { planSource, textOfTopic, type SourceText } from './feed-source.ts';
 import type { FeedStart, Subscription } from './feed-types.ts';
 import { Polling, requireRead } from './polling.ts';
 import { decodeToken, encodeToken } from './resume-token.ts';
+import { SHARED_MS, sharedLookup } from './shared-lookups.ts';
 import { TopicReader } from './topic-reader.ts';
 
 /** How often it looks for new vgroups and changed tables, ms. */
@@ -50,7 +51,10 @@ export async function openSubscription(
   });
   polling.topics.push(reader);
   reader.assign(layout, vgIdsOf(layout), offsets);
-  polling.repeat(REFRESH_MS, async () => {
+  // All subscriptions of a thread wake together, which costs less than each at a time of its own.
+  const pauseMs = (): number =>
+    SHARED_MS + 1 + REFRESH_MS - ((performance.now() + SHARED_MS) % REFRESH_MS);
+  polling.repeat(pauseMs, async () => {
     const now = await currentLayout(environment, { db, created }, topic);
     if (!polling.isClosed) reader.assign(now, vgIdsOf(now), []);
     await reader.checkSource();
@@ -77,11 +81,14 @@ async function currentLayout(
   { db, created }: { readonly db: string; readonly created: number },
   topic: TopicDefinition | undefined,
 ): Promise<FeedLayout> {
-  if (topic !== undefined && (await mnode.feed('topic', { name: topic.name })).uid !== topic.uid)
+  const name = topic?.name ?? '';
+  const now =
+    topic && (await sharedLookup(mnode, ['topic', name], () => mnode.feed('topic', { name })));
+  if (topic !== undefined && now?.uid !== topic.uid)
     throw new TaosError(ErrorCode.MND_INVALID_TOPIC, undefined, {
-      detail: `topic ${topic.name} was dropped`,
+      detail: `topic ${name} was created again or restored; subscribe anew`,
     });
-  const layout = await mnode.feed('layout', { db });
+  const layout = await sharedLookup(mnode, ['layout', db], () => mnode.feed('layout', { db }));
   if (layout.created === created) return layout;
   throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
     detail: `database ${db} was dropped`,

@@ -10,6 +10,7 @@ import type { SelectEnvironment } from '../select.ts';
 import { rowsLost, splitsOf } from './feed-requests.ts';
 import { planSource, type FeedSource, type SourceText } from './feed-source.ts';
 import type { FeedMessage } from './feed-types.ts';
+import { sharedLookup } from './shared-lookups.ts';
 import { VgroupReader, type VgroupHost } from './vgroup-reader.ts';
 
 /** What it is made of. */
@@ -63,6 +64,7 @@ export class TopicReader implements VgroupHost {
     this.#layout = layout;
     this.#vgroups = new Map(layout.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
     const wanted = new Set(vgIds);
+    const isSame = wanted.size === this.#readers.size && vgIds.every((id) => this.#readers.has(id));
     for (const [vgId, reader] of this.#readers) {
       if (wanted.has(vgId)) continue;
       reader.close();
@@ -74,7 +76,7 @@ export class TopicReader implements VgroupHost {
       const offset = this.#others.get(vgId) ?? this.#vgroups.get(vgId)!.origin;
       this.#readers.set(vgId, new VgroupReader(this, vgId, offset));
     }
-    this.onChange();
+    if (!isSame) this.onChange();
   }
 
   /** Stops reading all vgroups, until the next `assign`. */
@@ -125,7 +127,9 @@ export class TopicReader implements VgroupHost {
   async checkSource(): Promise<void> {
     const { table } = this.source;
     if (table === undefined) return;
-    const [now] = await this.environment.mnode.tables(table.db, [table.name]);
+    const { mnode } = this.environment;
+    const { db, name } = table;
+    const [now] = await sharedLookup(mnode, ['table', db, name], () => mnode.tables(db, [name]));
     if (now?.uid !== table.uid || now.schema.version !== table.schema.version) await this.replan();
   }
 

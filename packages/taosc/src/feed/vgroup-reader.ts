@@ -11,7 +11,7 @@ import { Waker } from './waker.ts';
 /** Batches that are held for the consumer. The vnode sends a few more, as far as its stream's credit allows. */
 const QUEUED_MAX = 2;
 /** How long a vnode holds a read that has no rows yet, ms. */
-const LONG_POLL_MS = 2000;
+const LONG_POLL_MS = 8000;
 const RETRY_MS = 200;
 /** The pause after an error that the consumer is told, ms. */
 const ERROR_RETRY_MS = 2000;

@@ -23,10 +23,10 @@ import {
 } from '@tdnode/rpc';
 import { Audit, Coordinator, MergeThreads, QueryRoom, RunningWork, UseMemory } from '@tdnode/taosc';
 import { VisitedEngines, engineAt, nodeScheduler } from '@tdnode/vnode';
+import { webSocketRoutes } from '@tdnode/websocket';
 import { consoleRoutes } from '../console.ts';
 import { capsOf } from '../memory-limit.ts';
 import { watchThreads } from '../monitoring.ts';
-import { querySockets } from '../query-sockets.ts';
 import { coordinatorSettings, restSettings, subscribeSettings } from '../serving.ts';
 import {
   askMetrics,
@@ -131,7 +131,7 @@ const rest = new RestServer({
   isReady: () => ask(askReady, undefined),
   metrics: (user) => ask(askMetrics, { user }),
   routes: [...protocols.routes, ...consoleRoutes({ isFull: false, follow })],
-  sockets: querySockets(sql),
+  sockets: webSocketRoutes(sql, clock),
 });
 
 function receive(message: ToDoor): void {

@@ -1,0 +1,23 @@
+/** The periodic lookups of all readers in one thread. Equal ones share a call, so that many idle readers cost the mnode no more than one. */
+import type { MnodeService } from '@tdnode/rpc';
+
+/** How long a response is shared, from its request on. A reader's first periodic lookup comes later than this after it was opened. */
+export const SHARED_MS = 400;
+
+const lookups = new WeakMap<MnodeService, Map<string, Promise<unknown>>>();
+
+/** The result of `ask`, or of a recent call with the same key. */
+export function sharedLookup<T>(
+  mnode: MnodeService,
+  key: readonly string[],
+  ask: () => Promise<T>,
+): Promise<T> {
+  const known = lookups.get(mnode) ?? new Map<string, Promise<unknown>>();
+  lookups.set(mnode, known);
+  const text = JSON.stringify(key);
+  if (!known.has(text)) {
+    known.set(text, ask());
+    setTimeout(() => known.delete(text), SHARED_MS).unref();
+  }
+  return known.get(text) as Promise<T>;
+}
