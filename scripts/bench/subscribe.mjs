@@ -14,7 +14,7 @@ import { concurrently } from './writes.mjs';
 
 const { values } = parseArgs({
   options: {
-    rows: { type: 'string', default: '8000000' },
+    rows: { type: 'string', default: '5000000' },
     seconds: { type: 'string', default: '20' },
     runs: { type: 'string', default: '3' },
     port: { type: 'string', default: '7030' },
@@ -93,7 +93,9 @@ async function reportDelay(name, options) {
   await sql('create topic t as stable m');
   const consumer = await Consumer.subscribe(port + 11, 't', 'live');
   const count = ((WARM_UP_SECONDS + Number(values.seconds)) * 1000) / STEADY_MS;
-  const [acknowledged, delivered, writes] = [[], [], []];
+  const acknowledged = [];
+  const delivered = [];
+  const writes = [];
   const reading = consumer.take(count * STEADY_DEVICES, (times) => {
     for (const time of times) delivered[time - FIRST_MS] = performance.now();
   });

@@ -70,7 +70,7 @@ test('the database of a request may have capitals, and a client that has left ge
   reader.close();
   const gone = { ...CONTEXT, signal: AbortSignal.abort() };
   const result = await server.coordinator.execute(Buffer.from('subscribe select v from m'), gone);
-  const batches = (result as { batches: AsyncGenerator<unknown> }).batches;
+  const batches = (result as { batches: AsyncGenerator }).batches;
   await expect(batches.next()).rejects.toMatchObject({
     detail: expect.stringMatching(/disconnected/),
   });

@@ -145,7 +145,9 @@ test('two consumers get every row in order while dnodes are killed, a vgroup spl
   const deliveries = new Deliveries();
   const consumers = [0, 1].map(() => new SteadyConsumer(dnodes, 't', deliveries.add));
   const load = new MeterLoad(dnodes, 'd', 8);
-  onTestFinished(() => Promise.all([load, ...consumers].map((one) => one.stop())).then(() => {}));
+  onTestFinished(async () => {
+    await Promise.all([load, ...consumers].map((one) => one.stop()));
+  });
   await load.start();
   await sql(first, `split vgroup ${(await vgroupIds(first))[0]}`);
   await sql(first, 'alter table d.meters add tag site int');

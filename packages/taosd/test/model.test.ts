@@ -156,7 +156,9 @@ test(
     const { world, clients } = await setUp(cluster);
     const replicated = world.model.databases.filter(({ replica }) => replica > 1);
     const groups = await Promise.all(replicated.map((db) => Consumers.start(world.dnodes, db)));
-    const stopGroups = () => Promise.all(groups.map((group) => group.stop())).then(() => {});
+    const stopGroups = async () => {
+      await Promise.all(groups.map((group) => group.stop()));
+    };
     onTestFinished(stopGroups);
     const run = new Run();
     try {
