@@ -106,10 +106,19 @@ export function readRecordHeader(bytes: Uint8Array, at: number): RecordHeader | 
   if (view.getUint32(RecordField.crc, true) !== recordCrc(bytes, at, end)) {
     return 'record checksum mismatch';
   }
+  return headerOf(view);
+}
+
+/** The header at `at` of a record that `readRecordHeader` has accepted before. */
+export function verifiedRecordHeader(bytes: Uint8Array, at: number): RecordHeader {
+  return headerOf(new DataView(bytes.buffer, bytes.byteOffset + at, RECORD_HEADER_BYTES));
+}
+
+function headerOf(view: DataView): RecordHeader {
   const version = view.getFloat64(RecordField.version, true);
   const isTimed = (view.getUint8(RecordField.flags) & TIMED) !== 0;
   return {
-    length,
+    length: view.getUint32(RecordField.length, true),
     type: view.getUint8(RecordField.type),
     term: view.getUint32(RecordField.term, true),
     version,

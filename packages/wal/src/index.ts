@@ -11,4 +11,4 @@ export type { LogCheck, LogDamage, LogFileCheck } from './check.ts';
 export { beginLog, repairLog, repairLogWithoutLoss } from './repair.ts';
 export type { LogRepair } from './repair.ts';
 export { logFindings, versionsText } from './findings.ts';
-export { recordsIn, type CopiedRecord } from './records-in.ts';
+export { recordsIn, verifiedRecordsIn, type CopiedRecord } from './records-in.ts';

@@ -1,6 +1,7 @@
 /** Reads records that were copied out of a log, headers included, as archives and splits carry them. */
 import { CorruptionError } from '@tdnode/common';
-import { RECORD_HEADER_BYTES, readRecordHeader, recordBytes, type LogRecord } from './format.ts';
+import { RECORD_HEADER_BYTES, readRecordHeader, recordBytes, verifiedRecordHeader } from './format.ts';
+import type { LogRecord, RecordHeader } from './format.ts';
 
 /** A record, with its write time and where its header begins. */
 export interface CopiedRecord extends LogRecord {
@@ -9,14 +10,28 @@ export interface CopiedRecord extends LogRecord {
 }
 
 /** Each record in `bytes`. Throws CorruptionError, naming `source`, at one that is cut off or has a wrong checksum. */
-export function* recordsIn(
+export function recordsIn(
   bytes: Uint8Array<ArrayBuffer>,
   source: string,
 ): Generator<CopiedRecord, void> {
-  for (let offset = 0; offset < bytes.length;) {
+  return walk(bytes, (offset) => {
     const header = readRecordHeader(bytes, offset);
     if (typeof header === 'string') throw new CorruptionError(source, offset, header);
-    const { version, term, type, time, length } = header;
+    return header;
+  });
+}
+
+/** Each record in bytes that this process has just read from a log, which verified their checksums. */
+export function verifiedRecordsIn(bytes: Uint8Array<ArrayBuffer>): Generator<CopiedRecord, void> {
+  return walk(bytes, (offset) => verifiedRecordHeader(bytes, offset));
+}
+
+function* walk(
+  bytes: Uint8Array<ArrayBuffer>,
+  headerAt: (offset: number) => RecordHeader,
+): Generator<CopiedRecord, void> {
+  for (let offset = 0; offset < bytes.length;) {
+    const { version, term, type, time, length } = headerAt(offset);
     const start = offset + RECORD_HEADER_BYTES;
     yield { version, term, type, time, offset, payload: bytes.subarray(start, start + length) };
     offset += recordBytes(length);

@@ -4,7 +4,7 @@ import { wholeRowsFragment, type Scan } from '@tdnode/query';
 import { OLDEST_OFFSET, encodeFeedFrame } from '@tdnode/rpc';
 import type { FeedHead, FeedRequest, FeedSelection, TimeSpan } from '@tdnode/rpc';
 import { WrittenRows } from '@tdnode/tsdb';
-import { recordsIn } from '@tdnode/wal';
+import { verifiedRecordsIn } from '@tdnode/wal';
 import type { Meta } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
 import type { Vnode } from '../vnode.ts';
@@ -63,7 +63,7 @@ function readChunk(vnode: Vnode, from: number, end = Infinity): ReturnType<ReadC
   const groups: SubmitGroup[] = [];
   const copy = vnode.log.copy(from, CHUNK_BYTES);
   if (copy === undefined) return { groups, next: from };
-  for (const { version, type, payload } of recordsIn(copy.bytes, 'the WAL')) {
+  for (const { version, type, payload } of verifiedRecordsIn(copy.bytes)) {
     if (version >= end) break;
     if (type === RecordType.submit) for (const group of readSubmit(payload)) groups.push(group);
   }
