@@ -1,6 +1,11 @@
 /** Reads records that were copied out of a log, headers included, as archives and splits carry them. */
 import { CorruptionError } from '@tdnode/common';
-import { RECORD_HEADER_BYTES, readRecordHeader, recordBytes, verifiedRecordHeader } from './format.ts';
+import {
+  RECORD_HEADER_BYTES,
+  readRecordHeader,
+  recordBytes,
+  verifiedRecordHeader,
+} from './format.ts';
 import type { LogRecord, RecordHeader } from './format.ts';
 
 /** A record, with its write time and where its header begins. */
