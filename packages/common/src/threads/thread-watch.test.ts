@@ -22,3 +22,25 @@ test('only long pieces are told, with their name, without the time outside', () 
     { thread: 'main', ms: 50, by: 'select 3' },
   ]);
 });
+
+test.each([
+  ['freed', (sql) => structuredClone(sql.buffer, { transfer: [sql.buffer] })],
+  ['reused', (sql) => sql.fill(0)],
+])('a statement is still named after its buffer was %s', (_, release) => {
+  const told = [];
+  const watch = new ThreadWatch('main');
+  watch.listen(
+    ({ by }) => told.push(by),
+    () => 0,
+  );
+  const long = 'insert into t values (1, 2)'.padEnd(5000);
+  const sql = new TextEncoder().encode(long);
+  watch.at(sql, 1000);
+  release(sql);
+  watch.at(Buffer.from('insert into u'), 1100);
+  watch.idle(1200);
+  expect(told.map((by) => Buffer.from(by).toString())).toEqual([
+    long.slice(0, 1024),
+    'insert into u',
+  ]);
+});

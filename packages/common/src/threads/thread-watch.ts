@@ -1,6 +1,6 @@
 /**
  * What a thread is at, so that whoever finds that it stood still can name the cause. A piece of work says when it begins, which
- * ends the one before it; `idle` ends the last one. Costs a comparison and three writes a piece.
+ * ends the one before it; `idle` ends the last one.
  */
 
 import { isMainThread } from 'node:worker_threads';
@@ -10,6 +10,9 @@ export const HELD_MS = 25;
 
 /** How old a reading of the time outside may be, ms. */
 const READ_MS = 20;
+
+/** Bytes of a statement that are kept. They are copied, because the request's buffer is freed or reused before its piece ends. */
+const NAME_BYTES = 1024;
 
 /** A statement, as text or bytes, or in parentheses words for other work. */
 export type WorkName = string | Uint8Array;
@@ -25,7 +28,10 @@ export interface HeldThread {
 /** See the head of this file. */
 export class ThreadWatch {
   readonly #thread: HeldThread['thread'];
-  #current: WorkName = '';
+  /** Undefined: the name is in `#bytes`. */
+  #text: string | undefined = '';
+  readonly #bytes = new Uint8Array(NAME_BYTES);
+  #byteCount = 0;
   #since = 0;
   #told: (held: HeldThread) => void = () => undefined;
   #outside: () => number = () => 0;
@@ -38,7 +44,12 @@ export class ThreadWatch {
 
   /** What is being worked on. */
   get current(): WorkName {
-    return this.#current;
+    return this.#text ?? this.#bytes.slice(0, this.#byteCount);
+  }
+
+  /** As `current`, but '' for a name that was given as bytes. */
+  get currentText(): string {
+    return this.#text ?? '';
   }
 
   /**
@@ -62,8 +73,11 @@ export class ThreadWatch {
       this.#outsideAt = now;
       this.#outsideBefore = this.#outside();
     }
-    this.#current = work;
     this.#since = now;
+    this.#text = typeof work === 'string' ? work : undefined;
+    if (typeof work === 'string') return;
+    this.#byteCount = Math.min(work.length, NAME_BYTES);
+    this.#bytes.set(work.length > NAME_BYTES ? work.subarray(0, NAME_BYTES) : work);
   }
 
   /** Nothing is worked on any more. */
@@ -74,7 +88,7 @@ export class ThreadWatch {
   #end(now: number): void {
     const ms = now - this.#since - (this.#outside() - this.#outsideBefore);
     if (this.#since > 0 && ms >= HELD_MS)
-      this.#told({ thread: this.#thread, ms, by: this.#current });
+      this.#told({ thread: this.#thread, ms, by: this.current });
   }
 }
 
@@ -86,6 +100,5 @@ const NAME_CHARACTERS = 200;
 
 /** What this thread is at, for a thread that works for it: the beginning of the statement, or ''. */
 export function nameOfWork(): string {
-  const { current } = threadWatch;
-  return typeof current === 'string' ? current.slice(0, NAME_CHARACTERS) : '';
+  return threadWatch.currentText.slice(0, NAME_CHARACTERS);
 }
