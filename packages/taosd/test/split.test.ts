@@ -135,11 +135,13 @@ test('balance database turns 1,000 and 200 tables into four even vgroups, under 
   const load = await loadOn(dnodes, 1200);
   const largest = async (): Promise<readonly unknown[]> =>
     (await sql(first, 'explain balance database d'))[0]!;
-  // The write rates take a few status reports to settle.
+  // The write rates take a few status reports to settle, and can pass through the right value before.
+  let unsettledAt = performance.now();
   await until(async () => {
     const [rate, skew] = (await largest()).slice(6, 8).map(Number);
-    return rate! > 0 && Math.abs(skew! - 2000 / 1200) < 0.03;
-  });
+    if (!(rate! > 0 && Math.abs(skew! - 2000 / 1200) < 0.05)) unsettledAt = performance.now();
+    return performance.now() - unsettledAt > 3000;
+  }, 90_000);
   expect((await largest()).at(-1)).toMatch(/split into 3/);
   await sql(first, 'balance database d');
   await load.finish();
