@@ -5,6 +5,7 @@
 import type { Clock, Logger } from '@tdnode/common';
 import { RareLog } from '@tdnode/rpc';
 import { printStatement, type Statement } from '@tdnode/sql';
+import { quotedUser } from './login-length.ts';
 import { recordedText } from './recorded-text.ts';
 
 /** Statements that are about the cluster and not about one table. */
@@ -65,7 +66,7 @@ export class Audit {
   refused(user: string, address: string): void {
     this.#refusedLogins++;
     const host = address.slice(0, Math.max(0, address.lastIndexOf(':')));
-    this.#rare.warn(host, `a login from ${host} was refused: user ${JSON.stringify(user)}`);
+    this.#rare.warn(host, `a login from ${host} was refused: user ${quotedUser(user)}`);
   }
 
   /** A statement was carried out. */

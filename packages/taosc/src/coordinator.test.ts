@@ -1,8 +1,23 @@
-/** Long statements that come at once are begun one a turn: short ones go between them. */
-import { systemClock } from '@tdnode/common';
+import { silentLogger, systemClock } from '@tdnode/common';
 import type { MnodeService, VnodeService } from '@tdnode/rpc';
 import { expect, test } from 'vitest';
+import { Audit } from './audit.ts';
 import { Coordinator } from './coordinator.ts';
+
+function coordinatorOf(mnode: Partial<MnodeService>, audit?: Audit): Coordinator {
+  return new Coordinator({
+    mnode: mnode as MnodeService,
+    audit,
+    vnodes: {} as VnodeService,
+    clock: systemClock,
+    timezone: 'UTC',
+    dialect: 2,
+    version: '2.1.2.0',
+    maxSqlLength: 2 ** 20,
+    keepColumnName: false,
+    queryMemoryBytes: 2 ** 20,
+  });
+}
 
 test('a short statement does not wait for all long ones that came before it', async () => {
   const begun: string[] = [];
@@ -13,17 +28,7 @@ test('a short statement does not wait for all long ones that came before it', as
       return { kind: 'affected', rows: 0 };
     },
   };
-  const coordinator = new Coordinator({
-    mnode: mnode as MnodeService,
-    vnodes: {} as VnodeService,
-    clock: systemClock,
-    timezone: 'UTC',
-    dialect: 2,
-    version: '2.1.2.0',
-    maxSqlLength: 2 ** 20,
-    keepColumnName: false,
-    queryMemoryBytes: 2 ** 20,
-  });
+  const coordinator = coordinatorOf(mnode);
   const execute = (sql: string): Promise<unknown> =>
     coordinator.execute(Buffer.from(sql), {
       user: 'root',
@@ -43,4 +48,19 @@ test('a short statement does not wait for all long ones that came before it', as
   expect(begun.indexOf('short')).toBeLessThan(3);
   await Promise.all(long);
   expect(begun).toHaveLength(6);
+});
+
+test.each([
+  ['name', `a${' '.repeat(1_000_000)}b`, 'wrong'],
+  ['name', '温'.repeat(65), 'wrong'],
+  ['password', 'root', 'x'.repeat(1_000_000)],
+])('a login with an overlong %s is refused without the mnode', async (what, user, password) => {
+  const lines: string[] = [];
+  const logger = { ...silentLogger, warn: (_: string, text: string) => void lines.push(text) };
+  const coordinator = coordinatorOf({ onChange: () => () => {} }, new Audit(logger, systemClock));
+  const client = { address: '10.0.0.1:1', isGone: () => false };
+  const error = await coordinator.authenticate(user, password, client).catch((cause) => cause);
+  expect(error.code).toBe(3);
+  expect(error.detail).toMatch(new RegExp(`^the ${what} of user ".{4,65}" has more than 64`, 'u'));
+  expect(lines).toEqual([expect.stringMatching(/^a login from .* refused: user ".{4,65}"$/u)]);
 });

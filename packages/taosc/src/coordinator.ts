@@ -61,6 +61,7 @@ import { executeSubscribe } from './feed/live-result.ts';
 import { openSubscription, type SubscriptionStart } from './feed/subscription.ts';
 import { Inserter } from './insert.ts';
 import { killable } from './killable.ts';
+import { requireLoginLength } from './login-length.ts';
 import { executeLongStatement, type LongStatement } from './long-statements.ts';
 import type { MergeThreads } from './merge/merge-threads.ts';
 import { Places } from './merge/places.ts';
@@ -182,6 +183,7 @@ export class Coordinator implements DataService, SqlBackend {
 
   async authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta> {
     try {
+      requireLoginLength(user, password);
       return await this.#options.mnode.authenticate(user, password, client);
     } catch (error) {
       if (codeOf(error) === ErrorCode.RPC_AUTH_FAILURE)

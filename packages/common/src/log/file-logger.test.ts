@@ -61,6 +61,15 @@ test("lines look as the real server's", async () => {
   ]);
 });
 
+test('only white space with a line break is folded, however long it is', async () => {
+  const log = await open();
+  // A pattern that backtracks would need hours for this line.
+  const spaces = ' '.repeat(4_000_000);
+  log.info('DND', `a${spaces}b \r\n\t\n c${spaces}\nd`);
+  await log.close();
+  expect(read('taosdlog.0').endsWith(` DND a${spaces}b c d\n`)).toBe(true);
+});
+
 test('a JSON line has its fields, and any text stays in the message', async () => {
   const log = await open({ logFormat: 'json' });
   micros = 19;

@@ -39,11 +39,16 @@ export function textFormat(zone: TimeZone): LogFormat {
     banner: `${'new log file'.padStart(28).padEnd(50)}\n${'='.repeat(50)}\n`,
     time: (micros) => local(micros).slice('YYYY-'.length).replace('-', '/'),
     line: ({ time, pid, module, level, message }) => {
-      const text = message.replaceAll(/\s*[\r\n]+\s*/gu, ' ');
+      const text = oneLine(message);
       return `${time} ${String(pid).padStart(8, '0')} ${module} ${marks[level]}${text}\n`;
     },
     notice: ({ message }) => `${message}\n`,
   };
+}
+
+/** Replaces each run of white space that has a line break by one space, in linear time: each run is matched once, whole. */
+function oneLine(message: string): string {
+  return message.replaceAll(/\s+/gu, (run) => (/[\r\n]/u.test(run) ? ' ' : run));
 }
 
 /** One JSON object per line, with the time in UTC as RFC 3339. */
