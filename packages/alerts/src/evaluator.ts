@@ -1,6 +1,7 @@
 /** Runs the queries of the rules that are due, and stores the transitions of their series. One for each mnode leadership. */
 import { assert, invalidOperation, sentenceOf, type Clock, type Logger } from '@tdnode/common';
-import { alertKey, type AlertRule, type AlertStore } from '@tdnode/mnode';
+import type { AlertRule } from '@tdnode/contracts';
+import { alertKey, type AlertStore } from '@tdnode/mnode';
 import { parseStatement, type CreateAlert } from '@tdnode/sql';
 import { Stop, type Coordinator } from '@tdnode/taosc';
 import { activeSeries } from './core/active-series.ts';

@@ -1,5 +1,5 @@
 /** The JSON objects of a backup target. Page: docs/format/backup.md. Times are in ms since 1970. */
-import type { ImageFile } from '@tdnode/rpc';
+import type { ImageFile } from '@tdnode/contracts';
 
 /** Another object, by which it can be checked. */
 export interface ObjectRef {

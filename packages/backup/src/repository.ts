@@ -1,6 +1,6 @@
 /** The layout of backups in an object store: docs/format/backup.md. Everything that is read is checked against its checksum. */
 import { crc32 } from 'node:zlib';
-import type { ImageFile } from '@tdnode/rpc';
+import type { ImageFile } from '@tdnode/contracts';
 import type { ClusterBackup, DatabaseBackup, ObjectRef, WalIndex } from './manifest.ts';
 import { damagedObject, type ObjectStore } from './object-store.ts';
 

@@ -3,20 +3,16 @@
  * all members, each of which understands the others meanwhile. Method: the calls of some dnodes on real sockets, disks in memory.
  */
 import { buffer } from 'node:stream/consumers';
+import { decode } from '@tdnode/codec';
 import { silentLogger, systemClock } from '@tdnode/common';
+import { entrust, greet, ping, renewSecret } from '@tdnode/contracts';
 import {
   Authenticator,
   ClusterSecret,
   LetterBox,
   RpcClient,
   RpcServer,
-  decode,
-  entrust,
-  greet,
   letterPurpose,
-  ping,
-  registerPing,
-  renewSecret,
 } from '@tdnode/rpc';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
@@ -67,7 +63,7 @@ async function node(
   server.handleUnsigned(greet, async () => admission.greet());
   server.handleUnsigned(entrust, (letter) => admission.take(letter));
   server.handle(renewSecret, async (renewal) => admission.renewed(renewal));
-  registerPing(server, () => admission.greet());
+  server.handle(ping, () => admission.greet());
   closing.push(async () => {
     await client.close();
     await server.close();

@@ -7,23 +7,25 @@
  */
 import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
 import {
-  Authenticator,
-  SECRET_STAGES,
-  LetterBox,
-  RpcClient,
-  deriveClusterKeys,
   entrust,
-  fingerprintOf,
   greet,
-  letterPurpose,
   ping,
   renewSecret,
-  sealLetter,
-  type ClusterSecret,
   type Entrusting,
   type GreetAnswer,
   type PingAnswer,
   type Renewal,
+} from '@tdnode/contracts';
+import {
+  Authenticator,
+  LetterBox,
+  RpcClient,
+  SECRET_STAGES,
+  deriveClusterKeys,
+  fingerprintOf,
+  letterPurpose,
+  sealLetter,
+  type ClusterSecret,
   type SecretStage,
   type TlsOptions,
 } from '@tdnode/rpc';

@@ -4,7 +4,7 @@
  * firstEp.
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { DnodeAddress } from '@tdnode/rpc';
+import type { DnodeAddress } from '@tdnode/contracts';
 import type { IdentityFiles } from './identity.ts';
 
 /** See the head of this file. */

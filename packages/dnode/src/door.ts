@@ -6,38 +6,42 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock, Config, FileSystem, Logger } from '@tdnode/common';
 import {
+  commandCalls,
+  entrust,
+  greet,
+  imageCalls,
+  knock,
+  operationCalls,
+  ping,
+  renewSecret,
+  serve,
+  serveFallbacks,
+  serveVnodes,
+  status,
+  withFallbacks,
+  type CallClient,
+  type DnodeAddress,
+  type DnodeCommands,
+  type DnodeOperations,
+  type ImageService,
+  type StatusAnswer,
+  type StatusReport,
+  type Stranger,
+  type VnodeService,
+} from '@tdnode/contracts';
+import type { Mnode } from '@tdnode/mnode';
+import {
   Authenticator,
   ClusterSecret,
   RareLog,
   RpcClient,
   RpcServer,
-  entrust,
-  greet,
-  knock,
-  registerDnodeCommands,
-  registerDnodeOperations,
-  registerImages,
-  registerMnodeCalls,
-  registerPing,
-  registerSqlCalls,
-  registerStatusCall,
-  registerVnodeCalls,
-  renewSecret,
-  type DnodeAddress,
-  type ImageService,
-  type DnodeCommands,
-  type DnodeOperations,
-  type SqlBackend,
-  type StatusAnswer,
-  type StatusReport,
-  type Stranger,
   type TlsOptions,
-  type VnodeService,
 } from '@tdnode/rpc';
 import { Admission } from './admission.ts';
 import type { MnodeRouter } from './mnode-router.ts';
-import { notHere } from './not-here.ts';
-import { ownMnode } from './own-mnode.ts';
+import { feedOf, ownLeader, serveMnode } from './serve/serve-mnode.ts';
+import { serveSqlClients, type SqlBackend } from './serve/serve-sql.ts';
 
 /** What a door stands on. */
 export interface DoorOptions {
@@ -56,6 +60,7 @@ export interface DoorOptions {
   readonly doors: readonly string[];
   /** This dnode was given the cluster's secret. */
   readonly onSecret: () => void;
+  readonly featureLevel: () => number;
 }
 
 /** What is behind the door. */
@@ -77,6 +82,8 @@ export interface House {
 /** See the head of this file. */
 export class Door {
   readonly client: RpcClient;
+  /** `client`, for calls that have another form at the base level. */
+  readonly calls: CallClient;
   readonly secret: ClusterSecret;
   readonly admission: Admission;
   readonly tls: TlsOptions | undefined;
@@ -102,7 +109,8 @@ export class Door {
     const auth = new Authenticator(this.secret.rpc, { clusterId, endPoint: this.#endPoint }, clock);
     this.#auth = auth;
     this.#server = new RpcServer({ auth, clock, logger, tls: this.tls });
-    this.client = new RpcClient({ auth, clock, tls: this.tls });
+    this.client = new RpcClient({ auth, clock, tls: this.tls, level: options.featureLevel });
+    this.calls = withFallbacks(this.client, options.featureLevel);
     this.admission = new Admission({
       secret: this.secret,
       endPoint: this.#endPoint,
@@ -140,31 +148,30 @@ export class Door {
 
   /** Opens the port. */
   async open(house: House): Promise<void> {
-    const { config, dnodeId } = this.#options;
-    const { vnodes, mnodes, commands, operations, sql, demandMaster } = house;
-    registerVnodeCalls(this.#server, vnodes);
-    registerDnodeCommands(this.#server, commands, dnodeId);
-    registerImages(this.#server, house.images, dnodeId);
-    registerDnodeOperations(this.#server, operations, dnodeId);
-    this.#stopChanges = registerMnodeCalls(this.#server, ownMnode(mnodes), { demandMaster });
-    registerSqlCalls(this.#server, sql);
-    registerStatusCall(this.#server, (report, { caller }) => {
-      demandMaster();
-      return this.#status(house, report, caller.dialled);
-    });
-    this.#server.handleUnsigned(greet, async (stranger) => {
+    const { config } = this.#options;
+    const { vnodes, mnodes, images, demandMaster } = house;
+    const server = this.#server;
+    const metadata = ownLeader(mnodes, demandMaster);
+    const leader = metadata.current;
+    serveVnodes(server, vnodes);
+    serve(server, commandCalls, house.commands);
+    serve(server, imageCalls, images);
+    serve(server, operationCalls, house.operations);
+    serveFallbacks(server, { vnodes, images, feed: feedOf(metadata) });
+    this.#stopChanges = serveMnode(server, metadata);
+    serveSqlClients(server, house.sql);
+    server.handle(status, (report, { caller }) =>
+      this.#status(house, leader(), report, caller.dialled),
+    );
+    server.handleUnsigned(greet, async (stranger) => {
       this.#warnOfForeign(stranger);
       return this.admission.greet();
     });
-    this.#server.handle(renewSecret, async (renewal) => this.admission.renewed(renewal));
-    this.#server.handleUnsigned(entrust, (letter) => this.admission.take(letter));
-    this.#server.handleUnsigned(knock, async (stranger) => {
-      demandMaster();
-      if (mnodes.local === undefined) throw notHere('mnode');
-      return mnodes.local.onKnock(stranger);
-    });
-    registerPing(this.#server, () => this.admission.greet());
-    await this.#server.listen({ port: config.serverPort });
+    server.handle(renewSecret, async (renewal) => this.admission.renewed(renewal));
+    server.handleUnsigned(entrust, (letter) => this.admission.take(letter));
+    server.handleUnsigned(knock, async (stranger) => leader().onKnock(stranger));
+    server.handle(ping, () => this.admission.greet());
+    await server.listen({ port: config.serverPort });
   }
 
   /** Lets nobody in any more. */
@@ -189,14 +196,17 @@ export class Door {
     );
   }
 
-  async #status(house: House, report: StatusReport, dialled: string): Promise<StatusAnswer> {
+  async #status(
+    house: House,
+    mnode: Mnode,
+    report: StatusReport,
+    dialled: string,
+  ): Promise<StatusAnswer> {
     if (dialled.toLowerCase() !== this.#endPoint.toLowerCase())
       this.#log.warn(
         `dialled ${report.endPoint}`,
         `${report.endPoint} tried to connect to ${dialled} but reached ${this.#endPoint}: that name resolves to this host`,
       );
-    const mnode = house.mnodes.local;
-    if (mnode === undefined) throw notHere('mnode');
     const answer = await mnode.onStatus(report);
     if (answer.kind === 'welcome') house.learn(answer.dnodes, answer.mnodes);
     return answer;

@@ -1,27 +1,28 @@
 import { replaceFile, silentLogger } from '@tdnode/common';
+import { sharedLevel } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { FeatureLevel } from './feature-level.ts';
 import { IdentityFiles } from './identity.ts';
 
 function open(file: ConstructorParameters<typeof FeatureLevel>[0]) {
-  const formats: number[] = [];
   const warnings: string[] = [];
   const logger = {
     ...silentLogger,
     warn: (_: string, text: unknown) => warnings.push(String(text)),
   };
-  const features = new FeatureLevel(file, logger, (format) => formats.push(format));
-  return { features, formats, warnings };
+  return { features: new FeatureLevel(file, logger), warnings };
 }
 
-test('format 1 is written until the level is heard, and format 2 from then on, over a restart', () => {
+test('the level only rises, reaches other threads, and lasts over a restart', () => {
   const files = new IdentityFiles(new MemoryFileSystem(), '/data');
-  const { features, formats } = open(files);
-  expect(formats).toEqual([1]);
-  for (const level of [35, 35, 0]) features.raise(level);
-  expect(formats).toEqual([1, 2]);
-  expect(open(files)).toMatchObject({ features: { level: 35 }, formats: [2], warnings: [] });
+  const { features } = open(files);
+  const inAnotherThread = sharedLevel(features.shared);
+  expect(features.current()).toBe(35);
+  for (const level of [35, 36, 35]) features.raise(level);
+  expect([features.current(), inAnotherThread()]).toEqual([36, 36]);
+  const restarted = open(files);
+  expect([restarted.features.current(), restarted.warnings]).toEqual([36, []]);
 });
 
 test.each(['{', '{"level":"35"}', '{"level":35.5}'])(
@@ -30,8 +31,8 @@ test.each(['{', '{"level":"35"}', '{"level":35.5}'])(
     const fs = new MemoryFileSystem();
     const files = new IdentityFiles(fs, '/data');
     replaceFile(fs, '/data/dnode/featureLevel.json', Buffer.from(text));
-    const { features, formats, warnings } = open(files);
-    expect(formats).toEqual([1]);
+    const { features, warnings } = open(files);
+    expect(features.current()).toBe(35);
     expect(warnings).toEqual([expect.stringContaining('featureLevel.json cannot be read')]);
     features.raise(35);
     expect(files.readFeatureLevel()).toBe(35);
@@ -39,13 +40,13 @@ test.each(['{', '{"level":"35"}', '{"level":35.5}'])(
 );
 
 test('a level that cannot be saved still applies', () => {
-  const { features, formats, warnings } = open({
+  const { features, warnings } = open({
     readFeatureLevel: () => 0,
     writeFeatureLevel: () => {
       throw new Error('disk full');
     },
   });
-  features.raise(35);
-  expect(formats).toEqual([1, 2]);
+  features.raise(36);
+  expect(features.current()).toBe(36);
   expect(warnings).toEqual([expect.stringContaining('disk full')]);
 });

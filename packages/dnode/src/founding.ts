@@ -8,7 +8,8 @@
  */
 import { lookup } from 'node:dns/promises';
 import { ErrorCode, TaosError, sentenceOf, type Config, type Logger } from '@tdnode/common';
-import { greet, type GreetAnswer, type RpcClient, type Stranger } from '@tdnode/rpc';
+import { greet, type GreetAnswer, type Stranger } from '@tdnode/contracts';
+import type { RpcClient } from '@tdnode/rpc';
 
 /** So often secondEp is asked while it is there and too busy to answer, 3 s each time. */
 const TRIES = 10;

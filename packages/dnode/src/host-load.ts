@@ -1,6 +1,6 @@
 /** How busy this host is, for reports: measured between one report and the next. */
 import { readDiskSpace, systemResources, type CpuTimes } from '@tdnode/common';
-import type { HostLoad } from '@tdnode/rpc';
+import type { HostLoad } from '@tdnode/contracts';
 
 const PERCENT = 100;
 

@@ -6,3 +6,5 @@ export type { GoneDnode, TakeOver } from './take-over/take-over.ts';
 export type { Part } from './readiness.ts';
 export { Dnode } from './service.ts';
 export type { DnodeOptions } from './service.ts';
+export { serveMnode } from './serve/serve-mnode.ts';
+export { VnodeExecutor } from './vnode-executor.ts';

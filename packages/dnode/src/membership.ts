@@ -4,23 +4,23 @@
  *
  * Whoever never joined serves nothing and says why. Whoever was dropped is told so here, and ends.
  */
+import type { MasterFinder } from '@tdnode/client';
 import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
-import type { Mnode } from '@tdnode/mnode';
 import {
   knock,
   status,
+  streamsHash,
   type ClusterParameters,
   type DnodeRole,
   type HostLoad,
-  type MasterFinder,
-  streamsHash,
   type StatusAnswer,
   type StatusReport,
   type StreamDefinition,
   type StreamProgress,
   type VnodeCommand,
   type VnodeReport,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
+import type { Mnode } from '@tdnode/mnode';
 import type { ClusterMap } from './cluster-map.ts';
 import type { DnodeIdentity, IdentityFiles } from './identity.ts';
 

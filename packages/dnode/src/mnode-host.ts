@@ -12,6 +12,8 @@ import {
   type Logger,
   type Random,
 } from '@tdnode/common';
+import type { MemberChange, VnodeReport } from '@tdnode/contracts';
+import { openJobs } from '@tdnode/jobs';
 import {
   MNODE_TICK_MS,
   openMnode,
@@ -19,7 +21,6 @@ import {
   type MnodeOptions,
   type MnodeReplication,
 } from '@tdnode/mnode';
-import type { MemberChange, VnodeReport } from '@tdnode/rpc';
 import { notHere } from './not-here.ts';
 
 /** How often a master of several dnodes looks after the cluster, in ticks of its replica. */
@@ -38,7 +39,9 @@ export interface MnodeHostOptions {
   /** Dnodes with an mnode, as last heard. */
   readonly mnodes: () => readonly number[];
   /** Everything else that an mnode needs. */
-  readonly open: (dnodeId: number) => Omit<MnodeOptions, 'fs' | 'dir' | 'logger' | 'replication'>;
+  readonly open: (
+    dnodeId: number,
+  ) => Omit<MnodeOptions, 'fs' | 'dir' | 'logger' | 'openJobs' | 'replication'>;
   readonly send: MnodeReplication['send'];
   /** The mnode here, when it is the master now; undefined when it is not. */
   readonly onMaster: (mnode: Mnode | undefined) => void;
@@ -83,6 +86,7 @@ export class MnodeHost {
       fs,
       dir,
       logger,
+      openJobs,
       replication: {
         random: this.#options.random ?? systemRandom,
         send,

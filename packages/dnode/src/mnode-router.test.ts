@@ -1,10 +1,11 @@
 /** Which mnode is asked, and what a master that cannot answer any more does to the question. */
+import type { MnodeClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
+import { RedirectError, type AdminResult } from '@tdnode/contracts';
 import type { Mnode } from '@tdnode/mnode';
-import { RedirectError, type AdminResult, type RemoteMnodeService } from '@tdnode/rpc';
 import { expect, test } from 'vitest';
 import { MnodeRouter } from './mnode-router.ts';
-import { ownMnode } from './own-mnode.ts';
+import { ownLeader } from './serve/serve-mnode.ts';
 
 const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
 const affected: AdminResult = { kind: 'affected', rows: 0 };
@@ -21,7 +22,7 @@ function routerOf(answer: AdminResult = affected): {
     execute: async (sql: string) => (asked.push(`remote ${sql}`), answer),
     onChange: () => () => {},
     close: () => {},
-  } as unknown as RemoteMnodeService;
+  } as unknown as MnodeClient;
   const router = new MnodeRouter({
     remote,
     notReady: () => undefined,
@@ -85,10 +86,13 @@ test('what may have been done is asked again only if twice is once', async () =>
 
 test('what another dnode asks is never asked on: it might be asked back', async () => {
   const { router, asked, master } = routerOf();
-  const own = ownMnode(router);
-  await expect(own.execute('a', session)).rejects.toMatchObject({ code: ErrorCode.MND_NOT_READY });
+  const execute = async (sql: string) =>
+    ownLeader(router, () => {})
+      .current()
+      .execute(sql, session);
+  await expect(execute('a')).rejects.toMatchObject({ code: ErrorCode.MND_NOT_READY });
   master(new TaosError(ErrorCode.MND_NOT_READY));
-  await expect(own.execute('b', session)).rejects.toMatchObject({ code: ErrorCode.MND_NOT_READY });
+  await expect(execute('b')).rejects.toMatchObject({ code: ErrorCode.MND_NOT_READY });
   expect(asked).toEqual(['local b']);
 });
 

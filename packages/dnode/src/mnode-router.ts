@@ -4,28 +4,28 @@
  *
  * A dnode that belongs to no cluster yet answers every question with 828 and the reason.
  */
+import { isBetweenMasters, isRepeatable, type MnodeClient } from '@tdnode/client';
 import type { TagValue, TaosError } from '@tdnode/common';
-import type { Mnode } from '@tdnode/mnode';
 import {
-  isBetweenMasters,
-  isRepeatable,
+  feedCalls,
+  routed,
   type AdminResult,
   type CatalogChange,
   type DbMeta,
   type FeedService,
   type LoginClient,
   type MnodeService,
-  type RemoteMnodeService,
   type Session,
   type TableMeta,
   type TaggedStable,
   type UserMeta,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
+import type { Mnode } from '@tdnode/mnode';
 import type { VgroupPlaces } from './vnode-router.ts';
 
 /** What a router stands on. */
 export interface MnodeRouterOptions {
-  readonly remote: RemoteMnodeService;
+  readonly remote: MnodeClient;
   /** Why nothing can be answered yet; undefined: this dnode belongs to a cluster. */
   readonly notReady: () => TaosError | undefined;
   /** A mnode elsewhere ran a statement that may have changed vnodes; told before the answer is. */
@@ -138,8 +138,9 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
     return this.#placed(db, metas);
   }
 
-  readonly feed: FeedService = (operation, request) =>
-    this.#ask((service) => service.feed(operation, request));
+  readonly feed: FeedService = routed(feedCalls, (invoke) =>
+    this.#ask(async (service) => invoke(service.feed)),
+  );
 
   onChange(listener: (change: CatalogChange) => void): () => void {
     const own = (change: CatalogChange): void => listener(change);

@@ -13,8 +13,8 @@ import {
   type Logger,
   type VgId,
 } from '@tdnode/common';
+import type { DnodeAddress, VnodeService } from '@tdnode/contracts';
 import { MNODE_VGID } from '@tdnode/mnode';
-import type { DnodeAddress, VnodeService } from '@tdnode/rpc';
 import type { PeerAddress, SendLane, Transport } from '@tdnode/sync';
 import type { EngineClient } from '@tdnode/vnode';
 import type { ClusterMap } from './cluster-map.ts';
@@ -39,7 +39,7 @@ const INTRODUCE_MS = 1_000;
 /** What the wires stand on. */
 export interface ReplicationWiresOptions {
   readonly config: Config;
-  readonly vnodes: Pick<EngineClient, 'onSend' | 'receiveFrame' | 'peerLost' | 'write'>;
+  readonly engines: Pick<EngineClient, 'onSend' | 'receiveFrame' | 'peerLost' | 'vnodes'>;
   readonly mnode: Pick<MnodeHost, 'receiveFrame' | 'peerLost'>;
   readonly map: ClusterMap;
   readonly door: Pick<Door, 'admission' | 'secret' | 'tls'>;
@@ -67,14 +67,14 @@ export class ReplicationWires {
 
   constructor(options: ReplicationWiresOptions) {
     this.#options = options;
-    const { vnodes, map, clock, files, logger } = options;
+    const { engines, map, clock, files, logger } = options;
     this.#arbitrator = new KnownArbitrator(files, logger, clock);
     this.#writes = new WriteWire({
-      vnodes,
+      vnodes: engines.vnodes,
       clock,
       send: (dnodeId, vgId, parts) => this.send(dnodeId, vgId, parts, 'live'),
     });
-    vnodes.onSend(({ vgId, peer, bytes, lane }) => this.send(peer, vgId, [bytes], lane));
+    engines.onSend(({ vgId, peer, bytes, lane }) => this.send(peer, vgId, [bytes], lane));
     map.onChange(() => this.follow());
   }
 
@@ -170,7 +170,7 @@ export class ReplicationWires {
   }
 
   async #open(port: number): Promise<Transport> {
-    const { config, door, vnodes, mnode, clock, logger, identity } = this.#options;
+    const { config, door, engines, mnode, clock, logger, identity } = this.#options;
     const sync = await import('@tdnode/sync');
     const { dnodeId, clusterId } = identity();
     const transport = new sync.Transport({
@@ -187,7 +187,7 @@ export class ReplicationWires {
     transport.onFrame((from, vgId, bytes) => {
       if (vgId === NO_VGROUP) this.#writes.receive(from, bytes);
       else if (vgId === MNODE_VGID) mnode.receiveFrame(bytes);
-      else vnodes.receiveFrame(vgId as VgId, bytes);
+      else engines.receiveFrame(vgId as VgId, bytes);
     });
     transport.onPeer((event) => {
       const { kind, dnodeId } = event;
@@ -195,7 +195,7 @@ export class ReplicationWires {
       if (kind !== 'down') return;
       this.#writes.peerLost(dnodeId);
       mnode.peerLost(dnodeId);
-      vnodes.peerLost(dnodeId);
+      engines.peerLost(dnodeId);
       setImmediate(() => {
         if (!transport.isUp(dnodeId)) this.#options.onLost(dnodeId); // not merely replaced
       });

@@ -5,13 +5,13 @@
  * from the start, and its batches are skipped as far as they were delivered. They must have the same checksum as those;
  * if a concurrent write has changed them, the reader gets the original error.
  */
-import type { FragmentStream } from '@tdnode/rpc';
+import type { ResponseStream } from '@tdnode/contracts';
 import { DeliveredBatches } from './delivered-batches.ts';
 
 /** How a stream is opened, and what follows a failure. */
 export interface StreamRoute {
   /** Opens the stream where it is likeliest. */
-  readonly open: () => FragmentStream;
+  readonly open: () => ResponseStream;
   /** Resolves when another `open` makes sense, rejects with what the reader is to know. */
   readonly retry: (error: unknown) => Promise<void>;
   /** Whether a failure after the first row is worth a retry. Omitted: none is, and no checksum is kept. */
@@ -19,9 +19,9 @@ export interface StreamRoute {
 }
 
 /** See the head of this file. */
-export class RoutedStream implements FragmentStream {
+export class RoutedStream implements ResponseStream {
   readonly #route: StreamRoute;
-  #current: FragmentStream | undefined;
+  #current: ResponseStream | undefined;
   #openError: unknown;
   #isCancelled = false;
   readonly #delivered: DeliveredBatches;

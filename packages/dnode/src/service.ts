@@ -6,6 +6,7 @@
  * other dnodes, then the reports. Closing goes the other way. With an empty dataDir, firstEp decides: who is firstEp
  * founds a cluster unless secondEp knows one (founding.ts), everybody else asks to be let in.
  */
+import { MasterFinder, MnodeClient, type MasterFinderOptions } from '@tdnode/client';
 import {
   ErrorCode,
   TaosError,
@@ -18,36 +19,27 @@ import {
   type SharedPool,
 } from '@tdnode/common';
 import {
-  EarlyCheckpoint,
-  MNODE_VGID,
-  toldVersion,
-  type AlertStore,
-  type BackupAge,
-} from '@tdnode/mnode';
-import {
-  MasterFinder,
   RedirectError,
-  RemoteDnodeCommands,
-  RemoteDnodeOperations,
-  RemoteMnodeService,
-  VerifiedCredentials,
-  remoteImages,
+  clientOf,
+  commandCalls,
+  imageCalls,
+  operationCalls,
+  versionWithLevel,
+  type CallTable,
   type DnodeCommands,
   type DnodeOperations,
   type DnodeRole,
-  type ImageRequest,
   type ImageService,
-  type MasterFinderOptions,
   type MnodeService,
-  type SqlBackend,
+  type Service,
   type StreamDefinition,
   type StreamProgress,
-  type TlsOptions,
   type VnodeService,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
+import { EarlyCheckpoint, MNODE_VGID, type AlertStore, type BackupAge } from '@tdnode/mnode';
+import { VerifiedCredentials, type TlsOptions } from '@tdnode/rpc';
 import { startEngineThreads, type EngineClient } from '@tdnode/vnode';
 import { ClusterMap } from './cluster-map.ts';
-import { CommandRouter, reported } from './command-router.ts';
 import { Door } from './door.ts';
 import { EngineVisits } from './engine-visits.ts';
 import { FeatureLevel } from './feature-level.ts';
@@ -56,12 +48,12 @@ import { LoadMeter } from './host-load.ts';
 import { IdentityFiles, type DnodeIdentity } from './identity.ts';
 import { Membership } from './membership.ts';
 import { mnodeConfig, mnodeFolder } from './mnode-config.ts';
-import { doorsOf, endPointOf } from './own-end-point.ts';
 import { MnodeHost } from './mnode-host.ts';
 import { MnodeRouter } from './mnode-router.ts';
-import { OperationsRouter, localOperations, type LocalWork } from './operations.ts';
+import { doorsOf, endPointOf } from './own-end-point.ts';
 import { askParts, type Part } from './readiness.ts';
 import { ReplicationWires } from './replication-wires.ts';
+import type { SqlBackend } from './serve/serve-sql.ts';
 import { VnodeExecutor, type VnodeState } from './vnode-executor.ts';
 import { VnodeRouter } from './vnode-router.ts';
 
@@ -82,10 +74,8 @@ export interface DnodeOptions {
   readonly cores: number;
   /** What `show variables` prints. */
   readonly variables: () => readonly (readonly [name: string, value: string])[];
-  /** `alter local` and `alter dnode`. */
-  readonly setVariable: (name: string, value: string | undefined) => void;
-  /** What `show queries` prints and `kill` ends. */
-  readonly work: LocalWork;
+  /** `show queries`, `kill` and `alter dnode` for this dnode. */
+  readonly operations: DnodeOperations;
   /** How far continuous queries are that run here. */
   readonly streamRuns?: ReadonlyMap<number, StreamProgress>;
   /** This dnode was dropped from its cluster: the program must end, and not be started again. */
@@ -132,10 +122,8 @@ export class Dnode {
     const files = new IdentityFiles(fs, config.dataDir);
     const identity = files.readIdentity();
     const map = new ClusterMap(files);
-    const heard = new SharedArrayBuffer(3);
-    const features = new FeatureLevel(files, logger, (format) =>
-      Atomics.store(new Uint8Array(heard), 2, format),
-    );
+    const heard = new SharedArrayBuffer(2);
+    const features = new FeatureLevel(files, logger);
     const starting = startEngineThreads({
       dataDir: config.dataDir,
       secondaryDirs: options.secondaryDirs,
@@ -147,6 +135,7 @@ export class Dnode {
       dropGraceMs: config.dropGrace * 1000,
       archiveBytes: config.backupWal * config.backupWalMaxSize * MIB,
       heard,
+      featureLevel: features.shared,
       logger,
       electionTimeoutMs: config.electionTimeout,
       hasArbitrator: config.arbitrator !== '',
@@ -183,6 +172,7 @@ export class Dnode {
     const { config, clock, logger } = options;
     const { files, identity, map, engines } = parts;
     this.#options = options;
+    this.features = parts.features;
     this.#heard = new Uint8Array(parts.heard);
     this.#engines = engines;
     this.#map = map;
@@ -198,23 +188,23 @@ export class Dnode {
     });
     this.#vnodes = new VnodeRouter({
       self: () => this.#membership.dnodeId,
-      local: engines,
+      local: engines.vnodes,
       hasLocal: (vgId) => this.#executor.has(vgId),
       places: this.#mnodes,
       mayAnswer: (dnodeId) => this.#wires.mayAnswer(dnodeId),
       writesTo: (dnodeId) => this.#wires.writesTo(dnodeId),
       map,
-      client,
+      client: this.#door.calls,
       clock,
       electionTimeoutMs: config.electionTimeout,
       slaveQuery: config.slaveQuery === 1,
     });
-    this.#membership = this.#newMembership(files, identity, parts.features);
+    this.#membership = this.#newMembership(files, identity);
     engines.onRole(() => this.#membership.announce());
     this.#host = this.#newHost(parts.early);
     this.#wires = new ReplicationWires({
       config,
-      vnodes: engines,
+      engines,
       mnode: this.#host,
       map,
       door: this.#door,
@@ -231,12 +221,15 @@ export class Dnode {
     });
   }
 
+  /** The cluster's feature level. */
+  readonly features: FeatureLevel;
+
   /** For other threads of this program that serve clients. */
   readonly visits: EngineVisits;
 
   /** Every vnode of the cluster. */
   get vnodes(): VnodeService {
-    return this.#vnodes;
+    return this.#vnodes.vnodes;
   }
 
   /** The cluster's metadata. */
@@ -298,11 +291,11 @@ export class Dnode {
   async join(sql: SqlBackend): Promise<void> {
     const { config, logger } = this.#options;
     await this.#door.open({
-      vnodes: this.#engines,
+      vnodes: this.#engines.vnodes,
       mnodes: this.#mnodes,
       commands: this.#commands(),
-      images: this.#images,
-      operations: this.#operations(),
+      images: this.#images(),
+      operations: this.#options.operations,
       sql,
       demandMaster: () => this.#demandMaster(),
       learn: (dnodes, mnodes) => this.#map.update(dnodes, mnodes),
@@ -394,21 +387,22 @@ export class Dnode {
       isMember,
       doors: doorsOf(this.#options.config),
       onSecret: () => void this.#membership.beat(),
+      featureLevel: this.features.current,
     });
   }
 
-  #newMembership(
-    files: IdentityFiles,
-    identity: DnodeIdentity | undefined,
-    features: FeatureLevel,
-  ): Membership {
+  #newMembership(files: IdentityFiles, identity: DnodeIdentity | undefined): Membership {
+    const { features } = this;
     const { config, clock, logger, cores, secondaryDirs, streamRuns = new Map() } = this.#options;
     const endPoint = endPointOf(config);
     return new Membership(
       {
         self: {
           endPoint,
-          version: toldVersion(config.version, Math.max(config.maxFeatureLevel, features.level)),
+          version: versionWithLevel(
+            config.version,
+            Math.max(config.maxFeatureLevel, features.current()),
+          ),
           cores,
           role: config.role as DnodeRole,
           parameters: mnodeConfig(config).cluster,
@@ -449,15 +443,15 @@ export class Dnode {
     return this.#host.mnode === undefined ? others : [endPointOf(this.#options.config), ...others];
   }
 
-  #remoteMnode(): RemoteMnodeService {
+  #remoteMnode(): MnodeClient {
     const mnodes = (): readonly string[] => this.#mnodeDoors();
-    return new RemoteMnodeService({ ...this.#search(), verified: this.#verified, mnodes });
+    return new MnodeClient({ ...this.#search(), verified: this.#verified, mnodes });
   }
 
   /** How the mnode's master is found. */
   #search(): MasterFinderOptions {
     return {
-      client: this.#door.client,
+      client: this.#door.calls,
       mnodes: () => this.#membership.candidates(),
       mayAnswer: (endPoint) => {
         const dnodeId = this.#map.idOf(endPoint);
@@ -471,11 +465,6 @@ export class Dnode {
 
   #newHost(early: EarlyCheckpoint): MnodeHost {
     const { config, fs, clock, logger, cores, variables, streamRuns } = this.#options;
-    const { client } = this.#door;
-    const endPointById = (id: number): string => this.#map.endPointOf(id);
-    const remote = new RemoteDnodeCommands(client, endPointById);
-    const remoteOperations = new RemoteDnodeOperations(client, endPointById);
-    const othersImages = remoteImages(client, endPointById);
     return new MnodeHost({
       fs,
       dir: mnodeFolder(config),
@@ -487,7 +476,7 @@ export class Dnode {
         clock,
         early,
         verified: this.#verified,
-        vnodes: this.#vnodes,
+        vnodes: this.vnodes,
         config: mnodeConfig(config),
         dnode: { id: dnodeId, endPoint: endPointOf(config), cores },
         variables,
@@ -495,9 +484,9 @@ export class Dnode {
         isConnected: (asked) => this.#wires.mayAnswer(asked),
         askWho: (asked) => this.#door.admission.askWho(asked),
         courier: this.#door.admission,
-        commands: new CommandRouter(dnodeId, this.#commands(), remote),
-        images: (id, ...call) => (id === dnodeId ? this.#images : othersImages)(id, ...call),
-        operations: new OperationsRouter(dnodeId, this.#operations(), remoteOperations),
+        commands: this.#byDnode(commandCalls, dnodeId, this.#commands()),
+        images: this.#byDnode(imageCalls, dnodeId, this.#images()),
+        operations: this.#byDnode(operationCalls, dnodeId, this.#options.operations),
         ...(streamRuns === undefined ? {} : { streamRuns }),
       }),
       send: (dnodeId, parts, lane) => void this.#wires.send(dnodeId, MNODE_VGID, parts, lane),
@@ -506,36 +495,53 @@ export class Dnode {
     });
   }
 
-  #operations(): DnodeOperations {
-    return localOperations(this.#options.work, this.#options.setVariable);
+  /** A service of each dnode: this one's in process, the others' by RPC. */
+  #byDnode<T extends CallTable>(
+    calls: T,
+    self: number,
+    own: Service<T>,
+  ): (dnodeId: number) => Service<T> {
+    return (dnodeId) =>
+      dnodeId === self
+        ? own
+        : clientOf(calls, this.#door.calls, () => this.#map.endPointOf(dnodeId));
   }
 
-  /** This dnode's own commands: who asked for a change may count on it that the mnode has heard of it. */
+  /** This dnode's own commands. One that changes its vnodes returns after the mnode has had a report of that. */
   #commands(): DnodeCommands {
-    const own: DnodeCommands = {
-      createVnode: (id, vnode, life) => this.#executor.createVnode(id, vnode, life),
-      alterVnode: (id, vnode) => this.#executor.alterVnode(id, vnode),
-      dropVnode: (id, vgId) => this.#executor.dropVnode(id, vgId),
-      changeMembers: (id, vgId, change) =>
-        Number(vgId) === MNODE_VGID
-          ? this.#host.changeMembers(change)
-          : this.#executor.changeMembers(id, vgId, change),
-      vnodeReport: async (id, vgId) =>
-        Number(vgId) === MNODE_VGID
-          ? this.#host.reports()[0]
-          : this.#executor.vnodeReport(id, vgId),
+    const own = this.#executor.commands;
+    return {
+      createVnode: (request) => this.#reported(own.createVnode(request)),
+      alterVnode: (config) => this.#reported(own.alterVnode(config)),
+      dropVnode: (request) => this.#reported(own.dropVnode(request)),
+      changeMembers: (request) =>
+        Number(request.vgId) === MNODE_VGID
+          ? this.#host.changeMembers(request.change)
+          : own.changeMembers(request),
+      vnodeReport: async (request) =>
+        Number(request.vgId) === MNODE_VGID ? this.#host.reports()[0] : own.vnodeReport(request),
     };
-    return reported(own, () => this.#reportNow());
   }
 
   /** This dnode's own images. */
-  readonly #images: ImageService = async (_dnodeId, vgId, operation, request) => {
-    // A drop in the response to an earlier report must not come after the vnode is back.
-    if (operation === 'attach') await this.#reportNow();
-    const response = await this.#executor.image(vgId, { operation, request } as ImageRequest);
-    if (operation === 'attach' || operation === 'finishSeed') await this.#reportNow();
-    return response as never;
-  };
+  #images(): ImageService {
+    const own = this.#executor.images;
+    return {
+      ...own,
+      finishSeed: (request) => this.#reported(own.finishSeed(request)),
+      attach: async (request) => {
+        // A drop in the response to an earlier report must not come after the vnode is back.
+        await this.#reportNow();
+        return this.#reported(own.attach(request));
+      },
+    };
+  }
+
+  async #reported<T>(work: Promise<T>): Promise<T> {
+    const result = await work;
+    await this.#reportNow();
+    return result;
+  }
 
   async #reportNow(): Promise<void> {
     const late = new Promise<void>((resolve) => setTimeout(resolve, HEARD_MS).unref());

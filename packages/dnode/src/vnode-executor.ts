@@ -6,13 +6,12 @@ import { ErrorCode, TaosError, isLaterLife, lifeOf, type Logger, type VgId } fro
 import {
   optionsHash,
   type DnodeCommands,
-  type ImageRequest,
-  type MemberChange,
+  type ImageService,
   type VnodeCommand,
   type VnodeConfig,
   type VnodeReport,
   type VnodeStats,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import type { EngineClient } from '@tdnode/vnode';
 
 /** What is remembered of a vnode of this dnode. */
@@ -36,17 +35,43 @@ export interface VnodeState {
 }
 
 /** See the head of this file. */
-export class VnodeExecutor implements DnodeCommands {
+export class VnodeExecutor {
+  readonly commands: DnodeCommands = {
+    createVnode: ({ config, life }) => this.#create(config, life),
+    alterVnode: (config) => this.#alter(config),
+    dropVnode: ({ vgId }) => this.#drop(vgId),
+    changeMembers: ({ vgId, change }) => this.#engines.changeMembers(vgId, change),
+    vnodeReport: ({ vgId }) => this.#report(vgId),
+  };
+  readonly images: ImageService;
   readonly #engines: EngineClient;
   readonly #logger: Logger;
   readonly #known = new Map<number, Known>();
   /** The last command of each vnode under way. */
-  readonly #turns = new Map<number, Promise<void>>();
+  readonly #turns = new Map<number, Promise<unknown>>();
 
   constructor(engines: EngineClient, logger: Logger) {
     this.#engines = engines;
     this.#logger = logger;
     for (const one of engines.opened) this.#known.set(one.vgId, one);
+    const { images } = engines;
+    // Calls that open or remove a vnode wait for its other commands.
+    this.images = {
+      ...images,
+      attach: (request) =>
+        this.#inTurn(request.vgId, async () => {
+          const isAttached = await images.attach(request);
+          if (isAttached) this.#noteOpened(request.config, 'vnode_bak');
+          return isAttached;
+        }),
+      finishSeed: (request) =>
+        this.#inTurn(request.vgId, async () => {
+          const finished = await images.finishSeed(request);
+          this.#noteOpened(request.config, 'a snapshot');
+          return finished;
+        }),
+      purge: (request) => this.#inTurn(request.vgId, () => images.purge(request)),
+    };
   }
 
   /** Whether this dnode has the vnode. */
@@ -54,7 +79,7 @@ export class VnodeExecutor implements DnodeCommands {
     return this.#known.has(vgId);
   }
 
-  createVnode(_dnodeId: number, config: VnodeConfig, life: number): Promise<void> {
+  #create(config: VnodeConfig, life: number): Promise<void> {
     const { vgId } = config;
     return this.#inTurn(vgId, async () => {
       if (this.#known.has(vgId)) {
@@ -71,12 +96,12 @@ export class VnodeExecutor implements DnodeCommands {
 
   /** Whether the vnode here is of an earlier life than `life`, or lost: then nobody counts on it. */
   async #isOver(vgId: VgId, life: number): Promise<boolean> {
-    const report = await this.vnodeReport(0, vgId);
+    const report = await this.#report(vgId);
     if (report === undefined || life === 0) return false;
     return report.damage !== undefined || isLaterLife(life, lifeOf(report.replicaId));
   }
 
-  alterVnode(_dnodeId: number, config: VnodeConfig): Promise<void> {
+  #alter(config: VnodeConfig): Promise<void> {
     const { vgId } = config;
     return this.#inTurn(vgId, async () => {
       await this.#engines.alter(config);
@@ -84,7 +109,7 @@ export class VnodeExecutor implements DnodeCommands {
     });
   }
 
-  dropVnode(_dnodeId: number, vgId: VgId): Promise<void> {
+  #drop(vgId: VgId): Promise<void> {
     return this.#inTurn(vgId, async () => {
       if (!this.#known.has(vgId)) return;
       await this.#engines.drop(vgId);
@@ -93,32 +118,18 @@ export class VnodeExecutor implements DnodeCommands {
     });
   }
 
-  /** An operation of `ImageService`. Those that open or remove a vnode wait for its other commands. */
-  async image(vgId: VgId, message: ImageRequest): Promise<unknown> {
-    const { operation, request } = message;
-    if (operation !== 'attach' && operation !== 'finishSeed' && operation !== 'purge')
-      return this.#engines.image(vgId, message);
-    let response: unknown;
-    await this.#inTurn(vgId, async () => {
-      response = await this.#engines.image(vgId, message);
-      if (operation === 'purge' || response === false || this.#known.has(vgId)) return;
-      this.#known.set(vgId, knownOf(request.config));
-      const origin = operation === 'attach' ? 'vnode_bak' : 'a snapshot';
-      this.#logger.info('VND', `vgId:${vgId} is created here from ${origin}`);
-    });
-    return response;
+  #noteOpened(config: VnodeConfig, origin: string): void {
+    if (this.#known.has(config.vgId)) return;
+    this.#known.set(config.vgId, knownOf(config));
+    this.#logger.info('VND', `vgId:${config.vgId} is created here from ${origin}`);
   }
 
-  changeMembers(_dnodeId: number, vgId: VgId, change: MemberChange): Promise<void> {
-    return this.#engines.changeMembers(vgId, change);
-  }
-
-  async vnodeReport(_dnodeId: number, vgId: VgId): Promise<VnodeReport | undefined> {
+  async #report(vgId: VgId): Promise<VnodeReport | undefined> {
     const known = this.#known.get(vgId);
     if (known === undefined) return undefined;
     const hash = known.optionsHash === undefined ? {} : { optionsHash: known.optionsHash };
     try {
-      return { ...describe(vgId, await this.#engines.stats(vgId)), ...hash };
+      return { ...describe(vgId, await this.#engines.vnodes.stats({ vgId })), ...hash };
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;
       if (!this.#known.has(vgId)) return undefined; // dropped meanwhile
@@ -132,7 +143,7 @@ export class VnodeExecutor implements DnodeCommands {
   /** All vnodes of this dnode. */
   async reports(): Promise<VnodeReport[]> {
     const vgIds = [...this.#known.keys()] as VgId[];
-    const reports = await Promise.all(vgIds.map((vgId) => this.vnodeReport(0, vgId)));
+    const reports = await Promise.all(vgIds.map((vgId) => this.#report(vgId)));
     return reports.filter((report) => report !== undefined);
   }
 
@@ -140,7 +151,7 @@ export class VnodeExecutor implements DnodeCommands {
   async stats(): Promise<VnodeState[]> {
     const asked = Array.from(this.#known, async ([vgId, { db = '' }]): Promise<VnodeState[]> => {
       try {
-        return [{ vgId, db, stats: await this.#engines.stats(vgId as VgId) }];
+        return [{ vgId, db, stats: await this.#engines.vnodes.stats({ vgId: vgId as VgId }) }];
       } catch (error) {
         if (!(error instanceof TaosError)) throw error;
         return error.code === ErrorCode.TDB_FILE_CORRUPTED ? [{ vgId, db, stats: undefined }] : [];
@@ -153,15 +164,15 @@ export class VnodeExecutor implements DnodeCommands {
   obey(command: VnodeCommand): Promise<void> {
     switch (command.kind) {
       case 'create':
-        return this.createVnode(0, command.config, command.life);
+        return this.#create(command.config, command.life);
       case 'alter':
-        return this.alterVnode(0, command.config);
+        return this.#alter(command.config);
       case 'drop':
-        return this.dropVnode(0, command.vgId as VgId);
+        return this.#drop(command.vgId as VgId);
     }
   }
 
-  #inTurn(vgId: number, work: () => Promise<void>): Promise<void> {
+  #inTurn<T>(vgId: number, work: () => Promise<T>): Promise<T> {
     const before = this.#turns.get(vgId) ?? Promise.resolve();
     const turn = before.catch(() => undefined).then(work);
     this.#turns.set(vgId, turn);

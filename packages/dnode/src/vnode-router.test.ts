@@ -6,10 +6,10 @@ import { ErrorCode, TaosError, systemClock, type VgId } from '@tdnode/common';
 import {
   NetworkError,
   RedirectError,
-  type FragmentStream,
-  type RpcClient,
+  type ResponseStream,
   type VnodeService,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
+import type { RpcClient } from '@tdnode/rpc';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ClusterMap } from './cluster-map.ts';
@@ -61,46 +61,46 @@ function routerOf(
 
 test('a vnode here is asked here, one elsewhere at its first replica', async () => {
   const here = routerOf({}, [[2, 3]], { local: true });
-  await here.router.stats(VG);
+  await here.router.vnodes.stats({ vgId: VG });
   expect(here.asked).toEqual([1]);
   const there = routerOf({}, [[2, 3]]);
-  await there.router.stats(VG);
+  await there.router.vnodes.stats({ vgId: VG });
   expect(there.asked).toEqual([2]);
 });
 
 test('a redirect is followed, and remembered for the next call', async () => {
   const { router, asked } = routerOf({ 2: [new RedirectError(['h3:6030'])] }, [[2, 3]]);
-  await router.write(VG, 'submit', new Uint8Array(8));
-  await router.write(VG, 'submit', new Uint8Array(8));
+  await router.vnodes.write(VG, 'submit', new Uint8Array(8));
+  await router.vnodes.write(VG, 'submit', new Uint8Array(8));
   expect(asked).toEqual([2, 3, 3]);
 });
 
 test('who is silent is not asked while another may become master', async () => {
   const none = new RedirectError(['h2:6030']);
   const { router, asked } = routerOf({ 2: [lost(true)], 3: [none, none] }, [[2, 3]], { silent: 2 });
-  await router.stats(VG);
+  await router.vnodes.stats({ vgId: VG });
   expect(asked).toEqual([3, 3, 3]);
 });
 
 test('a vnode that moved is looked up again', async () => {
   const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
   const { router, asked } = routerOf({ 2: [gone] }, [[2], [3]]);
-  await router.write(VG, 'submit', new Uint8Array(8));
+  await router.vnodes.write(VG, 'submit', new Uint8Array(8));
   expect(asked).toEqual([2, 3]);
 });
 
 test('rows that may be stored are sent again only where the first stays; reads and changes are', async () => {
   const rows = routerOf({ 2: [lost(true)] }, [[2, 3]]);
-  await expect(rows.router.write(VG, 'submit', new Uint8Array(8))).rejects.toThrow();
+  await expect(rows.router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toThrow();
   expect(rows.asked).toEqual([2]);
   const same = routerOf({ 2: [lost(true)] }, [[2, 3]], { keepsFirst: true });
-  await same.router.write(VG, 'submit', new Uint8Array(8));
+  await same.router.vnodes.write(VG, 'submit', new Uint8Array(8));
   expect(same.asked).toEqual([2, 3]);
   const unsent = routerOf({ 2: [lost(false)] }, [[2, 3]]);
-  await unsent.router.write(VG, 'submit', new Uint8Array(8));
+  await unsent.router.vnodes.write(VG, 'submit', new Uint8Array(8));
   expect(unsent.asked).toEqual([2, 3]);
   const read = routerOf({ 2: [lost(true)] }, [[2, 3]]);
-  await read.router.stats(VG);
+  await read.router.vnodes.stats({ vgId: VG });
   expect(read.asked).toEqual([2, 3]);
 });
 
@@ -108,8 +108,8 @@ test('a change waits for the one before it, however long that searches', async (
   const { router, asked } = routerOf({ 2: [new RedirectError([])], 3: [lost(true)] }, [[2, 3]]);
   const done: string[] = [];
   await Promise.all([
-    router.write(VG, 'change', new Uint8Array(8)).then(() => done.push('first')),
-    router.write(VG, 'change', new Uint8Array(8)).then(() => done.push('second')),
+    router.vnodes.write(VG, 'change', new Uint8Array(8)).then(() => done.push('first')),
+    router.vnodes.write(VG, 'change', new Uint8Array(8)).then(() => done.push('second')),
   ]);
   expect(done).toEqual(['first', 'second']);
   expect(asked.slice(0, 2)).toEqual([2, 3]);
@@ -118,13 +118,15 @@ test('a change waits for the one before it, however long that searches', async (
 test('a vgroup that nobody knows any more is an error at once', async () => {
   const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
   const { router } = routerOf({ 1: [gone] }, []);
-  await expect(router.stats(VG)).rejects.toMatchObject({ code: ErrorCode.VND_INVALID_VGROUP_ID });
+  await expect(router.vnodes.stats({ vgId: VG })).rejects.toMatchObject({
+    code: ErrorCode.VND_INVALID_VGROUP_ID,
+  });
 });
 
 test('a vgroup that its only dnode does not have is lost: that is said at once, with the ways out', async () => {
   const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
   const { router, asked } = routerOf({ 2: [gone] }, [[2]]);
-  await expect(router.write(VG, 'submit', new Uint8Array(8))).rejects.toMatchObject({
+  await expect(router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toMatchObject({
     code: ErrorCode.VND_INVALID_VGROUP_ID,
     detail: expect.stringMatching(/vgroup 5 is not on h2:6030: .* drop vgroup 5$/) as string,
   });
@@ -137,7 +139,7 @@ function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
   const map = new ClusterMap(new IdentityFiles(new MemoryFileSystem(), '/data'));
   const addresses = [1, 2, 3].map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   map.update(addresses, addresses.slice(0, 1));
-  const read = (id: number, atLeast: number | undefined): FragmentStream => ({
+  const read = (id: number, atLeast: number | undefined): ResponseStream => ({
     async *[Symbol.asyncIterator]() {
       asked.push(`${id}:${atLeast}`);
       if (id === 3 || (id === 1 && atLeast === undefined)) throw new RedirectError(['h2:6030']);
@@ -154,7 +156,7 @@ function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
   const router = new VnodeRouter({
     self: () => 1,
     local: {
-      query: (_vgId: VgId, _fragment: object, atLeast?: number) => read(1, atLeast),
+      query: ({ atLeast }: { readonly atLeast?: number }) => read(1, atLeast),
       stats: () => stats(1),
     } as unknown as VnodeService,
     hasLocal: () => true,
@@ -175,14 +177,15 @@ function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
 test('reads go to all replicas in turn, for what this dnode wrote; one that is behind sends them to the master', async () => {
   const { router, asked } = readers();
   const read = async (): Promise<void> => {
-    for await (const item of router.query(VG, {})) expect(item).toHaveLength(8);
+    for await (const item of router.vnodes.query({ vgId: VG, fragment: {} }))
+      expect(item).toHaveLength(8);
   };
   await read();
   expect(asked.splice(0)).toEqual(['1:undefined', '2:undefined']); // the master is found
   await read();
   await read();
   expect(asked.splice(0)).toEqual(['2:undefined', '1:7']);
-  await router.write(VG, 'submit', new Uint8Array(8));
+  await router.vnodes.write(VG, 'submit', new Uint8Array(8));
   for (let i = 0; i < 4; i++) await read();
   expect(asked.splice(0)).toEqual(['2:11', '3:11', '2:undefined', '2:11', '1:11']);
   router.changedUnseen();
@@ -194,16 +197,18 @@ const corrupt = (): TaosError => new TaosError(ErrorCode.TDB_FILE_CORRUPTED);
 
 test('a write that a damaged replica refuses goes to another; an only replica fails at once', async () => {
   const three = routerOf({ 1: [corrupt()] }, [[1, 2, 3]], { local: true });
-  await three.router.write(VG, 'submit', new Uint8Array(8));
+  await three.router.vnodes.write(VG, 'submit', new Uint8Array(8));
   expect(three.asked).toEqual([1, 2]);
   const one = routerOf({ 2: [corrupt()] }, [[2]]);
-  await expect(one.router.stats(VG)).rejects.toMatchObject({ code: ErrorCode.TDB_FILE_CORRUPTED });
+  await expect(one.router.vnodes.stats({ vgId: VG })).rejects.toMatchObject({
+    code: ErrorCode.TDB_FILE_CORRUPTED,
+  });
   expect(one.asked).toEqual([2]);
 });
 
 /** Reads from a damaged leader and then a follower; each gives one batch per number. */
 async function readPastDamage(leader: number[], follower: number[]): Promise<unknown> {
-  const stream = (batches: number[], error?: Error): FragmentStream => ({
+  const stream = (batches: number[], error?: Error): ResponseStream => ({
     cancel: () => {},
     async *[Symbol.asyncIterator]() {
       for (const batch of batches) yield Uint8Array.of(batch);

@@ -9,31 +9,29 @@
  * A place that turned out wrong is looked up again.
  */
 import {
-  masterSearchMs,
   ErrorCode,
   TaosError,
+  assert,
+  masterSearchMs,
   sentenceOf,
   type Clock,
-  type TagValue,
   type VgId,
 } from '@tdnode/common';
-import { lostVgroup } from '@tdnode/mnode';
 import {
   NetworkError,
   RedirectError,
-  RemoteVnodeService,
-  isDigestRequest,
-  isFeedRequest,
-  isFlushRequest,
-  type FragmentStream,
-  type RpcClient,
-  type VnodeCatalog,
-  type VnodeConfig,
+  isStream,
+  remoteVnodes,
+  routed,
+  vnodeCalls,
+  type CallClient,
+  type QueryRequest,
+  type ResponseStream,
   type VnodeService,
-  type VnodeStats,
   type WriteKind,
   type WriteResult,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
+import { lostVgroup } from '@tdnode/mnode';
 import type { ClusterMap } from './cluster-map.ts';
 import { RoutedStream } from './routed-stream.ts';
 import { SlaveReads, type SlaveRead } from './slave-reads.ts';
@@ -59,7 +57,7 @@ export interface VnodeRouterOptions {
   /** The way to the vnodes of a dnode that is connected, for writes; undefined: by RPC. */
   readonly writesTo?: (dnodeId: number) => Pick<VnodeService, 'write'> | undefined;
   readonly map: ClusterMap;
-  readonly client: RpcClient;
+  readonly client: CallClient;
   readonly clock: Clock;
   /** Whether slaves answer reads. */
   readonly slaveQuery: boolean;
@@ -91,9 +89,19 @@ export interface Search {
 }
 
 /** See the head of this file. */
-export class VnodeRouter implements VnodeService {
+export class VnodeRouter {
+  readonly vnodes: VnodeService = {
+    ...routed(vnodeCalls, (invoke, request, call) => {
+      if ('dnodeId' in request) return invoke(this.#service(request.dnodeId));
+      assert(!isStream(call), 'a stream from the leader has its own route');
+      return this.#ask(request.vgId, call.isIdempotent, async (service) => invoke(service));
+    }),
+    write: (vgId, kind, payload) => this.#submit(vgId, kind, payload),
+    query: (request) => this.#stream(request, true, (service, sent) => service.query(sent)),
+    feed: (request) => this.#stream(request, false, (service, sent) => service.feed(sent)),
+  };
   readonly #options: VnodeRouterOptions;
-  readonly #remotes = new Map<number, RemoteVnodeService>();
+  readonly #remotes = new Map<number, VnodeService>();
   /** Masters as redirects told them. */
   readonly #masters = new Map<number, number>();
   /** The last change of a vgroup under way. */
@@ -117,7 +125,7 @@ export class VnodeRouter implements VnodeService {
     return this.#options.map.isAlone;
   }
 
-  write(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
+  #submit(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     const { map, local, hasLocal } = this.#options;
     if (map.isAlone && hasLocal(vgId)) return local.write(vgId, kind, payload);
     const own = payload.slice(); // the caller may use its buffer again before the search ends
@@ -127,21 +135,25 @@ export class VnodeRouter implements VnodeService {
     return this.#inOrder(vgId, () => this.#write(vgId, kind, own));
   }
 
-  query(vgId: VgId, fragment: object, atLeast?: number): FragmentStream {
+  /** A stream from the leader, or with `isSpread` from a follower if it is that one's turn. */
+  #stream<Q extends Pick<QueryRequest, 'vgId' | 'atLeast'>>(
+    request: Q,
+    isSpread: boolean,
+    open: (service: VnodeService, request: Q) => ResponseStream,
+  ): ResponseStream {
     const { map, local, hasLocal } = this.#options;
-    if (map.isAlone && hasLocal(vgId)) return local.query(vgId, fragment, atLeast);
-    if (isDigestRequest(fragment) || isFlushRequest(fragment))
-      return this.#service(fragment.dnodeId).query(vgId, fragment, atLeast);
+    const { vgId, atLeast = 0 } = request;
+    if (map.isAlone && hasLocal(vgId)) return open(local, request);
     const search = this.search(vgId, true);
     const replicas = this.#options.places.replicasOf(vgId) ?? [];
-    let slave = isFeedRequest(fragment) ? undefined : this.#slaveReads.next(vgId, replicas);
+    let slave = isSpread ? this.#slaveReads.next(vgId, replicas) : undefined;
     return new RoutedStream({
       ...(replicas.length > 1 ? { isResumable: isDamage } : {}),
       open: () => {
         search.dnodeId = slave?.dnodeId ?? this.choose(search);
         const service = this.#service(search.dnodeId);
-        const floor = slave === undefined ? atLeast : Math.max(slave.atLeast, atLeast ?? 0);
-        return service.query(vgId, fragment, floor);
+        if (slave === undefined) return open(service, request);
+        return open(service, { ...request, atLeast: Math.max(slave.atLeast, atLeast) });
       },
       retry: async (error) => {
         if (slave !== undefined && (error instanceof RedirectError || isDamage(error)))
@@ -166,38 +178,6 @@ export class VnodeRouter implements VnodeService {
   /** Vnodes may have been changed by writes that this dnode is told nothing of: by the mnode, for one of its clients. */
   changedUnseen(): void {
     this.#slaveReads.forget();
-  }
-
-  tids(vgId: VgId, uids: Float64Array): Promise<Uint32Array> {
-    return this.#ask(vgId, true, (service) => service.tids(vgId, uids));
-  }
-
-  tags(vgId: VgId, uid: number): Promise<readonly TagValue[] | undefined> {
-    return this.#ask(vgId, true, (service) => service.tags(vgId, uid));
-  }
-
-  stats(vgId: VgId): Promise<VnodeStats> {
-    return this.#ask(vgId, true, (service) => service.stats(vgId));
-  }
-
-  create(config: VnodeConfig): Promise<void> {
-    return this.#options.local.create(config);
-  }
-
-  alter(config: VnodeConfig): Promise<void> {
-    return this.#options.local.alter(config);
-  }
-
-  drop(vgId: VgId): Promise<void> {
-    return this.#options.local.drop(vgId);
-  }
-
-  catalog(vgId: VgId, withTables: boolean): Promise<VnodeCatalog> {
-    return this.#ask(vgId, true, (service) => service.catalog(vgId, withTables));
-  }
-
-  flush(vgId: VgId): Promise<void> {
-    return this.#ask(vgId, true, (service) => service.flush(vgId));
   }
 
   /** From now on nobody is asked twice: this dnode stops. */
@@ -312,7 +292,7 @@ export class VnodeRouter implements VnodeService {
     const search = this.search(vgId, true);
     let dnodeId = this.choose(search);
     for (let hops = 0; hops < MASTER_HOPS; hops++) {
-      const { version, replication } = await this.#service(dnodeId).stats(vgId);
+      const { version, replication } = await this.#service(dnodeId).stats({ vgId });
       if (replication === undefined) return version;
       if (replication.role === 'master') return replication.lastVersion;
       if (replication.master < 0) return undefined;
@@ -357,11 +337,8 @@ export class VnodeRouter implements VnodeService {
     if (dnodeId === self()) return local;
     let remote = this.#remotes.get(dnodeId);
     if (remote === undefined) {
-      remote = new RemoteVnodeService(
-        client,
-        () => map.endPointOf(dnodeId),
-        () => writesTo?.(dnodeId),
-      );
+      const calls = remoteVnodes(client, () => map.endPointOf(dnodeId));
+      remote = { ...calls, write: (...write) => (writesTo?.(dnodeId) ?? calls).write(...write) };
       this.#remotes.set(dnodeId, remote);
     }
     return remote;

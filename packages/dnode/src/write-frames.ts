@@ -2,8 +2,9 @@
  * What two dnodes say about writes, in frames of the transport that are for no vgroup. docs/protocol/transport.md.
  * Little-endian; a number of a request is the asking side's own and never comes twice on one connection.
  */
+import { decode, encode } from '@tdnode/codec';
 import { ByteReader, ByteWriter, type VgId } from '@tdnode/common';
-import { decode, encode, errorOf, failureOf, failureShape, type WriteKind } from '@tdnode/rpc';
+import { errorOf, failureOf, failureShape, type WriteKind } from '@tdnode/contracts';
 
 /** In place of a vgroup's number: the frame is for the dnode itself. */
 export const NO_VGROUP = 0;

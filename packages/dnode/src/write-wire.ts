@@ -6,7 +6,12 @@
  * that was not. What is on the way to one dnode is bounded in number here and in bytes by the transport.
  */
 import { ErrorCode, InFlightMap, TaosError, type Clock, type VgId } from '@tdnode/common';
-import { NetworkError, type VnodeService, type WriteKind, type WriteResult } from '@tdnode/rpc';
+import {
+  NetworkError,
+  type VnodeService,
+  type WriteKind,
+  type WriteResult,
+} from '@tdnode/contracts';
 import { NO_VGROUP, failedFrame, readWriteFrame, writeHead, writtenFrame } from './write-frames.ts';
 
 /** Writes on the way to one dnode; more are refused, and tried again by whoever wants them written. */

@@ -1,9 +1,7 @@
 /** Clients as they are: ahead, slow, half gone, too many; and what a stop does to them. */
 import { once } from 'node:events';
-import http from 'node:http';
-import net from 'node:net';
 import { silentLogger } from '@tdnode/common';
-import type { SqlService, WebSocketRoute } from '@tdnode/taosc';
+import type { SqlService } from '@tdnode/taosc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { RestServer } from './rest-server.ts';
@@ -20,6 +18,9 @@ import {
   until,
   warnings,
 } from './testing/rest-harness.ts';
+import type { WebSocketRoute } from './web-route.ts';
+import http from 'node:http';
+import net from 'node:net';
 
 let close: () => Promise<void>;
 beforeAll(async () => {

@@ -2,18 +2,18 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
-import type { IncomingMessage } from 'node:http';
-import type { WebSocketRoute } from '@tdnode/taosc';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { RestServer } from './rest-server.ts';
 import { basic, options, post, until } from './testing/rest-harness.ts';
+import type { WebSocketRoute } from './web-route.ts';
+import path from 'node:path';
 
 const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-gate-'));
 const [keyFile, certFile] = [path.join(dir, 'key.pem'), path.join(dir, 'cert.pem')];

@@ -1,5 +1,5 @@
 /** Databases and measurements by name or pattern. */
-import type { DbMeta, TableMeta } from '@tdnode/rpc';
+import type { DbMeta, TableMeta } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import { firstTexts } from '@tdnode/taosc';
 import { patternOf } from './expand.ts';

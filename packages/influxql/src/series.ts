@@ -1,7 +1,15 @@
 /** Cuts the sorted rows of a query into series, and formats them as InfluxDB's JSON. */
-import { isNullString, SqlType, stringText, vectorValue } from '@tdnode/common';
-import type { Batch, Precision, TimeZone, Vector } from '@tdnode/common';
-import type { ResultColumn } from '@tdnode/rpc';
+import {
+  SqlType,
+  isNullString,
+  stringText,
+  vectorValue,
+  type Batch,
+  type Precision,
+  type TimeZone,
+  type Vector,
+} from '@tdnode/common';
+import type { ResultColumn } from '@tdnode/contracts';
 import type { CompiledSelect } from './compile/select.ts';
 import { tickOf } from './compile/timeline.ts';
 import type { SeriesHead, SeriesPart } from './results-json.ts';

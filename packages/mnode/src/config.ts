@@ -1,7 +1,7 @@
 /** What the mnode must be told of taos.cfg, with TDengine 2.1.2's defaults. */
 import type { ObjectStore } from '@tdnode/backup';
 import type { DbOptions } from '@tdnode/common';
-import type { ClusterParameters, FeedKeep } from '@tdnode/rpc';
+import type { ClusterParameters, FeedKeep } from '@tdnode/contracts';
 import type { PlacementConfig } from './allocate/placement.ts';
 import { defaultParameters } from './cluster/parameters.ts';
 

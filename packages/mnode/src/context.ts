@@ -1,17 +1,21 @@
 /** What the statements of the catalog work with, and the one way in which they change it. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { DnodeOperations, ImageService, Session, VnodeService } from '@tdnode/rpc';
-import type { Cluster } from './cluster/cluster.ts';
+import type {
+  DnodeOperations,
+  ImageService,
+  SdbRecord,
+  Session,
+  UserState,
+  VnodeService,
+} from '@tdnode/contracts';
 import type { ClusterContext } from './cluster/cluster-context.ts';
 import type { ClusterWork } from './cluster/cluster-work.ts';
+import type { Cluster } from './cluster/cluster.ts';
 import type { StreamRuns } from './cluster/stream-runs.ts';
 import type { ChangeSender } from './delivery/change-sender.ts';
 import type { VgroupCommand } from './delivery/vnode-commands.ts';
-import { newKindAmong } from './sdb/known-kinds.ts';
-import type { SdbRecord } from './sdb/records.ts';
-import { notReady } from './sdb/refusals.ts';
-import type { SdbState, UserState } from './sdb/state.ts';
 import type { DbState } from './sdb/db-state.ts';
+import type { SdbState } from './sdb/state.ts';
 
 export interface Context extends ClusterContext {
   readonly sender: ChangeSender;
@@ -22,9 +26,9 @@ export interface Context extends ClusterContext {
   readonly arbitratorSince: () => number | undefined;
   /** Connections and statements, as coordinators know them. */
   readonly work: ClusterWork;
-  readonly operations: DnodeOperations;
+  readonly operations: (dnodeId: number) => DnodeOperations;
   readonly streamRuns: StreamRuns;
-  readonly images: ImageService;
+  readonly images: (dnodeId: number) => ImageService;
   /** Archives a database's newest WAL, if it has an archive, before its vnodes close. Never rejects, and waits only briefly. */
   readonly archiveNow: (db: string) => Promise<void>;
   /** Of the statement under way. `isAgreed`: what it changed is the cluster's for ever, and nothing came after that. */
@@ -43,26 +47,10 @@ export async function commit(
   rowsFollow = false,
 ): Promise<readonly unknown[]> {
   const { sender, outcome } = context;
-  requireReaders(context, newKindAmong(records));
   if (outcome !== undefined) outcome.isAgreed = false;
   const reasons = await sender.commit(records, commands, rowsFollow);
   if (outcome !== undefined) outcome.isAgreed = true;
   return reasons;
-}
-
-/** Throws where a dnode may not read a kind of record: during an upgrade, or before all have reported. */
-function requireReaders({ sdb, cluster }: Context, kind: number): void {
-  if (kind <= sdb.state.newestKind) return;
-  for (const { id, endPoint } of sdb.state.dnodes.values()) {
-    const { lastKind } = cluster.liveness.of(id);
-    if (lastKind >= kind) continue;
-    if (cluster.isGathering)
-      throw notReady('the new mnode master has not received status from all dnodes yet');
-    const why = lastKind === 0 ? 'has not reported its version' : 'runs an older version';
-    throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
-      detail: `dnode ${id} (${endPoint}) ${why}: this statement works when all dnodes are upgraded and online`,
-    });
-  }
 }
 
 export function stateOf(context: Pick<Context, 'sdb'>): SdbState {

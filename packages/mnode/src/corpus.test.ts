@@ -3,12 +3,12 @@
  * areas run against an mnode with fake vnodes; statements on rows are left out. Comparing is conformance's own.
  */
 import { readFileSync, readdirSync } from 'node:fs';
-import type { Session } from '@tdnode/rpc';
+import type { Session } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-// @ts-expect-error plain JavaScript without types
 import { compare, readJsonl, sqlOf } from '../../../conformance/lib.mjs';
 import { defaultMnodeConfig, type MnodeConfig } from './config.ts';
 import { answerOf, ensureChildren, openHarness, type Answer } from './testing/harness.ts';
+// @ts-expect-error plain JavaScript without types
 
 interface GoldenStatement {
   readonly id: string;

@@ -1,25 +1,29 @@
-/** Which function answers which statement. */
-import { TaosError, ErrorCode, requireAccess } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
-import { accessesOf, type Statement } from '@tdnode/sql';
+/** Which function runs which statement. */
+import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
+import type { AdminResult, Session } from '@tdnode/contracts';
+import { accessesOf, type JobStatement, type Kill, type Statement } from '@tdnode/sql';
+import { createAlert, dropAlert } from './alerts/alert-rules.ts';
 import { alterTable } from './catalog/alter-table.ts';
 import { createChildTables } from './catalog/child-tables.ts';
-import * as cluster from './catalog/cluster.ts';
-import * as databases from './catalog/databases.ts';
-import * as dnodes from './catalog/dnodes.ts';
-import * as streams from './catalog/streams.ts';
 import { dropDnode } from './catalog/drop-dnode.ts';
-import { grantRights, revokeRights } from './catalog/grants.ts';
 import { dropVgroup } from './catalog/drop-vgroup.ts';
+import { grantRights, revokeRights } from './catalog/grants.ts';
 import { createStable, createTable, dropTable } from './catalog/tables.ts';
-import * as tokens from './catalog/tokens.ts';
-import * as users from './catalog/users.ts';
 import { requireUser, type Context } from './context.ts';
-import type { Operations } from './operations/operations.ts';
+import { purgeObjects } from './dropped/purge.ts';
+import { undropObject } from './dropped/undrop.ts';
+import { createTopic, dropConsumerGroup, dropTopic } from './feed/topics.ts';
+import type { Leadership } from './leadership.ts';
 import { showCreateUser } from './show/create-user.ts';
 import { showCreateDatabase } from './show/databases.ts';
 import { describe, showCreateTable } from './show/definition.ts';
 import { show } from './show/show.ts';
+import * as cluster from './catalog/cluster.ts';
+import * as databases from './catalog/databases.ts';
+import * as dnodes from './catalog/dnodes.ts';
+import * as streams from './catalog/streams.ts';
+import * as tokens from './catalog/tokens.ts';
+import * as users from './catalog/users.ts';
 
 /** What some statements need besides. */
 export interface ExecutionAids {
@@ -27,8 +31,17 @@ export interface ExecutionAids {
   readonly sql: string;
   /** Passwords of this user are not to be trusted from memory any more. */
   readonly forgetUser: (name: string) => void;
-  readonly operations: Operations;
+  readonly leadership: Leadership;
 }
+
+type ByKind = { [S in Statement as S['kind']]: S };
+
+type Handler<S> = (
+  context: Context,
+  statement: S,
+  session: Session,
+  aids: ExecutionAids,
+) => Promise<AdminResult> | AdminResult;
 
 /** Runs one statement; rejects with TaosError. */
 export async function executeStatement(
@@ -38,144 +51,132 @@ export async function executeStatement(
   aids: ExecutionAids,
 ): Promise<AdminResult> {
   requireAccess(requireUser(context, session.user), accessesOf(statement, session.db));
-  const { operations, sql } = aids;
-  const operation =
-    operations.execute(context, statement, session, sql) ??
-    operations.feeds.execute(context, statement, session, sql);
-  if (operation !== undefined) return operation;
-  switch (statement.kind) {
-    case 'createDatabase':
-      return databases.createDatabase(context, statement, session);
-    case 'alterDatabase':
-      return databases.alterDatabase(context, statement);
-    case 'dropDatabase':
-      return databases.dropDatabase(context, statement);
-    case 'use':
-      return databases.useDatabase(context, statement);
-    case 'syncDatabase':
-      return databases.syncDatabase(context, statement);
-    case 'createStable':
-      return createStable(context, statement, session);
-    case 'createTable':
-      return createTable(context, statement, session);
-    case 'createChildTables':
-      return createChildTables(context, statement, session, aids.sql);
-    case 'dropTable':
-      return dropTable(context, statement, session);
-    case 'alterTable':
-      return alterTable(context, statement, session);
-    case 'describe':
-      return describe(context, statement, session);
-    case 'show':
-      return show(context, statement, session);
-    case 'showCreateDatabase':
-      return showCreateDatabase(context, statement, session);
-    case 'showCreateUser':
-      return showCreateUser(context, statement, session);
-    case 'showCreateTable':
-      return showCreateTable(context, statement, session);
-    default:
-      return administer(context, statement, session, aids);
-  }
+  return handlerOf(statement.kind)(context, statement, session, aids);
 }
 
-/** Statements that change what is known of a user. */
-type UserChange = Extract<
-  Statement,
-  {
-    kind:
-      | 'alterUser'
-      | 'dropUser'
-      | 'grant'
-      | 'revoke'
-      | 'createToken'
-      | 'alterToken'
-      | 'dropToken';
-  }
->;
-
-/** Of whom nothing that is remembered counts any more. */
-function userOf(context: Context, statement: UserChange): string | undefined {
-  if ('user' in statement) return statement.user;
-  const isToken = statement.kind === 'alterToken' || statement.kind === 'dropToken';
-  return isToken ? tokens.ownerOfToken(context, statement.name) : statement.name;
+function handlerOf<K extends keyof ByKind>(kind: K): Handler<ByKind[K]> {
+  return HANDLERS[kind];
 }
 
-function changeUser(
-  context: Context,
-  statement: UserChange,
-  session: Session,
-): Promise<AdminResult> {
-  switch (statement.kind) {
-    case 'alterUser':
-      return users.alterUser(context, statement, session);
-    case 'dropUser':
-      return users.dropUser(context, statement, session);
-    case 'grant':
-      return grantRights(context, statement, session);
-    case 'revoke':
-      return revokeRights(context, statement, session);
-    case 'createToken':
-      return tokens.createToken(context, statement, session);
-    case 'alterToken':
-      return tokens.alterToken(context, statement, session);
-    case 'dropToken':
-      return tokens.dropToken(context, statement, session);
-  }
+/** A statement that the coordinator runs. */
+const refuse: Handler<Statement> = (_context, { kind }) => {
+  throw new TaosError(ErrorCode.MND_MSG_NOT_PROCESSED, undefined, {
+    detail: `${kind} is not an mnode statement`,
+  });
+};
+
+function withSql<S>(
+  run: (context: Context, statement: S, session: Session, sql: string) => Promise<AdminResult>,
+): Handler<S> {
+  return (context, statement, session, { sql }) => run(context, statement, session, sql);
 }
 
-async function administer(
-  context: Context,
-  statement: Statement,
-  session: Session,
-  aids: ExecutionAids,
-): Promise<AdminResult> {
-  switch (statement.kind) {
-    case 'createUser':
-      return users.createUser(context, statement, session);
-    case 'alterUser':
-    case 'dropUser':
-    case 'grant':
-    case 'revoke':
-    case 'createToken':
-    case 'alterToken':
-    case 'dropToken': {
-      const user = userOf(context, statement);
-      try {
-        return await changeUser(context, statement, session);
-      } finally {
-        if (user !== undefined) aids.forgetUser(user);
-      }
+/** Afterwards nothing that is remembered of the user counts any more. */
+function changingUser<S>(
+  run: Handler<S>,
+  userOf: (statement: S, context: Context) => string | undefined,
+): Handler<S> {
+  return async (context, statement, session, aids) => {
+    const user = userOf(statement, context);
+    try {
+      return await run(context, statement, session, aids);
+    } finally {
+      if (user !== undefined) aids.forgetUser(user);
     }
-    case 'createAccount':
-    case 'alterAccount':
-    case 'dropAccount':
-      return users.refuseAccounts();
-    case 'createDnode':
-      return dnodes.createDnode(context, statement, session);
-    case 'dropDnode':
-      return dropDnode(context, statement, session);
-    case 'dropVgroup':
-      return dropVgroup(context, statement, session);
-    case 'alterDnode':
-      return cluster.alterDnode(context, statement, session);
-    case 'alterLocal':
-      return cluster.alterLocal(context, statement, session);
-    case 'resetQueryCache':
-      return cluster.nothing;
-    case 'kill':
-      return statement.what === 'stream'
-        ? streams.killStream(context, statement, session)
-        : cluster.kill(context, statement, session);
-    case 'compactVnodes':
-      return cluster.compactVnodes(context, statement);
-    case 'createStream':
-      return streams.createStream(context, statement, session, aids.sql);
-    case 'dropStream':
-      return streams.dropStream(context, statement, session);
-    default:
-      throw new TaosError(ErrorCode.MND_MSG_NOT_PROCESSED, undefined, {
-        detail: `${statement.kind} is not an mnode statement`,
-      });
-  }
+  };
 }
+
+function tokenOwner({ name }: { readonly name: string }, context: Context): string | undefined {
+  return tokens.ownerOfToken(context, name);
+}
+
+const startJob: Handler<JobStatement> = (_context, statement, session, { leadership }) =>
+  leadership.jobs.start(statement, session);
+
+const kill: Handler<Kill> = (context, statement, session, { leadership }) => {
+  switch (statement.what) {
+    case 'job':
+      return leadership.jobs.kill(Number(statement.id), session);
+    case 'stream':
+      return streams.killStream(context, statement, session);
+    case 'connection':
+    case 'query':
+      return cluster.kill(context, statement, session);
+  }
+};
+
+const HANDLERS: { readonly [K in keyof ByKind]: Handler<ByKind[K]> } = {
+  createDatabase: databases.createDatabase,
+  alterDatabase: (context, statement, session, { leadership }) =>
+    statement.vgroups === undefined
+      ? databases.alterDatabase(context, statement)
+      : leadership.jobs.alterVgroups(context, statement, session),
+  dropDatabase: databases.dropDatabase,
+  use: databases.useDatabase,
+  syncDatabase: databases.syncDatabase,
+  createStable: (context, statement, session) => createStable(context, statement, session),
+  createTable: (context, statement, session) => createTable(context, statement, session),
+  createChildTables: withSql(createChildTables),
+  dropTable,
+  alterTable,
+  undrop: (context, statement, session, { leadership }) =>
+    leadership.afterDropWork(() => undropObject(context, statement, session)),
+  purge: (context, statement, session, { leadership }) =>
+    leadership.afterDropWork(() => purgeObjects(context, statement, session)),
+
+  describe,
+  show: (context, statement, session, { leadership }) =>
+    show(context, statement, session, leadership),
+  showCreateDatabase,
+  showCreateTable,
+  showCreateUser,
+
+  createUser: users.createUser,
+  alterUser: changingUser(users.alterUser, ({ name }) => name),
+  dropUser: changingUser(users.dropUser, ({ name }) => name),
+  grant: changingUser(grantRights, ({ user }) => user),
+  revoke: changingUser(revokeRights, ({ user }) => user),
+  createToken: changingUser(tokens.createToken, ({ user }) => user),
+  alterToken: changingUser(tokens.alterToken, tokenOwner),
+  dropToken: changingUser(tokens.dropToken, tokenOwner),
+  createAccount: users.refuseAccounts,
+  alterAccount: users.refuseAccounts,
+  dropAccount: users.refuseAccounts,
+
+  createDnode: dnodes.createDnode,
+  dropDnode,
+  dropVgroup,
+  alterDnode: cluster.alterDnode,
+  alterLocal: cluster.alterLocal,
+  resetQueryCache: () => cluster.nothing,
+  kill,
+
+  createStream: withSql(streams.createStream),
+  dropStream: streams.dropStream,
+  createAlert: withSql(createAlert),
+  dropAlert,
+  createTopic: withSql(createTopic),
+  dropTopic: (context, statement, session, { leadership }) =>
+    dropTopic(context, statement, session, leadership.feeds.members),
+  dropConsumerGroup: (context, statement, session, { leadership }) =>
+    dropConsumerGroup(context, statement, session, leadership.feeds.members),
+
+  backup: startJob,
+  verifyBackup: startJob,
+  restore: startJob,
+  splitVgroup: startJob,
+  balanceDatabase: startJob,
+  explainBalance: (_context, { name }, _session, { leadership }) =>
+    leadership.jobs.explainBalance(name),
+
+  select: refuse,
+  explain: refuse,
+  subscribe: refuse,
+  insert: refuse,
+  insertSelect: refuse,
+  delete: refuse,
+  flushDatabase: refuse,
+  compactDatabase: refuse,
+  compactVnodes: refuse,
+  checkDatabase: refuse,
+};

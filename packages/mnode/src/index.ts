@@ -10,8 +10,6 @@ export type { OfflineReason } from './cluster/parameters.ts';
 export type { StreamRuns } from './cluster/stream-runs.ts';
 export type { PlacementConfig } from './allocate/placement.ts';
 export { encodeCheckpoint } from './sdb/checkpoint.ts';
-export { SEGMENT_FORMAT_2_LEVEL, type SdbRecord } from './sdb/records.ts';
-export { toldVersion } from './sdb/known-kinds.ts';
 export { lostVgroup } from './sdb/refusals.ts';
 export { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
 export { Sdb } from './sdb/sdb.ts';
@@ -20,15 +18,48 @@ export type { UsedIds } from './sdb/integrity.ts';
 export { hashPassword, readHash, writeHash } from './auth/password.ts';
 export type { PasswordHash } from './auth/password.ts';
 export { PASSWORD_BYTES_MAX } from './catalog/users.ts';
-export type { BackupAge } from './backup/backups.ts';
 export type { BackupConfig } from './config.ts';
 export { ALERT_TEXT_BYTES } from './alerts/alert-rules.ts';
 export { MESSAGE_EVENTS, type AlertStore, type AlertTransition } from './alerts/alert-store.ts';
 export { alertKey, sizeOfAlert } from './sdb/alert-state.ts';
-export type {
-  AlertEvent,
-  AlertMessage,
-  AlertOrigin,
-  AlertRule,
-  AlertSeries,
-} from './sdb/alert-state.ts';
+
+// For package jobs, which works on the leader's state.
+export { chooseReplicas } from './allocate/replicas.ts';
+export { hasRoom, lastingScore } from './balance/score.ts';
+export { alterDatabase, dbByName, done, requireFreeDbName } from './catalog/databases.ts';
+export { placeableDnodes } from './catalog/place.ts';
+export { checkTableName, nameTaken } from './catalog/tables.ts';
+export { vnodeConfig } from './cluster/cluster-context.ts';
+export { allVgroups, askOrder, findVgroup, masterOf, type ClusterView } from './cluster/view.ts';
+export { commit, requireSuperRight, requireUser, stateOf, type Context } from './context.ts';
+export { LogHolds } from './delivery/log-holds.ts';
+export { changeRecord, marksRecord } from './delivery/marks.ts';
+export { type BackupAge, type JobService, type OpenJobs } from './job-service.ts';
+export { feedRecords } from './sdb/apply-feed.ts';
+export { applyRecord } from './sdb/apply.ts';
+export { decodeBatch, encodeBatch } from './sdb/batch.ts';
+export { normalTableChanges, schemaChange, type SchemaDefinition } from './sdb/change-queue.ts';
+export {
+  NO_MARKS,
+  newMove,
+  schemaOfTable,
+  stableKeepsOf,
+  type DbState,
+  type SchemaState,
+  type VgroupState,
+} from './sdb/db-state.ts';
+export {
+  databaseRecords,
+  fillRecord,
+  schemaRecords,
+  streamRecords,
+  userRecords,
+} from './sdb/definitions.ts';
+export { childName } from './sdb/dropped.ts';
+export { emptyFeed, type FeedState } from './sdb/feed-state.ts';
+export { notReady } from './sdb/refusals.ts';
+export { scratchState } from './sdb/scratch.ts';
+export { findAlert, findTopic } from './sdb/state.ts';
+export { encodeTableRows } from './sdb/table-rows.ts';
+export { type VgroupPlace } from './sdb/vgroup-index.ts';
+export { bigint, float, int, rowsResult, text, time, type Cell } from './show/rows.ts';

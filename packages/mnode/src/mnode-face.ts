@@ -9,19 +9,19 @@ import type {
   MnodeService,
   StatusAnswer,
   StatusReport,
-  VerifiedCredentials,
   Stranger,
+  StreamDefinition,
   VnodeReport,
   VnodeService,
-  StreamDefinition,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
+import type { VerifiedCredentials } from '@tdnode/rpc';
 import type { AlertStore } from './alerts/alert-store.ts';
-import type { BackupAge } from './backup/backups.ts';
+import type { DnodeInfo } from './cluster/cluster-context.ts';
 import type { SecretCourier } from './cluster/doorkeeper.ts';
 import type { AskWho } from './cluster/prober.ts';
 import type { StreamRuns } from './cluster/stream-runs.ts';
 import type { MnodeConfig } from './config.ts';
-import type { DnodeInfo } from './cluster/cluster-context.ts';
+import type { BackupAge, OpenJobs } from './job-service.ts';
 import type { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
 import type { MnodeReplication } from './sdb/replication.ts';
 
@@ -38,14 +38,14 @@ export interface MnodeOptions {
   readonly dnode: DnodeInfo;
   /** What `show variables` prints. */
   readonly variables: () => readonly (readonly [name: string, value: string])[];
-  /** How dnodes are reached; without it there is this one only. */
-  readonly commands?: DnodeCommands;
-  /** How vgroups are copied; without it there is no undrop of vgroups, backup, restore or split. */
-  readonly images?: ImageService;
+  /** How each dnode is reached, this one included. */
+  readonly commands: (dnodeId: number) => DnodeCommands;
+  readonly images: (dnodeId: number) => ImageService;
+  readonly openJobs: OpenJobs;
   /** Since when, ms, `tarbitrator` is connected that taos.cfg names; undefined: it is not. */
   readonly arbitratorSince?: () => number | undefined;
   /** How `show connections`, `show queries`, `kill` and `alter dnode` reach dnodes; without it there is nothing to show. */
-  readonly operations?: DnodeOperations;
+  readonly operations?: (dnodeId: number) => DnodeOperations;
   /** Whether replication reaches a dnode now; without it all are reached. */
   readonly isConnected?: (dnodeId: number) => boolean;
   /** Asks an end point who is there, when a dnode does not report; without it nobody looks into that. */

@@ -6,8 +6,8 @@
 import { randomUUID } from 'node:crypto';
 import {
   ErrorCode,
-  ROOT_USER,
   LONG_STATEMENT_BYTES,
+  ROOT_USER,
   TURNS_OF_SHORT,
   TaosError,
   nextTurn,
@@ -16,49 +16,51 @@ import {
   type VgId,
 } from '@tdnode/common';
 import {
-  VerifiedCredentials,
+  feedCalls,
+  routed,
   type AdminResult,
   type CatalogChange,
   type DbMeta,
+  type DnodeState,
   type FeedService,
-  type LoginClient,
   type KnockAnswer,
+  type LoginClient,
   type MemberChange,
   type Session,
   type StatusAnswer,
   type StatusReport,
   type Stranger,
+  type StreamDefinition,
   type TableMeta,
   type TaggedStable,
   type UserMeta,
+  type UserState,
   type VnodeReport,
-  type StreamDefinition,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
+import { VerifiedCredentials } from '@tdnode/rpc';
 import { parseStatement, type Statement } from '@tdnode/sql';
 import type { AlertStore } from './alerts/alert-store.ts';
 import { Logins } from './auth/logins.ts';
 import { isValidToken } from './auth/tokens.ts';
 import { userMetaOf } from './auth/user-meta.ts';
-import type { BackupAge } from './backup/backups.ts';
 import { tableMeta, toldOf } from './catalog/tables.ts';
 import { firstUsers } from './catalog/users.ts';
 import { ChildTableCalls } from './catalog/wanted-children.ts';
-import { Cluster } from './cluster/cluster.ts';
-import { localCommands, noImages } from './cluster/local-commands.ts';
+import { vnodeConfig, type DnodeInfo } from './cluster/cluster-context.ts';
 import { ClusterWork, nothingRuns } from './cluster/cluster-work.ts';
+import { Cluster } from './cluster/cluster.ts';
 import { noStreamRuns } from './cluster/stream-runs.ts';
 import { absenceOf, askOrder, findVgroup, hasCorruptCheckpoint } from './cluster/view.ts';
 import { requireDb, requireUser, type Context } from './context.ts';
-import { vnodeConfig, type DnodeInfo } from './cluster/cluster-context.ts';
 import { ChangeSender } from './delivery/change-sender.ts';
 import { executeStatement } from './execute.ts';
+import type { BackupAge, OpenJobs } from './job-service.ts';
+import { Leadership } from './leadership.ts';
 import type { Mnode, MnodeOptions } from './mnode-face.ts';
-import { Operations } from './operations/operations.ts';
 import { UndecidedError, notReady } from './sdb/refusals.ts';
 import { MNODE_VGID, type MnodeReplication } from './sdb/replication.ts';
 import { Sdb } from './sdb/sdb.ts';
 import { idsToSkip } from './sdb/skipped-ids.ts';
-import type { DnodeState, UserState } from './sdb/state.ts';
 
 export type { Mnode, MnodeOptions } from './mnode-face.ts';
 
@@ -108,16 +110,17 @@ class LocalMnode implements Mnode {
   readonly #logins: Logins;
   readonly #childTables: ChildTableCalls;
   readonly #replication: MnodeReplication | undefined;
-  #operations: Operations;
+  readonly #openJobs: OpenJobs;
+  #leadership: Leadership;
   #isCheckpointing = false;
   #retryAt = 0;
 
   constructor(options: MnodeOptions, sdb: Sdb) {
-    const { vnodes, config, clock, logger, dnode, variables } = options;
+    const { vnodes, commands, images, config, clock, logger, dnode, variables } = options;
     this.#replication = options.replication;
+    this.#openJobs = options.openJobs;
     this.#verified = options.verified ?? new VerifiedCredentials(clock);
     this.#logins = new Logins(clock, this.#verified);
-    const commands = options.commands ?? localCommands(vnodes, dnode.id);
     const notify = (change: CatalogChange): void => {
       for (const listener of this.#listeners) listener(change);
     };
@@ -133,10 +136,10 @@ class LocalMnode implements Mnode {
       askWho,
       courier,
       isConnected,
-      fillLogs: async (vgId) => (await this.#operations.feeds.filler.fill(vgId)).isDone,
+      fillLogs: async (vgId) => (await this.#leadership.feeds.filler.fill(vgId)).isDone,
     });
     const isOnline = (dnodeId: number): boolean => cluster.liveness.isOnline(dnodeId);
-    const operations = options.operations ?? nothingRuns;
+    const operations = options.operations ?? (() => nothingRuns);
     const sender = new ChangeSender({
       sdb,
       vnodes,
@@ -166,10 +169,10 @@ class LocalMnode implements Mnode {
       operations,
       work: new ClusterWork(operations, () => [...sdb.state.dnodes.keys()].filter(isOnline)),
       streamRuns: options.streamRuns ?? noStreamRuns,
-      images: options.images ?? noImages,
-      archiveNow: (db) => this.#operations.backups.archiveNow(db),
+      images,
+      archiveNow: (db) => this.#leadership.jobs.archiveNow(db),
     };
-    this.#operations = new Operations(this.#context);
+    this.#leadership = new Leadership(this.#context, this.#openJobs);
     this.#childTables = new ChildTableCalls(this.#context);
   }
 
@@ -196,16 +199,16 @@ class LocalMnode implements Mnode {
 
   /** The first version of this mnode's WAL that the archive lacks. */
   get archivedFrom(): number {
-    return this.isMaster ? this.#operations.backups.catalogFrom : Infinity;
+    return this.isMaster ? this.#leadership.jobs.catalogFrom : Infinity;
   }
 
   get alerts(): AlertStore | undefined {
-    const { alerts } = this.#operations;
+    const { alerts } = this.#leadership;
     return this.isMaster && !alerts.signal.aborted ? alerts : undefined;
   }
 
   backupAges(): readonly BackupAge[] {
-    return this.isMaster ? this.#operations.backups.ages() : [];
+    return this.isMaster ? this.#leadership.jobs.backupAges() : [];
   }
 
   demandMaster(): void {
@@ -225,9 +228,9 @@ class LocalMnode implements Mnode {
       'MND',
       isMaster ? 'this mnode is the master now' : 'another mnode is becoming master',
     );
-    this.#operations.stop();
+    this.#leadership.stop();
     if (isMaster) {
-      this.#operations = new Operations(this.#context);
+      this.#leadership = new Leadership(this.#context, this.#openJobs);
       void this.#lead().catch((error: unknown) =>
         logger.error('MND', `pending work of the previous master is delayed: ${String(error)}`),
       );
@@ -283,7 +286,7 @@ class LocalMnode implements Mnode {
         await nextTurn(TURNS_OF_SHORT);
       return await executeStatement({ outcome, ...this.#context }, statement, session, {
         sql,
-        operations: this.#operations,
+        leadership: this.#leadership,
         forgetUser: (name) => this.#context.notify({ db: '', table: undefined, user: name }),
       });
     } catch (error) {
@@ -383,14 +386,14 @@ class LocalMnode implements Mnode {
     }
   }
 
-  readonly feed: FeedService = async (operation, request) => {
+  readonly feed: FeedService = routed(feedCalls, async (invoke) => {
     this.demandMaster();
     try {
-      return await this.#operations.feeds.run(operation, request);
+      return await invoke(this.#leadership.feeds.service);
     } finally {
       await this.#context.sdb.settled();
     }
-  };
+  });
 
   replicasOf(vgId: number): readonly number[] | undefined {
     const place = findVgroup(this.#context.sdb.state, vgId);
@@ -461,7 +464,7 @@ class LocalMnode implements Mnode {
     if (clock.monotonic() < this.#retryAt) return;
     this.#retryAt = clock.monotonic() + RETRY_MS;
     void this.#retry();
-    this.#operations.tick();
+    this.#leadership.tick();
   }
 
   onChange(listener: (change: CatalogChange) => void): () => void {
@@ -471,7 +474,7 @@ class LocalMnode implements Mnode {
 
   async close(): Promise<void> {
     const { sdb, cluster } = this.#context;
-    this.#operations.stop();
+    this.#leadership.stop();
     await cluster.close();
     if (this.isMaster) await this.#retry();
     if (sdb.isAlone) {

@@ -4,7 +4,7 @@
  * Method: whole mnodes over a network in memory and virtual time; random crashes with fixed seeds.
  */
 import { ErrorCode, silentLogger, type TaosError } from '@tdnode/common';
-import { RedirectError } from '@tdnode/rpc';
+import { RedirectError } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { Log, OWN_TYPES, beginLog, visitSound } from '@tdnode/wal';
 import { expect, test } from 'vitest';

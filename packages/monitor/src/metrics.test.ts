@@ -1,8 +1,8 @@
 /** Aim: the page says what the sources say, in the text format. Method: known sources, lines of the page. */
-import { expect, test } from 'vitest';
-import type { VnodeStats } from '@tdnode/rpc';
 import { silentLogger, type Logger } from '@tdnode/common';
+import type { VnodeStats } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 import { HeldMeter } from './held-meter.ts';
 import { metricsPage } from './metrics.ts';
 import { StatementMeter } from './statement-meter.ts';
@@ -57,6 +57,7 @@ function page(
     refusedLogins: () => 7,
     doorConnections: () => [3, 2],
     doors: () => ({ points: 11, refusedPoints: 12, refusedSeries: 13, unstoredItems: 14 }),
+    featureLevel: () => 36,
     mnodeDamagedFiles: () => 1,
     vnodes: async () => vnodes.map((vnode) => ({ ...vnode, db: 'd' })),
     streams: async () => [{ db: 'd', table: 'r', lagMs: 1500, isFailing: true }],

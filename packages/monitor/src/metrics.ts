@@ -2,16 +2,17 @@
  * `/metrics`: what this dnode knows of itself, in Prometheus' text format (docs/operations/monitoring.md has the list).
  * The library formats; the counts are read when somebody asks. Loaded at the first request.
  */
+import { release } from '@tdnode/common';
+import type { VnodeStats } from '@tdnode/contracts';
+import type { CertificateValidity } from '@tdnode/rpc';
 import {
-  collectDefaultMetrics,
   Counter,
   Gauge,
   Registry,
+  collectDefaultMetrics,
   type Metric,
   type MetricValueWithName,
 } from 'prom-client';
-import { release } from '@tdnode/common';
-import type { CertificateValidity, VnodeStats } from '@tdnode/rpc';
 import { registerAlerts, type AlertFigures } from './alert-metrics.ts';
 import { heldBounds, type HeldMeter } from './held-meter.ts';
 import { registerMemory } from './memory-metrics.ts';
@@ -47,6 +48,7 @@ export interface MetricsSources {
   readonly meter: StatementMeter;
   readonly held: HeldMeter;
   dnodeId(): number;
+  featureLevel(): number;
   memory(): MemoryReport;
   /** Those of databases that the user may know of; undefined: all. */
   vnodes(user: string | undefined): Promise<readonly VnodeGauges[]>;
@@ -225,6 +227,16 @@ function registerDnode(registry: Registry, sources: MetricsSources): void {
       registers,
       collect() {
         this.set({ release: release.version, commit: release.commit }, 1);
+      },
+    }),
+  );
+  registry.registerMetric(
+    new Gauge({
+      name: 'tdnode_feature_level',
+      help: "The cluster's feature level, as this dnode knows it",
+      registers,
+      collect() {
+        this.set(sources.featureLevel());
       },
     }),
   );

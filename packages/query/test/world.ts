@@ -1,8 +1,8 @@
 /** A small database for tests of whole queries: tables spread over vgroups, SQL in, plain values out. */
-import { vectorValue } from '@tdnode/common';
-import type { Column, SqlType, TagValue } from '@tdnode/common';
-import { KnownSelects, parseStatement } from '@tdnode/sql';
-import type { SelectStatement } from '@tdnode/sql';
+import { decode, encode } from '@tdnode/codec';
+import { vectorValue, type Column, type SqlType, type TagValue } from '@tdnode/common';
+import { BUILD_LEVEL, fragmentShape, type Fragment } from '@tdnode/contracts';
+import { KnownSelects, parseStatement, type SelectStatement } from '@tdnode/sql';
 import { expect } from 'vitest';
 import {
   KnownPlans,
@@ -12,10 +12,13 @@ import {
   runFragment,
   runPlan,
   targetsOfPlan,
+  type PlanColumn,
+  type PlanEnvironment,
+  type PlanHost,
+  type PlanTable,
+  type QueryPlan,
 } from '../src/index.ts';
-import type { PlanColumn, PlanEnvironment, PlanHost, PlanTable, QueryPlan } from '../src/index.ts';
-import { ArrayScan } from './array-scan.ts';
-import type { ArrayRow, ArrayScanOptions, ArrayTable } from './array-scan.ts';
+import { ArrayScan, type ArrayRow, type ArrayScanOptions, type ArrayTable } from './array-scan.ts';
 
 export const STABLE_UID = 1;
 export const NOW = 1_700_000_000_000;
@@ -105,13 +108,22 @@ export function scanOf(world: World, vgId: number): ArrayScan {
 
 /** Runs a SELECT as coordinator and vnodes would. */
 export async function query(sql: string, world: World): Promise<Answer> {
+  const answer = await queryAt(BUILD_LEVEL, sql, world);
+  await expectSameAtOnce(sql, world, answer.rows);
+  return answer;
+}
+
+/** The same in a cluster of some feature level. */
+export async function queryAt(featureLevel: number, sql: string, world: World): Promise<Answer> {
   const statement = parseStatement(sql);
   if (statement.kind !== 'select') throw new Error('a select is wanted');
-  // Plans go to other threads.
-  const plan = structuredClone(planSelect(statement, environmentOf(world)));
+  // Plans go to other threads, and fragments to other dnodes.
+  const plan = structuredClone(planSelect(statement, { ...environmentOf(world), featureLevel }));
+  const sent = (fragment: Fragment): Fragment =>
+    decode(fragmentShape, encode(fragmentShape, fragment, featureLevel), featureLevel);
   const scans = new Map(vgroupsOf(world).map((vgId) => [vgId, scanOf(world, vgId)]));
   const host: PlanHost = {
-    open: (target) => stream(structuredClone(target.fragment), scans.get(target.vgId)!),
+    open: (target) => stream(sent(target.fragment), scans.get(target.vgId)!),
     pause: () => Promise.resolve(),
   };
   const rows: Value[][] = [];
@@ -120,7 +132,6 @@ export async function query(sql: string, world: World): Promise<Answer> {
       rows.push(batch.columns.map((vector) => plain(vectorValue(vector, row))));
     }
   }
-  await expectSameAtOnce(sql, world, rows);
   return { columns: plan.columns, rows, scans };
 }
 
@@ -172,7 +183,7 @@ function planAgain(sql: string, world: World): QueryPlan | undefined {
   return plans.find(selects.parse(sql) as SelectStatement, environment);
 }
 
-async function* stream(fragment: object, scan: ArrayScan): AsyncGenerator<Uint8Array> {
+async function* stream(fragment: Fragment, scan: ArrayScan): AsyncGenerator<Uint8Array> {
   for (const bytes of runFragment(fragment, scan)) {
     if (bytes === undefined) await Promise.resolve();
     else yield bytes;

@@ -1,5 +1,6 @@
 /** For tests of the wires: identities, servers on a port of their own, and the way back. */
 import { silentLogger, systemClock, type Clock, type Logger } from '@tdnode/common';
+import { BUILD_LEVEL } from '@tdnode/contracts';
 import { Authenticator, type NodeIdentity } from '../src/auth/authenticator.ts';
 import type { TlsOptions } from '../src/auth/tls.ts';
 import { RpcClient } from '../src/client/rpc-client.ts';
@@ -14,6 +15,8 @@ export interface NodeSettings {
   readonly logger?: Logger;
   readonly tls?: TlsOptions;
   readonly maxSockets?: number;
+  /** The cluster's feature level, as a client knows it. */
+  readonly level?: number;
   /** Instead of `127.0.0.1:port`. */
   readonly endPoint?: string;
 }
@@ -51,13 +54,13 @@ export async function listeningServer(
 }
 
 /** A client of the same cluster, unless the settings say otherwise. */
-export function clientOf(settings: NodeSettings = {}): { client: RpcClient; auth: Authenticator } {
-  const { clock = systemClock, clusterId = 'c1' } = settings;
+export function newClient(settings: NodeSettings = {}): { client: RpcClient; auth: Authenticator } {
+  const { clock = systemClock, clusterId = 'c1', level = BUILD_LEVEL } = settings;
   const key = 'key' in settings ? settings.key : TEST_KEY;
   const identity: NodeIdentity = {
     clusterId: () => clusterId,
     endPoint: settings.endPoint ?? 'asker:6030',
   };
   const auth = new Authenticator(() => (key === undefined ? [] : [key]), identity, clock);
-  return { client: new RpcClient({ auth, clock, tls: settings.tls }), auth };
+  return { client: new RpcClient({ auth, clock, tls: settings.tls, level: () => level }), auth };
 }

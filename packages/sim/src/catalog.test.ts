@@ -8,31 +8,29 @@ import {
   SqlType,
   TaosError,
   decodeBatch,
+  encodeSubmit,
   seededRandom,
   silentLogger,
-  encodeSubmit,
   vectorValue,
   type Random,
   type VgId,
 } from '@tdnode/common';
 import {
-  defaultMnodeConfig,
-  defaultParameters,
-  openMnode,
-  toldVersion,
-  type Mnode,
-} from '@tdnode/mnode';
-import {
   encodeChanges,
+  imageCalls,
+  implement,
   taggedStable,
-  type ImageRequest,
+  versionWithLevel,
   type ImageService,
   type SeedEnd,
   type TableMeta,
   type VnodeConfig,
   type VnodeService,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
+import { openJobs } from '@tdnode/jobs';
+import { defaultMnodeConfig, defaultParameters, openMnode, type Mnode } from '@tdnode/mnode';
 import { MemoryFileSystem } from '@tdnode/testkit';
+import type { EngineClient } from '@tdnode/vnode';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../vnode/test/test-cluster.ts';
 import { MemoryStore } from '../test/memory-store.ts';
@@ -168,7 +166,7 @@ class World {
     if (isClean) await this.until(this.mnode.close());
     this.fs = this.fs.crash({ data: 'drop', names: 'drop' });
     const run = ++this.#mnodeRuns;
-    const reach = async <T>(call: (service: VnodeService) => Promise<T>): Promise<T> => {
+    const reach = async <T>(call: (service: EngineClient) => Promise<T>): Promise<T> => {
       if (run !== this.#mnodeRuns) throw new TaosError(11);
       const luck = this.hasFaults ? this.random.next() : 1;
       if (luck < 0.15) this.#late.push(() => this.ask(call));
@@ -182,27 +180,28 @@ class World {
       const quorum = this.isDurable ? Math.min(2, replicas.length) : 1;
       return { ...config, options: { ...config.options, quorum }, replicas };
     };
-    const everywhere = async (call: (service: VnodeService) => Promise<void>) => {
+    const everywhere = async (call: (service: EngineClient) => Promise<void>) => {
       if (run === this.#mnodeRuns) await Promise.all(this.hosts.map((id) => this.ask(call, [id])));
     };
     const vnodes: Partial<VnodeService> = {
-      write: (vgId, kind, payload) => reach((service) => service.write(vgId, kind, payload)),
-      catalog: (vgId, withTables) => reach((service) => service.catalog(vgId, withTables)),
+      write: (vgId, kind, payload) => reach((service) => service.vnodes.write(vgId, kind, payload)),
+      catalog: (request) => reach((service) => service.vnodes.catalog(request)),
     };
     const opening = openMnode({
+      openJobs,
       fs: this.fs,
       dir: '/data/mnode',
       clock: this.cluster.clock,
       logger: silentLogger,
       vnodes: vnodes as VnodeService,
-      commands: {
-        createVnode: (_, config) => everywhere((service) => service.create(placed(config))),
-        alterVnode: (_, config) => everywhere((service) => service.alter(placed(config))),
-        dropVnode: (_, vgId) => everywhere((service) => service.drop(vgId)),
+      commands: () => ({
+        createVnode: ({ config }) => everywhere((service) => service.create(placed(config))),
+        alterVnode: (config) => everywhere((service) => service.alter(placed(config))),
+        dropVnode: ({ vgId }) => everywhere((service) => service.drop(vgId)),
         changeMembers: async () => {},
         vnodeReport: async () => undefined,
-      },
-      images: this.#images(run, placed),
+      }),
+      images: () => this.#images(run, placed),
       config: {
         ...defaultMnodeConfig,
         placement,
@@ -223,7 +222,7 @@ class World {
       dnodeId: 1,
       endPoint: 'h1:6030',
       clusterId: this.mnode.clusterId,
-      version: toldVersion(defaultMnodeConfig.version),
+      version: versionWithLevel(defaultMnodeConfig.version),
       cores: 2,
       role: 0,
       load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
@@ -234,24 +233,21 @@ class World {
 
   /** The mnode knows one dnode. Seeds are built on all hosts, and a snapshot is read from any one. */
   #images(run: number, placed: (config: VnodeConfig) => VnodeConfig): ImageService {
-    return async (_, vgId, operation, request) => {
-      const message = { operation, request } as ImageRequest;
-      const on = async (id: number, what = message) => {
+    return implement(imageCalls, (_, operation) => async (request) => {
+      const { vgId } = request;
+      const on = async (id: number, what: object = request) => {
         if (run !== this.#mnodeRuns || (this.hasFaults && this.random.next() < 0.005))
           throw new TaosError(11);
-        return (await this.ask((host) => host.image(vgId, structuredClone(what)), [id])) as never;
+        return this.ask((host) => host.images[operation](structuredClone(what)), [id]);
       };
       if (SEED_OPERATIONS.has(operation)) {
         const { config } = request as Partial<SeedEnd>;
-        const what = {
-          operation,
-          request: { ...request, ...(config && { config: placed(config) }) },
-        } as ImageRequest;
+        const what = { ...request, ...(config && { config: placed(config) }) };
         return (await Promise.all(this.hosts.map((id) => on(id, what))))[0]!;
       }
       if (operation === 'pin') this.#pins.set(vgId, this.pick(this.hosts));
       return on(this.#pins.get(vgId) ?? 1);
-    };
+    });
   }
 
   /** Starts a job and waits for it; whether it succeeded. */
@@ -358,13 +354,13 @@ class World {
         { kind: 'deleteRows', uid, isStable: false, from: time, to: time },
       ]);
       row.isStored = undefined;
-      await this.ask((service) => service.write(vgId, 'change', payload));
+      await this.ask((service) => service.vnodes.write(vgId, 'change', payload));
       row.isStored = false;
     } else if (luck < 0.9) {
       const row = { table, isStored: undefined as boolean | undefined };
       this.rows.set(serial, row);
       await this.ask((service) =>
-        service.write(vgId, 'submit', rowOf(meta, this.#firstTime - serial, serial)),
+        service.vnodes.write(vgId, 'submit', rowOf(meta, this.#firstTime - serial, serial)),
       );
       row.isStored = true;
     } else await this.ask((service) => service.flush(vgId));
@@ -374,9 +370,14 @@ class World {
     const [stable] = await this.mnode.tables(db, ['s']);
     const found: number[] = [];
     for (const { vgId, lastSplit } of (await this.mnode.database(db))!.vgroups) {
-      const read = async (service: VnodeService, atLeast?: number) => {
+      const read = async (service: EngineClient, atLeast?: number) => {
         const values: number[] = [];
-        for await (const raw of service.query(vgId, { stableUid: stable!.uid, lastSplit }, atLeast))
+        for await (const raw of service.vnodes.query({
+          vgId,
+          fragment: { stableUid: stable!.uid },
+          lastSplit,
+          atLeast,
+        }))
           values.push(...(decodeBatch(raw).columns[0] as { data: Float64Array }).data);
         return values;
       };
@@ -418,11 +419,13 @@ class World {
     for (const table of this.dropped) expect(known).not.toContain(`t${table}`);
     for (const { vgId } of (await mnode.database('d'))!.vgroups) {
       const own = metas.filter((meta) => meta.vgId === vgId);
-      const found = await this.ask((service) => service.catalog(vgId, true));
+      const found = await this.ask((service) => service.vnodes.catalog({ vgId, withTables: true }));
       expect(new Set(found.tableUids)).toEqual(new Set(own.map(({ uid }) => uid)));
       for (const { name, uid, schema, schemaUid } of own) {
         expect(found.schemaVersions[found.schemaUids.indexOf(schemaUid)]).toBe(schema.version);
-        const values = await this.ask((service) => service.tags(vgId as VgId, uid));
+        const values = await this.ask((service) =>
+          service.vnodes.tags({ vgId: vgId as VgId, uid }),
+        );
         const table = Number(name.slice(1));
         const isGiven = (tag: string, i: number) =>
           this.created.get(table)?.includes(tag) ?? values![i] !== null;

@@ -10,7 +10,7 @@ import {
   type Schema,
   type VgId,
 } from '@tdnode/common';
-import { encodeChanges, type VnodeConfig } from '@tdnode/rpc';
+import { encodeChanges, type VnodeConfig } from '@tdnode/contracts';
 
 /** uid of the stable. */
 export const METERS = 1000;

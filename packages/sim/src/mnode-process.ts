@@ -4,12 +4,12 @@
  */
 import { crc32 } from 'node:zlib';
 import { silentLogger, type FileSystem } from '@tdnode/common';
-import { Sdb, encodeCheckpoint, type SdbRecord } from '@tdnode/mnode';
-import type { MemberChange } from '@tdnode/rpc';
+import type { MemberChange, SdbRecord } from '@tdnode/contracts';
+import { Sdb, encodeCheckpoint } from '@tdnode/mnode';
 import {
   foundReplica,
-  type FirstState,
   type ConfigChange,
+  type FirstState,
   type Replica,
   type ReplicaId,
 } from '@tdnode/sync';

@@ -8,41 +8,6 @@ import { printStatement, type Statement } from '@tdnode/sql';
 import { quotedUser } from './login-length.ts';
 import { recordedText } from './recorded-text.ts';
 
-/** Statements that are about the cluster and not about one table. */
-const ADMINISTRATIVE: ReadonlySet<Statement['kind']> = new Set<Statement['kind']>([
-  'createUser',
-  'alterUser',
-  'dropUser',
-  'grant',
-  'revoke',
-  'createToken',
-  'alterToken',
-  'dropToken',
-  'createDatabase',
-  'alterDatabase',
-  'dropDatabase',
-  'createDnode',
-  'alterDnode',
-  'dropDnode',
-  'dropVgroup',
-  'createTopic',
-  'dropTopic',
-  'dropConsumerGroup',
-  'dropStream',
-  'createAlert',
-  'dropAlert',
-  'undrop',
-  'purge',
-  'backup',
-  'restore',
-  'splitVgroup',
-  'balanceDatabase',
-  'compactDatabase',
-  'compactVnodes',
-  'alterLocal',
-  'kill',
-]);
-
 /** Bytes of a statement that go to the log. */
 const TEXT_BYTES = 1024;
 
@@ -76,14 +41,14 @@ export class Audit {
     { user, clientAddress }: { readonly user: string; readonly clientAddress: string },
   ): void {
     const isOwn = clientAddress === ''; // the server's
-    if (isOwn || !ADMINISTRATIVE.has(statement.kind)) return;
-    const done = doneBy(statement, text);
+    const done = isOwn ? undefined : doneBy(statement, text);
+    if (done === undefined) return;
     this.#logger.info('DND', `user ${user} at ${clientAddress}: ${done}`);
   }
 }
 
-/** The statement as the log has it. */
-function doneBy(statement: Statement, text: string): string {
+/** The statement as the log has it; undefined if it only reads, or is about one table. */
+function doneBy(statement: Statement, text: string): string | undefined {
   switch (statement.kind) {
     case 'createUser':
       return `create user ${statement.name}${changeOf(statement)}`;
@@ -95,8 +60,59 @@ function doneBy(statement: Statement, text: string): string {
     case 'alterToken':
     case 'dropToken':
       return printStatement(statement);
-    default:
+    case 'dropUser':
+    case 'createDatabase':
+    case 'alterDatabase':
+    case 'dropDatabase':
+    case 'createDnode':
+    case 'alterDnode':
+    case 'dropDnode':
+    case 'dropVgroup':
+    case 'createTopic':
+    case 'dropTopic':
+    case 'dropConsumerGroup':
+    case 'dropStream':
+    case 'createAlert':
+    case 'dropAlert':
+    case 'undrop':
+    case 'purge':
+    case 'backup':
+    case 'restore':
+    case 'splitVgroup':
+    case 'balanceDatabase':
+    case 'compactDatabase':
+    case 'compactVnodes':
+    case 'alterLocal':
+    case 'kill':
       return recordedText(Buffer.from(text), TEXT_BYTES);
+    case 'select':
+    case 'explain':
+    case 'subscribe':
+    case 'insert':
+    case 'insertSelect':
+    case 'delete':
+    case 'createStable':
+    case 'createTable':
+    case 'createChildTables':
+    case 'createStream':
+    case 'dropTable':
+    case 'alterTable':
+    case 'describe':
+    case 'use':
+    case 'syncDatabase':
+    case 'flushDatabase':
+    case 'checkDatabase':
+    case 'show':
+    case 'showCreateDatabase':
+    case 'showCreateTable':
+    case 'showCreateUser':
+    case 'createAccount':
+    case 'alterAccount':
+    case 'dropAccount':
+    case 'resetQueryCache':
+    case 'verifyBackup':
+    case 'explainBalance':
+      return undefined;
   }
 }
 

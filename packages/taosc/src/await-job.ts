@@ -1,7 +1,7 @@
 /** Waits for a job that a statement has started on the mnode leader. The job goes on if the client leaves. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, TaosError, vectorValue } from '@tdnode/common';
-import type { AdminResult, MnodeService, Session } from '@tdnode/rpc';
+import type { AdminResult, MnodeService, Session } from '@tdnode/contracts';
 import type { StopSignal } from './stop-signal.ts';
 
 /** Between these bounds, the pause between polls is a tenth of the time waited so far. */

@@ -1,6 +1,6 @@
 /** Keeps a cache of databases and tables in step with the mnode, including lookups that are in flight when a change arrives. */
 import { nextTurn } from '@tdnode/common';
-import type { CatalogChange, MnodeService } from '@tdnode/rpc';
+import type { CatalogChange, MnodeService } from '@tdnode/contracts';
 
 /** Attempts of one lookup, so that a steady flow of DDL cannot starve writes. */
 const MAX_ATTEMPTS = 3;

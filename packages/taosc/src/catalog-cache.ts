@@ -7,7 +7,7 @@
  * when it is full it forgets everything, and a vnode that knows better says so (see insert.ts).
  */
 import { NameMap, type DbOptions } from '@tdnode/common';
-import type { CatalogChange, DbMeta, MnodeService, TableMeta } from '@tdnode/rpc';
+import type { CatalogChange, DbMeta, MnodeService, TableMeta } from '@tdnode/contracts';
 import { spelled, type InsertCatalog, type InsertName, type TableSchema } from '@tdnode/sql';
 import { CacheInvalidator } from './cache-invalidator.ts';
 

@@ -1,6 +1,6 @@
 /** The catalog as one user may see it. */
 import { ErrorCode, TABLE_NAME_MAX, TaosError, requireAccess } from '@tdnode/common';
-import type { DbMeta, MnodeService, TableMeta } from '@tdnode/rpc';
+import type { DbMeta, MnodeService, TableMeta } from '@tdnode/contracts';
 
 /** Looks up databases and tables. Rights are checked first, so a refusal does not reveal what exists. */
 export class Catalog {

@@ -1,11 +1,12 @@
 import { silentLogger, systemClock } from '@tdnode/common';
-import type { MnodeService, VnodeService } from '@tdnode/rpc';
+import { BUILD_LEVEL, type MnodeService, type VnodeService } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { Audit } from './audit.ts';
 import { Coordinator } from './coordinator.ts';
 
 function coordinatorOf(mnode: Partial<MnodeService>, audit?: Audit): Coordinator {
   return new Coordinator({
+    featureLevel: () => BUILD_LEVEL,
     mnode: mnode as MnodeService,
     audit,
     vnodes: {} as VnodeService,

@@ -25,12 +25,11 @@ import type {
   RowWrite,
   RowsWritten,
   Session,
-  SqlBackend,
   SqlCaller,
   SqlWelcome,
   UserMeta,
   VnodeService,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import { KnownPlans, QueryMemory } from '@tdnode/query';
 import {
   KnownSelects,
@@ -47,6 +46,7 @@ import type { Audit } from './audit.ts';
 import { awaitJob } from './await-job.ts';
 import { CatalogCache } from './catalog-cache.ts';
 import { Catalog } from './catalog.ts';
+import { createStream } from './create-stream.ts';
 import type { DataService, QueryResult, WriteContext } from './data-service.ts';
 import { FatalStatements } from './fatal-statements.ts';
 import { joinGroup } from './feed/consumer.ts';
@@ -73,7 +73,6 @@ import { executeExplain, executeSelect, type SelectEnvironment } from './select.
 import type { GeneratedSqlContext, RequestContext, SqlResult } from './sql-service.ts';
 import { isInsert, statementKind } from './statement-kind.ts';
 import { Stop, type StopSignal } from './stop-signal.ts';
-import { createStream } from './streams/create-stream.ts';
 import { isSystemDatabase } from './system/system-databases.ts';
 import { UseMemory } from './use-memory.ts';
 import type { PointsWritten, ReadPoints } from './write/points/point-source.ts';
@@ -86,6 +85,8 @@ import { RowWriter } from './write/tables/row-writer.ts';
 export interface CoordinatorOptions {
   readonly mnode: MnodeService;
   readonly vnodes: VnodeService;
+  /** The cluster's, which limits what is pushed down to vnodes. */
+  readonly featureLevel: () => number;
   readonly clock: Clock;
   /** The server's zone; a request may bring its own. */
   readonly timezone: string;
@@ -133,7 +134,7 @@ const DEFAULT_POINTS: PointSettings = {
 };
 
 /** Serves all clients of one thread. */
-export class Coordinator implements DataService, SqlBackend {
+export class Coordinator implements DataService {
   readonly #options: CoordinatorOptions;
   readonly #inserter: Inserter;
   readonly #points: PointWriter;
@@ -168,6 +169,7 @@ export class Coordinator implements DataService, SqlBackend {
     this.#select = {
       mnode: options.mnode,
       vnodes: options.vnodes,
+      featureLevel: options.featureLevel,
       version: options.version,
       keepColumnName: options.keepColumnName,
       memoryBudgetBytes: options.queryMemoryBytes,
@@ -411,6 +413,7 @@ export class Coordinator implements DataService, SqlBackend {
     };
   }
 
+  // oxlint-disable-next-line max-lines-per-function -- one case for each statement
   async #executeStatement(
     statement: Statement,
     text: string,
@@ -459,7 +462,49 @@ export class Coordinator implements DataService, SqlBackend {
         this.#options.setVariable?.(statement.name, statement.value?.text);
         return this.#adminResult(answer);
       }
-      default:
+      case 'alterAccount':
+      case 'alterDatabase':
+      case 'alterDnode':
+      case 'alterTable':
+      case 'alterToken':
+      case 'alterUser':
+      case 'backup':
+      case 'balanceDatabase':
+      case 'createAccount':
+      case 'createChildTables':
+      case 'createDatabase':
+      case 'createDnode':
+      case 'createStable':
+      case 'createTable':
+      case 'createToken':
+      case 'createUser':
+      case 'describe':
+      case 'dropAccount':
+      case 'dropAlert':
+      case 'dropConsumerGroup':
+      case 'dropDatabase':
+      case 'dropDnode':
+      case 'dropStream':
+      case 'dropTable':
+      case 'dropToken':
+      case 'dropTopic':
+      case 'dropUser':
+      case 'dropVgroup':
+      case 'explainBalance':
+      case 'grant':
+      case 'kill':
+      case 'purge':
+      case 'resetQueryCache':
+      case 'restore':
+      case 'revoke':
+      case 'show':
+      case 'showCreateDatabase':
+      case 'showCreateTable':
+      case 'showCreateUser':
+      case 'splitVgroup':
+      case 'syncDatabase':
+      case 'undrop':
+      case 'verifyBackup':
         return this.#executeOnMnode(statement, text, session, context);
     }
   }

@@ -1,7 +1,7 @@
 /** The coordinator as protocol adapters see it: their only route to data and metadata. */
 import type { SqlDialect } from '@tdnode/common';
+import type { RowWrite, RowsWritten } from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
-import type { RowWrite, RowsWritten } from '@tdnode/rpc';
 import type { Catalog } from './catalog.ts';
 import type {
   Consumer,

@@ -3,11 +3,17 @@
  * first, so every replica and every WAL replay deletes from the same tables, whatever their tags are by then. The count is taken
  * just before and may miss rows that are written at the same moment.
  */
+import { retryAfterSplit } from '@tdnode/client';
 import { vectorValue, type Batch, type TimeZone, type VgId } from '@tdnode/common';
+import { encodeChanges, type Change, type Session } from '@tdnode/contracts';
 import { planDelete, type DeletePlan, type PlanTable } from '@tdnode/query';
-import { encodeChanges, retryAfterSplit, type Change, type Session } from '@tdnode/rpc';
-import { printExpression, printTableName, tablesOf, type Delete } from '@tdnode/sql';
-import type { Expression } from '@tdnode/sql';
+import {
+  printExpression,
+  printTableName,
+  tablesOf,
+  type Delete,
+  type Expression,
+} from '@tdnode/sql';
 import { splitDeleteCondition } from './delete-condition.ts';
 import { oneNumber } from './one-call.ts';
 import { parseSelect } from './parse-select.ts';

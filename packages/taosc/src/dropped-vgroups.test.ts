@@ -1,5 +1,5 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { DbMeta, MnodeService } from '@tdnode/rpc';
+import type { DbMeta, MnodeService } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { rowsWhileThere } from './dropped-vgroups.ts';
 

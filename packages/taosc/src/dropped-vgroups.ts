@@ -1,6 +1,6 @@
 /** A select that began before the last table of a vgroup was dropped, and the vgroup with it. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { MnodeService } from '@tdnode/rpc';
+import type { MnodeService } from '@tdnode/contracts';
 
 /**
  * The answer of one vgroup of these databases; nothing where it is gone while they are there: so are its tables.

@@ -2,8 +2,8 @@
  * `explain [analyze] select …`: the plan as rows of text. With `analyze` the query runs, its rows are thrown away,
  * and each fragment tells what it read.
  */
-import { isTurnOver, nextTurn } from '@tdnode/common';
-import type { Batch, Clock, VgId } from '@tdnode/common';
+import { isTurnOver, nextTurn, type Batch, type Clock, type VgId } from '@tdnode/common';
+import type { ResponseStream, ResultColumn, VnodeService } from '@tdnode/contracts';
 import {
   decodeCounts,
   explainPlan,
@@ -11,9 +11,8 @@ import {
   type PlanTarget,
   type QueryPlan,
 } from '@tdnode/query';
-import type { FragmentStream, ResultColumn, VnodeService } from '@tdnode/rpc';
-import { mergedAnswer } from './merge/merged-answer.ts';
 import type { Asker, MergeThreads } from './merge/merge-threads.ts';
+import { mergedAnswer } from './merge/merged-answer.ts';
 
 /** Characters of the longest line. */
 const LINE_BYTES = 512;
@@ -41,13 +40,16 @@ export async function* explainAnalyze(
 ): AsyncGenerator<Batch> {
   const { vnodes, clock, merges } = parts;
   const measured = new Map<PlanTarget, string>();
-  const streams: FragmentStream[] = [];
+  const streams: ResponseStream[] = [];
   const host: PlanHost = {
     open: (target) => {
       signal.throwIfAborted();
-      const stream = vnodes.query(target.vgId as VgId, {
-        kind: 'counted',
-        fragment: target.fragment,
+      const stream = vnodes.query({
+        vgId: target.vgId as VgId,
+        fragment: {
+          kind: 'counted',
+          fragment: target.fragment,
+        },
       });
       streams.push(stream);
       return withoutCounts(stream, clock, (text) => measured.set(target, text));

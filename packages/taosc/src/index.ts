@@ -21,8 +21,6 @@ export type { UseChoice } from './use-memory.ts';
 export type { StatementEvent, StatementObserver } from './observe.ts';
 export { statementKinds } from './statement-kind.ts';
 export type { StatementKind } from './statement-kind.ts';
-export { StreamRunner } from './streams/stream-runner.ts';
-export type { StreamRunnerOptions } from './streams/stream-runner.ts';
 export { SERIES_KEY_MAX, PointBatch } from './write/points/point-batch.ts';
 export type { ReadKey, Refusal } from './write/points/point-batch.ts';
 export { POINT_DATABASE_KEEP, POINT_DATABASE_OPTIONS } from './write/points/point-catalog.ts';
@@ -41,3 +39,13 @@ export { namedAsVersion3 } from './names-of-version3.ts';
 export type * from './feed/feed-types.ts';
 export type { SubscriptionStart } from './feed/subscription.ts';
 export type { AlertColumn, AlertRows } from './alerts/plan-alert.ts';
+
+// For package streams, which reads and writes as a coordinator does.
+export { FatalStatements } from './fatal-statements.ts';
+export { boundsOf, headOf } from './feed/feed-requests.ts';
+export { NOT_READ, endOffsets, vgroupsOf } from './feed/table-offsets.ts';
+export { oneCall, oneTime, storedTime } from './one-call.ts';
+export { pickRows } from './pick-rows.ts';
+export { requireStreamRights } from './rights.ts';
+export { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';
+export { convertTag } from './write/rows/conversion.ts';

@@ -3,7 +3,6 @@
  * happens when caches are stale and vgroups fail.
  */
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
   ErrorCode,
@@ -20,10 +19,17 @@ import {
   type TagValue,
   type VgId,
 } from '@tdnode/common';
-import type { CatalogChange, DbMeta, MnodeService, TableMeta, VnodeService } from '@tdnode/rpc';
+import type {
+  CatalogChange,
+  DbMeta,
+  MnodeService,
+  TableMeta,
+  VnodeService,
+} from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { CatalogCache } from './catalog-cache.ts';
 import { Inserter, type InsertSession } from './insert.ts';
+import path from 'node:path';
 
 type Row = (TagValue | string)[];
 interface Statement {

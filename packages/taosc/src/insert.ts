@@ -3,7 +3,7 @@
  * It is atomic in each vgroup, not across them: when one fails, the error says how many rows are stored.
  */
 import type { Clock, TaosError, TimeZone } from '@tdnode/common';
-import type { MnodeService, Session, VnodeService } from '@tdnode/rpc';
+import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import { InsertParser, type InsertContext } from '@tdnode/sql';
 import type { CatalogCache } from './catalog-cache.ts';
 import { TableLoader } from './table-loader.ts';

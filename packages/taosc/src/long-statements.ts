@@ -1,6 +1,6 @@
 /** Statements other than queries that the coordinator runs itself, over many vgroups and for any length of time. */
 import type { TimeZone } from '@tdnode/common';
-import type { Session } from '@tdnode/rpc';
+import type { Session } from '@tdnode/contracts';
 import type {
   CheckDatabase,
   CompactDatabase,

@@ -1,5 +1,5 @@
 /** Tells vnodes which splits a statement knows of, so that it reads and deletes every table in exactly one vgroup. */
-import { encodeChanges, joinChanges, type DbMeta, type VnodeService } from '@tdnode/rpc';
+import { encodeChanges, joinChanges, type DbMeta, type VnodeService } from '@tdnode/contracts';
 
 /** What a planned query or delete does with vnodes. */
 export type PlacedVnodes = Pick<VnodeService, 'query' | 'write'>;
@@ -14,17 +14,18 @@ export function placedVnodes(
   for (const { vgroups } of databases)
     for (const { vgId, lastSplit } of vgroups)
       if (lastSplit !== undefined) (splits ??= new Map()).set(vgId, lastSplit);
-  if (splits === undefined) {
-    if (floors === undefined) return vnodes;
-    return {
-      query: (vgId, fragment) => vnodes.query(vgId, fragment, floors.get(vgId)),
-      write: (vgId, kind, payload) => vnodes.write(vgId, kind, payload),
-    };
-  }
+  if (splits === undefined && floors === undefined) return vnodes;
   return {
-    query: (vgId, fragment) =>
-      vnodes.query(vgId, { ...fragment, lastSplit: splits.get(vgId) }, floors?.get(vgId)),
+    query: (request) => {
+      const [lastSplit, atLeast] = [splits?.get(request.vgId), floors?.get(request.vgId)];
+      return vnodes.query({
+        ...request,
+        ...(lastSplit === undefined ? {} : { lastSplit }),
+        ...(atLeast === undefined ? {} : { atLeast }),
+      });
+    },
     write: (vgId, kind, payload) => {
+      if (splits === undefined) return vnodes.write(vgId, kind, payload);
       const placement = encodeChanges([{ kind: 'placement', lastSplit: splits.get(vgId) ?? 0 }]);
       return vnodes.write(vgId, kind, joinChanges([placement, payload]));
     },

@@ -1,7 +1,7 @@
 /** Aim: a short answer is taken whole, any other is read on, and nothing runs on. Method: streams by hand. */
 import { encodeBatch, f64Vector, systemClock } from '@tdnode/common';
+import type { ResponseStream, VnodeService } from '@tdnode/contracts';
 import { targetsOfPlan, type QueryPlan } from '@tdnode/query';
-import type { FragmentStream, VnodeService } from '@tdnode/rpc';
 import { expect, test } from 'vitest';
 import { QueryFragments } from './query-fragments.ts';
 import { QueryWork } from './query-work.ts';
@@ -22,9 +22,9 @@ const root = {
 const plan = { columns, precision: 'ms', root, memoryBudgetBytes: 1000 } as unknown as QueryPlan;
 
 /** Fragments whose vnodes answer so. */
-function begun(atOnce: FragmentStream['atOnce']) {
+function begun(atOnce: ResponseStream['atOnce']) {
   const seen = { opened: 0, cancelled: 0 };
-  const query = (): FragmentStream => {
+  const query = (): ResponseStream => {
     seen.opened++;
     return {
       cancel: () => void seen.cancelled++,

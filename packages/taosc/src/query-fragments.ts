@@ -1,8 +1,14 @@
 /** The fragments of one query: each begins when it is first asked for, and all end with the query. */
 import type { VgId } from '@tdnode/common';
-import { mayMergeAtOnce, mergeAtOnce, targetsOfPlan } from '@tdnode/query';
-import type { PlanHost, PlanTarget, QueryPlan } from '@tdnode/query';
-import type { FragmentStream, VnodeService } from '@tdnode/rpc';
+import type { ResponseStream, VnodeService } from '@tdnode/contracts';
+import {
+  mayMergeAtOnce,
+  mergeAtOnce,
+  targetsOfPlan,
+  type PlanHost,
+  type PlanTarget,
+  type QueryPlan,
+} from '@tdnode/query';
 import type { QueryWork } from './query-work.ts';
 import type { StopSignal } from './stop-signal.ts';
 
@@ -11,7 +17,7 @@ export class QueryFragments {
   readonly #vnodes: Pick<VnodeService, 'query'>;
   readonly #signal: StopSignal;
   readonly #work: QueryWork;
-  readonly #streams = new Map<PlanTarget, FragmentStream>();
+  readonly #streams = new Map<PlanTarget, ResponseStream>();
   readonly #cancel = (): void => this.#streams.forEach((stream) => stream.cancel());
 
   /** Aborting `signal` ends them. */
@@ -23,12 +29,12 @@ export class QueryFragments {
   }
 
   /** The rows of a target. */
-  stream(target: PlanTarget): FragmentStream {
+  stream(target: PlanTarget): ResponseStream {
     const begun = this.#streams.get(target);
     if (begun !== undefined) return begun;
     this.#signal.throwIfAborted();
     this.#work.goesOn(); // the fragment gets its name
-    const stream = this.#vnodes.query(target.vgId as VgId, target.fragment);
+    const stream = this.#vnodes.query({ vgId: target.vgId as VgId, fragment: target.fragment });
     this.#streams.set(target, stream);
     return stream;
   }

@@ -12,7 +12,7 @@ import {
   type Access,
   type UserRights,
 } from '@tdnode/common';
-import type { MnodeService, Session, StreamDefinition } from '@tdnode/rpc';
+import type { MnodeService, Session, StreamDefinition } from '@tdnode/contracts';
 import { accessesOf, type InsertContext, type SelectStatement, type Statement } from '@tdnode/sql';
 import { isSystemDatabase } from './system/system-databases.ts';
 

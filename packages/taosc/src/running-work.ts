@@ -7,7 +7,7 @@
  * of is forgotten first, one with running queries never.
  */
 import { ErrorCode, InFlightMap, TaosError, type Clock } from '@tdnode/common';
-import type { DnodeWork, ListedConnection, ListedQuery, WorkTarget } from '@tdnode/rpc';
+import type { DnodeWork, ListedConnection, ListedQuery, WorkTarget } from '@tdnode/contracts';
 import { Stop, type StopSignal } from './stop-signal.ts';
 
 /** Who runs a query. */

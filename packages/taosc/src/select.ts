@@ -15,6 +15,7 @@ import {
   type Precision,
   type TimeZone,
 } from '@tdnode/common';
+import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import {
   planInSteps,
   type KnownPlans,
@@ -24,16 +25,15 @@ import {
   type PlanTable,
   type QueryPlan,
 } from '@tdnode/query';
-import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/rpc';
 import { tablesOf, type Explain, type SelectStatement } from '@tdnode/sql';
-import { explain, explainAnalyze, EXPLAIN_COLUMNS } from './explain.ts';
-import { mergedAnswer } from './merge/merged-answer.ts';
+import { rowsWhileThere } from './dropped-vgroups.ts';
+import { EXPLAIN_COLUMNS, explain, explainAnalyze } from './explain.ts';
 import type { Asker, MergeThreads } from './merge/merge-threads.ts';
+import { mergedAnswer } from './merge/merged-answer.ts';
+import { namedTables } from './named-tables.ts';
 import { placedVnodes, type PlacedVnodes } from './placed-vnodes.ts';
 import { QueryFragments } from './query-fragments.ts';
 import { QueryWork } from './query-work.ts';
-import { namedTables } from './named-tables.ts';
-import { rowsWhileThere } from './dropped-vgroups.ts';
 import type { SqlResult } from './sql-service.ts';
 import type { StopSignal } from './stop-signal.ts';
 import { readListing } from './system/system-databases.ts';
@@ -42,6 +42,7 @@ import { readListing } from './system/system-databases.ts';
 export interface SelectEnvironment {
   readonly mnode: MnodeService;
   readonly vnodes: VnodeService;
+  readonly featureLevel: () => number;
   readonly version: string;
   readonly keepColumnName: boolean;
   /** Bytes a query may hold at the coordinator and in each fragment. */
@@ -163,6 +164,7 @@ export async function planEnvironmentOf(
     now: timeArithmetic(precision).fromMs(nowMs),
     keepColumnName: environment.keepColumnName,
     memoryBudgetBytes: environment.memoryBudgetBytes,
+    featureLevel: environment.featureLevel(),
   };
 }
 

@@ -3,7 +3,7 @@
  * client. Doors know nothing of catalogs, vnodes or plans; the coordinator knows nothing of HTTP.
  */
 import type { Batch, Precision, SqlDialect } from '@tdnode/common';
-import type { LoginClient, ResultColumn, SqlConnection, UserMeta } from '@tdnode/rpc';
+import type { LoginClient, ResultColumn, SqlConnection, UserMeta } from '@tdnode/contracts';
 import type { StopSignal } from './stop-signal.ts';
 
 /** Who asks, and how. One object a request; the service may keep nothing of it after its answer ended. */

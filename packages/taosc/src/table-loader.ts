@@ -1,6 +1,6 @@
 /** Fetches from the mnode, or has it create, what one INSERT needs and the catalog cache does not know. */
 import { ErrorCode, TaosError, tableKey } from '@tdnode/common';
-import { taggedStable, type MnodeService, type Session, type TableMeta } from '@tdnode/rpc';
+import { taggedStable, type MnodeService, type Session, type TableMeta } from '@tdnode/contracts';
 import type { ChildTable, InsertNeeds } from '@tdnode/sql';
 import type { CatalogCache } from './catalog-cache.ts';
 

@@ -1,6 +1,6 @@
 /** Says at the start that everybody knows root's password, for as long as that is so. */
 import { DEFAULT_PASSWORD, ROOT_USER, type Logger } from '@tdnode/common';
-import type { MnodeService } from '@tdnode/rpc';
+import type { MnodeService } from '@tdnode/contracts';
 
 /** Never rejects: where nobody can say yet whose password is right, the next start asks again. */
 export async function warnOfDefaultPassword(

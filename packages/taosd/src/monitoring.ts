@@ -1,13 +1,22 @@
 /** What watches this dnode: the monitor, its place in the log database, the page of `/metrics`. */
 import { performance } from 'node:perf_hooks';
-import { mayAccess, systemClock, threadWatch, timeOutside } from '@tdnode/common';
-import type { Config, HeldThread, Logger } from '@tdnode/common';
+import {
+  mayAccess,
+  systemClock,
+  threadWatch,
+  timeOutside,
+  type Config,
+  type HeldThread,
+  type Logger,
+} from '@tdnode/common';
+import { NO_STREAM_PROGRESS, type StreamProgress } from '@tdnode/contracts';
 import type { Dnode, Part } from '@tdnode/dnode';
 import type { MetricsSource } from '@tdnode/http';
 import { Monitor, readHostCounters, scraper } from '@tdnode/monitor';
 import type { Protocols } from '@tdnode/protocols';
-import { NO_STREAM_PROGRESS, type CertificateFiles, type StreamProgress } from '@tdnode/rpc';
-import type { Audit, QueryRoom, SqlService, StreamRunner } from '@tdnode/taosc';
+import type { CertificateFiles } from '@tdnode/rpc';
+import type { StreamRunner } from '@tdnode/streams';
+import type { Audit, QueryRoom, SqlService } from '@tdnode/taosc';
 import { alertFigures } from './alerts.ts';
 import type { AllWork } from './door-threads/all-work.ts';
 import type { DoorThreads } from './door-threads/door-threads.ts';
@@ -113,6 +122,7 @@ export function metricsSource(
     certificates: () => parts.certificates.validities,
     memory: () => parts.memory.report(),
     dnodeId: () => dnode.dnodeId,
+    featureLevel: dnode.features.current,
     mnodeDamagedFiles: () => dnode.mnodeDamagedFiles,
     vnodes: async (user) => visibleTo(user, await dnode.vnodeStats(), dnode),
     streams: (user) => {

@@ -1,9 +1,8 @@
 /** The REST port and the threads that serve it. */
 import { systemClock } from '@tdnode/common';
-import type { MetricsSource } from '@tdnode/http';
-import { RestServer } from '@tdnode/http';
+import type { StreamProgress } from '@tdnode/contracts';
+import { RestServer, type MetricsSource } from '@tdnode/http';
 import type { Protocols } from '@tdnode/protocols';
-import type { StreamProgress } from '@tdnode/rpc';
 import type { Audit, DataService } from '@tdnode/taosc';
 import { webSocketRoutes } from '@tdnode/websocket';
 import type { Console } from './console.ts';

@@ -18,7 +18,7 @@ export function coordinatorSettings(
   config: Config,
   doors: number,
   logger: Logger,
-): Omit<CoordinatorOptions, 'mnode' | 'vnodes' | 'audit' | 'work' | 'merges'> {
+): Omit<CoordinatorOptions, 'mnode' | 'vnodes' | 'featureLevel' | 'audit' | 'work' | 'merges'> {
   return {
     clock: systemClock,
     logger,

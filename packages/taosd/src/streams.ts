@@ -1,9 +1,9 @@
 /** The continuous queries that the mnode's master gives to this dnode. */
-import { systemClock } from '@tdnode/common';
-import type { Config, Logger } from '@tdnode/common';
+import { systemClock, type Config, type Logger } from '@tdnode/common';
+import type { StreamProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
-import type { StreamProgress } from '@tdnode/rpc';
-import { StreamRunner, type DataService, type MergeThreads } from '@tdnode/taosc';
+import { StreamRunner } from '@tdnode/streams';
+import type { DataService, MergeThreads } from '@tdnode/taosc';
 import { queryMemoryBytes } from './memory-limit.ts';
 
 /** Who tells the mnode that a query has ended of itself. */
@@ -28,6 +28,7 @@ export function startStreams(
     environment: {
       mnode: dnode.mnode,
       vnodes: dnode.vnodes,
+      featureLevel: dnode.features.current,
       version: config.version,
       keepColumnName: config.keepColumnName === 1,
       memoryBudgetBytes: queryMemoryBytes(config),

@@ -5,21 +5,32 @@ import {
   showVariables,
   systemClock,
   systemResources,
+  type Config,
+  type FileLogger,
+  type Logger,
 } from '@tdnode/common';
-import type { Config, FileLogger, Logger } from '@tdnode/common';
+import type { StreamProgress } from '@tdnode/contracts';
 import { Dnode, type DnodeOptions } from '@tdnode/dnode';
 import { Protocols } from '@tdnode/protocols';
-import { CertificateFiles, type StreamProgress } from '@tdnode/rpc';
-import { Audit, Coordinator, MergeThreads, RunningWork, UseMemory } from '@tdnode/taosc';
-import type { CoordinatorOptions, QueryRoom, StreamRunner } from '@tdnode/taosc';
+import { CertificateFiles } from '@tdnode/rpc';
+import type { StreamRunner } from '@tdnode/streams';
+import {
+  Audit,
+  Coordinator,
+  MergeThreads,
+  RunningWork,
+  UseMemory,
+  type CoordinatorOptions,
+  type QueryRoom,
+} from '@tdnode/taosc';
 import { startAlerts } from './alerts.ts';
 import { newConsole } from './console.ts';
+import { diskOptions } from './data-disks.ts';
 import { warnOfDefaultPassword } from './default-password.ts';
 import { AllWork } from './door-threads/all-work.ts';
 import { doorCount } from './door-threads/door-count.ts';
 import { MemoryGovernor } from './memory-governor.ts';
 import { capsOf, queryRoom, reducedSettings } from './memory-limit.ts';
-import { diskOptions } from './data-disks.ts';
 import { newMonitor, partsBeside, startMonitor, watchThreads } from './monitoring.ts';
 import { PasswordReset } from './password-reset/submit.ts';
 import { openPorts } from './protocols.ts';
@@ -71,8 +82,7 @@ export async function startServices(
     queryPool: room.memory,
     ledger: memory.ledger,
     variables: () => showVariables(settings.config, systemClock.now()),
-    setVariable,
-    work,
+    operations: work.operations(setVariable),
     streamRuns: progress,
     ...endCallbacks,
   });
@@ -163,6 +173,7 @@ function coordinatorOf(
     ...own,
     mnode: dnode.mnode,
     vnodes: dnode.vnodes,
+    featureLevel: dnode.features.current,
     endPoints: () => dnode.endPoints,
     observer: (event) => monitor.note(event),
   });

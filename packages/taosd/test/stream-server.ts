@@ -1,16 +1,13 @@
 /** A server in memory that runs continuous queries, under a clock that the test moves. */
 import { silentLogger, vectorValue, type Batch, type FileSystem } from '@tdnode/common';
-import {
-  defaultMnodeConfig,
-  defaultParameters,
-  openMnode,
-  toldVersion,
-  type Mnode,
-} from '@tdnode/mnode';
+import { BUILD_LEVEL, type StreamProgress } from '@tdnode/contracts';
+import { VnodeExecutor } from '@tdnode/dnode';
+import { openJobs } from '@tdnode/jobs';
+import { defaultMnodeConfig, openMnode, type Mnode } from '@tdnode/mnode';
 import { LineParser, timeUnitOf } from '@tdnode/protocols';
-import { runFragment, type Fragment, type Scan } from '@tdnode/query';
-import type { StreamProgress } from '@tdnode/rpc';
-import { Coordinator, StreamRunner } from '@tdnode/taosc';
+import { runFragment } from '@tdnode/query';
+import { StreamRunner } from '@tdnode/streams';
+import { Coordinator } from '@tdnode/taosc';
 import { MemoryFileSystem, type ManualClock } from '@tdnode/testkit';
 import { nodeScheduler, startLocalEngine, type EngineClient } from '@tdnode/vnode';
 
@@ -32,36 +29,26 @@ export class Server {
       clock,
       logger: silentLogger,
       scheduler: nodeScheduler,
-      runFragment: (fragment: object, scan: Scan) => runFragment(fragment as Fragment, scan),
+      runFragment,
       dnodeId: 1,
       segmentBytes: 16_384,
     });
-    const isNew = !fs.exists('/data/mnode');
+    const executor = new VnodeExecutor(engine, silentLogger);
     const progress = new Map<number, StreamProgress>();
     const mnode = await openMnode({
+      openJobs,
       fs,
       dir: '/data/mnode',
       clock,
       logger: silentLogger,
-      vnodes: engine,
+      vnodes: engine.vnodes,
+      commands: () => executor.commands,
+      images: () => executor.images,
       config: defaultMnodeConfig,
       dnode: { id: 1, endPoint: 'localhost:6030', cores: 2 },
       variables: () => [],
       streamRuns: progress,
     });
-    // The first report raises the feature level, from which on the feed's offsets are stored.
-    if (isNew)
-      await mnode.onStatus({
-        dnodeId: 1,
-        endPoint: 'localhost:6030',
-        clusterId: mnode.clusterId,
-        version: toldVersion(VERSION),
-        cores: 2,
-        role: 0,
-        load: { cpu: 0, memory: 0, disk: 0, bandwidth: 0 },
-        parameters: defaultParameters,
-        vnodes: [],
-      });
     return new Server(clock, engine, mnode, progress);
   }
 
@@ -77,7 +64,8 @@ export class Server {
     this.#mnode = mnode;
     this.coordinator = new Coordinator({
       mnode,
-      vnodes: engine,
+      vnodes: engine.vnodes,
+      featureLevel: () => BUILD_LEVEL,
       clock,
       timezone: 'UTC',
       dialect: 2,
@@ -89,7 +77,8 @@ export class Server {
     this.#runner = new StreamRunner({
       environment: {
         mnode,
-        vnodes: engine,
+        vnodes: engine.vnodes,
+        featureLevel: () => BUILD_LEVEL,
         version: VERSION,
         keepColumnName: false,
         memoryBudgetBytes: 64 << 20,

@@ -1,8 +1,9 @@
 /** The cluster behind one host and port. */
 import * as fs from 'node:fs';
 import path from 'node:path';
+import { ClusterClient } from '@tdnode/client';
 import { parseConfig, readHostDefaults, systemClock } from '@tdnode/common';
-import { ClusterClient, loadClientTls, type ClientTls } from '@tdnode/rpc';
+import { loadClientTls, type ClientTls } from '@tdnode/rpc';
 import type { Connection } from './arguments.ts';
 import { DumpError } from './dump-error.ts';
 

@@ -1,5 +1,5 @@
 /** Compares files with the manifest (`--check`), and the cluster's tables with the files (`--verify`). */
-import type { ClusterClient } from '@tdnode/rpc';
+import type { ClusterClient } from '@tdnode/client';
 import type { VerifyCommand } from './arguments.ts';
 import { DumpError } from './dump-error.ts';
 import { checkedGroups } from './format/checked-groups.ts';

@@ -3,13 +3,12 @@
  * both clusters to another. Method: the calls and the transport of a dnode on real sockets.
  */
 import { silentLogger, systemClock, systemRandom, type Logger } from '@tdnode/common';
+import { entrust, greet } from '@tdnode/contracts';
 import {
   Authenticator,
   ClusterSecret,
   RpcClient,
   deriveClusterKeys,
-  entrust,
-  greet,
   letterPurpose,
   sealLetter,
 } from '@tdnode/rpc';

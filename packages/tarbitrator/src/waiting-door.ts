@@ -3,13 +3,12 @@
  * then on: `arbitrator` in the taos.cfg of the dnodes is the permission.
  */
 import { ErrorCode, TaosError, type Clock, type Logger } from '@tdnode/common';
+import { entrust, greet } from '@tdnode/contracts';
 import {
   Authenticator,
   LetterBox,
   RpcServer,
-  entrust,
   fingerprintOf,
-  greet,
   letterPurpose,
   type ClusterSecret,
   type TlsOptions,

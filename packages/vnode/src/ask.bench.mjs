@@ -11,6 +11,7 @@ export function asker(scan, { table, now }) {
     vgroups: () => [2],
     db: 'b',
     user: 'root',
+    dialect: 2,
     version: '2.1.2.0',
     precision: 'ms',
     timeZone: { name: 'UTC', offsetMs: () => 0 },

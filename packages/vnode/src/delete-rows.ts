@@ -1,5 +1,5 @@
 /** Deletes of rows, as a change says them, brought to the store. */
-import type { Change } from '@tdnode/rpc';
+import type { Change } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
 import type { Meta } from './meta/meta.ts';
 

@@ -1,6 +1,6 @@
 /** A requested compaction on one replica, with drops, restarts and a full disk in between. */
 import { silentLogger, type VgId } from '@tdnode/common';
-import { decodeFlushProgress, encodeChanges, type FlushProgress } from '@tdnode/rpc';
+import { encodeChanges, type FlushProgress } from '@tdnode/contracts';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test, vi } from 'vitest';
 import { TestCluster } from '../test/test-cluster.ts';
@@ -13,17 +13,14 @@ const VG = 2 as VgId;
 const UIDS = [7, 8, 9];
 
 async function poll(client: EngineClient, version: number): Promise<FlushProgress['kind']> {
-  const request = { kind: 'flush', dnodeId: 1, version, compacts: true };
-  for await (const response of client.query(VG, request, version))
-    return decodeFlushProgress(response).kind;
-  throw new Error('no response');
+  return (await client.vnodes.flush({ vgId: VG, dnodeId: 1, version, compacts: true })).kind;
 }
 
 /** One row per table; returns the version. */
 async function fill(client: EngineClient, now: number): Promise<number> {
-  await client.write(VG, 'change', createMeters(UIDS));
+  await client.vnodes.write(VG, 'change', createMeters(UIDS));
   const tables = UIDS.map((uid) => ({ uid, rows: [[now, uid] as const] }));
-  return (await client.write(VG, 'submit', submitMeters(tables))).version;
+  return (await client.vnodes.write(VG, 'submit', submitMeters(tables))).version;
 }
 
 test('with replicas, a compaction does not wait for the regular flush of a later drop, and survives a restart', async () => {
@@ -37,7 +34,7 @@ test('with replicas, a compaction does not wait for the regular flush of a later
   await cluster.advance(4000);
   for (const { dnodeId } of replicas) await cluster.wait(cluster.node(dnodeId).client.flush(VG));
   await cluster.wait(
-    leader.client.write(VG, 'change', encodeChanges([{ kind: 'dropTables', uids: [8] }])),
+    leader.client.vnodes.write(VG, 'change', encodeChanges([{ kind: 'dropTables', uids: [8] }])),
   );
   await cluster.advance(500);
 
@@ -50,7 +47,7 @@ test('with replicas, a compaction does not wait for the regular flush of a later
     expect(await cluster.wait(poll(replica, version))).toBe('compacting');
     await cluster.advance(4000);
     expect(await cluster.wait(poll(replica, version))).toBe('done');
-    expect(await cluster.wait(replica.stats(VG))).toMatchObject({ rows: 2 });
+    expect(await cluster.wait(replica.vnodes.stats({ vgId: VG }))).toMatchObject({ rows: 2 });
   }
   expect(await cluster.values(leader, VG)).toEqual([7, 9]);
 });
@@ -80,6 +77,6 @@ test('a compaction that cannot write reports why', async () => {
   fs.heal();
   clock.advance(2000);
   await vi.waitFor(async () => expect(await poll(client, version)).toBe('done'));
-  expect(await client.stats(VG)).toMatchObject({ rows: 3 });
+  expect(await client.vnodes.stats({ vgId: VG })).toMatchObject({ rows: 3 });
   await client.close();
 });

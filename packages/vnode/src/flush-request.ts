@@ -1,6 +1,6 @@
 /** A replica's part of `flush database` and `compact`. The coordinator repeats its request until the response says done. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { FlushProgress, FlushRequest } from '@tdnode/rpc';
+import type { FlushProgress, FlushRequest } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
 import type { Vnode } from './vnode.ts';
 
@@ -8,9 +8,13 @@ import type { Vnode } from './vnode.ts';
 const compactedAt = new WeakMap<Store, number>();
 
 /** Starts what the request still needs, in the background. Throws what the disk throws, and why a compaction failed. */
-export function advanceFlush(vnode: Vnode, { version, compacts }: FlushRequest): FlushProgress {
+export function advanceFlush(
+  vnode: Vnode,
+  { version, compacts }: Pick<FlushRequest, 'version' | 'compacts'>,
+): FlushProgress {
+  if (vnode.unopened !== undefined) throw vnode.unopened;
   if (!vnode.flushUpTo(version)) return { kind: 'flushing' };
-  if (compacts !== true) return { kind: 'done' };
+  if (!compacts) return { kind: 'done' };
   const { store } = vnode;
   if ((compactedAt.get(store) ?? 0) < version) {
     compactedAt.set(store, store.committedVersion);

@@ -1,11 +1,11 @@
 /** Applies a record of a vnode's WAL, for a running vnode and for a seed alike. */
 import { readSubmit, type SubmitGroup } from '@tdnode/common';
-import { decodeChanges } from '@tdnode/rpc';
+import { decodeChanges } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
 import { deleteRows } from './delete-rows.ts';
-import type { Meta } from './meta/meta.ts';
 import type { MetaStore } from './meta/meta-store.ts';
+import type { Meta } from './meta/meta.ts';
 import { RecordType, unknownRecord } from './record-type.ts';
 import { tidsOfGroup } from './submit-check.ts';
 

@@ -7,6 +7,7 @@
  * submits and a run of changes are batches of their own; one sync (walLevel 2, fsync 0) for all of them comes
  * before the first answer, otherwise one follows within `fsync` ms. With others, an answer may come later.
  */
+import { requireRepresentable } from '@tdnode/codec';
 import {
   CorruptionError,
   ErrorCode,
@@ -14,14 +15,14 @@ import {
   readSubmit,
   type SubmitGroup,
 } from '@tdnode/common';
-import { decodeChanges, type Change } from '@tdnode/rpc';
+import { changeList, decodeChanges, type Change } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES } from '@tdnode/wal';
 import { deleteRows } from './delete-rows.ts';
 import type { Meta } from './meta/meta.ts';
 import { RecordType } from './record-type.ts';
 import { checkGroup, checkTimes, type TimeBounds } from './submit-check.ts';
-import type { Vnode } from './vnode.ts';
 import type { VnodeWrite } from './vnode-write.ts';
+import type { Vnode } from './vnode.ts';
 
 /** A submit that passed the checks. */
 interface CheckedSubmit {
@@ -79,9 +80,10 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
 function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   for (const write of writes) {
     const payload = payloadOf(write);
-    let changes: Change[];
+    let changes: readonly Change[];
     try {
       changes = decodeChanges(payload);
+      requireRepresentable(changeList, changes, vnode.featureLevel);
       vnode.meta.check(changes);
     } catch (error) {
       write.error = error instanceof CorruptionError ? messedUp(error.what) : error;

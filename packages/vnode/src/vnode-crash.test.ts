@@ -9,7 +9,7 @@ import {
   type FileSystem,
   type Random,
 } from '@tdnode/common';
-import { encodeChanges } from '@tdnode/rpc';
+import { encodeChanges } from '@tdnode/contracts';
 import {
   FaultyFileSystem,
   ManualClock,

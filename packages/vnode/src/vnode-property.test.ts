@@ -1,6 +1,6 @@
 /** A vnode against a plain sorted array of rows, under random writes, changes, commits and restarts. */
 import { seededRandom, silentLogger, type Random } from '@tdnode/common';
-import { encodeChanges } from '@tdnode/rpc';
+import { encodeChanges } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import {

@@ -1,44 +1,62 @@
 /** How query fragments read a vnode: `Scan` over its tables and its store. */
 import { SqlType, type TagValue } from '@tdnode/common';
-import type { BlockCursor, RunBatch, Scan, ScanSpec, ScanTable, TagTest } from '@tdnode/query';
-import { encodeFlushProgress, isDigestRequest, isFeedRequest, isFlushRequest } from '@tdnode/rpc';
+import type {
+  BlockCursor,
+  RunBatch,
+  RunFragment,
+  Scan,
+  ScanSpec,
+  ScanTable,
+  TagTest,
+} from '@tdnode/query';
 import { runDigest } from './digest/run-digest.ts';
+import type { EngineRead, PackedQuery } from './engine/engine-calls.ts';
 import { readFeed } from './feed/read-feed.ts';
-import { advanceFlush } from './flush-request.ts';
 import { childTids } from './meta/child-tids.ts';
 import type { MetaSchema } from './meta/meta.ts';
 import { outdatedPlacement } from './meta/table-marks.ts';
 import { unpackFragment } from './packed-fragment.ts';
 import type { Vnode } from './vnode.ts';
 
-/** Runs a fragment, packed or not, over a vnode, by `runFragment` where it asks for rows. */
+/** The frames of a streamed call; undefined where other work may run. */
 export function* readVnode(
   vnode: Vnode,
-  fragment: object,
-  runFragment: (fragment: object, scan: Scan) => Generator<Uint8Array | undefined>,
+  read: EngineRead,
+  runFragment: RunFragment,
 ): Generator<Uint8Array | undefined> {
   if (vnode.unopened !== undefined) throw vnode.unopened;
   try {
-    if (isFeedRequest(fragment)) yield* readFeed(vnode, fragment, runFragment);
-    else if (isDigestRequest(fragment)) yield* runDigest(vnode.readViews, fragment, vnode.clock);
-    else if (isFlushRequest(fragment)) yield encodeFlushProgress(advanceFlush(vnode, fragment));
-    else yield* readRows(vnode, unpackFragment(fragment), runFragment);
+    yield* framesOf(vnode, read, runFragment);
   } catch (error) {
     vnode.healer.noteError(error);
     throw error;
   }
 }
 
-/** A fragment names the last split that its query knows of, and reads the tables that the vgroup had then. */
+function framesOf(
+  vnode: Vnode,
+  { method, request }: EngineRead,
+  runFragment: RunFragment,
+): Generator<Uint8Array | undefined> {
+  switch (method) {
+    case 'query':
+      return readRows(vnode, request, runFragment);
+    case 'feed':
+      return readFeed(vnode, request, runFragment);
+    case 'digest':
+      return runDigest(vnode.readViews, request, vnode.clock);
+  }
+}
+
+/** A query names the last split that it knows of, and reads the tables that the vgroup had then. */
 function* readRows(
   vnode: Vnode,
-  fragment: { readonly lastSplit?: number | undefined },
-  runFragment: (fragment: object, scan: Scan) => Generator<Uint8Array | undefined>,
+  { fragment, lastSplit = 0 }: PackedQuery,
+  runFragment: RunFragment,
 ): Generator<Uint8Array | undefined> {
-  const { lastSplit = 0 } = fragment;
   const { marks } = vnode.meta;
   if (marks.lastSplit < lastSplit && vnode.replica.role !== 'master') throw vnode.redirect();
-  for (const batch of runFragment(fragment, new VnodeScan(vnode, lastSplit))) {
+  for (const batch of runFragment(unpackFragment(fragment), new VnodeScan(vnode, lastSplit))) {
     if (marks.purgedSplit > lastSplit) break;
     yield batch;
   }

@@ -1,5 +1,5 @@
 /** A write on its way through a vnode. */
-import type { WriteKind } from '@tdnode/rpc';
+import type { WriteKind } from '@tdnode/contracts';
 
 /** One write in a vnode's mailbox; `version` or `error` is set when it is done. */
 export interface VnodeWrite {

@@ -5,7 +5,7 @@ import {
   type DbOptions,
   type FileSystem,
 } from '@tdnode/common';
-import { encodeChanges, type Change } from '@tdnode/rpc';
+import { encodeChanges, type Change } from '@tdnode/contracts';
 import {
   FaultyFileSystem,
   ManualClock,
@@ -24,8 +24,8 @@ import {
 } from './fixtures/meters.ts';
 import { rowsOf } from './fixtures/read-rows.ts';
 import { unreachable } from './replication/open-replica.ts';
-import { VnodeScan } from './vnode-read.ts';
 import { runWrites } from './run-writes.ts';
+import { VnodeScan } from './vnode-read.ts';
 import { Vnode } from './vnode.ts';
 
 const clock = new ManualClock();

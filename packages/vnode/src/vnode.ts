@@ -19,7 +19,7 @@ import {
   type Logger,
   type SubmitGroup,
 } from '@tdnode/common';
-import { RedirectError, type VnodeConfig, type VnodeStats } from '@tdnode/rpc';
+import { BUILD_LEVEL, RedirectError, type VnodeConfig, type VnodeStats } from '@tdnode/contracts';
 import type { Replica, Role } from '@tdnode/sync';
 import type { OpenFiles, PageCache, Store } from '@tdnode/tsdb';
 import type { LogRecord } from '@tdnode/wal';
@@ -34,9 +34,9 @@ import { RecordType } from './record-type.ts';
 import { replayWrite } from './replay-record.ts';
 import { finishInstall, stagingFolder } from './replication/install.ts';
 import { durabilityOf, openReplica, type ReplicationServices } from './replication/open-replica.ts';
-import { Retention } from './retention/retention.ts';
 import { replicationStats } from './replication/stats.ts';
 import { WaitingWrites } from './replication/waiting-writes.ts';
+import { Retention } from './retention/retention.ts';
 
 /** What a vnode stands on. */
 export interface VnodeServices {
@@ -55,8 +55,8 @@ export interface VnodeServices {
   readonly othersAgree?: () => boolean;
   /** Counts, modulo 256, the mnode's confirmations that the vnodes of this dnode have their options. Left out: there is no mnode. */
   readonly confirmations?: () => number;
-  /** The newest segment format that every dnode reads; omitted: 2. */
-  readonly segmentFormat?: () => 1 | 2;
+  /** The cluster's feature level; omitted: that of this build. */
+  readonly featureLevel?: () => number;
   /** Bytes of WAL that are kept for the archive, at most; omitted or 0: nothing is archived. */
   readonly archiveBytes?: number;
   readonly replication: ReplicationServices;
@@ -294,6 +294,11 @@ export class Vnode {
     return this.#services.othersAgree?.() ?? true;
   }
 
+  /** No change above this level may be logged, since a replica might not read it. */
+  get featureLevel(): number {
+    return this.#services.featureLevel?.() ?? BUILD_LEVEL;
+  }
+
   /** See `VnodeServices.confirmations`. */
   get confirmations(): number | undefined {
     return this.#services.confirmations?.();
@@ -519,7 +524,6 @@ function openFiles({ services, folder, config }: Opening): VnodeFiles {
     ...(openFiles === undefined ? {} : { openFiles }),
     ...(cache === undefined ? {} : { cache }),
     ...(reserveBytes === undefined ? {} : { reserveBytes }),
-    ...(services.segmentFormat === undefined ? {} : { segmentFormat: services.segmentFormat }),
   };
   return openVnodeFiles(options, folder);
 }

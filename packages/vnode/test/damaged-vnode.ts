@@ -1,10 +1,10 @@
 /** For tests of damaged files: a vnode with everything on disk, and what it holds after each version. */
 import { silentLogger, type FileSystem } from '@tdnode/common';
-import { encodeChanges } from '@tdnode/rpc';
+import { encodeChanges } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
+import { createVnodeFolder } from '../src/engine/vnode-folder.ts';
 import { asWrite, createMeters, metersConfig, submitMeters } from '../src/fixtures/meters.ts';
 import { rowsOf } from '../src/fixtures/read-rows.ts';
-import { createVnodeFolder } from '../src/engine/vnode-folder.ts';
 import { unreachable } from '../src/replication/open-replica.ts';
 import { runWrites } from '../src/run-writes.ts';
 import { Vnode } from '../src/vnode.ts';

@@ -20,11 +20,15 @@ test('two engines keep four vnodes over a restart', async () => {
     const now = Date.now();
     for (const vgId of vgIds) {
       await client.create(metersConfig({}, vgId));
-      await client.write(vgId, 'change', createMeters([vgId * 10]));
+      await client.vnodes.write(vgId, 'change', createMeters([vgId * 10]));
     }
     const writes = vgIds.flatMap((vgId) =>
       Array.from({ length: 100 }, (_, i) =>
-        client.write(vgId, 'submit', submitMeters([{ uid: vgId * 10, rows: [[now + i, i]] }])),
+        client.vnodes.write(
+          vgId,
+          'submit',
+          submitMeters([{ uid: vgId * 10, rows: [[now + i, i]] }]),
+        ),
       ),
     );
     const results = await Promise.all(writes);
@@ -35,9 +39,13 @@ test('two engines keep four vnodes over a restart', async () => {
     client = await startEngineThreads(options);
     expect(client.opened.map(({ vgId }) => vgId).sort((a, b) => a - b)).toEqual(vgIds);
     for (const vgId of vgIds)
-      expect(await client.stats(vgId)).toMatchObject({ tables: 1, rows: 100, version: 101 });
+      expect(await client.vnodes.stats({ vgId })).toMatchObject({
+        tables: 1,
+        rows: 100,
+        version: 101,
+      });
     await expect(
-      client.write(3 as VgId, 'submit', submitMeters([{ uid: 1, rows: [[now, 1]] }])),
+      client.vnodes.write(3 as VgId, 'submit', submitMeters([{ uid: 1, rows: [[now, 1]] }])),
     ).rejects.toMatchObject({ code: 1536 });
     await client.close();
   } finally {
@@ -85,7 +93,7 @@ test('an engine that ends under load serves again by itself, with every acknowle
   let refused = 0;
   const writeOne = async (ts: number): Promise<void> => {
     try {
-      await client.write(vgId, 'submit', submitMeters([{ uid: 20, rows: [[ts, 1]] }]));
+      await client.vnodes.write(vgId, 'submit', submitMeters([{ uid: 20, rows: [[ts, 1]] }]));
       acknowledged.push(ts);
     } catch (error) {
       expect(error).toMatchObject({ wasSent: true });
@@ -94,7 +102,7 @@ test('an engine that ends under load serves again by itself, with every acknowle
   };
   try {
     await client.create(metersConfig({}, vgId));
-    await client.write(vgId, 'change', createMeters([20]));
+    await client.vnodes.write(vgId, 'change', createMeters([20]));
     for (let round = 0; round < 2; round++) {
       const rounds = Array.from({ length: 200 }, (_, i) => writeOne(from + round * 1000 + i));
       await rounds[0];
@@ -104,8 +112,12 @@ test('an engine that ends under load serves again by itself, with every acknowle
       threads.clear();
       await Promise.all([...rounds, ...later]);
       await answers(client);
-      expect((await client.stats(vgId)).rows).toBeGreaterThanOrEqual(acknowledged.length);
-      expect((await client.stats(vgId)).rows).toBeLessThanOrEqual(acknowledged.length + refused);
+      expect((await client.vnodes.stats({ vgId })).rows).toBeGreaterThanOrEqual(
+        acknowledged.length,
+      );
+      expect((await client.vnodes.stats({ vgId })).rows).toBeLessThanOrEqual(
+        acknowledged.length + refused,
+      );
     }
     expect(errors.filter((text) => text.startsWith('engine 0 exited'))).toHaveLength(2);
     expect(acknowledged.length).toBeGreaterThan(0);

@@ -229,7 +229,7 @@ export class TestCluster {
     for (let passed = 0; passed < limitMs; passed += 100) {
       for (const node of this.nodes.values()) {
         if (node.life.isOver) continue;
-        const stats = await this.wait(node.client.stats(vgId)).catch(() => undefined);
+        const stats = await this.wait(node.client.vnodes.stats({ vgId })).catch(() => undefined);
         if (stats?.replication?.role === 'master' && stats.replication.commit > 0) return node;
       }
       await this.advance(100);
@@ -241,7 +241,7 @@ export class TestCluster {
   async values(node: TestNode, vgId: VgId, atLeast?: number): Promise<number[]> {
     const values: number[] = [];
     const read = async (): Promise<void> => {
-      for await (const raw of node.client.query(vgId, {}, atLeast)) {
+      for await (const raw of node.client.vnodes.query({ vgId, fragment: {}, atLeast })) {
         const column = decodeBatch(raw).columns[0]!;
         if (column.kind === 'f64') values.push(...column.data);
       }

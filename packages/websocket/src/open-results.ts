@@ -1,6 +1,6 @@
 /** The results that one connection has open and fetches block by block. */
 import { TaosError, type Batch } from '@tdnode/common';
-import type { ResultColumn } from '@tdnode/rpc';
+import type { ResultColumn } from '@tdnode/contracts';
 import type { QueryResult } from '@tdnode/taosc';
 import { ADAPTER_ERROR } from './messages.ts';
 import { rawBlockOf } from './raw-block.ts';

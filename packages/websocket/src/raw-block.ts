@@ -9,7 +9,7 @@
  * NCHAR is UTF-32, JSON is UTF-8 text; times are ticks of the result's precision. Pure.
  */
 import { SqlType, isStringType, typeWidth, type Batch, type Precision } from '@tdnode/common';
-import type { ResultColumn } from '@tdnode/rpc';
+import type { ResultColumn } from '@tdnode/contracts';
 import type { Members } from './messages.ts';
 import { dataBytes, nullBytes, writeColumn, type Output, type RowRange } from './raw-column.ts';
 

@@ -11,7 +11,7 @@ import {
   type StrVector,
   type Vector,
 } from '@tdnode/common';
-import type { ResultColumn } from '@tdnode/rpc';
+import type { ResultColumn } from '@tdnode/contracts';
 
 /** Zeroed memory that is being filled; `view` covers the same bytes as `bytes`. */
 export interface Output {
@@ -119,7 +119,13 @@ function writeNumbers(output: Output, values: Float64Array, type: SqlType, range
     case SqlType.USMALLINT:
       for (let row = from; row < to; row++, at += 2) view.setInt16(at, values[row]!, true);
       return;
-    default:
+    case SqlType.BOOL:
+    case SqlType.TINYINT:
+    case SqlType.BINARY:
+    case SqlType.NCHAR:
+    case SqlType.UTINYINT:
+    case SqlType.JSON:
+    case SqlType.VARBINARY:
       for (let row = from; row < to; row++, at++) view.setInt8(at, values[row]!);
   }
 }

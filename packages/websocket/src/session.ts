@@ -4,8 +4,8 @@
  */
 import { randomBytes } from 'node:crypto';
 import { ErrorCode, TaosError, timeZone, type Clock, type SqlDialect } from '@tdnode/common';
+import type { SqlConnection } from '@tdnode/contracts';
 import { refuseSubscribe, type WebSocketListener, type WebSocketPeer } from '@tdnode/http';
-import type { SqlConnection } from '@tdnode/rpc';
 import { printName } from '@tdnode/sql';
 import { namedAsVersion3, type DataService } from '@tdnode/taosc';
 import { logIn, recheckLogin, type Credentials } from './login.ts';

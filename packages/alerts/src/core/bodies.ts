@@ -1,5 +1,5 @@
 /** The JSON that targets receive: Alertmanager's API v2, and version 4 of the format of Alertmanager's own webhooks. */
-import type { AlertEvent, AlertMessage } from '@tdnode/mnode';
+import type { AlertEvent, AlertMessage } from '@tdnode/contracts';
 
 type Pairs = Readonly<Record<string, string>>;
 

@@ -1,5 +1,5 @@
 /** When rules are evaluated, and when failed notifications are repeated. */
-import type { AlertRule } from '@tdnode/mnode';
+import type { AlertRule } from '@tdnode/contracts';
 
 /** An evaluation that begins within this time of its slot counts as punctual. */
 const TOLERANCE_MS = 500;

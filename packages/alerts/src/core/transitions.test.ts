@@ -1,5 +1,5 @@
 /** The state machine of a series, and the times of evaluations. */
-import type { AlertSeries } from '@tdnode/mnode';
+import type { AlertSeries } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { evaluationTime, retryDelayMs, slotOf } from './schedule.ts';
 import { transitionsOf } from './transitions.ts';

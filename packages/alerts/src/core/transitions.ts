@@ -1,5 +1,6 @@
 /** The state machine of a series: inactive, pending, firing, and inactive again. */
-import type { AlertSeries, AlertTransition } from '@tdnode/mnode';
+import type { AlertSeries } from '@tdnode/contracts';
+import type { AlertTransition } from '@tdnode/mnode';
 
 /** The outcome of one successful evaluation. */
 export interface Evaluation {

@@ -1,6 +1,7 @@
 /** Delivers to one target, one request at a time: its queue in order, and for an Alertmanager all firing alerts at intervals. */
 import { sentenceOf, type AlertTarget, type Clock, type Logger } from '@tdnode/common';
-import { MESSAGE_EVENTS, type AlertMessage, type AlertStore } from '@tdnode/mnode';
+import type { AlertMessage } from '@tdnode/contracts';
+import { MESSAGE_EVENTS, type AlertStore } from '@tdnode/mnode';
 import { alertmanagerBody, webhookBody } from '../core/bodies.ts';
 import { retryDelayMs } from '../core/schedule.ts';
 import type { Post, PostFailure } from './http-poster.ts';

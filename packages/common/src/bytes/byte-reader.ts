@@ -30,6 +30,11 @@ export class ByteReader {
     return this.#bytes.length - this.#offset;
   }
 
+  /** Records a value that is invalid, unless there is an error already. */
+  fail(error: string): void {
+    this.#error ??= error;
+  }
+
   #take(count: number): number {
     if (this.#error !== undefined) return -1;
     if (count < 0 || count > this.remaining) {
@@ -39,6 +44,11 @@ export class ByteReader {
     const start = this.#offset;
     this.#offset += count;
     return start;
+  }
+
+  /** The next byte, which is not consumed; undefined at the end. */
+  peek(): number | undefined {
+    return this.#bytes[this.#offset];
   }
 
   u8(): number {

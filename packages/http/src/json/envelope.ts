@@ -3,7 +3,7 @@
  * `"code":0` behind the status of a success, which clients of later generations look for.
  */
 import { SqlType, typeName, type TaosError } from '@tdnode/common';
-import type { ResultColumn } from '@tdnode/rpc';
+import type { ResultColumn } from '@tdnode/contracts';
 
 /** Its `Content-Type`. */
 export const JSON_TYPE = 'application/json;charset=utf-8';

@@ -1,7 +1,13 @@
 /** Rows of every type, split over buffers of any size. */
-import { SqlType, f64Vector, seededRandom, timeZone } from '@tdnode/common';
-import type { Batch, StrVector } from '@tdnode/common';
-import type { ResultColumn } from '@tdnode/rpc';
+import {
+  SqlType,
+  f64Vector,
+  seededRandom,
+  timeZone,
+  type Batch,
+  type StrVector,
+} from '@tdnode/common';
+import type { ResultColumn } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { RowEncoder } from './row-encoder.ts';
 

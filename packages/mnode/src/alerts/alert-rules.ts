@@ -1,12 +1,17 @@
 /** `create alert` and `drop alert`. A coordinator has planned the rule's query before, and checked the rights to read it. */
 import { invalidOperation, requireAccess } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
-import { millisecondsOf, printExpression, tablesOf } from '@tdnode/sql';
-import type { CreateAlert, DropAlert, DurationLiteral } from '@tdnode/sql';
+import type { AdminResult, AlertRule, Session } from '@tdnode/contracts';
+import {
+  millisecondsOf,
+  printExpression,
+  tablesOf,
+  type CreateAlert,
+  type DropAlert,
+  type DurationLiteral,
+} from '@tdnode/sql';
 import { done } from '../catalog/databases.ts';
 import { checkTableName } from '../catalog/tables.ts';
 import { commit, requireDb, requireUser, stateOf, type Context } from '../context.ts';
-import type { AlertRule } from '../sdb/alert-state.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { findAlert } from '../sdb/state.ts';
 

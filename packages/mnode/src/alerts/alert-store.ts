@@ -1,10 +1,21 @@
 /** The alerts as one mnode leader has them: what is stored, and what only this leader knows of evaluations and deliveries. */
 import { invalidOperation } from '@tdnode/common';
+import type {
+  AlertEvent,
+  AlertMessage,
+  AlertOrigin,
+  AlertRule,
+  AlertSeries,
+  SdbRecord,
+} from '@tdnode/contracts';
 import type { Context } from '../context.ts';
-import type { AlertRecord } from '../sdb/alert-records.ts';
-import { alertKey, sizeOfAlert, sizeOfMessage } from '../sdb/alert-state.ts';
-import type { AlertEvent, AlertMessage, AlertOrigin, AlertRule } from '../sdb/alert-state.ts';
-import type { AlertSeries, MessageQueue, SeriesGroup } from '../sdb/alert-state.ts';
+import {
+  alertKey,
+  sizeOfAlert,
+  sizeOfMessage,
+  type MessageQueue,
+  type SeriesGroup,
+} from '../sdb/alert-state.ts';
 
 /** One series changes its state. */
 export interface AlertTransition {
@@ -159,10 +170,10 @@ export class AlertStore {
       );
   }
 
-  #recordsOf(origin: AlertOrigin, transitions: readonly AlertTransition[]): AlertRecord[] {
+  #recordsOf(origin: AlertOrigin, transitions: readonly AlertTransition[]): SdbRecord[] {
     const put = transitions.flatMap(({ series }) => series ?? []);
     const removed = transitions.flatMap(({ labels, series }) => (series ? [] : [labels]));
-    const change: AlertRecord = { kind: 'changeAlertSeries', origin, put, removed };
+    const change: SdbRecord = { kind: 'changeAlertSeries', origin, put, removed };
     const events = transitions.flatMap(({ event }) => event ?? []);
     const targets = this.targetsOf(origin);
     if (events.length === 0 || targets.length === 0) return [change];
@@ -173,7 +184,7 @@ export class AlertStore {
   }
 
   /** A full queue loses its oldest messages. */
-  #makeRoom(target: string, bytes: number): AlertRecord[] {
+  #makeRoom(target: string, bytes: number): SdbRecord[] {
     const queue = this.queues.get(target);
     if (queue === undefined) return [];
     let [count, events] = [0, 0];

@@ -1,6 +1,6 @@
 /** `show alerts` and `show alert states`, for the databases that the user may read. */
 import { mayAccess } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session } from '@tdnode/contracts';
 import { requireUser, type Context } from '../context.ts';
 import { alertKey } from '../sdb/alert-state.ts';
 import { bigint, int, rowsResult, text, time, type Cell } from '../show/rows.ts';

@@ -1,5 +1,5 @@
 /** Who waits for whom: wrong passwords cost those who send them. Hashes end when the test says so. */
-import type { LoginClient } from '@tdnode/rpc';
+import type { LoginClient } from '@tdnode/contracts';
 import { VerifiedCredentials } from '@tdnode/rpc';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';

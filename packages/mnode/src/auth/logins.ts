@@ -6,7 +6,8 @@
  * caused fewest hashes lately, there for the user, and then for the connection. So guessing holds up those who guess.
  */
 import type { Clock } from '@tdnode/common';
-import type { LoginClient, VerifiedCredentials } from '@tdnode/rpc';
+import type { LoginClient } from '@tdnode/contracts';
+import type { VerifiedCredentials } from '@tdnode/rpc';
 import { compareCosts, type Costs, type HashPlace } from './hash-turns.ts';
 import { verifyPassword, type PasswordHash } from './password.ts';
 import { RecentCosts } from './recent-costs.ts';

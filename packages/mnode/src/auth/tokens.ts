@@ -3,19 +3,7 @@
  * to check one costs nothing.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-
-/** A token as it is kept, with its user. */
-export interface TokenState {
-  /** One in the cluster. */
-  readonly name: string;
-  /** SHA-256 of its text. */
-  readonly hash: Uint8Array;
-  readonly isEnabled: boolean;
-  /** ms since 1970. */
-  readonly created: number;
-  /** ms since 1970; 0: never. */
-  readonly expires: number;
-}
+import type { TokenState } from '@tdnode/contracts';
 
 /** What is kept of a token's text. */
 export function hashToken(text: string): Uint8Array {

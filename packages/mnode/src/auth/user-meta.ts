@@ -1,7 +1,6 @@
 /** A user as everybody may know him. Made once for each state of a user: it is asked for with every request. */
-import type { UserMeta } from '@tdnode/rpc';
+import type { UserMeta, UserState } from '@tdnode/contracts';
 import { tokensId } from './tokens.ts';
-import type { UserState } from '../sdb/state.ts';
 
 const known = new WeakMap<UserState, UserMeta>();
 

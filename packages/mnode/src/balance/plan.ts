@@ -10,7 +10,7 @@
  * It ends: such a move takes the higher of two scores strictly down, so that the descending list of all scores falls
  * in the order of words with every move, and no move is ever taken back while nothing else changes.
  */
-import type { Move } from '../sdb/db-state.ts';
+import type { Move } from '@tdnode/contracts';
 import { hasRoom, lastingScore, type ScoredDnode } from './score.ts';
 
 export interface BalanceDnode extends Omit<ScoredDnode, 'vnodes'> {

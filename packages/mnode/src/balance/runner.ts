@@ -7,7 +7,7 @@
  * `RETRY_MS`, and holds up nobody else.
  */
 import { ErrorCode, TaosError, dnodeOf, nextLife, sentenceOf, type VgId } from '@tdnode/common';
-import type { MemberChange, VgroupMembers, VnodeReport } from '@tdnode/rpc';
+import type { MemberChange, Move, SdbRecord, VgroupMembers, VnodeReport } from '@tdnode/contracts';
 import { vnodeConfig, type ClusterContext } from '../cluster/cluster-context.ts';
 import { planMnodes, type MnodeCandidate } from '../cluster/mnode-plan.ts';
 import { obstacleTo } from '../cluster/obstacles.ts';
@@ -25,9 +25,8 @@ import {
   type ClusterView,
   type VgroupPlace,
 } from '../cluster/view.ts';
-import type { SdbRecord } from '../sdb/records.ts';
+import { newMove } from '../sdb/db-state.ts';
 import { mnodeReplicaId } from '../sdb/state.ts';
-import { newMove, type Move } from '../sdb/db-state.ts';
 import { planHandover, type Handover, type MasteredVgroup } from './handover.ts';
 import { planBalance } from './plan.ts';
 import { SteadySlaves, slavesOnline } from './steady-slaves.ts';
@@ -233,11 +232,11 @@ export class Runner {
       case 'createVnode': {
         const replicas = [...place.vgroup.replicas, step.dnodeId];
         const config = vnodeConfig(this.#context, place.db, vgId, replicas);
-        await commands.createVnode(step.dnodeId, config, step.life);
+        await commands(step.dnodeId).createVnode({ config, life: step.life });
         return;
       }
       case 'changeMembers':
-        await commands.changeMembers(master, vgId, step.change);
+        await commands(master).changeMembers({ vgId, change: step.change });
         return;
       case 'setMove': {
         const before = place.vgroup.move;
@@ -257,7 +256,7 @@ export class Runner {
     this.#log(`vgId:${vgId} is on dnodes ${members.voters.map(dnodeOf).join(', ')} now`);
     for (const id of [source, target]) {
       if (id === 0 || memberOn(members, id) !== undefined) continue;
-      if (this.#view.liveness.isOnline(id)) await this.#context.commands.dropVnode(id, vgId);
+      if (this.#view.liveness.isOnline(id)) await this.#context.commands(id).dropVnode({ vgId });
     }
   }
 
@@ -270,7 +269,11 @@ export class Runner {
     const target = move?.target ?? 0;
     const ask = async (id: number): Promise<void> => {
       if (!liveness.isOnline(id)) return;
-      liveness.putVnode(id, vgId, await this.#context.commands.vnodeReport(id, vgId as VgId));
+      liveness.putVnode(
+        id,
+        vgId,
+        await this.#context.commands(id).vnodeReport({ vgId: vgId as VgId }),
+      );
     };
     const others = replicas.filter((id) => id !== target);
     const asked = await Promise.allSettled(others.map(ask));
@@ -392,7 +395,7 @@ export class Runner {
   async #askMnode(change: MemberChange): Promise<void> {
     const { commands, dnode } = this.#context;
     try {
-      await commands.changeMembers(dnode.id, MNODE_VGID as VgId, change);
+      await commands(dnode.id).changeMembers({ vgId: MNODE_VGID as VgId, change });
     } catch (error) {
       this.#putOff(`mnode membership cannot change yet (${change.kind})`, error);
     }
@@ -421,7 +424,10 @@ export class Runner {
     if (replicaId === undefined) return;
     const { commands } = this.#context;
     try {
-      await commands.changeMembers(from, vgId as VgId, { kind: 'transfer', replicaId });
+      await commands(from).changeMembers({
+        vgId: vgId as VgId,
+        change: { kind: 'transfer', replicaId },
+      });
       this.#log(`vgId:${vgId} dnode ${from} transfers leadership to dnode ${to}`);
     } catch (error) {
       this.#putOff(`vgId:${vgId} keeps its master for now`, error);

@@ -1,7 +1,7 @@
 /**
  * How loaded a dnode is, as `show scores` prints it. Pure. A score is a load in vnodes a core: lower is better.
  */
-import type { HostLoad } from '@tdnode/rpc';
+import type { HostLoad } from '@tdnode/contracts';
 
 /** What a score is made of. */
 export interface ScoredDnode {

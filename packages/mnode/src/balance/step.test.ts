@@ -1,6 +1,6 @@
 /** A move as a table: what is there, and what comes next. */
 import { replicaIdOf } from '@tdnode/common';
-import type { VnodeReport } from '@tdnode/rpc';
+import type { VnodeReport } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { nextStep, type MovingVgroup, type Step } from './step.ts';
 

@@ -10,9 +10,8 @@
  * members, and the next move gives the dnode another life.
  */
 import { dnodeOf, replicaIdOf } from '@tdnode/common';
-import type { MemberChange, VgroupMembers, VnodeReport } from '@tdnode/rpc';
+import type { MemberChange, Move, VgroupMembers, VnodeReport } from '@tdnode/contracts';
 import { memberOn } from '../cluster/view.ts';
-import type { Move } from '../sdb/db-state.ts';
 
 /** A vgroup with a master, as far as a step depends on it. */
 export interface MovingVgroup {

@@ -1,26 +1,26 @@
 /** `alter table`, `alter stable`: columns, tags, tag values. */
+import { retryAfterSplit } from '@tdnode/client';
 import {
   COLUMNS_MAX,
+  ErrorCode,
   ROW_BYTES_MAX,
+  SqlType,
   TAGS_MAX,
+  TaosError,
+  hasLength,
+  invalidOperation,
   rowBytes,
   widthInRow,
-  ErrorCode,
-  SqlType,
-  TaosError,
-  invalidOperation,
-  hasLength,
   type Column,
   type Schema,
 } from '@tdnode/common';
 import {
   encodeChanges,
-  retryAfterSplit,
   type AdminResult,
   type Change,
   type Session,
   type TableMeta,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import type {
   AlterTable,
   AlterTableAction,
@@ -35,12 +35,12 @@ import { absenceOf } from '../cluster/view.ts';
 import { commit, requireDb, stateOf, type Context } from '../context.ts';
 import { vgroupOf, type DbState, type SchemaState } from '../sdb/db-state.ts';
 import {
+  checkJsonTag,
+  columnTypeOf,
   declaredLength,
   defineTag,
   isColumnName,
   typeOf,
-  checkJsonTag,
-  columnTypeOf,
   unknownType,
 } from './column.ts';
 import { done } from './databases.ts';

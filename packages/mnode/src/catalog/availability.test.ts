@@ -1,5 +1,5 @@
 /** What a missing dnode, or DDL on one supertable, must not take away from other tables. */
-import type { CatalogChange } from '@tdnode/rpc';
+import type { CatalogChange } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness, oneTableEach } from '../testing/cluster-harness.ts';
 

@@ -7,12 +7,12 @@ import {
   encodeChanges,
   type AdminResult,
   type Change,
+  type ChildRun,
   type NewTable,
   type Session,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import type { ChildTableEntry, CreateChildTables } from '@tdnode/sql';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
-import type { ChildRun } from '../sdb/records.ts';
 import type { DbState, SchemaState } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
 import { noRoom, placeTables } from './place.ts';

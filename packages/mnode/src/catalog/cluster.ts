@@ -1,16 +1,8 @@
 /** Settings of running programs, running work. */
-import {
-  ErrorCode,
-  SqlType,
-  TaosError,
-  invalidOperation,
-  syntaxError,
-  type VgId,
-} from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
-import type { AlterDnode, AlterLocal, CompactVnodes, Kill } from '@tdnode/sql';
+import { ErrorCode, SqlType, TaosError, invalidOperation, syntaxError } from '@tdnode/common';
+import type { AdminResult, Session } from '@tdnode/contracts';
+import type { AlterDnode, AlterLocal, Kill } from '@tdnode/sql';
 import { requireSuperRight, type Context } from '../context.ts';
-import { done } from './databases.ts';
 import { balanceByHand, requireDnode } from './dnodes.ts';
 import { renameDnode } from './rename-dnode.ts';
 
@@ -86,7 +78,7 @@ export async function alterDnode(
   if (isCache) return nothing;
   if (name === 'balance') return balanceByHand(context, dnode, value?.text ?? '');
   if (name === 'endpoint') return renameDnode(context, dnode, value?.text ?? '');
-  await context.operations.setVariable(dnode.id, name, value?.text);
+  await context.operations(dnode.id).setVariable({ name, value: value?.text });
   return nothing;
 }
 
@@ -115,13 +107,4 @@ export async function kill(
   if (!(await context.work.kill(connectionId, what === 'query' ? number : undefined)))
     throw new TaosError(ErrorCode.MND_INVALID_CONN_ID, undefined, { detail: id });
   return nothing;
-}
-
-/** Only coordinators below feature level 35 forward this statement, during a rolling upgrade. For them it flushes the leaders. */
-export async function compactVnodes(
-  context: Context,
-  statement: CompactVnodes,
-): Promise<AdminResult> {
-  for (const literal of statement.vgIds) await context.vnodes.flush(Number(literal.text) as VgId);
-  return done;
 }

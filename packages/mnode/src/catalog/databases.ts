@@ -1,6 +1,6 @@
 /** `create`, `alter`, `drop database`, `use`, `syncdb`. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session } from '@tdnode/contracts';
 import {
   isIdentifier,
   type AlterDatabase,
@@ -9,9 +9,9 @@ import {
   type SyncDatabase,
   type UseDatabase,
 } from '@tdnode/sql';
+import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { holdersOf, replicasPossible } from '../cluster/view.ts';
 import { commit, stateOf, type Context } from '../context.ts';
-import { vnodeConfig } from '../cluster/cluster-context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { emptyFeed } from '../sdb/feed-state.ts';
 import { changeOptions, newOptions } from './db-options.ts';
@@ -47,7 +47,7 @@ export async function createDatabase(
     if (statement.ifNotExists) return done;
     throw new TaosError(ErrorCode.MND_DB_ALREADY_EXIST, undefined, { detail: name });
   }
-  const { records } = retentionChange(context, name, emptyFeed(), statement.options);
+  const { records } = retentionChange(name, emptyFeed(), statement.options);
   await commit(context, [
     { kind: 'putDb', name, created: context.clock.now(), options },
     ...records,
@@ -64,7 +64,7 @@ export async function alterDatabase(
   const change = changeOptions(withoutRetention(statement.options));
   const db = dbByName(context, name);
   const options = change(db.options, replicasPossible(context.cluster));
-  const { records, feed } = retentionChange(context, name, db.feed, statement.options);
+  const { records, feed } = retentionChange(name, db.feed, statement.options);
   const after = { name, options, stables: db.stables, feed };
   const commands = db.vgroups.map(({ vgId, replicas }) => ({
     kind: 'alter' as const,

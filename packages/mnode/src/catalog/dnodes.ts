@@ -1,10 +1,9 @@
 /** `create dnode`, `alter dnode … balance`: who belongs to the cluster, and moves by hand. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import { DNODES_MAX, type AdminResult, type Session } from '@tdnode/rpc';
+import { DNODES_MAX, type AdminResult, type DnodeState, type Session } from '@tdnode/contracts';
 import type { CreateDnode } from '@tdnode/sql';
 import { findVgroup, roomyDnodes } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
-import type { DnodeState } from '../sdb/state.ts';
 import { newMove } from '../sdb/db-state.ts';
 import { done } from './databases.ts';
 

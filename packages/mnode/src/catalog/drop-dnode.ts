@@ -1,12 +1,11 @@
 /** `drop dnode`: a dnode leaves the cluster, alive or dead, when nothing is on it that is nowhere else. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
 import type { DropDnode } from '@tdnode/sql';
 import { obstacleTo } from '../cluster/obstacles.ts';
 import { dataOn } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';
 import { notReady } from '../sdb/refusals.ts';
-import type { DnodeState } from '../sdb/state.ts';
 import { done } from './databases.ts';
 import { requireDnode } from './dnodes.ts';
 

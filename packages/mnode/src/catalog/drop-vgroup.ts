@@ -1,6 +1,6 @@
 /** `drop vgroup`: what has no copy left is given up, so that the rest of its database can be worked with. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session } from '@tdnode/contracts';
 import type { DropVgroup } from '@tdnode/sql';
 import { findVgroup, holdersOf } from '../cluster/view.ts';
 import { commit, requireSuperRight, stateOf, type Context } from '../context.ts';

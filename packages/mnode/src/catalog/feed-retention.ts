@@ -1,8 +1,7 @@
 /** The database options `wal_retention_period` (seconds) and `wal_retention_size` (KiB), which limit the change feed. */
+import type { SdbRecord } from '@tdnode/contracts';
 import type { Option } from '@tdnode/sql';
-import { stateOf, type Context } from '../context.ts';
 import type { FeedState } from '../sdb/feed-state.ts';
-import { SEGMENT_FORMAT_2_LEVEL, type SdbRecord } from '../sdb/records.ts';
 
 const PERIOD = 'wal_retention_period';
 const SIZE = 'wal_retention_size';
@@ -12,9 +11,8 @@ export function withoutRetention(options: readonly Option[]): Option[] {
   return options.filter(({ name }) => name !== PERIOD && name !== SIZE);
 }
 
-/** The feed with these options, and the records that set them. They are accepted but not stored while an upgrade is postponed. */
+/** The feed with these options, and the records that set them. */
 export function retentionChange(
-  context: Context,
   db: string,
   feed: FeedState,
   options: readonly Option[],
@@ -28,8 +26,7 @@ export function retentionChange(
     bytes: scaled(SIZE, 1024) ?? feed.keep.bytes,
   };
   const isSame = keep.ms === feed.keep.ms && keep.bytes === feed.keep.bytes;
-  if (isSame || stateOf(context).featureLevel < SEGMENT_FORMAT_2_LEVEL)
-    return { feed, records: [] };
+  if (isSame) return { feed, records: [] };
   return { feed: { ...feed, keep }, records: [{ kind: 'setFeedKeep', db, keep }] };
 }
 

@@ -1,6 +1,6 @@
 /** Grants: what they give and take away, who sees them, and that they last. */
+import type { Session } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import type { Session } from '@tdnode/rpc';
 import { answerOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
 
 const asUser: Session = { ...rootSession, user: 'u' };

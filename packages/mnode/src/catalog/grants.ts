@@ -3,10 +3,9 @@
  * databases. The first grant replaces that by what it says, so that nobody keeps more than he was granted; later ones add.
  */
 import { ALL_DATABASES, GRANTS_MAX, invalidOperation, mayAccess, type Grant } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session, UserState } from '@tdnode/contracts';
 import type { GrantRights, RevokeRights } from '@tdnode/sql';
 import { commit, noRights, requireSuperRight, requireUser, type Context } from '../context.ts';
-import type { UserState } from '../sdb/state.ts';
 import { dbByName, done } from './databases.ts';
 import { isInternal } from './users.ts';
 

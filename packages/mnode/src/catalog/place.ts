@@ -1,13 +1,12 @@
 /** Gives new tables a vgroup, making vgroups where the plan wants them. */
 import { ErrorCode, TaosError } from '@tdnode/common';
+import type { FillMark, SdbRecord } from '@tdnode/contracts';
 import { planPlacement, vgroupLimit, type Placement } from '../allocate/placement.ts';
 import { chooseReplicas, type PlaceableDnode } from '../allocate/replicas.ts';
 import { hasRoom } from '../balance/score.ts';
 import { absenceOf, coresOnline, usableDnodes, vnodeCount } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import { firstChanges } from '../sdb/change-queue.ts';
-import type { FillMark } from '../sdb/record-fields.ts';
-import type { SdbRecord } from '../sdb/records.ts';
 import type { DbState } from '../sdb/db-state.ts';
 
 export interface Places {

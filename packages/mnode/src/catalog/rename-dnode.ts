@@ -1,8 +1,7 @@
 /** `alter dnode 3 endpoint 'new:6030'`: a dnode that is away is looked for, and comes back, under another name. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { AdminResult } from '@tdnode/rpc';
+import type { AdminResult, DnodeState } from '@tdnode/contracts';
 import { commit, stateOf, type Context } from '../context.ts';
-import type { DnodeState } from '../sdb/state.ts';
 import { done } from './databases.ts';
 import { demandReachable, endPointOf } from './dnodes.ts';
 

@@ -1,16 +1,15 @@
 /** Whether a drop can be undone, and its record if so. */
-import { stateOf, type Context } from '../context.ts';
-import { SEGMENT_FORMAT_2_LEVEL, type SdbRecord } from '../sdb/records.ts';
+import type { SdbRecord } from '@tdnode/contracts';
+import type { Context } from '../context.ts';
 
-/** The record that drops a table or supertable, or without one the database. Undefined: drops are final, as during an upgrade. */
+/** The record that drops a table or supertable, or without one the database. Undefined: drops are final. */
 export function softDropRecord(
   context: Context,
   db: string,
   table?: { readonly name: string; readonly uid: number },
 ): SdbRecord | undefined {
   const { config, clock, sdb } = context;
-  if (config.dropGraceMs === 0 || stateOf(context).featureLevel < SEGMENT_FORMAT_2_LEVEL)
-    return undefined;
+  if (config.dropGraceMs === 0) return undefined;
   const { name = '', uid: id = sdb.version + 1 } = table ?? {};
   return { kind: 'softDrop', db, id, name, droppedAt: clock.now() };
 }

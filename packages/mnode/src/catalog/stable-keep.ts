@@ -1,10 +1,9 @@
 /** `keep` of a stable: fewer days than its database keeps rows. Vnodes learn it with their configuration and delete by it. */
 import { invalidOperation } from '@tdnode/common';
-import type { StableKeep } from '@tdnode/rpc';
-import type { Context } from '../context.ts';
+import type { SdbRecord, StableKeep } from '@tdnode/contracts';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
+import type { Context } from '../context.ts';
 import type { VgroupCommand } from '../delivery/vnode-commands.ts';
-import type { SdbRecord } from '../sdb/records.ts';
 import { stableKeepsOf, type DbState } from '../sdb/db-state.ts';
 
 /** Throws 512 for days that are none, or more than the database keeps. */

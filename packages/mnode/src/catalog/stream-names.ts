@@ -1,8 +1,14 @@
 /** A continuous query is stored as text, so the names that it uses must not change under it. */
 import { assert, invalidOperation } from '@tdnode/common';
-import type { StreamDefinition, TableMeta } from '@tdnode/rpc';
-import { namesIn, parseStatement, printTableName, tablesOf } from '@tdnode/sql';
-import type { RenameColumn, RenameTag } from '@tdnode/sql';
+import type { StreamDefinition, TableMeta } from '@tdnode/contracts';
+import {
+  namesIn,
+  parseStatement,
+  printTableName,
+  tablesOf,
+  type RenameColumn,
+  type RenameTag,
+} from '@tdnode/sql';
 import { streamDefinitions } from '../cluster/stream-places.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { tableMeta } from './tables.ts';

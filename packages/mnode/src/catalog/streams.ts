@@ -11,7 +11,7 @@ import {
   type Column,
   type Schema,
 } from '@tdnode/common';
-import type { AdminResult, Session, StreamDefinition } from '@tdnode/rpc';
+import type { AdminResult, SdbRecord, Session, StreamDefinition } from '@tdnode/contracts';
 import type { CreateStream, DropStream, Kill } from '@tdnode/sql';
 import { streamDefinitions } from '../cluster/stream-places.ts';
 import { findVgroup } from '../cluster/view.ts';
@@ -23,8 +23,8 @@ import {
   stateOf,
   type Context,
 } from '../context.ts';
-import { streamRecords, type SdbRecord } from '../sdb/records.ts';
 import type { DbState } from '../sdb/db-state.ts';
+import { streamRecords } from '../sdb/definitions.ts';
 import { nothing } from './cluster.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';

@@ -7,11 +7,10 @@ import {
   type Schema,
   type VgId,
 } from '@tdnode/common';
-import type { AdminResult, Session, TableMeta } from '@tdnode/rpc';
+import type { AdminResult, SdbRecord, Session, TableMeta } from '@tdnode/contracts';
 import type { CreateStable, CreateTable, DropTable } from '@tdnode/sql';
 import { holdersOf } from '../cluster/view.ts';
 import { commit, noSuchTable, requireDb, stateOf, type Context } from '../context.ts';
-import type { SdbRecord } from '../sdb/records.ts';
 import { schemaOfTable, vgroupOf, type DbState } from '../sdb/db-state.ts';
 import { defineColumns, defineTags } from './column.ts';
 import { done } from './databases.ts';

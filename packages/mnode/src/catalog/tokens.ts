@@ -1,9 +1,9 @@
 /** `create`, `alter` and `drop token`, for root. The answer of the first is the only place where a token's text ever stands. */
 import { randomBytes } from 'node:crypto';
 import { ErrorCode, TaosError, invalidOperation, tokenText } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session, TokenState, UserState } from '@tdnode/contracts';
 import { isIdentifier, type AlterToken, type CreateToken, type DropToken } from '@tdnode/sql';
-import { hashToken, type TokenState } from '../auth/tokens.ts';
+import { hashToken } from '../auth/tokens.ts';
 import {
   commit,
   noRights,
@@ -12,7 +12,6 @@ import {
   stateOf,
   type Context,
 } from '../context.ts';
-import type { UserState } from '../sdb/state.ts';
 import { rowsResult, text } from '../show/rows.ts';
 import { done } from './databases.ts';
 import { isInternal } from './users.ts';

@@ -6,7 +6,7 @@ import {
   TaosError,
   invalidOperation,
 } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, SdbRecord, Session, UserState } from '@tdnode/contracts';
 import {
   isIdentifier,
   type AlterUser,
@@ -23,8 +23,6 @@ import {
   stateOf,
   type Context,
 } from '../context.ts';
-import type { SdbRecord } from '../sdb/records.ts';
-import type { UserState } from '../sdb/state.ts';
 import { done } from './databases.ts';
 
 const NAME_BYTES_MAX = 23;

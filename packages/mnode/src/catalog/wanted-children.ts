@@ -3,7 +3,7 @@
  * and one message to a vgroup: a first request of Prometheus has hundreds of metrics, and makes a call for each.
  */
 import { ErrorCode, TaosError, requireAccess, type TagValue } from '@tdnode/common';
-import type { Session, TableMeta, TaggedStable } from '@tdnode/rpc';
+import type { Session, TableMeta, TaggedStable } from '@tdnode/contracts';
 import { noSuchTable, requireDb, requireUser, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { addChildren, missingOf, namesOf, type NewChild } from './child-tables.ts';

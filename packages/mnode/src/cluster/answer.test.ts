@@ -1,5 +1,5 @@
 /** What a report is answered where it does not fit the records. */
-import { optionsHash, type StatusReport, type VnodeReport } from '@tdnode/rpc';
+import { optionsHash, type StatusReport, type VnodeReport } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { applyRecord } from '../sdb/apply.ts';

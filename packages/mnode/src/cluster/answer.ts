@@ -5,10 +5,16 @@
  * A vnode is only dropped here when it is certain that nobody needs it: its vgroup is gone for good, or the vgroup
  * has a master elsewhere whose log says that this dnode is no member.
  */
-import { optionsHash, type DnodeAddress, type StatusReport, type VnodeCommand } from '@tdnode/rpc';
-import type { VnodeConfig, VnodeReport } from '@tdnode/rpc';
-import { mayBeLostVgroup } from '../sdb/skipped-ids.ts';
+import {
+  optionsHash,
+  type DnodeAddress,
+  type StatusReport,
+  type VnodeCommand,
+  type VnodeConfig,
+  type VnodeReport,
+} from '@tdnode/contracts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
+import { mayBeLostVgroup } from '../sdb/skipped-ids.ts';
 import {
   findVgroup,
   holdersOf,

@@ -1,6 +1,6 @@
 /** What the cluster itself works with: the part of `Context` that knows of no statement. */
 import type { Clock, Logger, VgId } from '@tdnode/common';
-import type { CatalogChange, DnodeCommands, VnodeConfig } from '@tdnode/rpc';
+import type { CatalogChange, DnodeCommands, VnodeConfig } from '@tdnode/contracts';
 import type { MnodeConfig } from '../config.ts';
 import { stableKeepsOf, type DbState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
@@ -25,7 +25,7 @@ export interface ClusterContext {
   readonly dnode: DnodeInfo;
   /** Tells caches. */
   readonly notify: (change: CatalogChange) => void;
-  readonly commands: DnodeCommands;
+  readonly commands: (dnodeId: number) => DnodeCommands;
   /** Copies a vgroup's retained WAL to its replicas that lack it; resolves with false while there is more to copy. Omitted: none is retained. */
   readonly fillLogs?: (vgId: number) => Promise<boolean>;
   /** Whether replication reaches a dnode now. */

@@ -1,6 +1,6 @@
 /** Whose work is shown, under which ids, and whom a kill reaches. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { DnodeOperations, DnodeWork, WorkTarget } from '@tdnode/rpc';
+import type { DnodeOperations, DnodeWork, WorkTarget } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterWork } from './cluster-work.ts';
 
@@ -17,18 +17,18 @@ function workOf(id: number): DnodeWork {
 /** Dnodes 1, 2 and 7; the last one does not answer. */
 function cluster(): { readonly work: ClusterWork; readonly killed: [number, WorkTarget][] } {
   const killed: [number, WorkTarget][] = [];
-  const operations: DnodeOperations = {
-    work: async (dnodeId) => {
+  const operations = (dnodeId: number): DnodeOperations => ({
+    work: async () => {
       if (dnodeId === 7) throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL);
       return dnodeId === 2 ? workOf(3) : workOf(1);
     },
-    kill: async (dnodeId, target) => {
+    kill: async (target) => {
       if (dnodeId === 7) throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL);
       killed.push([dnodeId, target]);
       return target.connectionId === 3;
     },
     setVariable: async () => undefined,
-  };
+  });
   return { work: new ClusterWork(operations, () => [1, 2, 7]), killed };
 }
 
@@ -36,7 +36,10 @@ test('connections and queries of all dnodes that answer, each id once', async ()
   const { work } = cluster();
   expect((await work.connections()).map(({ id }) => id)).toEqual([1, 1_000_003]);
   expect((await work.queries()).map(({ connectionId }) => connectionId)).toEqual([1, 1_000_003]);
-  const nobody = new ClusterWork({ ...empty, work: async () => NOTHING }, () => [1]);
+  const nobody = new ClusterWork(
+    () => ({ ...empty, work: async () => NOTHING }),
+    () => [1],
+  );
   expect(await nobody.connections()).toEqual([]);
 });
 

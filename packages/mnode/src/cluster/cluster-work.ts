@@ -5,18 +5,18 @@
  * A connection's id in the cluster says on which dnode it is: the first dnode's begin at 1, the second's at 1,000,001,
  * so it stays the same whichever mnode is the master.
  */
-import type { DnodeOperations, DnodeWork, ListedConnection, ListedQuery } from '@tdnode/rpc';
+import type { DnodeOperations, DnodeWork, ListedConnection, ListedQuery } from '@tdnode/contracts';
 
 /** More connections than one dnode numbers before it begins anew. */
 const IDS_PER_DNODE = 1_000_000;
 
 /** See the head of this file. */
 export class ClusterWork {
-  readonly #operations: DnodeOperations;
+  readonly #operations: (dnodeId: number) => DnodeOperations;
   readonly #dnodeIds: () => readonly number[];
 
   /** `dnodeIds`: those that are online. */
-  constructor(operations: DnodeOperations, dnodeIds: () => readonly number[]) {
+  constructor(operations: (dnodeId: number) => DnodeOperations, dnodeIds: () => readonly number[]) {
     this.#operations = operations;
     this.#dnodeIds = dnodeIds;
   }
@@ -41,13 +41,13 @@ export class ClusterWork {
   async kill(id: number, query: number | undefined): Promise<boolean> {
     const dnodeId = Math.floor(id / IDS_PER_DNODE) + 1;
     if (!this.#dnodeIds().includes(dnodeId)) return false;
-    return this.#operations.kill(dnodeId, { connectionId: id % IDS_PER_DNODE, query });
+    return this.#operations(dnodeId).kill({ connectionId: id % IDS_PER_DNODE, query });
   }
 
   /** What each dnode says; one that does not answer now has nothing that could be shown. */
   async #ask(): Promise<{ readonly dnodeId: number; readonly work: DnodeWork }[]> {
     const ids = this.#dnodeIds();
-    const answers = await Promise.allSettled(ids.map((id) => this.#operations.work(id)));
+    const answers = await Promise.allSettled(ids.map((id) => this.#operations(id).work()));
     return ids.flatMap((dnodeId, i) => {
       const answer = answers[i]!;
       return answer.status === 'fulfilled' ? [{ dnodeId, work: answer.value }] : [];

@@ -2,8 +2,8 @@
  * Aim: who is a dnode of the cluster, and what is said of those who are not there. Method: SQL and fake dnodes that report,
  * in virtual time.
  */
-import { DNODES_MAX } from '@tdnode/rpc';
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
+import { DNODES_MAX } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness, oneTableEach } from '../testing/cluster-harness.ts';
 import { defaultParameters } from './parameters.ts';

@@ -5,16 +5,20 @@
  * A new master begins with an empty `Cluster`: what it needs to know it is told within one `statusInterval`.
  */
 import { nextLife, sentenceOf } from '@tdnode/common';
-import { streamsHash } from '@tdnode/rpc';
-import type { StatusAnswer, StatusReport, StreamDefinition } from '@tdnode/rpc';
+import {
+  streamsHash,
+  type DnodeState,
+  type StatusAnswer,
+  type StatusReport,
+  type StreamDefinition,
+} from '@tdnode/contracts';
 import { Runner } from '../balance/runner.ts';
-import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
-import { lastKindOf } from '../sdb/known-kinds.ts';
-import { mnodeReplicaId, type DnodeState } from '../sdb/state.ts';
+import { mnodeReplicaId } from '../sdb/state.ts';
 import { dnodeList, mnodeList, repairCommands } from './answer.ts';
+import { vnodeConfig, type ClusterContext } from './cluster-context.ts';
 import { Doorkeeper } from './doorkeeper.ts';
-import { FormatGate } from './format-gate.ts';
 import { JoiningMnodes } from './joining-mnodes.ts';
+import { LevelGate } from './level-gate.ts';
 import { Liveness } from './liveness.ts';
 import { obstacleToExpiry, type Obstacle } from './obstacles.ts';
 import { Prober } from './prober.ts';
@@ -31,7 +35,7 @@ export class Cluster implements ClusterView {
   readonly building = new Set<number>();
   readonly #context: ClusterContext;
   readonly #runner: Runner;
-  readonly #formatGate: FormatGate;
+  readonly #levelGate: LevelGate;
   readonly #prober: Prober | undefined;
   /** What was said of a dnode last, so that the log says it once. */
   readonly #said = new Map<string, string>();
@@ -52,7 +56,7 @@ export class Cluster implements ClusterView {
     this.liveness.putSelf(dnode.id, dnode.cores, this.#beganAt);
     this.joiningMnodes = new JoiningMnodes(context, this.liveness);
     this.#runner = new Runner(context, this);
-    this.#formatGate = new FormatGate(context, this);
+    this.#levelGate = new LevelGate(context, this);
     const { sdb, logger, courier } = context;
     this.doorkeeper = new Doorkeeper({ sdb, clock, logger, liveness: this.liveness, courier });
     this.#prober = context.askWho === undefined ? undefined : new Prober(context.askWho);
@@ -109,7 +113,7 @@ export class Cluster implements ClusterView {
       this.#runner.wake();
     await this.#remember(dnode, report);
     await this.#renewMnode(dnode.id, report);
-    const featureLevel = await this.#formatGate.committedLevel();
+    const featureLevel = await this.#levelGate.committedLevel();
     const commands = repairCommands(this, dnode.id, report, ({ db, vgroup }) =>
       vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas),
     );
@@ -122,8 +126,7 @@ export class Cluster implements ClusterView {
       mnodeId: this.#mnodeIdOf(dnode.id),
       commands: report.dnodeId === 0 ? [] : commands,
       ...this.#newStreams(dnode.id, report),
-      // An older build cannot read the field; its report may have been accepted just before the level rose.
-      ...(featureLevel > 0 && lastKindOf(report.version) >= featureLevel ? { featureLevel } : {}),
+      featureLevel,
     };
   }
 

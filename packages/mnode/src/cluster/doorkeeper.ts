@@ -3,9 +3,9 @@
  * the names that an administrator created. It dials the name itself: who knocks gets nothing by claiming to be somebody.
  */
 import { sentenceOf, type Clock, type Logger } from '@tdnode/common';
-import { RareLog, type KnockAnswer, type Stranger } from '@tdnode/rpc';
+import type { DnodeState, KnockAnswer, Stranger } from '@tdnode/contracts';
+import { RareLog } from '@tdnode/rpc';
 import type { Sdb } from '../sdb/sdb.ts';
-import type { DnodeState } from '../sdb/state.ts';
 import { Invitations } from './invitations.ts';
 import type { Liveness } from './liveness.ts';
 

@@ -1,6 +1,7 @@
 /** Aim: only a name that an administrator typed is let in, once, within a day. */
+import type { DnodeState } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import type { DnodeState, SdbState } from '../sdb/state.ts';
+import type { SdbState } from '../sdb/state.ts';
 import { INVITATION_MS, Invitations } from './invitations.ts';
 
 const dnode: DnodeState = {

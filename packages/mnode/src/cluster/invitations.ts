@@ -4,7 +4,8 @@
  *
  * Nobody is given anything for asking: whoever knocks only reminds the master of a name that an administrator typed.
  */
-import type { DnodeState, SdbState } from '../sdb/state.ts';
+import type { DnodeState } from '@tdnode/contracts';
+import type { SdbState } from '../sdb/state.ts';
 import { nobodyCreated } from './liveness.ts';
 
 /** How long `create dnode` is a permission to join. */

@@ -5,15 +5,20 @@
  * Invariants: only dnodes of the sdb have an entry; a dnode that does not fit (parameters, version, ids) is offline,
  * however often it reports; what an offline dnode's vnodes said is kept, but nobody counts on it.
  */
-import type { ClusterParameters, HostLoad, StatusReport, VnodeReport } from '@tdnode/rpc';
-import { lastKindOf } from '../sdb/known-kinds.ts';
-import { LAST_KIND } from '../sdb/records.ts';
-import { mayBeLostDnode } from '../sdb/skipped-ids.ts';
-import type { DnodeState, SdbState } from '../sdb/state.ts';
 import {
+  levelOfVersion,
+  type ClusterParameters,
+  type DnodeState,
+  type HostLoad,
+  type StatusReport,
+  type VnodeReport,
+} from '@tdnode/contracts';
+import { mayBeLostDnode } from '../sdb/skipped-ids.ts';
+import type { SdbState } from '../sdb/state.ts';
+import {
+  belowLevel,
   foreignCluster,
   parameterMismatch,
-  unreadable,
   versionMismatch,
   type Mismatch,
   type OfflineReason,
@@ -31,8 +36,8 @@ export interface DnodeStatus {
   readonly load: HostLoad;
   /** By vgId. */
   readonly vnodes: ReadonlyMap<number, VnodeReport>;
-  /** The last kind of metadata's records that it reads; 0: it has not said yet. */
-  readonly lastKind: number;
+  /** The highest feature level that it accepts; 0 before its first report. */
+  readonly featureLevel: number;
   /** When it was heard last; before that, since when it is waited for. */
   readonly heardAt: number;
   /** Whether this comes from a report: of this very dnode more is assumed before it sends one. */
@@ -99,7 +104,7 @@ export class Liveness {
       cores,
       load: idle,
       vnodes: noVnodes,
-      lastKind: LAST_KIND,
+      featureLevel: 0,
       heardAt: now,
       hasReported: false,
       hasHungUp: false,
@@ -139,7 +144,7 @@ export class Liveness {
       cores: report.cores,
       load: report.load,
       vnodes,
-      lastKind: lastKindOf(report.version),
+      featureLevel: levelOfVersion(report.version),
       heardAt: now,
       hasReported: true,
       hasHungUp: false,
@@ -264,7 +269,7 @@ export class Liveness {
         cores: 0,
         load: idle,
         vnodes: noVnodes,
-        lastKind: 0,
+        featureLevel: 0,
         heardAt: now,
         hasReported: false,
         hasHungUp: false,
@@ -320,7 +325,7 @@ export class Liveness {
     }
     return (
       versionMismatch(report.version, this.#options.version) ??
-      unreadable(report.version, lastKindOf(report.version), state.newestKind) ??
+      belowLevel(report.version, state.featureLevel) ??
       parameterMismatch(report.parameters, this.#options.parameters)
     );
   }

@@ -2,7 +2,7 @@
  * Which dnodes carry the metadata. Pure. Up to `numOfMnodes` dnodes do, in the order in which they joined; one change
  * at a time, and a replacement comes before the one that leaves.
  */
-import type { DnodeRole } from '@tdnode/rpc';
+import type { DnodeRole } from '@tdnode/contracts';
 
 export interface MnodeCandidate {
   readonly id: number;

@@ -1,5 +1,5 @@
 /** Settings that all dnodes of a cluster must share, and what is said of one that differs. Pure. */
-import type { ClusterParameters } from '@tdnode/rpc';
+import { levelOfVersion, type ClusterParameters } from '@tdnode/contracts';
 
 /** TDengine 2.1.2's defaults. */
 export const defaultParameters: ClusterParameters = {
@@ -81,15 +81,11 @@ export function versionMismatch(reported: string, expected: string): Mismatch | 
   };
 }
 
-/** A program that cannot read what the metadata hold does not know who may do what: it was put back to an older build. */
-export function unreadable(
-  version: string,
-  lastKind: number,
-  newest: number,
-): Mismatch | undefined {
-  if (lastKind >= newest) return undefined;
+/** A dnode that lacks a feature level which the cluster has enabled, as after going back to an older build. */
+export function belowLevel(version: string, level: number): Mismatch | undefined {
+  if (levelOfVersion(version) >= level) return undefined;
   return {
     reason: 'version not match',
-    detail: `it runs ${version}, which cannot read all metadata of this cluster: install the same version as the other dnodes, and set no maxFeatureLevel below ${newest}`,
+    detail: `it runs ${version}, and the cluster has enabled feature level ${level}: install the same version as the other dnodes, and set no maxFeatureLevel below ${level}`,
   };
 }

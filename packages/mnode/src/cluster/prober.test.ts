@@ -1,6 +1,6 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
+import type { DnodeState } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import type { DnodeState } from '../sdb/state.ts';
 import { Prober, findingOf, type Finding } from './prober.ts';
 
 const dnode: DnodeState = {

@@ -6,8 +6,7 @@
  * Invariants: one question a dnode at a time, every `PROBE_MS`; an answer changes no more than the reason that is shown.
  */
 import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
-import type { PingAnswer } from '@tdnode/rpc';
-import type { DnodeState } from '../sdb/state.ts';
+import type { DnodeState, PingAnswer } from '@tdnode/contracts';
 import { foreignCluster, type Mismatch } from './parameters.ts';
 
 /** Time between two questions to one dnode, ms. */

@@ -5,9 +5,9 @@
  * dnode that goes or comes moves no more than its own share. Two that run one query for a moment write the same rows.
  */
 import { assert } from '@tdnode/common';
-import type { StreamDefinition } from '@tdnode/rpc';
+import type { StreamDefinition, StreamState } from '@tdnode/contracts';
+import { schemaOfTable, type DbState } from '../sdb/db-state.ts';
 import type { SdbState } from '../sdb/state.ts';
-import { schemaOfTable, type DbState, type StreamState } from '../sdb/db-state.ts';
 
 /** The dnode of `dnodeIds` that runs the query of this table; undefined: there is none. */
 export function runnerOf(uid: number, dnodeIds: readonly number[]): number | undefined {

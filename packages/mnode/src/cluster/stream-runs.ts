@@ -1,5 +1,5 @@
 /** How far continuous queries are, as the dnodes that run them say, for `show streams`. */
-import type { StreamProgress, StreamsReport } from '@tdnode/rpc';
+import type { StreamProgress, StreamsReport } from '@tdnode/contracts';
 
 /** Where the runner on this dnode says how far each is, by uid. */
 export type StreamRuns = Pick<ReadonlyMap<number, StreamProgress>, 'get'>;

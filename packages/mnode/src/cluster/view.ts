@@ -1,12 +1,12 @@
 /** What sdb and reports together say of the cluster. Pure. */
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
-import type { ReplicaRole, VgroupMembers } from '@tdnode/rpc';
+import type { ReplicaRole, VgroupMembers } from '@tdnode/contracts';
 import type { BalanceDnode, BalanceVgroup } from '../balance/plan.ts';
 import { hasRoom } from '../balance/score.ts';
+import type { VgroupState } from '../sdb/db-state.ts';
 import { lostVgroup } from '../sdb/refusals.ts';
 import { MNODE_VGID } from '../sdb/replication.ts';
 import type { SdbState } from '../sdb/state.ts';
-import type { VgroupState } from '../sdb/db-state.ts';
 import { holdersOf, type VgroupPlace } from '../sdb/vgroup-index.ts';
 import type { Liveness } from './liveness.ts';
 

@@ -1,6 +1,6 @@
 /** The change stream against fake vnodes: gaps, lost changes, resyncs, and tags that keep their names. */
 import { TaosError, type VgId } from '@tdnode/common';
-import { encodeChanges, taggedStable } from '@tdnode/rpc';
+import { encodeChanges, taggedStable } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { answerOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';

@@ -6,11 +6,16 @@
  * a majority has synced the message. A vgroup that cannot be reached holds up no other.
  */
 import { ErrorCode, TaosError, sentenceOf, type Logger, type VgId } from '@tdnode/common';
-import { encodeChanges, joinChanges, type VnodeConfig, type VnodeService } from '@tdnode/rpc';
+import {
+  encodeChanges,
+  joinChanges,
+  type SdbRecord,
+  type VnodeConfig,
+  type VnodeService,
+} from '@tdnode/contracts';
 import { lastChangeOf } from '../sdb/change-queue.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { owedChildren } from '../sdb/old-changes.ts';
-import type { SdbRecord } from '../sdb/records.ts';
 import type { Sdb } from '../sdb/sdb.ts';
 import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 import { planResync } from './resync.ts';
@@ -230,7 +235,7 @@ export class ChangeSender {
     const absence = services.absence(place);
     if (absence !== undefined) throw absence;
     const after = link.isInDoubt
-      ? (await services.vnodes.catalog(vgId as VgId, false)).lastChange
+      ? (await services.vnodes.catalog({ vgId: vgId as VgId, withTables: false })).lastChange
       : link.confirmed;
     const { vgroup } = this.#placeOf(vgId, link);
     if (after > lastChangeOf(vgroup)) return this.#renumber(vgId, link, after);
@@ -277,7 +282,7 @@ export class ChangeSender {
 
   async #resync(vgId: number, link: Link): Promise<void> {
     const { sdb, vnodes, logger } = this.#services;
-    const found = await vnodes.catalog(vgId as VgId, true);
+    const found = await vnodes.catalog({ vgId: vgId as VgId, withTables: true });
     const place = this.#placeOf(vgId, link);
     const { changes, dropped, untagged } = planResync(sdb.state, place, found);
     const last = lastChangeOf(place.vgroup);

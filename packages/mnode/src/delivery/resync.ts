@@ -1,9 +1,8 @@
 /** The changes that bring a vnode's catalog in line with the mnode's, where the numbered changes cannot. Pure. */
-import { decodeChanges, type Change, type VnodeCatalog } from '@tdnode/rpc';
+import { decodeChanges, type Change, type VnodeCatalog } from '@tdnode/contracts';
 import { normalTableChanges, schemaChange, type SchemaDefinition } from '../sdb/change-queue.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import { recordsOf } from '../sdb/dropped.ts';
-import { SEGMENT_FORMAT_2_LEVEL } from '../sdb/records.ts';
 import { isSkippedUid } from '../sdb/skipped-ids.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { entryOf, visitTableRows, type TableEntry } from '../sdb/table-rows.ts';
@@ -84,7 +83,7 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
   if (uids.length > 0) changes.push({ kind: 'dropTables', uids });
   for (const uid of found.schemaUids)
     if (!schemas.has(uid) && wasIssued(state, uid)) changes.push({ kind: 'dropStable', uid });
-  const marks = state.featureLevel < SEGMENT_FORMAT_2_LEVEL ? [] : markChanges(place, queue);
+  const marks = markChanges(place, queue);
   return { changes: changes.concat(marks), dropped: uids.length, untagged };
 }
 

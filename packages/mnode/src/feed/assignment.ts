@@ -1,5 +1,5 @@
 /** Divides the vgroups of a topic among the consumers of a group. Pure. */
-import type { FeedVgroup } from '@tdnode/rpc';
+import type { FeedVgroup } from '@tdnode/contracts';
 
 /** A consumer, and the vgroups that it reads now. */
 export interface Member {

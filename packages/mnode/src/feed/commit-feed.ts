@@ -2,8 +2,8 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
 import { commit, stateOf, type Context } from '../context.ts';
+import { applyFeedRecord, type FeedRecord } from '../sdb/apply-feed.ts';
 import type { DbState } from '../sdb/db-state.ts';
-import { applyFeedRecord, type FeedRecord } from '../sdb/feed-records.ts';
 import { feedKeepOf, type TopicState } from '../sdb/feed-state.ts';
 import { findTopic } from '../sdb/state.ts';
 

@@ -1,21 +1,23 @@
-/** One mnode leader's part in the change feed: its statements, the operations of `FeedService`, and the retention of the WAL. */
+/** One mnode leader's part in the change feed: the operations of `FeedService` and the retention of the WAL. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
-import type { AdminResult, ConsumerReport, FeedOperation, FeedOperations } from '@tdnode/rpc';
-import type { FeedProgress, GroupKey, Session, TopicAssignment } from '@tdnode/rpc';
-import type { Statement } from '@tdnode/sql';
+import type {
+  ConsumerGroupKey,
+  ConsumerReport,
+  FeedProgress,
+  FeedService,
+  TopicAssignment,
+} from '@tdnode/contracts';
 import { dbByName } from '../catalog/databases.ts';
 import { commit, stateOf, type Context } from '../context.ts';
-import { LogHolds } from '../operations/log-holds.ts';
+import { LogHolds } from '../delivery/log-holds.ts';
 import type { DbState } from '../sdb/db-state.ts';
 import type { ReaderState } from '../sdb/feed-state.ts';
-import { SEGMENT_FORMAT_2_LEVEL } from '../sdb/records.ts';
 import { assignmentOf, familiesOf } from './assignment.ts';
 import { commitReaders, requireTopic } from './commit-feed.ts';
 import { layoutOf } from './layout.ts';
 import { LogFiller, retainsLog } from './log-filler.ts';
 import { Members } from './members.ts';
-import { showConsumers, showSubscriptions, showTopics } from './show-feed.ts';
-import { createTopic, dropConsumerGroup, dropTopic, noSuchGroup } from './topics.ts';
+import { noSuchGroup } from './topics.ts';
 
 const GROUPS_MAX = 1000;
 /** For this long a new leader leaves consumers what they read, until all have reported, ms. */
@@ -23,35 +25,32 @@ const GATHER_MS = 2000;
 /** How often replicas are compared for retained WAL that one lacks, ms. */
 const FILL_MS = 60_000;
 
-type Request<K extends FeedOperation> = FeedOperations[K]['request'];
-type Handlers = {
-  readonly [K in FeedOperation]: (
-    request: Request<K>,
-  ) => FeedOperations[K]['response'] | Promise<FeedOperations[K]['response']>;
-};
+type Request<K extends keyof FeedService> = Parameters<FeedService[K]>[0];
 
 /** Made anew for each leadership. */
 export class Feeds {
   readonly filler: LogFiller;
+  readonly members: Members;
   readonly #context: Context;
-  readonly #members: Members;
   readonly #holds: LogHolds;
   readonly #gatheredAt: number;
   #fillAt = 0;
 
-  readonly #handlers: Handlers = {
-    topic: ({ name }) => {
+  /** The caller waits until the state that was read is committed. */
+  readonly service: FeedService = {
+    topic: async ({ name }) => {
       const { db, topic } = requireTopic(this.#context, name);
       return { ...topic.definition, db: db.name };
     },
-    layout: ({ db }) => layoutOf(dbByName(this.#context, db)),
-    committed: ({ topic, group }) =>
+    layout: async ({ db }) => layoutOf(dbByName(this.#context, db)),
+    committed: async ({ topic, group }) =>
       progressOf(requireTopic(this.#context, topic).topic.groups.get(group))?.offsets,
     createGroup: (request) => this.#createGroup(request),
-    heartbeat: (report) => this.#heartbeat(report),
+    heartbeat: async (report) => this.#heartbeat(report),
     commit: (request) => this.#commit(request),
-    leave: ({ consumerId }) => this.#members.leave(consumerId),
-    streamProgress: ({ db, uid }) => progressOf(dbByName(this.#context, db).feed.streams.get(uid)),
+    leave: async ({ consumerId }) => this.members.leave(consumerId),
+    streamProgress: async ({ db, uid }) =>
+      progressOf(dbByName(this.#context, db).feed.streams.get(uid)),
     saveStream: (request) => this.#saveStream(request),
     recover: async ({ vgId, offset }) => (await this.filler.fill(vgId)).first <= offset,
   };
@@ -59,42 +58,14 @@ export class Feeds {
   constructor(context: Context) {
     this.#context = context;
     this.filler = new LogFiller(context);
-    this.#members = new Members(context.clock);
+    this.members = new Members(context.clock);
     this.#holds = new LogHolds(context, 'feed');
     this.#gatheredAt = context.clock.monotonic() + GATHER_MS;
   }
 
-  /** `FeedService`. The caller waits until the state that was read is committed. */
-  async run<K extends FeedOperation>(
-    operation: K,
-    request: Request<K>,
-  ): Promise<FeedOperations[K]['response']> {
-    return this.#handlers[operation](request);
-  }
-
-  /** Runs a statement in its own `context`; undefined if it is none of these. */
-  execute(
-    context: Context,
-    statement: Statement,
-    session: Session,
-    sql: string,
-  ): Promise<AdminResult> | AdminResult | undefined {
-    const members = this.#members;
-    if (statement.kind === 'createTopic') return createTopic(context, statement, session, sql);
-    if (statement.kind === 'dropTopic') return dropTopic(context, statement, session, members);
-    if (statement.kind === 'dropConsumerGroup')
-      return dropConsumerGroup(context, statement, session, members);
-    if (statement.kind !== 'show') return undefined;
-    if (statement.what === 'topics') return showTopics(context, session);
-    if (statement.what === 'consumers') return showConsumers(context, session, members);
-    return statement.what === 'subscriptions'
-      ? showSubscriptions(context, session, members)
-      : undefined;
-  }
-
   /** To be called about once a second. */
   expireSessions(): void {
-    this.#members.expire();
+    this.members.expire();
   }
 
   /** Forgets the offsets of continuous queries that are gone, and tells replicas what the others need. */
@@ -155,11 +126,11 @@ export class Feeds {
       if (state === undefined) throw noSuchGroup(name, group);
       return { name, layout: layoutOf(db), offsets: state.offsets };
     });
-    const consumer = this.#members.report(report);
+    const consumer = this.members.report(report);
     const isGathering = this.#context.clock.monotonic() < this.#gatheredAt;
     return found.map(({ name, layout, offsets }) => {
       const own = consumer.vgIds.get(name)!;
-      const members = this.#members.of({ topic: name, group });
+      const members = this.members.of({ topic: name, group });
       const shared = assignmentOf(id, members, familiesOf(layout.vgroups, offsets));
       const kept = own.filter((vgId) => layout.vgroups.some((one) => one.vgId === vgId));
       const vgIds = isGathering && kept.length > 0 ? kept : shared;
@@ -171,7 +142,7 @@ export class Feeds {
   async #commit({ topic: name, group, consumerId, offsets }: Request<'commit'>): Promise<number[]> {
     const { db, topic } = requireTopic(this.#context, name);
     if (!topic.groups.has(group)) throw noSuchGroup(name, group);
-    const others = this.#members.of({ topic: name, group }).filter(({ id }) => id !== consumerId);
+    const others = this.members.of({ topic: name, group }).filter(({ id }) => id !== consumerId);
     const taken = new Set(others.flatMap(({ vgIds }) => vgIds));
     const own = offsets.filter(([vgId]) => !taken.has(vgId));
     if (own.length > 0) await this.#putOffsets(db, { topic: name, group }, own);
@@ -180,7 +151,7 @@ export class Feeds {
 
   async #putOffsets(
     db: DbState,
-    { topic, group }: GroupKey,
+    { topic, group }: ConsumerGroupKey,
     offsets: FeedProgress['offsets'],
   ): Promise<void> {
     const key = { db: db.name, topic, reader: group };
@@ -190,9 +161,7 @@ export class Feeds {
   async #saveStream({ uid, isFirst, ...progress }: Request<'saveStream'>): Promise<void> {
     const db = dbByName(this.#context, progress.db);
     const record = { kind: 'putOffsets', topic: '', reader: String(uid), ...progress } as const;
-    // While an upgrade is postponed, progress lasts only as long as the query stays on its dnode.
-    if (!this.#isRunning(uid) || stateOf(this.#context).featureLevel < SEGMENT_FORMAT_2_LEVEL)
-      return;
+    if (!this.#isRunning(uid)) return;
     if (!db.feed.streams.has(uid)) await commitReaders(this.#context, db, record);
     else if (!isFirst) await commit(this.#context, [record]);
   }

@@ -1,5 +1,5 @@
 /** A database's vgroups as the readers of its feed see them. Pure. */
-import type { FeedLayout } from '@tdnode/rpc';
+import type { FeedLayout } from '@tdnode/contracts';
 import type { DbState, VgroupState } from '../sdb/db-state.ts';
 
 /** The offset of a vgroup's first record. */

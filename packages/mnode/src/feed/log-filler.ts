@@ -3,7 +3,7 @@
  * it, which the change feed and the archive may still need.
  */
 import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
-import type { LogRange } from '@tdnode/rpc';
+import type { LogRange } from '@tdnode/contracts';
 import { findVgroup, holdersOf } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
@@ -69,7 +69,7 @@ export class LogFiller {
   /** Undefined: the dnode has no replica that could be opened. */
   async #rangeOf(dnodeId: number, vgId: VgId): Promise<LogRange | undefined> {
     try {
-      return await this.#context.images(dnodeId, vgId, 'logRange', {});
+      return await this.#context.images(dnodeId).logRange({ vgId });
     } catch (error) {
       const report = this.#context.cluster.liveness.of(dnodeId).vnodes.get(vgId);
       const isAbsent = error instanceof TaosError && error.code === ErrorCode.VND_INVALID_VGROUP_ID;
@@ -85,7 +85,7 @@ export class LogFiller {
       if (copied >= STEP_BYTES) return false;
       const bytes = await this.#read(vgId, source, range.first);
       if (bytes === undefined) break;
-      range = await this.#context.images(target, vgId, 'prependLog', { bytes });
+      range = await this.#context.images(target).prependLog({ vgId, bytes });
       copied += bytes.length;
     }
     return true;
@@ -95,7 +95,7 @@ export class LogFiller {
   async #read(vgId: VgId, source: number, before: number): Promise<Uint8Array | undefined> {
     const { images, logger } = this.#context;
     try {
-      return await images(source, vgId, 'readLogBefore', { before });
+      return await images(source).readLogBefore({ vgId, before });
     } catch (error) {
       if (!(error instanceof TaosError) || error.code !== ErrorCode.TDB_FILE_CORRUPTED) throw error;
       logger.warn(

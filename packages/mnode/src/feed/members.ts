@@ -1,6 +1,6 @@
 /** The consumers of all groups. They are in the leader's memory only; a new leader learns of them from their next reports. */
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
-import type { ConsumerReport, GroupKey } from '@tdnode/rpc';
+import type { ConsumerGroupKey, ConsumerReport } from '@tdnode/contracts';
 import type { Member } from './assignment.ts';
 
 const CONSUMERS_MAX = 10_000;
@@ -60,7 +60,7 @@ export class Members {
   }
 
   /** The members of a group that subscribe to a topic. */
-  of({ topic, group }: GroupKey): Member[] {
+  of({ topic, group }: ConsumerGroupKey): Member[] {
     return [...(this.#groups.get(group) ?? [])].flatMap(([id, { vgIds }]) =>
       vgIds.has(topic) ? [{ id, vgIds: vgIds.get(topic)! }] : [],
     );

@@ -1,6 +1,6 @@
 /** `show topics`, `show consumers` and `show subscriptions`, for the databases that the user may read. */
 import { mayAccess } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session } from '@tdnode/contracts';
 import { masterOf } from '../cluster/view.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';

@@ -1,8 +1,13 @@
 /** `create topic`, `drop topic` and `drop consumer group`. A coordinator has planned the topic's query before. */
 import { ErrorCode, TaosError, invalidOperation, requireAccess } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
-import { tablesOf } from '@tdnode/sql';
-import type { CreateTopic, DropConsumerGroup, DropTopic, TopicSource } from '@tdnode/sql';
+import type { AdminResult, Session } from '@tdnode/contracts';
+import {
+  tablesOf,
+  type CreateTopic,
+  type DropConsumerGroup,
+  type DropTopic,
+  type TopicSource,
+} from '@tdnode/sql';
 import { dbByName, done } from '../catalog/databases.ts';
 import { checkTableName, tableMeta } from '../catalog/tables.ts';
 import { commit, noSuchTable, requireDb, requireUser, stateOf, type Context } from '../context.ts';

@@ -1,7 +1,11 @@
 /** What the records of alerts do to the state, and the records that would create that state. */
-import type { AlertRecord } from './alert-records.ts';
+import type { RecordOf } from '@tdnode/contracts';
 import { alertKey, sizeOfAlert, sizeOfMessage, type AlertState } from './alert-state.ts';
 import type { SdbState } from './state.ts';
+
+type AlertRecord = RecordOf<
+  'putAlert' | 'dropAlert' | 'changeAlertSeries' | 'queueAlertMessage' | 'trimAlertMessages'
+>;
 
 /** Changes the state by one record. */
 export function applyAlertRecord({ dbs, alerts }: SdbState, record: AlertRecord): void {

@@ -1,10 +1,22 @@
-/** What the records of operation-records.ts do to the state. */
+/** What the records of undrop, split and restore do to the state. */
 import { assert } from '@tdnode/common';
+import type { RecordOf } from '@tdnode/contracts';
 import { vgroupOf, type DbState } from './db-state.ts';
 import { droppedIn, purge, softDrop, undrop, type Apply } from './dropped.ts';
-import type { OperationRecord } from './operation-records.ts';
 import type { SdbState } from './state.ts';
 import { visitTableRows } from './table-rows.ts';
+
+type OperationRecord = RecordOf<
+  | 'softDrop'
+  | 'undrop'
+  | 'purge'
+  | 'putDropped'
+  | 'putTables'
+  | 'moveTables'
+  | 'setMarks'
+  | 'queueChange'
+  | 'reserveIds'
+>;
 
 /** `apply` takes the other records that some of these stand for. */
 export function applyOperation(state: SdbState, record: OperationRecord, apply: Apply): void {

@@ -1,6 +1,6 @@
 /** What records do to users: each part of one, password, rights, tokens and dialect, changes without the others. */
-import type { SdbRecord } from './records.ts';
-import type { SdbState, UserState } from './state.ts';
+import type { SdbRecord, UserState } from '@tdnode/contracts';
+import type { SdbState } from './state.ts';
 
 /** Records about one user. */
 export type UserRecord = Extract<

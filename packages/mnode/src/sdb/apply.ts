@@ -3,24 +3,17 @@
  * A record that does not fit the state is a bug or a damaged log; it throws and must not be answered.
  */
 import { assert } from '@tdnode/common';
-import { visitNewTables } from '@tdnode/rpc';
-import { isAlertRecord } from './alert-records.ts';
+import {
+  decodeChanges,
+  type ChildRun,
+  type FillMark,
+  type RecordOf,
+  type SdbRecord,
+} from '@tdnode/contracts';
 import { applyAlertRecord } from './apply-alerts.ts';
+import { applyFeedRecord } from './apply-feed.ts';
 import { applyOperation } from './apply-operations.ts';
 import { applyToUsers, forgetGrants } from './apply-users.ts';
-import { applyFeedRecord, isFeedRecord } from './feed-records.ts';
-import type { FillMark } from './record-fields.ts';
-import { gatedKind } from './known-kinds.ts';
-import { isOperationRecord } from './operation-records.ts';
-import {
-  SEGMENT_FORMAT_2_LEVEL,
-  type ChildRun,
-  type PutSchema,
-  type RecordInDb,
-  type SdbRecord,
-} from './records.ts';
-import { MNODE_VGID } from './replication.ts';
-import type { SdbState } from './state.ts';
 import {
   NO_MARKS,
   emptyDb,
@@ -30,152 +23,152 @@ import {
   type SchemaState,
   type VgroupState,
 } from './db-state.ts';
+import { MNODE_VGID } from './replication.ts';
+import type { SdbState } from './state.ts';
 
 const encoder = new TextEncoder();
 
 /** Changes `state` by one record. Buffers of the record are not kept. */
 export function applyRecord(state: SdbState, record: SdbRecord): void {
-  state.newestKind = Math.max(state.newestKind, gatedKind(record));
-  switch (record.kind) {
-    case 'cluster':
-      state.clusterId = record.id;
-      state.clusterCreated = record.created;
-      return;
-    case 'putUser':
-    case 'dropUser':
-    case 'setGrants':
-    case 'setTokens':
-    case 'setUserDialect':
-      applyToUsers(state, record);
-      return;
-    case 'putDnode':
-      state.dnodes.set(record.dnode.id, record.dnode);
-      state.addresses = undefined;
-      state.nextDnodeId = Math.max(state.nextDnodeId, record.dnode.id + 1);
-      return;
-    case 'dropDnode':
-      state.dnodes.delete(record.id);
-      state.addresses = undefined;
-      return;
-    case 'putMnode':
-      state.mnodes.set(record.mnode.dnodeId, record.mnode);
-      if (record.mnode.life > 0) state.lastMnodeLife = record.mnode.life;
-      return;
-    case 'dropMnode':
-      state.mnodes.delete(record.dnodeId);
-      return;
-    case 'putDb': {
-      const db = state.dbs.get(record.name);
-      if (db === undefined)
-        state.dbs.set(record.name, emptyDb(record.name, record.created, record.options));
-      else db.options = record.options;
-      return;
-    }
-    case 'dropDb':
-      for (const vgroup of state.dbs.get(record.name)?.vgroups ?? []) state.vgroups.drop(vgroup);
-      state.dbs.delete(record.name);
-      forgetGrants(state, record.name);
-      return;
-    case 'told':
-      for (const db of state.dbs.values()) beginWithTables(db);
-      return;
-    case 'enableSegmentFormat2':
-      state.featureLevel = Math.max(state.featureLevel, SEGMENT_FORMAT_2_LEVEL);
-      return;
-    case 'setLife':
-      setLife(state, record.vgId, record.life);
-      return;
-    case 'skipIds': {
-      const { ids } = record;
-      state.skipped.push(ids);
-      state.nextVgId = Math.max(state.nextVgId, ids.vgIds.to);
-      state.nextDnodeId = Math.max(state.nextDnodeId, ids.dnodeIds.to);
-      state.nextUid = Math.max(state.nextUid, ids.nextUid);
-      // Vnodes may have changes of the lost master under the numbers that come next.
-      for (const { vgroups } of state.dbs.values())
-        for (const { changes } of vgroups) changes.isNumbered = false;
-      return;
-    }
-    default:
-      if (isOperationRecord(record)) applyOperation(state, record, applyRecord);
-      else if (isFeedRecord(record)) applyFeedRecord(state.dbs.get(record.db)!, record);
-      else if (isAlertRecord(record)) applyAlertRecord(state, record);
-      else applyInDb(state, record);
-  }
+  const apply = APPLIERS[record.kind] as Applier<SdbRecord>;
+  apply(state, record);
 }
 
-function applyInDb(state: SdbState, record: RecordInDb): void {
-  if (isOfReports(record)) {
-    setMembers(state, record);
-    return;
-  }
-  const db = state.dbs.get(record.db);
-  assert(db !== undefined, `record ${record.kind} names a database that exists: ${record.db}`);
-  switch (record.kind) {
-    case 'addVgroup':
-      addVgroup(state, db, record);
-      state.nextVgId = Math.max(state.nextVgId, record.vgId + 1);
-      return;
-    case 'dropVgroup':
-      dropVgroup(state, db, record.vgId);
-      return;
-    case 'owe':
-    case 'setChanges':
-    case 'trimChanges':
-      applyToQueue(vgroupOf(db, record.vgId), record);
-      return;
-    case 'putSchema':
-      putSchema(state, db, record);
-      return;
-    case 'dropStable':
-      dropStable(db, record.uid);
-      return;
-    case 'putNormal': {
-      const schema = db.schemaByUid.get(record.uid);
-      assert(schema !== undefined && schema.tables === 0, 'a normal table follows its schema');
-      const vgroup = vgroupOf(db, record.vgId);
-      const { uid, vgId } = record;
-      db.tables.add(encoder.encode(schema.name), {
-        uid,
-        vgId,
-        schema: schema.ordinal,
-        created: schema.created,
-      });
-      schema.tables++;
-      vgroup.tables++;
-      setFill(db, record.fill);
-      return;
-    }
-    case 'putChildren':
-      for (const run of record.runs) addChildren(state, db, run, record.created);
-      setFill(db, record.fill);
-      return;
-    case 'dropTables':
-      for (const { name } of record.tables) dropTable(db, name);
-      return;
-    case 'setStableKeep': {
-      const stable = db.schemaByUid.get(record.uid);
-      if (stable !== undefined) stable.keep = record.days;
-      return;
-    }
-    case 'putStream':
-      db.streams.set(record.stream.uid, record.stream);
-      return;
-    case 'setStreamDialect': {
-      const stream = db.streams.get(record.uid);
-      if (stream !== undefined) db.streams.set(record.uid, { ...stream, dialect: record.dialect });
-      return;
-    }
-    case 'dropStream':
-      db.streams.delete(record.uid);
-      return;
-  }
+type Applier<R> = (state: SdbState, record: R) => void;
+
+/** For a record that names an existing database. */
+function inDb<R extends { readonly kind: string; readonly db: string }>(
+  apply: (db: DbState, record: R, state: SdbState) => void,
+): Applier<R> {
+  return (state, record) => {
+    const db = state.dbs.get(record.db);
+    assert(db !== undefined, `record ${record.kind} names a database that exists: ${record.db}`);
+    apply(db, record, state);
+  };
 }
 
-function applyToQueue(
-  vgroup: VgroupState,
-  record: Extract<SdbRecord, { readonly kind: 'owe' | 'setChanges' | 'trimChanges' }>,
-): void {
+const operation: Applier<Parameters<typeof applyOperation>[1]> = (state, record) =>
+  applyOperation(state, record, applyRecord);
+
+/** A record without an entry does not compile. */
+const APPLIERS: { readonly [Kind in SdbRecord['kind']]: Applier<RecordOf<Kind>> } = {
+  cluster(state, { id, created }) {
+    state.clusterId = id;
+    state.clusterCreated = created;
+  },
+  setFeatureLevel(state, { level }) {
+    state.featureLevel = Math.max(state.featureLevel, level);
+  },
+  putDnode(state, { dnode }) {
+    state.dnodes.set(dnode.id, dnode);
+    state.addresses = undefined;
+    state.nextDnodeId = Math.max(state.nextDnodeId, dnode.id + 1);
+  },
+  dropDnode(state, { id }) {
+    state.dnodes.delete(id);
+    state.addresses = undefined;
+  },
+  putMnode(state, { mnode }) {
+    state.mnodes.set(mnode.dnodeId, mnode);
+    if (mnode.life > 0) state.lastMnodeLife = mnode.life;
+  },
+  dropMnode: (state, { dnodeId }) => void state.mnodes.delete(dnodeId),
+  told: (state) => state.dbs.forEach(beginWithTables),
+  skipIds,
+  reserveIds: operation,
+
+  putUser: applyToUsers,
+  dropUser: applyToUsers,
+  setGrants: applyToUsers,
+  setTokens: applyToUsers,
+  setUserDialect: applyToUsers,
+
+  putDb(state, { name, created, options }) {
+    const db = state.dbs.get(name);
+    if (db === undefined) state.dbs.set(name, emptyDb(name, created, options));
+    else db.options = options;
+  },
+  dropDb(state, { name }) {
+    for (const vgroup of state.dbs.get(name)?.vgroups ?? []) state.vgroups.drop(vgroup);
+    state.dbs.delete(name);
+    forgetGrants(state, name);
+  },
+  putSchema: inDb((db, record, state) => putSchema(state, db, record)),
+  dropStable: inDb((db, { uid }) => dropStable(db, uid)),
+  putNormal: inDb(putNormal),
+  putChildren: inDb((db, { runs, created, fill }, state) => {
+    for (const run of runs) addChildren(state, db, run, created);
+    setFill(db, fill);
+  }),
+  dropTables: inDb((db, { tables }) => tables.forEach(({ name }) => dropTable(db, name))),
+  setStableKeep: inDb((db, { uid, days }) => {
+    const stable = db.schemaByUid.get(uid);
+    if (stable !== undefined) stable.keep = days;
+  }),
+  putTables: operation,
+
+  addVgroup: inDb((db, record, state) => addVgroup(state, db, record)),
+  dropVgroup: inDb((db, { vgId }, state) => dropVgroup(state, db, vgId)),
+  setReplicas: setMembers,
+  setMove: setMembers,
+  beginVgroup: setMembers,
+  setLife: (state, { vgId, life }) => setLife(state, vgId, life),
+  owe: inDb(applyToQueue),
+  setChanges: inDb(applyToQueue),
+  trimChanges: inDb(applyToQueue),
+  moveTables: operation,
+  setMarks: operation,
+  queueChange: operation,
+
+  softDrop: operation,
+  undrop: operation,
+  purge: operation,
+  putDropped: operation,
+
+  putStream: inDb((db, { stream }) => void db.streams.set(stream.uid, stream)),
+  dropStream: inDb((db, { uid }) => void db.streams.delete(uid)),
+  setStreamDialect: inDb((db, { uid, dialect }) => {
+    const stream = db.streams.get(uid);
+    if (stream !== undefined) db.streams.set(uid, { ...stream, dialect });
+  }),
+  setStreamOptions: inDb(applyFeedRecord),
+
+  putTopic: inDb(applyFeedRecord),
+  dropTopic: inDb(applyFeedRecord),
+  putOffsets: inDb(applyFeedRecord),
+  dropReader: inDb(applyFeedRecord),
+  setFeedKeep: inDb(applyFeedRecord),
+
+  putAlert: applyAlertRecord,
+  dropAlert: applyAlertRecord,
+  changeAlertSeries: applyAlertRecord,
+  queueAlertMessage: applyAlertRecord,
+  trimAlertMessages: applyAlertRecord,
+};
+
+function skipIds(state: SdbState, { ids }: RecordOf<'skipIds'>): void {
+  state.skipped.push(ids);
+  state.nextVgId = Math.max(state.nextVgId, ids.vgIds.to);
+  state.nextDnodeId = Math.max(state.nextDnodeId, ids.dnodeIds.to);
+  state.nextUid = Math.max(state.nextUid, ids.nextUid);
+  // Vnodes may have changes of the lost leader under the numbers that come next.
+  for (const { vgroups } of state.dbs.values())
+    for (const { changes } of vgroups) changes.isNumbered = false;
+}
+
+function putNormal(db: DbState, { uid, vgId, fill }: RecordOf<'putNormal'>): void {
+  const schema = db.schemaByUid.get(uid);
+  assert(schema !== undefined && schema.tables === 0, 'a normal table follows its schema');
+  const vgroup = vgroupOf(db, vgId);
+  const { name, ordinal, created } = schema;
+  db.tables.add(encoder.encode(name), { uid, vgId, schema: ordinal, created });
+  schema.tables++;
+  vgroup.tables++;
+  setFill(db, fill);
+}
+
+function applyToQueue(db: DbState, record: RecordOf<'owe' | 'setChanges' | 'trimChanges'>): void {
+  const vgroup = vgroupOf(db, record.vgId);
   const copies = (items: readonly Uint8Array[]): Uint8Array[] =>
     items.map((bytes) => new Uint8Array(bytes));
   if (record.kind === 'owe') {
@@ -193,11 +186,7 @@ function applyToQueue(
   }
 }
 
-function addVgroup(
-  state: SdbState,
-  db: DbState,
-  { vgId, replicas }: Extract<SdbRecord, { readonly kind: 'addVgroup' }>,
-): void {
+function addVgroup(state: SdbState, db: DbState, { vgId, replicas }: RecordOf<'addVgroup'>): void {
   const vgroup: VgroupState = {
     vgId,
     replicas,
@@ -212,6 +201,7 @@ function addVgroup(
   };
   db.vgroups.push(vgroup);
   state.vgroups.add(db, vgroup);
+  state.nextVgId = Math.max(state.nextVgId, vgId + 1);
 }
 
 /** Release 0.1.0 made checkpoints only of tables that their vnodes had: those vgroups have begun. */
@@ -221,20 +211,14 @@ export function beginWithTables(db: DbState): void {
       vgroup.hasBegun = true;
 }
 
-type RecordOfReports = Extract<
-  SdbRecord,
-  { readonly kind: 'setReplicas' | 'setMove' | 'beginVgroup' }
->;
-
-function isOfReports(record: SdbRecord): record is RecordOfReports {
-  return ['setReplicas', 'setMove', 'beginVgroup'].includes(record.kind);
-}
-
 /**
  * These records come from what dnodes say and not from statements: the vgroup may have been dropped meanwhile, and an
  * older entry of its log does not replace a newer one.
  */
-function setMembers(state: SdbState, record: RecordOfReports): void {
+function setMembers(
+  state: SdbState,
+  record: RecordOf<'setReplicas' | 'setMove' | 'beginVgroup'>,
+): void {
   const vgroup = state.vgroups.find(record.vgId)?.vgroup;
   if (vgroup === undefined) return;
   if (record.kind === 'beginVgroup') {
@@ -263,7 +247,7 @@ function setFill(db: DbState, fill: FillMark): void {
   db.current = fill.current;
 }
 
-function putSchema(state: SdbState, db: DbState, record: PutSchema): void {
+function putSchema(state: SdbState, db: DbState, record: RecordOf<'putSchema'>): void {
   const existing = db.schemaByUid.get(record.uid);
   if (existing !== undefined) {
     existing.schema = record.schema;
@@ -293,14 +277,17 @@ function putSchema(state: SdbState, db: DbState, record: PutSchema): void {
 
 function addChildren(state: SdbState, db: DbState, run: ChildRun, created: number): void {
   const vgroup = vgroupOf(db, run.vgId);
-  visitNewTables(run.payload, (schemaUid, uid, name) => {
-    const schema = db.schemaByUid.get(schemaUid);
+  for (const change of decodeChanges(run.payload)) {
+    assert(change.kind === 'createTables', 'a run only creates tables');
+    const schema = db.schemaByUid.get(change.schemaUid);
     assert(schema !== undefined, 'a child table has its stable');
-    db.tables.add(name, { uid, vgId: run.vgId, schema: schema.ordinal, created });
-    schema.tables++;
-    vgroup.tables++;
-    if (uid >= state.nextUid) state.nextUid = uid + 1;
-  });
+    for (const { uid, name } of change.tables) {
+      db.tables.add(Buffer.from(name), { uid, vgId: run.vgId, schema: schema.ordinal, created });
+      if (uid >= state.nextUid) state.nextUid = uid + 1;
+    }
+    schema.tables += change.tables.length;
+    vgroup.tables += change.tables.length;
+  }
 }
 
 function dropTable(db: DbState, name: string): void {

@@ -1,7 +1,7 @@
 /** One record of the log is a batch of metadata records: there whole or not at all. Page: docs/format/mnode.md. */
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
+import { decodeRecord, writeRecord, type SdbRecord } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
-import { decodeRecord, writeRecord, type SdbRecord } from './records.ts';
 
 /** Type of the log's records that are batches; the group's own have others. */
 export const BATCH = 1;

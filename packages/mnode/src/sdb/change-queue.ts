@@ -3,10 +3,9 @@
  * replicated state: it follows from the records, so every mnode has the same, and a new master goes on where the last one stopped.
  * Page: docs/format/change.md.
  */
-import { encodeChanges, type Change } from '@tdnode/rpc';
+import { encodeChanges, type Change, type RecordOf, type SdbRecord } from '@tdnode/contracts';
 import { vgroupOf, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
 import { withTagIds } from './old-changes.ts';
-import type { PutSchema, SdbRecord } from './records.ts';
 import type { SdbState } from './state.ts';
 
 /** The number of a vgroup's newest change. */
@@ -84,7 +83,10 @@ export function append(vgroups: readonly VgroupState[], changes: readonly Change
 }
 
 /** A supertable is in all vgroups, a normal table in its own; that gets its first schema with `putNormal`. */
-function holdersOfSchema(db: DbState, { isStable, name }: PutSchema): readonly VgroupState[] {
+function holdersOfSchema(
+  db: DbState,
+  { isStable, name }: RecordOf<'putSchema'>,
+): readonly VgroupState[] {
   if (isStable) return db.vgroups;
   const ordinal = db.tables.findText(name);
   return ordinal < 0 ? [] : [vgroupOf(db, db.tables.vgId(ordinal))];

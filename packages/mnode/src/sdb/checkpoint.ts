@@ -7,13 +7,13 @@
  */
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CorruptionError, type FileSystem } from '@tdnode/common';
+import { decodeRecord, writeRecord, type SdbRecord } from '@tdnode/contracts';
 import { alertStateRecords } from './apply-alerts.ts';
 import { applyRecord, beginWithTables } from './apply.ts';
-import { SEGMENT_FORMAT_2_LEVEL, decodeRecord, writeRecord, type SdbRecord } from './records.ts';
-import { MNODE_VGID } from './replication.ts';
-import { emptyState, type SdbState } from './state.ts';
 import type { DbState } from './db-state.ts';
 import { databaseDefinitions, userRecords } from './definitions.ts';
+import { MNODE_VGID } from './replication.ts';
+import { emptyState, type SdbState } from './state.ts';
 import type { TableList } from './table-index.ts';
 
 /** Its name in the mnode's folder. */
@@ -166,7 +166,7 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   const records: SdbRecord[] = [];
   if (state.clusterId !== '')
     records.push({ kind: 'cluster', id: state.clusterId, created: state.clusterCreated });
-  if (state.featureLevel >= SEGMENT_FORMAT_2_LEVEL) records.push({ kind: 'enableSegmentFormat2' });
+  if (state.featureLevel > 0) records.push({ kind: 'setFeatureLevel', level: state.featureLevel });
   for (const user of state.users.values()) records.push(...userRecords(user));
   for (const dnode of state.dnodes.values()) records.push({ kind: 'putDnode', dnode });
   for (const mnode of state.mnodes.values()) records.push({ kind: 'putMnode', mnode });

@@ -1,7 +1,13 @@
 /** What the mnode knows of one database: its vgroups, tables and continuous queries; a part of `SdbState`. */
-import { assert, nextLife, type DbOptions, type Schema, type SqlDialect } from '@tdnode/common';
-import type { StableKeep, StreamOptions } from '@tdnode/rpc';
-import type { AlertRule } from './alert-state.ts';
+import { assert, nextLife, type DbOptions, type Schema } from '@tdnode/common';
+import type {
+  AlertRule,
+  Dropped,
+  Move,
+  StableKeep,
+  StreamState,
+  VgroupMarks,
+} from '@tdnode/contracts';
 import { emptyFeed, type FeedState } from './feed-state.ts';
 import { TableIndex } from './table-index.ts';
 
@@ -21,36 +27,6 @@ export interface SchemaState {
   tables: number;
   /** Days that rows of a stable are kept; undefined: as long as the database's. */
   keep: number | undefined;
-}
-
-/** A continuous query; its results go into a normal table, with which it ends. */
-export interface StreamState {
-  /** Of the table that it writes. */
-  readonly uid: number;
-  /** Who created it. */
-  readonly user: string;
-  /** What bare names in `sql` belong to; empty: none was in use. */
-  readonly db: string;
-  /** Rules time literals and calendar windows in `sql`. */
-  readonly timezone: string;
-  /** ms since 1970; the `now` of `sql`. */
-  readonly created: number;
-  /** The select, as written. */
-  readonly sql: string;
-  /** The dialect of `sql`, from `setStreamDialect`; left out: 2. */
-  readonly dialect?: SqlDialect;
-  /** From `setStreamOptions`. */
-  readonly options?: StreamOptions;
-}
-
-/** What a vgroup's members are to become; how far that is, its own log and the reports say. */
-export interface Move {
-  /** Dnode that gets a replica; 0: none. */
-  readonly target: number;
-  /** Dnode that loses its replica; 0: none. */
-  readonly source: number;
-  /** Which life of the target's copy begins; 0 where there is no target. */
-  readonly life: number;
 }
 
 /** The changes of tables that a vgroup may not have yet: see change-queue.ts. */
@@ -80,23 +56,6 @@ export interface VgroupState {
   marks: VgroupMarks;
 }
 
-/** What splits and balancing have to remember of a vgroup. A split is named by the id of its new vgroup; 0: none. */
-export interface VgroupMarks {
-  /** The split that has stopped writes to some tables and is not finished. */
-  readonly openSplit: number;
-  /** The last finished split. */
-  readonly lastSplit: number;
-  /** Its vnodes still hold tables that splits have moved. */
-  readonly hasMovedTables: boolean;
-  /** Its files have many rows of tables that are gone. */
-  readonly needsCompaction: boolean;
-  /** The vgroup that it was split from; 0: none. After a split or a restore, its own WAL begins at `parentVersion` + 2. */
-  readonly parent: number;
-  readonly parentVersion: number;
-  /** `balance database` placed it. The balance by scores leaves it there while `nextDnodeId` has this value. */
-  readonly pinnedAt: number;
-}
-
 /** The marks of a new vgroup. */
 export const NO_MARKS: VgroupMarks = {
   openSplit: 0,
@@ -107,23 +66,6 @@ export const NO_MARKS: VgroupMarks = {
   parentVersion: 0,
   pinnedAt: 0,
 };
-
-/** Something that was dropped and can be brought back. A vgroup is among them while it holds only dropped tables. */
-export interface Dropped {
-  /** The uid of a table or supertable, the negated id of a vgroup, or for a database the WAL version of its drop. */
-  readonly id: number;
-  readonly what: 'database' | 'stable' | 'table' | 'vgroup';
-  readonly name: string;
-  /** Ms since 1970. */
-  readonly droppedAt: number;
-  /** The supertable of a child table; otherwise 0. */
-  readonly stableUid: number;
-  readonly tables: number;
-  /** The vgroups that have its rows. */
-  readonly vgIds: readonly number[];
-  /** The batch of records that creates it again. */
-  readonly records: Uint8Array;
-}
 
 export interface DbState {
   readonly name: string;

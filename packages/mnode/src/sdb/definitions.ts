@@ -1,9 +1,7 @@
 /** Parts of the state as the records that would create them, for checkpoints, dropped objects and backups. */
+import type { FillMark, SdbRecord, StreamState, UserState } from '@tdnode/contracts';
+import { feedRecords } from './apply-feed.ts';
 import { NO_MARKS, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
-import { feedRecords } from './feed-records.ts';
-import type { FillMark } from './record-fields.ts';
-import { streamRecords, type SdbRecord } from './records.ts';
-import type { UserState } from './state.ts';
 import { encodeTableRows, entryOf } from './table-rows.ts';
 
 /** A user with grants, tokens and dialect. */
@@ -76,5 +74,14 @@ export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
   if (marks !== NO_MARKS) records.push({ kind: 'setMarks', db, vgId, marks });
   const { isNumbered, trimmed, payloads } = changes;
   if (isNumbered) records.push({ kind: 'setChanges', db, vgId, trimmed, payloads });
+  return records;
+}
+
+/** A continuous query. */
+export function streamRecords(db: string, stream: StreamState): SdbRecord[] {
+  const { uid, dialect = 2, options } = stream;
+  const records: SdbRecord[] = [{ kind: 'putStream', db, stream }];
+  if (dialect !== 2) records.push({ kind: 'setStreamDialect', db, uid, dialect });
+  if (options !== undefined) records.push({ kind: 'setStreamOptions', db, uid, options });
   return records;
 }

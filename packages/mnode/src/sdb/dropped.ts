@@ -2,28 +2,31 @@
  * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that would create it again. Vnodes hide
  * dropped tables; a vgroup without other tables is closed, and its vnodes wait in vnode_bak. Page: docs/format/mnode.md.
  */
-import { encodeChanges, type Change } from '@tdnode/rpc';
+import {
+  encodeChanges,
+  type Change,
+  type Dropped,
+  type RecordOf,
+  type SdbRecord,
+} from '@tdnode/contracts';
 import { decodeBatch, encodeBatch } from './batch.ts';
 import { append, lastChangeOf, schemaChange } from './change-queue.ts';
 import {
   schemaOfTable,
   vgroupOf,
   type DbState,
-  type Dropped,
   type SchemaState,
   type VgroupState,
 } from './db-state.ts';
-import { databaseRecords, schemaRecords, vgroupRecords } from './definitions.ts';
-import type { OperationRecord } from './operation-records.ts';
-import { streamRecords, type SdbRecord } from './records.ts';
+import { databaseRecords, schemaRecords, streamRecords, vgroupRecords } from './definitions.ts';
 import { findAlert, findTopic, type SdbState } from './state.ts';
 import { encodeTableRows, entryOf, visitTableRows, type TableEntry } from './table-rows.ts';
 
 /** `applyRecord`. */
 export type Apply = (state: SdbState, record: SdbRecord) => void;
 
-type SoftDrop = Extract<OperationRecord, { readonly kind: 'softDrop' }>;
-type Undrop = Extract<OperationRecord, { readonly kind: 'undrop' }>;
+type SoftDrop = RecordOf<'softDrop'>;
+type Undrop = RecordOf<'undrop'>;
 
 /** Changes in one payload. */
 const CHANGES_AT_ONCE = 10_000;

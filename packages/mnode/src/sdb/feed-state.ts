@@ -1,5 +1,5 @@
 /** What the mnode stores of one database's change feed: its topics, and how far each reader is. */
-import type { FeedKeep, TopicDefinition } from '@tdnode/rpc';
+import type { FeedKeep, TopicDefinition } from '@tdnode/contracts';
 
 /** A consumer group in one topic, or a continuous query. */
 export interface ReaderState {

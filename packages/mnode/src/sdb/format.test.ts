@@ -1,15 +1,20 @@
 /** Records and checkpoint: round trips, damage at every byte, and the page that describes them. */
 import { readFileSync } from 'node:fs';
 import { CorruptionError, SqlType, type Schema } from '@tdnode/common';
-import { encodeChanges } from '@tdnode/rpc';
+import {
+  decodeRecord,
+  encodeChanges,
+  encodeRecord,
+  type DnodeState,
+  type SdbRecord,
+} from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { applyRecord } from './apply.ts';
-import { checkpointImage, encodeCheckpoint, readCheckpoint } from './checkpoint.ts';
 import { CheckpointFile } from './checkpoint-file.ts';
-import { decodeRecord, encodeRecord, type SdbRecord } from './records.ts';
-import { emptyState, type DnodeState, type SdbState } from './state.ts';
+import { checkpointImage, encodeCheckpoint, readCheckpoint } from './checkpoint.ts';
+import { emptyState, type SdbState } from './state.ts';
 
 const schema: Schema = {
   version: 1,

@@ -14,7 +14,7 @@ import {
   type RepairReport,
   type VgId,
 } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { damageOfState, foundReplica } from '@tdnode/sync';
 import {
   Log,
@@ -28,9 +28,9 @@ import {
   visitSound,
 } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
-import { checkpointImage, readCheckpoint, type Checkpoint } from './checkpoint.ts';
-import { CheckpointFile } from './checkpoint-file.ts';
 import { decodeBatch } from './batch.ts';
+import { CheckpointFile } from './checkpoint-file.ts';
+import { checkpointImage, readCheckpoint, type Checkpoint } from './checkpoint.ts';
 import { lostLog } from './sdb.ts';
 import { mnodeReplicaId, type SdbState } from './state.ts';
 

@@ -2,7 +2,7 @@
  * Changes of the mnodes' own members that were asked for: each is begun at the replica and answered when the config
  * that has it is agreed upon.
  */
-import type { MemberChange } from '@tdnode/rpc';
+import type { MemberChange } from '@tdnode/contracts';
 import { holders, type Config, type Refusal, type Replica } from '@tdnode/sync';
 import { notReady } from './refusals.ts';
 

@@ -1,5 +1,5 @@
 import { SqlType } from '@tdnode/common';
-import { decodeChanges, encodeChanges } from '@tdnode/rpc';
+import { decodeChanges, encodeChanges } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { withTagIds } from './old-changes.ts';
 

@@ -1,8 +1,7 @@
 /** Reads what release 0.1.0 left undelivered. Its records list tag values by position, without saying under which schema. */
 import type { Schema } from '@tdnode/common';
-import { decodeChanges, encodeChanges, type Change } from '@tdnode/rpc';
+import { decodeChanges, decodeRecord, encodeChanges, type Change } from '@tdnode/contracts';
 import type { DbState, VgroupState } from './db-state.ts';
-import { decodeRecord } from './records.ts';
 
 /** A supertable's schema near the time when tables were created under it. */
 interface NearSchema {

@@ -1,6 +1,6 @@
 /** Why metadata cannot be changed or read here, as clients see it. 828 is asked again by whoever can wait. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { RedirectError } from '@tdnode/rpc';
+import { RedirectError } from '@tdnode/contracts';
 import type { Refusal, RefusalReason } from '@tdnode/sync';
 
 const SENTENCES: Readonly<Record<RefusalReason, string>> = {

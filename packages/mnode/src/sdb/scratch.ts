@@ -1,7 +1,7 @@
 /** Catalogs outside the replicated state: of a dropped database, or of a backup. */
+import type { SdbRecord } from '@tdnode/contracts';
 import { applyRecord } from './apply.ts';
 import type { DbState } from './db-state.ts';
-import type { SdbRecord } from './records.ts';
 import { emptyState, type SdbState } from './state.ts';
 
 /** The state that these records create. */

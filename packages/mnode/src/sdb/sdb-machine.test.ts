@@ -1,11 +1,10 @@
 /** A large checkpoint is written in turns: it is of the version that it names, whatever changes meanwhile, and whole or not there. */
 import { silentLogger, systemClock } from '@tdnode/common';
-import { encodeChanges } from '@tdnode/rpc';
+import { encodeChanges, type SdbRecord } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
 import { encodeCheckpoint, readCheckpoint } from './checkpoint.ts';
-import type { SdbRecord } from './records.ts';
 import { SdbMachine } from './sdb-machine.ts';
 
 const TABLES = 20_000;

@@ -15,22 +15,22 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
+import type { SdbRecord } from '@tdnode/contracts';
 import type { Replica, Role, SnapshotSource, StagedFile, StateMachine } from '@tdnode/sync';
 import type { LogRecord } from '@tdnode/wal';
 import { applyRecord } from './apply.ts';
 import { decodeBatch } from './batch.ts';
 import { queueChanges } from './change-queue.ts';
+import { CheckpointFile } from './checkpoint-file.ts';
+import { CheckpointHealth } from './checkpoint-health.ts';
+import { CheckpointRefill, openCheckpoint, type OpenedCheckpoint } from './checkpoint-refill.ts';
 import {
   CHECKPOINT_FILE,
   checkpointImage,
   readCheckpoint,
   type CheckpointImage,
 } from './checkpoint.ts';
-import { CheckpointFile } from './checkpoint-file.ts';
-import { CheckpointHealth } from './checkpoint-health.ts';
-import { CheckpointRefill, openCheckpoint, type OpenedCheckpoint } from './checkpoint-refill.ts';
 import type { EarlyCheckpoint } from './early-checkpoint.ts';
-import type { SdbRecord } from './records.ts';
 import { UndecidedError, deposed, undone } from './refusals.ts';
 import type { SdbState } from './state.ts';
 import { Waiting } from './waiting.ts';

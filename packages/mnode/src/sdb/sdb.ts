@@ -10,16 +10,17 @@
  * a write to followers and an fsync. A failed append leaves everything as it was; after a failed fsync nothing is
  * accepted any more until a restart, and an mnode that is one of several falls silent.
  */
+import { requireRepresentable } from '@tdnode/codec';
 import {
-  electionTicksOf,
   CorruptionError,
   dnodeOf,
+  electionTicksOf,
   systemRandom,
   type Clock,
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import type { MemberChange, VnodeReport } from '@tdnode/rpc';
+import { sdbRecord, type MemberChange, type SdbRecord, type VnodeReport } from '@tdnode/contracts';
 import {
   NOBODY,
   Replica,
@@ -32,7 +33,6 @@ import {
 } from '@tdnode/sync';
 import { BATCH, BatchEncoder } from './batch.ts';
 import { MemberChanges } from './member-changes.ts';
-import type { SdbRecord } from './records.ts';
 import { UndecidedError, deposed, notMaster, refused } from './refusals.ts';
 import {
   HEARTBEAT_TICKS,
@@ -41,7 +41,7 @@ import {
   type MnodeReplication,
 } from './replication.ts';
 import { SdbMachine, type MachineOptions } from './sdb-machine.ts';
-import type { SdbState } from './state.ts';
+import { levelInForce, type SdbState } from './state.ts';
 
 export interface SdbOptions extends Pick<MachineOptions, 'early'> {
   readonly fs: FileSystem;
@@ -206,9 +206,12 @@ export class Sdb {
     if (records.length > 0) await this.#machine.fates.until(this.#log(records));
   }
 
-  /** Logs and applies one change; returns its version. */
+  /** Logs and applies one change; returns its version. Every record passes here, so none is logged that some dnode cannot read. */
   #log(records: readonly SdbRecord[]): number {
     this.demandMaster();
+    const level = levelInForce(this.state);
+    for (const record of records)
+      if (record.kind !== 'setFeatureLevel') requireRepresentable(sdbRecord, record, level);
     const replica = this.#replica;
     const refusal = replica.refusal();
     if (refusal !== undefined) throw refused(refusal, this.masterEndPoint);

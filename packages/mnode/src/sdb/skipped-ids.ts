@@ -3,22 +3,7 @@
  * that is gone, so ids that it never heard of are in use on other dnodes: their vnodes are not dropped, and new things get
  * ids far above. Pure.
  */
-
-/** Ids [from, to). */
-export interface IdRange {
-  readonly from: number;
-  readonly to: number;
-}
-
-/** See the head of this file. */
-export interface SkippedIds {
-  /** The epoch of vgroup 1 that began with the take-over. */
-  readonly epoch: number;
-  readonly vgIds: IdRange;
-  readonly dnodeIds: IdRange;
-  /** The next table's uid. */
-  readonly nextUid: number;
-}
+import type { SkippedIds } from '@tdnode/contracts';
 
 /** What the metadata know of ids: the next free ones, and what was skipped, oldest first. */
 export interface IdCounters {

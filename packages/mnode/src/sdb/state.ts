@@ -2,52 +2,26 @@
  * The metadata as it is in memory: plain data, changed only by `applyRecord`, so that every replica and
  * every replay of the log has the same.
  */
-import { replicaIdOf, type SqlDialect, type UserRights } from '@tdnode/common';
-import type { DnodeAddress, DnodeRole } from '@tdnode/rpc';
-import type { AlertRule, AlertState } from './alert-state.ts';
-import type { DbState, Dropped } from './db-state.ts';
+import { replicaIdOf } from '@tdnode/common';
+import {
+  Level,
+  type AlertRule,
+  type DnodeAddress,
+  type DnodeState,
+  type Dropped,
+  type MnodeState,
+  type SkippedIds,
+  type UserState,
+} from '@tdnode/contracts';
+import type { AlertState } from './alert-state.ts';
+import type { DbState } from './db-state.ts';
 import type { TopicState } from './feed-state.ts';
-import type { SkippedIds } from './skipped-ids.ts';
-import type { TokenState } from '../auth/tokens.ts';
 import { VgroupIndex } from './vgroup-index.ts';
 
-export type Privilege = UserRights['privilege'];
-
-export interface UserState extends UserRights {
-  /** Salt and scrypt hash; both empty: nobody can log in as this user. */
-  readonly salt: Uint8Array;
-  readonly hash: Uint8Array;
-  readonly created: number;
-  /** Other logins of this user; left out: none. */
-  readonly tokens?: readonly TokenState[];
-  /** The dialect of requests that name none; left out: the server's. */
-  readonly dialect?: SqlDialect;
-}
-
-export interface DnodeState {
-  readonly id: number;
-  /** `fqdn:port`. */
-  readonly endPoint: string;
-  readonly created: number;
-  readonly role: DnodeRole;
-  /** Its vnodes are being moved away; then it is forgotten. */
-  readonly isDropping: boolean;
-  /** It has reported under its id: it may hold data, and does not come back without. */
-  readonly hasJoined: boolean;
-}
-
-/** A dnode that carries the metadata; mnodes have no ids of their own. */
-export interface MnodeState {
-  readonly dnodeId: number;
-  readonly created: number;
-  /** Which life of the dnode's mnode this is. */
-  readonly life: number;
-}
+export type Privilege = UserState['privilege'];
 
 export interface SdbState {
-  /** The newest kind of record that made this state: who cannot read it cannot be a member. */
-  newestKind: number;
-  /** The level of the formats that vnodes may write; 0: the oldest. Unlike `newestKind`, it never falls. */
+  /** The last level that was logged; 0 before the first. See `levelInForce`. */
   featureLevel: number;
   clusterId: string;
   clusterCreated: number;
@@ -72,10 +46,14 @@ export interface SdbState {
   readonly alerts: AlertState;
 }
 
+/** The level whose features may be used. Those of the base level need no record. */
+export function levelInForce({ featureLevel }: SdbState): number {
+  return Math.max(Level.base, featureLevel);
+}
+
 /** A cluster that is not founded yet. */
 export function emptyState(): SdbState {
   return {
-    newestKind: 0,
     featureLevel: 0,
     clusterId: '',
     clusterCreated: 0,

@@ -3,7 +3,7 @@
  * how far replicas are, what moves where.
  */
 import { dnodeOf, mayAccess } from '@tdnode/common';
-import type { AdminResult, Session, VnodeReport } from '@tdnode/rpc';
+import type { AdminResult, Session, VnodeReport } from '@tdnode/contracts';
 import {
   MNODE_VGID,
   allVgroups,

@@ -1,11 +1,10 @@
 /** `show` of hosts, users, settings and running work. */
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
 import { scoreOf } from '../balance/score.ts';
 import { noSuchDnode } from '../catalog/dnodes.ts';
 import { leftOn, obstacleTo, shortReason } from '../cluster/obstacles.ts';
-import { dataOn, balanceDnodes, mnodeRoleOf, roleOf, vnodeCount } from '../cluster/view.ts';
+import { balanceDnodes, dataOn, mnodeRoleOf, roleOf, vnodeCount } from '../cluster/view.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';
-import type { DnodeState } from '../sdb/state.ts';
 import { bigint, float, int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 
 const dnodeColumns = [

@@ -1,11 +1,10 @@
 /** `show create user`: the statements that make a user anew elsewhere, for root. His password is in them as the hash that is kept. */
 import { ALL_DATABASES } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session, UserState } from '@tdnode/contracts';
 import { printStatement, type ShowCreateUser, type Statement } from '@tdnode/sql';
 import { writeHash } from '../auth/password.ts';
 import { isInternal } from '../catalog/users.ts';
 import { noRights, requireSuperRight, requireUser, type Context } from '../context.ts';
-import type { UserState } from '../sdb/state.ts';
 import { rowsResult, text } from './rows.ts';
 
 const STATEMENT_BYTES = 512;

@@ -1,6 +1,6 @@
 /** `show databases`, `show create database`. */
 import { ErrorCode, ROOT_USER, TaosError, mayAccess, type DbOptions } from '@tdnode/common';
-import type { AdminResult, ResultColumn, Session } from '@tdnode/rpc';
+import type { AdminResult, ResultColumn, Session } from '@tdnode/contracts';
 import { printName, type ShowCreateDatabase } from '@tdnode/sql';
 import { printRetention } from '../catalog/feed-retention.ts';
 import { requireUser, stateOf, type Context } from '../context.ts';

@@ -3,16 +3,16 @@ import {
   ErrorCode,
   SqlType,
   TaosError,
-  shortestFloat,
-  typeName,
-  sqlTypes,
   declaredType,
+  shortestFloat,
+  sqlTypes,
+  typeName,
   varbinaryText,
   type Column,
   type TagValue,
 } from '@tdnode/common';
-import type { AdminResult, Session, TableMeta } from '@tdnode/rpc';
-import { printName, printLiteral, type Describe, type ShowCreateTable } from '@tdnode/sql';
+import type { AdminResult, Session, TableMeta } from '@tdnode/contracts';
+import { printLiteral, printName, type Describe, type ShowCreateTable } from '@tdnode/sql';
 import { requireTable } from '../catalog/tables.ts';
 import { requireDb, type Context } from '../context.ts';
 import { int, rowsResult, text } from './rows.ts';
@@ -61,7 +61,7 @@ function columnSql({ name, type, bytes }: Column): string {
 
 async function childSql(context: Context, table: TableMeta): Promise<string> {
   await context.sender.catchUp([context.sdb.state.vgroups.find(table.vgId)!.vgroup]);
-  const values = await context.vnodes.tags(table.vgId, table.uid);
+  const values = await context.vnodes.tags({ vgId: table.vgId, uid: table.uid });
   const tags = table.schema.tags.map((tag, i) => tagSql(tag, values?.[i] ?? null));
   const stable = printName(table.stableName ?? '');
   return `CREATE TABLE ${printName(table.name)} USING ${stable} TAGS (${tags.join(',')})`;

@@ -1,8 +1,7 @@
 /** `show dropped`: what `undrop` can bring back, in the databases that the user may know of. */
 import { mayAccess } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
-import type { Dropped } from '../sdb/db-state.ts';
 import { int, rowsResult, text, time } from './rows.ts';
 
 const COLUMNS = [

@@ -1,8 +1,7 @@
 /** `show user privileges`: what each user may do, with the columns of TDengine 3. Who is not root sees himself. */
 import { ALL_DATABASES } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session, UserState } from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
-import type { UserState } from '../sdb/state.ts';
 import { rowsResult, text, type Cell } from './rows.ts';
 
 const columns = [

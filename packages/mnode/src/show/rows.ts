@@ -8,7 +8,7 @@ import {
   type StrVector,
   type Vector,
 } from '@tdnode/common';
-import type { AdminResult, ResultColumn } from '@tdnode/rpc';
+import type { AdminResult, ResultColumn } from '@tdnode/contracts';
 
 export type Cell = string | number;
 

@@ -1,12 +1,13 @@
 /** `show streams` with the columns of 2.1.2, and `show cluster streams` with each query's lag, last error, dialect and options. */
-import { NO_STREAM_PROGRESS, STREAM_ERROR_CHARACTERS } from '@tdnode/rpc';
-import type {
-  AdminResult,
-  Session,
-  StreamDefinition,
-  StreamOptions,
-  StreamProgress,
-} from '@tdnode/rpc';
+import {
+  NO_STREAM_PROGRESS,
+  STREAM_ERROR_CHARACTERS,
+  type AdminResult,
+  type Session,
+  type StreamDefinition,
+  type StreamOptions,
+  type StreamProgress,
+} from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
 import { runnerOf, streamDefinitions } from '../cluster/stream-places.ts';
 import { requireSuperRight, stateOf, type Context } from '../context.ts';

@@ -11,7 +11,7 @@ import {
   type F64Vector,
   type VgId,
 } from '@tdnode/common';
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
 import { absenceOf, findVgroup } from '../cluster/view.ts';
 import { requireShownDb, stateOf, type Context } from '../context.ts';
@@ -123,7 +123,7 @@ async function fillTids(context: Context, page: TablePage): Promise<void> {
     const place = findVgroup(stateOf(context), vgId);
     if (place !== undefined && absenceOf(context.cluster, place) !== undefined) continue;
     try {
-      const tids = await context.vnodes.tids(vgId as VgId, uids);
+      const tids = await context.vnodes.tids({ vgId: vgId as VgId, uids });
       at.forEach((row, i) => (page.tids[row] = tids[i]!));
     } catch (error) {
       if (!(error instanceof TaosError)) throw error;

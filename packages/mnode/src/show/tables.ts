@@ -1,10 +1,10 @@
 /** `show stables`, `show vgroups`: what a database holds and where. */
+import type { AdminResult, ReplicaRole, Session } from '@tdnode/contracts';
+import type { Show } from '@tdnode/sql';
+import { tableMeta } from '../catalog/tables.ts';
 import { roleOf } from '../cluster/view.ts';
 import { noSuchTable, requireShownDb, type Context } from '../context.ts';
-import type { AdminResult, ReplicaRole, Session } from '@tdnode/rpc';
-import type { Show } from '@tdnode/sql';
 import type { DbState } from '../sdb/db-state.ts';
-import { tableMeta } from '../catalog/tables.ts';
 import { nameFilter } from './like.ts';
 import { int, rowsResult, smallint, text, time, type Cell } from './rows.ts';
 

@@ -1,5 +1,5 @@
 /** `show tokens`: names, not texts. Who is not root sees his own. */
-import type { AdminResult, Session } from '@tdnode/rpc';
+import type { AdminResult, Session } from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { rowsResult, text, time, tinyint } from './rows.ts';
 

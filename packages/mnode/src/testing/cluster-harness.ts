@@ -5,6 +5,7 @@ import type { AskWho } from '../cluster/prober.ts';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
 import { FakeCluster, type FakeDnode } from './fake-cluster.ts';
+import { noImages, noJobs } from './fake-vnodes.ts';
 import { answerOf, type Answer } from './harness.ts';
 
 /** The mnode is asked to work so often. */
@@ -68,7 +69,9 @@ export class ClusterHarness {
       arbitratorSince: () => this.arbitratorSince,
       isConnected: (dnodeId) => !this.cutOff.has(dnodeId),
       askWho: (endPoint) => (this.askWho ?? silent)(endPoint),
-      commands: this.cluster.commandsOf(generation),
+      commands: (dnodeId) => this.cluster.commandsOf(generation, dnodeId),
+      images: noImages,
+      openJobs: noJobs,
     });
   }
 

@@ -26,7 +26,7 @@ import {
   type VgroupMembers,
   type VnodeConfig,
   type VnodeReport,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import { defaultParameters } from '../cluster/parameters.ts';
 import { MNODE_VGID } from '../cluster/view.ts';
 import { defaultMnodeConfig } from '../config.ts';
@@ -74,7 +74,7 @@ export class FakeDnode {
   }
 }
 
-export class FakeCluster implements DnodeCommands {
+export class FakeCluster {
   /** Whether one of two replicas is a majority. */
   hasArbitrator = false;
   readonly dnodes: FakeDnode[] = [];
@@ -101,8 +101,8 @@ export class FakeCluster implements DnodeCommands {
     return this.dnodes.find((dnode) => dnode.dnodeId === dnodeId && dnode.isUp);
   }
 
-  /** The commands as one run of the mnode has them. */
-  commandsOf(generation: number): DnodeCommands {
+  /** The commands for a dnode, as one run of the mnode has them. */
+  commandsOf(generation: number, id: number): DnodeCommands {
     const only = async <T>(call: () => Promise<T>): Promise<T> => {
       if (generation !== this.generation) throw lost('the mnode is gone');
       if (this.#random.next() < this.lossRate / 2) throw lost('lost on the way');
@@ -111,11 +111,11 @@ export class FakeCluster implements DnodeCommands {
       return result;
     };
     return {
-      createVnode: (id, config, life) => only(() => this.createVnode(id, config, life)),
-      alterVnode: (id, config) => only(() => this.alterVnode(id, config)),
-      dropVnode: (id, vgId) => only(() => this.dropVnode(id, vgId)),
-      changeMembers: (id, vgId, change) => only(() => this.changeMembers(id, vgId, change)),
-      vnodeReport: (id, vgId) => only(() => this.vnodeReport(id, vgId)),
+      createVnode: ({ config, life }) => only(() => this.createVnode(id, config, life)),
+      alterVnode: (config) => only(() => this.alterVnode(id, config)),
+      dropVnode: ({ vgId }) => only(() => this.dropVnode(id, vgId)),
+      changeMembers: ({ vgId, change }) => only(() => this.changeMembers(id, vgId, change)),
+      vnodeReport: ({ vgId }) => only(() => this.vnodeReport(id, vgId)),
     };
   }
 

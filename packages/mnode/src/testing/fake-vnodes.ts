@@ -2,15 +2,22 @@
 import { ErrorCode, TaosError, type Schema, type TagValue, type VgId } from '@tdnode/common';
 import {
   decodeChanges,
+  imageCalls,
+  implement,
   type Change,
-  type FragmentStream,
+  type DnodeCommands,
+  type FlushProgress,
+  type ImageService,
+  type RequestOf,
   type VnodeCatalog,
   type VnodeConfig,
   type VnodeService,
   type VnodeStats,
   type WriteKind,
   type WriteResult,
-} from '@tdnode/rpc';
+  type vnodeCalls,
+} from '@tdnode/contracts';
+import type { JobService } from '../job-service.ts';
 
 interface FakeTable {
   readonly tid: number;
@@ -31,6 +38,23 @@ export interface FakeVnode {
 }
 
 export class FakeVnodes implements VnodeService {
+  /** The commands of a dnode that has all these vnodes. */
+  readonly commands: DnodeCommands = {
+    createVnode: async ({ config }) => {
+      if (this.vnodes.has(config.vgId)) this.#mayServe();
+      else await this.create(config);
+    },
+    alterVnode: (config) => this.alter(config),
+    dropVnode: async ({ vgId }) => {
+      this.#mayFail();
+      this.vnodes.delete(vgId);
+    },
+    changeMembers: async () => {},
+    vnodeReport: async () => undefined,
+  };
+  readonly query = readsNothing;
+  readonly feed = readsNothing;
+  readonly digest = readsNothing;
   readonly vnodes = new Map<number, FakeVnode>();
   /** Every change that was applied, in order. */
   readonly log: { readonly vgId: number; readonly change: Change }[] = [];
@@ -54,24 +78,23 @@ export class FakeVnodes implements VnodeService {
     return { version: ++vnode.version };
   }
 
-  query(): FragmentStream {
-    throw new Error('the mnode asks no questions');
-  }
-
-  async tids(vgId: VgId, uids: Float64Array): Promise<Uint32Array> {
+  async tids({ vgId, uids }: RequestOf<typeof vnodeCalls.tids>): Promise<Uint32Array> {
     this.#mayServe();
     const { tables } = this.#vnode(vgId);
     return Uint32Array.from(uids, (uid) => tables.get(uid)?.tid ?? 0);
   }
 
-  async tags(vgId: VgId, uid: number): Promise<readonly TagValue[] | undefined> {
+  async tags({
+    vgId,
+    uid,
+  }: RequestOf<typeof vnodeCalls.tags>): Promise<readonly TagValue[] | undefined> {
     const vnode = this.#vnode(vgId);
     const table = vnode.tables.get(uid);
     if (table === undefined) return undefined;
     return vnode.schemas.get(table.schemaUid)!.tags.map((tag) => table.tags.get(tag.colId) ?? null);
   }
 
-  async stats(vgId: VgId): Promise<VnodeStats> {
+  async stats({ vgId }: { readonly vgId: VgId }): Promise<VnodeStats> {
     this.#mayServe();
     const { config, tables, version, lastChange } = this.#vnode(vgId);
     return {
@@ -114,15 +137,11 @@ export class FakeVnodes implements VnodeService {
     this.#vnode(config.vgId).config = config;
   }
 
-  async drop(vgId: VgId): Promise<void> {
-    this.#mayFail();
-    this.#vnode(vgId);
-    this.vnodes.delete(vgId);
+  async flush(): Promise<FlushProgress> {
+    return { kind: 'done' };
   }
 
-  async flush(): Promise<void> {}
-
-  async catalog(vgId: VgId): Promise<VnodeCatalog> {
+  async catalog({ vgId }: { readonly vgId: VgId }): Promise<VnodeCatalog> {
     this.#mayServe();
     const { lastChange, tables, schemas } = this.#vnode(vgId);
     return {
@@ -147,6 +166,37 @@ export class FakeVnodes implements VnodeService {
     if (vnode === undefined) throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
     return vnode;
   }
+}
+
+function readsNothing(): never {
+  throw new Error('the mnode reads no rows');
+}
+
+/** For tests that run no jobs; package sim tests the mnode together with them. */
+export function noJobs(): JobService {
+  const refuse = (): never => {
+    throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, { detail: 'jobs' });
+  };
+  return {
+    catalogFrom: Infinity,
+    start: refuse,
+    alterVgroups: refuse,
+    explainBalance: refuse,
+    show: refuse,
+    kill: refuse,
+    showBackups: refuse,
+    backupAges: () => [],
+    archiveNow: async () => {},
+    abandonSplits: async () => {},
+    tick: () => {},
+  };
+}
+
+/** For tests that copy no vnodes. */
+export function noImages(): ImageService {
+  return implement(imageCalls, (call) => async () => {
+    throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, { detail: call.name });
+  });
 }
 
 function apply(vnode: FakeVnode, change: Change): void {

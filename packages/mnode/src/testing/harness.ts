@@ -1,11 +1,11 @@
 /** Opens an mnode over a file system in memory, and prints answers as the REST door would. */
 import {
+  SqlType,
   TaosError,
   silentLogger,
   vectorValue,
   type Batch,
   type FileSystem,
-  SqlType,
 } from '@tdnode/common';
 import {
   taggedStable,
@@ -13,11 +13,11 @@ import {
   type ResultColumn,
   type Session,
   type TableMeta,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
-import { FakeVnodes } from './fake-vnodes.ts';
+import { FakeVnodes, noImages, noJobs } from './fake-vnodes.ts';
 
 export interface Harness {
   readonly mnode: Mnode;
@@ -47,6 +47,9 @@ export async function openHarness(
     clock,
     logger: silentLogger,
     vnodes,
+    commands: () => vnodes.commands,
+    images: noImages,
+    openJobs: noJobs,
     config: options.config ?? defaultMnodeConfig,
     dnode: { id: 1, endPoint: 'localhost:6030', cores: 2 },
     variables: () => options.variables ?? [['numOfMnodes', '3']],

@@ -3,13 +3,12 @@
  * what reports and carries an mnode when it is told to; vnodes are shared and can always be reached.
  */
 import { TaosError, dnodeOf, seededRandom, silentLogger, type Random } from '@tdnode/common';
-import type { DnodeCommands, StatusAnswer, VnodeCommand, VnodeReport } from '@tdnode/rpc';
+import type { DnodeCommands, StatusAnswer, VnodeCommand, VnodeReport } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { defaultMnodeConfig, type MnodeConfig } from '../config.ts';
 import { openMnode, type Mnode } from '../mnode.ts';
 import { MNODE_TICK_MS, type JoinMnodes, type MnodeReplication } from '../sdb/replication.ts';
-import { dropVnode, vnodeExists } from '../delivery/vnode-commands.ts';
-import { FakeVnodes } from './fake-vnodes.ts';
+import { FakeVnodes, noImages, noJobs } from './fake-vnodes.ts';
 import { answerOf, rootSession, type Answer } from './harness.ts';
 
 const DIR = '/data/mnode';
@@ -252,7 +251,9 @@ export class MnodeGroup {
       config,
       dnode: { id: host.id, endPoint: host.endPoint, cores: 2 },
       variables: () => [],
-      commands: guarded(this.#commands(), isAlive),
+      commands: (dnodeId) => guarded(this.#commands(dnodeId), isAlive),
+      images: noImages,
+      openJobs: noJobs,
       replication: {
         random: this.random,
         send: (to, parts) => {
@@ -267,16 +268,10 @@ export class MnodeGroup {
     host.mnode = mnode;
   }
 
-  #commands(): DnodeCommands {
-    const { vnodes } = this;
+  #commands(dnodeId: number): DnodeCommands {
     return {
-      async createVnode(_, options) {
-        if (!(await vnodeExists(vnodes, options.vgId))) await vnodes.create(options);
-      },
-      alterVnode: (_, options) => vnodes.alter(options),
-      dropVnode: (_, vgId) => dropVnode(vnodes, vgId),
-      changeMembers: async (dnodeId, _, change) => this.host(dnodeId).mnode?.changeMembers(change),
-      vnodeReport: async () => undefined,
+      ...this.vnodes.commands,
+      changeMembers: async ({ change }) => this.host(dnodeId).mnode?.changeMembers(change),
     };
   }
 
@@ -372,10 +367,10 @@ export class MnodeGroup {
   }
 
   async #carryOut(id: number, command: VnodeCommand): Promise<void> {
-    const commands = this.#commands();
-    if (command.kind === 'create') await commands.createVnode(id, command.config, command.life);
-    else if (command.kind === 'alter') await commands.alterVnode(id, command.config);
-    else await commands.dropVnode(id, command.vgId as never);
+    const commands = this.#commands(id);
+    if (command.kind === 'create') await commands.createVnode(command);
+    else if (command.kind === 'alter') await commands.alterVnode(command.config);
+    else await commands.dropVnode({ vgId: command.vgId as never });
   }
 }
 

@@ -1,5 +1,6 @@
 /** The mnode's lists as collections of the event stream. */
-import { answerRows, type AdminResult } from '@tdnode/rpc';
+import { answerRows } from '@tdnode/client';
+import type { AdminResult } from '@tdnode/contracts';
 import { entriesOf, type Entries } from './picture.ts';
 
 /** Cells by the names of their columns. */

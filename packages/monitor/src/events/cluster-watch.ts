@@ -6,8 +6,8 @@
  * that `show databases` gives him, and hears nothing more when he is dropped or his password changed.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { ErrorCode, TaosError, sentenceOf, releaseName, type Clock } from '@tdnode/common';
-import type { MnodeService, Session, UserMeta } from '@tdnode/rpc';
+import { ErrorCode, TaosError, releaseName, sentenceOf, type Clock } from '@tdnode/common';
+import type { MnodeService, Session, UserMeta } from '@tdnode/contracts';
 import type { MemoryReport } from '../memory-report.ts';
 import type { StatementMeter } from '../statement-meter.ts';
 import {

@@ -2,16 +2,16 @@
 import {
   SqlType,
   isStringType,
+  stringText,
   ticksPerSecond,
   vectorValue,
-  stringText,
   type Batch,
   type Column,
   type StrVector,
   type Vector,
 } from '@tdnode/common';
+import type { TableMeta } from '@tdnode/contracts';
 import type { QueryMemory } from '@tdnode/query';
-import type { TableMeta } from '@tdnode/rpc';
 import { printName, printTableName } from '@tdnode/sql';
 import { firstTexts, sentName, type DataService, type GeneratedSqlContext } from '@tdnode/taosc';
 import { BadRequestError } from '../failure.ts';

@@ -1,22 +1,29 @@
 /** The fill clause: how it fills, over which times, and with which values. */
 import {
   invalidOperation,
+  isStringType,
   sqlTypes,
   ticksPerSecond,
   timeArithmetic,
-  isStringType,
   type SqlType,
   type TagValue,
   type TaosError,
 } from '@tdnode/common';
+import type { FillMode, FilledValue, IntervalWindow, TimeRange } from '@tdnode/contracts';
 import { convertLiteral, type Expression, type FillClause } from '@tdnode/sql';
-import { fieldsIn, newField, readsOnly } from '../logical/expr.ts';
-import type { Expr, Exprs, Field, Named } from '../logical/expr.ts';
+import {
+  fieldsIn,
+  newField,
+  readsOnly,
+  type Expr,
+  type Exprs,
+  type Field,
+  type Named,
+} from '../logical/expr.ts';
 import type { AggregateNode, FillNode } from '../logical/nodes.ts';
 import { fieldsOf } from '../logical/properties.ts';
 import { narrowed } from '../logical/ranges.ts';
-import { MAX_TIME, MIN_TIME } from '../plan/fragment.ts';
-import type { FilledValue, FillMode, IntervalWindow, TimeRange } from '../plan/fragment.ts';
+import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
 import type { FillRange } from '../plan/metadata.ts';
 import { varbinaryLiteral } from '../scalar/cast.ts';
 import { foldNumber } from './constant.ts';

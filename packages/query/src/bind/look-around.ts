@@ -1,9 +1,9 @@
 /** Aggregates that need rows outside of the queried range of time: `interp`, `increase`, functions of held values, and `fill(locf)`. */
 import { invalidOperation, timeArithmetic } from '@tdnode/common';
+import type { FixedWindow, Interpolation, TimeRange } from '@tdnode/contracts';
 import type { Expression, SelectBranch } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
-import { fieldsIn, readsOnly } from '../logical/expr.ts';
-import type { Expr, Field } from '../logical/expr.ts';
+import { fieldsIn, readsOnly, type Expr, type Field } from '../logical/expr.ts';
 import type {
   AggregateCall,
   AggregateNode,
@@ -14,15 +14,12 @@ import type {
 import { separatesTables } from '../logical/properties.ts';
 import { storedOf } from '../logical/ranges.ts';
 import { hasFixedPlaces } from '../operators/window.ts';
-import { MAX_TIME, MIN_TIME } from '../plan/fragment.ts';
-import type { FixedWindow, Interpolation, TimeRange } from '../plan/fragment.ts';
+import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
 import { constantBeside, literalBeside } from './comparison.ts';
-import { plainSite } from './context.ts';
-import type { BindContext } from './context.ts';
+import { plainSite, type BindContext } from './context.ts';
 import { bindExpression, ticksOfDuration } from './expression.ts';
-import { fillValue, WINDOWS_MAX } from './fill.ts';
-import type { FillOptions } from './fill.ts';
+import { WINDOWS_MAX, fillValue, type FillOptions } from './fill.ts';
 import { Scope } from './scope.ts';
 
 type Points = NonNullable<Interpolation['points']>;

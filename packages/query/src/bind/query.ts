@@ -26,7 +26,7 @@ const UNION_ALL: SetOperator = { name: 'union', all: true };
 export function bindContext(environment: PlanEnvironment, dialect: Dialect): BindContext {
   const context: BindContext = {
     environment,
-    exprs: new Exprs(environment.precision, environment.timeZone.name),
+    exprs: new Exprs(environment.precision, environment.timeZone.name, environment.featureLevel),
     dialect,
     bindQuery: (select, outer) => {
       const steps = bindInSteps(select, context, outer);

@@ -1,12 +1,12 @@
 /** What the expressions of one select mean: those over its input rows, and those over its result rows. */
 import { invalidOperation } from '@tdnode/common';
+import type { TimeRange } from '@tdnode/contracts';
 import type { Call, ColumnReference, Expression, OrderItem } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { SortKey } from '../logical/nodes.ts';
 import { timeConstant } from '../logical/ranges.ts';
-import { MAX_TIME, MIN_TIME } from '../plan/fragment.ts';
-import type { TimeRange } from '../plan/fragment.ts';
+import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
 import { BOOL, TIMESTAMP } from '../scalar/value-types.ts';
 import { bindAggregateCall } from './aggregate-call.ts';
 import type { Aggregation } from './aggregation.ts';
@@ -15,11 +15,10 @@ import type { ExplicitSelect } from './explicit-select.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 import { itemOfKey } from './items.ts';
 import { MIXED_UP } from './refuse.ts';
-import { isPinned } from './scope.ts';
-import type { Scope } from './scope.ts';
+import { isPinned, type Scope } from './scope.ts';
 import { Subqueries } from './subquery.ts';
 import { bareName, definitionOf, hasAggregate, ordinalOf, windowPartOf } from './syntax.ts';
-import { sortKeysOf, WindowCalls } from './window-call.ts';
+import { WindowCalls, sortKeysOf } from './window-call.ts';
 
 /** Where a name may be an alias of the select list: nowhere, if no column has that name, or in any case. */
 type Aliases = 'none' | 'last' | 'first';

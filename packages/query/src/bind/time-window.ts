@@ -1,17 +1,17 @@
 /** The clauses that cut rows into time windows, in ticks. */
 import {
+  MS_PER_DAY,
+  SqlType,
   durationTicks,
   invalidOperation,
   isCalendarUnit,
   isFloatType,
-  MS_PER_DAY,
-  SqlType,
   ticksPerSecond,
 } from '@tdnode/common';
+import type { IntervalWindow } from '@tdnode/contracts';
 import type { DurationLiteral, Expression, SelectBranch, WindowClause } from '@tdnode/sql';
 import type { Expr } from '../logical/expr.ts';
 import type { WindowShape } from '../logical/nodes.ts';
-import type { IntervalWindow } from '../plan/fragment.ts';
 import type { PlanEnvironment } from '../plan/metadata.ts';
 import type { BindContext, Site } from './context.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';

@@ -4,30 +4,29 @@
  * group; else its rows, packed, cut into windows and groups, as ranges.
  */
 import type { TagValue, Vector } from '@tdnode/common';
-import { grown, grownLength } from '../functions/aggregator.ts';
-import type { Aggregator } from '../functions/aggregator.ts';
+import {
+  NO_INPUT,
+  TIME_INPUT,
+  type AggregateFragment,
+  type FunctionCall,
+  type GroupKey,
+  type RowWindow,
+  type ScanPart,
+} from '@tdnode/contracts';
+import { grown, grownLength, type Aggregator } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
 import type { WantedRows } from '../operators/block-rows.ts';
 import { Gatherer } from '../operators/gather.ts';
 import { isSameRow } from '../operators/vectors.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { NO_INPUT, TIME_INPUT } from '../plan/fragment.ts';
-import type {
-  AggregateFragment,
-  FunctionCall,
-  GroupKey,
-  RowWindow,
-  ScanPart,
-} from '../plan/fragment.ts';
+import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { ColumnStats, ScanBlock, ScanTable } from '../scan.ts';
 import { BlockRange } from './block-range.ts';
 import { Groups } from './groups.ts';
 import { nullsOnly } from './nulls-only.ts';
 import { Origins } from './origins.ts';
 import type { MemoryClaim } from './query-memory.ts';
-import { rowWindows } from './row-windows.ts';
-import type { RowWindows } from './row-windows.ts';
+import { rowWindows, type RowWindows } from './row-windows.ts';
 import { BLOCK_UNITS } from './slice.ts';
 import { Stretches } from './stretches.ts';
 import { WindowBound } from './window-bound.ts';

@@ -3,13 +3,12 @@
  * as one range, and a block that goes to one slot entirely is taken by its statistics.
  */
 import type { Vector } from '@tdnode/common';
+import { NO_INPUT, type AggregateFragment, type Condition } from '@tdnode/contracts';
 import { findFunction } from '../functions/table.ts';
 import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
 import { Gatherer } from '../operators/gather.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { NO_INPUT } from '../plan/fragment.ts';
-import type { AggregateFragment, Condition } from '../plan/fragment.ts';
+import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { BatchRuns, RunBatch, ScanBlock } from '../scan.ts';
 import { inputOf, type AggregateRun } from './aggregate-run.ts';
 import { BlockRange } from './block-range.ts';

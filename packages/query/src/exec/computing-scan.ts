@@ -2,12 +2,10 @@
  * A scan whose tables have computed columns too: what a fragment's filter, groups, functions and outputs read may be an
  * expression, and none of them knows it. A computed column is made once a block, when somebody asks for it.
  */
-import { assert } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import { storedColumns } from '../plan/fragment.ts';
-import type { ScanColumn } from '../plan/fragment.ts';
+import { assert, type Vector } from '@tdnode/common';
+import type { Program, ScanColumn } from '@tdnode/contracts';
 import { evaluate } from '../scalar/evaluate.ts';
-import type { Program } from '../scalar/program.ts';
+import { storedColumns } from '../scalar/program.ts';
 import type {
   BlockCursor,
   ColumnStats,

@@ -3,22 +3,24 @@
  * from the previous value, functions of spans take each value with how long it held, and carrying calls take the last known value in
  * windows without one. All start from the table's last value before the range.
  */
-import { precisionOfTicks, timeArithmetic } from '@tdnode/common';
-import type { TagValue, TimeArithmetic, Vector } from '@tdnode/common';
+import {
+  precisionOfTicks,
+  timeArithmetic,
+  type TagValue,
+  type TimeArithmetic,
+  type Vector,
+} from '@tdnode/common';
+import type { AggregateFragment, FunctionCall, LookBackRange } from '@tdnode/contracts';
 import { isNull, valueOf } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
-import { BlockRowsFinder } from '../operators/block-rows.ts';
-import type { WantedRows } from '../operators/block-rows.ts';
+import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { MIN_TIME } from '../plan/fragment.ts';
-import type { AggregateFragment, FunctionCall, LookBackRange } from '../plan/fragment.ts';
+import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import { MIN_TIME } from '../plan/all-time.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
-import { inputOf } from './aggregate-run.ts';
-import type { AggregateRun } from './aggregate-run.ts';
-import { BLOCK_UNITS } from './slice.ts';
-import type { Slice } from './slice.ts';
+import { inputOf, type AggregateRun } from './aggregate-run.ts';
+import { BLOCK_UNITS, type Slice } from './slice.ts';
 import type { FilteredTable } from './table-list.ts';
 
 /** One call, and the last value that it has seen. */
@@ -59,7 +61,7 @@ export class ConsecutiveRows {
     this.#windows = hasFixedPlaces(window) ? windowCutter(window) : undefined;
     this.#times = timeArithmetic(precisionOfTicks(functions[0]!.ticksPerSecond));
     this.#followers = functions.flatMap((call, index) => {
-      const kind = call.carries === true ? 'carries' : findFunction(call.name)!.consecutive;
+      const kind = call.carries ? 'carries' : findFunction(call.name)!.consecutive;
       return kind === undefined
         ? []
         : [{ index, call, kind, value: null, time: NaN, start: NaN, end: NaN }];

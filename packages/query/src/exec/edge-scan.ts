@@ -4,9 +4,8 @@
  * the newest row.
  */
 import type { Vector } from '@tdnode/common';
+import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import { isNull } from '../functions/cells.ts';
-import { TIME_INPUT } from '../plan/fragment.ts';
-import type { FunctionCall } from '../plan/fragment.ts';
 import type { Scan, ScanTable } from '../scan.ts';
 import type { AggregateRun } from './aggregate-run.ts';
 

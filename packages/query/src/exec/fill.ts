@@ -5,22 +5,24 @@
  * windows that have a row; `linear` leaves those.
  */
 import {
+  SqlType,
   batchRows,
   invalidOperation,
   isFloatType,
   isStringType,
-  SqlType,
   timeArithmetic,
+  type Batch,
+  type TagValue,
+  type Vector,
 } from '@tdnode/common';
-import type { Batch, TagValue, Vector } from '@tdnode/common';
 import { WINDOWS_MAX } from '../bind/fill.ts';
 import { isNull, valueOf } from '../functions/cells.ts';
 import { isOnNumberLine } from '../functions/types.ts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import { concatBatches, isSameRow, NO_ROW, takeRows } from '../operators/vectors.ts';
+import { NO_ROW, concatBatches, isSameRow, takeRows } from '../operators/vectors.ts';
 import { windowCutter } from '../operators/window.ts';
 import type { Fill, FillRole } from '../physical/nodes.ts';
-import { MIN_TIME } from '../plan/fragment.ts';
+import { MIN_TIME } from '../plan/all-time.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { ticksOf } from './ticks-of-answer.ts';
 import { timesOf } from './time-order.ts';

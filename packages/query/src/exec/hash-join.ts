@@ -2,14 +2,18 @@
  * The hash join, which is also the asof, window and nested loop join. The right rows are held, partitioned by key and sorted by time,
  * so that the candidates of each left row are one run of them. Left rows stream through, and keep their order.
  */
-import { batchRows, invalidOperation } from '@tdnode/common';
-import type { Batch, Precision, Vector } from '@tdnode/common';
+import {
+  batchRows,
+  invalidOperation,
+  type Batch,
+  type Precision,
+  type Vector,
+} from '@tdnode/common';
+import type { Program } from '@tdnode/contracts';
 import { asNumbers } from '../functions/ranges.ts';
-import { batchBytes, concatBatches, NO_ROW, takeRows } from '../operators/vectors.ts';
+import { NO_ROW, batchBytes, concatBatches, takeRows } from '../operators/vectors.ts';
 import type { HashJoin } from '../physical/nodes.ts';
-import type { Program } from '../scalar/program.ts';
-import { JoinCandidates } from './join-candidates.ts';
-import type { Runs } from './join-candidates.ts';
+import { JoinCandidates, type Runs } from './join-candidates.ts';
 import { narrowToMatches } from './nearest-matches.ts';
 import { allPartitions } from './partitions.ts';
 import type { RunningHost } from './plan-host.ts';

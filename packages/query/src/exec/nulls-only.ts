@@ -1,6 +1,6 @@
 /** Texts that nobody reads: `count(column)` and `is null` ask only where there are some. */
 import { isStringType } from '@tdnode/common';
-import type { AggregateFragment, Condition } from '../plan/fragment.ts';
+import type { AggregateFragment, Condition } from '@tdnode/contracts';
 
 /** By place in `scan.columns`: whether it is a text of which only NULLs matter. Undefined: none is. */
 export function nullsOnly(fragment: AggregateFragment): readonly boolean[] | undefined {

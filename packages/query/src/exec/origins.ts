@@ -1,10 +1,10 @@
 /** Where the rows that a selector took come from, so that other values of those rows can be sent with its results. */
 import type { TagValue, Vector } from '@tdnode/common';
+import type { GroupKey } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
 import { lowerBound } from '../functions/ranges.ts';
 import type { WantedRows } from '../operators/block-rows.ts';
 import { batchBytes, takeRows } from '../operators/vectors.ts';
-import type { CompanionSource } from '../plan/fragment.ts';
 import type { ScanBlock, ScanTable } from '../scan.ts';
 
 /** A table; with companions that are columns, also some of its rows, whose times differ. */
@@ -31,11 +31,11 @@ export class Origins {
   /** Whether any companion is a column, so that rows have to be kept. */
   readonly keepsRows: boolean;
   heldBytes = 0;
-  readonly #companions: readonly CompanionSource[];
+  readonly #companions: readonly GroupKey[];
   readonly #list: Origin[] = [];
   #rows: KeptRows | undefined;
 
-  constructor(companions: readonly CompanionSource[]) {
+  constructor(companions: readonly GroupKey[]) {
     this.#companions = companions;
     this.keepsRows = companions.some(({ kind }) => kind === 'column');
   }

@@ -3,17 +3,17 @@
  * entry.
  */
 import type { TagValue, Vector } from '@tdnode/common';
+import type { Window } from '@tdnode/contracts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import { valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
 import { takeRows } from '../operators/vectors.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
+import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { AggregateOutput } from '../physical/nodes.ts';
-import type { Window } from '../plan/fragment.ts';
 import type { AggregateOrder, PlanColumn } from '../plan/metadata.ts';
-import { compareKeys } from './key-column.ts';
 import type { Groups } from './groups.ts';
+import { compareKeys } from './key-column.ts';
 import { NULL_TIME } from './time-order.ts';
 
 /** The starts and ends of windows that the rows make, by slot. */

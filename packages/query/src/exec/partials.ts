@@ -1,10 +1,9 @@
 /** Handing out what an aggregate fragment has gathered: see AggregateFragment for the columns. */
-import { batchRows, encodeBatch, SqlType } from '@tdnode/common';
-import type { TagValue, Vector } from '@tdnode/common';
+import { SqlType, batchRows, encodeBatch, type TagValue, type Vector } from '@tdnode/common';
+import type { GroupKey } from '@tdnode/contracts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
 import { sliceVector } from '../operators/vectors.ts';
 import { hasFixedPlaces } from '../operators/window.ts';
-import type { GroupKey } from '../plan/fragment.ts';
 import type { AggregateRun } from './aggregate-run.ts';
 
 /** Yields the partial states as batches; `isPiece`: there are more of the same slots. */

@@ -80,6 +80,7 @@ const schema = {
 };
 const zone = { name: 'UTC', offsetMs: () => 0 };
 const environment = {
+  dialect: 2,
   table: (_, name) => ({
     uid: name === 'meters' ? 1 : Number(name.slice(1)) + 2,
     db: 'b',

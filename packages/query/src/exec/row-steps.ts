@@ -1,12 +1,11 @@
 /** The operators that take a batch at a time and hold no rows: filter, project and limit. */
-import { batchRows, isStringType } from '@tdnode/common';
-import type { Batch, Vector } from '@tdnode/common';
+import { batchRows, isStringType, type Batch, type Vector } from '@tdnode/common';
+import type { Program } from '@tdnode/contracts';
 import { grownInts } from '../functions/aggregator.ts';
 import { asNumbers } from '../functions/ranges.ts';
 import { isSameRow, sliceBatch, takeBatch } from '../operators/vectors.ts';
 import type { Filter, Limit, Project } from '../physical/nodes.ts';
 import { evaluate } from '../scalar/evaluate.ts';
-import type { Program } from '../scalar/program.ts';
 import { Groups } from './groups.ts';
 import { LimitCut } from './limit-cut.ts';
 import type { MemoryClaim, QueryMemory } from './query-memory.ts';

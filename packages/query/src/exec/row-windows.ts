@@ -2,17 +2,11 @@
  * Windows that the rows themselves make: sessions, states, events and counts. A cutter follows one group of one table, and what is
  * open at the end of a block goes on in the next one. Windows are numbered, because rows of a subquery may share their times.
  */
-import { timeArithmetic } from '@tdnode/common';
-import type { TagValue, TimeArithmetic } from '@tdnode/common';
+import type { Member } from '@tdnode/codec';
+import { timeArithmetic, type TagValue, type TimeArithmetic } from '@tdnode/common';
+import type { RowWindow, Window } from '@tdnode/contracts';
 import { isNull, valueOf } from '../functions/cells.ts';
 import type { WantedRows } from '../operators/block-rows.ts';
-import type {
-  CountWindow,
-  EventWindow,
-  RowWindow,
-  SessionWindow,
-  StateWindow,
-} from '../plan/fragment.ts';
 import type { ScanBlock } from '../scan.ts';
 import type { BlockRange } from './block-range.ts';
 
@@ -45,7 +39,7 @@ class Sessions implements RowWindows {
   #window = 0;
   #last = NaN;
 
-  constructor(window: SessionWindow) {
+  constructor(window: Member<Window, 'session'>) {
     this.#gap = window.gap;
     this.#times = timeArithmetic(window.precision);
   }
@@ -70,7 +64,7 @@ class States implements RowWindows {
   /** Undefined: no state yet. */
   #state: TagValue | undefined;
 
-  constructor(window: StateWindow) {
+  constructor(window: Member<Window, 'state'>) {
     this.#index = window.index;
   }
 
@@ -104,10 +98,10 @@ function isSame(a: TagValue, b: TagValue | undefined): boolean {
 
 class Events implements RowWindows {
   unfinished: number | undefined;
-  readonly #window: EventWindow;
+  readonly #window: Member<Window, 'event'>;
   #count = 0;
 
-  constructor(window: EventWindow) {
+  constructor(window: Member<Window, 'event'>) {
     this.#window = window;
   }
 
@@ -131,10 +125,10 @@ class Events implements RowWindows {
 
 /** The last windows have fewer rows. */
 class Counts implements RowWindows {
-  readonly #window: CountWindow;
+  readonly #window: Member<Window, 'count'>;
   #seen = 0;
 
-  constructor(window: CountWindow) {
+  constructor(window: Member<Window, 'count'>) {
     this.#window = window;
   }
 

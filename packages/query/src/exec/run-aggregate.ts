@@ -1,9 +1,8 @@
 /** Running an aggregate fragment: table by table or in batches of many tables, and at the end the partial states. */
 import type { Vector } from '@tdnode/common';
+import { TIME_INPUT, type AggregateFragment } from '@tdnode/contracts';
 import { isNull } from '../functions/cells.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
-import { TIME_INPUT } from '../plan/fragment.ts';
-import type { AggregateFragment } from '../plan/fragment.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
 import { AggregateRun, inputOf } from './aggregate-run.ts';
 import { BatchAggregate, isSameCondition, takesBatches } from './batch-aggregate.ts';
@@ -12,8 +11,7 @@ import { readNewestRow } from './edge-scan.ts';
 import { emitPartials } from './partials.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
-import { tablesOfFragment } from './table-list.ts';
-import type { FilteredTable } from './table-list.ts';
+import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 
 /** Tables that are read together: at least enough to pay for the setup, and at most what keeps their list small. */
 const LEAST_TABLES = 16;

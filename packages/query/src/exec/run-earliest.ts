@@ -4,15 +4,13 @@
  * all. Needs memory for the pool only, however many tables there are.
  */
 import { MAX_BATCH_ROWS } from '@tdnode/common';
-import type { RowsFragment } from '../plan/fragment.ts';
-import { BlockRowsFinder } from '../operators/block-rows.ts';
-import type { WantedRows } from '../operators/block-rows.ts';
+import type { RowsFragment } from '@tdnode/contracts';
+import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
 import { Projector, constantBytes } from '../operators/project.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { Slice } from './slice.ts';
-import { tablesOfFragment } from './table-list.ts';
-import type { FilteredTable } from './table-list.ts';
+import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 
 /** The pool is cut back when it holds so many rows beyond twice the limit. */
 const POOL_SLACK = 16;

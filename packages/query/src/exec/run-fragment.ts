@@ -3,7 +3,7 @@
  * undefined whenever a slice of about a millisecond is used up; `return()` closes all cursors.
  */
 import type { SharedPool } from '@tdnode/common';
-import type { CountedFragment, Fragment } from '../plan/fragment.ts';
+import type { CountedFragment, RunnableFragment } from '@tdnode/contracts';
 import type { Scan } from '../scan.ts';
 import { withComputed } from './computing-scan.ts';
 import { CountingScan, encodeCounts } from './counting-scan.ts';
@@ -17,13 +17,18 @@ import { runSeries } from './run-series.ts';
 import { runCountTables, runTags } from './run-tags.ts';
 import { withShortBlocks } from './short-blocks.ts';
 
-/** `fragment` is a `Fragment` as `planSelect` made it, possibly cloned on its way. `pool`: what all queries share. */
+/** `runFragment` with its pool. */
+export type RunFragment = (
+  fragment: RunnableFragment,
+  source: Scan,
+) => Generator<Uint8Array | undefined>;
+
+/** `pool`: the memory that all queries share. */
 export function* runFragment(
-  fragment: object,
+  work: RunnableFragment,
   source: Scan,
   pool?: SharedPool,
 ): Generator<Uint8Array | undefined> {
-  const work = fragment as Fragment | CountedFragment;
   const { memoryBudgetBytes } = work.kind === 'counted' ? work.fragment : work;
   const memory = new QueryMemory(memoryBudgetBytes, pool);
   try {
@@ -34,7 +39,7 @@ export function* runFragment(
 }
 
 function run(
-  work: Fragment | CountedFragment,
+  work: RunnableFragment,
   source: Scan,
   memory: QueryMemory,
 ): Generator<Uint8Array | undefined> {

@@ -2,23 +2,32 @@
  * Running `interp`: for each table and point of time, the row there, or what lies between its neighbours. The points are a grid, or
  * the start of each window from the first row to the last.
  */
-import { isFloatType, precisionOfTicks, timeArithmetic } from '@tdnode/common';
-import type { TagValue, TimeArithmetic, Vector } from '@tdnode/common';
+import {
+  isFloatType,
+  precisionOfTicks,
+  timeArithmetic,
+  type TagValue,
+  type TimeArithmetic,
+  type Vector,
+} from '@tdnode/common';
+import {
+  TIME_INPUT,
+  type AggregateFragment,
+  type FunctionCall,
+  type Interpolation,
+} from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
+import { isOnNumberLine } from '../functions/types.ts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { TIME_INPUT } from '../plan/fragment.ts';
-import type { AggregateFragment, FunctionCall, Interpolation } from '../plan/fragment.ts';
+import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
-import { isOnNumberLine } from '../functions/types.ts';
 import { AggregateRun, inputOf } from './aggregate-run.ts';
 import { emitPartials } from './partials.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
-import { tablesOfFragment } from './table-list.ts';
-import type { FilteredTable } from './table-list.ts';
+import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 
 /** One row of a table: its time and the functions' inputs. */
 interface Sample {

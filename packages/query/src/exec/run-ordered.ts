@@ -4,7 +4,7 @@
  * memory has room for, the rows leave table by table, and whoever merges them sorts them.
  */
 import type { TagValue, Vector } from '@tdnode/common';
-import type { RowsFragment } from '../plan/fragment.ts';
+import type { RowsFragment } from '@tdnode/contracts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
 import { Heap } from '../operators/heap.ts';
 import { Projector } from '../operators/project.ts';
@@ -12,8 +12,7 @@ import type { BlockCursor, Scan, ScanBlock } from '../scan.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { runRows } from './run-rows.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
-import { tablesOfFragment } from './table-list.ts';
-import type { FilteredTable } from './table-list.ts';
+import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 import { unordered } from './unordered.ts';
 
 /** A table's rows one after the other, in the order of the query. */

@@ -1,14 +1,12 @@
 /** Running a rows fragment table by table: unordered, ordered by table name, or one table in time order. */
 import type { TagValue } from '@tdnode/common';
-import type { RowsFragment } from '../plan/fragment.ts';
-import { BlockRowsFinder } from '../operators/block-rows.ts';
-import type { WantedRows } from '../operators/block-rows.ts';
+import type { RowsFragment } from '@tdnode/contracts';
+import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
 import { Projector } from '../operators/project.ts';
 import type { Scan, ScanBlock, ScanSpec } from '../scan.ts';
 import type { QueryMemory } from './query-memory.ts';
 import { Slice } from './slice.ts';
-import { orderedTables } from './table-list.ts';
-import type { FilteredTable } from './table-list.ts';
+import { orderedTables, type FilteredTable } from './table-list.ts';
 
 interface Run {
   readonly fragment: RowsFragment;

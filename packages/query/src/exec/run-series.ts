@@ -2,20 +2,17 @@
  * Running functions of neighbouring rows: table by table, each row's values made from those before it. A row where no
  * function has a value is left out.
  */
-import { isUnsignedType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import { isNull, wideValue } from '../functions/cells.ts';
+import { isUnsignedType, type Vector } from '@tdnode/common';
+import type { RowOutput, SeriesFragment } from '@tdnode/contracts';
 import type { Series } from '../functions/aggregator.ts';
+import { isNull, wideValue } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
-import { BlockRowsFinder } from '../operators/block-rows.ts';
-import type { WantedRows } from '../operators/block-rows.ts';
+import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
 import { Projector } from '../operators/project.ts';
-import type { RowOutput, SeriesFragment } from '../plan/fragment.ts';
 import type { Scan, ScanBlock } from '../scan.ts';
 import { inputOf } from './aggregate-run.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
-import { tablesOfFragment } from './table-list.ts';
-import type { FilteredTable } from './table-list.ts';
+import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 
 interface Run {
   readonly fragment: SeriesFragment;

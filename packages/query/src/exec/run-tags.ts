@@ -1,7 +1,6 @@
 /** Running fragments that need no rows: tags and names of tables, and counts of tables. */
-import { encodeBatch } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import type { CountTablesFragment, TagsFragment } from '../plan/fragment.ts';
+import { encodeBatch, type Vector } from '@tdnode/common';
+import type { CountTablesFragment, TagsFragment } from '@tdnode/contracts';
 import { Projector } from '../operators/project.ts';
 import type { Scan, ScanTable } from '../scan.ts';
 import type { QueryMemory } from './query-memory.ts';

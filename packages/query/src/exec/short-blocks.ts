@@ -3,8 +3,8 @@
  * would take hundreds of MB, and their engine for a quarter of a second.
  */
 import type { Vector } from '@tdnode/common';
+import type { Fragment } from '@tdnode/contracts';
 import { sliceVector } from '../operators/vectors.ts';
-import type { Fragment } from '../plan/fragment.ts';
 import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
 import { ScanOver } from './scan-over.ts';
 

@@ -1,5 +1,5 @@
 /** The tables a fragment runs over, with what is left of its filter for each. */
-import type { Condition, Fragment, RowsFragment, TagsFragment } from '../plan/fragment.ts';
+import type { Condition, Fragment, RowsFragment, TagsFragment } from '@tdnode/contracts';
 import { filterOfTable } from '../operators/tag-filter.ts';
 import { tagTestsOf } from '../operators/tag-tests.ts';
 import type { Scan, ScanTable } from '../scan.ts';

@@ -1,7 +1,12 @@
 /** The times of an operator's rows as vnodes store them, which is how fragments and joins compare them. */
-import { NULL_BIGINT, storedNanoseconds, storedTicks } from '@tdnode/common';
-import type { Precision, Vector } from '@tdnode/common';
-import { MIN_TIME } from '../plan/fragment.ts';
+import {
+  NULL_BIGINT,
+  storedNanoseconds,
+  storedTicks,
+  type Precision,
+  type Vector,
+} from '@tdnode/common';
+import { MIN_TIME } from '../plan/all-time.ts';
 
 /** Stands for NULL, which sorts before all times. */
 export const NULL_TIME = MIN_TIME;

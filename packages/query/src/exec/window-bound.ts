@@ -5,9 +5,9 @@
  * Windows behind it stay half read, and are sent all the same: whoever merges has at least as many before them, from
  * this very fragment, and cuts them off.
  */
+import type { ScanPart, WindowLimit } from '@tdnode/contracts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import type { ScanPart, WindowLimit } from '../plan/fragment.ts';
 import type { ScanBlock } from '../scan.ts';
 import type { Groups } from './groups.ts';
 

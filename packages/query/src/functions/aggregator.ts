@@ -9,9 +9,9 @@
  * Invariants: slots are dense from 0; `add` gets rows that all passed the filter, ascending in time;
  * nothing handed in is kept, values that must last are copied.
  */
-import type { ColumnStats, ScanBlock } from '../scan.ts';
 import type { SqlType, Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import type { FunctionCall } from '@tdnode/contracts';
+import type { ColumnStats, ScanBlock } from '../scan.ts';
 
 /** Rows `[from, to)` of an input and their times. Reused by the caller. */
 export interface RowRange {

@@ -1,7 +1,6 @@
 /** `apercentile(column, p)`: like `percentile`, over any number of rows and over stables, within 1 % of the rank. */
-import { SqlType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import { SqlType, type Vector } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { QuantileSketches } from './quantile-sketches.ts';
 import { asNumbers } from './ranges.ts';

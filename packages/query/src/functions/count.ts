@@ -1,11 +1,14 @@
 /** `count(*)`, `count(column)`: rows, or rows whose column is not NULL. 0 says nothing: the row is dropped. */
-import { SqlType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import { NO_INPUT } from '../plan/fragment.ts';
-import type { FunctionCall } from '../plan/fragment.ts';
+import { SqlType, type Vector } from '@tdnode/common';
+import { NO_INPUT, type FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange, SlotRanges } from './aggregator.ts';
+import {
+  grown,
+  type Aggregator,
+  type FunctionDefinition,
+  type RowRange,
+  type SlotRanges,
+} from './aggregator.ts';
 import { countValues } from './ranges.ts';
 
 class Count implements Aggregator {

@@ -1,9 +1,8 @@
 /** The state of `first`, `last`, `last_row`, `first_max` and `last_max`: a value with the time and the table of its row. */
 import type { Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown, grownInts } from './aggregator.ts';
-import type { Aggregator, RowRange } from './aggregator.ts';
+import { grown, grownInts, type Aggregator, type RowRange } from './aggregator.ts';
 import { Cells, isNull } from './cells.ts';
 
 /** Which row an `Edge` keeps. */

@@ -2,12 +2,16 @@
  * `elapsed(ts)`: the time from the first row to the last. In windows of fixed places the time goes on between them, so that
  * a window with rows before and after it counts whole.
  */
-import { precisionOfTicks, SqlType, timeArithmetic } from '@tdnode/common';
-import type { TimeArithmetic, Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import {
+  SqlType,
+  precisionOfTicks,
+  timeArithmetic,
+  type TimeArithmetic,
+  type Vector,
+} from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
 
 class Elapsed implements Aggregator {
   /** Infinity: nothing yet. */

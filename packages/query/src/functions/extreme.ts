@@ -1,9 +1,8 @@
 /** The state of `min` and `max`: the value, and time and table of the row that has it where they are asked for. */
 import type { Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown, grownInts } from './aggregator.ts';
-import type { Aggregator, RowRange } from './aggregator.ts';
+import { grown, grownInts, type Aggregator, type RowRange } from './aggregator.ts';
 import { Cells, wideValue } from './cells.ts';
 import { maxIndex, maxNumber, minIndex, minNumber } from './ranges.ts';
 

@@ -2,9 +2,8 @@
  * `histogram(column, kind, bins, normalized)`: how many values lie between neighbouring edges, a row a bin as JSON. The edges
  * are parameters of the call: whether shares are wanted first, then the edges ascending.
  */
-import { invalidOperation, SqlType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import { SqlType, invalidOperation, type Vector } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector } from './cells.ts';
 import { asNumbers } from './ranges.ts';

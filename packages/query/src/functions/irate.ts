@@ -5,11 +5,15 @@
  * both. Those that overlap are of different tables: as in TDengine the newest row of all is the last one, and the
  * other is the newest among the rest of the tables' last rows and the second-last row of the later table.
  */
-import { precisionOfTicks, SqlType, timeArithmetic } from '@tdnode/common';
-import type { TimeArithmetic, Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
-import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import {
+  SqlType,
+  precisionOfTicks,
+  timeArithmetic,
+  type TimeArithmetic,
+  type Vector,
+} from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
+import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
 import { asNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 

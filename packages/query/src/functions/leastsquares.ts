@@ -5,11 +5,9 @@
  * State: count, sum of values, sum of number × value (numbers from 0), time of the first row. Two states merge in time order:
  * the later one's numbers go on where the earlier one's end.
  */
-import { SqlType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
-import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { SqlType, type Vector } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
+import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
 import { stringVector } from './cells.ts';
 import { asNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';

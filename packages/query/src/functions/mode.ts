@@ -1,11 +1,10 @@
 /** `mode(column)`: the most frequent value, of several the least; the state is a count a value. */
 import type { SqlType, Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import type { FunctionCall } from '@tdnode/contracts';
+import { ColumnBuilder } from '../operators/column-builder.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector, valueOf } from './cells.ts';
-import { ColumnBuilder } from '../operators/column-builder.ts';
-import { keyBytes, keyOf, readKey, valueOfKey, writtenKey } from './value-key.ts';
-import type { Key } from './value-key.ts';
+import { keyBytes, keyOf, readKey, valueOfKey, writtenKey, type Key } from './value-key.ts';
 
 class Mode implements Aggregator {
   readonly #type: SqlType;

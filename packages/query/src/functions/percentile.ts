@@ -2,15 +2,14 @@
  * `percentile(column, p)`: exact, by the values themselves, with linear interpolation between neighbours. All
  * values are kept until the end (within the query's memory budget).
  */
-import { SqlType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import { SqlType, type Vector } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { stringVector } from './cells.ts';
 import { neighbours } from './order-statistic.ts';
 import { asNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
-import { bytesOf, numbersOf, ValueLists } from './value-lists.ts';
+import { ValueLists, bytesOf, numbersOf } from './value-lists.ts';
 
 class Percentile implements Aggregator {
   readonly #percent: number;

@@ -3,10 +3,9 @@
  * equal to the worst does not enter a full slot; of equal worst values the one seen first gives way. A block whose best value cannot enter is skipped by its statistics.
  */
 import type { SqlType, Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown } from './aggregator.ts';
-import type { Aggregator, RowRange } from './aggregator.ts';
+import { grown, type Aggregator, type RowRange } from './aggregator.ts';
 import { Cells } from './cells.ts';
 import { valueAt } from './extreme.ts';
 

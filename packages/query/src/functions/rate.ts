@@ -4,11 +4,15 @@
  *
  * State: first and last row, and the sum of the values that were followed by a lesser one.
  */
-import { precisionOfTicks, SqlType, timeArithmetic } from '@tdnode/common';
-import type { TimeArithmetic, Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
-import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import {
+  SqlType,
+  precisionOfTicks,
+  timeArithmetic,
+  type TimeArithmetic,
+  type Vector,
+} from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
+import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
 import { asNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 

@@ -3,12 +3,11 @@
  * by which the first so many rows stay, and for `unique` one row a value.
  */
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import type { FunctionCall } from '../plan/fragment.ts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
 import { valueOf } from './cells.ts';
-import { keyOf } from './value-key.ts';
-import type { Key } from './value-key.ts';
+import { keyOf, type Key } from './value-key.ts';
 
 interface Row {
   readonly value: TagValue;

@@ -3,7 +3,7 @@
  * run as a kind of projection (`exec/run-series.ts`), so that there is no state to merge.
  */
 import type { SqlType } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import type { FunctionCall } from '@tdnode/contracts';
 import type { FunctionDefinition, FunctionDoc, ParameterKind, Series } from './aggregator.ts';
 import { isNumeric } from './types.ts';
 

@@ -3,15 +3,21 @@
  * states travel as batches and are merged in any order; the result must be that of one aggregator over all
  * rows. Statistics, where a function takes them, must say the same as the rows.
  */
-import { decodeBatch, encodeBatch, SqlType, vectorValue } from '@tdnode/common';
-import type { TagValue, Vector } from '@tdnode/common';
-import fc from 'fast-check';
+import {
+  SqlType,
+  decodeBatch,
+  encodeBatch,
+  vectorValue,
+  type TagValue,
+  type Vector,
+} from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { makeVector } from '../../test/array-scan.ts';
-import type { FunctionCall } from '../plan/fragment.ts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import type { Aggregator } from './aggregator.ts';
 import { findFunction } from './table.ts';
+import fc from 'fast-check';
 
 const numeric = [SqlType.TINYINT, SqlType.INT, SqlType.UINT, SqlType.FLOAT, SqlType.DOUBLE];
 const wide = [SqlType.BIGINT, SqlType.UBIGINT];

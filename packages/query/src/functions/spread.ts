@@ -1,11 +1,14 @@
 /** `spread(column)`: greatest minus least, in doubles; also of times. */
-import { precisionOfTicks, SqlType, timeArithmetic } from '@tdnode/common';
-import type { TimeArithmetic, Vector } from '@tdnode/common';
-import { TIME_INPUT } from '../plan/fragment.ts';
-import type { FunctionCall } from '../plan/fragment.ts';
+import {
+  SqlType,
+  precisionOfTicks,
+  timeArithmetic,
+  type TimeArithmetic,
+  type Vector,
+} from '@tdnode/common';
+import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
 import { valueOf } from './cells.ts';
 import { Extreme } from './extreme.ts';
 import { asNumbers, maxNumber, minNumber } from './ranges.ts';

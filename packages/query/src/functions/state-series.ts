@@ -1,6 +1,6 @@
 /** `statecount` and `stateduration`: how long a condition has held, in rows and in time. */
-import { precisionOfTicks, SqlType, timeArithmetic } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import { SqlType, precisionOfTicks, timeArithmetic } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import { seriesFunction } from './series.ts';
 
 /** Names of comparisons; a call has the number of one. */

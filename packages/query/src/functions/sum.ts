@@ -5,12 +5,10 @@
  * Integer sums are kept in a double while they fit ±2⁵³ and overflow into a BigInt, so that the usual
  * path never makes one.
  */
-import { isFloatType, isUnsignedType, isWideType, SqlType } from '@tdnode/common';
-import type { Vector } from '@tdnode/common';
-import type { FunctionCall } from '../plan/fragment.ts';
+import { SqlType, isFloatType, isUnsignedType, isWideType, type Vector } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
-import { grown } from './aggregator.ts';
-import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
+import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
 import { wideValue } from './cells.ts';
 import { countValues, sumDense, sumNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';

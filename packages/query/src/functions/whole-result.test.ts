@@ -1,6 +1,6 @@
 import { SqlType, type Vector } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import type { FunctionCall } from '../plan/fragment.ts';
 import { csum } from './csum.ts';
 import { diff } from './diff.ts';
 import { sum } from './sum.ts';

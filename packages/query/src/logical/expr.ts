@@ -2,13 +2,11 @@
  * The planner's one form of expression: typed trees over the fields of plan nodes. Equal expressions of one statement are the same
  * object, so they are compared with `===` and used as keys of maps.
  */
-import { invalidOperation, SqlType } from '@tdnode/common';
-import type { Precision, TagValue } from '@tdnode/common';
-import { keyOf } from '../functions/value-key.ts';
-import type { Key } from '../functions/value-key.ts';
-import { plannedName } from '../scalar/json-comparisons.ts';
+import { SqlType, invalidOperation, type Precision, type TagValue } from '@tdnode/common';
+import { BUILD_LEVEL, scalarName, type Program, type Step } from '@tdnode/contracts';
+import { keyOf, type Key } from '../functions/value-key.ts';
 import { valueOfTable } from '../scalar/evaluate.ts';
-import type { Program, Step } from '../scalar/program.ts';
+import { plannedName } from '../scalar/json-comparisons.ts';
 import type { ValueType } from '../scalar/scalar-function.ts';
 import { findScalar } from '../scalar/table.ts';
 import { BOOL, isText } from '../scalar/value-types.ts';
@@ -73,7 +71,10 @@ export class Exprs {
   readonly #constants = new Map<Key | null, Constant[]>();
   readonly #calls = new Map<number, KnownCall[]>();
 
-  constructor(precision: Precision, zone: string) {
+  readonly #featureLevel: number;
+
+  constructor(precision: Precision, zone: string, featureLevel = BUILD_LEVEL) {
+    this.#featureLevel = featureLevel;
     this.precision = precision;
     this.zone = zone;
   }
@@ -142,6 +143,18 @@ export class Exprs {
       halves.map((half) => this.and(half)!),
       BOOL,
     );
+  }
+
+  /** Whether every dnode of the cluster has the functions of an expression. */
+  runsInVnodes(expr: Expr): boolean {
+    if (this.#featureLevel >= BUILD_LEVEL) return true;
+    const parts = new Set([expr]);
+    for (const part of parts) {
+      if (part.kind !== 'call') continue;
+      if (scalarName.levelOf(part.name) > this.#featureLevel) return false;
+      for (const arg of part.args) parts.add(arg);
+    }
+    return true;
   }
 
   isNotNull(expr: Expr): Expr {

@@ -2,16 +2,16 @@
  * The logical plan: a tree of relational operators with standard SQL meaning, whatever the dialect. The binder builds it, rules
  * rewrite it, and `physical/` decides what runs where. `properties.ts` derives each node's fields, nullability and order.
  */
+import type { Member } from '@tdnode/codec';
 import type { TagValue } from '@tdnode/common';
 import type {
-  CountWindow,
   FillMode,
   Interpolation,
   IntervalWindow,
-  SessionWindow,
   TimeRange,
+  Window,
   WindowLimit,
-} from '../plan/fragment.ts';
+} from '@tdnode/contracts';
 import type {
   AggregateOrder,
   FillRange,
@@ -122,8 +122,8 @@ export interface TimeWindow {
 
 export type WindowShape =
   | IntervalWindow
-  | SessionWindow
-  | CountWindow
+  | Member<Window, 'session'>
+  | Member<Window, 'count'>
   | { readonly kind: 'state'; readonly state: Expr }
   | { readonly kind: 'event'; readonly opens: Expr; readonly closes: Expr };
 

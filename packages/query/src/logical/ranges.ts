@@ -1,11 +1,9 @@
 /** Comparisons with constants as closed ranges, and the range of time that conditions leave. */
-import { isFloatType, storedNanoseconds, ticksOfStored } from '@tdnode/common';
-import type { Precision } from '@tdnode/common';
-import { MAX_TIME, MIN_TIME } from '../plan/fragment.ts';
-import type { TimeRange } from '../plan/fragment.ts';
+import { isFloatType, storedNanoseconds, ticksOfStored, type Precision } from '@tdnode/common';
+import type { TimeRange } from '@tdnode/contracts';
+import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
 import { TIMESTAMP } from '../scalar/value-types.ts';
-import { conjunctsOf, isJunction, notNullOperand } from './expr.ts';
-import type { Expr, Exprs } from './expr.ts';
+import { conjunctsOf, isJunction, notNullOperand, type Expr, type Exprs } from './expr.ts';
 
 type Numeric = number | bigint;
 
@@ -58,8 +56,14 @@ function integersAround(value: Numeric): Neighbours {
     return { below: ceiling - 1, floor, ceiling, above: floor + 1 };
   }
   const whole = BigInt(value);
-  const same = narrowed(whole);
-  return { below: narrowed(whole - 1n), floor: same, ceiling: same, above: narrowed(whole + 1n) };
+  const same = asBound(whole);
+  return { below: asBound(whole - 1n), floor: same, ceiling: same, above: asBound(whole + 1n) };
+}
+
+/** No integer type reaches beyond 64 bits, and neither does a bound in a fragment. */
+function asBound(value: bigint): Numeric {
+  if (value < -(2n ** 63n)) return -Infinity;
+  return value >= 2n ** 64n ? Infinity : narrowed(value);
 }
 
 /** An integer as a number if that is exact. */

@@ -1,8 +1,8 @@
 /** Which rows of a block a query wants: those in its time range that pass the filter. */
+import type { Condition, ScanPart } from '@tdnode/contracts';
 import { lowerBound, upperBound } from '../functions/ranges.ts';
-import type { Condition, ScanPart } from '../plan/fragment.ts';
 import type { ScanBlock } from '../scan.ts';
-import { isTextMissing, judgeBlock, RowFilter } from './filter.ts';
+import { RowFilter, isTextMissing, judgeBlock } from './filter.ts';
 
 /** The wanted rows: `[from, to)` of the block, or `selection[0, count)`. */
 export interface WantedRows {

@@ -6,17 +6,17 @@
  * such moments where clocks went back, the moment of the change where they skipped it.
  */
 import {
+  MS_PER_DAY,
   civilFromDays,
   civilMonth,
   civilYear,
   daysFromCivil,
   localToUtcMs,
-  MS_PER_DAY,
   ticksPerSecond,
   timeArithmetic,
   timeZone,
 } from '@tdnode/common';
-import type { CalendarWindow, DayWindow } from '../plan/fragment.ts';
+import type { CalendarWindow, DayWindow } from '@tdnode/contracts';
 import type { WindowCutter } from './window-cutter.ts';
 
 /** Numbered windows; their times are milliseconds of the clock, as if it were UTC's. */

@@ -2,7 +2,7 @@
  * Long lists of numbers that a column is compared with, `a = 1 or a = 2 or …` and `a <> 1 and a <> 2 and …`: a row is looked up in
  * such a list once, instead of being compared with each.
  */
-import type { Condition } from '../plan/fragment.ts';
+import type { Condition } from '@tdnode/contracts';
 
 /** From so many numbers on a look-up is cheaper. */
 const LONG = 16;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
+import type { Condition } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import type { Condition } from '../plan/fragment.ts';
 import type { ScanBlock } from '../scan.ts';
 import { RowFilter } from './filter.ts';
 

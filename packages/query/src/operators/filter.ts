@@ -9,14 +9,19 @@
  * Everything else makes a mask of one byte a row, loop by loop over plain arrays. Where only the number of rows is asked for, it is
  * counted without a selection.
  */
-import { isNullString, matchesLike } from '@tdnode/common';
-import type { StrVector, Vector } from '@tdnode/common';
+import { isNullString, matchesLike, type StrVector, type Vector } from '@tdnode/common';
+import type { Condition, Test } from '@tdnode/contracts';
 import { isNull, wideValue } from '../functions/cells.ts';
-import type { Condition, Test } from '../plan/fragment.ts';
 import type { ScanBlock, TextTest, ValueRange } from '../scan.ts';
 import { EqualityLists } from './equality-lists.ts';
-import { countBits, countBoth, countInRange, narrowToRange, selectInRange } from './range-loops.ts';
-import type { NumberRange } from './range-loops.ts';
+import {
+  countBits,
+  countBoth,
+  countInRange,
+  narrowToRange,
+  selectInRange,
+  type NumberRange,
+} from './range-loops.ts';
 
 export type Verdict = 'all' | 'none' | 'some';
 

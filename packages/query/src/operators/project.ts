@@ -1,9 +1,16 @@
 /** Output rows of a projection: one builder a column, filled from blocks, handed out as full batches. */
-import { BATCH_BYTES, batchRows, encodeBatch, isStringType, SqlType } from '@tdnode/common';
-import type { TagValue, Vector } from '@tdnode/common';
-import type { RowOutput, ScanColumn } from '../plan/fragment.ts';
-import type { ScanBlock, ScanTable } from '../scan.ts';
+import {
+  BATCH_BYTES,
+  SqlType,
+  batchRows,
+  encodeBatch,
+  isStringType,
+  type TagValue,
+  type Vector,
+} from '@tdnode/common';
+import type { RowOutput, ScanColumn } from '@tdnode/contracts';
 import { valueOfTable as computedOfTable } from '../scalar/evaluate.ts';
+import type { ScanBlock, ScanTable } from '../scan.ts';
 import { ColumnBuilder } from './column-builder.ts';
 
 const encoder = new TextEncoder();

@@ -2,11 +2,10 @@
  * The part of a filter that a table decides alone: tests of tags and names are answered by its values, and
  * what is left tests columns only.
  */
-import { matchesLike } from '@tdnode/common';
-import type { TagValue } from '@tdnode/common';
-import type { Condition, Operand, Test } from '../plan/fragment.ts';
-import type { ScanTable } from '../scan.ts';
+import { matchesLike, type TagValue } from '@tdnode/common';
+import type { Condition, Operand, Test } from '@tdnode/contracts';
 import { valueOfTable } from '../scalar/evaluate.ts';
+import type { ScanTable } from '../scan.ts';
 
 /** What is left of the filter for this table: a condition on columns (the filter itself where it has no other), or true, or false. */
 export function filterOfTable(

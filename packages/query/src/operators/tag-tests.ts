@@ -1,6 +1,6 @@
 /** What a filter asks of single tags: a vnode that knows the different values of a tag finds the tables by them. Pure. */
 import type { TagValue } from '@tdnode/common';
-import type { Condition, Test } from '../plan/fragment.ts';
+import type { Condition, Test } from '@tdnode/contracts';
 import { TABLE_NAME, type ScanTable, type TagTest } from '../scan.ts';
 import { filterOfTable } from './tag-filter.ts';
 

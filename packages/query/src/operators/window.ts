@@ -3,7 +3,7 @@
  * clock of a zone (clock-windows.ts).
  */
 import { storedNanoseconds, ticksOfStored } from '@tdnode/common';
-import type { FixedWindow, IntervalWindow, Window } from '../plan/fragment.ts';
+import type { FixedWindow, IntervalWindow, Window } from '@tdnode/contracts';
 import { clockCutter } from './clock-windows.ts';
 import type { WindowCutter } from './window-cutter.ts';
 

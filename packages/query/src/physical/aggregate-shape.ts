@@ -1,11 +1,16 @@
 /** An aggregate node as a fragment and its merge, wherever the fragment runs. */
 import { ticksPerSecond } from '@tdnode/common';
+import {
+  NO_INPUT,
+  TIME_INPUT,
+  type FunctionCall,
+  type GroupKey,
+  type Window,
+} from '@tdnode/contracts';
 import { findFunction } from '../functions/table.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { AggregateCall, AggregateNode, WindowShape } from '../logical/nodes.ts';
 import { hasFixedPlaces } from '../operators/window.ts';
-import { NO_INPUT, TIME_INPUT } from '../plan/fragment.ts';
-import type { FunctionCall, GroupKey, Window } from '../plan/fragment.ts';
 import { BIGINT } from '../scalar/value-types.ts';
 import type { FragmentColumns } from './fragment-columns.ts';
 import type { AggregateMerge, AggregateOutput } from './nodes.ts';

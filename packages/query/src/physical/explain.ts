@@ -1,18 +1,17 @@
 /** A plan as lines of text, for `explain`: one operator per line, with its inputs indented below it. */
-import type { FillMode } from '../plan/fragment.ts';
+import type { FillMode, Program } from '@tdnode/contracts';
 import type { Frame, RowLimit, TimeMatch } from '../plan/metadata.ts';
-import type { Program } from '../scalar/program.ts';
 import { FragmentText } from './fragment-text.ts';
-import { inputsOf } from './nodes.ts';
-import type {
-  Gather,
-  HashJoin,
-  MergeJoin,
-  Partitioning,
-  PhysicalNode,
-  PlanTarget,
-  QueryPlan,
-  SortColumn,
+import {
+  inputsOf,
+  type Gather,
+  type HashJoin,
+  type MergeJoin,
+  type Partitioning,
+  type PhysicalNode,
+  type PlanTarget,
+  type QueryPlan,
+  type SortColumn,
 } from './nodes.ts';
 import { programText } from './program-text.ts';
 

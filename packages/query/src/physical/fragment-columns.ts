@@ -1,9 +1,8 @@
 /** How a fragment reads the values of expressions: as stored columns, tags, or columns that it computes. */
+import type { GroupKey, Program, RowOutput, ScanColumn, Step, TagOutput } from '@tdnode/contracts';
 import type { Expr, Exprs } from '../logical/expr.ts';
 import type { Source } from '../logical/nodes.ts';
 import { isPerTable } from '../logical/properties.ts';
-import type { GroupKey, RowOutput, ScanColumn, TagOutput } from '../plan/fragment.ts';
-import type { Program, Step } from '../scalar/program.ts';
 
 /** The columns of one fragment's scan: each once, numbered in the order in which they are first needed. */
 export class FragmentColumns {

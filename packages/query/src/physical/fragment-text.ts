@@ -1,18 +1,20 @@
 /** A fragment as text, for `explain`. */
 import { ticksOfStored } from '@tdnode/common';
-import { MAX_TIME, MIN_TIME, NO_INPUT, TIME_INPUT } from '../plan/fragment.ts';
-import type {
-  AggregateFragment,
-  Condition,
-  Fragment,
-  FunctionCall,
-  RowOutput,
-  Test,
-  TimeRange,
-  Window,
-} from '../plan/fragment.ts';
+import {
+  NO_INPUT,
+  TIME_INPUT,
+  type AggregateFragment,
+  type Condition,
+  type Fragment,
+  type FunctionCall,
+  type Program,
+  type RowOutput,
+  type Test,
+  type TimeRange,
+  type Window,
+} from '@tdnode/contracts';
+import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
 import type { PlanTable } from '../plan/metadata.ts';
-import type { Program } from '../scalar/program.ts';
 import { programText } from './program-text.ts';
 
 type NameOf = (source: { readonly kind: 'column' | 'tag'; readonly colId: number }) => string;

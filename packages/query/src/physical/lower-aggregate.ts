@@ -1,16 +1,14 @@
 /** An aggregate that the vnodes cannot run: its fragment runs at the coordinator, over the rows of its input. */
 import { invalidOperation } from '@tdnode/common';
+import type { AggregateFragment, GroupKey } from '@tdnode/contracts';
 import type { Expr } from '../logical/expr.ts';
-import { filtered } from '../logical/nodes.ts';
-import type { AggregateNode, Source } from '../logical/nodes.ts';
+import { filtered, type AggregateNode, type Source } from '../logical/nodes.ts';
 import { isNeverNull, separatesTables } from '../logical/properties.ts';
 import { ALL_TIME, withinRange } from '../logical/ranges.ts';
-import { MIN_TIME } from '../plan/fragment.ts';
-import type { AggregateFragment, GroupKey } from '../plan/fragment.ts';
+import { MIN_TIME } from '../plan/all-time.ts';
 import { aggregateMergeOf, neededCalls, needsWholeGroups } from './aggregate-shape.ts';
 import { FragmentColumns } from './fragment-columns.ts';
-import { columnsOf, Layout, partitioningOf } from './lowering.ts';
-import type { Lowering } from './lowering.ts';
+import { Layout, columnsOf, partitioningOf, type Lowering } from './lowering.ts';
 import type { Aggregate, PhysicalNode } from './nodes.ts';
 import { usesTime } from './push-aggregate.ts';
 import { pushScan } from './push-scan.ts';

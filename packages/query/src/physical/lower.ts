@@ -2,14 +2,16 @@
  * From the logical plan to the physical one, from the root down. Each node is asked for the values that its reader needs, so unused
  * columns are never read, and expressions are computed as near to the data as possible.
  */
-import { fieldsIn } from '../logical/expr.ts';
-import type { Expr, Exprs } from '../logical/expr.ts';
+import { isRepresentable } from '@tdnode/codec';
+import { BUILD_LEVEL, fragmentShape } from '@tdnode/contracts';
+import { fieldsIn, type Expr, type Exprs } from '../logical/expr.ts';
 import type {
   FillNode,
   FilterNode,
   LimitNode,
   LogicalNode,
   ProjectNode,
+  ScanNode,
   SetNode,
   SortNode,
   ValuesNode,
@@ -19,9 +21,16 @@ import type { PlanEnvironment } from '../plan/metadata.ts';
 import { canInline } from '../rules/lift-projection.ts';
 import { lowerAggregate } from './lower-aggregate.ts';
 import { lowerJoin } from './lower-join.ts';
-import { columnsOf, Layout, overFields, partitioningOf, projected } from './lowering.ts';
-import type { Lowering, PushDown } from './lowering.ts';
-import type { FillRole, PhysicalNode } from './nodes.ts';
+import {
+  Layout,
+  columnsOf,
+  overFields,
+  partitioningOf,
+  projected,
+  type Lowering,
+  type PushDown,
+} from './lowering.ts';
+import { targetsOfPlan, type FillRole, type PhysicalNode } from './nodes.ts';
 import { pushAggregate } from './push-aggregate.ts';
 import { pushScan } from './push-scan.ts';
 import { pushSeries } from './push-series.ts';
@@ -42,12 +51,12 @@ export function loweringOf(environment: PlanEnvironment, exprs: Exprs): Lowering
 function lower(node: LogicalNode, wanted: readonly Expr[], lowering: Lowering): PhysicalNode {
   for (const push of PUSH_DOWNS) {
     const pushed = push(node, wanted, lowering);
-    if (pushed !== undefined) return pushed;
+    if (pushed !== undefined && runsInVnodes(pushed, lowering)) return pushed;
   }
   const { exprs } = lowering;
   switch (node.kind) {
     case 'scan':
-      return pushScan(node, wanted, lowering);
+      return lowerScan(node, wanted, lowering);
     case 'values':
       return overFields(wanted, exprs, (fields) => lowerValues(node, fields));
     case 'project':
@@ -69,6 +78,24 @@ function lower(node: LogicalNode, wanted: readonly Expr[], lowering: Lowering): 
     case 'set':
       return lowerSet(node, wanted, lowering);
   }
+}
+
+/** Whether every dnode of the cluster has the operators and functions of these fragments. */
+function runsInVnodes(node: PhysicalNode, { environment }: Lowering): boolean {
+  const { featureLevel = BUILD_LEVEL } = environment;
+  return (
+    featureLevel >= BUILD_LEVEL ||
+    targetsOfPlan({ root: node }).every(({ fragment }) =>
+      isRepresentable(fragmentShape, fragment, featureLevel),
+    )
+  );
+}
+
+/** The vnodes compute the wanted values if they can, and otherwise send the columns for them. */
+function lowerScan(scan: ScanNode, wanted: readonly Expr[], lowering: Lowering): PhysicalNode {
+  const pushed = pushScan(scan, wanted, lowering);
+  if (runsInVnodes(pushed, lowering)) return pushed;
+  return overFields(wanted, lowering.exprs, (fields) => pushScan(scan, fields, lowering));
 }
 
 function lowerValues({ fields: all, rows }: ValuesNode, fields: readonly Expr[]): PhysicalNode {

@@ -1,11 +1,9 @@
 /** What the parts of physical planning share. */
-import { fieldsIn } from '../logical/expr.ts';
-import type { Expr, Exprs } from '../logical/expr.ts';
+import type { Fragment, Program, TableSelector } from '@tdnode/contracts';
+import { fieldsIn, type Expr, type Exprs } from '../logical/expr.ts';
 import type { LogicalNode, ScanNode, SortKey } from '../logical/nodes.ts';
 import { orderOf } from '../logical/properties.ts';
-import type { Fragment, TableSelector } from '../plan/fragment.ts';
 import type { PlanColumn, PlanEnvironment, PlanTable } from '../plan/metadata.ts';
-import type { Program } from '../scalar/program.ts';
 import type { Gather, Partitioning, PhysicalNode, PlanTarget, SortColumn } from './nodes.ts';
 
 /** The surroundings of one statement's physical planning. */

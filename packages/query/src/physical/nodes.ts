@@ -3,7 +3,13 @@
  * and can be sent to another thread. Columns are known by position, and times between operators are ticks.
  */
 import type { Precision, TagValue } from '@tdnode/common';
-import type { AggregateFragment, FillMode, Fragment, IntervalWindow } from '../plan/fragment.ts';
+import type {
+  AggregateFragment,
+  FillMode,
+  Fragment,
+  IntervalWindow,
+  Program,
+} from '@tdnode/contracts';
 import type {
   AggregateOrder,
   FillRange,
@@ -14,7 +20,6 @@ import type {
   RowLimit,
   TimeMatch,
 } from '../plan/metadata.ts';
-import type { Program } from '../scalar/program.ts';
 
 /** A planned query. */
 export interface QueryPlan {
@@ -220,7 +225,7 @@ export function inputsOf(node: PhysicalNode): readonly PhysicalNode[] {
 }
 
 /** All targets of a plan, in the same order for a copy of the plan. */
-export function targetsOfPlan({ root }: QueryPlan): readonly PlanTarget[] {
+export function targetsOfPlan({ root }: Pick<QueryPlan, 'root'>): readonly PlanTarget[] {
   const targetsOf = (node: PhysicalNode): readonly PlanTarget[] =>
     node.kind === 'gather' ? node.targets : inputsOf(node).flatMap(targetsOf);
   return targetsOf(root);

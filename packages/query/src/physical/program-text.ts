@@ -1,5 +1,5 @@
 /** A program as text, for `explain`. */
-import type { Program, Step } from '../scalar/program.ts';
+import type { Program, Step } from '@tdnode/contracts';
 
 /** Longer parts are cut: a step may be used many times, so the full text can grow exponentially. */
 const LONGEST = 512;

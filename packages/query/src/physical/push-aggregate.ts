@@ -1,12 +1,10 @@
 /** An aggregate over a scan runs in the vnodes, which send partial states. */
-import { fieldsIn } from '../logical/expr.ts';
-import type { Expr } from '../logical/expr.ts';
+import type { AggregateFragment } from '@tdnode/contracts';
+import { fieldsIn, type Expr } from '../logical/expr.ts';
 import type { AggregateCall, AggregateNode, ScanNode } from '../logical/nodes.ts';
 import { fieldOfScan, separatesTables } from '../logical/properties.ts';
-import type { AggregateFragment } from '../plan/fragment.ts';
 import { aggregateMergeOf, neededCalls, needsWholeGroups } from './aggregate-shape.ts';
-import { gathered, overFields, selectorOf } from './lowering.ts';
-import type { PushDown } from './lowering.ts';
+import { gathered, overFields, selectorOf, type PushDown } from './lowering.ts';
 import { openScan } from './push-scan.ts';
 
 export const pushAggregate: PushDown = (node, wanted, lowering) => {

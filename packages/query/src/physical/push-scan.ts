@@ -1,15 +1,12 @@
 /** A scan, with its filter, order and limit, and the expressions that are wanted of it, runs as a fragment of rows or of tags. */
-import { conjunctsOf } from '../logical/expr.ts';
-import type { Expr } from '../logical/expr.ts';
+import type { RowsFragment, TagsFragment } from '@tdnode/contracts';
+import { conjunctsOf, type Expr } from '../logical/expr.ts';
 import type { ScanNode } from '../logical/nodes.ts';
 import { fieldOfScan } from '../logical/properties.ts';
-import type { RowsFragment, TagsFragment } from '../plan/fragment.ts';
 import { FragmentColumns } from './fragment-columns.ts';
-import { gathered, selectorOf } from './lowering.ts';
-import type { Lowering } from './lowering.ts';
+import { gathered, selectorOf, type Lowering } from './lowering.ts';
 import type { Gather } from './nodes.ts';
-import { scanFilterOf } from './scan-filter.ts';
-import type { ScanFilter } from './scan-filter.ts';
+import { scanFilterOf, type ScanFilter } from './scan-filter.ts';
 
 /** The columns of a fragment over a scan, of which those of its filter are the first, and that filter. */
 export function openScan(

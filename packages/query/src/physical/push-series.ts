@@ -1,9 +1,8 @@
 /** `diff` and its like over each table of a scan run in the vnodes, which read every table in the order of time. */
+import type { SeriesFragment } from '@tdnode/contracts';
 import { fieldOfScan, isPerTable, separatesTables } from '../logical/properties.ts';
-import type { SeriesFragment } from '../plan/fragment.ts';
 import { functionCallOf } from './aggregate-shape.ts';
-import { gathered, overFields, selectorOf } from './lowering.ts';
-import type { PushDown } from './lowering.ts';
+import { gathered, overFields, selectorOf, type PushDown } from './lowering.ts';
 import { openScan } from './push-scan.ts';
 
 export const pushSeries: PushDown = (node, wanted, lowering) => {

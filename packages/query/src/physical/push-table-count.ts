@@ -1,8 +1,7 @@
 /** `count(*)` over a scan of tags is the number of tables, which a vnode knows without listing them. */
-import type { CountTablesFragment } from '../plan/fragment.ts';
+import type { CountTablesFragment } from '@tdnode/contracts';
 import { aggregateMergeOf } from './aggregate-shape.ts';
-import { gathered, overFields, selectorOf } from './lowering.ts';
-import type { PushDown } from './lowering.ts';
+import { gathered, overFields, selectorOf, type PushDown } from './lowering.ts';
 import { openScan } from './push-scan.ts';
 
 export const pushTableCount: PushDown = (node, wanted, lowering) => {

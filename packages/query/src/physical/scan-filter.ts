@@ -3,11 +3,17 @@
  * no such form is computed for each table or row.
  */
 import { isStringType } from '@tdnode/common';
-import { conjunctsOf, isJunction, notNullOperand, operandsOf } from '../logical/expr.ts';
-import type { Call, Expr } from '../logical/expr.ts';
+import type { Condition, Operand, Test, TimeRange } from '@tdnode/contracts';
+import {
+  conjunctsOf,
+  isJunction,
+  notNullOperand,
+  operandsOf,
+  type Call,
+  type Expr,
+} from '../logical/expr.ts';
 import { isPerTable } from '../logical/properties.ts';
 import { isNotNullOf, rangeOf, splitByTime } from '../logical/ranges.ts';
-import type { Condition, Operand, Test, TimeRange } from '../plan/fragment.ts';
 import type { FragmentColumns } from './fragment-columns.ts';
 
 export interface ScanFilter extends TimeRange {

@@ -2,13 +2,19 @@
  * The plan cache. A select that comes again with other literals in its where clause, or for another child table (the statement's
  * `shape` says so), has only that clause planned anew. A table that has changed since is planned as if it were new.
  */
-import { expressionsOf, partsOf, someExpression } from '@tdnode/sql';
-import type { Expression, SelectBranch, SelectStatement } from '@tdnode/sql';
+import { BUILD_LEVEL, type AggregateFragment, type RowsFragment } from '@tdnode/contracts';
+import {
+  expressionsOf,
+  partsOf,
+  someExpression,
+  type Expression,
+  type SelectBranch,
+  type SelectStatement,
+} from '@tdnode/sql';
 import { plainSite } from '../bind/context.ts';
 import { bindConjuncts } from '../bind/expression.ts';
 import { fillRangeOf } from '../bind/fill.ts';
-import { bindTable } from '../bind/from.ts';
-import type { Relation } from '../bind/from.ts';
+import { bindTable, type Relation } from '../bind/from.ts';
 import { expandedSelect } from '../bind/items.ts';
 import { bindContext } from '../bind/query.ts';
 import { bareName, definitionOf } from '../bind/syntax.ts';
@@ -20,7 +26,6 @@ import { FragmentColumns } from '../physical/fragment-columns.ts';
 import { selectorOf, targetsOf } from '../physical/lowering.ts';
 import type { Gather, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { scanFilterOf } from '../physical/scan-filter.ts';
-import type { AggregateFragment, RowsFragment } from './fragment.ts';
 import type { PlanEnvironment, PlanTable } from './metadata.ts';
 
 interface KnownPlan {
@@ -58,6 +63,7 @@ export class KnownPlans {
       plainSite(context, scope, 'illegal column name'),
       'where',
     );
+    if (!conditions.every((one) => context.exprs.runsInVnodes(one))) return undefined;
     const { columns: read } = fragment.scan;
     const columns = new FragmentColumns(node.sources, context.exprs, read);
     const filter = scanFilterOf(conditions, scope.time?.expr, columns);
@@ -94,7 +100,9 @@ export class KnownPlans {
       (fragment?.kind !== 'aggregate' || (fragment.interp ?? fragment.lookBack) !== undefined)
     )
       return;
-    if (!isRepeatable(branch)) return;
+    // Below this build's level, a part of the where clause may be a filter at the coordinator.
+    const isLimited = (environment.featureLevel ?? BUILD_LEVEL) < BUILD_LEVEL;
+    if (!isRepeatable(branch) || (isLimited && hasFilter(plan.root))) return;
     const relation = bindTable(from, environment);
     const select = expandedSelect(branch, relation.scope, environment.keepColumnName, false);
     const groupBy = isSeries(select) ? [] : select.groupBy;
@@ -125,6 +133,10 @@ function onlyGather(node: PhysicalNode): Gather | undefined {
   const hasRange =
     node.kind === 'aggregate' && (node.fragment.interp ?? node.fragment.lookBack) !== undefined;
   return 'input' in node && !hasRange ? onlyGather(node.input) : undefined;
+}
+
+function hasFilter(node: PhysicalNode): boolean {
+  return node.kind === 'filter' || ('input' in node && hasFilter(node.input));
 }
 
 const CHANGING_NAMES: ReadonlySet<string | undefined> = new Set([

@@ -1,10 +1,9 @@
 /**
  * What the planner must know of the world: metadata of the tables named in the statement, the clock, the
- * time zone; and the terms that logical and physical plans share. Structural types only, so that this package needs neither rpc
- * nor mnode.
+ * time zone; and the terms that logical and physical plans share.
  */
 import type { Precision, Schema, SqlDialect, SqlType, TableKind, TimeZone } from '@tdnode/common';
-import type { TimeRange } from './fragment.ts';
+import type { TimeRange } from '@tdnode/contracts';
 
 /** A table or stable as the mnode describes it. */
 export interface PlanTable {
@@ -48,6 +47,8 @@ export interface PlanEnvironment {
   readonly keepColumnName: boolean;
   /** Bytes a query may hold at the coordinator and in each fragment. */
   readonly memoryBudgetBytes: number;
+  /** The cluster's; what came later runs at the coordinator. Omitted: that of this build. */
+  readonly featureLevel?: number;
 }
 
 /** Head of a result column. */

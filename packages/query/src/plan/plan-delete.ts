@@ -1,15 +1,13 @@
 /** `delete from t where ts …`: which table, which times. */
 import { invalidOperation } from '@tdnode/common';
+import type { TimeRange } from '@tdnode/contracts';
 import type { Delete, Expression } from '@tdnode/sql';
 import { plainSite } from '../bind/context.ts';
 import { bindConjuncts } from '../bind/expression.ts';
-import { bindTable } from '../bind/from.ts';
-import type { Relation } from '../bind/from.ts';
+import { bindTable, type Relation } from '../bind/from.ts';
 import { bindContext } from '../bind/query.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
-import { splitByTime } from '../logical/ranges.ts';
-import type { TimeSplit } from '../logical/ranges.ts';
-import type { TimeRange } from './fragment.ts';
+import { splitByTime, type TimeSplit } from '../logical/ranges.ts';
 import type { PlanEnvironment, PlanTable } from './metadata.ts';
 
 export interface DeletePlan extends TimeRange {

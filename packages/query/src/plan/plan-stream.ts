@@ -6,14 +6,21 @@
  * refused, as TDengine refuses it.
  */
 import { invalidOperation, ticksOfStored, type Column } from '@tdnode/common';
-import { expressionsOf, someExpression } from '@tdnode/sql';
-import type { Expression, FromTable, SelectBranch, SelectItem, SelectStatement } from '@tdnode/sql';
+import {
+  expressionsOf,
+  someExpression,
+  type Expression,
+  type FromTable,
+  type SelectBranch,
+  type SelectItem,
+  type SelectStatement,
+} from '@tdnode/sql';
 import { bindTable } from '../bind/from.ts';
 import type { Scope } from '../bind/scope.ts';
 import { callsOf, columnNamed, windowPartOf } from '../bind/syntax.ts';
-import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
-import { MAX_TIME, MIN_TIME } from './fragment.ts';
+import { hasFixedPlaces, windowCutter } from '../operators/window.ts';
+import { MAX_TIME, MIN_TIME } from './all-time.ts';
 import type { PlanColumn, PlanEnvironment } from './metadata.ts';
 import { timeRangeOf } from './plan-delete.ts';
 import { planSelect } from './plan-select.ts';

@@ -1,9 +1,15 @@
 /** Plans for the change feed: selects in which each result row comes from one written row. */
 import { invalidOperation, type Schema } from '@tdnode/common';
-import { expressionsOf, someExpression, tablesOf } from '@tdnode/sql';
-import type { FromTable, SelectStatement } from '@tdnode/sql';
+import type { RowsFragment } from '@tdnode/contracts';
+import {
+  expressionsOf,
+  someExpression,
+  tablesOf,
+  type FromTable,
+  type SelectStatement,
+} from '@tdnode/sql';
 import type { PhysicalNode, QueryPlan } from '../physical/nodes.ts';
-import { MAX_TIME, MIN_TIME, type RowsFragment } from './fragment.ts';
+import { MAX_TIME, MIN_TIME } from './all-time.ts';
 import type { PlanEnvironment } from './metadata.ts';
 import { planSelect } from './plan-select.ts';
 

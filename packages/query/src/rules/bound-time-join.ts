@@ -1,14 +1,12 @@
 /** A range of time on the left rows of an asof or window join bounds the right rows too, which the join holds in memory. */
 import { timeArithmetic } from '@tdnode/common';
-import { conjunctsOf, newField } from '../logical/expr.ts';
-import type { Expr, Exprs } from '../logical/expr.ts';
+import type { TimeRange } from '@tdnode/contracts';
+import { conjunctsOf, newField, type Expr, type Exprs } from '../logical/expr.ts';
 import { joinKeysOf } from '../logical/join-keys.ts';
-import { aggregated, filtered } from '../logical/nodes.ts';
-import type { JoinNode, LogicalNode } from '../logical/nodes.ts';
+import { aggregated, filtered, type JoinNode, type LogicalNode } from '../logical/nodes.ts';
 import { fieldOfScan, fieldsOf } from '../logical/properties.ts';
 import { ALL_TIME, splitByTime, timeConstant, withinRange } from '../logical/ranges.ts';
-import { MAX_TIME, MIN_TIME } from '../plan/fragment.ts';
-import type { TimeRange } from '../plan/fragment.ts';
+import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
 import type { Rule } from './rule.ts';
 
 export const boundTimeJoin: Rule = (node, exprs) => {

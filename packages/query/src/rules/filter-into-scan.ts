@@ -1,4 +1,4 @@
-/** A filter over a scan becomes the scan's filter, which the vnodes apply. */
+/** A filter over a scan becomes the scan's filter, which the vnodes apply, as far as they all can. */
 import { conjunctsOf, isVolatile } from '../logical/expr.ts';
 import { filtered } from '../logical/nodes.ts';
 import { partition } from './rule.ts';
@@ -7,7 +7,10 @@ import type { Rule } from './rule.ts';
 export const filterIntoScan: Rule = (node, exprs) => {
   if (node.kind !== 'filter' || node.input.kind !== 'scan') return undefined;
   const { input } = node;
-  const [kept, pushed] = partition(conjunctsOf(node.condition), isVolatile);
+  const [kept, pushed] = partition(
+    conjunctsOf(node.condition),
+    (condition) => isVolatile(condition) || !exprs.runsInVnodes(condition),
+  );
   if (pushed.length === 0) return undefined;
   return filtered(
     { ...input, filter: exprs.and([...conjunctsOf(input.filter), ...pushed]) },

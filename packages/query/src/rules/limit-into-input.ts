@@ -1,9 +1,9 @@
 /** Tells the input of a limit how many rows it needs at most. The limit itself stays. */
+import type { WindowLimit } from '@tdnode/contracts';
 import { findFunction } from '../functions/table.ts';
 import type { AggregateNode, LimitNode, LogicalNode } from '../logical/nodes.ts';
 import { isPerTable } from '../logical/properties.ts';
 import { hasFixedPlaces } from '../operators/window.ts';
-import type { WindowLimit } from '../plan/fragment.ts';
 import type { Rule } from './rule.ts';
 
 export const limitIntoInput: Rule = (node) => {

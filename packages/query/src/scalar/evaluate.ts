@@ -1,9 +1,15 @@
 /** Running a program over rows of a block, a vector a step. */
-import { assert, SqlType, ticksOfStored, timeZone } from '@tdnode/common';
-import type { TagValue, Vector } from '@tdnode/common';
+import {
+  SqlType,
+  assert,
+  ticksOfStored,
+  timeZone,
+  type TagValue,
+  type Vector,
+} from '@tdnode/common';
+import type { Program, Step } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
-import type { Program, Step } from './program.ts';
 import type { Argument } from './scalar-function.ts';
 import { findScalar } from './table.ts';
 

@@ -20,7 +20,8 @@ import { times } from './times.ts';
 import { toChar } from './to-char.ts';
 import { toTimestamp } from './to-timestamp.ts';
 
-const all: readonly ScalarFunction[] = [
+/** Every function and operator. */
+export const allScalars: readonly ScalarFunction[] = [
   ...mathematics,
   rand,
   ...texts,
@@ -41,11 +42,13 @@ const all: readonly ScalarFunction[] = [
   ...integerOperators,
 ];
 const byName = new Map<string, ScalarFunction>(
-  all.flatMap((one) => [one.name, ...(one.aliases ?? [])].map((name) => [name, one] as const)),
+  allScalars.flatMap((one) =>
+    [one.name, ...(one.aliases ?? [])].map((name) => [name, one] as const),
+  ),
 );
 
 /** Those that have a page in the reference, by name ascending. */
-export const scalarFunctions: readonly ScalarFunction[] = all
+export const scalarFunctions: readonly ScalarFunction[] = allScalars
   .filter(({ doc }) => doc !== undefined)
   .sort((a, b) => (a.name < b.name ? -1 : 1));
 

@@ -2,12 +2,11 @@
  * Aggregates over frames. `count`, `sum`, `avg`, `min` and `max` of doubles slide in constant time per row. Any other aggregate is
  * computed once for each different frame, by its own aggregator.
  */
-import { isFloatType, isStringType } from '@tdnode/common';
-import type { Batch, SqlType, Vector } from '@tdnode/common';
+import { isFloatType, isStringType, type Batch, type SqlType, type Vector } from '@tdnode/common';
+import type { FunctionCall } from '@tdnode/contracts';
 import { isNull } from '../functions/cells.ts';
 import { findFunction } from '../functions/table.ts';
 import { concatColumn, takeRows } from '../operators/vectors.ts';
-import type { FunctionCall } from '../plan/fragment.ts';
 import type { Frames } from './frames.ts';
 
 /** Rows that are aggregated between two moments at which others may work, and the most frames that have a state at once. */

@@ -1,7 +1,14 @@
 /** The operator of window functions: whole partitions come in, and go out with a column more for each call. */
-import { batchRows, SqlType, ticksPerSecond } from '@tdnode/common';
-import type { Batch, Precision, Vector } from '@tdnode/common';
-import { partitionsOf, PIECE_ROWS } from '../exec/partitions.ts';
+import {
+  SqlType,
+  batchRows,
+  ticksPerSecond,
+  type Batch,
+  type Precision,
+  type Vector,
+} from '@tdnode/common';
+import { NO_INPUT, type FunctionCall } from '@tdnode/contracts';
+import { PIECE_ROWS, partitionsOf } from '../exec/partitions.ts';
 import type { RunningHost } from '../exec/plan-host.ts';
 import { timesOf } from '../exec/time-order.ts';
 import { valueOf } from '../functions/cells.ts';
@@ -9,8 +16,6 @@ import { findFunction } from '../functions/table.ts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
 import { batchBytes, sliceBatch } from '../operators/vectors.ts';
 import type { WindowFunctions } from '../physical/nodes.ts';
-import { NO_INPUT } from '../plan/fragment.ts';
-import type { FunctionCall } from '../plan/fragment.ts';
 import { framedAggregate } from './framed-aggregate.ts';
 import { WindowRows } from './frames.ts';
 import { findWindowFunction } from './functions.ts';
@@ -73,6 +78,7 @@ function* evaluateCall(
     ticksPerSecond: ticksPerSecond(precision),
     isWhole: true,
     tracksRow: false,
+    carries: false,
   };
   if (findFunction(name)!.family !== 'series')
     return yield* framedAggregate(call, args[0], rows.frames(frame), type);

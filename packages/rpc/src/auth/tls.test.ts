@@ -1,8 +1,4 @@
 import { expect, test } from 'vitest';
-import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
-import { rootCertificates } from 'node:tls';
-import { SqlClient } from '../client/sql-client.ts';
 import { loadClientTls, loadTls } from './tls.ts';
 
 const nothing = (file: string): string => {
@@ -22,25 +18,6 @@ test('tlsCa alone means TLS for a client; a server with it is not taken for one 
   expect(() => loadTls(config, nothing)).toThrow(
     expect.objectContaining({ detail: expect.stringContaining('tlsCa alone is for clients') }),
   );
-});
-
-test('with tlsCa alone a shell says its password to nobody who listens', async () => {
-  const tls = loadClientTls({ tlsCert: '', tlsKey: '', tlsCa: 'ca' }, () => rootCertificates[0]!);
-  let heard = Buffer.alloc(0);
-  const listener = createServer((socket) => {
-    socket.on('error', () => undefined);
-    socket.once('data', (bytes) => {
-      heard = bytes;
-      socket.destroy();
-    });
-  }).listen(0, '127.0.0.1');
-  await once(listener, 'listening');
-  const { port } = listener.address() as AddressInfo;
-  const endPoint = `127.0.0.1:${port}`;
-  const shell = new SqlClient({ endPoint, user: 'root', password: 'S3cret', tls });
-  await expect(shell.execute('select 1')).rejects.toThrow();
-  listener.close();
-  expect(heard[0]).toBe(22); // a TLS hello, and no `authorization: Basic`
 });
 
 test.each([

@@ -1,6 +1,6 @@
 /** What a broken request means: which code, and whether the other side may have done what was asked. */
 import { ErrorCode } from '@tdnode/common';
-import { NetworkError } from '../messages/failure.ts';
+import { NetworkError } from '@tdnode/contracts';
 
 /** Failures before a byte left. */
 const NEVER_SENT = new Set([

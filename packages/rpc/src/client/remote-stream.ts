@@ -2,14 +2,12 @@
  * The reader's end of a streamed answer. Bytes are taken from the socket only as items are asked for, so the
  * sender waits for the reader; leaving the loop, or `cancel`, closes the socket, which cancels the other end.
  */
+import { decode, malformed } from '@tdnode/codec';
 import { ErrorCode, TaosError } from '@tdnode/common';
+import { NetworkError, errorOf, failureShape, type ResponseStream } from '@tdnode/contracts';
 import type { MessageTags } from '../auth/message-tags.ts';
-import { decode } from '../codec/encode.ts';
-import { malformed } from '../codec/shape.ts';
 import { MAX_STREAM_FRAME_BYTES } from '../limits/limits.ts';
-import { NetworkError, errorOf, failureShape } from '../messages/failure.ts';
-import { FrameKind, FrameReader, type Frame } from '../messages/stream-frame.ts';
-import type { FragmentStream } from '../services/vnode-service.ts';
+import { FrameKind, FrameReader, type Frame } from '../wire/stream-frame.ts';
 import { networkFailure } from './network-failure.ts';
 
 /** An answer that has begun. */
@@ -20,7 +18,7 @@ export interface OpenedStream {
 }
 
 /** See the head of this file. */
-export class RemoteStream implements FragmentStream {
+export class RemoteStream implements ResponseStream {
   readonly #endPoint: string;
   readonly #opening: Promise<OpenedStream>;
   readonly #controller: { abort(): void };

@@ -3,8 +3,23 @@
  * NetworkError that says whether the request may have arrived. Only an idempotent call is sent again by itself,
  * once, when the socket broke under it; everything else is the caller's decision.
  */
-import type { Dispatcher } from 'undici';
+import { decode, encode, levelNotReached, malformed } from '@tdnode/codec';
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
+import {
+  BUILD_LEVEL,
+  Level,
+  MAX_SMALL_BYTES,
+  NetworkError,
+  errorOf,
+  failureShape,
+  type AnyCall,
+  type Call,
+  type CallClient,
+  type CallLimits,
+  type ResponseStream,
+  type StreamCall,
+} from '@tdnode/contracts';
+import type { Dispatcher } from 'undici';
 import {
   hashOf,
   proofOf,
@@ -14,14 +29,16 @@ import {
 } from '../auth/authenticator.ts';
 import { MessageTags } from '../auth/message-tags.ts';
 import type { ClientTls } from '../auth/tls.ts';
-import { decode, encode } from '../codec/encode.ts';
-import { malformed } from '../codec/shape.ts';
-import { MAX_CALLS_IN_FLIGHT, MAX_DEADLINE_MS, MAX_SMALL_BYTES } from '../limits/limits.ts';
-import type { Call, StreamCall } from '../messages/call.ts';
-import type { CallClient, CallLimits } from '../messages/call-ends.ts';
-import { NetworkError, errorOf, failureShape } from '../messages/failure.ts';
-import { PROTOCOL_VERSION } from '../messages/protocol-version.ts';
-import type { FragmentStream } from '../services/vnode-service.ts';
+import { MAX_CALLS_IN_FLIGHT, MAX_DEADLINE_MS } from '../limits/limits.ts';
+import {
+  LEVEL_HEADER,
+  PROTOCOL_VERSION,
+  levelIn,
+  newestUpTo,
+  pathOf,
+  provedContent,
+  requestLevels,
+} from '../wire/version.ts';
 import { Connections } from './connections.ts';
 import { networkFailure, tooSlow } from './network-failure.ts';
 import { RemoteStream, type OpenedStream } from './remote-stream.ts';
@@ -31,6 +48,14 @@ export interface RpcClientOptions {
   readonly auth: Authenticator;
   readonly clock: Clock;
   readonly tls?: ClientTls | undefined;
+  /** The cluster's feature level, above which nothing is sent. Omitted: the base level. */
+  readonly level?: () => number;
+}
+
+/** An encoded request. */
+interface Message {
+  readonly path: string;
+  readonly body: Uint8Array;
 }
 
 /** Of requests and answers; another program's refusals have another one. */
@@ -50,12 +75,14 @@ export class RpcClient implements CallClient {
   readonly #connections: Connections;
   readonly #inFlight = new Map<string, number>();
   readonly #hasTls: boolean;
+  readonly #level: () => number;
   /** The start of each dnode that answered, which requests name (`Authenticator.start`). */
   readonly #starts = new Map<string, string>();
   /** What calls failed with because their dnode is known to be gone: it is not asked again. */
   readonly #gone = new WeakSet<Error>();
 
-  constructor({ auth, clock, tls }: RpcClientOptions) {
+  constructor({ auth, clock, tls, level = () => Level.base }: RpcClientOptions) {
+    this.#level = level;
     this.#auth = auth;
     this.#clock = clock;
     this.#connections = new Connections(tls);
@@ -69,17 +96,17 @@ export class RpcClient implements CallClient {
     request: Q,
     limits: CallLimits = {},
   ): Promise<R> {
-    const body = encode(call.request, request);
+    const message = this.#encode(call, request);
     const deadlineMs = Math.min(limits.deadlineMs ?? call.deadlineMs, MAX_DEADLINE_MS);
     const end = this.#clock.monotonic() + deadlineMs;
     this.#enter(endPoint);
     try {
-      return await this.#callOnce(endPoint, call, body, { ...limits, deadlineMs });
+      return await this.#callOnce(endPoint, call, message, { ...limits, deadlineMs });
     } catch (error) {
       const leftMs = end - this.#clock.monotonic();
       const isOver = limits.signal?.aborted === true || leftMs < 1;
       if (!call.isIdempotent || isOver || !this.#isBroken(error)) throw error;
-      return await this.#callOnce(endPoint, call, body, { ...limits, deadlineMs: leftMs });
+      return await this.#callOnce(endPoint, call, message, { ...limits, deadlineMs: leftMs });
     } finally {
       this.#leave(endPoint);
     }
@@ -91,12 +118,13 @@ export class RpcClient implements CallClient {
     call: StreamCall<Q>,
     request: Q,
     limits: CallLimits = {},
-  ): FragmentStream {
+  ): ResponseStream {
+    const message = this.#encode(call, request);
     const controller = new AbortController();
     const { signal } = limits;
     const onAbort = (): void => controller.abort();
     signal?.addEventListener('abort', onAbort, { once: true });
-    const opening = this.#openStream(endPoint, call, encode(call.request, request), controller);
+    const opening = this.#openStream(endPoint, call, message, controller);
     return new RemoteStream(endPoint, opening, {
       abort: () => {
         signal?.removeEventListener('abort', onAbort);
@@ -121,10 +149,17 @@ export class RpcClient implements CallClient {
     return this.#connections.close();
   }
 
+  /** Throws if the call, or a field that the request sets, needs a level that the cluster has not reached. */
+  #encode(call: AnyCall, request: unknown): Message {
+    if (call.since > this.#level()) throw levelNotReached(call.since);
+    const level = newestUpTo(requestLevels(call), this.#level());
+    return { path: pathOf(call, level), body: encode(call.request, request, level) };
+  }
+
   async #callOnce<Q, R>(
     endPoint: string,
     call: Call<Q, R>,
-    body: Uint8Array,
+    message: Message,
     limits: Required<Pick<CallLimits, 'deadlineMs'>> & CallLimits,
   ): Promise<R> {
     const controller = new AbortController();
@@ -137,12 +172,12 @@ export class RpcClient implements CallClient {
     limits.signal?.addEventListener('abort', onAbort, { once: true });
     if (limits.signal?.aborted === true) controller.abort();
     try {
-      const answer = await this.#send(endPoint, call, body, controller.signal);
+      const answer = await this.#send(endPoint, call, message, controller.signal);
       const { statusCode } = answer;
       const maxBytes = statusCode === 200 ? call.maxBytes : MAX_SMALL_BYTES;
       const bytes = await this.#readProved(endPoint, answer, maxBytes);
       if (statusCode !== 200) throw errorOf(decode(failureShape, bytes));
-      return decode(call.response, bytes);
+      return decode(call.response, bytes, levelIn(answer.headers[LEVEL_HEADER]));
     } catch (error) {
       if (isLate) throw tooSlow(endPoint, call.name, limits.deadlineMs);
       throw error instanceof TaosError ? error : networkFailure(endPoint, error);
@@ -155,7 +190,7 @@ export class RpcClient implements CallClient {
   async #openStream<Q>(
     endPoint: string,
     call: StreamCall<Q>,
-    body: Uint8Array,
+    message: Message,
     controller: AbortController,
   ): Promise<OpenedStream> {
     let isLate = false;
@@ -166,7 +201,7 @@ export class RpcClient implements CallClient {
     const counted = call.lane === 'feed' ? `the change feed of ${endPoint}` : endPoint;
     try {
       this.#enter(counted);
-      const answer = await this.#send(endPoint, call, body, controller.signal);
+      const answer = await this.#send(endPoint, call, message, controller.signal);
       const { statusCode, signature } = answer;
       if (statusCode === 200 && signature !== undefined) {
         this.#checkProof(endPoint, answer, 'stream');
@@ -189,11 +224,11 @@ export class RpcClient implements CallClient {
   /** Sends a request; once more where its receiver was started anew since it was last heard, and has not taken it. */
   async #send(
     endPoint: string,
-    call: Pick<Call<unknown, unknown>, 'name' | 'lane' | 'cluster'>,
-    body: Uint8Array,
+    call: AnyCall,
+    message: Message,
     signal: AbortSignal,
   ): Promise<Answer> {
-    const answer = await this.#sendOnce(endPoint, call, body, signal);
+    const answer = await this.#sendOnce(endPoint, call, message, signal);
     const start = answer.headers['x-td-start'];
     if (answer.statusCode !== 401 || typeof start !== 'string') return answer;
     const bytes = await this.#readProved(endPoint, answer, MAX_SMALL_BYTES);
@@ -203,16 +238,15 @@ export class RpcClient implements CallClient {
     const isProved = answer.headers['x-td-proof'] !== undefined;
     if (!isProved || refusal.code !== ErrorCode.RPC_INVALID_SESSION_ID) throw refusal;
     this.#starts.set(endPoint, start);
-    return this.#sendOnce(endPoint, call, body, signal);
+    return this.#sendOnce(endPoint, call, message, signal);
   }
 
   async #sendOnce(
     endPoint: string,
-    { name, lane, cluster }: Pick<Call<unknown, unknown>, 'name' | 'lane' | 'cluster'>,
-    body: Uint8Array,
+    { lane, cluster }: AnyCall,
+    { path, body }: Message,
     signal: AbortSignal,
   ): Promise<Answer> {
-    const path = `/rpc/${name}`;
     const request = { method: 'POST', path, to: endPoint, start: this.#starts.get(endPoint) };
     const signature =
       cluster === 'unsigned' ? undefined : this.#auth.sign({ ...request, bodyHash: hashOf(body) });
@@ -222,6 +256,7 @@ export class RpcClient implements CallClient {
       headers: {
         ...signature?.headers,
         'x-td-protocol': String(PROTOCOL_VERSION),
+        [LEVEL_HEADER]: String(BUILD_LEVEL),
         'content-type': CONTENT_TYPE,
       },
       body,
@@ -232,7 +267,8 @@ export class RpcClient implements CallClient {
 
   async #readProved(endPoint: string, answer: Answer, maxBytes: number): Promise<Uint8Array> {
     const bytes = await readAnswer(answer.body, maxBytes);
-    this.#checkProof(endPoint, answer, hashOf(bytes));
+    const level = levelIn(answer.headers[LEVEL_HEADER]);
+    this.#checkProof(endPoint, answer, provedContent(hashOf(bytes), level));
     return bytes;
   }
 

@@ -5,18 +5,10 @@
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** A call's request or answer of metadata: a statement of 1 MiB and its frame, with room. */
-export const MAX_SMALL_BYTES = 4 * MIB;
-/** A call that carries rows: a body of 8 MiB grows when text becomes columns, at most fourfold. */
-export const MAX_LARGE_BYTES = 40 * MIB;
 /** One frame of a streamed answer: 4096 rows of the widest kind, 64 KiB, and room for offsets. */
 export const MAX_STREAM_FRAME_BYTES = 320 * MIB;
 /** Headers of one request: ours need about 700 bytes. */
 export const MAX_HEADER_BYTES = 8 * KIB;
-/** The SQL of a shell's request. */
-export const MAX_SQL_BYTES = 8 * MIB;
-/** One write of typed rows. Its payloads must stay below MAX_LARGE_BYTES. */
-export const MAX_ROW_WRITE_BYTES = 16 * MIB;
 
 /** Clocks of two dnodes may differ so much before a request is refused; also how long a replay could try. */
 export const MAX_CLOCK_SKEW_MS = 300_000;
@@ -51,12 +43,5 @@ export const CONNECT_TIMEOUT_MS = 2_000;
 export const CLOSE_GRACE_MS = 500;
 /** A reader of a stream that takes nothing for so long has gone. */
 export const STALLED_READER_MS = 120_000;
-/** A call without a deadline of its own. */
-export const DEFAULT_DEADLINE_MS = 30_000;
 /** No deadline is later than this. */
 export const MAX_DEADLINE_MS = 600_000;
-
-/** Changes of the catalog that a mnode remembers for caches that come back; older ones mean "forget all". */
-export const MAX_CHANGES_KEPT = 4096;
-/** How long a mnode lets a cache wait for the next change. */
-export const CHANGE_WAIT_MS = 10_000;

@@ -4,16 +4,11 @@
  * without `end` or `failure` broke.
  */
 import type { ServerResponse } from 'node:http';
+import { encode } from '@tdnode/codec';
+import { failureOf, failureShape, type ResponseStream } from '@tdnode/contracts';
 import type { MessageTags } from '../auth/message-tags.ts';
-import { encode } from '../codec/encode.ts';
 import { STALLED_READER_MS } from '../limits/limits.ts';
-import { failureOf, failureShape } from '../messages/failure.ts';
-import { FrameKind, frameHeader } from '../messages/stream-frame.ts';
-
-/** What can be streamed: `FragmentStream` is one. */
-export interface CancellableStream extends AsyncIterable<Uint8Array> {
-  cancel(): void;
-}
+import { FrameKind, frameHeader } from '../wire/stream-frame.ts';
 
 /** What a stream has besides items. */
 export interface StreamParts {
@@ -26,7 +21,7 @@ export interface StreamParts {
 /** Sends all items; resolves when the answer ended, also when it broke. */
 export async function sendStream(
   response: ServerResponse,
-  items: CancellableStream,
+  items: ResponseStream,
   { head, tags }: StreamParts = {},
 ): Promise<void> {
   const sendFrame = (kind: FrameKind, payload: Uint8Array): Promise<void> =>

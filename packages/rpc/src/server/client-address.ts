@@ -1,6 +1,6 @@
 /** Where a client calls from, as logs and lists name it. */
 import type { IncomingMessage } from 'node:http';
-import type { LoginClient } from '../services/mnode-service.ts';
+import type { LoginClient } from '@tdnode/contracts';
 
 /** What a socket for both protocols writes before the addresses of the older one. */
 const MAPPED_IPV4 = '::ffff:';

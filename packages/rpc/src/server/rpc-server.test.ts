@@ -3,18 +3,16 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
+import { blob, encode, struct, text, type Shape } from '@tdnode/codec';
 import { TaosError, type Logger } from '@tdnode/common';
+import { NetworkError, RedirectError, call, stream } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
-import { blob, struct, text, type Shape } from '../codec/shape.ts';
-import { MAX_CLOCK_SKEW_MS } from '../limits/limits.ts';
-import { defineCall, defineStream } from '../messages/call.ts';
-import { NetworkError, RedirectError } from '../messages/failure.ts';
-import { PROTOCOL_VERSION } from '../messages/protocol-version.ts';
+import { TEST_KEY, listeningServer, newClient, type NodeSettings } from '../../test/nodes.ts';
 import { hashOf } from '../auth/authenticator.ts';
-import { encode } from '../codec/encode.ts';
+import { MAX_CLOCK_SKEW_MS } from '../limits/limits.ts';
+import { PROTOCOL_VERSION } from '../wire/version.ts';
 import type { RpcServer } from './rpc-server.ts';
-import { TEST_KEY, clientOf, listeningServer, type NodeSettings } from '../../test/nodes.ts';
 
 const closing: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -34,23 +32,23 @@ async function serve(
   return endPoint;
 }
 
-function client(settings?: NodeSettings): ReturnType<typeof clientOf> {
-  const made = clientOf(settings);
+function client(settings?: NodeSettings): ReturnType<typeof newClient> {
+  const made = newClient(settings);
   closing.push(() => made.client.close());
   return made;
 }
 
 const word: Shape<{ word: string }> = struct<{ word: string }>({ word: text(100) });
-const echo = defineCall({ name: 'test.echo', request: word, response: word, isIdempotent: true });
-const knock = defineCall({ ...echo, name: 'test.knock', cluster: 'any' });
-const small = defineCall({
+const echo = call({ name: 'test.echo', request: word, response: word, isIdempotent: true });
+const knock = call({ ...echo, name: 'test.knock', cluster: 'any' });
+const small = call({
   name: 'test.small',
   request: struct<{ bytes: Uint8Array }>({ bytes: blob(1_000_000) }),
   response: word,
   isIdempotent: false,
   maxBytes: 1000,
 });
-const rows = defineStream({ name: 'test.rows', request: word, isIdempotent: true });
+const rows = stream({ name: 'test.rows', request: word, isIdempotent: true });
 
 function deferred(): { promise: Promise<void>; resolve: () => void } {
   let resolve = (): void => {};
@@ -172,7 +170,7 @@ function byHand(
   change: (lines: string[]) => void,
   body = encode(word, { word: 'a' }),
 ): Promise<string> {
-  const { auth } = clientOf();
+  const { auth } = newClient();
   const { headers } = auth.sign({
     method: 'POST',
     path: '/rpc/test.echo',
@@ -229,7 +227,7 @@ test('a request counts once, and nothing in it can be changed', async () => {
     ).toContain('401');
   }
   const otherBody = encode(word, { word: 'b' });
-  const { auth } = clientOf();
+  const { auth } = newClient();
   const { headers: forA } = auth.sign({
     method: 'POST',
     path: '/rpc/test.echo',
@@ -298,7 +296,7 @@ test('somebody on the way cannot have a request done twice by pretending that it
 });
 
 test('strangers may make the calls that are meant for them, and no others', async () => {
-  const open = defineCall({ ...echo, name: 'test.open', cluster: 'unsigned' });
+  const open = call({ ...echo, name: 'test.open', cluster: 'unsigned' });
   const endPoint = await serve((server) => {
     server.handle(echo, async (request) => request);
     server.handleUnsigned(open, async (request) => request);

@@ -7,7 +7,19 @@
  */
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { decode, encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, threadWatch, type Clock, type Logger } from '@tdnode/common';
+import {
+  Level,
+  RedirectError,
+  failureOf,
+  failureShape,
+  type AnyCall,
+  type Call,
+  type CallServer,
+  type ResponseStream,
+  type StreamCall,
+} from '@tdnode/contracts';
 import {
   hashOf,
   proofOf,
@@ -19,7 +31,6 @@ import { MessageTags } from '../auth/message-tags.ts';
 import { followCertificate, secureContextOptions } from '../auth/reloadable-tls.ts';
 import { watchTls } from '../auth/tls-mismatch.ts';
 import type { TlsOptions } from '../auth/tls.ts';
-import { decode, encode } from '../codec/encode.ts';
 import {
   CLOSE_GRACE_MS,
   HEADERS_TIMEOUT_MS,
@@ -32,10 +43,16 @@ import {
 import { socketsWithin } from '../limits/open-files.ts';
 import { RareLog } from '../limits/rare-log.ts';
 import { SocketShares } from '../limits/socket-shares.ts';
-import type { Call, StreamCall } from '../messages/call.ts';
-import { RedirectError, failureOf, failureShape } from '../messages/failure.ts';
-import { PROTOCOL_VERSION } from '../messages/protocol-version.ts';
-import { sendStream, type CancellableStream } from './answer-stream.ts';
+import {
+  LEVEL_HEADER,
+  PROTOCOL_VERSION,
+  levelIn,
+  newestUpTo,
+  pathOf,
+  provedContent,
+  requestLevels,
+} from '../wire/version.ts';
+import { sendStream } from './answer-stream.ts';
 import { hostOf } from './client-address.ts';
 import { readBody } from './request-body.ts';
 
@@ -60,8 +77,13 @@ export interface CallContext {
 /** A door that does its own authentication; it answers whatever happens. */
 export type RawDoor = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
-interface Entry {
-  readonly call: Call<unknown, unknown> | StreamCall<unknown>;
+/** A call at one level of its request. */
+interface Route {
+  readonly call: AnyCall;
+  readonly level: number;
+}
+
+interface Entry extends Route {
   readonly serve: (request: unknown, exchange: Exchange) => Promise<void>;
 }
 
@@ -71,13 +93,13 @@ interface Exchange extends CallContext {
 }
 
 /** A call that nobody signs. */
-interface OpenEntry {
+interface OpenEntry extends Route {
   readonly call: Call<unknown, unknown>;
   readonly answer: (request: unknown, address: string) => Promise<unknown>;
 }
 
 /** See the head of this file. */
-export class RpcServer {
+export class RpcServer implements CallServer {
   readonly #options: RpcServerOptions;
   readonly #entries = new Map<string, Entry>();
   readonly #openEntries = new Map<string, OpenEntry>();
@@ -96,12 +118,15 @@ export class RpcServer {
   }
 
   /** Answers a call by what `handler` resolves to; a TaosError travels whole. */
-  handle<Q, R>(call: Call<Q, R>, handler: (request: Q, context: CallContext) => Promise<R>): void {
-    this.#entries.set(`/rpc/${call.name}`, {
-      call: call as Call<unknown, unknown>,
+  handle<Q, R>(
+    call: Call<Q, R>,
+    handler: (request: Q, context: CallContext) => R | Promise<R>,
+  ): void {
+    addRoutes(this.#entries, {
+      call,
       serve: async (request, exchange) => {
         const value = await handler(request as Q, exchange);
-        this.#send(exchange.response, 200, encode(call.response, value), exchange.caller);
+        this.#respond(exchange.response, call, value, exchange.caller);
       },
     });
   }
@@ -111,19 +136,16 @@ export class RpcServer {
     call: Call<Q, R>,
     answer: (request: Q, address: string) => Promise<R>,
   ): void {
-    this.#openEntries.set(`/rpc/${call.name}`, {
-      call: call as Call<unknown, unknown>,
-      answer: answer as OpenEntry['answer'],
-    });
+    addRoutes(this.#openEntries, { call, answer: answer as OpenEntry['answer'] });
   }
 
   /** Answers a call by the frames of a stream, which is cancelled when the caller goes away. */
   handleStream<Q>(
     call: StreamCall<Q>,
-    handler: (request: Q, context: CallContext) => CancellableStream,
+    handler: (request: Q, context: CallContext) => ResponseStream,
   ): void {
-    this.#entries.set(`/rpc/${call.name}`, {
-      call: call as StreamCall<unknown>,
+    addRoutes(this.#entries, {
+      call,
       serve: (request, exchange) => {
         const items = handler(request as Q, exchange);
         const { response, caller } = exchange;
@@ -218,7 +240,7 @@ export class RpcServer {
         });
       }
       threadWatch.at(`(${path} for another dnode)`, this.#options.clock.monotonic());
-      const message = decode(entry.call.request, body);
+      const message = decode(entry.call.request, body, entry.level);
       await entry.serve(message, { caller, response, signal: goneSignal(response) });
     } catch (error) {
       this.#refuse(request, response, error, caller);
@@ -228,13 +250,13 @@ export class RpcServer {
   async #serveUnsigned(
     request: IncomingMessage,
     response: ServerResponse,
-    { call, answer }: OpenEntry,
+    { call, level, answer }: OpenEntry,
   ): Promise<void> {
     try {
       checkRequest(request, { call });
-      const message = decode(call.request, await readBody(request, call.maxBytes));
+      const message = decode(call.request, await readBody(request, call.maxBytes), level);
       const value = await answer(message, hostOf(request.socket));
-      if (!response.destroyed) this.#send(response, 200, encode(call.response, value), undefined);
+      if (!response.destroyed) this.#respond(response, call, value, undefined);
     } catch (error) {
       this.#refuse(request, response, error, undefined);
     }
@@ -273,21 +295,40 @@ export class RpcServer {
     this.#send(response, status, encode(failureShape, failure), caller);
   }
 
+  /** Encodes the response at the highest level that both ends know, so that it does not depend on when they learn the cluster's. */
+  #respond<R>(
+    response: ServerResponse,
+    { response: shape }: Call<unknown, R>,
+    value: R,
+    caller: Caller | undefined,
+  ): void {
+    const level = newestUpTo(shape.levels, levelIn(response.req.headers[LEVEL_HEADER]));
+    this.#send(response, 200, encode(shape, value, level), caller, level);
+  }
+
   #send(
     response: ServerResponse,
     status: number,
     body: Uint8Array,
     caller: Caller | undefined,
+    level: number = Level.base,
   ): void {
     response.writeHead(status, {
       'content-type': 'application/octet-stream',
       'content-length': body.length,
+      ...(level === Level.base ? {} : { [LEVEL_HEADER]: level }),
       ...(caller === undefined
         ? {}
-        : { 'x-td-proof': proofOfAnswer(caller, status, hashOf(body)) }),
+        : { 'x-td-proof': proofOfAnswer(caller, status, provedContent(hashOf(body), level)) }),
     });
     response.end(body);
   }
+}
+
+/** Serves a call at every level that its request has had. */
+function addRoutes<R extends Route>(routes: Map<string, R>, route: Omit<R, 'level'>): void {
+  for (const level of requestLevels(route.call))
+    routes.set(pathOf(route.call, level), { ...route, level } as R);
 }
 
 /** That this answer was made by one who knows the key, and for this request. */

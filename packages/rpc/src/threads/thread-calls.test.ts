@@ -1,27 +1,24 @@
 /** Aim: calls between threads behave as those between dnodes. Method: two ends in one thread, whose parcels are cloned on the way. */
+import { count, text } from '@tdnode/codec';
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
+import { NetworkError, call, stream, vnodeWrite, type ResponseStream } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
-import { count, text } from '../codec/shape.ts';
-import { defineCall } from '../messages/call.ts';
-import { NetworkError } from '../messages/failure.ts';
-import { vnodeQuery, vnodeWrite } from '../messages/vnode-calls.ts';
-import type { FragmentStream } from '../services/vnode-service.ts';
 import { ThreadCalls, type Parcel } from './thread-calls.ts';
 import { STREAM_CREDIT } from './thread-stream.ts';
 
-const double = defineCall({
+const double = call({
   name: 'test.double',
   request: count,
   response: count,
   isIdempotent: true,
 });
-const fail = defineCall({
+const fail = call({
   name: 'test.fail',
   request: text(9),
   response: count,
   isIdempotent: true,
 });
-const fragment = { vgId: 2 as VgId, fragment: {} };
+const listing = stream({ name: 'test.items', request: count, isIdempotent: true });
 
 /** Two ends, and what one posts to the other. */
 function pair(): { asker: ThreadCalls; answerer: ThreadCalls; posted: (readonly Parcel[])[] } {
@@ -41,7 +38,7 @@ function pair(): { asker: ThreadCalls; answerer: ThreadCalls; posted: (readonly 
 }
 
 /** A source of so many items of one byte. */
-function source(items: number, taken: number[], onCancel: () => void = () => {}): FragmentStream {
+function source(items: number, taken: number[], onCancel: () => void = () => {}): ResponseStream {
   return {
     cancel: onCancel,
     async *[Symbol.asyncIterator]() {
@@ -91,8 +88,8 @@ test('an error travels whole; an unknown call is one', async () => {
 test('a stream runs ahead of its reader by a bounded number of items', async () => {
   const { asker, answerer } = pair();
   const taken: number[] = [];
-  answerer.handleStream(vnodeQuery, () => source(30, taken));
-  const stream = asker.stream('', vnodeQuery, fragment);
+  answerer.handleStream(listing, () => source(30, taken));
+  const stream = asker.stream('', listing, 0);
   await turn();
   expect(taken).toHaveLength(STREAM_CREDIT + 1);
   const read: number[] = [];
@@ -104,15 +101,15 @@ test('a reader that leaves ends the source', async () => {
   const { asker, answerer } = pair();
   let isCancelled = false;
   const taken: number[] = [];
-  answerer.handleStream(vnodeQuery, () => source(100, taken, () => (isCancelled = true)));
-  for await (const item of asker.stream('', vnodeQuery, fragment)) if (item[0] === 3) break;
+  answerer.handleStream(listing, () => source(100, taken, () => (isCancelled = true)));
+  for await (const item of asker.stream('', listing, 0)) if (item[0] === 3) break;
   await turn();
   expect([isCancelled, taken.length < 100]).toEqual([true, true]);
 });
 
 test('a stream that fails behind its first items tells its reader why', async () => {
   const { asker, answerer } = pair();
-  answerer.handleStream(vnodeQuery, () => ({
+  answerer.handleStream(listing, () => ({
     cancel: () => {},
     async *[Symbol.asyncIterator]() {
       yield Uint8Array.of(1);
@@ -121,7 +118,7 @@ test('a stream that fails behind its first items tells its reader why', async ()
   }));
   const read: number[] = [];
   const reading = async (): Promise<void> => {
-    for await (const item of asker.stream('', vnodeQuery, fragment)) read.push(item[0]!);
+    for await (const item of asker.stream('', listing, 0)) read.push(item[0]!);
   };
   await expect(reading()).rejects.toMatchObject({ code: ErrorCode.VND_NOT_SYNCED });
   expect(read).toEqual([1]);
@@ -146,9 +143,9 @@ test('a call that is given up is known to its handler', async () => {
 test('when the other thread has ended, whoever waits and whoever asks later is told', async () => {
   const { asker, answerer } = pair();
   answerer.handle(double, () => new Promise<number>(() => {}));
-  answerer.handleStream(vnodeQuery, () => source(1, []));
+  answerer.handleStream(listing, () => source(1, []));
   const calling = asker.call('', double, 1);
-  const stream = asker.stream('', vnodeQuery, fragment);
+  const stream = asker.stream('', listing, 0);
   asker.end('it has ended');
   await expect(calling).rejects.toMatchObject({ wasSent: true, detail: 'it has ended' });
   await expect(asker.call('', double, 2)).rejects.toThrow(NetworkError);

@@ -5,12 +5,22 @@
  * There are no deadlines: a thread answers, or it has ended. Invariants: a call ends with its answer or, when the other thread has ended, with a NetworkError that says that it may have
  * been carried out; at most STREAM_CREDIT items of a stream are on the way.
  */
+import { decode, encode } from '@tdnode/codec';
 import { ErrorCode, InFlightMap, TaosError } from '@tdnode/common';
-import { decode, encode } from '../codec/encode.ts';
-import type { Call, StreamCall } from '../messages/call.ts';
-import type { AskedContext, CallClient, CallLimits, CallServer } from '../messages/call-ends.ts';
-import { NetworkError, errorOf, failureOf, failureShape } from '../messages/failure.ts';
-import type { FragmentStream } from '../services/vnode-service.ts';
+import {
+  BUILD_LEVEL,
+  NetworkError,
+  errorOf,
+  failureOf,
+  failureShape,
+  type Call,
+  type CallClient,
+  type CallLimits,
+  type CallServer,
+  type HandlerContext,
+  type ResponseStream,
+  type StreamCall,
+} from '@tdnode/contracts';
 import { STREAM_CREDIT, ThreadStream, sendItems } from './thread-stream.ts';
 
 /** One thing that an end says. `id` is the asker's number for its call. */
@@ -44,11 +54,11 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-type Handler = (request: unknown, context: AskedContext) => Promise<unknown>;
-type StreamHandler = (request: unknown, context: AskedContext) => FragmentStream;
+type Handler = (request: unknown, context: HandlerContext) => unknown;
+type StreamHandler = (request: unknown, context: HandlerContext) => ResponseStream;
 
 /** A call of the other end that runs here; its signal is made when somebody asks for it. */
-class Asked implements AskedContext {
+class Asked implements HandlerContext {
   #controller: AbortController | undefined;
   #isGone = false;
   /** Of a stream: how many items may be sent now. */
@@ -100,7 +110,12 @@ export class ThreadCalls implements CallClient, CallServer {
   ): Promise<R> {
     if (this.#ended !== undefined) return Promise.reject(this.#ended);
     const id = ++this.#lastId;
-    this.#say({ kind: 'call', id, name: call.name, bytes: encode(call.request, request) });
+    this.#say({
+      kind: 'call',
+      id,
+      name: call.name,
+      bytes: encode(call.request, request, BUILD_LEVEL),
+    });
     const answer = new Promise<R>((resolve, reject) => {
       this.#waiting.set(id, { call, resolve, reject } as unknown as Waiting);
     });
@@ -123,7 +138,7 @@ export class ThreadCalls implements CallClient, CallServer {
     }
   }
 
-  stream<Q>(_endPoint: string, call: StreamCall<Q>, request: Q): FragmentStream {
+  stream<Q>(_endPoint: string, call: StreamCall<Q>, request: Q): ResponseStream {
     const id = ++this.#lastId;
     const stream = new ThreadStream({
       taken: (count) => this.#say({ kind: 'taken', id, count }),
@@ -133,14 +148,22 @@ export class ThreadCalls implements CallClient, CallServer {
     });
     if (this.#ended === undefined) {
       this.#streams.set(id, stream);
-      this.#say({ kind: 'open', id, name: call.name, bytes: encode(call.request, request) });
+      this.#say({
+        kind: 'open',
+        id,
+        name: call.name,
+        bytes: encode(call.request, request, BUILD_LEVEL),
+      });
     } else {
       stream.end(this.#ended);
     }
     return stream;
   }
 
-  handle<Q, R>(call: Call<Q, R>, handler: (request: Q, context: AskedContext) => Promise<R>): void {
+  handle<Q, R>(
+    call: Call<Q, R>,
+    handler: (request: Q, context: HandlerContext) => R | Promise<R>,
+  ): void {
     this.#handlers.set(call.name, {
       call: call as Call<unknown, unknown>,
       run: handler as Handler,
@@ -149,7 +172,7 @@ export class ThreadCalls implements CallClient, CallServer {
 
   handleStream<Q>(
     call: StreamCall<Q>,
-    handler: (request: Q, context: AskedContext) => FragmentStream,
+    handler: (request: Q, context: HandlerContext) => ResponseStream,
   ): void {
     this.#sources.set(call.name, {
       call: call as StreamCall<unknown>,
@@ -211,7 +234,7 @@ export class ThreadCalls implements CallClient, CallServer {
       if (waiting === undefined) this.#closeStream(id, error);
       else waiting.reject(error);
     } else {
-      waiting?.resolve(decode(waiting.call.response, bytes));
+      waiting?.resolve(decode(waiting.call.response, bytes, BUILD_LEVEL));
     }
   }
 
@@ -226,8 +249,8 @@ export class ThreadCalls implements CallClient, CallServer {
       const handler = this.#handlers.get(name);
       if (handler === undefined) throw unknownCall(name);
       const { call, run } = handler;
-      const value = await run(decode(call.request, bytes), asked);
-      this.#say({ kind: 'answer', id, bytes: encode(call.response, value) });
+      const value = await run(decode(call.request, bytes, BUILD_LEVEL), asked);
+      this.#say({ kind: 'answer', id, bytes: encode(call.response, value, BUILD_LEVEL) });
     } catch (error) {
       this.#say({ kind: 'failure', id, bytes: encode(failureShape, failureOf(error)) });
     } finally {
@@ -241,7 +264,7 @@ export class ThreadCalls implements CallClient, CallServer {
     try {
       const source = this.#sources.get(name);
       if (source === undefined) throw unknownCall(name);
-      const items = source.run(decode(source.call.request, bytes), asked);
+      const items = source.run(decode(source.call.request, bytes, BUILD_LEVEL), asked);
       await sendItems(items, asked, (item) => this.#say({ kind: 'item', id, bytes: item }));
       this.#say({ kind: 'end', id, bytes: NOTHING });
     } catch (error) {

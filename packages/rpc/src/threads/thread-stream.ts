@@ -1,5 +1,5 @@
 /** A streamed answer between threads: the reader's end, and how its items are sent as the reader takes them. */
-import type { FragmentStream } from '../services/vnode-service.ts';
+import type { ResponseStream } from '@tdnode/contracts';
 
 /** Items on the way that the reader has not taken. */
 export const STREAM_CREDIT = 8;
@@ -12,7 +12,7 @@ export interface ReaderEvents {
 }
 
 /** See the head of this file. */
-export class ThreadStream implements FragmentStream {
+export class ThreadStream implements ResponseStream {
   readonly #events: ReaderEvents;
   readonly #items: Uint8Array[] = [];
   #isOver = false;
@@ -74,7 +74,7 @@ export interface Demand {
 
 /** Sends all items as their reader takes them; resolves at the end, or when the reader has gone. */
 export async function sendItems(
-  items: FragmentStream,
+  items: ResponseStream,
   demand: Demand,
   send: (item: Uint8Array) => void,
 ): Promise<void> {

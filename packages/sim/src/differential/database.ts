@@ -3,17 +3,18 @@
  * memory, brought to files, or both; some deleted again; and SQL run over it as a coordinator would.
  */
 import {
+  encodeSubmit,
   seededRandom,
   silentLogger,
   storedNanoseconds,
   timeArithmetic,
   timeZone,
   vectorValue,
-  encodeSubmit,
   type DbOptions,
   type Random,
   type VgId,
 } from '@tdnode/common';
+import { encodeChanges } from '@tdnode/contracts';
 import {
   planSelect,
   runFragment,
@@ -22,7 +23,6 @@ import {
   type PlanTable,
   type PlanTarget,
 } from '@tdnode/query';
-import { encodeChanges } from '@tdnode/rpc';
 import { parseStatement } from '@tdnode/sql';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { Vnode, VnodeScan, runWrites, unreachable, type VnodeWrite } from '@tdnode/vnode';

@@ -27,37 +27,7 @@ function tablesOfTopic(source: TopicSource): readonly Named[] {
   return [source.what === 'stable' ? source.table : source];
 }
 
-/** Statements that check the user's privilege themselves: root may run them, and any user some of them for himself. */
-type SelfChecked =
-  | 'showCreateUser'
-  | 'createUser'
-  | 'alterUser'
-  | 'dropUser'
-  | 'grant'
-  | 'revoke'
-  | 'createToken'
-  | 'alterToken'
-  | 'dropToken'
-  | 'createAccount'
-  | 'alterAccount'
-  | 'dropAccount'
-  | 'createDnode'
-  | 'dropDnode'
-  | 'dropVgroup'
-  | 'alterDnode'
-  | 'alterLocal'
-  | 'backup'
-  | 'verifyBackup'
-  | 'restore'
-  | 'splitVgroup'
-  | 'balanceDatabase'
-  | 'dropTopic'
-  | 'dropConsumerGroup'
-  | 'dropStream'
-  | 'createAlert'
-  | 'dropAlert'
-  | 'kill';
-
+/* oxlint-disable max-lines-per-function -- one case for each statement */
 /** `db`: the database of bare names; what has none is refused later for that. */
 export function accessesOf(statement: Statement, db: string | undefined): readonly Access[] {
   const to = (right: Access['right'], ...tables: readonly Named[]): Access[] =>
@@ -117,8 +87,35 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'insert':
     case 'resetQueryCache':
       return [];
-    default:
-      statement.kind satisfies SelfChecked;
+    // These check the user's privilege themselves: root may run them, and any user some of them for their own account.
+    case 'alterAccount':
+    case 'alterDnode':
+    case 'alterLocal':
+    case 'alterToken':
+    case 'alterUser':
+    case 'backup':
+    case 'balanceDatabase':
+    case 'createAccount':
+    case 'createAlert':
+    case 'createDnode':
+    case 'createToken':
+    case 'createUser':
+    case 'dropAccount':
+    case 'dropAlert':
+    case 'dropConsumerGroup':
+    case 'dropDnode':
+    case 'dropStream':
+    case 'dropToken':
+    case 'dropTopic':
+    case 'dropUser':
+    case 'dropVgroup':
+    case 'grant':
+    case 'kill':
+    case 'restore':
+    case 'revoke':
+    case 'showCreateUser':
+    case 'splitVgroup':
+    case 'verifyBackup':
       return [];
   }
 }

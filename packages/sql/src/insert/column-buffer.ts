@@ -120,9 +120,6 @@ export class ColumnBuffer {
       case SqlType.DOUBLE:
         this.#holdIn((this.f64 = grown(this.f64, new Float64Array(room))));
         if (this.isBig) this.#holdIn((this.i64 = grown(this.i64, new BigInt64Array(room))));
-        return;
-      default:
-        this.type satisfies never;
     }
   }
 
@@ -164,7 +161,14 @@ export class ColumnBuffer {
       case SqlType.FLOAT:
         this.f32[row] = value;
         return;
-      default:
+      case SqlType.BIGINT:
+      case SqlType.DOUBLE:
+      case SqlType.BINARY:
+      case SqlType.TIMESTAMP:
+      case SqlType.NCHAR:
+      case SqlType.UBIGINT:
+      case SqlType.JSON:
+      case SqlType.VARBINARY:
         this.f64[row] = value;
     }
   }

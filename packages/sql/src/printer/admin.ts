@@ -81,7 +81,12 @@ export function printAdminStatement(statement: AdminStatement): string {
     case 'grant':
     case 'revoke':
       return printRights(statement);
-    default:
+    case 'alterAccount':
+    case 'alterUser':
+    case 'createAccount':
+    case 'createUser':
+    case 'dropAccount':
+    case 'dropUser':
       return printUserStatement(statement);
   }
 }

@@ -13,7 +13,11 @@ export function printOperation(statement: ast.OperationStatement): string {
       return `purge ${statement.object === undefined ? 'dropped' : printObject(statement.object)}`;
     case 'explainBalance':
       return `explain balance${statement.name === undefined ? '' : ` database ${printName(statement.name)}`}`;
-    default:
+    case 'backup':
+    case 'balanceDatabase':
+    case 'restore':
+    case 'splitVgroup':
+    case 'verifyBackup':
       return `${printJob(statement)}${statement.isAsync ? ' async' : ''}`;
   }
 }

@@ -9,6 +9,7 @@ import { printOperation } from './operations.ts';
 import { printSelect } from './select.ts';
 import { printTableStatement } from './table.ts';
 
+/* oxlint-disable max-lines-per-function -- one case for each statement */
 /** A statement as SQL; `insert` cannot be printed, because its tree does not hold its rows. */
 export function printStatement(statement: Exclude<Statement, InsertStatement>): string {
   switch (statement.kind) {
@@ -58,7 +59,29 @@ export function printStatement(statement: Exclude<Statement, InsertStatement>): 
     case 'createAlert':
     case 'dropAlert':
       return printAlertStatement(statement);
-    default:
+    case 'alterAccount':
+    case 'alterDnode':
+    case 'alterLocal':
+    case 'alterToken':
+    case 'alterUser':
+    case 'compactVnodes':
+    case 'createAccount':
+    case 'createDnode':
+    case 'createToken':
+    case 'createUser':
+    case 'dropAccount':
+    case 'dropDnode':
+    case 'dropToken':
+    case 'dropUser':
+    case 'dropVgroup':
+    case 'grant':
+    case 'kill':
+    case 'resetQueryCache':
+    case 'revoke':
+    case 'show':
+    case 'showCreateDatabase':
+    case 'showCreateTable':
+    case 'showCreateUser':
       return printAdminStatement(statement);
   }
 }

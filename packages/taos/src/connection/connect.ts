@@ -1,6 +1,8 @@
 /** Finds a dnode that answers: the one that was named, else firstEp and then secondEp of taos.cfg. */
+import { SqlClient } from '@tdnode/client';
 import type { Clock, TaosError } from '@tdnode/common';
-import { NetworkError, SqlClient, type ClientTls } from '@tdnode/rpc';
+import { NetworkError } from '@tdnode/contracts';
+import type { ClientTls } from '@tdnode/rpc';
 
 /** Who connects, and to whom. */
 export interface ConnectOptions {

@@ -3,7 +3,7 @@
  * where a dnode went away, the next statement goes to another.
  */
 import type { SqlDialect } from '@tdnode/common';
-import type { SqlAnswer } from '@tdnode/rpc';
+import type { SqlAnswer } from '@tdnode/contracts';
 
 /** How one statement runs. */
 export interface StatementSettings {

@@ -1,6 +1,7 @@
 /** `insert into t file 'x.csv'`: connects the importer to a file, the server and the screen. */
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { answerRows } from '@tdnode/client';
 import { ErrorCode, TaosError, type Clock, type TimeZone } from '@tdnode/common';
 import {
   ImportError,
@@ -9,7 +10,6 @@ import {
   type Database,
   type ImportSummary,
 } from '@tdnode/csv';
-import { answerRows } from '@tdnode/rpc';
 import type { Server } from '../connection/server.ts';
 import { fullPath, systemCodeOf } from '../run/files.ts';
 import type { Screen } from '../run/screen.ts';

@@ -3,7 +3,7 @@
  * that taosd serves, which is what readiness probes wait for.
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { NetworkError } from '@tdnode/rpc';
+import { NetworkError } from '@tdnode/contracts';
 import type { NetRole } from '../options/arguments.ts';
 import type { Screen } from '../run/screen.ts';
 import { TESTED_PORTS, openEcho, tcpConnects, testEcho } from './echo.ts';

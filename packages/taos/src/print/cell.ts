@@ -3,9 +3,9 @@
  * widen it and strings take at most `max_binary_display_width`.
  */
 import {
+  MAX_TIMESTAMP_BYTES,
   SqlType,
   TimestampFormatter,
-  MAX_TIMESTAMP_BYTES,
   isNullString,
   isStringType,
   sqlTypes,
@@ -14,7 +14,7 @@ import {
   type TimeZone,
   type Vector,
 } from '@tdnode/common';
-import type { ResultColumn } from '@tdnode/rpc';
+import type { ResultColumn } from '@tdnode/contracts';
 import { displayWidth } from './display-width.ts';
 import { exact, fixed, fixedWithin } from './number.ts';
 

@@ -11,8 +11,8 @@ import {
   type Batch,
   type Precision,
 } from '@tdnode/common';
+import type { ResultColumn } from '@tdnode/contracts';
 import { csvField, singleQuotedField } from '@tdnode/csv';
-import type { ResultColumn } from '@tdnode/rpc';
 import { NULL_TEXT, cellReader, timeReader, type CellReader, type Style } from './cell.ts';
 import type { RowPrinter } from './table.ts';
 

@@ -5,7 +5,7 @@
  * Unlike in 2.1.2 heads and rows line up where a name is wide or wider than its values.
  */
 import type { Batch, Precision } from '@tdnode/common';
-import type { ResultColumn } from '@tdnode/rpc';
+import type { ResultColumn } from '@tdnode/contracts';
 import {
   NULL_TEXT,
   cellReader,

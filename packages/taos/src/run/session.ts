@@ -7,7 +7,7 @@
 import { createReadStream } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { TaosError, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
-import type { SqlAnswer } from '@tdnode/rpc';
+import type { SqlAnswer } from '@tdnode/contracts';
 import { elapsed } from '../connection/connect.ts';
 import type { Server } from '../connection/server.ts';
 import { importFile } from '../import/import-file.ts';
@@ -19,8 +19,8 @@ import { readStatement, type FileSource, type Statement } from '../statement/sta
 import { dumpFile } from './dump-files.ts';
 import { fullPath, systemCodeOf } from './files.ts';
 import { helpText } from './help.ts';
-import { runEncodedScript, type Outcome } from './script.ts';
 import type { Screen } from './screen.ts';
+import { runEncodedScript, type Outcome } from './script.ts';
 
 /** Rows that a terminal shows of a select without LIMIT. */
 export const SHOWN_ROWS = 100;

@@ -1,6 +1,6 @@
 /** A server and a screen for tests: answers by statement, and what was written. */
 import { SqlType, f64Vector, type Batch, type StrVector } from '@tdnode/common';
-import type { ResultColumn, SqlAnswer } from '@tdnode/rpc';
+import type { ResultColumn, SqlAnswer } from '@tdnode/contracts';
 import type { Server } from '../connection/server.ts';
 import type { Screen } from '../run/screen.ts';
 

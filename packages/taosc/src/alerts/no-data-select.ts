@@ -1,9 +1,17 @@
 /** `no data from t where … for 5m` as an ordinary select. */
 import { ErrorCode, TaosError, invalidOperation, type Schema } from '@tdnode/common';
-import type { MnodeService, Session } from '@tdnode/rpc';
-import { millisecondsOf, parseStatement, partsOf } from '@tdnode/sql';
-import { printExpression, printName, printTableName } from '@tdnode/sql';
-import type { Expression, NoDataSource, SelectStatement } from '@tdnode/sql';
+import type { MnodeService, Session } from '@tdnode/contracts';
+import {
+  millisecondsOf,
+  parseStatement,
+  partsOf,
+  printExpression,
+  printName,
+  printTableName,
+  type Expression,
+  type NoDataSource,
+  type SelectStatement,
+} from '@tdnode/sql';
 import { requireRights } from '../rights.ts';
 
 /**

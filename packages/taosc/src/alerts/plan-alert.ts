@@ -1,7 +1,7 @@
 /** Plans the query of an alert rule without running it, and names its columns as labels and values. */
 import { invalidOperation, type TimeZone } from '@tdnode/common';
+import type { Session } from '@tdnode/contracts';
 import { planIdentity, planSelect, type ColumnIdentity } from '@tdnode/query';
-import type { Session } from '@tdnode/rpc';
 import type { AlertSource, SelectStatement } from '@tdnode/sql';
 import type { QueryResult } from '../data-service.ts';
 import { requireRights } from '../rights.ts';

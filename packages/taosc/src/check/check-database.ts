@@ -8,8 +8,8 @@ import {
   type Batch,
   type Vector,
 } from '@tdnode/common';
+import type { MnodeService, ReplicaDigest, ResultColumn } from '@tdnode/contracts';
 import { stringVector } from '@tdnode/query';
-import type { MnodeService, ReplicaDigest, ResultColumn } from '@tdnode/rpc';
 import type { SqlResult } from '../sql-service.ts';
 import { compareReplicas, type CompareEnvironment, type ReplicaCheck } from './compare-replicas.ts';
 

@@ -1,12 +1,7 @@
 /** Verdicts on replicas whose answers are scripted. */
+import { encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
-import {
-  NetworkError,
-  RedirectError,
-  encodeReplicaDigest,
-  type DigestRequest,
-  type ReplicaDigest,
-} from '@tdnode/rpc';
+import { NetworkError, RedirectError, replicaDigest, type ReplicaDigest } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { Stop } from '../stop-signal.ts';
 import { compareReplicas, type CompareEnvironment } from './compare-replicas.ts';
@@ -25,14 +20,14 @@ async function compare(
   let now = 0;
   const vnodes: CompareEnvironment['vnodes'] = {
     write: async () => ({ version: ++version }),
-    query: (_vgId, fragment) => ({
+    digest: ({ dnodeId }) => ({
       cancel: () => {},
       async *[Symbol.asyncIterator]() {
-        const script = answers[(fragment as DigestRequest).dnodeId - 1]!;
+        const script = answers[dnodeId - 1]!;
         const answer = script.length > 1 ? script.shift()! : script[0]!;
         if (answer instanceof TaosError) throw answer;
         yield new Uint8Array(0);
-        yield encodeReplicaDigest(answer);
+        yield encode(replicaDigest, answer);
       },
     }),
     ...overrides,

@@ -1,14 +1,15 @@
 /** Collects the digests of all replicas of one vgroup at one version, and compares them. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { decode } from '@tdnode/codec';
 import { ErrorCode, TaosError, sentenceOf, type Clock, type VgId } from '@tdnode/common';
 import {
   RedirectError,
-  decodeReplicaDigest,
+  replicaDigest,
   type DigestRequest,
   type ReplicaDigest,
   type VgroupMeta,
   type VnodeService,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import type { StopSignal } from '../stop-signal.ts';
 
 /**
@@ -24,7 +25,7 @@ const SILENCE_MS = 30_000;
 
 /** What a comparison needs. */
 export interface CompareEnvironment {
-  readonly vnodes: Pick<VnodeService, 'write' | 'query'>;
+  readonly vnodes: Pick<VnodeService, 'write' | 'digest' | 'flush'>;
   readonly clock: Clock;
   readonly signal: StopSignal;
 }
@@ -60,9 +61,7 @@ export async function compareReplicas(
       return replicas.map((dnodeId) => ({ vgId, dnodeId, version: undefined, ...failed(written) }));
     const { version } = written;
     const answers = await Promise.all(
-      replicas.map((dnodeId) =>
-        askReplica(vgId, { kind: 'digest', dnodeId, version }, environment),
-      ),
+      replicas.map((dnodeId) => askReplica({ vgId, dnodeId, version }, environment)),
     );
     environment.signal.throwIfAborted();
     const checks = replicas.map((dnodeId, i) => ({
@@ -79,7 +78,6 @@ export async function compareReplicas(
 
 /** Asks one replica, waiting while it has not applied the version. */
 async function askReplica(
-  vgId: VgId,
   request: DigestRequest,
   environment: CompareEnvironment,
 ): Promise<Answer> {
@@ -87,7 +85,7 @@ async function askReplica(
   const deadline = clock.monotonic() + CATCH_UP_MS;
   for (;;) {
     signal.throwIfAborted();
-    const answer = await orError(readDigest(vgId, request, environment));
+    const answer = await orError(readDigest(request, environment));
     if (!(answer instanceof RedirectError)) return answer;
     if (clock.monotonic() >= deadline)
       return notReady(`the replica has not reached version ${request.version}, or has no leader`);
@@ -96,17 +94,16 @@ async function askReplica(
 }
 
 async function readDigest(
-  vgId: VgId,
   request: DigestRequest,
   { vnodes, signal }: CompareEnvironment,
 ): Promise<ReplicaDigest> {
-  const stream = vnodes.query(vgId, request, request.version);
+  const stream = vnodes.digest(request);
   const cancel = (): void => stream.cancel();
   const timer = setTimeout(cancel, SILENCE_MS);
   signal.addEventListener('abort', cancel);
   try {
     for await (const batch of stream) {
-      if (batch.length > 0) return decodeReplicaDigest(batch);
+      if (batch.length > 0) return decode(replicaDigest, batch);
       timer.refresh();
     }
   } finally {

@@ -13,8 +13,8 @@ import {
   type Precision,
   type TimeZone,
 } from '@tdnode/common';
+import type { MnodeService, RowSet, Session, TableMeta } from '@tdnode/contracts';
 import { QueryMemory } from '@tdnode/query';
-import type { MnodeService, RowSet, Session, TableMeta } from '@tdnode/rpc';
 import { tablesOf, type InsertSelect } from '@tdnode/sql';
 import { killable } from '../killable.ts';
 import { afterProgress } from '../partial-failure.ts';

@@ -9,9 +9,9 @@ import {
   type Precision,
   type Vector,
 } from '@tdnode/common';
-import type { RowSet, RowSetTable, TableMeta } from '@tdnode/rpc';
+import type { RowSet, RowSetTable, TableMeta } from '@tdnode/contracts';
 import { isAnyName, type ValueContext } from '@tdnode/sql';
-import { pickRows } from '../streams/result-batch.ts';
+import { pickRows } from '../pick-rows.ts';
 import { convertValue, convertVector, isWrittenAsItIs, type Source } from './convert-values.ts';
 
 /** A column of the result, and the column or tag that gets its values. */

@@ -1,7 +1,7 @@
 /** A member of a consumer group. It reports to the mnode leader, which answers with the vgroups that it is to read. */
 import { randomBytes } from 'node:crypto';
 import { ErrorCode, TaosError, invalidOperation, sentenceOf, type Logger } from '@tdnode/common';
-import type { ConsumerReport, FeedOffsets } from '@tdnode/rpc';
+import type { ConsumerReport, FeedOffsets } from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
 import type { RequestContext } from '../sql-service.ts';
 import { isTransient } from './feed-requests.ts';
@@ -92,7 +92,7 @@ class GroupConsumer implements Consumer, GroupMember {
 
   async join(): Promise<void> {
     for (const name of new Set(this.options.topics)) {
-      const definition = await this.environment.mnode.feed('topic', { name });
+      const definition = await this.environment.mnode.feed.topic({ name });
       await requireRead(this.environment, this.#client.user, definition.db);
       const topic = await GroupTopic.open(definition, this);
       this.#topics.set(name, topic);
@@ -136,7 +136,7 @@ class GroupConsumer implements Consumer, GroupMember {
 
   async committed(name: string, vgId: number): Promise<number | undefined> {
     const key = { topic: this.#topic(name).reader.name, group: this.options.group };
-    return new Map(await this.environment.mnode.feed('committed', key)).get(vgId);
+    return new Map(await this.environment.mnode.feed.committed(key)).get(vgId);
   }
 
   position(name: string, vgId: number): number {
@@ -163,8 +163,7 @@ class GroupConsumer implements Consumer, GroupMember {
     const isAutomatic = this.options.autoCommitMs !== undefined;
     const commit = (): Promise<void> =>
       this.#commitAll((topic) => (isAutomatic ? topic.positions(!isDone) : topic.idlePositions()));
-    const leave = (): Promise<void> =>
-      this.environment.mnode.feed('leave', { consumerId: this.id });
+    const leave = (): Promise<void> => this.environment.mnode.feed.leave({ consumerId: this.id });
     for (const step of [commit, leave])
       await this.#inOrder(step).catch((error: unknown) => {
         const level = isTransient(error) ? 'warn' : 'info';
@@ -205,7 +204,7 @@ class GroupConsumer implements Consumer, GroupMember {
 
   async #heartbeat(): Promise<void> {
     this.#isMember = true;
-    const assignments = await this.environment.mnode.feed('heartbeat', this.#report());
+    const assignments = await this.environment.mnode.feed.heartbeat(this.#report());
     if (this.#polling.isClosed) return;
     const lost = [...this.#topics.values()].map(
       (topic, i) => [topic, topic.assign(assignments[i]!)] as const,
@@ -217,7 +216,7 @@ class GroupConsumer implements Consumer, GroupMember {
   async #giveUpVgroups(): Promise<void> {
     if (!this.#isMember) return;
     for (const { reader } of this.#topics.values()) reader.release();
-    await this.environment.mnode.feed('leave', { consumerId: this.id });
+    await this.environment.mnode.feed.leave({ consumerId: this.id });
     this.#isMember = false;
   }
 

@@ -1,11 +1,22 @@
 /** Single requests for the feed of a vgroup. */
+import { decode } from '@tdnode/codec';
 import { ErrorCode, TaosError, assert, type VgId } from '@tdnode/common';
-import { NetworkError, OLDEST_OFFSET, RedirectError, decodeFeedFrame } from '@tdnode/rpc';
-import type { FeedHead, FeedLayout, FeedOffsets, FeedRequest, FeedSplit } from '@tdnode/rpc';
-import type { FragmentStream, VnodeService } from '@tdnode/rpc';
+import {
+  NetworkError,
+  OLDEST_OFFSET,
+  RedirectError,
+  feedFrame,
+  type FeedHead,
+  type FeedLayout,
+  type FeedOffsets,
+  type FeedRequest,
+  type FeedSplit,
+  type ResponseStream,
+  type VnodeService,
+} from '@tdnode/contracts';
 import type { FeedStart } from './feed-types.ts';
 
-type Vnodes = Pick<VnodeService, 'query'>;
+type Vnodes = Pick<VnodeService, 'feed'>;
 
 /** Failures that pass when a vgroup or the mnode has a leader again. */
 const TRANSIENT: ReadonlySet<number> = new Set([
@@ -30,12 +41,12 @@ export function isTransient(error: unknown): boolean {
 
 /** The head of a response, and the frames after it. */
 export async function openResponse(
-  stream: FragmentStream,
+  stream: ResponseStream,
 ): Promise<{ readonly head: FeedHead; readonly rest: AsyncIterable<Uint8Array> }> {
   const frames = stream[Symbol.asyncIterator]();
   const first = await frames.next();
   if (first.done === true) throw new TaosError(ErrorCode.VND_IS_CLOSING);
-  const head = decodeFeedFrame(first.value);
+  const head = decode(feedFrame, first.value);
   assert(head?.kind === 'head', 'a response of the feed begins with its head');
   return { head, rest: { [Symbol.asyncIterator]: () => frames } };
 }
@@ -44,13 +55,9 @@ export async function openResponse(
 export async function headOf(
   vnodes: Vnodes,
   vgId: number,
-  request: Omit<FeedRequest, 'kind' | 'waitMs'>,
+  request: Omit<FeedRequest, 'vgId' | 'waitMs'>,
 ): Promise<FeedHead> {
-  const stream = vnodes.query(vgId as VgId, {
-    kind: 'feed',
-    waitMs: 0,
-    ...request,
-  } satisfies FeedRequest);
+  const stream = vnodes.feed({ vgId: vgId as VgId, waitMs: 0, ...request });
   try {
     return (await openResponse(stream)).head;
   } finally {

@@ -1,4 +1,5 @@
 /** What a topic or subscription selects from the feed, planned against the current schema, and how its responses become rows. */
+import { decode } from '@tdnode/codec';
 import {
   ErrorCode,
   TaosError,
@@ -7,8 +8,18 @@ import {
   invalidOperation,
   nextTurn,
   timeZone,
+  type Batch,
+  type Precision,
+  type StrVector,
 } from '@tdnode/common';
-import type { Batch, Precision, StrVector } from '@tdnode/common';
+import {
+  feedFrame,
+  type FeedSchema,
+  type FeedSelection,
+  type Session,
+  type TableMeta,
+  type TopicDefinition,
+} from '@tdnode/contracts';
 import {
   planSubscription,
   runPlan,
@@ -16,10 +27,14 @@ import {
   withTicks,
   type QueryPlan,
 } from '@tdnode/query';
-import { decodeFeedFrame } from '@tdnode/rpc';
-import type { FeedSchema, FeedSelection, Session, TableMeta, TopicDefinition } from '@tdnode/rpc';
-import { parseStatement, printExpression, printName, printTableName } from '@tdnode/sql';
-import type { SelectStatement, TopicSource } from '@tdnode/sql';
+import {
+  parseStatement,
+  printExpression,
+  printName,
+  printTableName,
+  type SelectStatement,
+  type TopicSource,
+} from '@tdnode/sql';
 import { planEnvironmentOf, type SelectEnvironment } from '../select.ts';
 import type { FeedRows, Subscription } from './feed-types.ts';
 
@@ -169,7 +184,7 @@ async function* databaseRows(
 ): AsyncGenerator<FeedRows> {
   let schema: FeedSchema | undefined;
   for await (const bytes of frames) {
-    const frame = decodeFeedFrame(bytes);
+    const frame = decode(feedFrame, bytes);
     if (frame?.kind === 'schema') schema = frame;
     if (frame !== undefined) continue;
     assert(schema !== undefined, 'a schema precedes its rows');

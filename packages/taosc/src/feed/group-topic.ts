@@ -1,6 +1,6 @@
 /** One topic of a consumer: its vgroups, and the offsets that it stores for its group. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { FeedOffsets, TopicAssignment, TopicDefinition } from '@tdnode/rpc';
+import type { FeedOffsets, TopicAssignment, TopicDefinition } from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
 import { boundsOf, startOffsets } from './feed-requests.ts';
 import { planSource, textOfTopic } from './feed-source.ts';
@@ -33,13 +33,13 @@ export class GroupTopic {
     const text = textOfTopic(definition);
     const source = await planSource(text, environment);
     const key = { topic: name, group: options.group };
-    if ((await mnode.feed('committed', key)) === undefined) {
+    if ((await mnode.feed.committed(key)) === undefined) {
       if (options.start === 'none')
         throw invalidOffset(
           `group ${options.group} has no offsets in topic ${name}, and auto.offset.reset is none`,
         );
-      const offsets = await startOffsets(vnodes, await mnode.feed('layout', { db }), options.start);
-      await mnode.feed('createGroup', { ...key, offsets });
+      const offsets = await startOffsets(vnodes, await mnode.feed.layout({ db }), options.start);
+      await mnode.feed.createGroup({ ...key, offsets });
     }
     return new GroupTopic(
       new TopicReader({ name, text, source, environment, onChange }),
@@ -96,7 +96,7 @@ export class GroupTopic {
     const offsets = all.filter(([vgId, offset]) => this.#committed.get(vgId) !== offset);
     if (offsets.length === 0) return [];
     const key = { topic: this.reader.name, group: options.group };
-    const refused = await environment.mnode.feed('commit', { ...key, consumerId: id, offsets });
+    const refused = await environment.mnode.feed.commit({ ...key, consumerId: id, offsets });
     for (const [vgId, offset] of offsets)
       if (!refused.includes(vgId)) this.#committed.set(vgId, offset);
     return refused;

@@ -7,7 +7,7 @@ import {
   invalidOperation,
   type Batch,
 } from '@tdnode/common';
-import type { Session } from '@tdnode/rpc';
+import type { Session } from '@tdnode/contracts';
 import type { Subscribe } from '@tdnode/sql';
 import type { SelectEnvironment, SelectResult } from '../select.ts';
 import type { AnswerColumn } from '../sql-service.ts';

@@ -1,6 +1,6 @@
 /** The offsets of a subscription as a text that its client keeps. Pure. */
 import { invalidOperation } from '@tdnode/common';
-import type { FeedOffsets } from '@tdnode/rpc';
+import type { FeedOffsets } from '@tdnode/contracts';
 
 /** What a token says. */
 export interface ResumePoint {

@@ -1,5 +1,5 @@
 /** The periodic lookups of all readers in one thread. Equal ones share a call, so that many idle readers cost the mnode no more than one. */
-import type { MnodeService } from '@tdnode/rpc';
+import type { MnodeService } from '@tdnode/contracts';
 
 /** How long a response is shared, from its request on. A reader's first periodic lookup comes later than this after it was opened. */
 export const SHARED_MS = 400;

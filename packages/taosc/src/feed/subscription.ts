@@ -1,6 +1,6 @@
 /** A reader of all vgroups of a topic or select, outside any consumer group. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { FeedLayout, Session, TopicDefinition } from '@tdnode/rpc';
+import type { FeedLayout, Session, TopicDefinition } from '@tdnode/contracts';
 import { subscribedTable } from '@tdnode/query';
 import type { Subscribe } from '@tdnode/sql';
 import type { SelectEnvironment } from '../select.ts';
@@ -26,7 +26,7 @@ export async function openSubscription(
   environment: SelectEnvironment,
 ): Promise<Subscription> {
   const { mnode, vnodes, clock } = environment;
-  const topic = 'topic' in what ? await mnode.feed('topic', { name: what.topic }) : undefined;
+  const topic = 'topic' in what ? await mnode.feed.topic({ name: what.topic }) : undefined;
   const named = 'select' in what ? (subscribedTable(what.select).db ?? session.db) : topic?.db;
   if (named !== undefined) await requireRead(environment, session.user, named);
   const text: SourceText =
@@ -35,7 +35,7 @@ export async function openSubscription(
       : textOfTopic(topic!);
   const source = await planSource(text, environment);
   const { db } = source;
-  const layout = await mnode.feed('layout', { db });
+  const layout = await mnode.feed.layout({ db });
   const { created } = layout;
   const offsets =
     typeof start === 'string'
@@ -83,12 +83,12 @@ async function currentLayout(
 ): Promise<FeedLayout> {
   const name = topic?.name ?? '';
   const now =
-    topic && (await sharedLookup(mnode, ['topic', name], () => mnode.feed('topic', { name })));
+    topic && (await sharedLookup(mnode, ['topic', name], () => mnode.feed.topic({ name })));
   if (topic !== undefined && now?.uid !== topic.uid)
     throw new TaosError(ErrorCode.MND_INVALID_TOPIC, undefined, {
       detail: `topic ${name} was created again or restored; subscribe anew`,
     });
-  const layout = await sharedLookup(mnode, ['layout', db], () => mnode.feed('layout', { db }));
+  const layout = await sharedLookup(mnode, ['layout', db], () => mnode.feed.layout({ db }));
   if (layout.created === created) return layout;
   throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
     detail: `database ${db} was dropped`,

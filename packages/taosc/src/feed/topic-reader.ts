@@ -5,7 +5,7 @@ import {
   type FeedOffsets,
   type FeedSplit,
   type FeedVgroup,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
 import { rowsLost, splitsOf } from './feed-requests.ts';
 import { planSource, type FeedSource, type SourceText } from './feed-source.ts';

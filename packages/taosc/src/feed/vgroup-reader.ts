@@ -1,7 +1,12 @@
 /** Reads the feed of one vgroup ahead of its consumer, by a bounded number of batches. */
 import type { VgId } from '@tdnode/common';
-import { OLDEST_OFFSET } from '@tdnode/rpc';
-import type { FeedHead, FeedRequest, FeedSplit, FragmentStream } from '@tdnode/rpc';
+import {
+  OLDEST_OFFSET,
+  type FeedHead,
+  type FeedRequest,
+  type FeedSplit,
+  type ResponseStream,
+} from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
 import { isTransient, openResponse, rowsLost } from './feed-requests.ts';
 import type { FeedSource } from './feed-source.ts';
@@ -53,7 +58,7 @@ export class VgroupReader {
   readonly #queue: Queued[] = [];
   readonly #waker = new Waker();
   #next: number;
-  #stream: FragmentStream | undefined;
+  #stream: ResponseStream | undefined;
   #isClosed = false;
 
   constructor(host: VgroupHost, vgId: number, offset: number) {
@@ -107,13 +112,13 @@ export class VgroupReader {
     const host = this.#host;
     const { source } = host;
     const request: FeedRequest = {
-      kind: 'feed',
+      vgId: this.vgId as VgId,
       selection: source.selection,
       from: this.#next,
       waitMs: LONG_POLL_MS,
       splits: host.splitsOf(this.vgId),
     };
-    this.#stream = host.environment.vnodes.query(this.vgId as VgId, request);
+    this.#stream = host.environment.vnodes.feed(request);
     const { head, rest } = await openResponse(this.#stream);
     if (head.status === 'ok') {
       await this.#queueRows(source.rowsOf(rest), head);
@@ -156,7 +161,7 @@ export class VgroupReader {
     const { vgId } = this;
     const offset = this.#next;
     const mayBeElsewhere = offset < first && begin === first;
-    if (mayBeElsewhere && (await this.#host.environment.mnode.feed('recover', { vgId, offset })))
+    if (mayBeElsewhere && (await this.#host.environment.mnode.feed.recover({ vgId, offset })))
       return;
     throw rowsLost(
       `offset ${offset} of vgroup ${vgId} is outside the retained WAL, which has offsets ${begin} to ${end}`,

@@ -1,11 +1,10 @@
 import { TaosError, type VgId } from '@tdnode/common';
 import {
   RedirectError,
-  encodeFlushProgress,
   type FlushProgress,
   type FlushRequest,
   type VnodeService,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test, vi } from 'vitest';
 import { Stop } from '../stop-signal.ts';
@@ -15,17 +14,17 @@ vi.mock('node:timers/promises', () => ({ setTimeout: async () => {} }));
 
 const MINUTE = 60_000;
 
-/** Compacts one vgroup. Dnode 1 is of an older build, which only flushes; each poll of dnode 2 takes a minute. */
+/** Compacts one vgroup. Dnode 1 is done at once; each poll of dnode 2 takes a minute. */
 async function compact(progressAt: (minute: number) => FlushProgress, signal = new Stop()) {
   const clock = new ManualClock();
   let minutes = 0;
   const vnodes = {
     write: async () => ({ version: 7 }),
-    async *query(_vgId: VgId, request: FlushRequest) {
+    async flush(request: FlushRequest) {
       expect(request).toMatchObject({ version: 7, compacts: true });
-      if (request.dnodeId === 1) return yield Uint8Array.of(1);
+      if (request.dnodeId === 1) return { kind: 'done' };
       clock.advance(MINUTE);
-      yield encodeFlushProgress(progressAt(++minutes));
+      return progressAt(++minutes);
     },
   } as unknown as VnodeService;
   const vgroups = [{ vgId: 2 as VgId, replicas: [1, 2] }];
@@ -77,10 +76,10 @@ test.each([
   const clock = new ManualClock();
   const vnodes = {
     write: async () => ({ version: 7 }),
-    async *query(_vgId: VgId, { dnodeId }: FlushRequest) {
+    async flush({ dnodeId }: FlushRequest) {
       clock.advance(1000);
       if (offline.includes(dnodeId)) throw new RedirectError([], 'offline');
-      yield encodeFlushProgress({ kind: 'done' });
+      return { kind: 'done' };
     },
   } as unknown as VnodeService;
   const environment = { vnodes, clock, signal: new Stop(), compacts: true, skipsOffline };

@@ -3,9 +3,14 @@
  * Both happen in the background while writes go on; the coordinator polls the replicas.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
-import { RedirectError, decodeFlushProgress, encodeChanges } from '@tdnode/rpc';
-import type { FlushProgress, FlushRequest, VgroupMeta } from '@tdnode/rpc';
+import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
+import {
+  RedirectError,
+  encodeChanges,
+  type FlushProgress,
+  type FlushRequest,
+  type VgroupMeta,
+} from '@tdnode/contracts';
 import type { CompareEnvironment } from '../check/compare-replicas.ts';
 
 /** Vgroups that are flushed at the same time. */
@@ -68,12 +73,10 @@ async function flushVgroup(
     const offline: TaosError[] = [];
     await Promise.all(
       replicas.map((dnodeId) =>
-        flushReplica(vgId, { kind: 'flush', dnodeId, version, compacts }, environment).catch(
-          (error: unknown) => {
-            note(`vgroup ${vgId} on dnode ${dnodeId}`, error);
-            if (isOffline(error)) offline.push(failures.at(-1)!);
-          },
-        ),
+        flushReplica({ vgId, dnodeId, version, compacts }, environment).catch((error: unknown) => {
+          note(`vgroup ${vgId} on dnode ${dnodeId}`, error);
+          if (isOffline(error)) offline.push(failures.at(-1)!);
+        }),
       ),
     );
     if (environment.skipsOffline === true && offline.length < replicas.length)
@@ -84,11 +87,7 @@ async function flushVgroup(
   return failures;
 }
 
-async function flushReplica(
-  vgId: VgId,
-  request: FlushRequest,
-  environment: CompareEnvironment,
-): Promise<void> {
+async function flushReplica(request: FlushRequest, environment: CompareEnvironment): Promise<void> {
   const { clock, signal } = environment;
   const startedAt = clock.monotonic();
   let answeredAt = startedAt;
@@ -97,7 +96,7 @@ async function flushReplica(
   let backlog: number | undefined;
   for (;;) {
     signal.throwIfAborted();
-    const progress = await askReplica(vgId, request, environment);
+    const progress = await askReplica(request, environment);
     if (progress?.kind === 'done') return;
     const now = clock.monotonic();
     if (progress !== undefined) answeredAt = now;
@@ -123,20 +122,21 @@ async function flushReplica(
 
 /** Undefined: the replica cannot answer now. */
 async function askReplica(
-  vgId: VgId,
   request: FlushRequest,
   { vnodes }: CompareEnvironment,
 ): Promise<FlushProgress | undefined> {
-  const stream = vnodes.query(vgId, request, request.version);
-  const timer = setTimeout(() => stream.cancel(), CATCH_UP_MS);
+  let timer: NodeJS.Timeout | undefined;
+  const silence = new Promise<undefined>((resolve) => {
+    timer = setTimeout(() => resolve(undefined), CATCH_UP_MS);
+  });
   try {
-    for await (const response of stream) return decodeFlushProgress(response);
+    return await Promise.race([vnodes.flush(request), silence]);
   } catch (error) {
-    if (!(error instanceof RedirectError)) throw error;
+    if (error instanceof RedirectError) return undefined;
+    throw error;
   } finally {
     clearTimeout(timer);
   }
-  return undefined;
 }
 
 function isOffline(error: unknown): boolean {

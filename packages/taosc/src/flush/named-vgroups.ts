@@ -1,6 +1,6 @@
 /** Finds the vgroups that `flush` and `compact` name, with their replicas. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { MnodeService, Session, VgroupMeta } from '@tdnode/rpc';
+import type { MnodeService, Session, VgroupMeta } from '@tdnode/contracts';
 import type { Literal } from '@tdnode/sql';
 import { shown } from '../system/system-table.ts';
 

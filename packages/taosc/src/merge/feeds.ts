@@ -1,6 +1,6 @@
 /** What the fragments of one plan send, on its way to the merge thread that wants it. */
+import { failureOf } from '@tdnode/contracts';
 import { targetsOfPlan, type QueryPlan } from '@tdnode/query';
-import { failureOf } from '@tdnode/rpc';
 import type { MergePort } from './merge-port.ts';
 import type { PlanInputs } from './plan-inputs.ts';
 import { BATCHES_UNDER_WAY, owned, type FromMerge } from './protocol.ts';

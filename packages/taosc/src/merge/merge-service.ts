@@ -1,7 +1,7 @@
 /** The work of a merge thread: runs one plan after the other over batches that it is sent. */
 import { encodeBatch, type ScratchFile, type SharedPool } from '@tdnode/common';
+import { errorOf, failureOf } from '@tdnode/contracts';
 import { runPlan, targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
-import { errorOf, failureOf } from '@tdnode/rpc';
 import { BatchQueue } from './batch-queue.ts';
 import { BATCHES_UNDER_WAY, CREDIT_STEP, type FromMerge, type ToMerge } from './protocol.ts';
 

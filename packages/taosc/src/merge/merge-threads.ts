@@ -11,8 +11,9 @@ import {
   type Logger,
   type SharedPool,
 } from '@tdnode/common';
+import { errorOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
-import { errorOf } from '@tdnode/rpc';
+import type { StopSignal } from '../stop-signal.ts';
 import { BatchQueue } from './batch-queue.ts';
 import { Feeds } from './feeds.ts';
 import { startMergeThread, type MergePort } from './merge-port.ts';
@@ -20,7 +21,6 @@ import { Places } from './places.ts';
 import type { PlanInputs } from './plan-inputs.ts';
 import { CREDIT_STEP, type FromMerge } from './protocol.ts';
 import type { QueryRoom } from './query-room.ts';
-import type { StopSignal } from '../stop-signal.ts';
 
 /** Threads at a time, some 15 MiB each. */
 const MOST_THREADS = 32;

@@ -2,8 +2,8 @@
  * What the main thread and a merge thread say to each other. A thread has one plan at a time; batches change their owner. Inputs
  * are the plan's targets, by their place in `targetsOfPlan`.
  */
+import type { failureOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
-import type { failureOf } from '@tdnode/rpc';
 
 /** An error on its way between threads. */
 export type Failure = ReturnType<typeof failureOf>;

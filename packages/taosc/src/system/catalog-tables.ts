@@ -9,7 +9,7 @@ import {
   type Column,
   type TagValue,
 } from '@tdnode/common';
-import type { TableMeta } from '@tdnode/rpc';
+import type { TableMeta } from '@tdnode/contracts';
 import {
   DB_NAME_BYTES,
   TABLE_NAME_BYTES,
@@ -125,7 +125,7 @@ async function* tagPages(scan: Scan): AsyncGenerator<Iterable<Row>> {
 /** Only vnodes have tag values, so they are asked only if the statement uses them. */
 async function tagRows(table: TableMeta, { vnodes, needs }: Scan): Promise<Row[]> {
   const { db, name, stableName: stable, schema, vgId, uid } = table;
-  const values = needs('tag_value') ? await vnodes.tags(vgId, uid) : undefined;
+  const values = needs('tag_value') ? await vnodes.tags({ vgId, uid }) : undefined;
   if (values !== undefined && values.length !== schema.tags.length)
     throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
       detail: `the tags of ${db}.${stable} are being altered; try again`,

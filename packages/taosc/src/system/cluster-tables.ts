@@ -1,5 +1,5 @@
 /** The system tables that describe the cluster and its work: results of `show` under TDengine 3's column names. */
-import { STREAM_ERROR_CHARACTERS } from '@tdnode/rpc';
+import { STREAM_ERROR_CHARACTERS } from '@tdnode/contracts';
 import {
   DB_NAME_BYTES,
   TABLE_NAME_BYTES,

@@ -1,6 +1,6 @@
 import { SqlType } from '@tdnode/common';
+import type { AdminResult, Session } from '@tdnode/contracts';
 import { stringVector } from '@tdnode/query';
-import type { AdminResult, Session } from '@tdnode/rpc';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { parseSelect } from '../parse-select.ts';

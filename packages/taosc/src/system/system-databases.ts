@@ -3,8 +3,8 @@
  * user. A database that a user has created under one of these names hides it.
  */
 import { isTurnOver, nextTurn, type Clock, type SharedPool } from '@tdnode/common';
+import type { Session } from '@tdnode/contracts';
 import { QueryMemory, type Listing } from '@tdnode/query';
-import type { Session } from '@tdnode/rpc';
 import { namesIn, printStatement, soleCondition, type SelectStatement } from '@tdnode/sql';
 import { afterProgress } from '../partial-failure.ts';
 import { catalogTables } from './catalog-tables.ts';

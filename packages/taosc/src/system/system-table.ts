@@ -1,7 +1,7 @@
 /** What a table of `information_schema` or `performance_schema` is, and how it reads the results of `show`. */
 import { SqlType, nextTurn, vectorValue, type Vector } from '@tdnode/common';
+import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
-import type { MnodeService, Session, VnodeService } from '@tdnode/rpc';
 import { printName } from '@tdnode/sql';
 import type { Narrowing } from './narrowing.ts';
 

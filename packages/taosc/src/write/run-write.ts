@@ -2,8 +2,9 @@
  * The loop that every write runs, whether its rows come as SQL, as points or as typed batches: prepare the catalog, encode, send,
  * and retry once if the catalog was outdated. A retry leaves out the tables whose rows are already stored.
  */
+import { pausedForSplit } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { pausedForSplit, type VnodeService } from '@tdnode/rpc';
+import type { VnodeService } from '@tdnode/contracts';
 import { Submission, type VgroupSubmit } from './submission.ts';
 
 /** What earlier attempts of a write have stored. */

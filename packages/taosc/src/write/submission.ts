@@ -12,7 +12,7 @@ import {
   type SubmitSummary,
   type VgId,
 } from '@tdnode/common';
-import type { VnodeService } from '@tdnode/rpc';
+import type { VnodeService } from '@tdnode/contracts';
 import { isUnstored } from './write-errors.ts';
 
 /** A submit payload and its destination. */

@@ -8,6 +8,7 @@ import {
   readSubmit,
   silentLogger,
 } from '@tdnode/common';
+import { BUILD_LEVEL } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { Coordinator } from '../coordinator.ts';
 import { WriteMemory } from './rows/write-memory.ts';
@@ -84,6 +85,7 @@ function cluster() {
   const clock = { now: () => 0, monotonic: () => 0 };
   const points = { createsDatabases: true, maxSeries: 100, logger: silentLogger };
   const coordinator = new Coordinator({
+    featureLevel: () => BUILD_LEVEL,
     mnode,
     vnodes,
     clock,

@@ -1,5 +1,5 @@
 /** What the clients of a dnode do, through whichever thread they came: `show queries` lists it, `kill query` ends it. */
-import type { DnodeOperations, DnodeWork, WorkTarget } from '@tdnode/rpc';
+import type { DnodeOperations, DnodeWork, WorkTarget } from '@tdnode/contracts';
 import type { RunningWork } from '@tdnode/taosc';
 
 /** See the head of this file. */
@@ -18,9 +18,18 @@ export class AllWork {
     return () => void this.#doors.delete(door);
   }
 
+  /** The operations of the whole dnode. */
+  operations(setVariable: (name: string, value: string | undefined) => void): DnodeOperations {
+    return {
+      work: () => this.list(),
+      kill: (target) => this.#kill(target),
+      setVariable: async ({ name, value }) => setVariable(name, value),
+    };
+  }
+
   /** Everything that runs now. */
   async list(): Promise<DnodeWork> {
-    const others = await Promise.all(this.#ask((door) => door.work(0)));
+    const others = await Promise.all(this.#ask((door) => door.work()));
     const there = [this.own.list(), ...others.filter((one) => one !== undefined)];
     return {
       connections: there.flatMap(({ connections }) => connections),
@@ -28,10 +37,9 @@ export class AllWork {
     };
   }
 
-  /** False: there is none of that number. */
-  async kill(target: WorkTarget): Promise<boolean> {
+  async #kill(target: WorkTarget): Promise<boolean> {
     if (this.own.kill(target)) return true;
-    const killed = await Promise.all(this.#ask((door) => door.kill(0, target)));
+    const killed = await Promise.all(this.#ask((door) => door.kill(target)));
     return killed.includes(true);
   }
 

@@ -1,78 +1,55 @@
-/**
- * What door threads and the main thread ask of each other besides metadata and vnodes: everything that a dnode has once. The
- * calls stay within the program.
- */
+/** The calls between the main thread and its HTTP workers, besides those for metadata and vnodes. They stay within the process. */
+import { deserialize, serialize } from 'node:v8';
+import { bytes, mapped, nothing, type Shape } from '@tdnode/codec';
 import type { HeldThread, LogEntry } from '@tdnode/common';
-import type { ProtocolCounts } from '@tdnode/protocols';
+import { call, changeNews, service, stream, type Call } from '@tdnode/contracts';
 import type { MetricsPage } from '@tdnode/monitor';
-import {
-  defineCall,
-  defineStream,
-  nothing,
-  plainObject,
-  type Call,
-  type ChangeNews,
-  type Shape,
-} from '@tdnode/rpc';
+import type { ProtocolCounts } from '@tdnode/protocols';
 import type { StatementEvent, UseChoice } from '@tdnode/taosc';
 
-/** Objects of our own program: there is nobody to check them for. */
-function plain<T extends object>(): Shape<T> {
-  return plainObject as Shape<object> as Shape<T>;
+/** Both ends are the same build, so a value needs no declared layout. */
+function cloned<T>(): Shape<T> {
+  return mapped<T, Uint8Array>('clone', bytes, serialize, (raw) => deserialize(raw) as T);
 }
 
-/** What a door has counted since its last report. */
+function local<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
+  return call({ request, response, isIdempotent: false });
+}
+
+/** What a worker has counted since its last report. */
 export interface DoorReport extends ProtocolCounts {
   /** As `StatementMeter.take` gives it. */
   readonly statements: readonly number[];
   readonly refusedLogins: number;
 }
 
-/** A call between the threads. */
-function within<Q, R>(name: string, request: Shape<Q>, response: Shape<R>): Call<Q, R> {
-  return defineCall({ name: `door.${name}`, request, response, isIdempotent: false });
-}
-
-/** Door to main: counts. */
-export const report = within('report', plain<DoorReport>(), nothing);
-
-/** Door to main: a statement was slow. */
-export const slowStatement = within('slow', plain<StatementEvent>(), nothing);
-
-/** Door to main: something held the thread. */
-export const heldThread = within('held', plain<HeldThread>(), nothing);
-
-/** Door to main: a line for the log. */
-export const logLine = within('log', plain<LogEntry>(), nothing);
-
-/** Both ways: somebody chose a database. Answered when all other threads know it. */
-export const useDatabase = within('use', plain<UseChoice>(), nothing);
-
-/** Door to main: rejects with the sentence that says why this dnode is not ready. */
-export const askReady = within('ready', nothing, nothing);
-
-/** Door to main: the page of `/metrics` for a user, or for this host. */
-export const askMetrics = within(
-  'metrics',
-  plain<{ readonly user: string | undefined }>(),
-  plain<MetricsPage>(),
-);
-
-/** Door to main: what the console of a user shows, line by line. */
-export const followCluster = defineStream({
-  name: 'door.follow',
-  request: plain<{ readonly user: string }>(),
-  isIdempotent: false,
+/** What workers call in the main thread. */
+export const mainCalls = service('main', {
+  report: local(cloned<DoorReport>(), nothing),
+  slowStatement: local(cloned<StatementEvent>(), nothing),
+  /** Something blocked the worker's thread. */
+  heldThread: local(cloned<HeldThread>(), nothing),
+  log: local(cloned<LogEntry>(), nothing),
+  /** A client chose a database. Resolves when all other threads know it. */
+  use: local(cloned<UseChoice>(), nothing),
+  /** Rejects with the reason why this dnode is not ready. */
+  ready: local(nothing, nothing),
+  /** The page of `/metrics` for a user, or for this host. */
+  metrics: local(cloned<{ readonly user: string | undefined }>(), cloned<MetricsPage>()),
+  /** What the console of a user shows, line by line. */
+  follow: stream({ request: cloned<{ readonly user: string }>(), isIdempotent: false }),
 });
 
-/** Main thread to HTTP worker: the catalog has changed. Returns when the worker's caches are invalidated. */
-export const catalogNews = within('news', plain<ChangeNews>(), nothing);
-
-/** Main to door: answered when all that was counted has been reported. */
-export const reportNow = within('reportNow', nothing, nothing);
-
-/** Main to door: answered when the door serves. */
-export const openDoor = within('open', nothing, nothing);
-
-/** Main to door: answered when its last client has gone, or was cut off. */
-export const closeDoor = within('close', nothing, nothing);
+/** What the main thread calls in a worker. */
+export const workerCalls = service('worker', {
+  /** A client of another thread chose a database. */
+  use: local(cloned<UseChoice>(), nothing),
+  /** The catalog has changed. Resolves when the worker's caches are invalidated. */
+  news: local(changeNews, nothing),
+  /** Resolves when all that was counted has been reported. */
+  reportNow: local(nothing, nothing),
+  /** Resolves when the worker serves. */
+  open: local(nothing, nothing),
+  /** Resolves when its last client has left, or was cut off. */
+  close: local(nothing, nothing),
+});

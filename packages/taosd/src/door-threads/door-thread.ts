@@ -1,6 +1,7 @@
 /** Entry of a door thread: a REST server without a port, over a coordinator whose metadata and vnodes the main thread passes on. */
 import { Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
+import { MnodeClient } from '@tdnode/client';
 import {
   MemoryLedger,
   assert,
@@ -10,17 +11,11 @@ import {
   systemRandom,
   threadLogger,
 } from '@tdnode/common';
+import { clientOf, operationCalls, serve, sharedLevel } from '@tdnode/contracts';
 import { RestServer } from '@tdnode/http';
 import { SLOW_MS, StatementMeter } from '@tdnode/monitor';
 import { Protocols } from '@tdnode/protocols';
-import {
-  ReloadableTls,
-  RemoteDnodeOperations,
-  RemoteMnodeService,
-  ThreadCalls,
-  registerDnodeOperations,
-  type Call,
-} from '@tdnode/rpc';
+import { ReloadableTls, ThreadCalls } from '@tdnode/rpc';
 import { Audit, Coordinator, MergeThreads, QueryRoom, RunningWork, UseMemory } from '@tdnode/taosc';
 import { VisitedEngines, engineAt, nodeScheduler } from '@tdnode/vnode';
 import { webSocketRoutes } from '@tdnode/websocket';
@@ -28,23 +23,10 @@ import { consoleRoutes } from '../console.ts';
 import { capsOf } from '../memory-limit.ts';
 import { watchThreads } from '../monitoring.ts';
 import { coordinatorSettings, restSettings, subscribeSettings } from '../serving.ts';
-import {
-  askMetrics,
-  askReady,
-  catalogNews,
-  closeDoor,
-  followCluster,
-  heldThread,
-  logLine,
-  openDoor,
-  report,
-  reportNow,
-  slowStatement,
-  useDatabase,
-} from './calls.ts';
+import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
 import type { DoorData, ToDoor } from './door-threads.ts';
-import { NearVnodes } from './near-vnodes.ts';
+import { nearVnodes } from './near-vnodes.ts';
 
 /** How often the main thread is told what was counted. */
 const REPORT_MS = 250;
@@ -54,45 +36,39 @@ const QUOTED = 1024;
 const port = parentPort;
 assert(port !== null, 'door-thread is the entry of a worker thread');
 const { config, index, doors, room: share, connections: cells, solitude } = workerData as DoorData;
+const { featureLevel } = workerData as DoorData;
 
-const main = new ThreadCalls({
+const channel = new ThreadCalls({
   post: (parcels, transfer) => port.postMessage(parcels, transfer as ArrayBuffer[]),
   soon: (task) => void setImmediate(task),
 });
 
-/** Asks the main thread; it answers as long as this one lives. */
-function ask<Q, R>(call: Call<Q, R>, request: Q): Promise<R> {
-  return main.call('', call, request);
-}
+/** The main thread responds for as long as this one runs. */
+const main = clientOf(mainCalls, channel);
 
-/** Tells the main thread something. */
-function tell<Q>(call: Call<Q, void>, news: Q): void {
-  void ask(call, news);
-}
-
-const logger = threadLogger(`http-${index}`, (entry) => tell(logLine, entry));
+const logger = threadLogger(`http-${index}`, (entry) => void main.log(entry));
 
 /** The beginning of a statement, for the log. */
 function beginningOf<T extends string | Uint8Array>(sql: T): T {
   return sql.slice(0, QUOTED) as T;
 }
 
-watchThreads(({ ms, by }) => tell(heldThread, { thread: 'door', ms, by: beginningOf(by) }));
+watchThreads(({ ms, by }) => void main.heldThread({ thread: 'door', ms, by: beginningOf(by) }));
 
 const clock = systemClock;
-const mnode = new RemoteMnodeService({
-  client: main,
+const mnode = new MnodeClient({
+  client: channel,
   mnodes: () => [''],
   clock,
   random: systemRandom,
   searchMs: 0, // the main thread looks for the master
 });
 const engines = new VisitedEngines(index, nodeScheduler, capsOf(config).writes);
-const vnodes = new NearVnodes(main, engines, solitude);
-const operations = new RemoteDnodeOperations(main, () => '');
+const vnodes = nearVnodes(channel, engines, solitude);
+const operations = clientOf(operationCalls, channel);
 const work = new RunningWork(clock, { first: index + 1, step: doors });
 const use = new UseMemory(clock);
-use.share((choice) => ask(useDatabase, choice));
+use.share((choice) => main.use(choice));
 const meter = new StatementMeter();
 const audit = new Audit(logger, clock);
 const merges = MergeThreads.over(QueryRoom.shared(share), logger);
@@ -101,21 +77,23 @@ const sql = new Coordinator({
   ...coordinatorSettings(config, doors, logger),
   mnode,
   vnodes,
+  featureLevel: sharedLevel(featureLevel),
   merges,
   work,
   use,
   audit,
-  setVariable: (name, value) => void operations.setVariable(0, name, value),
+  setVariable: (name, value) => void operations.setVariable({ name, value }),
   observer: (event) => {
     meter.note(event);
-    if (event.elapsedMs >= SLOW_MS) tell(slowStatement, { ...event, sql: beginningOf(event.sql) });
+    if (event.elapsedMs >= SLOW_MS)
+      void main.slowStatement({ ...event, sql: beginningOf(event.sql) });
   },
 });
 const protocols = new Protocols(sql, clock, logger);
 
 /** The lines that the main thread has for a user's console. */
 async function* follow(user: string, signal: AbortSignal): AsyncGenerator<string> {
-  const lines = main.stream('', followCluster, { user });
+  const lines = main.follow({ user });
   signal.addEventListener('abort', () => lines.cancel());
   for await (const line of lines) yield Buffer.from(line).toString();
 }
@@ -128,14 +106,14 @@ const rest = new RestServer({
   service: sql,
   subscriptions: subscribeSettings(config, doors, sql),
   logger,
-  isReady: () => ask(askReady, undefined),
-  metrics: (user) => ask(askMetrics, { user }),
+  isReady: () => main.ready(),
+  metrics: (user) => main.metrics({ user }),
   routes: [...protocols.routes, ...consoleRoutes({ isFull: false, follow })],
   sockets: webSocketRoutes(sql, clock),
 });
 
 function receive(message: ToDoor): void {
-  if (message.kind === 'parcels') main.receive(message.parcels);
+  if (message.kind === 'parcels') channel.receive(message.parcels);
   else if (message.kind === 'connection') take(message.descriptor);
   else if (message.kind === 'certificate') tls?.replace(message.pem);
   else engines.connect(message.engine, message.engines, engineAt(message.port));
@@ -167,28 +145,26 @@ function reportCounts(): void {
   };
   reported = now;
   if (meter.totalOfAll() > 0 || Object.values(news).some((count) => count > 0))
-    tell(report, { ...news, statements: Array.from(meter.take()) });
+    void main.report({ ...news, statements: Array.from(meter.take()) });
 }
 setInterval(reportCounts, REPORT_MS).unref();
 
-registerDnodeOperations(
-  main,
-  {
-    work: async () => work.list(),
-    kill: async (_dnodeId, target) => work.kill(target),
-    setVariable: async () => undefined, // the main thread has the settings
+serve(channel, operationCalls, {
+  work: () => work.list(),
+  kill: (target) => work.kill(target),
+  setVariable: () => {}, // the main thread has the settings
+});
+serve(channel, workerCalls, {
+  use: (choice) => use.learn(choice),
+  news: (news) => mnode.hear(news),
+  reportNow: reportCounts,
+  open: () => rest.open(),
+  close: async () => {
+    await rest.close();
+    await protocols.close();
+    merges.close();
+    reportCounts();
   },
-  () => 0,
-);
-main.handle(useDatabase, async (choice) => use.learn(choice));
-main.handle(catalogNews, async (news) => mnode.hear(news));
-main.handle(reportNow, async () => reportCounts());
-main.handle(openDoor, async () => rest.open());
-main.handle(closeDoor, async () => {
-  await rest.close();
-  await protocols.close();
-  merges.close();
-  reportCounts();
 });
 
 port.on('message', receive);

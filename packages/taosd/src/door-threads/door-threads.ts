@@ -8,39 +8,23 @@
 import type { Socket } from 'node:net';
 import { Worker, type MessagePort } from 'node:worker_threads';
 import { relayLogEntry, sentenceOf, threadEntry, type Config } from '@tdnode/common';
-import type { Dnode } from '@tdnode/dnode';
-import type { MetricsSource, ReadyProbe } from '@tdnode/http';
-import type { ProtocolCounts } from '@tdnode/protocols';
-import type { Monitor } from '@tdnode/monitor';
 import {
-  RemoteDnodeOperations,
-  ThreadCalls,
-  registerDnodeOperations,
-  registerMnodeCalls,
-  registerVnodeCalls,
-  type Call,
-  type CertificateFiles,
-  type FragmentStream,
-  type Parcel,
-  type TlsPem,
-} from '@tdnode/rpc';
+  clientOf,
+  operationCalls,
+  serve,
+  serveVnodes,
+  type ResponseStream,
+  type Service,
+} from '@tdnode/contracts';
+import { serveMnode, type Dnode } from '@tdnode/dnode';
+import type { MetricsSource, ReadyProbe } from '@tdnode/http';
+import type { Monitor } from '@tdnode/monitor';
+import type { ProtocolCounts } from '@tdnode/protocols';
+import { ThreadCalls, type CertificateFiles, type Parcel, type TlsPem } from '@tdnode/rpc';
 import type { QueryRoom, RoomShare, UseChoice, UseMemory } from '@tdnode/taosc';
 import type { MemoryGovernor } from '../memory-governor.ts';
 import type { AllWork } from './all-work.ts';
-import {
-  askMetrics,
-  askReady,
-  catalogNews,
-  closeDoor,
-  followCluster,
-  heldThread,
-  logLine,
-  openDoor,
-  report,
-  reportNow,
-  slowStatement,
-  useDatabase,
-} from './calls.ts';
+import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
 import { descriptorCopier, type CopyDescriptor } from './descriptors.ts';
 
@@ -76,6 +60,8 @@ export interface DoorData {
   readonly connections: SharedArrayBuffer;
   /** See `EngineVisits`. */
   readonly solitude: SharedArrayBuffer;
+  /** See `sharedLevel`. */
+  readonly featureLevel: SharedArrayBuffer;
 }
 
 /** Main thread → door. */
@@ -94,7 +80,7 @@ export type ToDoor =
 
 interface Door {
   readonly worker: Worker;
-  readonly calls: ThreadCalls;
+  readonly calls: Service<typeof workerCalls>;
   /** Whether it takes connections. */
   isOpen: boolean;
 }
@@ -151,9 +137,7 @@ export class DoorThreads {
   async reported(): Promise<void> {
     const doors = Array.from(this.#doors.values()).filter(({ isOpen }) => isOpen);
     // A door that ends meanwhile has nothing more to say.
-    await Promise.all(
-      doors.map(({ calls }) => calls.call('', reportNow, undefined).catch(() => undefined)),
-    );
+    await Promise.all(doors.map(({ calls }) => calls.reportNow().catch(() => undefined)));
   }
 
   /** Open connections of each door. */
@@ -186,8 +170,7 @@ export class DoorThreads {
     await Promise.all(
       Array.from(this.#doors.values(), async ({ worker, calls, isOpen }) => {
         const late = new Promise<void>((resolve) => setTimeout(resolve, CLOSE_MS).unref());
-        if (isOpen)
-          await Promise.race([calls.call('', closeDoor, undefined).catch(() => undefined), late]);
+        if (isOpen) await Promise.race([calls.close().catch(() => undefined), late]);
         await worker.terminate();
       }),
     );
@@ -209,27 +192,28 @@ export class DoorThreads {
       ledger,
       connections,
       solitude,
+      featureLevel: dnode.features.shared,
     };
     const worker = new Worker(threadEntry(new URL('./door-thread.js', import.meta.url)), {
       workerData,
       execArgv: [],
     });
-    const calls = new ThreadCalls({
+    const channel = new ThreadCalls({
       post: (parcels, transfer) => {
         const message: ToDoor = { kind: 'parcels', parcels };
         worker.postMessage(message, transfer as ArrayBuffer[]);
       },
       soon: (task) => void setImmediate(task),
     });
-    const door: Door = { worker, calls, isOpen: false };
+    const door: Door = { worker, calls: clientOf(workerCalls, channel), isOpen: false };
     this.#doors.set(index, door);
-    worker.on('message', (parcels: readonly Parcel[]) => calls.receive(parcels));
-    const stopServing = this.#serve(index, door);
+    worker.on('message', (parcels: readonly Parcel[]) => channel.receive(parcels));
+    const stopServing = this.#serve(index, door, channel);
     const stopVisits = dnode.visits.admit(index, (engine, engines, port) => {
       const message: ToDoor = { kind: 'engine', engine, engines, port };
       worker.postMessage(message, [port]);
     });
-    const leaveList = this.#options.work.add(new RemoteDnodeOperations(calls, () => ''));
+    const leaveList = this.#options.work.add(clientOf(operationCalls, channel));
     let cause: unknown;
     worker.on('error', (error) => (cause = error));
     worker.on('exit', () => {
@@ -239,11 +223,11 @@ export class DoorThreads {
       stopServing();
       stopVisits();
       leaveList();
-      calls.end('the HTTP worker has exited');
+      channel.end('the HTTP worker has exited');
       if (!this.#isClosing) this.#startAnew(index, cause);
     });
-    for (const choice of this.#options.use.choices()) void notify(door, useDatabase, choice);
-    calls.call('', openDoor, undefined).then(
+    for (const choice of this.#options.use.choices()) void applied(door, door.calls.use(choice));
+    door.calls.open().then(
       () => (door.isOpen = true),
       () => undefined, // it has ended, and says so there
     );
@@ -261,36 +245,31 @@ export class DoorThreads {
   }
 
   /** Answers what the door asks; returns the way to stop that. */
-  #serve(index: number, door: Door): () => void {
-    const { calls } = door;
+  #serve(index: number, door: Door, channel: ThreadCalls): () => void {
     const { dnode, monitor, work, use, setVariable, isReady, metrics, follow } = this.#options;
-    const stop = registerMnodeCalls(calls, dnode.mnode, {
-      demandMaster: () => undefined, // whoever leads is asked
-      tell: (news) => dnode.mnode.trackDelivery(notify(door, catalogNews, news)),
+    serveVnodes(channel, dnode.vnodes);
+    serve(channel, operationCalls, work.operations(setVariable));
+    serve(channel, mainCalls, {
+      report: ({ statements, ...counts }) => {
+        monitor.meter.add(statements);
+        this.#count(counts);
+      },
+      slowStatement: (event) => monitor.noteSlow(event),
+      heldThread: (piece) => monitor.held.note(piece),
+      log: (entry) => relayLogEntry(monitor.logger, entry),
+      use: async (choice) => {
+        use.learn(choice);
+        await this.#tellChoice(choice, index);
+      },
+      ready: () => isReady(),
+      metrics: ({ user }) => metrics()(user),
+      follow: ({ user }) => linesOf((signal) => follow(user, signal)),
     });
-    registerVnodeCalls(calls, dnode.vnodes);
-    const operations = {
-      work: () => work.list(),
-      kill: (_dnodeId: number, target: Parameters<AllWork['kill']>[0]) => work.kill(target),
-      setVariable: async (_dnodeId: number, name: string, value: string | undefined) =>
-        setVariable(name, value),
-    };
-    registerDnodeOperations(calls, operations, () => dnode.dnodeId);
-    calls.handle(report, async ({ statements, ...counts }) => {
-      monitor.meter.add(statements);
-      this.#count(counts);
+    return serveMnode(channel, {
+      current: () => dnode.mnode,
+      onChange: (listener) => dnode.mnode.onChange(listener),
+      push: (news) => dnode.mnode.trackDelivery(applied(door, door.calls.news(news))),
     });
-    calls.handle(slowStatement, async (event) => monitor.noteSlow(event));
-    calls.handle(heldThread, async (piece) => monitor.held.note(piece));
-    calls.handle(logLine, async (entry) => relayLogEntry(monitor.logger, entry));
-    calls.handle(useDatabase, async (choice) => {
-      use.learn(choice);
-      await this.#tellChoice(choice, index);
-    });
-    calls.handle(askReady, () => isReady());
-    calls.handle(askMetrics, ({ user }) => metrics()(user));
-    calls.handleStream(followCluster, ({ user }) => linesOf((signal) => follow(user, signal)));
-    return stop;
   }
 
   #count(counts: ProtocolCounts & { readonly refusedLogins: number }): void {
@@ -307,21 +286,21 @@ export class DoorThreads {
   /** Tells all doors but the one where it was made; resolves when those know it that have clients. */
   async #tellChoice(choice: UseChoice, maker: number | undefined): Promise<void> {
     const others = [...this.#doors].filter(([index]) => index !== maker);
-    await Promise.all(others.map(([, door]) => notify(door, useDatabase, choice)));
+    await Promise.all(others.map(([, door]) => applied(door, door.calls.use(choice))));
   }
 }
 
 /**
- * Sends a change to a worker, and resolves when none of its clients can see the old state: once it has applied the change, or has
+ * Resolves when none of a worker's clients can see the state before a change: once it has applied the change, or has
  * exited. A worker that is still starting has no clients.
  */
-function notify<Q>({ calls, isOpen }: Door, call: Call<Q, void>, change: Q): Promise<void> {
-  const applied = calls.call('', call, change).catch(() => undefined);
-  return isOpen ? applied : Promise.resolve();
+function applied({ isOpen }: Door, change: Promise<void>): Promise<void> {
+  const settled = change.catch(() => undefined);
+  return isOpen ? settled : Promise.resolve();
 }
 
 /** Lines as a stream of bytes, which ends when its reader goes. */
-function linesOf(lines: (signal: AbortSignal) => AsyncIterable<string>): FragmentStream {
+function linesOf(lines: (signal: AbortSignal) => AsyncIterable<string>): ResponseStream {
   const controller = new AbortController();
   return {
     cancel: () => controller.abort(),

@@ -1,7 +1,7 @@
 /** Carries out a pending password reset with ordinary statements, which the mnode master commits to its replicated log. */
 import { ROOT_USER, sentenceOf, vectorValue, type FileSystem, type Logger } from '@tdnode/common';
+import type { AdminResult, MnodeService, Session } from '@tdnode/contracts';
 import { writeHash, type PasswordHash } from '@tdnode/mnode';
-import type { AdminResult, MnodeService, Session } from '@tdnode/rpc';
 import { readResetRequest, removeResetRequest } from './request.ts';
 
 type Mnode = Pick<MnodeService, 'execute'>;

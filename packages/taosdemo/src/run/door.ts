@@ -1,5 +1,5 @@
 /** How statements reach the cluster: by serverPort (`taosc`) or by REST. Every statement may be sent twice. */
-import type { AnswerRows } from '@tdnode/rpc';
+import type { AnswerRows } from '@tdnode/client';
 
 /** A way in. */
 export interface Door {

@@ -1,15 +1,16 @@
 /** The way into the cluster that a job names: all dnodes behind one host and port. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import path from 'node:path';
+import { ClusterClient, answerRows, type AnswerRows } from '@tdnode/client';
 import { parseConfig, readHostDefaults, systemClock } from '@tdnode/common';
-import { ClusterClient, answerRows, loadClientTls, type AnswerRows } from '@tdnode/rpc';
-import type { Connection, Interface } from '../job.ts';
+import { loadClientTls } from '@tdnode/rpc';
 import { JobError } from '../job-error.ts';
+import type { Connection, Interface } from '../job.ts';
 import type { Terminal } from '../report/terminal.ts';
 import type { Door } from './door.ts';
 import { RestDoor } from './rest-door.ts';
 import { RpcDoor } from './rpc-door.ts';
 import { pause } from './workers.ts';
+import path from 'node:path';
 
 /** Both ways in; the second is made when it is first asked for. */
 export interface Doors {

@@ -1,8 +1,8 @@
 /** A query run: statements again and again, by so many workers, with their rate and latencies. */
 import { createWriteStream, type WriteStream } from 'node:fs';
-import type { AnswerRows } from '@tdnode/rpc';
-import type { QueryJob, QueryStatement } from '../job.ts';
+import type { AnswerRows } from '@tdnode/client';
 import { JobError } from '../job-error.ts';
+import type { QueryJob, QueryStatement } from '../job.ts';
 import { Latencies } from '../report/latencies.ts';
 import type { Door } from './door.ts';
 import type { Run } from './run.ts';

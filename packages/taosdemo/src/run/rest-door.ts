@@ -1,7 +1,7 @@
 /** Statements by `/rest/sql` of all dnodes, serverPort + 11. A dnode that does not answer is passed over. */
 import { Agent, request } from 'node:http';
+import type { AnswerRows, AnswerValue } from '@tdnode/client';
 import { ErrorCode, TaosError, type SqlType } from '@tdnode/common';
-import type { AnswerRows, AnswerValue } from '@tdnode/rpc';
 import type { Connection } from '../job.ts';
 import type { Door } from './door.ts';
 

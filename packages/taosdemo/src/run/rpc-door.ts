@@ -1,5 +1,5 @@
 /** Statements over serverPort of all dnodes. */
-import { answerRows, type AnswerRows, type ClusterClient } from '@tdnode/rpc';
+import { answerRows, type AnswerRows, type ClusterClient } from '@tdnode/client';
 import type { Door } from './door.ts';
 
 /** See the head of this file. */

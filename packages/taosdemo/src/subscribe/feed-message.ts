@@ -1,6 +1,6 @@
 /** The lines of `/rest/subscribe`, with values as the SQL client returns them. Pure. */
+import type { AnswerRows, AnswerValue } from '@tdnode/client';
 import { SqlType } from '@tdnode/common';
-import type { AnswerRows, AnswerValue } from '@tdnode/rpc';
 
 /** One line; see docs/protocol/subscribe.md. */
 export type FeedMessage =

@@ -1,9 +1,9 @@
 /** One subscription as TDengine 2.1 has it: without stored progress, it delivers the stored rows and then the new ones. */
 import { appendFileSync } from 'node:fs';
+import type { AnswerRows } from '@tdnode/client';
 import { TaosError } from '@tdnode/common';
-import type { AnswerRows } from '@tdnode/rpc';
-import type { SubscribeJob, SubscriptionSet } from '../job.ts';
 import { JobError } from '../job-error.ts';
+import type { SubscribeJob, SubscriptionSet } from '../job.ts';
 import { resultLine } from '../run/query-job.ts';
 import type { Run } from '../run/run.ts';
 import { feedMessages } from './feed-stream.ts';

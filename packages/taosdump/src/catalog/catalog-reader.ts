@@ -1,5 +1,5 @@
 /** How a server's `show` and `describe` results are read. */
-import { answerRows, type AnswerValue, type ClusterClient } from '@tdnode/rpc';
+import { answerRows, type AnswerValue, type ClusterClient } from '@tdnode/client';
 import { printName } from '@tdnode/sql';
 
 /** A row by its column names in lower case. */

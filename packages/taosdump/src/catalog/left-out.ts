@@ -1,7 +1,7 @@
 /**
  * What a dump cannot hold: tables whose vgroup has no copy that can be reached. It is said, and the rest is saved.
  */
-import { answerRows, type AnswerValue, type ClusterClient } from '@tdnode/rpc';
+import { answerRows, type AnswerValue, type ClusterClient } from '@tdnode/client';
 import { printName } from '@tdnode/sql';
 import type { DatabaseDef } from '../format/manifest.ts';
 

@@ -1,6 +1,6 @@
 /** Continuous queries: read from the cluster for a dump, and taken up again by a restore. */
+import { answerRows, type ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { answerRows, type ClusterClient } from '@tdnode/rpc';
 import {
   parseStatement,
   printName,

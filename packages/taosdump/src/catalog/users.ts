@@ -4,8 +4,8 @@
  */
 import * as fs from 'node:fs';
 import path from 'node:path';
+import { answerRows, type ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { answerRows, type ClusterClient } from '@tdnode/rpc';
 import { parseStatement, printName } from '@tdnode/sql';
 import type { DumpFolder, DumpScope } from '../format/manifest.ts';
 

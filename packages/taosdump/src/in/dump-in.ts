@@ -1,5 +1,5 @@
 /** A restore: schemas, child tables, rows, continuous queries and users. Every step may be repeated. */
-import type { ClusterClient } from '@tdnode/rpc';
+import type { ClusterClient } from '@tdnode/client';
 import type { InCommand } from '../arguments.ts';
 import { restoreStreams } from '../catalog/streams.ts';
 import { restoreUsers } from '../catalog/users.ts';

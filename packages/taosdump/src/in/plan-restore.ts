@@ -1,4 +1,5 @@
 /** Works out how the cluster must change to take a dump, and finds what would lose or change a value. Changes nothing. */
+import type { ClusterClient } from '@tdnode/client';
 import {
   COLUMNS_MAX,
   ROW_BYTES_MAX,
@@ -7,7 +8,6 @@ import {
   rowBytes,
   type Precision,
 } from '@tdnode/common';
-import type { ClusterClient } from '@tdnode/rpc';
 import { printName, printTableName } from '@tdnode/sql';
 import { declared } from '../catalog/schema-sql.ts';
 import type { ColumnDef } from '../format/cell.ts';

@@ -1,6 +1,7 @@
 /** Writes the rows of a dump into tables that exist, and skips the files that an interrupted restore has finished. */
 import * as fs from 'node:fs';
-import type { ClusterClient, RowWrite, RowsWritten } from '@tdnode/rpc';
+import type { ClusterClient } from '@tdnode/client';
+import type { RowWrite, RowsWritten } from '@tdnode/contracts';
 import type { InCommand } from '../arguments.ts';
 import { DumpError } from '../dump-error.ts';
 import { checkedGroups } from '../format/checked-groups.ts';

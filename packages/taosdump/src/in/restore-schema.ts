@@ -1,6 +1,6 @@
 /** Creates and extends the databases and tables of a restore, once it is known that they will hold every value. */
+import type { ClusterClient } from '@tdnode/client';
 import { TaosError } from '@tdnode/common';
-import type { ClusterClient } from '@tdnode/rpc';
 import { DumpError } from '../dump-error.ts';
 import { planRestore, type Planning, type RestorePlan, type SchemaPlan } from './plan-restore.ts';
 

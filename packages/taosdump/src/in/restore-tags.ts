@@ -1,9 +1,10 @@
 /** Creates the child tables of a supertable with their tags, and completes the tags of those that exist. */
+import type { ClusterClient } from '@tdnode/client';
 import { SqlType, varbinaryText, type TagValue } from '@tdnode/common';
-import type { ClusterClient, RowSetTable } from '@tdnode/rpc';
+import type { RowSetTable } from '@tdnode/contracts';
 import { printName, printTableName } from '@tdnode/sql';
-import { isSameCell, type Cell, type ColumnDef } from '../format/cell.ts';
 import { rowSizes } from '../format/cell-vectors.ts';
+import { isSameCell, type Cell, type ColumnDef } from '../format/cell.ts';
 import { checkedGroups } from '../format/checked-groups.ts';
 import { converterOf } from '../format/convert-cell.ts';
 import type { Dump } from '../format/dump.ts';

@@ -1,5 +1,5 @@
 import { SqlType, vectorValue } from '@tdnode/common';
-import type { RowWrite } from '@tdnode/rpc';
+import type { RowWrite } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { RowSender, RowTally } from './row-sender.ts';
 

@@ -1,5 +1,5 @@
 /** One file of rows: table after table, with its rows counted and summed. What breaks off is begun again. */
-import { NetworkError } from '@tdnode/rpc';
+import { NetworkError } from '@tdnode/contracts';
 import { CsvFile } from '../format/csv-file.ts';
 import { DataFile } from '../format/parquet-writer.ts';
 import { TableDigest } from '../format/table-digest.ts';

@@ -2,8 +2,8 @@
  * A table's rows from the cluster, in the order of their times. One select of one table reads from one cursor, which sees
  * the rows that were there when it was opened and no later ones: what comes is the table at one moment.
  */
+import { answerRows, type ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
-import { answerRows, type ClusterClient } from '@tdnode/rpc';
 import { printName, printTableName } from '@tdnode/sql';
 import { LostTables } from '../catalog/left-out.ts';
 import { DumpError } from '../dump-error.ts';

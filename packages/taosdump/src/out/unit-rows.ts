@@ -2,7 +2,7 @@
  * The rows of a file's tables, table after table. Small child tables are asked for together, since a statement costs more than
  * their rows; large ones one by one. Either way each table is read by one cursor, and so at one moment.
  */
-import { answerRows, type ClusterClient } from '@tdnode/rpc';
+import { answerRows, type ClusterClient } from '@tdnode/client';
 import { SqlType } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import { cellsOf, type Cell, type ColumnDef } from '../format/cell.ts';

@@ -1,5 +1,5 @@
 /** Where a dump reads from: a TDnode cluster over RPC, or a server's REST API. */
-import type { ClusterClient } from '@tdnode/rpc';
+import type { ClusterClient } from '@tdnode/client';
 import { clusterCatalog, type CatalogReader } from '../catalog/catalog-reader.ts';
 import { findLost, type LostTables } from '../catalog/left-out.ts';
 import { readStreams } from '../catalog/streams.ts';

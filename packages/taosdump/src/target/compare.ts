@@ -2,8 +2,8 @@
  * Compares tables of the cluster with the files of a dump. The cluster's values are converted back to the dump's types, precision
  * and column order, and summed in the same way. Columns that the dump lacks and rows older than `keep` are not compared.
  */
+import type { ClusterClient } from '@tdnode/client';
 import { ticksPerSecond, type Precision } from '@tdnode/common';
-import type { ClusterClient } from '@tdnode/rpc';
 import { printName } from '@tdnode/sql';
 import { clusterCatalog } from '../catalog/catalog-reader.ts';
 import { keepOf } from '../catalog/read-catalog.ts';

@@ -1,6 +1,6 @@
 /** What the cluster has under the names of a dump. */
+import type { ClusterClient } from '@tdnode/client';
 import type { Precision } from '@tdnode/common';
-import type { ClusterClient } from '@tdnode/rpc';
 import { printName } from '@tdnode/sql';
 import { clusterCatalog } from '../catalog/catalog-reader.ts';
 import { describe, keepDays } from '../catalog/read-catalog.ts';

@@ -83,6 +83,17 @@ test('pure folders know no disk, clock, luck, socket or timer', () => {
   expect(wrong).toEqual([]);
 });
 
+test('a switch over statements or types has no default, so the lint finds a case that is left out', () => {
+  const switches = /^( *)switch \((.*)\) \{\n([\s\S]*?)\n\1\}/gm;
+  const wrong = productive.flatMap((file) =>
+    [...file.text.matchAll(switches)]
+      .filter(([, , subject, body]) => /^statement\./.test(subject) || /case SqlType\./.test(body))
+      .filter(([, indent, , body]) => body.includes(`\n${indent}  default:`))
+      .map(([, , subject]) => `${file.path}: switch (${subject})`),
+  );
+  expect(wrong).toEqual([]);
+});
+
 test('no JSON between parser and disk', () => {
   const wrong = productive.filter(
     (file) =>
@@ -100,8 +111,9 @@ test('every file opens with what it is', () => {
 });
 
 test('every export says what it is', () => {
+  // A type that is derived from a declaration is described there.
   const bare =
-    /(?<!\*\/)\nexport (?:abstract |async )*(?:function\*?|const|class|interface|type) \w+/g;
+    /(?<!\*\/)\nexport (?:abstract |async )*(?:function\*?|const|class|interface|type) \w+\b(?! = (?:TypeOf|ObjectOf|Member|RequestOf|Service)<)/g;
   const wrong = productive
     .filter((file) => DOCUMENTED.has(file.package) && !/\.bench\./.test(file.path))
     .flatMap((file) => [...file.text.matchAll(bare)].map(([at]) => `${file.path}: ${at.trim()}`));

@@ -1,4 +1,5 @@
 /** Digests of real vnodes in one thread: equal for equal contents whatever was flushed, and different otherwise. */
+import { decode } from '@tdnode/codec';
 import {
   ErrorCode,
   SqlType,
@@ -8,12 +9,12 @@ import {
   type VgId,
 } from '@tdnode/common';
 import {
-  decodeReplicaDigest,
   encodeChanges,
+  replicaDigest,
   type Change,
   type ReplicaDigest,
   type WriteKind,
-} from '@tdnode/rpc';
+} from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import {
@@ -48,14 +49,10 @@ async function openVgroup(replica: 1 | 3, options: Partial<DbOptions> = {}) {
   }
   const leader = replica === 1 ? cluster.node(1) : await cluster.master(VGROUP);
   const write = async ([kind, payload]: Write): Promise<number> =>
-    (await cluster.wait(leader.client.write(VGROUP, kind, payload))).version;
+    (await cluster.wait(leader.client.vnodes.write(VGROUP, kind, payload))).version;
   const read = async ({ id, client }: TestNode, version: number): Promise<ReplicaDigest> => {
-    for await (const batch of client.query(
-      VGROUP,
-      { kind: 'digest', dnodeId: id, version },
-      version,
-    ))
-      if (batch.length > 0) return decodeReplicaDigest(batch);
+    for await (const batch of client.vnodes.digest({ vgId: VGROUP, dnodeId: id, version }))
+      if (batch.length > 0) return decode(replicaDigest, batch);
     throw new Error('the stream ended without a digest');
   };
   await write(['change', createMeters([7, 8, 9])]);
@@ -171,6 +168,8 @@ test('a WAL with digest records is replayed', async () => {
   const before = await digest(await mark());
   cluster.kill(1);
   const node = await cluster.start(1);
-  const { version } = await cluster.wait(node.client.write(VGROUP, 'digest', new Uint8Array(0)));
+  const { version } = await cluster.wait(
+    node.client.vnodes.write(VGROUP, 'digest', new Uint8Array(0)),
+  );
   expect(await digest(version, node)).toEqual(before);
 });

@@ -1,11 +1,12 @@
 /**
- * Computes the digest of a read view, as a query fragment that yields between small steps.
+ * Computes the digest of a read view, as a stream that yields between small steps.
  *
  * It covers what queries can see: current schemas, live tables, their current tags, and their rows after duplicates and deletes
  * are resolved. Tids, dropped columns and the split between memtables and files do not count.
  */
+import { encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, type Clock, type Column } from '@tdnode/common';
-import { encodeReplicaDigest, type DigestRequest, type ReplicaDigest } from '@tdnode/rpc';
+import { replicaDigest, type DigestRequest, type ReplicaDigest } from '@tdnode/contracts';
 import type { CursorSpec } from '@tdnode/tsdb';
 import { findTag } from '../meta/tag-codec.ts';
 import type { ReadView, ReadViews, SchemaView } from './read-views.ts';
@@ -23,7 +24,7 @@ const encoder = new TextEncoder();
 /** Answers a request. Throws CorruptionError for a damaged file, and VND_NOT_SYNCED if there is no view of that version. */
 export function* runDigest(
   views: ReadViews,
-  { version }: DigestRequest,
+  { version }: Pick<DigestRequest, 'version'>,
   clock: Clock,
 ): Generator<Uint8Array | undefined> {
   const view = views.take(version);
@@ -45,7 +46,7 @@ export function* runDigest(
       }
       yield undefined;
     }
-    yield encodeReplicaDigest(scan.digest);
+    yield encode(replicaDigest, scan.digest);
   } finally {
     view.store.close();
   }

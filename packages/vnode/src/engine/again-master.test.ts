@@ -1,6 +1,6 @@
 /** A master that is deposed, gets its successor's files, and becomes master again, answers writes as any other. */
 import type { VgId } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -16,10 +16,10 @@ test('writes are answered after mastership, files of the successor, and mastersh
   const begin = cluster.clock.now() - 1e6;
   const write = async (node: TestNode, value: number): Promise<void> => {
     const row = submitMeters([{ uid: 7, rows: [[begin + value, value]] }]);
-    await cluster.wait(node.client.write(two, 'submit', row), 1000);
+    await cluster.wait(node.client.vnodes.write(two, 'submit', row), 1000);
   };
   const first = await cluster.master(two);
-  await cluster.wait(first.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(first.client.vnodes.write(two, 'change', createMeters([7])));
   await cluster.advance(500);
   for (const id of IDS) if (id !== first.id) cluster.cut(first.id, id);
   // Acknowledged alone, while nobody can know that the cable was pulled: higher versions than the successor's files.
@@ -28,7 +28,7 @@ test('writes are answered after mastership, files of the successor, and mastersh
   let second: TestNode | undefined;
   for (const id of IDS) {
     const node = cluster.node(id);
-    const { replication } = await cluster.wait(node.client.stats(two));
+    const { replication } = await cluster.wait(node.client.vnodes.stats({ vgId: two }));
     if (node !== first && replication?.role === 'master') second = node;
   }
   await write(second!, 1);

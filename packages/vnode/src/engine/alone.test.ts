@@ -21,7 +21,7 @@ class Alone {
     const { cluster } = alone;
     alone.node = await cluster.start(1);
     await cluster.wait(alone.node.client.create(metersConfig(options)));
-    await cluster.wait(alone.node.client.write(two, 'change', createMeters([7])));
+    await cluster.wait(alone.node.client.vnodes.write(two, 'change', createMeters([7])));
     return alone;
   }
 
@@ -29,7 +29,7 @@ class Alone {
   async insert(): Promise<boolean> {
     const value = this.#next++;
     const rows = [[this.cluster.clock.now() - 1e6 + value, value]] as const;
-    const written = this.node.client.write(two, 'submit', submitMeters([{ uid: 7, rows }]));
+    const written = this.node.client.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }]));
     const isKept = await this.cluster.wait(written).then(
       () => true,
       () => false,

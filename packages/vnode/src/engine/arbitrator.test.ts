@@ -3,7 +3,7 @@
  * engines in one thread, a clock and a network of the test's own.
  */
 import { ErrorCode, replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { ARBITRATOR } from '@tdnode/sync';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
@@ -29,7 +29,7 @@ async function group(
     await cluster.wait(node.client.create(config(ids, { quorum })));
   }
   const master = await cluster.master(two);
-  await cluster.wait(master.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
   await cluster.advance(1000);
   return { master, other: cluster.node(master.id === 1 ? 2 : 1) };
 }
@@ -47,11 +47,11 @@ let at = 0;
 
 async function write(cluster: TestCluster, node: TestNode, value: number): Promise<void> {
   const rows = [{ uid: 7, rows: [[cluster.clock.now() - 1e6 + at++, value] as const] }];
-  await cluster.wait(node.client.write(two, 'submit', submitMeters(rows)));
+  await cluster.wait(node.client.vnodes.write(two, 'submit', submitMeters(rows)));
 }
 
 async function roleOf(cluster: TestCluster, node: TestNode): Promise<string | undefined> {
-  return (await cluster.wait(node.client.stats(two))).replication?.role;
+  return (await cluster.wait(node.client.vnodes.stats({ vgId: two }))).replication?.role;
 }
 
 test('quorum 1: whoever is left leads and takes writes, which the other gets when it is back', async () => {
@@ -65,7 +65,7 @@ test('quorum 1: whoever is left leads and takes writes, which the other gets whe
   const back = await cluster.start(master.id);
   await cluster.advance(LONG_MS);
   expect(await roleOf(cluster, back)).toBe('slave');
-  const { version } = await cluster.wait(other.client.stats(two));
+  const { version } = await cluster.wait(other.client.vnodes.stats({ vgId: two }));
   expect(await cluster.values(back, two, version)).toEqual([1, 2]);
 });
 
@@ -106,7 +106,8 @@ test('a master that is cut off stops, the other leads: never both', async () => 
     const roles = [await roleOf(cluster, master), await roleOf(cluster, other)];
     const terms = await Promise.all(
       [master, other].map(
-        async ({ client }) => (await cluster.wait(client.stats(two))).replication?.term,
+        async ({ client }) =>
+          (await cluster.wait(client.vnodes.stats({ vgId: two }))).replication?.term,
       ),
     );
     if (roles.every((role) => role === 'master')) expect(terms[0]).not.toBe(terms[1]);
@@ -115,7 +116,7 @@ test('a master that is cut off stops, the other leads: never both', async () => 
   await write(cluster, other, 2);
   cluster.heal();
   await cluster.advance(LONG_MS);
-  const { version } = await cluster.wait(other.client.stats(two));
+  const { version } = await cluster.wait(other.client.vnodes.stats({ vgId: two }));
   expect(await cluster.values(master, two, version)).toEqual([2]);
 });
 

@@ -1,9 +1,15 @@
 /** What one thread has asked an engine and has no whole answer to yet: calls, and the rows of queries. */
-import { ErrorCode, InFlightMap, TaosError, type VgId } from '@tdnode/common';
-import { packFragment } from '../packed-fragment.ts';
+import { ErrorCode, InFlightMap, TaosError, nameOfWork } from '@tdnode/common';
+import type { EngineMethod, EngineRead, EngineRequest, EngineResponse } from './engine-calls.ts';
 import { FragmentReader } from './fragment-reader.ts';
 import type { EnginePort } from './port.ts';
-import { ASKERS, fromWire, type FromEngine, type ToEngine } from './protocol.ts';
+import {
+  ASKERS,
+  fromWire,
+  type CallMessage,
+  type FromEngine,
+  type ReadMessage,
+} from './protocol.ts';
 
 interface PendingCall {
   readonly resolve: (value: unknown) => void;
@@ -31,28 +37,26 @@ export class Asked {
     return this.#streams.size;
   }
 
-  /** A call to be sent, and its answer. */
-  call(message: Omit<Extract<ToEngine, { kind: 'call' }>, 'kind' | 'call'>): {
-    readonly question: Extract<ToEngine, { kind: 'call' }>;
-    readonly answer: Promise<unknown>;
-  } {
+  /** A call to be sent, and its response. */
+  call<K extends EngineMethod>(
+    method: K,
+    request: EngineRequest<K>,
+  ): { readonly question: CallMessage; readonly answer: Promise<EngineResponse<K>> } {
     const call = (this.#lastId += ASKERS);
     const answer = new Promise((resolve, reject) => this.#calls.set(call, { resolve, reject }));
-    return { question: { kind: 'call', call, ...message }, answer };
+    const question: CallMessage = { kind: 'call', call, method, request };
+    return { question, answer: answer as Promise<EngineResponse<K>> };
   }
 
-  /** A query to be sent by `port`, and the reader of its rows. `name`: of the statement that it is part of. */
-  query(
+  /** A stream to be opened through `port`, and its reader. It is named after the statement that this thread is working on. */
+  read(
     port: EnginePort,
-    what: { readonly vgId: VgId; readonly fragment: object; readonly atLeast: number | undefined },
-    name: string,
-  ): { readonly question: Extract<ToEngine, { kind: 'query' }>; readonly reader: FragmentReader } {
+    read: EngineRead,
+  ): { readonly question: ReadMessage; readonly reader: FragmentReader } {
     const stream = (this.#lastId += ASKERS);
     const reader = new FragmentReader(stream, port, () => void this.#streams.take(stream));
     this.#streams.set(stream, reader);
-    const { vgId, atLeast } = what;
-    const fragment = packFragment(what.fragment);
-    return { question: { kind: 'query', stream, vgId, fragment, atLeast, name }, reader };
+    return { question: { kind: 'read', stream, name: nameOfWork(), ...read }, reader };
   }
 
   /** Rows, or the answer to a call. */

@@ -3,7 +3,7 @@
  * gets the files that it has not. All is scaled by 64: log segments of 1 MiB, files over a wire of 1 MB/s.
  */
 import { replicaIdOf, seededRandom, type DbOptions, type VgId } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -54,19 +54,19 @@ test('a replica that is added while rows come in is a voter after one copy; late
   const cluster = new TestCluster(undefined, SEGMENT_BYTES);
   const source = await cluster.start(1);
   await cluster.wait(source.client.create(config([1])));
-  await cluster.wait(source.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(source.client.vnodes.write(two, 'change', createMeters([7])));
   const random = seededRandom(1);
   let at = cluster.clock.now() - 30 * DAY_MS;
   const insert = async (count: number): Promise<void> => {
     const rows = Array.from({ length: count }, () => [at++, random.next()] as const);
-    await cluster.wait(source.client.write(two, 'submit', submitMeters([{ uid: 7, rows }])));
+    await cluster.wait(source.client.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }])));
   };
   for (let i = 0; i < 40; i++) {
     await insert(10_000);
     await cluster.advance(20);
   }
   await cluster.wait(source.client.flush(two));
-  const { fileBytes } = await cluster.wait(source.client.stats(two));
+  const { fileBytes } = await cluster.wait(source.client.vnodes.stats({ vgId: two }));
 
   // Other partitions from here on: the files of the first one stay as they are.
   at = cluster.clock.now() - 15 * DAY_MS;
@@ -78,7 +78,7 @@ test('a replica that is added while rows come in is a voter after one copy; late
     .changeMembers(two, { kind: 'addLearner', replicaId: id })
     .catch(() => undefined);
   const isThere = async (): Promise<boolean> => {
-    const { replication } = await cluster.wait(source.client.stats(two));
+    const { replication } = await cluster.wait(source.client.vnodes.stats({ vgId: two }));
     return replication!.members.voters.includes(id);
   };
   const begin = cluster.clock.monotonic();
@@ -96,7 +96,7 @@ test('a replica that is added while rows come in is a voter after one copy; late
   expect(took).toBeLessThan((3 * fileBytes) / WIRE_BYTES_PER_MS);
 
   const versionOf = async ({ client }: TestNode): Promise<number> =>
-    (await cluster.wait(client.stats(two))).version;
+    (await cluster.wait(client.vnodes.stats({ vgId: two }))).version;
   while ((await versionOf(target)) < (await versionOf(source))) {
     wire.deliver();
     await cluster.advance(10);
@@ -116,7 +116,7 @@ test('a replica that is added while rows come in is a voter after one copy; late
     again.deliver();
     await cluster.advance(10);
   }
-  const { fileBytes: all } = await cluster.wait(source.client.stats(two));
+  const { fileBytes: all } = await cluster.wait(source.client.vnodes.stats({ vgId: two }));
   expect(again.offers.size).toBe(1);
   expect(again.bulkBytes).toBeLessThan(1.1 * (all - fileBytes));
 });

@@ -1,6 +1,6 @@
 /** A vnode's side of the mnode's change stream. */
 import { silentLogger, type VgId } from '@tdnode/common';
-import { encodeChanges, joinChanges, type Change } from '@tdnode/rpc';
+import { encodeChanges, joinChanges, type Change } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
@@ -27,14 +27,16 @@ test.each([[[1]], [[1, 2, 3]]])(
   'what replicas %j have answered survives a power cut of all',
   async (ids) => {
     const cluster = await group(ids);
-    await cluster.wait(cluster.node(1).client.write(two, 'change', numbered(0, 4, 7)));
+    await cluster.wait(cluster.node(1).client.vnodes.write(two, 'change', numbered(0, 4, 7)));
     for (const id of ids) {
       cluster.kill(id);
       cluster.node(id).fs = cluster.node(id).fs.crash({ data: 'drop', names: 'drop' });
     }
     for (const id of ids) await cluster.start(id);
     const { client } = await cluster.master(two);
-    const { lastChange, tableUids } = await cluster.wait(client.catalog(two, true));
+    const { lastChange, tableUids } = await cluster.wait(
+      client.vnodes.catalog({ vgId: two, withTables: true }),
+    );
     expect([lastChange, ...tableUids]).toEqual([4, 7]);
   },
 );
@@ -42,14 +44,16 @@ test.each([[[1]], [[1, 2, 3]]])(
 test('a gap, a repetition and values without tags are refused, and nothing of them is logged', async () => {
   const cluster = await group([1]);
   const { client } = cluster.node(1);
-  const write = (payload: Uint8Array) => cluster.wait(client.write(two, 'change', payload));
+  const write = (payload: Uint8Array) => cluster.wait(client.vnodes.write(two, 'change', payload));
   const { version } = await write(numbered(0, 1, 7));
   await expect(write(numbered(2, 3, 8))).rejects.toMatchObject({ code: 0x060d });
   await expect(write(numbered(0, 1, 8))).rejects.toMatchObject({ code: 0x060d });
   const tables = [{ uid: 8, name: 'x', tags: [null, 1, 2] }];
   const surplus = encodeChanges([{ kind: 'createTables', schemaUid: METERS, tables }]);
   await expect(write(surplus)).rejects.toMatchObject({ code: 1536 });
-  expect((await cluster.wait(client.stats(two))).replication.lastVersion).toBe(version);
+  expect((await cluster.wait(client.vnodes.stats({ vgId: two }))).replication.lastVersion).toBe(
+    version,
+  );
 });
 
 test.each([1, Infinity])(

@@ -4,7 +4,7 @@
  * keeps for followers.
  */
 import { ErrorCode, replicaIdOf, silentLogger, type VgId } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -47,7 +47,7 @@ class Group {
       await cluster.wait(client.create(config(ids)));
     }
     const master = await cluster.master(two);
-    await cluster.wait(master.client.write(two, 'change', createMeters([7])));
+    await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
     await cluster.advance(1000);
     return { group, master };
   }
@@ -58,13 +58,15 @@ class Group {
         { length: ROWS },
         () => [1_600_000_000_000 + this.written, this.written++] as const,
       );
-      await this.cluster.wait(node.client.write(two, 'submit', submitMeters([{ uid: 7, rows }])));
+      await this.cluster.wait(
+        node.client.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }])),
+      );
     }
   }
 
   /** How many rows a dnode shows; a slave says up to which version of its master. */
   async rows(node: TestNode, master: TestNode): Promise<number> {
-    const { version } = await this.cluster.wait(master.client.stats(two));
+    const { version } = await this.cluster.wait(master.client.vnodes.stats({ vgId: two }));
     const values = await this.cluster.values(node, two, node === master ? undefined : version);
     return new Set(values).size;
   }
@@ -96,7 +98,7 @@ test('a master that cannot read a record back hands over to the slave that has i
     expect(await group.rows(cluster.node(id), successor)).toBe(group.written);
   expect(group.errors).toEqual([expect.stringContaining(`vgId:2, ${path}: version 3: `)]);
   // It put what it had into files, and is sound again.
-  const { replication, logRecords } = await cluster.wait(master.client.stats(two));
+  const { replication, logRecords } = await cluster.wait(master.client.vnodes.stats({ vgId: two }));
   expect(replication).toMatchObject({ role: 'slave', replicaId: master.id });
   expect(logRecords).toBeLessThan(WRITES);
   cluster.kill(master.id);
@@ -161,7 +163,7 @@ test('a slave that meets damage goes out of service, and is filled anew under an
   // A start does not take it for a torn end: the vgroup counts on what was there.
   cluster.kill(id);
   const { client } = await cluster.start(id);
-  await expect(cluster.wait(client.stats(two))).rejects.toMatchObject({
+  await expect(cluster.wait(client.vnodes.stats({ vgId: two }))).rejects.toMatchObject({
     code: ErrorCode.TDB_FILE_CORRUPTED,
   });
   // As the mnode does with a copy that reports damage.
@@ -186,7 +188,7 @@ test('damage that every replica has is found at the start: nobody serves, and al
   for (const id of [1, 2, 3]) flip(cluster.node(id), segmentOf(cluster.node(id)), 2000);
   for (const id of [1, 2, 3]) {
     const { client } = await cluster.start(id);
-    await expect(cluster.wait(client.stats(two))).rejects.toMatchObject({
+    await expect(cluster.wait(client.vnodes.stats({ vgId: two }))).rejects.toMatchObject({
       code: ErrorCode.TDB_FILE_CORRUPTED,
       detail: expect.stringMatching(/version \d+ was synced/) as string,
     });

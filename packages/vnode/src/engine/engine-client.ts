@@ -11,25 +11,22 @@ import {
   threadWatch,
   type Clock,
   type Logger,
-  type TagValue,
   type VgId,
 } from '@tdnode/common';
-import type {
-  FragmentStream,
-  ImageRequest,
-  MemberChange,
-  VnodeCatalog,
-  VnodeConfig,
-  VnodeService,
-  VnodeStats,
-  WriteKind,
-  WriteResult,
-} from '@tdnode/rpc';
+import {
+  imageCalls,
+  implement,
+  type ImageService,
+  type MemberChange,
+  type VnodeConfig,
+  type VnodeService,
+} from '@tdnode/contracts';
+import { vnodeMethods } from './engine-calls.ts';
 import { EngineHold, type EngineNews } from './engine-hold.ts';
 import { visitFrames } from './frame-run.ts';
 import type { Outbox } from './outbox.ts';
 import type { Scheduler, StartEngine } from './port.ts';
-import type { CallMethod, FromEngine, OpenedVnode, ReplicaFrame, RoleChange } from './protocol.ts';
+import type { FromEngine, OpenedVnode, ReplicaFrame, RoleChange } from './protocol.ts';
 
 /** What a client stands on. */
 export interface EngineClientServices {
@@ -45,7 +42,21 @@ export interface EngineClientServices {
 }
 
 /** See the head of this file. */
-export class EngineClient implements VnodeService {
+export class EngineClient {
+  /** The vnodes of this dnode. */
+  readonly vnodes: VnodeService = {
+    ...vnodeMethods((vgId) => this.#engine(vgId)),
+    write: (vgId, kind, payload) => {
+      const written = this.#engine(vgId).outbox.add(vgId, kind, payload);
+      this.#flushSoon();
+      return written;
+    },
+  };
+  /** Their images. */
+  readonly images: ImageService = implement(
+    imageCalls,
+    (_, method) => (request) => this.#engine(request.vgId).call(method, request),
+  );
   readonly #engines: readonly EngineHold[];
   readonly #services: EngineClientServices;
   readonly #opened: OpenedVnode[] = [];
@@ -112,31 +123,9 @@ export class EngineClient implements VnodeService {
     return this.#opened;
   }
 
-  write(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
-    const written = this.#engine(vgId).outbox.add(vgId, kind, payload);
-    this.#flushSoon();
-    return written;
-  }
-
-  query(vgId: VgId, fragment: object, atLeast?: number): FragmentStream {
-    return this.#engine(vgId).query(vgId, fragment, atLeast);
-  }
-
-  tids(vgId: VgId, uids: Float64Array): Promise<Uint32Array> {
-    return this.#call(vgId, 'tids', uids) as Promise<Uint32Array>;
-  }
-
-  tags(vgId: VgId, uid: number): Promise<readonly TagValue[] | undefined> {
-    return this.#call(vgId, 'tags', uid) as Promise<readonly TagValue[] | undefined>;
-  }
-
-  stats(vgId: VgId): Promise<VnodeStats> {
-    return this.#call(vgId, 'stats') as Promise<VnodeStats>;
-  }
-
   /** `life`: 0 is one of the first members, a later one joins a vgroup that is there (`replicas` names all then). */
   async create(config: VnodeConfig, life = 0): Promise<void> {
-    await this.#call(config.vgId, 'create', config, life);
+    await this.#engine(config.vgId).call('create', { config, life });
   }
 
   /**
@@ -144,7 +133,7 @@ export class EngineClient implements VnodeService {
    * Resolves when the change is committed (a transfer: under way). What is in force already is no error.
    */
   async changeMembers(vgId: VgId, change: MemberChange): Promise<void> {
-    await this.#call(vgId, 'changeMembers', change);
+    await this.#engine(vgId).call('changeMembers', { vgId, change });
   }
 
   /** Says which dnode this is; until then vnodes with replicas stay closed. */
@@ -177,24 +166,16 @@ export class EngineClient implements VnodeService {
   }
 
   async alter(config: VnodeConfig): Promise<void> {
-    await this.#call(config.vgId, 'alter', config);
+    await this.#engine(config.vgId).call('alter', config);
   }
 
   async drop(vgId: VgId): Promise<void> {
-    await this.#call(vgId, 'drop');
+    await this.#engine(vgId).call('drop', { vgId });
   }
 
-  async catalog(vgId: VgId, withTables: boolean): Promise<VnodeCatalog> {
-    return (await this.#call(vgId, 'catalog', withTables)) as VnodeCatalog;
-  }
-
+  /** Flushes what is final and blocks the engine meanwhile, as a stop does. For tests; statements use `vnodes.flush`. */
   async flush(vgId: VgId): Promise<void> {
-    await this.#call(vgId, 'flush');
-  }
-
-  /** An operation of `ImageService` on a vnode here. */
-  image(vgId: VgId, request: ImageRequest): Promise<unknown> {
-    return this.#call(vgId, 'image', request);
+    await this.#engine(vgId).call('flushNow', { vgId });
   }
 
   /** Before a planned end: hands masterships to other replicas; resolves when that is done, or came to nothing. */
@@ -217,7 +198,7 @@ export class EngineClient implements VnodeService {
 
   /** Resolves when the engine of that number has answered, in its turn. */
   async ping(engine: number): Promise<void> {
-    await this.#call(engine as VgId, 'ping');
+    await this.#engines[engine]!.call('ping', undefined);
   }
 
   #engine(vgId: VgId): EngineHold {
@@ -235,15 +216,10 @@ export class EngineClient implements VnodeService {
     for (const { outbox } of this.#engines) outbox.flushIfAnswered();
   }
 
-  #call(vgId: VgId, method: CallMethod, argument?: unknown, life?: number): Promise<unknown> {
-    const message = { method, vgId, argument };
-    return this.#engine(vgId).call(life === undefined ? message : { ...message, life });
-  }
-
   /** Calls the engines that are there. */
-  #callAll(method: CallMethod): Promise<unknown>[] {
+  #callAll(method: 'handOver' | 'close'): Promise<void>[] {
     const there = this.#engines.filter((engine) => engine.isThere);
-    return there.map((engine) => engine.call({ method, vgId: 0 as VgId, argument: undefined }));
+    return there.map((engine) => engine.call(method, undefined));
   }
 
   #receive(message: EngineNews, outbox: Outbox): void {

@@ -63,13 +63,15 @@ function newHold(): NewHold {
 
 const OUT_OF_MEMORY = new Error('out of memory');
 
+const iterate = (stream) => stream[Symbol.asyncIterator]();
+
 test('what an engine was busy with fails when it ends, the rest goes to the next one', async () => {
   const { hold, lives, lost } = newHold();
   lives[0]!.say({ kind: 'ready', vnodes: [] });
   hold.identify(7);
   const sent = hold.outbox.add(vgId, 'submit', payload);
-  const call = hold.call({ method: 'stats', vgId, argument: undefined });
-  const query = hold.query(vgId, {}, undefined)[Symbol.asyncIterator]();
+  const call = hold.call('stats', { vgId });
+  const query = iterate(hold.read({ method: 'query', request: { vgId, fragment: {} } }));
   const step = query.next();
   const staged = hold.outbox.add(vgId, 'submit', payload);
   lives[0]!.end(OUT_OF_MEMORY);
@@ -94,9 +96,9 @@ test('an engine that ends before its vnodes are open is lost, and everything is 
   expect(lost).toHaveLength(1);
   const refusal = { code: ErrorCode.VND_APP_ERROR };
   await expect(hold.outbox.add(vgId, 'submit', payload)).rejects.toMatchObject(refusal);
-  const call = hold.call({ method: 'stats', vgId, argument: undefined });
+  const call = hold.call('stats', { vgId });
   await expect(call).rejects.toMatchObject(refusal);
-  const query = hold.query(vgId, {}, undefined)[Symbol.asyncIterator]();
+  const query = iterate(hold.read({ method: 'query', request: { vgId, fragment: {} } }));
   await expect(query.next()).rejects.toMatchObject(refusal);
 });
 

@@ -7,9 +7,16 @@
  * a growing pause, in which everything is refused: opening vnodes over and over would take the CPU from all others.
  */
 import type { MessagePort } from 'node:worker_threads';
-import { ErrorCode, nameOfWork, type Clock, type Logger, type VgId } from '@tdnode/common';
-import { NetworkError } from '@tdnode/rpc';
+import { ErrorCode, type Clock, type Logger } from '@tdnode/common';
+import { NetworkError } from '@tdnode/contracts';
 import { Asked, endedUnder } from './asked.ts';
+import type {
+  EngineChannel,
+  EngineMethod,
+  EngineRead,
+  EngineRequest,
+  EngineResponse,
+} from './engine-calls.ts';
 import type { FragmentReader } from './fragment-reader.ts';
 import { Outbox } from './outbox.ts';
 import type { EnginePort, Scheduler, StartEngine } from './port.ts';
@@ -34,7 +41,7 @@ export interface EngineHoldServices {
 }
 
 /** See the head of this file. */
-export class EngineHold {
+export class EngineHold implements EngineChannel {
   readonly #index: number;
   readonly #start: StartEngine;
   readonly #services: EngineHoldServices;
@@ -87,16 +94,15 @@ export class EngineHold {
     this.#port.post(message, []);
   }
 
-  call(message: Omit<Extract<ToEngine, { kind: 'call' }>, 'kind' | 'call'>): Promise<unknown> {
+  call<K extends EngineMethod>(method: K, request: EngineRequest<K>): Promise<EngineResponse<K>> {
     if (this.#absence !== undefined) return Promise.reject(this.#absence);
-    const { question, answer } = this.#asked.call(message);
+    const { question, answer } = this.#asked.call(method, request);
     this.post(question);
     return answer;
   }
 
-  query(vgId: VgId, fragment: object, atLeast: number | undefined): FragmentReader {
-    const what = { vgId, fragment, atLeast };
-    const { question, reader } = this.#asked.query(this.#port, what, nameOfWork());
+  read(read: EngineRead): FragmentReader {
+    const { question, reader } = this.#asked.read(this.#port, read);
     if (this.#absence === undefined) this.post(question);
     else reader.fail(this.#absence);
     return reader;

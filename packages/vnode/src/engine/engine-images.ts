@@ -1,9 +1,10 @@
 /** An engine's part of `ImageService`: it reads images of its vnodes, builds seeds, and reopens dropped vnodes. */
-import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
-import type { FinishedSeed, ImageRequest, SeedEnd, VnodeConfig } from '@tdnode/rpc';
+import { ErrorCode, TaosError, type DbOptions, type VgId } from '@tdnode/common';
+import type { FinishedSeed, ImageService, SeedEnd, VnodeConfig } from '@tdnode/contracts';
 import { LOG_COPY_BYTES, copyLog, pinImage, type ImageSource } from '../image/read-image.ts';
 import { Seed, type SeedServices } from '../image/seed.ts';
 import type { Vnode } from '../vnode.ts';
+import type { EngineHandlers } from './engine-calls.ts';
 import { firstMembers } from './first-members.ts';
 import type { Scheduler } from './port.ts';
 import type { VnodeDisks } from './vnode-disks.ts';
@@ -44,53 +45,32 @@ export class EngineImages {
     this.#host = host;
   }
 
-  /** Resolves with the operation's response. */
-  async run(vgId: VgId, { operation, request }: ImageRequest): Promise<unknown> {
+  /** The handlers of `imageCalls`. */
+  handlers(): EngineHandlers<keyof ImageService> {
     const host = this.#host;
-    switch (operation) {
-      case 'pin':
-        return pinImage(this.#source(vgId), request.minVersion);
-      case 'readFile': {
-        const { snapshot } = host.get(vgId).pins.use(request.pinId);
-        return snapshot.read(request.file, request.offset, request.length);
-      }
-      case 'renew':
-        host.get(vgId).pins.use(request.pinId).logFrom = request.logFrom;
-        return undefined;
-      case 'unpin':
-        return host.get(vgId).pins.release(request.pinId);
-      case 'readLog':
-        return copyLog(this.#source(vgId), request.from);
-      case 'holdLog':
-        return host.get(vgId).log.hold(request.reader, request.from);
-      case 'logRange':
-        return host.get(vgId).log.range;
-      case 'readLogBefore':
-        return host.get(vgId).log.copyBefore(request.before, LOG_COPY_BYTES);
-      case 'prependLog':
-        host.get(vgId).log.prepend(request.bytes);
-        return host.get(vgId).log.range;
-      case 'beginSeed': {
-        this.#discard(vgId);
-        const pause = (): Promise<void> => new Promise((resolve) => host.scheduler.soon(resolve));
-        const disk = host.disks.forSeed(vgId);
-        const folder = seedFolder(disk, vgId);
-        const seed = new Seed({ ...host.files, pause }, folder, request.options);
-        return void this.#seeds.set(vgId, { seed, disk, usedAt: host.files.clock.monotonic() });
-      }
-      case 'writeSeed':
-        return this.#use(vgId).seed.write(request.file, request.offset, request.bytes);
-      case 'replaySeed':
-        return this.#use(vgId).seed.replay(request.bytes, request.flushes);
-      case 'finishSeed':
-        return this.#finish(vgId, request);
-      case 'discardSeed':
-        return this.#discard(vgId);
-      case 'attach':
-        return this.#attach(request.config);
-      case 'purge':
-        return host.disks.purge(vgId);
-    }
+    return {
+      pin: ({ vgId, minVersion }) => pinImage(this.#source(vgId), minVersion),
+      readFile: ({ vgId, pinId, file, offset, length }) =>
+        host.get(vgId).pins.use(pinId).snapshot.read(file, offset, length),
+      renew: ({ vgId, pinId, logFrom }) => void (host.get(vgId).pins.use(pinId).logFrom = logFrom),
+      unpin: ({ vgId, pinId }) => host.get(vgId).pins.release(pinId),
+      readLog: ({ vgId, from }) => copyLog(this.#source(vgId), from),
+      holdLog: ({ vgId, reader, from }) => host.get(vgId).log.hold(reader, from),
+      logRange: ({ vgId }) => host.get(vgId).log.range,
+      readLogBefore: ({ vgId, before }) => host.get(vgId).log.copyBefore(before, LOG_COPY_BYTES),
+      prependLog: ({ vgId, bytes }) => {
+        const { log } = host.get(vgId);
+        log.prepend(bytes);
+        return log.range;
+      },
+      beginSeed: ({ vgId, options }) => this.#begin(vgId, options),
+      writeSeed: ({ vgId, file, offset, bytes }) => this.#use(vgId).seed.write(file, offset, bytes),
+      replaySeed: ({ vgId, bytes, flushes }) => this.#use(vgId).seed.replay(bytes, flushes),
+      finishSeed: ({ vgId, ...end }) => this.#finish(vgId, end),
+      discardSeed: ({ vgId }) => this.#discard(vgId),
+      attach: ({ config }) => this.#attach(config),
+      purge: ({ vgId }) => host.disks.purge(vgId),
+    };
   }
 
   /** Removes the seeds that were not used since `now` (monotonic ms) less their idle time. */
@@ -108,6 +88,15 @@ export class EngineImages {
         return new Promise((resolve) => void host.scheduler.later(POLL_MS, resolve));
       },
     };
+  }
+
+  #begin(vgId: VgId, options: DbOptions): void {
+    const host = this.#host;
+    this.#discard(vgId);
+    const pause = (): Promise<void> => new Promise((resolve) => host.scheduler.soon(resolve));
+    const disk = host.disks.forSeed(vgId);
+    const seed = new Seed({ ...host.files, pause }, seedFolder(disk, vgId), options);
+    this.#seeds.set(vgId, { seed, disk, usedAt: host.files.clock.monotonic() });
   }
 
   #use(vgId: VgId): SeedEntry {

@@ -17,6 +17,7 @@ import {
   threadWatch,
   timeOutside,
 } from '@tdnode/common';
+import { sharedLevel } from '@tdnode/contracts';
 import { runFragment } from '@tdnode/query';
 import { AnswerRouter } from './answer-router.ts';
 import { Engine } from './engine.ts';
@@ -37,7 +38,7 @@ const { dataDir, keepDropped, reserveBytes, index, count } = workerData as Threa
 const { dnodeId, hasArbitrator, electionTimeoutMs, memory, scrubRate } = workerData as ThreadData;
 const pool = memory === undefined ? undefined : new SharedPool(memory);
 const { ledger: cells, archiveBytes, dropGraceMs } = workerData as ThreadData;
-const { secondaryDirs, placementLock } = workerData as ThreadData;
+const { secondaryDirs, placementLock, featureLevel } = workerData as ThreadData;
 const ledger = cells === undefined ? MemoryLedger.of(count) : new MemoryLedger(cells);
 const heard = new Uint8Array((workerData as ThreadData).heard);
 
@@ -69,7 +70,7 @@ const engine = new Engine({
   placementLock,
   othersAgree: () => Atomics.load(heard, 0) === 1,
   ...(heard.length > 1 ? { confirmations: () => Atomics.load(heard, 1) } : {}),
-  segmentFormat: () => (heard.length > 2 && Atomics.load(heard, 2) === 1 ? 1 : 2),
+  ...(featureLevel === undefined ? {} : { featureLevel: sharedLevel(featureLevel) }),
   clock: systemClock,
   logger,
   scheduler,

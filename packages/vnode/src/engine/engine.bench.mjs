@@ -21,7 +21,7 @@ const client = await startEngineThreads({
 });
 await client.create(metersConfig());
 const uids = Array.from({ length: 1000 }, (_, i) => i + 1);
-await client.write(2, 'change', createMeters(uids));
+await client.vnodes.write(2, 'change', createMeters(uids));
 
 const start = Date.now();
 const until = start + seconds * 1000;
@@ -33,7 +33,7 @@ async function connection(uid) {
   while (Date.now() < until) {
     const rows = Array.from({ length: rowsPerWrite }, () => [ts++, 12.5]);
     const sent = performance.now();
-    await client.write(2, 'submit', submitMeters([{ uid, rows }]));
+    await client.vnodes.write(2, 'submit', submitMeters([{ uid, rows }]));
     worstMs = Math.max(worstMs, performance.now() - sent);
     writes++;
   }
@@ -50,6 +50,6 @@ console.log(
     `${((cpuSeconds / writes) * 1e6).toFixed(1)} CPU us a write, worst ${worstMs.toFixed(1)} ms, ` +
     `rss ${Math.round(process.memoryUsage().rss / 1048576)} MiB`,
 );
-console.log(await client.stats(2));
+console.log(await client.vnodes.stats({ vgId: 2 }));
 await client.close();
 rmSync(dataDir, { recursive: true });

@@ -88,7 +88,7 @@ async function valuesOf(
   vgId = two,
 ): Promise<number[]> {
   const values: number[] = [];
-  for await (const raw of client.query(vgId, fragment)) {
+  for await (const raw of client.vnodes.query({ vgId, fragment })) {
     const column = decodeBatch(raw).columns[0]!;
     if (column.kind === 'f64') values.push(...column.data);
   }
@@ -98,41 +98,53 @@ async function valuesOf(
 const row = (uid: number, at: number, value: number): Uint8Array =>
   submitMeters([{ uid, rows: [[NOW + at, value]] }]);
 
+const iterate = (stream) => stream[Symbol.asyncIterator]();
+
 test('writes of one turn are one log write, answered in order, and there after a restart', async () => {
   const memory = newDisk();
   const fs = new FaultyFileSystem(memory);
   let client = await start(fs);
   await client.create(metersConfig());
-  await client.write(two, 'change', createMeters([7, 8]));
+  await client.vnodes.write(two, 'change', createMeters([7, 8]));
   const before = fs.operations;
   const results = await Promise.all(
     [row(7, 1, 10), row(8, 2, 20), row(7, 3, 30)].map((payload) =>
-      client.write(two, 'submit', payload),
+      client.vnodes.write(two, 'submit', payload),
     ),
   );
   expect(results.map(({ version }) => version)).toEqual([2, 3, 4]);
   expect(fs.operations - before).toBe(1);
   expect(await valuesOf(client)).toEqual([10, 30, 20]);
-  expect(await client.tids(two, Float64Array.of(8, 5, 7))).toEqual(Uint32Array.of(2, 0, 1));
-  expect(await client.tags(two, 8)).toEqual([new TextEncoder().encode('city2'), 8]);
+  expect(await client.vnodes.tids({ vgId: two, uids: Float64Array.of(8, 5, 7) })).toEqual(
+    Uint32Array.of(2, 0, 1),
+  );
+  expect(await client.vnodes.tags({ vgId: two, uid: 8 })).toEqual([
+    new TextEncoder().encode('city2'),
+    8,
+  ]);
   await client.close();
   assertNothingOpen(memory);
   client = await start(fs);
   expect(client.opened.map(({ vgId, error }) => [vgId, error])).toEqual([[2, undefined]]);
   expect(await valuesOf(client)).toEqual([10, 30, 20]);
-  expect(await client.stats(two)).toMatchObject({ tables: 2, rows: 3, version: 4, memoryBytes: 0 });
+  expect(await client.vnodes.stats({ vgId: two })).toMatchObject({
+    tables: 2,
+    rows: 3,
+    version: 4,
+    memoryBytes: 0,
+  });
   await client.close();
 });
 
 test('one bad write in a turn fails alone', async () => {
   const client = await start(newDisk());
   await client.create(metersConfig());
-  await client.write(two, 'change', createMeters([7]));
+  await client.vnodes.write(two, 'change', createMeters([7]));
   const results = await Promise.allSettled([
-    client.write(two, 'submit', row(7, 1, 1)),
-    client.write(two, 'submit', row(99, 1, 1)),
-    client.write(9 as VgId, 'submit', row(7, 1, 1)),
-    client.write(two, 'submit', row(7, 2, 2)),
+    client.vnodes.write(two, 'submit', row(7, 1, 1)),
+    client.vnodes.write(two, 'submit', row(99, 1, 1)),
+    client.vnodes.write(9 as VgId, 'submit', row(7, 1, 1)),
+    client.vnodes.write(two, 'submit', row(7, 2, 2)),
   ]);
   expect(
     results.map((result) =>
@@ -147,12 +159,12 @@ test('a reader that stops taking holds its fragment back, one that leaves ends i
   await client.create(metersConfig());
   stepsTaken = 0;
   isReturned = false;
-  const stream = client.query(two, { count: 1000 })[Symbol.asyncIterator]();
+  const stream = iterate(client.vnodes.query({ vgId: two, fragment: { count: 1000 } }));
   for (let i = 0; i < 3; i++) await stream.next();
-  await client.stats(two);
+  await client.vnodes.stats({ vgId: two });
   expect(stepsTaken).toBeLessThanOrEqual(16);
   await stream.return!(undefined);
-  await client.stats(two);
+  await client.vnodes.stats({ vgId: two });
   expect(isReturned).toBe(true);
   expect(await valuesOf(client, { count: 100 })).toEqual(Array.from({ length: 100 }, (_, i) => i));
   await expect(valuesOf(client, { fail: true })).rejects.toMatchObject({
@@ -169,7 +181,7 @@ test('dropping a vnode ends its queries and removes or keeps its folder', async 
     const fs = newDisk();
     const client = await start(fs, keepDropped);
     await client.create(metersConfig());
-    const stream = client.query(two, { count: 1000 })[Symbol.asyncIterator]();
+    const stream = iterate(client.vnodes.query({ vgId: two, fragment: { count: 1000 } }));
     await stream.next();
     await client.drop(two);
     await expect(async () => {
@@ -190,9 +202,9 @@ test('a corrupt vnode is quarantined, the others serve', async () => {
   const three = 3 as VgId;
   for (const vgId of [2, 3]) {
     await client.create(metersConfig({ walLevel: 2, fsync: 0 }, vgId));
-    await client.write(vgId as VgId, 'change', createMeters([7]));
-    await client.write(vgId as VgId, 'submit', row(7, 1, vgId));
-    await client.write(vgId as VgId, 'submit', row(7, 2, vgId));
+    await client.vnodes.write(vgId as VgId, 'change', createMeters([7]));
+    await client.vnodes.write(vgId as VgId, 'submit', row(7, 1, vgId));
+    await client.vnodes.write(vgId as VgId, 'submit', row(7, 2, vgId));
   }
   const copy = fs.crash({ data: 'keep', names: 'keep' });
   await client.close();
@@ -202,7 +214,7 @@ test('a corrupt vnode is quarantined, the others serve', async () => {
     [2, ErrorCode.TDB_FILE_CORRUPTED],
     [3, undefined],
   ]);
-  await expect(client.write(two, 'submit', row(7, 5, 1))).rejects.toMatchObject({
+  await expect(client.vnodes.write(two, 'submit', row(7, 5, 1))).rejects.toMatchObject({
     code: ErrorCode.TDB_FILE_CORRUPTED,
   });
   await expect(valuesOf(client)).rejects.toMatchObject({ code: ErrorCode.TDB_FILE_CORRUPTED });
@@ -227,7 +239,7 @@ test.each(['lost', 'damaged'])(
     const fs = newDisk();
     let client = await start(fs);
     await client.create(metersConfig({}, 2));
-    await client.write(two, 'change', createMeters([7]));
+    await client.vnodes.write(two, 'change', createMeters([7]));
     await client.close();
     const config = '/data/vnode/vnode2/config.json';
     if (how === 'lost') fs.unlink(config);
@@ -236,7 +248,9 @@ test.each(['lost', 'damaged'])(
     expect(client.opened.map(({ vgId, error }) => [vgId, error?.code])).toEqual([
       [2, ErrorCode.TDB_FILE_CORRUPTED],
     ]);
-    await expect(client.stats(two)).rejects.toMatchObject({ code: ErrorCode.TDB_FILE_CORRUPTED });
+    await expect(client.vnodes.stats({ vgId: two })).rejects.toMatchObject({
+      code: ErrorCode.TDB_FILE_CORRUPTED,
+    });
     await client.close();
     expect(fs.list('/data/vnode/vnode2/wal').length).toBeGreaterThan(0);
   },
@@ -253,14 +267,14 @@ test('a commit runs between drains while writes go on', async () => {
     dnodeId: 1,
   });
   await client.create(metersConfig({ cache: 1, blocks: 1 }));
-  await client.write(two, 'change', createMeters([7]));
+  await client.vnodes.write(two, 'change', createMeters([7]));
   let count = 0;
   for (let i = 0; i < 60; i++) {
     const rows = Array.from({ length: 2000 }, (_, j): [number, number] => [NOW + count + j, j]);
     count += rows.length;
-    await client.write(two, 'submit', submitMeters([{ uid: 7, rows }]));
+    await client.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }]));
   }
-  const stats = await client.stats(two);
+  const stats = await client.vnodes.stats({ vgId: two });
   expect(stats.fileBytes).toBeGreaterThan(0);
   expect(stats.rows).toBe(count);
   expect((await valuesOf(client)).length).toBe(count);

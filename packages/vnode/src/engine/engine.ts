@@ -18,23 +18,37 @@ import {
   type Random,
   type VgId,
 } from '@tdnode/common';
-import { optionsHash, type ImageRequest, type MemberChange, type VnodeConfig } from '@tdnode/rpc';
-import type { Scan } from '@tdnode/query';
+import {
+  optionsHash,
+  type FlushProgress,
+  type FlushRequest,
+  type VnodeConfig,
+} from '@tdnode/contracts';
+import type { RunFragment } from '@tdnode/query';
 import { OpenFiles, PageCache } from '@tdnode/tsdb';
+import { advanceFlush } from '../flush-request.ts';
 import { shareScrubBytes } from '../heal/scrub.ts';
-import { Vnode } from '../vnode.ts';
+import { runWrites } from '../run-writes.ts';
 import { readVnode } from '../vnode-read.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
-import { runWrites } from '../run-writes.ts';
+import { Vnode } from '../vnode.ts';
 import { BackgroundTurns } from './background-turns.ts';
 import { DelayedWrites } from './delayed-writes.ts';
+import type { EngineHandlers, EngineMethod } from './engine-calls.ts';
 import { EngineImages } from './engine-images.ts';
 import { EngineMemory } from './engine-memory.ts';
 import { firstMembers } from './first-members.ts';
-import { FragmentRunner, type RunningFragment } from './fragment-runner.ts';
+import { FragmentRunner } from './fragment-runner.ts';
 import { WriteBatch } from './mailbox.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
-import { toWire, type FlushAnswer, type OpenedVnode, type ToEngine } from './protocol.ts';
+import {
+  toWire,
+  type CallMessage,
+  type FlushAnswer,
+  type OpenedVnode,
+  type ReadMessage,
+  type ToEngine,
+} from './protocol.ts';
 import { EngineReplication } from './replication.ts';
 import { VnodeDisks, type DiskServices } from './vnode-disks.ts';
 import { createVnodeFolder, setVnodeAside, writeConfig } from './vnode-folder.ts';
@@ -57,7 +71,7 @@ export interface EngineServices extends DiskServices {
   readonly scheduler: Scheduler;
   readonly post: PostFromEngine;
   /** Package query's `runFragment`. */
-  readonly runFragment: (fragment: object, scan: Scan) => RunningFragment;
+  readonly runFragment: RunFragment;
   /** This engine holds the vnodes whose vgId leaves `index` when divided by `count`. */
   readonly index: number;
   readonly count: number;
@@ -70,7 +84,7 @@ export interface EngineServices extends DiskServices {
   /** See `VnodeServices`. */
   readonly othersAgree?: () => boolean;
   readonly confirmations?: () => number;
-  readonly segmentFormat?: () => 1 | 2;
+  readonly featureLevel?: () => number;
   /** Bytes of one log segment; left out: the log's own default. */
   readonly segmentBytes?: number;
   /** Bytes per second that the scrub of these vnodes may read; omitted or 0: no scrub. */
@@ -96,6 +110,7 @@ export class Engine {
   readonly #turns = new BackgroundTurns<Vnode>();
   readonly #delayed: DelayedWrites;
   readonly #images: EngineImages;
+  readonly #handlers: EngineHandlers;
   /** Batches that have been carried out and not answered. */
   #done: WriteBatch[] = [];
   #isScheduled = false;
@@ -149,7 +164,6 @@ export class Engine {
         takeAnswers: () => this.#takeAnswers(),
         takeDelayed: () => this.#delayed.takeSettled(),
         isSwamped: (vnode) => this.#memory.isSwamped(vnode),
-        startQuery: (query) => this.#startQuery(query),
         reopen: (vnode) => this.#reopen(vnode),
         touched: (vnode) => {
           this.#tickOne(vnode);
@@ -159,15 +173,36 @@ export class Engine {
       services.dnodeId,
     );
     this.#images = this.#newImages();
+    this.#handlers = this.#newHandlers();
+  }
+
+  #newHandlers(): EngineHandlers {
+    return {
+      ...this.#images.handlers(),
+      tids: ({ vgId, uids }) =>
+        Uint32Array.from(uids, (uid) => this.#master(vgId).meta.tables.find(uid)),
+      tags: ({ vgId, uid }) => this.#master(vgId).meta.tagsOf(uid),
+      stats: ({ vgId }) => this.#slots.get(vgId).stats(),
+      catalog: ({ vgId, withTables }) => this.#master(vgId).meta.catalog(withTables),
+      flush: (request) => this.#flush(request),
+      create: ({ config, life }) => this.#create(config, life),
+      alter: (config) => this.#alter(config),
+      drop: ({ vgId }) => this.#drop(vgId),
+      changeMembers: ({ vgId, change }) => this.#replication.change(this.#slots.get(vgId), change),
+      flushNow: ({ vgId }) => this.#slots.get(vgId).flush(),
+      handOver: () => this.#replication.handOver(),
+      ping: () => {},
+      close: () => this.#close(),
+    };
   }
 
   #newImages(): EngineImages {
-    const { place, scheduler, clock, logger, segmentFormat } = this.#services;
+    const { place, scheduler, clock, logger } = this.#services;
     const files = { fs: place.fs, clock, logger, openFiles: this.#openFiles, cache: this.#cache };
     return new EngineImages({
       disks: this.#disks,
       scheduler,
-      files: segmentFormat === undefined ? files : { ...files, segmentFormat },
+      files,
       dnodeId: () => this.#replication.dnodeId,
       has: (vgId) => this.#slots.has(vgId),
       get: (vgId) => this.#slots.get(vgId),
@@ -353,8 +388,8 @@ export class Engine {
 
   #handle(message: Exclude<ToEngine, { kind: 'work' }>): void {
     switch (message.kind) {
-      case 'query':
-        this.#askQuery(message);
+      case 'read':
+        this.#read(message);
         return;
       case 'peerLost':
         this.#replication.peerLost(message.peer);
@@ -381,93 +416,62 @@ export class Engine {
     }
   }
 
-  #askQuery(message: Extract<ToEngine, { kind: 'query' }>): void {
+  /** Starts a stream as soon as the replica is ready for it. */
+  #read(message: ReadMessage): void {
+    const { stream, name, request } = message;
+    const { vgId } = request;
+    const refuse = (why: unknown): void =>
+      this.#services.post(
+        { kind: 'rows', stream, batches: [], isLast: true, error: toWire(why) },
+        [],
+      );
+    const start = (): void => {
+      try {
+        const running = readVnode(this.#slots.get(vgId), message, this.#services.runFragment);
+        this.#runner.start(stream, { vgId, name }, running);
+        this.#schedule();
+      } catch (error) {
+        refuse(error);
+      }
+    };
+    const atLeast = 'version' in request ? request.version : request.atLeast;
+    const feed = message.method === 'feed' ? message.request : undefined;
     try {
-      this.#replication.read(message, this.#slots.get(message.vgId));
+      this.#replication.read({ stream, vgId, atLeast, start, refuse }, this.#slots.get(vgId), feed);
     } catch (error) {
-      this.#refuseQuery(message.stream, error);
+      refuse(error);
     }
   }
 
-  #startQuery(message: Extract<ToEngine, { kind: 'query' }>): void {
-    const { stream, vgId, fragment, name } = message;
+  async #flush(request: FlushRequest): Promise<FlushProgress> {
+    const { vgId, version: atLeast } = request;
+    await new Promise<void>((start, refuse) =>
+      this.#replication.read({ vgId, atLeast, start, refuse }, this.#slots.get(vgId)),
+    );
+    const vnode = this.#slots.get(vgId);
+    this.#schedule();
     try {
-      const running = readVnode(this.#slots.get(vgId), fragment, this.#services.runFragment);
-      this.#runner.start(stream, { vgId, name }, running);
-      this.#schedule();
+      return advanceFlush(vnode, request);
     } catch (error) {
-      this.#refuseQuery(stream, error);
+      vnode.healer.noteError(error);
+      throw error;
     }
   }
 
-  #refuseQuery(stream: number, why: unknown): void {
-    const error = toWire(why);
-    this.#services.post({ kind: 'rows', stream, batches: [], isLast: true, error }, []);
-  }
-
-  #answer(message: Extract<ToEngine, { kind: 'call' }>): void {
-    const { call } = message;
-    try {
-      if (message.method === 'changeMembers') {
-        this.#replication.change(
-          call,
-          this.#slots.get(message.vgId),
-          message.argument as MemberChange,
-        );
-        return;
-      }
-      if (message.method === 'handOver') {
-        this.#replication.handOver(call);
-        return;
-      }
-      if (message.method === 'image') {
-        void this.#answerImage(call, message.vgId, message.argument as ImageRequest);
-        return;
-      }
-      this.#services.post({ kind: 'reply', call, value: this.#call(message) }, []);
-    } catch (error) {
-      this.#services.post({ kind: 'reply', call, error: toWire(error) }, []);
-    }
-  }
-
-  async #answerImage(call: number, vgId: VgId, request: ImageRequest): Promise<void> {
+  #answer<K extends EngineMethod>({ call, method, request }: CallMessage<K>): void {
     const { post } = this.#services;
-    try {
-      const value = await this.#images.run(vgId, request);
+    const succeed = (value: unknown): void => {
       const transfer = value instanceof Uint8Array ? [value.buffer as ArrayBuffer] : [];
       post({ kind: 'reply', call, value }, transfer);
+    };
+    const fail = (error: unknown): void => post({ kind: 'reply', call, error: toWire(error) }, []);
+    try {
+      const handler: EngineHandlers<K>[K] = this.#handlers[method];
+      const value = handler(request);
+      if (value instanceof Promise) value.then(succeed).catch(fail);
+      else succeed(value);
     } catch (error) {
-      post({ kind: 'reply', call, error: toWire(error) }, []);
-    }
-  }
-
-  #call({ method, vgId, argument, life }: Extract<ToEngine, { kind: 'call' }>): unknown {
-    switch (method) {
-      case 'tids':
-        return Uint32Array.from(argument as Float64Array, (uid) =>
-          this.#master(vgId).meta.tables.find(uid),
-        );
-      case 'tags':
-        return this.#master(vgId).meta.tagsOf(argument as number);
-      case 'stats':
-        return this.#slots.get(vgId).stats();
-      case 'create':
-        return this.#create(argument as VnodeConfig, life ?? 0);
-      case 'alter':
-        return this.#alter(argument as VnodeConfig);
-      case 'drop':
-        return this.#drop(vgId);
-      case 'catalog':
-        return this.#master(vgId).meta.catalog(argument as boolean);
-      case 'flush':
-        return this.#slots.get(vgId).flush();
-      case 'changeMembers':
-      case 'handOver':
-      case 'image':
-      case 'ping':
-        return undefined;
-      case 'close':
-        return this.#close();
+      fail(error);
     }
   }
 

@@ -1,28 +1,24 @@
 /** Reads of the change feed that wait for records to be written, or to be synced by a majority. A waiting read starts that sync. */
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
-import { OLDEST_OFFSET, type FeedRequest } from '@tdnode/rpc';
+import { OLDEST_OFFSET, type FeedRequest } from '@tdnode/contracts';
 import type { Vnode } from '../vnode.ts';
+import type { PendingRead } from './pending-read.ts';
 import type { Scheduler } from './port.ts';
-import type { ToEngine } from './protocol.ts';
 
 /** How long a majority may take to sync, ms. */
 const SYNC_WAIT_MS = 10_000;
-
-type Query = Extract<ToEngine, { kind: 'query' }>;
 
 /** What the engine provides. */
 export interface FeedWaitHost {
   readonly scheduler: Scheduler;
   find(vgId: VgId): Vnode | undefined;
   requestFinal(vnode: Vnode, version: number): void;
-  start(query: Query): void;
-  refuse(query: Query, error: unknown): void;
   /** Sends what is pending, and then calls `settle`. */
   endTurn(): void;
 }
 
 interface Wait {
-  readonly query: Query;
+  readonly read: PendingRead;
   /** The read starts when this version is final. */
   readonly version: number;
   /** Whether it starts at its deadline, too. */
@@ -42,7 +38,7 @@ export class FeedWaits {
   }
 
   /** Takes a read of a leader. A read of rows needs one record; the others need all that are logged now. */
-  add(query: Query, { selection, from, waitMs }: FeedRequest, vnode: Vnode): void {
+  add(read: PendingRead, { selection, from, waitMs }: FeedRequest, vnode: Vnode): void {
     const { lastVersion } = vnode.replica;
     const mayBeEmpty = selection.kind === 'rows' || selection.kind === 'database';
     const isKnown = from !== OLDEST_OFFSET && from <= lastVersion + 1;
@@ -52,7 +48,7 @@ export class FeedWaits {
       this.#host.endTurn();
     });
     const wait: Wait = {
-      query,
+      read,
       version,
       mayBeEmpty,
       cancelTimer,
@@ -63,14 +59,14 @@ export class FeedWaits {
   }
 
   /** Forgets the reads whose readers are gone. */
-  cancel(isGone: (query: Query) => boolean): void {
-    for (const wait of this.#waits) if (isGone(wait.query)) this.#remove(wait);
+  cancel(isGone: (read: PendingRead) => boolean): void {
+    for (const wait of this.#waits) if (isGone(wait.read)) this.#remove(wait);
   }
 
   /** To be called after writes, before logs are persisted. */
   requestSyncs(): void {
     for (const wait of this.#waits) {
-      const vnode = wait.hasRequested ? undefined : this.#host.find(wait.query.vgId);
+      const vnode = wait.hasRequested ? undefined : this.#host.find(wait.read.vgId);
       if (vnode?.replica.role !== 'master' || vnode.replica.lastVersion < wait.version) continue;
       wait.hasRequested = true;
       this.#host.requestFinal(vnode, vnode.replica.lastVersion);
@@ -81,15 +77,15 @@ export class FeedWaits {
   settle(): void {
     const host = this.#host;
     for (const wait of this.#waits) {
-      const { query, version, isLate, mayBeEmpty } = wait;
-      const vnode = host.find(query.vgId);
+      const { read, version, isLate, mayBeEmpty } = wait;
+      const vnode = host.find(read.vgId);
       const isLeader = vnode?.replica.role === 'master';
       const isReady = isLeader && (vnode.replica.finalVersion >= version || (isLate && mayBeEmpty));
       if (isLeader && !isReady && !isLate) continue;
       this.#remove(wait);
-      if (isReady) host.start(query);
-      else if (isLeader) host.refuse(query, notSynced(query.vgId));
-      else host.refuse(query, vnode?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
+      if (isReady) read.start();
+      else if (isLeader) read.refuse(notSynced(read.vgId));
+      else read.refuse(vnode?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
     }
   }
 
@@ -97,7 +93,7 @@ export class FeedWaits {
   close(): void {
     for (const wait of this.#waits) {
       this.#remove(wait);
-      this.#host.refuse(wait.query, new TaosError(ErrorCode.VND_IS_CLOSING));
+      wait.read.refuse(new TaosError(ErrorCode.VND_IS_CLOSING));
     }
   }
 

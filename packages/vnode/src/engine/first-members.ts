@@ -1,6 +1,6 @@
 /** With whom a new vnode begins. Pure. */
 import { replicaIdOf } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import type { FirstState } from '@tdnode/sync';
 
 /**

@@ -1,12 +1,12 @@
 /** The reader's end of a fragment: batches as they come, credit back as they are taken. */
-import type { FragmentStream } from '@tdnode/rpc';
+import type { ResponseStream } from '@tdnode/contracts';
 import type { EnginePort } from './port.ts';
 import { STREAM_CREDIT, fromWire, type FromEngine } from './protocol.ts';
 
 const END = { done: true, value: undefined } as const;
 
 /** See the head of this file. It is read by one, who asks for a batch when he has the one before. */
-export class FragmentReader implements FragmentStream, AsyncIterator<Uint8Array> {
+export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array> {
   readonly #id: number;
   readonly #port: EnginePort;
   readonly #onEnd: () => void;

@@ -35,7 +35,7 @@ function start(fs: FaultyFileSystem): Promise<EngineClient> {
 
 async function values(engine: EngineClient): Promise<number[]> {
   const found: number[] = [];
-  for await (const raw of engine.query(two, {})) {
+  for await (const raw of engine.vnodes.query({ vgId: two, fragment: {} })) {
     const column = decodeBatch(raw).columns[0]!;
     if (column.kind === 'f64') found.push(...column.data);
   }
@@ -49,13 +49,13 @@ test('a replica whose state cannot be saved leaves the vnode as it was', async (
   const engine = await start(fs);
   const insert = async (value: number): Promise<void> => {
     const rows = [[clock.now() - 1000 + value, value]] as const;
-    await engine.write(two, 'submit', submitMeters([{ uid: 7, rows }]));
+    await engine.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }]));
   };
   await engine.create({
     ...metersConfig({}, two),
     replicas: [{ dnodeId: 1, endPoint: 'h1:6030' }],
   });
-  await engine.write(two, 'change', createMeters([7]));
+  await engine.vnodes.write(two, 'change', createMeters([7]));
   await insert(1);
   await engine.flush(two);
   fs.fail({ operation: 'create', code: 'ENOSPC', times: 3 });

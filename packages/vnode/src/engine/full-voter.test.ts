@@ -1,6 +1,6 @@
 /** A full disk is no reason to be without a master: it takes no rows, but terms and votes. */
 import type { VgId } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -14,9 +14,9 @@ test('of three one is dead and one has a full disk: the third leads, and answers
   const config: VnodeConfig = { ...metersConfig({ replica: 3, quorum: 2 }), replicas };
   for (const id of IDS) await cluster.wait((await cluster.start(id)).client.create(config));
   const old = await cluster.master(two);
-  await cluster.wait(old.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(old.client.vnodes.write(two, 'change', createMeters([7])));
   const rows = [[cluster.clock.now() - 1e6, 5]] as const;
-  await cluster.wait(old.client.write(two, 'submit', submitMeters([{ uid: 7, rows }])));
+  await cluster.wait(old.client.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }])));
   await cluster.advance(500);
   const [full, healthy] = IDS.filter((id) => id !== old.id) as [number, number];
   for (const fault of [
@@ -27,7 +27,7 @@ test('of three one is dead and one has a full disk: the third leads, and answers
     cluster.node(full).faults.fail({ ...fault, code: 'ENOSPC', times: Infinity });
   cluster.kill(old.id);
   await cluster.advance(10_000);
-  const stats = await cluster.wait(cluster.node(healthy).client.stats(two));
+  const stats = await cluster.wait(cluster.node(healthy).client.vnodes.stats({ vgId: two }));
   expect(stats.replication?.role).toBe('master');
   expect(await cluster.values(cluster.node(healthy), two)).toEqual([5]);
 });

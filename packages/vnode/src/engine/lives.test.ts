@@ -3,7 +3,7 @@
  * has not heard of it comes back and campaigns; engines in one thread, a clock and a network of the test's own.
  */
 import { replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -18,11 +18,11 @@ function config(ids: readonly number[]): VnodeConfig {
 
 async function write(cluster: TestCluster, node: TestNode, value: number): Promise<void> {
   const rows = [[1_600_000_000_000 + value, value]] as const;
-  await cluster.wait(node.client.write(two, 'submit', submitMeters([{ uid: 7, rows }])));
+  await cluster.wait(node.client.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }])));
 }
 
 async function roleOf(cluster: TestCluster, id: number): Promise<string | undefined> {
-  const stats = await cluster.wait(cluster.node(id).client.stats(two));
+  const stats = await cluster.wait(cluster.node(id).client.vnodes.stats({ vgId: two }));
   return stats.replication?.role;
 }
 
@@ -33,7 +33,7 @@ test('an empty copy gives no vote to a member that was away while the earlier co
     await cluster.wait(node.client.create(config([1, 2, 3])));
   }
   const master = await cluster.master(two);
-  await cluster.wait(master.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
   const [again, away] = [1, 2, 3].filter((id) => id !== master.id) as [number, number];
   await write(cluster, master, 1);
   await cluster.advance(500);
@@ -55,7 +55,7 @@ test('an empty copy gives no vote to a member that was away while the earlier co
   const replicaId = replicaIdOf(1, again);
   await cluster.wait(back.client.changeMembers(two, { kind: 'addLearner', replicaId }));
   await cluster.advance(3000);
-  const { replication } = await cluster.wait(back.client.stats(two));
+  const { replication } = await cluster.wait(back.client.vnodes.stats({ vgId: two }));
   expect(replication?.members).toMatchObject({ voters: [master.id, replicaId], learners: [] });
   await write(cluster, back, 3);
   expect(await cluster.values(back, two)).toEqual([1, 2, 3]);

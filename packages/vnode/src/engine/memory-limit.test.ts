@@ -24,7 +24,7 @@ function writerOf(cluster: TestCluster) {
     const from = written.get(vgId) ?? 0;
     written.set(vgId, from + count);
     const rows = Array.from({ length: count }, (_, i) => [start + from + i, from + i] as const);
-    return node.client.write(vgId, 'submit', submitMeters([{ uid: 7, rows }]));
+    return node.client.vnodes.write(vgId, 'submit', submitMeters([{ uid: 7, rows }]));
   };
 }
 
@@ -34,12 +34,12 @@ async function dnode(options: Partial<DbOptions> = {}) {
   const node = await cluster.start(1);
   for (const vgId of [two, three, four]) {
     await cluster.wait(node.client.create(metersConfig(options, vgId)));
-    await cluster.wait(node.client.write(vgId, 'change', createMeters([7])));
+    await cluster.wait(node.client.vnodes.write(vgId, 'change', createMeters([7])));
   }
   const writer = writerOf(cluster);
   const write = (vgId: VgId, count?: number) => writer(node, vgId, count);
   const flushes = async (): Promise<number[]> => {
-    const stats = Promise.all([two, three, four].map((vgId) => node.client.stats(vgId)));
+    const stats = Promise.all([two, three, four].map((vgId) => node.client.vnodes.stats({ vgId })));
     return (await cluster.wait(stats)).map(({ commits }) => commits);
   };
   /** Exceeds the limit in vnode 2, whose flush cannot begin. */
@@ -78,8 +78,8 @@ test('writes wait for a flush and keep their order; changes, queries and quiet v
   const before = (await cluster.values(node, two)).length;
   const waiting = Promise.all([write(two), write(two), write(two)]);
   const unknown = submitMeters([{ uid: 99, rows: [[cluster.clock.now(), 1]] }]);
-  const invalid = node.client.write(two, 'submit', unknown).catch((error: unknown) => error);
-  await cluster.wait(node.client.write(two, 'change', createMeters([8])), 100);
+  const invalid = node.client.vnodes.write(two, 'submit', unknown).catch((error: unknown) => error);
+  await cluster.wait(node.client.vnodes.write(two, 'change', createMeters([8])), 100);
   await cluster.wait(write(three, 10), 100);
   await cluster.advance(5000);
   expect((await cluster.values(node, two)).length).toBe(before);
@@ -159,7 +159,7 @@ test('replicas under different limits end with all rows, and a follower that can
   const config = { ...metersConfig({ replica: 3, quorum: 2 }), replicas };
   for (const id of ids) await cluster.wait(cluster.node(id).client.create(config));
   const leader = await cluster.master(two);
-  await cluster.wait(leader.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(leader.client.vnodes.write(two, 'change', createMeters([7])));
   const write = writerOf(cluster);
   const follower = cluster.node(3);
   follower.faults.fail({ operation: 'create', code: 'ENOSPC', pathPart: '/tsdb/', times: 1e6 });

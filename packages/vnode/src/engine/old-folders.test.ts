@@ -44,7 +44,7 @@ test.each([2, 3, 4])('vgroup %i: every row is there, and new ones stay', async (
   const master = await cluster.master(vgId);
   expect((await cluster.values(master, vgId)).toSorted((a, b) => a - b)).toEqual(ROWS);
   const rows = [[cluster.clock.now() - 500, 10]] as const;
-  await cluster.wait(master.client.write(vgId, 'submit', submitMeters([{ uid: 9, rows }])));
+  await cluster.wait(master.client.vnodes.write(vgId, 'submit', submitMeters([{ uid: 9, rows }])));
   await cluster.wait(master.client.flush(vgId));
   for (const dnodeId of [1, 2, 3]) cluster.kill(dnodeId);
   for (const dnodeId of [1, 2, 3]) await cluster.start(dnodeId);
@@ -64,7 +64,7 @@ test('others join a vnode that never had any', async () => {
     client.changeMembers(vgId, { kind: 'addLearner', replicaId: replicaIdOf(1, 3) }),
   );
   await cluster.advance(3000);
-  const { version, replication } = await cluster.wait(client.stats(vgId));
+  const { version, replication } = await cluster.wait(client.vnodes.stats({ vgId }));
   expect(replication.members).toMatchObject({ learners: [] });
   const values = await cluster.values(cluster.node(3), vgId, version);
   expect(values.toSorted((a, b) => a - b)).toEqual(ROWS);

@@ -5,7 +5,7 @@
  * exactly as large as it needs to be: the memory table keeps it.
  */
 import { ErrorCode, InFlightMap, TaosError, type VgId } from '@tdnode/common';
-import type { WriteKind, WriteResult } from '@tdnode/rpc';
+import type { WriteKind, WriteResult } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
 import { FrameRun, singleRun } from './frame-run.ts';

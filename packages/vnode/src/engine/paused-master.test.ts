@@ -3,7 +3,7 @@
  * before any timer tells it that time has passed. It must not answer from what was true before.
  */
 import type { VgId } from '@tdnode/common';
-import { RedirectError, type VnodeConfig } from '@tdnode/rpc';
+import { RedirectError, type VnodeConfig } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -18,15 +18,21 @@ test('a master that was paused acknowledges no write and answers no read of the 
   for (const id of IDS) await cluster.wait((await cluster.start(id)).client.create(config));
   const begin = cluster.clock.now() - 1e6;
   const write = (node: TestNode, value: number): Promise<unknown> =>
-    node.client.write(two, 'submit', submitMeters([{ uid: 7, rows: [[begin + value, value]] }]));
+    node.client.vnodes.write(
+      two,
+      'submit',
+      submitMeters([{ uid: 7, rows: [[begin + value, value]] }]),
+    );
   const old = await cluster.master(two);
-  await cluster.wait(old.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(old.client.vnodes.write(two, 'change', createMeters([7])));
   await cluster.wait(write(old, 1));
   await cluster.advance(300);
   cluster.pause(old.id, true);
   await cluster.advance(7000);
   const others = IDS.filter((id) => id !== old.id).map((id) => cluster.node(id));
-  const stats = await Promise.all(others.map(({ client }) => cluster.wait(client.stats(two))));
+  const stats = await Promise.all(
+    others.map(({ client }) => cluster.wait(client.vnodes.stats({ vgId: two }))),
+  );
   const next = others[stats.findIndex(({ replication }) => replication?.role === 'master')]!;
   await cluster.wait(write(next, 2));
   const writes = [10, 11, 12].map((value) => write(old, value).catch((error: unknown) => error));

@@ -3,7 +3,7 @@
  * yet: whoever goes leaves nothing behind that only it has, even when the others were started a moment ago.
  */
 import { seededRandom, silentLogger, type Logger, type VgId } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -27,7 +27,7 @@ class Writer {
   send(node: TestNode): Promise<unknown> {
     const value = this.#value++;
     const row = submitMeters([{ uid: 7, rows: [[this.#begin + value, value]] }]);
-    return node.client.write(two, 'submit', row).then(
+    return node.client.vnodes.write(two, 'submit', row).then(
       () => this.acknowledged.push(value),
       () => undefined,
     );
@@ -47,7 +47,7 @@ async function group(logger: Logger = silentLogger): Promise<TestCluster> {
   const config: VnodeConfig = { ...metersConfig({ replica: 3, quorum: 1 }), replicas };
   for (const id of IDS) await cluster.wait((await cluster.start(id)).client.create(config));
   const master = await cluster.master(two);
-  await cluster.wait(master.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
   await cluster.advance(300);
   return cluster;
 }

@@ -6,6 +6,7 @@
  * padding to 8. Until the log fills the room it says how long the payload is (u32 at 0) and what it is
  * (u8 at 8: the record's type).
  */
+import type { MessagePort } from 'node:worker_threads';
 import {
   CorruptionError,
   ErrorCode,
@@ -14,27 +15,9 @@ import {
   type LogEntry,
   type VgId,
 } from '@tdnode/common';
-import type { MessagePort } from 'node:worker_threads';
-import { RedirectError } from '@tdnode/rpc';
+import { RedirectError } from '@tdnode/contracts';
 import type { Role, SendLane } from '@tdnode/sync';
-
-/** Methods of a vnode that are called one at a time. */
-export type CallMethod =
-  | 'tids'
-  | 'tags'
-  | 'stats'
-  | 'create'
-  | 'alter'
-  | 'drop'
-  | 'catalog'
-  | 'flush'
-  | 'changeMembers'
-  | 'handOver'
-  /** An operation of `ImageService`; it may take several turns. */
-  | 'image'
-  /** Answers nothing, in its turn. */
-  | 'ping'
-  | 'close';
+import type { EngineMethod, EngineRead, EngineRequest } from './engine-calls.ts';
 
 /** A frame of a replica on its way to another dnode. Who wants to keep its bytes copies them. */
 export interface ReplicaFrame {
@@ -64,6 +47,21 @@ export interface RoleChange {
  */
 export const ASKERS = 64;
 
+/** Opens a stream. `name`: the statement that it is part of, or its beginning. */
+export type ReadMessage = EngineRead & {
+  readonly kind: 'read';
+  readonly stream: number;
+  readonly name: string;
+};
+
+/** Invokes one of `EngineCalls`. */
+export interface CallMessage<K extends EngineMethod = EngineMethod> {
+  readonly kind: 'call';
+  readonly call: number;
+  readonly method: K;
+  readonly request: EngineRequest<K>;
+}
+
 /**
  * Main thread → engine. Here and in answers, lists that small writes never fill are left out when they are empty: what a message
  * costs both threads grows with its names and lists, not with its bytes.
@@ -81,15 +79,7 @@ export type ToEngine =
       /** Buffers of runs of this engine that have been sent. */
       readonly spent?: readonly ArrayBuffer[];
     }
-  | {
-      readonly kind: 'query';
-      readonly stream: number;
-      readonly vgId: VgId;
-      readonly fragment: object;
-      readonly atLeast: number | undefined;
-      /** The statement that it is part of, or its beginning. */
-      readonly name: string;
-    }
+  | ReadMessage
   | { readonly kind: 'peerLost'; readonly peer: number }
   /** Another thread asks by itself from now on. */
   | { readonly kind: 'visitor'; readonly asker: number; readonly port: MessagePort }
@@ -99,15 +89,7 @@ export type ToEngine =
   | { readonly kind: 'identify'; readonly dnodeId: number }
   | { readonly kind: 'credit'; readonly stream: number; readonly count: number }
   | { readonly kind: 'cancel'; readonly stream: number }
-  | {
-      readonly kind: 'call';
-      readonly call: number;
-      readonly method: CallMethod;
-      readonly vgId: VgId;
-      readonly argument: unknown;
-      /** Of `create`: which life of this dnode's copy begins. */
-      readonly life?: number;
-    };
+  | CallMessage;
 
 /** Engine → main thread. */
 export type FromEngine =

@@ -6,7 +6,7 @@
 import { env } from 'node:process';
 import { crc32 } from 'node:zlib';
 import { seededRandom, silentLogger, type Random, type VgId } from '@tdnode/common';
-import { encodeChanges } from '@tdnode/rpc';
+import { encodeChanges } from '@tdnode/contracts';
 import { visitSound } from '@tdnode/wal';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
@@ -34,7 +34,7 @@ async function begin(quorum: number): Promise<TestCluster> {
   const config = { ...metersConfig({ replica: 3, quorum, walLevel: 2, fsync: 0 }), replicas };
   for (const id of IDS) await cluster.wait((await cluster.start(id)).client.create(config));
   const master = await cluster.master(two);
-  await cluster.wait(master.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
   return cluster;
 }
 
@@ -46,7 +46,7 @@ function write(node: TestNode, ledger: Ledger, random: Random): void {
     ledger.sent.add(value);
     // Value and time belong together: a second copy would show as nothing, a lost one as missing.
     const rows = [[BEGIN + value, value]] as const;
-    node.client.write(two, 'submit', submitMeters([{ uid: 7, rows }])).then(
+    node.client.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }])).then(
       () => ledger.acknowledged.add(value),
       () => undefined,
     );
@@ -64,7 +64,7 @@ function remove(node: TestNode, ledger: Ledger, random: Random): void {
   }
   const range = { from: BEGIN + from, to: BEGIN + to };
   const payload = encodeChanges([{ kind: 'deleteRows', uid: 7, isStable: false, ...range }]);
-  node.client.write(two, 'change', payload).then(
+  node.client.vnodes.write(two, 'change', payload).then(
     () => met.forEach((value) => ledger.gone.add(value)),
     () => undefined,
   );
@@ -108,7 +108,7 @@ async function check(cluster: TestCluster, ledger: Ledger, quorum: number): Prom
   for (const id of IDS) if (cluster.node(id).life.isOver) await cluster.start(id);
   await cluster.advance(6000);
   const master = await cluster.master(two);
-  const { version } = await cluster.wait(master.client.stats(two));
+  const { version } = await cluster.wait(master.client.vnodes.stats({ vgId: two }));
   const logs = [];
   const shown = await cluster.values(master, two);
   for (const id of IDS) {

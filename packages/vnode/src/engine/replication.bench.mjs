@@ -37,19 +37,19 @@ async function rate(replica, quorum) {
   let master;
   while (master === undefined) {
     for (const client of clients) {
-      const { replication } = await client.stats(2);
+      const { replication } = await client.vnodes.stats({ vgId: 2 });
       if (replication === undefined || replication.role === 'master') master = client;
     }
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
-  await master.write(2, 'change', createMeters(uids));
+  await master.vnodes.write(2, 'change', createMeters(uids));
   const until = Date.now() + seconds * 1000;
   let ts = Date.now() - 864e5;
   let writes = 0;
   async function connection(uid) {
     while (Date.now() < until) {
       const rows = Array.from({ length: rowsPerWrite }, () => [ts++, 12.5]);
-      await master.write(2, 'submit', submitMeters([{ uid, rows }]));
+      await master.vnodes.write(2, 'submit', submitMeters([{ uid, rows }]));
       writes++;
     }
   }

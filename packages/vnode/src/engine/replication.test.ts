@@ -1,8 +1,8 @@
 /** Vnodes with replicas: three engines in one thread, a clock and a network of the test's own. */
-import { ErrorCode, dnodeOf, replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
-import { RedirectError, encodeChanges, type VnodeConfig } from '@tdnode/rpc';
-import { visitSound } from '@tdnode/wal';
 import { crc32 } from 'node:zlib';
+import { ErrorCode, dnodeOf, replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
+import { RedirectError, encodeChanges, type VnodeConfig } from '@tdnode/contracts';
+import { visitSound } from '@tdnode/wal';
 import { expect, test } from 'vitest';
 import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
@@ -33,7 +33,7 @@ function row(cluster: TestCluster, value: number): Uint8Array {
 }
 
 function write(cluster: TestCluster, node: TestNode, value: number): Promise<{ version: number }> {
-  return cluster.wait(node.client.write(two, 'submit', row(cluster, value)));
+  return cluster.wait(node.client.vnodes.write(two, 'submit', row(cluster, value)));
 }
 
 const range = (from: number, to: number): number[] =>
@@ -42,7 +42,7 @@ const range = (from: number, to: number): number[] =>
 /** The one master, asked to make the table. */
 async function withTable(cluster: TestCluster): Promise<TestNode> {
   const master = await cluster.master(two);
-  await cluster.wait(master.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
   return master;
 }
 
@@ -69,9 +69,11 @@ for (const quorum of [1, 2] as const) {
     for (const value of range(20, 30)) await write(cluster, second, value);
     const back = await cluster.start(first.id);
     await cluster.advance(1000);
-    expect((await cluster.wait(back.client.stats(two))).replication).toMatchObject({
-      role: 'slave',
-    });
+    expect((await cluster.wait(back.client.vnodes.stats({ vgId: two }))).replication).toMatchObject(
+      {
+        role: 'slave',
+      },
+    );
     expect(await cluster.values(back, two, 1)).toEqual(range(0, 30));
     const log = await logOf(cluster, second);
     expect(log.length).toBeGreaterThan(30);
@@ -115,7 +117,7 @@ test('writes of a master that was cut off are undone when it is back: quorum 1 a
     await write(cluster, first, 1);
     await cluster.advance(300);
     for (const id of [1, 2, 3]) if (id !== first.id) cluster.cut(first.id, id);
-    const alone = first.client.write(two, 'submit', row(cluster, 2));
+    const alone = first.client.vnodes.write(two, 'submit', row(cluster, 2));
     const answer = await cluster.wait(alone).then(
       () => 'acknowledged',
       () => 'refused',
@@ -125,7 +127,7 @@ test('writes of a master that was cut off are undone when it is back: quorum 1 a
     const second = await (async () => {
       for (const node of cluster.nodes.values()) {
         if (node.id === first.id) continue;
-        const { replication } = await cluster.wait(node.client.stats(two));
+        const { replication } = await cluster.wait(node.client.vnodes.stats({ vgId: two }));
         if (replication?.role === 'master') return node;
       }
       throw new Error('no second master');
@@ -148,12 +150,14 @@ test('a delete of a master that was cut off is undone when it is back, with its 
     encodeChanges([{ kind: 'deleteRows', uid: 7, isStable: false, from, to }]);
   const times = cluster.clock.now() - 1e6;
   for (const id of [1, 2, 3]) if (id !== first.id) cluster.cut(first.id, id);
-  await cluster.wait(first.client.write(two, 'change', removal(0, times + 1e6)));
+  await cluster.wait(first.client.vnodes.write(two, 'change', removal(0, times + 1e6)));
   expect(await cluster.values(first, two)).toEqual([]);
   void first.client.flush(two).catch(() => undefined); // must not reach files
   await cluster.advance(4000);
   const others = [1, 2, 3].filter((id) => id !== first.id).map((id) => cluster.node(id));
-  const stats = await Promise.all(others.map(({ client }) => cluster.wait(client.stats(two))));
+  const stats = await Promise.all(
+    others.map(({ client }) => cluster.wait(client.vnodes.stats({ vgId: two }))),
+  );
   const second = others[stats.findIndex(({ replication }) => replication?.role === 'master')]!;
   await write(cluster, second, 10);
   cluster.heal();
@@ -161,7 +165,7 @@ test('a delete of a master that was cut off is undone when it is back, with its 
   for (const id of [1, 2, 3])
     expect(await cluster.values(cluster.node(id), two, 1)).toEqual(range(0, 11));
   // One that is agreed upon hides rows in files everywhere, and after a restart too.
-  await cluster.wait(second.client.write(two, 'change', removal(0, times + 1e6)));
+  await cluster.wait(second.client.vnodes.write(two, 'change', removal(0, times + 1e6)));
   await cluster.advance(500);
   cluster.kill(first.id);
   await cluster.start(first.id);
@@ -199,7 +203,7 @@ test('a slave that was away for longer than the log goes back gets files', async
     { uid: 7, rows: range(0, 200_000).map((i) => [cluster.clock.now() - 5e6 + i, 1000] as const) },
   ]);
   for (let i = 0; i < 20; i++) {
-    await cluster.wait(master.client.write(two, 'submit', big));
+    await cluster.wait(master.client.vnodes.write(two, 'submit', big));
     await cluster.advance(100);
     await cluster.wait(master.client.flush(two));
   }
@@ -211,11 +215,11 @@ test('a slave that was away for longer than the log goes back gets files', async
   const backFirst = back.fs.list('/data/vnode/vnode2/wal')[0]!;
   expect(Number(backFirst.slice(0, -4))).toBeGreaterThan(3);
   const expected = await cluster.values(master, two);
-  const { version } = await cluster.wait(master.client.stats(two));
+  const { version } = await cluster.wait(master.client.vnodes.stats({ vgId: two }));
   expect(await cluster.values(back, two, version)).toEqual(expected);
   await write(cluster, master, 51);
   await cluster.advance(300);
-  const again = await cluster.wait(back.client.stats(two));
+  const again = await cluster.wait(back.client.vnodes.stats({ vgId: two }));
   expect(again.replication).toMatchObject({ role: 'slave', commit: version + 1 });
   cluster.kill(away);
   const reopened = await cluster.start(away);
@@ -228,7 +232,7 @@ test('a slave that was away for longer than the log goes back gets files', async
 test('one replica becomes three and one again, another one, while writes go on', async () => {
   const cluster = await group([1]);
   const source = cluster.node(1);
-  await cluster.wait(source.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(source.client.vnodes.write(two, 'change', createMeters([7])));
   let value = 0;
   const writeSome = async (node: TestNode): Promise<void> => {
     for (let i = 0; i < 5; i++) await write(cluster, node, value++);
@@ -245,7 +249,7 @@ test('one replica becomes three and one again, another one, while writes go on',
   }
   for (const { client } of cluster.nodes.values())
     await cluster.wait(client.alter(config([1, 2, 3], { quorum: 2 })));
-  const { replication } = await cluster.wait(source.client.stats(two));
+  const { replication } = await cluster.wait(source.client.vnodes.stats({ vgId: two }));
   expect(replication).toMatchObject({
     role: 'master',
     members: { voters: [1, replicaIdOf(1, 2), replicaIdOf(1, 3)], learners: [] },
@@ -287,11 +291,13 @@ test('an engine that does not know its dnode keeps its vnodes closed until it is
   });
   node.client.identify(1);
   await cluster.wait(node.client.create(three));
-  await cluster.wait(node.client.write(three.vgId, 'change', createMeters([8])));
+  await cluster.wait(node.client.vnodes.write(three.vgId, 'change', createMeters([8])));
   await cluster.advance(3000);
-  const { version } = await cluster.wait((await cluster.master(two)).client.stats(two));
+  const { version } = await cluster.wait(
+    (await cluster.master(two)).client.vnodes.stats({ vgId: two }),
+  );
   expect(await cluster.values(node, two, version)).toEqual([1]);
   await cluster.wait(node.client.changeMembers(three.vgId, { kind: 'addLearner', replicaId: 2 }));
-  const { replication } = await cluster.wait(node.client.stats(three.vgId));
+  const { replication } = await cluster.wait(node.client.vnodes.stats({ vgId: three.vgId }));
   expect(replication).toMatchObject({ role: 'master', members: { voters: [1], learners: [2] } });
 });

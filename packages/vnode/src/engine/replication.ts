@@ -13,24 +13,18 @@ import {
   type Random,
   type VgId,
 } from '@tdnode/common';
-import { isFeedRequest, type MemberChange } from '@tdnode/rpc';
+import type { FeedRequest, MemberChange } from '@tdnode/contracts';
 import { holders, refusalError, type Replica } from '@tdnode/sync';
 import { REPLICA_TICK_MS, type ReplicationServices } from '../replication/open-replica.ts';
-import type { Vnode } from '../vnode.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
+import type { Vnode } from '../vnode.ts';
 import { FeedWaits } from './feed-waits.ts';
-import { Handovers } from './handovers.ts';
 import { visitFrames } from './frame-run.ts';
+import { Handovers } from './handovers.ts';
 import { OutgoingFrames } from './outgoing-frames.ts';
+import type { PendingRead } from './pending-read.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
-import {
-  ASKERS,
-  toWire,
-  type FlushAnswer,
-  type LateAnswer,
-  type RoleChange,
-  type ToEngine,
-} from './protocol.ts';
+import { ASKERS, toWire, type FlushAnswer, type LateAnswer, type RoleChange } from './protocol.ts';
 
 /** How long a read waits for a slave that is behind, ms. */
 const READ_WAIT_MS = 100;
@@ -39,8 +33,6 @@ const CHANGE_WAIT_MS = 10_000;
 
 /** Votes, heartbeats and acknowledgements are shorter. */
 const CONTROL_FRAME_BYTES = 1024;
-
-type Query = Extract<ToEngine, { kind: 'query' }>;
 
 /** What the engine gives. */
 export interface ReplicationHost {
@@ -63,8 +55,6 @@ export interface ReplicationHost {
   takeDelayed(): readonly VnodeWrite[];
   /** Whether memory is so short that a follower must not accept more records for now. */
   isSwamped(vnode: Vnode): boolean;
-  /** Begins a read that may begin now. */
-  startQuery(query: Query): void;
   /** Opens a vnode anew whose replica has ended. */
   reopen(vnode: Vnode): void;
   /** Something happened to a vnode: what is due may be done. */
@@ -72,7 +62,8 @@ export interface ReplicationHost {
 }
 
 interface WaitingChange {
-  readonly call: number;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
   readonly vgId: VgId;
   readonly change: MemberChange;
   readonly deadline: number;
@@ -84,7 +75,7 @@ export class EngineReplication {
   #dnodeId: number | undefined;
   readonly #outgoing = new OutgoingFrames();
   #roles: RoleChange[] = [];
-  #reads: { readonly query: Query; readonly deadline: number }[] = [];
+  #reads: { readonly query: PendingRead; readonly deadline: number }[] = [];
   #changes: WaitingChange[] = [];
   readonly #handovers: Handovers;
   readonly #feeds: FeedWaits;
@@ -101,8 +92,6 @@ export class EngineReplication {
       find: (vgId) => host.find(vgId),
       requestFinal: (vnode, version) =>
         this.#guard(vnode, (replica) => replica.requestFinal(version)),
-      start: (query) => host.startQuery(query),
-      refuse: (query, error) => this.#refuse(query, error),
       endTurn: () => this.endTurn(),
     });
   }
@@ -163,16 +152,15 @@ export class EngineReplication {
   }
 
   /** A read: begun, kept for a moment, or sent elsewhere (thrown). */
-  read(query: Query, vnode: Vnode): void {
+  read(query: PendingRead, vnode: Vnode, feed?: FeedRequest): void {
     this.wake(vnode);
-    const { fragment } = query;
     const readiness = vnode.readiness(query.atLeast);
     if (readiness === 'no') throw vnode.redirect();
     // A follower is asked for the feed only when the leader's WAL is corrupt, and answers with what it has.
-    if (isFeedRequest(fragment) && vnode.replica.role === 'master')
-      return this.#feeds.add(query, fragment, vnode);
+    if (feed !== undefined && vnode.replica.role === 'master')
+      return this.#feeds.add(query, feed, vnode);
     if (readiness === 'ready') {
-      this.#host.startQuery(query);
+      query.start();
       return;
     }
     const { clock, scheduler } = this.#host;
@@ -193,12 +181,14 @@ export class EngineReplication {
 
   /** A thread is gone that has asked (`ASKERS`). */
   cancelReadsOf(asker: number): void {
-    this.#reads = this.#reads.filter(({ query }) => query.stream % ASKERS !== asker);
-    this.#feeds.cancel((query) => query.stream % ASKERS === asker);
+    const isGone = ({ stream }: PendingRead): boolean =>
+      stream !== undefined && stream % ASKERS === asker;
+    this.#reads = this.#reads.filter(({ query }) => !isGone(query));
+    this.#feeds.cancel(isGone);
   }
 
   /** Changes the members, or hands the mastership over; answered when it is committed, or under way. */
-  change(call: number, vnode: Vnode, change: MemberChange): void {
+  change(vnode: Vnode, change: MemberChange): Promise<void> {
     const { replica } = vnode;
     const { vgId } = vnode.config;
     const deadline = this.#host.clock.monotonic() + CHANGE_WAIT_MS;
@@ -214,12 +204,14 @@ export class EngineReplication {
       });
     }
     this.#touched.add(vnode);
-    this.#changes.push({ call, vgId, change, deadline });
     this.arm([vnode]);
+    return new Promise((resolve, reject) =>
+      this.#changes.push({ resolve, reject, vgId, change, deadline }),
+    );
   }
 
   /** Has the replicas of this engine leave their vgroups; answered when the others can go on without them. */
-  handOver(call: number): void {
+  handOver(): Promise<void> {
     const leaving: { vgId: VgId; replica: Replica; placed: number[] }[] = [];
     for (const vnode of this.#host.vnodes()) {
       const { replica, config } = vnode;
@@ -228,7 +220,7 @@ export class EngineReplication {
       const placed = config.replicas.map(({ dnodeId }) => dnodeId);
       leaving.push({ vgId: config.vgId, replica, placed });
     }
-    this.#handovers.begin(leaving, () => this.#host.post({ kind: 'reply', call }, []));
+    return new Promise((resolve) => this.#handovers.begin(leaving, resolve));
   }
 
   /** A vnode took writes, or other options. */
@@ -335,33 +327,28 @@ export class EngineReplication {
       const vnode = host.find(query.vgId);
       const readiness = vnode?.readiness(query.atLeast) ?? 'no';
       if (readiness === 'ready') {
-        host.startQuery(query);
+        query.start();
       } else if (readiness === 'soon' && host.clock.monotonic() < deadline) {
         this.#reads.push(read);
       } else {
-        this.#refuse(query, vnode?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
+        query.refuse(vnode?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
       }
     }
-  }
-
-  #refuse({ stream }: Query, why: unknown): void {
-    this.#host.post({ kind: 'rows', stream, batches: [], isLast: true, error: toWire(why) }, []);
   }
 
   #settleChanges(): void {
     if (this.#changes.length === 0) return;
     const host = this.#host;
-    this.#changes = this.#changes.filter(({ call, vgId, change, deadline }) => {
+    this.#changes = this.#changes.filter(({ resolve, reject, vgId, change, deadline }) => {
       const replica = host.find(vgId)?.replica;
       const isCommitted = replica !== undefined && replica.config.version <= replica.finalVersion;
       if (isCommitted && isInForce(replica, change)) {
-        host.post({ kind: 'reply', call }, []);
+        resolve();
         return false;
       }
       const isHere = replica?.role === 'master' || change.kind === 'transfer';
       if (isHere && host.clock.monotonic() < deadline) return true;
-      const error = host.find(vgId)?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
-      host.post({ kind: 'reply', call, error: toWire(error) }, []);
+      reject(host.find(vgId)?.redirect() ?? new TaosError(ErrorCode.VND_INVALID_VGROUP_ID));
       return false;
     });
   }

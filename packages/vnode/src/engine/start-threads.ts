@@ -25,9 +25,11 @@ export interface EngineThreadsOptions {
   readonly scrubRate?: number;
   /**
    * Its first byte is 1 while the cluster hears this dnode: it hears nobody whose clock is off by minutes. Its second
-   * counts confirmations (`VnodeServices.confirmations`). Its third is the segment format to write. Left out: there is no cluster.
+   * counts confirmations (`VnodeServices.confirmations`). Left out: there is no cluster.
    */
   readonly heard?: SharedArrayBuffer;
+  /** See `sharedLevel`. Omitted: there is no cluster. */
+  readonly featureLevel?: SharedArrayBuffer;
   readonly logger: Logger;
   /** Which dnode this is; left out: not known yet (`EngineClient.identify`). */
   readonly dnodeId?: number;
@@ -55,6 +57,7 @@ export interface ThreadData {
   /** This engine's share. */
   readonly scrubRate: number;
   readonly heard: SharedArrayBuffer;
+  readonly featureLevel: SharedArrayBuffer | undefined;
   readonly index: number;
   readonly count: number;
   readonly dnodeId: number | undefined;
@@ -83,6 +86,7 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
         archiveBytes: options.archiveBytes ?? 0,
         scrubRate: (options.scrubRate ?? 0) / count,
         heard,
+        featureLevel: options.featureLevel,
         index,
         count,
         dnodeId,

@@ -27,7 +27,7 @@ class Pair {
     }
     const master = await pair.cluster.master(two);
     expect(master.id).toBe(1);
-    await pair.cluster.wait(master.client.write(two, 'change', createMeters([7])));
+    await pair.cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
     await pair.cluster.advance(1000);
     return pair;
   }
@@ -39,16 +39,19 @@ class Pair {
   async write(id: number, value: number): Promise<void> {
     const time = this.cluster.clock.now() - 1e6 + this.#rows++;
     const rows = [{ uid: 7, rows: [[time, value] as const] }];
-    await this.cluster.wait(this.node(id).client.write(two, 'submit', submitMeters(rows)));
+    await this.cluster.wait(this.node(id).client.vnodes.write(two, 'submit', submitMeters(rows)));
   }
 
   async role(id: number): Promise<string | undefined> {
-    return (await this.cluster.wait(this.node(id).client.stats(two))).replication?.role;
+    return (await this.cluster.wait(this.node(id).client.vnodes.stats({ vgId: two }))).replication
+      ?.role;
   }
 
   /** What a dnode shows; a slave says up to which version of its master. */
   async values(id: number, master = id): Promise<number[]> {
-    const { version } = await this.cluster.wait(this.node(master).client.stats(two));
+    const { version } = await this.cluster.wait(
+      this.node(master).client.vnodes.stats({ vgId: two }),
+    );
     return this.cluster.values(this.node(id), two, id === master ? undefined : version);
   }
 }

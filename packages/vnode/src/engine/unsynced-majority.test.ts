@@ -16,10 +16,10 @@ test('a row that a power cut takes from the majority is in no files, and its mas
   }
   const write = (id: number, value: number): Promise<unknown> => {
     const rows = [{ uid: 7, rows: [[cluster.clock.now() - 1000 + value, value] as const] }];
-    return cluster.wait(cluster.node(id).client.write(two, 'submit', submitMeters(rows)));
+    return cluster.wait(cluster.node(id).client.vnodes.write(two, 'submit', submitMeters(rows)));
   };
   const first = await cluster.master(two);
-  await cluster.wait(first.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(first.client.vnodes.write(two, 'change', createMeters([7])));
   await write(first.id, 1);
   await cluster.advance(10_000);
 
@@ -41,7 +41,7 @@ test('a row that a power cut takes from the majority is in no files, and its mas
 
   const back = await cluster.start(first.id);
   await cluster.advance(5000);
-  const { replication, version } = await cluster.wait(back.client.stats(two));
+  const { replication, version } = await cluster.wait(back.client.vnodes.stats({ vgId: two }));
   expect(replication).toMatchObject({ role: 'slave', members: { voters: [1, 2, 3] } });
   expect(await cluster.values(back, two, version)).toEqual([1, 3]);
   expect(back.fs.exists('/data/vnode_bak')).toBe(false);

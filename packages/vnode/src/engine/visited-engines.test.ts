@@ -1,6 +1,6 @@
 /** Aim: a thread that has not started the engines writes to them and hears their end. Method: a port whose other end the test is. */
 import { ErrorCode, type VgId } from '@tdnode/common';
-import { NetworkError } from '@tdnode/rpc';
+import { NetworkError } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import type { EnginePort } from './port.ts';
 import { ASKERS, type FromEngine, type ToEngine } from './protocol.ts';
@@ -43,8 +43,8 @@ test('rows are written under the number of this thread', async () => {
 test('an engine that ends fails what it was asked, and is not reached any more', async () => {
   const { engines, end } = visit();
   const written = engines.submit(vgId, Uint8Array.of(1));
-  const tids = engines.tids(vgId, Float64Array.of(1));
-  const rows = engines.query(vgId, {})[Symbol.asyncIterator]().next();
+  const tids = engines.vnodes.tids({ vgId, uids: Float64Array.of(1) });
+  const rows = engines.vnodes.query({ vgId, fragment: {} })[Symbol.asyncIterator]().next();
   end(new Error('out of memory'));
   for (const answer of [written, tids]) await expect(answer).rejects.toThrow(NetworkError);
   // The statement may be the cause: nobody tries it again elsewhere, and the coordinator remembers it.

@@ -2,21 +2,23 @@
  * The engines of this dnode as a thread asks them that has not started them: for rows and queries of vnodes that are here, by a way
  * of its own to each engine. It knows nothing of their lives: while an engine is away, the thread that starts it has to be asked.
  */
-import { ErrorCode, nameOfWork, type TagValue, type VgId } from '@tdnode/common';
-import { NetworkError, type FragmentStream, type WriteResult } from '@tdnode/rpc';
+import { ErrorCode, type VgId } from '@tdnode/common';
+import { NetworkError, type WriteResult } from '@tdnode/contracts';
 import { Asked, endedUnder } from './asked.ts';
+import { vnodeMethods, type EngineChannel } from './engine-calls.ts';
 import { Outbox } from './outbox.ts';
 import { nodeScheduler, type EnginePort, type Scheduler } from './port.ts';
-import type { CallMethod, FromEngine } from './protocol.ts';
+import type { FromEngine, ToEngine } from './protocol.ts';
 
-interface Visited {
-  readonly port: EnginePort;
+interface Visited extends EngineChannel {
   readonly outbox: Outbox;
   readonly asked: Asked;
 }
 
 /** See the head of this file. */
 export class VisitedEngines {
+  /** For vnodes whose engine it `reaches`. */
+  readonly vnodes = vnodeMethods((vgId) => this.#of(vgId));
   readonly #asker: number;
   readonly #scheduler: Scheduler;
   readonly #engines: (Visited | undefined)[] = [];
@@ -33,11 +35,8 @@ export class VisitedEngines {
   /** There is a way to an engine, one of `count`: of its first life, or of a new one. */
   connect(engine: number, count: number, port: EnginePort): void {
     this.#engines.length = count;
-    const visited = {
-      port,
-      outbox: new Outbox(port, this.#asker, this.#queueBytes),
-      asked: new Asked(this.#asker),
-    };
+    const outbox = new Outbox(port, this.#asker, this.#queueBytes);
+    const visited = channelTo(port, outbox, new Asked(this.#asker));
     this.#engines[engine] = visited;
     port.listen((message) => receive(visited, message));
     port.onGone((cause) => {
@@ -64,30 +63,6 @@ export class VisitedEngines {
     return written;
   }
 
-  query(vgId: VgId, fragment: object, atLeast?: number): FragmentStream {
-    const { port, outbox, asked } = this.#of(vgId);
-    const { question, reader } = asked.query(port, { vgId, fragment, atLeast }, nameOfWork());
-    outbox.flush();
-    port.post(question, []);
-    return reader;
-  }
-
-  tids(vgId: VgId, uids: Float64Array): Promise<Uint32Array> {
-    return this.#call(vgId, 'tids', uids) as Promise<Uint32Array>;
-  }
-
-  tags(vgId: VgId, uid: number): Promise<readonly TagValue[] | undefined> {
-    return this.#call(vgId, 'tags', uid) as Promise<readonly TagValue[] | undefined>;
-  }
-
-  #call(vgId: VgId, method: CallMethod, argument: unknown): Promise<unknown> {
-    const { port, outbox, asked } = this.#of(vgId);
-    const { question, answer } = asked.call({ method, vgId, argument });
-    outbox.flush();
-    port.post(question, []);
-    return answer;
-  }
-
   #of(vgId: VgId): Visited {
     return this.#engines[vgId % this.#engines.length]!;
   }
@@ -96,6 +71,28 @@ export class VisitedEngines {
     this.#isFlushing = false;
     for (const visited of this.#engines) visited?.outbox.flushIfAnswered();
   }
+}
+
+/** Each request leaves after the writes that came before it. */
+function channelTo(port: EnginePort, outbox: Outbox, asked: Asked): Visited {
+  const post = (message: ToEngine): void => {
+    outbox.flush();
+    port.post(message, []);
+  };
+  return {
+    outbox,
+    asked,
+    call(method, request) {
+      const { question, answer } = asked.call(method, request);
+      post(question);
+      return answer;
+    },
+    read(read) {
+      const { question, reader } = asked.read(port, read);
+      post(question);
+      return reader;
+    },
+  };
 }
 
 function receive({ outbox, asked }: Visited, message: FromEngine): void {

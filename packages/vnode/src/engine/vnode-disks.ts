@@ -3,12 +3,12 @@
  * disk, also in vnode_bak/. The folders are the only record of where it is.
  */
 import { ErrorCode, TaosError, sentenceOf, type Logger, type VgId } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { ambiguousCopies, isNewerCopy, newestCopy } from './vnode-copies.ts';
 import {
   attachDropped,
-  droppedFolder,
   dropVnodeFolder,
+  droppedFolder,
   hasDropped,
   listVnodes,
   purgeDropped,

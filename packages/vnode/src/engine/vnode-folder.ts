@@ -15,7 +15,7 @@ import {
   type Logger,
   type VgId,
 } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { foundReplica, hasReplica, type FirstState } from '@tdnode/sync';
 import { VNODE_FOLDERS } from '../vnode.ts';
 

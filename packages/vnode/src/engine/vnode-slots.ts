@@ -13,7 +13,7 @@ import {
   type Logger,
   type VgId,
 } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import type { Vnode } from '../vnode.ts';
 import type { VnodeDisks } from './vnode-disks.ts';
 import { CONFIG, readConfig, restoreConfig, vnodeFolder, writeConfig } from './vnode-folder.ts';

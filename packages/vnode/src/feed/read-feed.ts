@@ -1,8 +1,15 @@
 /** Answers one read of the change feed from the final records of the WAL. Page: docs/protocol/feed.md. */
+import { encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, readSubmit, type SubmitGroup } from '@tdnode/common';
-import { wholeRowsFragment, type Scan } from '@tdnode/query';
-import { OLDEST_OFFSET, encodeFeedFrame } from '@tdnode/rpc';
-import type { FeedHead, FeedRequest, FeedSelection, TimeSpan } from '@tdnode/rpc';
+import {
+  OLDEST_OFFSET,
+  feedFrame,
+  type FeedHead,
+  type FeedRequest,
+  type FeedSelection,
+  type TimeSpan,
+} from '@tdnode/contracts';
+import { wholeRowsFragment, type RunFragment } from '@tdnode/query';
 import { WrittenRows } from '@tdnode/tsdb';
 import { verifiedRecordsIn } from '@tdnode/wal';
 import type { Meta } from '../meta/meta.ts';
@@ -18,7 +25,6 @@ const CHUNK_BYTES = 1024 * 1024;
 const TIME_CHUNKS = 64;
 
 type Frames = Generator<Uint8Array | undefined>;
-type RunFragment = (fragment: object, scan: Scan) => Frames;
 type Bounds = Pick<FeedHead, 'kind' | 'first' | 'begin' | 'end'>;
 
 /** Yields the frames of the response, and undefined where other work may run. */
@@ -32,14 +38,14 @@ export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFr
   const isThere = from >= begin && from <= vnode.replica.lastVersion + 1;
   log.lease(isThere ? from : end);
   if (selection.kind === 'bounds') {
-    yield encodeFeedFrame({ ...bounds, status: 'ok', next: bounds.end });
+    yield encode(feedFrame, { ...bounds, status: 'ok', next: bounds.end });
   } else if (!isThere || isOutdated(meta, selection)) {
-    yield encodeFeedFrame({ ...bounds, status: isThere ? 'outdated' : 'missing', next: from });
+    yield encode(feedFrame, { ...bounds, status: isThere ? 'outdated' : 'missing', next: from });
   } else if (selection.kind === 'times') {
     yield* readTimes(vnode, bounds, from, selection.schemaUid);
   } else {
     const { groups, next } = readChunk(vnode, from);
-    yield encodeFeedFrame({ ...bounds, status: 'ok', next });
+    yield encode(feedFrame, { ...bounds, status: 'ok', next });
     yield* rowsOf(meta, groups, selection, runFragment);
     // Tables that were purged meanwhile have been skipped. The next attempt says so.
     if (purgedEnd(meta, request) > from) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
@@ -97,7 +103,7 @@ function* rowsOf(
       type: one.type,
       bytes: one.bytes,
     }));
-    yield encodeFeedFrame({ kind: 'schema', name, columns });
+    yield encode(feedFrame, { kind: 'schema', name, columns });
     yield* runFragment(wholeRowsFragment(uid, schema), scan);
   }
 }
@@ -114,5 +120,5 @@ function* readTimes(vnode: Vnode, bounds: Bounds, from: number, schemaUid: numbe
     yield undefined;
   }
   const keptFrom = Math.max(Number.MIN_SAFE_INTEGER, vnode.retention.keptFrom(schemaUid));
-  yield encodeFeedFrame({ ...bounds, status: 'ok', next, spans, keptFrom });
+  yield encode(feedFrame, { ...bounds, status: 'ok', next, spans, keptFrom });
 }

@@ -1,6 +1,6 @@
 /** How much flushed WAL a vnode keeps, and records that are copied from a replica that has more. */
 import { silentLogger } from '@tdnode/common';
-import type { FeedKeep } from '@tdnode/rpc';
+import type { FeedKeep } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { Log, recordsIn } from '@tdnode/wal';
 import { expect, test } from 'vitest';

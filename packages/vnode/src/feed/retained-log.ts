@@ -5,7 +5,7 @@
  * The readers' positions are not saved. After a restart each is assumed to need all that its limits allow, until the mnode says otherwise.
  */
 import type { Clock, FileSystem } from '@tdnode/common';
-import type { FeedKeep, LogRange, LogReader } from '@tdnode/rpc';
+import type { FeedKeep, LogRange, LogReader } from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
 import type { LogPiece } from '@tdnode/wal';
 import { EarlierLog, type CopiedLog } from './earlier-log.ts';

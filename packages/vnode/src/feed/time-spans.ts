@@ -1,6 +1,6 @@
 /** The times of written rows, as a few spans that cover them. Pure. */
 import { ticksPerSecond, timeArithmetic, type Precision, type SubmitGroup } from '@tdnode/common';
-import type { TimeSpan } from '@tdnode/rpc';
+import type { TimeSpan } from '@tdnode/contracts';
 
 const SPANS_MAX = 256;
 /** Rows of one write that are this close count as one span. */

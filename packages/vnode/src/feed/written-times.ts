@@ -3,7 +3,7 @@
  * the result of each read is cached for the others. Final records never change, so nothing is ever invalid.
  */
 import type { Precision, SubmitGroup } from '@tdnode/common';
-import type { TimeSpan } from '@tdnode/rpc';
+import type { TimeSpan } from '@tdnode/contracts';
 import { joinSpans, spansOf } from './time-spans.ts';
 
 /** Spans that one vnode caches; an entry counts as one more. */

@@ -1,6 +1,6 @@
 /** Replicas with damaged files restore them from each other. Engines run in one thread, in virtual time. */
 import { ErrorCode, replicaIdOf, silentLogger, type RepairReport, type VgId } from '@tdnode/common';
-import { encodeChanges, type VnodeConfig, type VnodeStats } from '@tdnode/rpc';
+import { encodeChanges, type VnodeConfig, type VnodeStats } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
 import { writeConfigFile } from '../engine/vnode-folder.ts';
@@ -36,7 +36,7 @@ class Group {
     cluster.scrubRate = scrubRate;
     for (const id of ids) await cluster.wait((await cluster.start(id)).client.create(config(ids)));
     const master = ids.length > 1 ? await cluster.master(VG) : cluster.node(1);
-    await cluster.wait(master.client.write(VG, 'change', createMeters(UIDS)));
+    await cluster.wait(master.client.vnodes.write(VG, 'change', createMeters(UIDS)));
     await group.write(ROWS);
     await group.flush(ids);
     return group;
@@ -55,7 +55,7 @@ class Group {
       return { uid, rows };
     });
     const master = await this.cluster.master(VG);
-    await this.cluster.wait(master.client.write(VG, 'submit', submitMeters(tables)));
+    await this.cluster.wait(master.client.vnodes.write(VG, 'submit', submitMeters(tables)));
   }
 
   async flush(ids: readonly number[]): Promise<void> {
@@ -84,7 +84,9 @@ class Group {
   async deleteFirstRow(uid: number): Promise<void> {
     const range = { from: 0, to: 1_600_000_000_001 };
     const change = encodeChanges([{ kind: 'deleteRows', uid, isStable: false, ...range }]);
-    await this.cluster.wait((await this.cluster.master(VG)).client.write(VG, 'change', change));
+    await this.cluster.wait(
+      (await this.cluster.master(VG)).client.vnodes.write(VG, 'change', change),
+    );
   }
 
   corruptMeta(id: number): void {
@@ -123,7 +125,7 @@ class Group {
   }
 
   stats(id: number): Promise<VnodeStats> {
-    return this.cluster.wait(this.cluster.node(id).client.stats(VG));
+    return this.cluster.wait(this.cluster.node(id).client.vnodes.stats({ vgId: VG }));
   }
 
   async expectSound(ids: readonly number[]): Promise<void> {
@@ -216,7 +218,7 @@ test.each([
     const master = await group.cluster.master(VG);
     await expect(group.read(master.id)).rejects.toMatchObject(CORRUPT);
     await expect(
-      group.cluster.wait(master.client.write(VG, 'change', createMeters([9]))),
+      group.cluster.wait(master.client.vnodes.write(VG, 'change', createMeters([9]))),
     ).rejects.toMatchObject(CORRUPT);
     await group.cluster.start(3);
     await group.cluster.advance(6000);

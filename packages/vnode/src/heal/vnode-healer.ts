@@ -9,7 +9,7 @@
  * | the manifest, when opened | placeholders stand in, and a replica without holes sends all its files; else it is rebuilt |
  */
 import { CorruptionError, type Clock, type FileSystem, type Logger } from '@tdnode/common';
-import type { DamageReport } from '@tdnode/rpc';
+import type { DamageReport } from '@tdnode/contracts';
 import type {
   RefillMachine,
   Replica,

@@ -1,6 +1,6 @@
 /** The source side of a copy: pins a replica's snapshot, and reads its files and WAL. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { LogCopy, PinnedImage } from '@tdnode/rpc';
+import type { LogCopy, PinnedImage } from '@tdnode/contracts';
 import type { Vnode } from '../vnode.ts';
 
 /** Bytes of WAL in one response, unless a single record is longer. */

@@ -10,12 +10,12 @@ import {
   type FileHandle,
   type SubmitGroup,
 } from '@tdnode/common';
-import { decodeChanges, type FinishedSeed, type ImageFile, type SeedEnd } from '@tdnode/rpc';
+import { decodeChanges, type FinishedSeed, type ImageFile, type SeedEnd } from '@tdnode/contracts';
 import { Store } from '@tdnode/tsdb';
 import { OWN_TYPES, beginLog, recordsIn } from '@tdnode/wal';
 import type { FileOptions } from '../heal/open-files.ts';
-import type { Meta } from '../meta/meta.ts';
 import { MetaStore } from '../meta/meta-store.ts';
+import type { Meta } from '../meta/meta.ts';
 import { RecordType } from '../record-type.ts';
 import { replayWrite, type ReplayTarget } from '../replay-record.ts';
 import { decodeRetention } from '../retention/retention-record.ts';

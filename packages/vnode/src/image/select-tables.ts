@@ -1,6 +1,6 @@
 /** The table metadata of a new vnode: the mnode's schemas, names and uids, with the tids and tags of an image. Pure. */
 import { ErrorCode, TaosError } from '@tdnode/common';
-import type { Change } from '@tdnode/rpc';
+import type { Change } from '@tdnode/contracts';
 import { Meta, type MetaSchema } from '../meta/meta.ts';
 
 const encoder = new TextEncoder();

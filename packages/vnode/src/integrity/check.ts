@@ -4,14 +4,14 @@
  */
 import {
   CorruptionError,
-  ticksOfStored,
   TimestampFormatter,
+  ticksOfStored,
   timeZone,
   type FileFinding,
   type FileSystem,
   type Precision,
 } from '@tdnode/common';
-import { decodeChanges, type Change } from '@tdnode/rpc';
+import { decodeChanges, type Change } from '@tdnode/contracts';
 import { damageOfState } from '@tdnode/sync';
 import { checkStore, type AffectedRows, type StoreDamage, type StoreFileCheck } from '@tdnode/tsdb';
 import { checkLog, firstLogVersion, logFindings, visitSound } from '@tdnode/wal';

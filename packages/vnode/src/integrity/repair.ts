@@ -13,13 +13,13 @@ import {
   type FileSystem,
   type RepairReport,
 } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { holders, inspectReplica, replicas } from '@tdnode/sync';
 import { repairStore, storeSummary } from '@tdnode/tsdb';
 import { beginLog, firstLogVersion, repairLog, versionsText, visitSound } from '@tdnode/wal';
 import { CONFIG, readConfig, writeConfigFile } from '../engine/vnode-folder.ts';
-import { deletesIn } from '../heal/rebuild-manifest.ts';
 import { PARTS, rebuiltMark, removeRebuiltMark } from '../heal/open-files.ts';
+import { deletesIn } from '../heal/rebuild-manifest.ts';
 import { MetaStore, firstInFolder } from '../meta/meta-store.ts';
 import { RecordType } from '../record-type.ts';
 import { unreachable } from '../replication/open-replica.ts';

@@ -1,6 +1,6 @@
 /** Replays a vnode's WAL without changing a file, to find a record that has a right checksum and still cannot be applied. */
 import { readSubmit, type FileFinding, type FileSystem } from '@tdnode/common';
-import { decodeChanges } from '@tdnode/rpc';
+import { decodeChanges } from '@tdnode/contracts';
 import { OWN_TYPES, visitSound, type LogRecord } from '@tdnode/wal';
 import type { MetaLoader } from '../meta/meta-loader.ts';
 import { RecordType, unknownRecord } from '../record-type.ts';

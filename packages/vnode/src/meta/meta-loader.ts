@@ -3,7 +3,7 @@
  * after it. Used when the folder is opened and when it is only looked at.
  */
 import { ByteReader, CorruptionError } from '@tdnode/common';
-import { decodeChanges, readSchema, type Change } from '@tdnode/rpc';
+import { decodeChanges, schemaShape, type Change } from '@tdnode/contracts';
 import type { LogRecord } from '@tdnode/wal';
 import { Meta } from './meta.ts';
 
@@ -87,7 +87,7 @@ export class MetaLoader {
       const uid = reader.f64();
       const name = reader.string();
       const isStable = reader.u8() === 1;
-      meta.apply({ kind: 'putSchema', uid, name, isStable, schema: readSchema(reader) });
+      meta.apply({ kind: 'putSchema', uid, name, isStable, schema: schemaShape.read(reader, 0) });
     }
     for (let count = reader.varint(); count > 0; count--) {
       const tid = reader.u32();

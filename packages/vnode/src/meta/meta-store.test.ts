@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { seededRandom, silentLogger } from '@tdnode/common';
-import { encodeChanges, type Change } from '@tdnode/rpc';
+import { seededRandom, silentLogger, type FileSystem } from '@tdnode/common';
+import { encodeChanges, type Change } from '@tdnode/contracts';
 import {
   FaultyFileSystem,
   ManualClock,
@@ -12,7 +12,6 @@ import { expect, test } from 'vitest';
 import { METERS, createMeters, metersSchema } from '../fixtures/meters.ts';
 import { MetaStore } from './meta-store.ts';
 import type { Meta } from './meta.ts';
-import type { FileSystem } from '@tdnode/common';
 
 function newDisk(): MemoryFileSystem {
   const fs = new MemoryFileSystem();

@@ -11,7 +11,7 @@ import {
   type FileSystem,
   type Logger,
 } from '@tdnode/common';
-import { decodeChanges, writeSchema } from '@tdnode/rpc';
+import { decodeChanges, schemaShape } from '@tdnode/contracts';
 import { Log, UNFINISHED, checkLog, type LogOptions, type NewRecord } from '@tdnode/wal';
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
 import type { Meta } from './meta.ts';
@@ -267,7 +267,7 @@ function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, vo
         head.f64(uid);
         head.string(name);
         head.u8(isStable ? 1 : 0);
-        writeSchema(head, schema);
+        schemaShape.write(head, schema, 0);
       }
     }
     const body = new ByteWriter(PIECE_BYTES);

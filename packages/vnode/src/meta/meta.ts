@@ -7,8 +7,8 @@
  * list of children may name tables that were dropped, never lack one that lives.
  */
 import { ErrorCode, TaosError, type Column, type Schema, type TagValue } from '@tdnode/common';
+import type { Change, MarkChange, VnodeCatalog } from '@tdnode/contracts';
 import { TABLE_NAME } from '@tdnode/query';
-import type { Change, MarkChange, VnodeCatalog } from '@tdnode/rpc';
 import { TableMap } from './table-map.ts';
 import { TableMarks, outdatedPlacement } from './table-marks.ts';
 import { encodeTags, findTag, replaceTag, withFloats } from './tag-codec.ts';

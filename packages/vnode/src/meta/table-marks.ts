@@ -3,7 +3,7 @@
  * another vgroup after a split; it takes no changes, and is read only by queries that were planned before that split.
  */
 import { ErrorCode, TaosError, type ByteReader, type ByteWriter } from '@tdnode/common';
-import { readUids, writeUids, type MarkChange } from '@tdnode/rpc';
+import { uidList, type MarkChange } from '@tdnode/contracts';
 
 /** Part of a vnode's replicated state. A split is named by the id of its new vgroup; those ids ascend. */
 export class TableMarks {
@@ -63,8 +63,8 @@ export class TableMarks {
   write(writer: ByteWriter): void {
     writer.u32(this.lastSplit);
     writer.u32(this.purgedSplit);
-    writeUids(writer, [...this.hidden]);
-    writeUids(writer, [...this.moved.keys()]);
+    uidList.write(writer, [...this.hidden], 0);
+    uidList.write(writer, [...this.moved.keys()], 0);
     for (const split of this.moved.values()) writer.u32(split);
   }
 
@@ -72,8 +72,8 @@ export class TableMarks {
   read(reader: ByteReader): void {
     this.lastSplit = reader.u32();
     this.purgedSplit = reader.u32();
-    for (const uid of readUids(reader)) this.hidden.add(uid);
-    for (const uid of readUids(reader)) this.moved.set(uid, reader.u32());
+    for (const uid of uidList.read(reader, 0)) this.hidden.add(uid);
+    for (const uid of uidList.read(reader, 0)) this.moved.set(uid, reader.u32());
   }
 }
 

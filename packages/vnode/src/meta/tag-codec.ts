@@ -4,7 +4,7 @@
  * also what a tag added to the stable later is.
  */
 import { ByteReader, ByteWriter, SqlType, type Column, type TagValue } from '@tdnode/common';
-import { readTagValue, writeTagValue } from '@tdnode/rpc';
+import { tagValue } from '@tdnode/contracts';
 
 /** First bytes of values (docs/format/change.md): a double and a text; all but texts have eight bytes behind it. */
 const [NUMBER, TEXT] = [1, 3];
@@ -26,7 +26,7 @@ export function encodeTags(tagIds: readonly number[], values: readonly TagValue[
 function writeTag(writer: ByteWriter, colId: number, value: TagValue): void {
   if (value === null) return;
   writer.u16(colId);
-  writeTagValue(writer, value);
+  tagValue.write(writer, value, 0);
 }
 
 /** The value of one tag; of a text a view. Asked of table after table, so it makes nothing but its answer. */
@@ -38,7 +38,7 @@ export function findTag(tags: Uint8Array, colId: number): TagValue {
     return number[0]!;
   }
   if (tags[at] === TEXT) return tags.subarray(endOfLength(tags, at + 1), endOfValue(tags, at));
-  return readTagValue(new ByteReader(tags.subarray(at)));
+  return tagValue.read(new ByteReader(tags.subarray(at)), 0);
 }
 
 /** The tags with FLOATs as a FLOAT holds them: tables that an early `insert … using` made have more digits. */
@@ -52,7 +52,7 @@ export function withFloats(tags: Uint8Array, columns: readonly Column[]): Uint8A
   return rounded;
 }
 
-/** A tag's value as `writeTagValue` wrote it, a view; no bytes for NULL. */
+/** A tag's value as `tagValue` encodes it, a view; no bytes for NULL. */
 export function tagBytes(tags: Uint8Array, colId: number): Uint8Array {
   const at = placeOf(tags, colId);
   return at < 0 ? tags.subarray(0, 0) : tags.subarray(at, endOfValue(tags, at));
@@ -89,14 +89,14 @@ function endOfLength(tags: Uint8Array, at: number): number {
 
 /** What `tagBytes` found, as a value. */
 export function tagValueOf(bytes: Uint8Array): TagValue {
-  return bytes.length === 0 ? null : readTagValue(new ByteReader(bytes));
+  return bytes.length === 0 ? null : tagValue.read(new ByteReader(bytes), 0);
 }
 
 /** The bytes that `tagBytes` finds for a value; valid until the next call of this module. */
 export function bytesOfTagValue(value: TagValue): Uint8Array {
   if (value === null) return new Uint8Array(0);
   scratch.reset();
-  writeTagValue(scratch, value);
+  tagValue.write(scratch, value, 0);
   return scratch.view();
 }
 
@@ -104,7 +104,8 @@ export function bytesOfTagValue(value: TagValue): Uint8Array {
 export function replaceTag(tags: Uint8Array, colId: number, value: TagValue): Uint8Array {
   const reader = new ByteReader(tags);
   const kept: [number, TagValue][] = [];
-  for (let count = reader.u8(); count > 0; count--) kept.push([reader.u16(), readTagValue(reader)]);
+  for (let count = reader.u8(); count > 0; count--)
+    kept.push([reader.u16(), tagValue.read(reader, 0)]);
   const others = kept.filter(([id]) => id !== colId);
   scratch.reset();
   scratch.u8(others.length + (value === null ? 0 : 1));

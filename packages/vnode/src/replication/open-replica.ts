@@ -8,7 +8,7 @@ import {
   type Logger,
   type Random,
 } from '@tdnode/common';
-import type { VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import {
   Replica,
   type ReplicaOptions,

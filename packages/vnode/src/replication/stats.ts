@@ -1,6 +1,6 @@
 /** What a replica says of itself to `show vgroups` and to the mnode. */
-import type { VnodeReplicationStats } from '@tdnode/rpc';
 import { dnodeOf } from '@tdnode/common';
+import type { VnodeReplicationStats } from '@tdnode/contracts';
 import { holders, type Replica } from '@tdnode/sync';
 
 /** See the head of this file. */

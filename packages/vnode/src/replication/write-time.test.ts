@@ -19,7 +19,7 @@ test('a leader whose log is a snapshot and nothing else continues at the time of
   cluster.kill(3);
   await cluster.advance(3000);
   const writtenAt = cluster.clock.now();
-  await cluster.wait(leader.client.write(VG, 'change', createMeters([7])));
+  await cluster.wait(leader.client.vnodes.write(VG, 'change', createMeters([7])));
   await cluster.advance(4000);
   await cluster.wait(leader.client.flush(VG));
   cluster.clock.jump(-60_000);

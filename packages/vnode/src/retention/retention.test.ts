@@ -181,11 +181,11 @@ test('all replicas remove the same', async () => {
   const config = { ...metersConfig({ keep: [2, 2, 2], days: 1, replica: 3 }, two), replicas };
   for (const { client } of cluster.nodes.values()) await cluster.wait(client.create(config));
   const master = await cluster.master(two);
-  await cluster.wait(master.client.write(two, 'change', createMeters([7])));
+  await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
   const now = cluster.clock.now();
   for (const [i, age] of [1.9 * DAY, HOUR, 0].entries()) {
     const payload = submitMeters([{ uid: 7, rows: [[now - age, i]] }]);
-    await cluster.wait(master.client.write(two, 'submit', payload));
+    await cluster.wait(master.client.vnodes.write(two, 'submit', payload));
   }
   // One has the oldest row in files, the others in memory.
   await cluster.advance(1000);

@@ -11,7 +11,7 @@ import {
   type DbOptions,
   type Logger,
 } from '@tdnode/common';
-import { encodeChanges, type StableKeep } from '@tdnode/rpc';
+import { encodeChanges, type StableKeep } from '@tdnode/contracts';
 import type { Replica } from '@tdnode/sync';
 import { BelievedTime, type Store } from '@tdnode/tsdb';
 import { RECORD_HEADER_BYTES, recordBytes, type LogRecord } from '@tdnode/wal';

@@ -67,7 +67,12 @@ function numberAt(view: DataView, type: SqlType, row: number): number {
       return view.getFloat64(row * 8, true);
     case SqlType.UBIGINT:
       return view.getUint32(row * 8 + 4, true) * 2 ** 32 + view.getUint32(row * 8, true);
-    default:
+    case SqlType.BIGINT:
+    case SqlType.BINARY:
+    case SqlType.TIMESTAMP:
+    case SqlType.NCHAR:
+    case SqlType.JSON:
+    case SqlType.VARBINARY:
       return view.getInt32(row * 8 + 4, true) * 2 ** 32 + view.getUint32(row * 8, true);
   }
 }

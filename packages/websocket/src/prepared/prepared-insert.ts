@@ -1,6 +1,6 @@
 /** A prepared INSERT: what its `?` stand for, and its bound values as a typed write. They never become SQL text. */
 import { ErrorCode, TaosError, invalidOperation, type Precision } from '@tdnode/common';
-import type { RowSet } from '@tdnode/rpc';
+import type { RowSet } from '@tdnode/contracts';
 import { boundTableName, type PreparedInsert } from '@tdnode/sql';
 import type { DataService, TagInput } from '@tdnode/taosc';
 import { TABLE_NAME, bindFieldsOf, type BindFields } from './bind-fields.ts';

@@ -3,7 +3,7 @@
  * with a later fetch. Until then, this keeps polls, commits and positions from passing the message.
  */
 import { TaosError } from '@tdnode/common';
-import { OLDEST_OFFSET } from '@tdnode/rpc';
+import { OLDEST_OFFSET } from '@tdnode/contracts';
 import type { Consumer, FeedMessage, VgroupAssignment } from '@tdnode/taosc';
 import { ADAPTER_ERROR } from '../messages.ts';
 import type { Partition } from './arguments.ts';

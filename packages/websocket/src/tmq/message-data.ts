@@ -9,7 +9,7 @@
  * Pure.
  */
 import type { StrVector } from '@tdnode/common';
-import type { ResultColumn } from '@tdnode/rpc';
+import type { ResultColumn } from '@tdnode/contracts';
 import type { FeedMessage } from '@tdnode/taosc';
 import { precisionCode, rawBlockBytes, widthOf, writeRawBlock } from '../raw-block.ts';
 import { writeBytes, type Output, type RowRange } from '../raw-column.ts';

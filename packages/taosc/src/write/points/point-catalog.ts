@@ -1,6 +1,6 @@
 /** The lookups and DDL that points cause: their database, supertables and child tables. */
 import { ErrorCode, TaosError, sentenceOf, type Logger } from '@tdnode/common';
-import { taggedStable, type DbMeta, type MnodeService, type Session } from '@tdnode/rpc';
+import { taggedStable, type DbMeta, type MnodeService, type Session } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
 import type { CacheInvalidator } from '../../cache-invalidator.ts';
 import { isPermanent } from '../write-errors.ts';

@@ -1,6 +1,6 @@
 /** What a coordinator caches for writing points to one database. */
 import type { SharedPool } from '@tdnode/common';
-import type { DbMeta } from '@tdnode/rpc';
+import type { DbMeta } from '@tdnode/contracts';
 import { KnownSeries } from './known-series.ts';
 import { PointBatch } from './point-batch.ts';
 

@@ -3,7 +3,7 @@
  * after a supertable has been looked up or changed. Rows that only wait for new child tables are kept.
  */
 import { ErrorCode, type TaosError } from '@tdnode/common';
-import type { DbMeta } from '@tdnode/rpc';
+import type { DbMeta } from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
 import { RETRY_MARGIN_SECONDS, checkNumbers, checkTimes } from '../rows/check-rows.ts';
 import type { Payloads } from '../rows/payloads.ts';

@@ -1,6 +1,6 @@
 /** Schemaless writes: points whose database, supertables, columns and child tables are created as they are needed. */
 import type { Clock, Logger, SharedPool } from '@tdnode/common';
-import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/rpc';
+import type { DbMeta, MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import { CacheInvalidator } from '../../cache-invalidator.ts';
 import type { Payloads } from '../rows/payloads.ts';
 import { runWrite } from '../run-write.ts';

@@ -4,7 +4,7 @@
  * all dnodes together keep it, except for what they create at the same moment.
  */
 import { vectorValue } from '@tdnode/common';
-import type { MnodeService, Session } from '@tdnode/rpc';
+import type { MnodeService, Session } from '@tdnode/contracts';
 
 interface Count {
   readonly tables: number;

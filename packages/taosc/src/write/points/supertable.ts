@@ -1,6 +1,6 @@
 /** The supertable of a measurement, as points are matched against it. */
 import { TABLE_NAME_MAX, hasLength, type Column, type Schema, type TagValue } from '@tdnode/common';
-import type { TableMeta } from '@tdnode/rpc';
+import type { TableMeta } from '@tdnode/contracts';
 import { convertTag } from '../rows/conversion.ts';
 import type { StoredFields } from '../rows/stored-fields.ts';
 import type { SeriesKey } from './series-key.ts';

@@ -1,15 +1,15 @@
 /** Matches the columns and tags of a row set with a table's, by name. Pure. */
 import {
   invalidOperation,
+  isStringType,
   sqlTypes,
   typeName,
-  isStringType,
   type Column,
   type Schema,
   type SqlType,
   type TagValue,
 } from '@tdnode/common';
-import type { RowSet, RowSetTable } from '@tdnode/rpc';
+import type { RowSet, RowSetTable } from '@tdnode/contracts';
 import { convertLiteral, type Literal } from '@tdnode/sql';
 import { convertTag } from '../rows/conversion.ts';
 

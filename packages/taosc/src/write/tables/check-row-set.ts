@@ -1,6 +1,6 @@
 /** Checks that a row set is consistent in itself. It may come from any client. */
 import { invalidOperation, isSqlType, isStringType, type Vector } from '@tdnode/common';
-import type { RowSet, RowSetColumn } from '@tdnode/rpc';
+import type { RowSet, RowSetColumn } from '@tdnode/contracts';
 
 /** Throws 512 unless counts, types and string offsets agree. */
 export function checkRowSet({ columns, tables, batch }: RowSet<unknown>): void {

@@ -7,7 +7,12 @@ import {
   type Column,
   type SharedPool,
 } from '@tdnode/common';
-import { MAX_ROW_REFUSALS, type RowRefusal, type RowWrite, type RowsWritten } from '@tdnode/rpc';
+import {
+  MAX_ROW_REFUSALS,
+  type RowRefusal,
+  type RowWrite,
+  type RowsWritten,
+} from '@tdnode/contracts';
 import type { ChildTable, InsertName, InsertNeeds, TableSchema } from '@tdnode/sql';
 import type { CatalogCache } from '../../catalog-cache.ts';
 import type { StopSignal } from '../../stop-signal.ts';

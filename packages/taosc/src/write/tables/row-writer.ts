@@ -1,6 +1,6 @@
 /** Writes of typed rows, from prepared statements and tools. */
 import type { SharedPool } from '@tdnode/common';
-import type { RowWrite, RowsWritten, Session } from '@tdnode/rpc';
+import type { RowWrite, RowsWritten, Session } from '@tdnode/contracts';
 import type { InsertEnvironment } from '../../insert.ts';
 import { requireWriteTo } from '../../rights.ts';
 import type { StopSignal } from '../../stop-signal.ts';

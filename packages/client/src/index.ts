@@ -1,0 +1,8 @@
+export { MasterFinder, isBetweenMasters, type MasterFinderOptions } from './mnode/master-finder.ts';
+export { MnodeClient } from './mnode/mnode-client.ts';
+export { isRepeatable } from './mnode/repeatable.ts';
+export { answerRows, type AnswerRows, type AnswerValue } from './sql/answer-rows.ts';
+export { ClusterClient } from './sql/cluster-client.ts';
+export type { ClusterClientOptions, ClusterSettings } from './sql/cluster-client.ts';
+export { SqlClient, type SqlClientOptions, type SqlSettings } from './sql/sql-client.ts';
+export { pausedForSplit, retryAfterSplit } from './split-retry.ts';

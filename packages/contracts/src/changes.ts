@@ -1,0 +1,124 @@
+/**
+ * Changes: what the mnode or a coordinator tells a vnode about its tables. A payload is a list of them, which is logged as it is and
+ * applied atomically. Page: docs/format/change.md.
+ */
+import {
+  bool,
+  bytes,
+  decodeStored,
+  f64,
+  list,
+  string,
+  struct,
+  transient,
+  u16,
+  u32,
+  union,
+  variant,
+  withOwnLevel,
+  type Member,
+  type Shape,
+  type TypeOf,
+} from '@tdnode/codec';
+import { ByteReader, ByteWriter } from '@tdnode/common';
+import { schema, tagValue, uids } from './values.ts';
+
+const newTable = struct({
+  uid: f64,
+  name: string,
+  /** One value per tag of the layout. */
+  tags: list(tagValue),
+});
+export type NewTable = TypeOf<typeof newTable>;
+
+/** Which tags the values of new child tables belong to. */
+const tagLayout = struct({
+  /** The version of the supertable's schema that they were created under. */
+  schemaVersion: u32,
+  tagIds: list(u16),
+});
+
+const newTables = {
+  schemaUid: f64,
+  /** Omitted: the values are in the order of the vnode's schema, as release 0.1.0 wrote them. */
+  layout: transient<TypeOf<typeof tagLayout>>(),
+  tables: list(newTable),
+};
+
+/** One change. */
+export const change = withOwnLevel(
+  union({
+    /** Creates or replaces the schema of a supertable or a normal table. */
+    putSchema: variant(1, { uid: f64, name: string, isStable: bool, schema }),
+    /** Creates child tables of the supertable `schemaUid`, or the normal table of that schema, which has no tags. */
+    createTables: variant(2, newTables, {
+      alternatives: [
+        {
+          tag: 8,
+          fields: { ...newTables, layout: tagLayout },
+          isFor: ({ layout }) => layout !== undefined,
+        },
+      ],
+    }),
+    dropTables: variant(3, { uids }),
+    /** Drops a supertable's schema and all its child tables. */
+    dropStable: variant(4, { uid: f64 }),
+    setTag: variant(5, { uid: f64, colId: u16, value: tagValue }),
+    /** Deletes the rows in `[from, to]` of a table, or of all child tables of a supertable. */
+    deleteRows: variant(6, { uid: f64, isStable: bool, from: f64, to: f64 }),
+    /**
+     * First in a payload of the mnode's change stream. The vnode accepts the payload only if `after` is the number of its last change,
+     * which then becomes `last`.
+     */
+    sequence: variant(7, { after: f64, last: f64 }),
+    /** Tables or supertables were dropped, and keep their rows for `undrop`. `isComplete`: no others are hidden. */
+    hide: variant(9, { isComplete: bool, uids }),
+    /** A hidden table or supertable is back, a table under `name`. */
+    reveal: variant(10, { uid: f64, name: string }),
+    /**
+     * These tables accept no more writes, because they move to vgroup `target`. Splits after the one to `after` were abandoned, and
+     * their tables stay. With `target` equal to `after` and no tables, that is all it does.
+     */
+    release: variant(11, { after: u32, target: u32, uids }),
+    /** Drops the tables that moved to vgroups up to `upTo`. */
+    purgeMoved: variant(12, { upTo: u32 }),
+    /** The deletes of this payload were planned after the vgroup's split to `lastSplit`. */
+    placement: variant(13, { lastSplit: u32 }),
+  }),
+);
+export type Change = TypeOf<typeof change>;
+
+/** The changes of undrop and split, which mark tables instead of altering them. */
+export type MarkChange = Member<Change, 'hide' | 'reveal' | 'release' | 'purgeMoved' | 'placement'>;
+
+/** A payload. */
+export const changeList = list(change);
+
+/** An encoded payload inside a record, which needs the level of its changes. Read as a view. */
+export const changePayload: Shape<Uint8Array> = {
+  ...bytes,
+  levels: changeList.levels,
+  levelOf: (payload) =>
+    changeList.levels.length === 0 ? 0 : changeList.levelOf(decodeChanges(payload)),
+};
+
+/** Encodes changes that are applied together. */
+export function encodeChanges(values: readonly Change[]): Uint8Array<ArrayBuffer> {
+  const writer = new ByteWriter(256);
+  changeList.write(writer, values, 0);
+  return writer.copy();
+}
+
+/** Throws CorruptionError without a file name. */
+export function decodeChanges(payload: Uint8Array): readonly Change[] {
+  return decodeStored(changeList, payload, 'change payload');
+}
+
+/** One payload with the changes of several, in their order. */
+export function joinChanges(payloads: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const readers = payloads.map((payload) => new ByteReader(payload));
+  const writer = new ByteWriter(1024);
+  writer.varint(readers.reduce((sum, reader) => sum + reader.varint(), 0));
+  readers.forEach(({ offset }, i) => writer.bytes(payloads[i]!.subarray(offset)));
+  return writer.copy();
+}

@@ -1,0 +1,33 @@
+/** A level must not change after its release: dnodes of two builds would misread each other. */
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { allCalls, describeLevel } from './fingerprint.ts';
+import { Level } from './levels.ts';
+
+/** If the entry of a released level fails, give the addition a later level instead of editing the entry. */
+const FINGERPRINTS: Record<keyof typeof Level, string> = {
+  base: 'a72fca4a3b555904',
+  declaredCalls: '6fec8d3c6afe75d5',
+};
+
+test.each(Object.entries(Level))('level %s is unchanged', (name, level) => {
+  const fingerprint = createHash('sha256').update(describeLevel(level).join('\n')).digest('hex');
+  expect(fingerprint.slice(0, 16)).toBe(FINGERPRINTS[name]);
+});
+
+test('every call has a path of its own, and the manual names it', () => {
+  const page = readFileSync(new URL('../../../docs/protocol/rpc.md', import.meta.url), 'utf8');
+  expect(new Set(allCalls.map(({ name, since }) => `${name}/${since}`)).size).toBe(allCalls.length);
+  expect(allCalls.map(({ name }) => name).filter((name) => !page.includes(`\`${name}\``))).toEqual(
+    [],
+  );
+});
+
+test('the frames of streams have no levels, since nothing says which they are in', () => {
+  expect(
+    allCalls
+      .flatMap((call) => ('frames' in call ? call.frames : []))
+      .flatMap(({ levels }) => levels),
+  ).toEqual([]);
+});

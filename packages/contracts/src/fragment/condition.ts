@@ -1,0 +1,64 @@
+/** The filter of a fragment. An `index` counts in its `scan.columns`. */
+import {
+  bool,
+  copiedBytes,
+  count,
+  f64,
+  list,
+  recursive,
+  string,
+  union,
+  variant,
+  type Shape,
+  type TypeOf,
+  type UnionOf,
+} from '@tdnode/codec';
+import { tagValue } from '../values.ts';
+import { program } from './program.ts';
+
+/** Deeper than the parser nests. */
+const MAX_DEPTH = 1024;
+
+const operand = union(
+  {
+    column: variant(0, { index: count }),
+    tag: variant(1, { colId: f64 }),
+    tbname: variant(2, {}),
+  },
+  'source',
+);
+export type Operand = TypeOf<typeof operand>;
+
+const bound = tagValue as Shape<number | bigint>;
+
+const test = union({
+  /** Within `[low, high]`; negated: outside. NULL never passes. */
+  range: variant(0, { low: bound, high: bound, negated: bool }),
+  text: variant(1, { bytes: copiedBytes, negated: bool }),
+  /** `%` is any run, and `_` one character (NCHAR) or byte (BINARY). Letters match in either case. */
+  like: variant(2, { pattern: copiedBytes, characters: bool }),
+  null: variant(3, { negated: bool }),
+  names: variant(4, { names: list(string) }),
+});
+export type Test = TypeOf<typeof test>;
+
+const simpleConditions = {
+  test: variant(0, { operand, test }),
+  /** Decided by the tags and the table's name alone: the program's value is 1. */
+  table: variant(1, { program }),
+  constant: variant(2, { value: bool }),
+};
+
+/** What a scan's rows must pass. */
+export type Condition =
+  | { readonly kind: 'and' | 'or'; readonly parts: readonly Condition[] }
+  | UnionOf<typeof simpleConditions>;
+
+/** A tree of tests. */
+export const condition = recursive<Condition>(MAX_DEPTH, (self) =>
+  union({
+    ...simpleConditions,
+    and: variant(3, { parts: list(self) }),
+    or: variant(4, { parts: list(self) }),
+  }),
+);

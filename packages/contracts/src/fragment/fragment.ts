@@ -1,0 +1,209 @@
+/** A fragment is the part of a query that runs in one vnode. Package query plans and runs it. */
+import {
+  bool,
+  count,
+  f64,
+  list,
+  maybe,
+  oneOf,
+  optional,
+  struct,
+  transient,
+  union,
+  variant,
+  type Member,
+  type TypeOf,
+} from '@tdnode/codec';
+import { sqlType, tagValue } from '../values.ts';
+import { condition } from './condition.ts';
+import { aggregateName } from './function-names.ts';
+import { program } from './program.ts';
+import { window } from './window.ts';
+
+/** Stored times, both ends included; `from > to`: none. */
+const bounds = { from: f64, to: f64 };
+/** A range of time. */
+export const timeRange = struct(bounds);
+export type TimeRange = TypeOf<typeof timeRange>;
+
+const tables = union({
+  one: variant(0, { uid: f64 }),
+  children: variant(1, { stableUid: f64 }),
+});
+export type TableSelector = TypeOf<typeof tables>;
+
+const scanColumn = struct({
+  /** Below 0: computed by `program`. */
+  colId: f64,
+  type: sqlType,
+  program: optional(program),
+});
+export type ScanColumn = TypeOf<typeof scanColumn>;
+
+/** What a fragment reads of each table. */
+const scan = struct({
+  ...bounds,
+  /** Columns besides the time. An `index` elsewhere in the fragment counts in this list. */
+  columns: list(scanColumn),
+});
+export type ScanPart = TypeOf<typeof scan>;
+
+const tableKeys = {
+  tag: variant(0, { colId: f64, type: sqlType }),
+  tbname: variant(1, {}),
+};
+const tagOutputs = {
+  ...tableKeys,
+  constant: variant(2, { value: tagValue, type: sqlType }),
+  computed: variant(3, { program, type: sqlType }),
+};
+const rowOutputs = { ...tagOutputs, time: variant(4, {}), column: variant(5, { index: count }) };
+
+const tagOutput = union(tagOutputs);
+export type TagOutput = TypeOf<typeof tagOutput>;
+
+const rowOutput = union(rowOutputs);
+export type RowOutput = TypeOf<typeof rowOutput>;
+
+const groupKey = union({ ...tableKeys, column: variant(2, { index: count, type: sqlType }) });
+export type GroupKey = TypeOf<typeof groupKey>;
+
+/** `FunctionCall.input` of a function of the row's time. */
+export const TIME_INPUT = -1;
+/** `FunctionCall.input` of `count(*)`. */
+export const NO_INPUT = -2;
+
+const functionCall = struct({
+  name: aggregateName,
+  /** An index in `scan.columns`, TIME_INPUT or NO_INPUT. */
+  input: f64,
+  type: sqlType,
+  /** Constant arguments after the column, such as k of `top`. */
+  parameters: list(f64),
+  ticksPerSecond: f64,
+  /** All rows are in this fragment, so its partial state may as well be the result. */
+  isWhole: bool,
+  /** The time or the table of the row that this selector takes is needed. */
+  tracksRow: bool,
+  /** A window in which a table has no value takes its last known one. */
+  carries: bool,
+});
+export type FunctionCall = TypeOf<typeof functionCall>;
+
+/** What a fill clause puts into a column. */
+export type FilledValue = NonNullable<TypeOf<typeof tagValue>>;
+
+const fillMode = oneOf('none', 'null', 'value', 'prev', 'next', 'linear');
+export type FillMode = TypeOf<typeof fillMode>;
+
+/** How `interp` finds the value at a point of time that has no row. */
+const interpolation = struct({
+  /** The points, `step` ticks apart; undefined: the start of each window. */
+  points: maybe(struct({ ...bounds, step: f64 })),
+  /** Points before the first row and after the last have values too, if the mode needs no row on that side. */
+  extends: bool,
+  mode: fillMode,
+  /** For the mode `value`: the value of each function. */
+  values: list(tagValue),
+});
+export type Interpolation = TypeOf<typeof interpolation>;
+
+/** How far values are held beyond the rows of a scan. */
+const lookBack = struct({
+  /** No earlier row is read. */
+  from: f64,
+  /** The last value holds up to and including this time; undefined: it ends with its row. */
+  heldTo: maybe(f64),
+});
+export type LookBackRange = TypeOf<typeof lookBack>;
+
+/** The first `count` windows with a result, by time or from the newest on. `count` is at least 1. */
+const windowLimit = struct({ count: f64, descending: bool });
+export type WindowLimit = TypeOf<typeof windowLimit>;
+
+const common = {
+  tables,
+  /** On tags, names and columns; the time range is in `scan`. Undefined: everything passes. */
+  filter: maybe(condition),
+  /** Bytes that the fragment may hold; more fails the query. */
+  memoryBudgetBytes: f64,
+  /** The same object in fragments of one cached plan, which differ only in `tables`, `filter` and the time range. */
+  shape: transient<object>(),
+};
+
+const operators = {
+  /** Projected rows. Without an order they come table by table; with one, the last output is the key. */
+  rows: variant(0, {
+    ...common,
+    scan,
+    outputs: list(rowOutput),
+    /** `time`: the rows of all tables in time order; `name`: tables in name order. */
+    order: oneOf('none', 'time', 'name'),
+    descending: bool,
+    /** At most so many rows are needed from this fragment. */
+    limit: maybe(f64),
+    /** The same for each table, unless the order is `time`. */
+    tableLimit: maybe(f64),
+  }),
+  /** Functions of consecutive rows, each table by itself, with other outputs of the same rows. */
+  series: variant(1, {
+    ...common,
+    scan,
+    functions: list(functionCall),
+    /** Of the functions' values. */
+    types: list(sqlType),
+    outputs: list(union({ ...rowOutputs, series: variant(6, { index: count }) })),
+    /** At most so many rows are needed of each table. */
+    limit: maybe(f64),
+  }),
+  /** One row per table, of tags and names only. */
+  tags: variant(2, {
+    ...common,
+    outputs: list(tagOutput),
+    /** Repeated values of the single output, a tag, may be left out. */
+    distinct: bool,
+    /** `name`: by table name, which is then the last output. */
+    order: oneOf('none', 'name'),
+    descending: bool,
+    limit: maybe(f64),
+  }),
+  /** The number of tables, as the partial state of so many calls of `count`. */
+  'count-tables': variant(3, { ...common, functions: count }),
+  /**
+   * Partial aggregation. Its batches have the group keys, the window's start (for windows that depend on the rows: number, start and
+   * end), the state columns of each function, and the companions. There is a row per group and window, or per entry of `top` and
+   * `bottom`.
+   */
+  aggregate: variant(4, {
+    ...common,
+    scan,
+    functions: list(functionCall),
+    groupBy: list(groupKey),
+    window: maybe(window),
+    /** Values that go with the row that a selector takes. */
+    companions: list(groupKey),
+    /** The index of that selector; -1 without companions. */
+    companionOf: f64,
+    /** The functions are `interp`, and take values at points of time. */
+    interp: maybe(interpolation),
+    /** Calls continue from each table's last value before the scanned range. */
+    lookBack: maybe(lookBack),
+    /** Only these windows of each group are needed; more may come. */
+    windowLimit: maybe(windowLimit),
+  }),
+};
+
+/** What a plan runs in vnodes. */
+export const fragment = union(operators);
+export type Fragment = TypeOf<typeof fragment>;
+
+export type RowsFragment = Member<Fragment, 'rows'>;
+export type SeriesFragment = Member<Fragment, 'series'>;
+export type TagsFragment = Member<Fragment, 'tags'>;
+export type CountTablesFragment = Member<Fragment, 'count-tables'>;
+export type AggregateFragment = Member<Fragment, 'aggregate'>;
+
+/** A fragment, or for `explain analyze` one whose last batch is a row that counts what was read. */
+export const runnableFragment = union({ ...operators, counted: variant(255, { fragment }) });
+export type RunnableFragment = TypeOf<typeof runnableFragment>;
+export type CountedFragment = Member<RunnableFragment, 'counted'>;

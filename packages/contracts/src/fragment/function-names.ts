@@ -1,0 +1,32 @@
+/** The functions that vnodes can run, by the level that introduced them. The coordinator runs any others itself. */
+import { nameFrom } from '@tdnode/codec';
+import { Level } from '../levels.ts';
+
+const names = (list: string): string[] => list.trim().split(/,\s+/u);
+
+/** A scalar function or an operator. */
+export const scalarName = nameFrom({
+  [Level.base]: names(`
+    %, &, *, +, -, ->, /, <, <<, <=, <>, =, >, >=, >>, ^, abs, acos, add months, and, ascii, asin,
+    atan, atan2, bytewise like, case, cast, ceil, ceiling, char, char_length, coalesce, concat,
+    concat_ws, contains, cos, crc32, date, date_part, date_trunc, day, dayofmonth, dayofweek,
+    dayofyear, degrees, div0, exp, floor, greatest, hour, if, ifnull, iif, in, integer %, integer *,
+    integer +, integer -, integer negative, is distinct from, is null, json <, json <=, json <>,
+    json =, json >, json >=, json in, json is distinct from, json like, json match, json sort key,
+    least, left, length, like, ln, log, log10, log2, lower, ltrim, match, minute, mod, month,
+    negative, not, nullif, nvl, nvl2, or, pi, position, pow, power, quarter, radians, rand, random,
+    regexp_matches, repeat, replace, right, round, rtrim, second, sign, sin, split_part, sqrt,
+    starts_with, strpos, substr, substring, substring_index, tan, time_bucket, timediff,
+    timetruncate, to_char, to_iso8601, to_json, to_timestamp, to_unixtimestamp, trim, trunc,
+    truncate, upper, week, weekday, weekofyear, year, |, ||, ~`),
+});
+
+/** An aggregate, a selector, or a function of consecutive rows. */
+export const aggregateName = nameFrom({
+  [Level.base]: names(`
+    apercentile, avg, bit_and, bit_or, bool_and, bool_or, bottom, count, count distinct, csum,
+    derivative, diff, elapsed, first, first_max, histogram, hyperloglog, increase, interp, irate,
+    last, last_max, last_row, leastsquares, mavg, max, median, min, mode, percentile,
+    percentile_nearest, rate, sample, spread, statecount, stateduration, std, stddev, stddev_pop,
+    stddev_samp, sum, tail, time_in_state, top, twa, twa_step, unique, var_pop, var_samp, variance`),
+});

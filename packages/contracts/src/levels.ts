@@ -1,0 +1,32 @@
+/**
+ * Feature levels. A record, change, call, fragment or field names the level that introduced it, and is used only once the cluster has
+ * reached that level, which it does when all its dnodes support it. What names no level exists since `Level.base`.
+ * Page: docs/protocol/levels.md.
+ */
+
+/** The numbers ascend, and are unrelated to record kinds. A level does not change after its release. */
+export const Level = {
+  /** Release 0.2.0, the first that can run beside a later one. */
+  base: 35,
+  /** Release 0.3.0: a call for each operation, and fragments in binary. */
+  declaredCalls: 36,
+} as const;
+
+/** The highest level that this build supports. */
+export const BUILD_LEVEL: number = Math.max(...Object.values(Level));
+
+/** The `version` of a status report, such as `2.1.2.0+36`: it ends with the highest level that the dnode accepts. */
+export function versionWithLevel(version: string, maxLevel = BUILD_LEVEL): string {
+  return `${version}+${Math.max(Level.base, Math.min(BUILD_LEVEL, maxLevel))}`;
+}
+
+/** The level in a reported version. Every release that speaks this protocol has the base level, even if it is told to report 34. */
+export function levelOfVersion(reported: string): number {
+  return Math.max(Level.base, Number(/\+(\d+)$/.exec(reported)?.[1] ?? 0));
+}
+
+/** Reads the cluster's level from the byte in which a dnode publishes it to all its threads. */
+export function sharedLevel(buffer: SharedArrayBuffer): () => number {
+  const cell = new Uint8Array(buffer);
+  return () => Math.max(Level.base, Atomics.load(cell, 0));
+}

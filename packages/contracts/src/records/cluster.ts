@@ -1,0 +1,115 @@
+/** Records about the cluster itself: its identity, feature level, dnodes and mnodes. */
+import {
+  f64,
+  leaf,
+  mapped,
+  string,
+  struct,
+  u32,
+  u8,
+  variant,
+  type Shape,
+  type TypeOf,
+} from '@tdnode/codec';
+import { dnodeOf, lifeOf, replicaIdOf } from '@tdnode/common';
+import { Level } from '../levels.ts';
+import { dnodeRole, type DnodeRole } from '../services/status.ts';
+
+/** A dnode of the cluster. */
+export interface DnodeState {
+  readonly id: number;
+  /** `fqdn:port`. */
+  readonly endPoint: string;
+  readonly created: number;
+  readonly role: DnodeRole;
+  /** Its vnodes are being moved away; then it is removed. */
+  readonly isDropping: boolean;
+  /** It has reported under its id, so it may hold data and cannot come back without it. */
+  readonly hasJoined: boolean;
+}
+
+const DnodeFlag = { isDropping: 1, hasJoined: 2 } as const;
+const dnodeIdentity = { id: u32, endPoint: string, created: f64 };
+
+const dnode = mapped(
+  'dnode',
+  struct({ ...dnodeIdentity, role: dnodeRole, flags: u8 }),
+  ({ isDropping, hasJoined, ...rest }: DnodeState) => ({
+    ...rest,
+    flags: (isDropping ? DnodeFlag.isDropping : 0) | (hasJoined ? DnodeFlag.hasJoined : 0),
+  }),
+  ({ flags, ...rest }) => ({
+    ...rest,
+    isDropping: (flags & DnodeFlag.isDropping) !== 0,
+    hasJoined: (flags & DnodeFlag.hasJoined) !== 0,
+  }),
+);
+
+/** A dnode from before there were roles and flags. */
+const plainDnode = mapped(
+  'dnode',
+  struct(dnodeIdentity),
+  (value: DnodeState) => value,
+  (identity): DnodeState => ({ ...identity, role: 0, isDropping: false, hasJoined: true }),
+);
+
+/** A dnode that holds a replica of the metadata; mnodes have no ids of their own. */
+export interface MnodeState {
+  readonly dnodeId: number;
+  readonly created: number;
+  /** The incarnation of the dnode's mnode. */
+  readonly life: number;
+}
+
+const mnode = mapped(
+  'mnode',
+  struct({ replicaId: u32, created: f64 }),
+  ({ dnodeId, life, created }: MnodeState) => ({ replicaId: replicaIdOf(life, dnodeId), created }),
+  ({ replicaId, created }) => ({ dnodeId: dnodeOf(replicaId), life: lifeOf(replicaId), created }),
+);
+
+/** Ids in `[from, to)`. */
+const idRange = struct({ from: u32, to: u32 });
+export type IdRange = TypeOf<typeof idRange>;
+
+/** Ids that may be in use without the metadata knowing it, after a takeover. */
+const skippedIds = struct({
+  /** The epoch of vgroup 1 that began with the takeover. */
+  epoch: u32,
+  vgIds: idRange,
+  dnodeIds: idRange,
+  /** The next table's uid. */
+  nextUid: f64,
+});
+export type SkippedIds = TypeOf<typeof skippedIds>;
+
+const baseLevel: Shape<number> = leaf(
+  String(Level.base),
+  () => {},
+  () => Level.base,
+);
+
+/** By kind. */
+export const clusterRecords = {
+  cluster: variant(1, { id: string, created: f64 }),
+  dropDnode: variant(5, { id: u32 }),
+  putDnode: variant(14, { dnode }, { alternatives: [{ tag: 4, fields: { dnode: plainDnode } }] }),
+  putMnode: variant(15, { mnode }),
+  dropMnode: variant(16, { dnodeId: u32 }),
+  /** Every mnode writes a checkpoint of this version. The last record of its batch. */
+  told: variant(19, {}),
+  skipIds: variant(24, { ids: skippedIds }),
+  /** Lower ids are not assigned any more. `db` is empty. */
+  reserveIds: variant(44, { db: string, nextVgId: u32, nextUid: f64 }),
+  /** Every dnode supports this level, so its features may be used from now on. Every checkpoint keeps it. */
+  setFeatureLevel: variant(
+    56,
+    { level: u8 },
+    {
+      since: Level.declaredCalls,
+      alternatives: [
+        { tag: 35, fields: { level: baseLevel }, isFor: ({ level }) => level === Level.base },
+      ],
+    },
+  ),
+};

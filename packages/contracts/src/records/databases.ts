@@ -1,0 +1,115 @@
+/** Records about databases, their schemas and their tables. */
+import {
+  bool,
+  bytes,
+  f64,
+  list,
+  mapped,
+  string,
+  struct,
+  structOf,
+  trailing,
+  tuple,
+  u16,
+  u32,
+  u8,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import { SqlType, type DbOptions, type Schema } from '@tdnode/common';
+import { changePayload } from '../changes.ts';
+import { schema } from '../values.ts';
+
+const PRECISIONS = ['ms', 'us', 'ns'] as const;
+/** Set in the precision byte when the options end with `future`. */
+const HAS_FUTURE = 0x80;
+
+/** A new option is a `since` field before `future`. */
+const options = mapped(
+  'options',
+  structOf<Omit<DbOptions, 'precision'> & { readonly precisionByte: number }>({
+    replica: u8,
+    quorum: u8,
+    comp: u8,
+    walLevel: u8,
+    update: u8,
+    cacheLast: u8,
+    precisionByte: u8,
+    days: u32,
+    keep: tuple(u32, u32, u32),
+    cache: u32,
+    blocks: u32,
+    minRows: u32,
+    maxRows: u32,
+    fsync: u32,
+    future: trailing(u32),
+  }),
+  ({ precision, ...rest }: DbOptions) => ({
+    ...rest,
+    precisionByte: PRECISIONS.indexOf(precision) | (rest.future === undefined ? 0 : HAS_FUTURE),
+  }),
+  ({ precisionByte, ...rest }, reader) => {
+    const precision = PRECISIONS[precisionByte & ~HAS_FUTURE];
+    if (precision === undefined || precisionByte >= HAS_FUTURE !== 'future' in rest)
+      reader.fail(`precision byte ${precisionByte}`);
+    return { ...rest, precision: precision! };
+  },
+);
+
+/** Where the next table goes, after a record. */
+const fill = struct({
+  /** Tables that fit into each vgroup. */
+  room: u32,
+  /** The index of the vgroup. */
+  current: u16,
+});
+export type FillMark = TypeOf<typeof fill>;
+
+/** Child tables of one vgroup, as the payload that its vnodes get. */
+const childRun = struct({ vgId: u32, payload: changePayload });
+export type ChildRun = TypeOf<typeof childRun>;
+
+const droppedTable = struct({ name: string, uid: f64, vgId: u32 });
+export type DroppedTable = TypeOf<typeof droppedTable>;
+
+const schemaFields = {
+  db: string,
+  uid: f64,
+  name: string,
+  isStable: bool,
+  created: f64,
+  /** Ids that were never assigned; those of dropped columns and tags are not reused. */
+  nextColId: u16,
+  nextTagId: u16,
+  schema,
+};
+
+function hasJsonOrVarbinary({ columns, tags }: Schema): boolean {
+  return [...columns, ...tags].some(
+    ({ type }) => type === SqlType.JSON || type === SqlType.VARBINARY,
+  );
+}
+
+/** By kind. */
+export const databaseRecords = {
+  /** Creates a database, or replaces its options. */
+  putDb: variant(6, { name: string, created: f64, options }),
+  dropDb: variant(7, { name: string, vgIds: list(u32) }),
+  /** Creates or replaces the schema of a supertable or a normal table. */
+  putSchema: variant(9, schemaFields, {
+    alternatives: [
+      { tag: 34, fields: schemaFields, isFor: (record) => hasJsonOrVarbinary(record.schema) },
+    ],
+  }),
+  /** Drops a supertable and all its child tables. */
+  dropStable: variant(10, { db: string, uid: f64 }),
+  /** A normal table whose schema the preceding record created. */
+  putNormal: variant(11, { db: string, uid: f64, vgId: u32, fill }),
+  putChildren: variant(12, { db: string, created: f64, fill, runs: list(childRun) }),
+  /** Drops child or normal tables. */
+  dropTables: variant(13, { db: string, tables: list(droppedTable) }),
+  /** For how many days the rows of a supertable are kept. */
+  setStableKeep: variant(27, { db: string, uid: f64, days: u32 }),
+  /** Tables that their vnodes have already. */
+  putTables: variant(40, { db: string, rows: bytes }),
+};

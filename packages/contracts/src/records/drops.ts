@@ -1,0 +1,33 @@
+/** Records of drops that can be undone. Those about a dropped database have an empty `db`. */
+import { bytes, f64, list, oneOf, string, struct, u32, variant, type TypeOf } from '@tdnode/codec';
+import { uids } from '../values.ts';
+
+/** Something that was dropped and can be brought back. A vgroup is among them while it holds only dropped tables. */
+const dropped = struct({
+  /** The uid of a table or supertable, the negated id of a vgroup, or for a database the WAL version of its drop. */
+  id: f64,
+  what: oneOf('database', 'stable', 'table', 'vgroup'),
+  name: string,
+  /** Ms since 1970. */
+  droppedAt: f64,
+  /** The supertable of a child table; otherwise 0. */
+  stableUid: f64,
+  tables: u32,
+  /** The vgroups that have its rows. */
+  vgIds: list(u32),
+  /** The batch of records that creates it again. */
+  records: bytes,
+});
+export type Dropped = TypeOf<typeof dropped>;
+
+/** By kind. */
+export const dropRecords = {
+  /** Drops the table or supertable `name`, or with an empty name the database, and keeps it as `Dropped`. */
+  softDrop: variant(36, { db: string, id: f64, name: string, droppedAt: f64 }),
+  /** Brings a dropped object back under `name`. */
+  undrop: variant(37, { db: string, id: f64, name: string }),
+  /** Makes drops final. */
+  purge: variant(38, { db: string, ids: uids }),
+  /** Only in checkpoints. */
+  putDropped: variant(39, { db: string, dropped }),
+};

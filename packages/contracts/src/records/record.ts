@@ -1,0 +1,46 @@
+/** The records of the mnode's WAL and checkpoint. Page: docs/format/mnode.md. */
+import { decodeStored, union, withOwnLevel, type Member, type TypeOf } from '@tdnode/codec';
+import { ByteWriter } from '@tdnode/common';
+import { alertRecords } from './alerts.ts';
+import { clusterRecords } from './cluster.ts';
+import { databaseRecords } from './databases.ts';
+import { dropRecords } from './drops.ts';
+import { feedRecords } from './feed.ts';
+import { streamRecords } from './streams.ts';
+import { userRecords } from './users.ts';
+import { vgroupRecords } from './vgroups.ts';
+
+/** One change of the metadata. */
+export const sdbRecord = withOwnLevel(
+  union({
+    ...clusterRecords,
+    ...userRecords,
+    ...databaseRecords,
+    ...vgroupRecords,
+    ...dropRecords,
+    ...streamRecords,
+    ...feedRecords,
+    ...alertRecords,
+  }),
+);
+export type SdbRecord = TypeOf<typeof sdbRecord>;
+
+/** The records of some kinds. */
+export type RecordOf<Kind extends SdbRecord['kind']> = Member<SdbRecord, Kind>;
+
+/** Appends one record. */
+export function writeRecord(writer: ByteWriter, record: SdbRecord): void {
+  sdbRecord.write(writer, record, 0);
+}
+
+/** One record in a buffer of its own. */
+export function encodeRecord(record: SdbRecord): Uint8Array<ArrayBuffer> {
+  const writer = new ByteWriter(128);
+  writeRecord(writer, record);
+  return writer.copy();
+}
+
+/** Payloads in the record are views into `bytes`. Throws CorruptionError without a file name. */
+export function decodeRecord(bytes: Uint8Array): SdbRecord {
+  return decodeStored(sdbRecord, bytes, 'metadata record');
+}

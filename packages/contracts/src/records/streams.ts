@@ -1,0 +1,45 @@
+/** Records about continuous queries. */
+import { bool, f64, mapped, string, struct, transient, variant, type TypeOf } from '@tdnode/codec';
+import type { SqlDialect } from '@tdnode/common';
+import type { StreamOptions } from '../services/streams.ts';
+import { sqlDialect } from '../values.ts';
+
+const NO_WATERMARK = -1;
+
+const options = mapped(
+  'options',
+  struct({ name: string, fillsHistory: bool, watermarkMs: f64 }),
+  (value: StreamOptions) => ({ watermarkMs: NO_WATERMARK, ...value }),
+  ({ watermarkMs, ...rest }) => (watermarkMs < 0 ? rest : { ...rest, watermarkMs }),
+);
+
+/** A continuous query. It ends with the table that it writes. */
+const stream = struct({
+  /** Of the table that it writes. */
+  uid: f64,
+  /** Its creator. */
+  user: string,
+  /** The database of bare names in `sql`; empty: none was in use. */
+  db: string,
+  /** For the time literals and calendar windows in `sql`. */
+  timezone: string,
+  /** Ms since 1970; the `now` of `sql`. */
+  created: f64,
+  /** The select, as written. */
+  sql: string,
+  /** From `setStreamDialect`; omitted: 2. */
+  dialect: transient<SqlDialect>(),
+  /** From `setStreamOptions`. */
+  options: transient<StreamOptions>(),
+});
+export type StreamState = TypeOf<typeof stream>;
+
+/** By kind. */
+export const streamRecords = {
+  putStream: variant(20, { db: string, stream }),
+  dropStream: variant(21, { db: string, uid: f64 }),
+  /** Follows the `putStream` of a query that is not in dialect 2. */
+  setStreamDialect: variant(33, { db: string, uid: f64, dialect: sqlDialect }),
+  /** Follows the `putStream` of `create stream`. */
+  setStreamOptions: variant(50, { db: string, uid: f64, options }),
+};

@@ -1,0 +1,81 @@
+/** Records about users. `putUser` leaves a user's grants, tokens and dialect as they are. */
+import {
+  bool,
+  copiedBytes,
+  f64,
+  fixedBytes,
+  list,
+  mapped,
+  maybe,
+  string,
+  struct,
+  transient,
+  u8,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import type { Grant, SqlDialect } from '@tdnode/common';
+import { privilege } from '../values.ts';
+
+const token = struct({
+  /** Unique in the cluster. */
+  name: string,
+  /** SHA-256 of its text. */
+  hash: fixedBytes(32),
+  isEnabled: bool,
+  /** Ms since 1970. */
+  created: f64,
+  /** Ms since 1970; 0: never. */
+  expires: f64,
+});
+export type TokenState = TypeOf<typeof token>;
+
+const user = struct({
+  name: string,
+  privilege,
+  /** Salt and scrypt hash; both empty: this user cannot log in. */
+  salt: copiedBytes,
+  hash: copiedBytes,
+  created: f64,
+  /** Omitted: nothing was granted or revoked, and `privilege` decides. */
+  grants: transient<readonly Grant[]>(),
+  tokens: transient<readonly TokenState[]>(),
+  /** The dialect of requests that name none; omitted: the server's. */
+  dialect: transient<SqlDialect>(),
+});
+export type UserState = TypeOf<typeof user>;
+
+const Right = { read: 1, write: 2 } as const;
+
+const grant = mapped(
+  'grant',
+  struct({ db: string, rights: u8 }),
+  ({ db, read, write }: Grant) => ({
+    db,
+    rights: (read ? Right.read : 0) | (write ? Right.write : 0),
+  }),
+  ({ db, rights }) => ({
+    db,
+    read: (rights & Right.read) !== 0,
+    write: (rights & Right.write) !== 0,
+  }),
+);
+
+const dialectOrDefault = mapped(
+  'dialect or 0',
+  u8,
+  (dialect: SqlDialect | undefined) => dialect ?? 0,
+  (value) => (value === 2 || value === 3 ? value : undefined),
+);
+
+/** By kind. */
+export const userRecords = {
+  putUser: variant(2, { user }),
+  dropUser: variant(3, { name: string }),
+  /** Replaces all grants of a user; undefined: the privilege decides. */
+  setGrants: variant(28, { user: string, grants: maybe(list(grant)) }),
+  /** Replaces all tokens of a user. */
+  setTokens: variant(29, { user: string, tokens: list(token) }),
+  /** Undefined: the server's dialect. */
+  setUserDialect: variant(32, { user: string, dialect: dialectOrDefault }),
+};

@@ -1,0 +1,84 @@
+/** Records about vgroups: their members, splits, and the queue of changes that each has yet to confirm. */
+import {
+  bool,
+  bytes,
+  f64,
+  list,
+  mapped,
+  string,
+  struct,
+  u32,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import { dnodeOf, lifeOf, replicaIdOf } from '@tdnode/common';
+import { changePayload } from '../changes.ts';
+import { uids } from '../values.ts';
+
+/** A planned change of a vgroup's members. The vgroup's own WAL and the status reports say how far it is. */
+export interface Move {
+  /** The dnode that gets a replica; 0: none. */
+  readonly target: number;
+  /** The dnode that loses its replica; 0: none. */
+  readonly source: number;
+  /** The incarnation of the target's replica; 0 without a target. */
+  readonly life: number;
+}
+
+const move = mapped(
+  'move',
+  struct({ replicaId: u32, source: u32 }),
+  (value: Move | undefined) => ({
+    replicaId: value === undefined ? 0 : replicaIdOf(value.life, value.target),
+    source: value?.source ?? 0,
+  }),
+  ({ replicaId, source }) =>
+    replicaId === 0 && source === 0
+      ? undefined
+      : { target: dnodeOf(replicaId), source, life: lifeOf(replicaId) },
+);
+
+/** What splits and balancing remember of a vgroup. A split is named by the id of its new vgroup; 0: none. */
+const marks = struct({
+  /** The unfinished split that has stopped writes to some tables. */
+  openSplit: u32,
+  /** The last finished split. */
+  lastSplit: u32,
+  /** Its vnodes still hold tables that splits have moved. */
+  hasMovedTables: bool,
+  /** Its files have many rows of tables that are gone. */
+  needsCompaction: bool,
+  /** The vgroup that it was split from; 0: none. After a split or a restore, its own WAL begins at `parentVersion` + 2. */
+  parent: u32,
+  parentVersion: f64,
+  /** `balance database` placed it. The balance by scores leaves it there while `nextDnodeId` has this value. */
+  pinnedAt: u32,
+});
+export type VgroupMarks = TypeOf<typeof marks>;
+
+const vgroup = { db: string, vgId: u32 };
+
+/** By kind. */
+export const vgroupRecords = {
+  addVgroup: variant(8, { ...vgroup, replicas: list(u32) }),
+  /** The members of a vgroup, as its own WAL has them from `membersVersion` on. */
+  setReplicas: variant(17, { ...vgroup, membersVersion: f64, replicas: list(u32) }),
+  /** Undefined: no move is planned. */
+  setMove: variant(18, { ...vgroup, move }),
+  /** Abandons a vgroup that has no replica left, with its tables. */
+  dropVgroup: variant(22, vgroup),
+  /** The last incarnation that was assigned in a vgroup (vgroup 1: to an mnode). Only in checkpoints; moves imply it. */
+  setLife: variant(23, { vgId: u32, life: u32 }),
+  /** The first replicas of a vgroup hold data, and must never be created again. */
+  beginVgroup: variant(25, vgroup),
+  /** Written by release 0.1.0 before `told`: the encoded records that a vgroup had not received. */
+  owe: variant(26, { ...vgroup, records: list(bytes) }),
+  /** Replaces the queue; its first payload has the number after `trimmed`. */
+  setChanges: variant(30, { ...vgroup, trimmed: f64, payloads: list(changePayload) }),
+  /** A majority of the vgroup has synced its changes up to this number. */
+  trimChanges: variant(31, { ...vgroup, trimmed: f64 }),
+  moveTables: variant(41, { db: string, from: u32, to: u32, uids }),
+  setMarks: variant(42, { ...vgroup, marks }),
+  /** Appends a payload to the queue. */
+  queueChange: variant(43, { ...vgroup, payload: changePayload }),
+};

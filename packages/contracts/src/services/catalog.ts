@@ -1,0 +1,180 @@
+/**
+ * The calls for metadata. Those that change it carry the caller's position in the list of catalog changes and return the changes since
+ * then, so that a client reads what it wrote; `changes` waits for those of others.
+ */
+import {
+  bool,
+  count,
+  f64,
+  list,
+  maybe,
+  oneOf,
+  optional,
+  struct,
+  structOf,
+  text,
+  trailing,
+  union,
+  variant,
+  type ObjectOf,
+  type TypeOf,
+} from '@tdnode/codec';
+import { GRANTS_MAX, type Grant } from '@tdnode/common';
+import { call, service } from '../call.ts';
+import {
+  CHANGE_WAIT_MS,
+  MAX_CHANGES_KEPT,
+  MAX_LARGE_BYTES,
+  MAX_REPLICAS,
+  MAX_SMALL_BYTES,
+} from '../limits.ts';
+import {
+  batchOf,
+  dbOptions,
+  name,
+  privilege,
+  resultColumns,
+  schema,
+  sqlDialect,
+  tagValue,
+  vgId,
+} from '../values.ts';
+
+const MAX_NAMES = 100_000;
+const MAX_TAGS = 1024;
+const MAX_BATCHES = 65_536;
+const MAX_VGROUPS = 65_536;
+const MAX_LIST_BYTES = MAX_LARGE_BYTES * 4;
+
+const session = struct({
+  user: name,
+  /** The database of bare names. */
+  db: maybe(name),
+  /** An IANA name or a POSIX form, for literals and printed times. */
+  timezone: text(256),
+  /** The dialect that the statement was written for. */
+  dialect: sqlDialect,
+});
+export type Session = TypeOf<typeof session>;
+
+const adminResult = union({
+  /** `columns` replace the name `affected_rows`: changes of columns and tags name them there. */
+  affected: variant(0, { rows: count, columns: optional(resultColumns) }),
+  rows: variant(1, {
+    columns: resultColumns,
+    batches: list(batchOf(64 * 1024 * 1024, { isTrusted: true }), MAX_BATCHES),
+  }),
+});
+export type AdminResult = TypeOf<typeof adminResult>;
+
+const vgroupMeta = struct({
+  vgId,
+  /** Dnode ids, the likeliest leader first. */
+  replicas: list(count, MAX_REPLICAS),
+  /** The vgroup that took tables in this one's last split. Queries and deletes pass it to the vnode. Omitted: it was never split. */
+  lastSplit: optional(count),
+});
+export type VgroupMeta = TypeOf<typeof vgroupMeta>;
+
+const dbMeta = struct({ name, options: dbOptions, vgroups: list(vgroupMeta, MAX_VGROUPS) });
+export type DbMeta = TypeOf<typeof dbMeta>;
+
+const tableMeta = struct({
+  uid: f64,
+  db: name,
+  name,
+  kind: oneOf('normal', 'child', 'stable'),
+  /** 0 for a supertable. */
+  vgId,
+  /** The uid under which its rows are written: for a child table its supertable's, otherwise its own. */
+  schemaUid: f64,
+  /** The supertable of a child table. */
+  stableName: maybe(name),
+  /** Shared between the child tables of a supertable. */
+  schema,
+});
+export type TableMeta = TypeOf<typeof tableMeta>;
+
+const userMeta = struct({
+  name,
+  privilege,
+  /** Changes with the password, and reveals nothing about it. */
+  passwordId: text(64),
+  /** The dialect of requests that name none; omitted: the server's. */
+  dialect: optional(sqlDialect),
+  /** Omitted: nothing was granted or revoked, and `privilege` decides. */
+  grants: trailing(list(structOf<Grant>({ db: name, read: bool, write: bool }), GRANTS_MAX)),
+});
+export type UserMeta = TypeOf<typeof userMeta>;
+
+/** What caches must forget. Without `table`: the whole database. With an empty `db`: everything, or only `user` if that is given. */
+const catalogChange = struct({ db: name, table: maybe(name), user: optional(name) });
+export type CatalogChange = TypeOf<typeof catalogChange>;
+
+/** A position in an mnode's list of changes. */
+const position = {
+  /** Identifies the list; empty: no mnode was asked yet. */
+  epoch: text(64),
+  sequence: count,
+};
+export type ChangePlace = ObjectOf<typeof position>;
+const place = struct(position);
+
+/** The changes up to a position. */
+export const changeNews = struct({
+  ...position,
+  changes: list(catalogChange, MAX_CHANGES_KEPT),
+  /** The list does not reach back to the caller's position, so it must forget everything. */
+  isReset: bool,
+});
+export type ChangeNews = TypeOf<typeof changeNews>;
+
+/** A supertable as the caller knew it when it read tag values. Its tags may have changed since, so values are matched by id. */
+const taggedStable = struct({ name, uid: f64, tagIds: list(count, MAX_TAGS) });
+export type TaggedStable = TypeOf<typeof taggedStable>;
+
+/** The mnode leader serves them; `MnodeService` says what they mean. */
+export const catalogCalls = service('mnode', {
+  execute: call({
+    request: struct({ sql: text(MAX_SMALL_BYTES), session, place }),
+    response: struct({ value: adminResult, news: changeNews }),
+    isIdempotent: false,
+    maxBytes: MAX_LIST_BYTES,
+    deadlineMs: 120_000,
+  }),
+  /** `address` is the client's `ip:port`, or empty. */
+  authenticate: call({
+    request: struct({ user: name, password: text(1024), address: text(64) }),
+    response: userMeta,
+    isIdempotent: true,
+  }),
+  user: call({ request: struct({ name }), response: userMeta, isIdempotent: true }),
+  database: call({ request: struct({ name }), response: maybe(dbMeta), isIdempotent: true }),
+  tables: call({
+    request: struct({ db: name, names: list(name, MAX_NAMES) }),
+    response: list(maybe(tableMeta), MAX_NAMES),
+    isIdempotent: true,
+    maxBytes: MAX_LIST_BYTES,
+  }),
+  ensureChildTables: call({
+    request: struct({
+      db: name,
+      stable: taggedStable,
+      tables: list(struct({ name, tags: list(tagValue, MAX_TAGS) }), MAX_NAMES),
+      session,
+      place,
+    }),
+    response: struct({ value: list(tableMeta, MAX_NAMES), news: changeNews }),
+    isIdempotent: true,
+    maxBytes: MAX_LIST_BYTES,
+    deadlineMs: 120_000,
+  }),
+  /** Responds as soon as there is a change after the position, and without one after CHANGE_WAIT_MS. */
+  changes: call({
+    request: place,
+    response: changeNews,
+    isIdempotent: true,
+    lane: 'control',
+    deadlineMs: CHANGE_WAIT_MS + 5_000,
+  }),
+});

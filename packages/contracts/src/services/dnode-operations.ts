@@ -1,0 +1,64 @@
+/** What operators ask of a dnode through the mnode leader: to list or end its clients' work, and to change a setting. */
+import { bool, count, f64, list, maybe, nothing, struct, text, type TypeOf } from '@tdnode/codec';
+import { call, service } from '../call.ts';
+import { MAX_LARGE_BYTES } from '../limits.ts';
+import type { Service } from '../service.ts';
+import { name } from '../values.ts';
+
+/** An operator is waiting; a dnode that takes longer is busy or down. */
+const options = { isIdempotent: true, lane: 'control', deadlineMs: 2_000 } as const;
+const MAX_LISTED = 65_536;
+
+/** One client of a dnode. Times are ms since 1970. */
+const connection = struct({
+  /** Its number on that dnode. */
+  id: count,
+  user: name,
+  program: text(64),
+  pid: count,
+  /** `ip:port`. The REST requests of a user from one host count as one connection, with only the `ip`. */
+  address: text(64),
+  loginAt: count,
+  lastAccessAt: count,
+});
+export type ListedConnection = TypeOf<typeof connection>;
+
+/** One running query. */
+const query = struct({
+  connectionId: count,
+  /** Its number on that dnode. */
+  number: count,
+  user: name,
+  address: text(64),
+  /** Ms since 1970. */
+  createdAt: count,
+  elapsedUs: f64,
+  /** Its first 512 characters. */
+  sql: text(2_048),
+});
+export type ListedQuery = TypeOf<typeof query>;
+
+const work = struct({
+  connections: list(connection, MAX_LISTED),
+  queries: list(query, MAX_LISTED),
+});
+export type DnodeWork = TypeOf<typeof work>;
+
+/** One query, or without `query` a whole connection, by the numbers in the dnode's own list. */
+const target = struct({ connectionId: count, query: maybe(count) });
+export type WorkTarget = TypeOf<typeof target>;
+
+/** Each is about the dnode that is called. */
+export const operationCalls = service('dnode', {
+  work: call({ ...options, request: nothing, response: work, maxBytes: MAX_LARGE_BYTES }),
+  /** False: there is none of that number. */
+  kill: call({ ...options, request: target, response: bool }),
+  /** `alter dnode`. Some settings, such as `resetlog`, take no value. */
+  setVariable: call({
+    ...options,
+    request: struct({ name, value: maybe(text(1_024)) }),
+    response: nothing,
+  }),
+});
+
+export type DnodeOperations = Service<typeof operationCalls>;

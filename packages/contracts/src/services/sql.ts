@@ -1,0 +1,89 @@
+/**
+ * SQL on serverPort, for the shell and the tools. Requests are authorized by name and password, and have no feature level. Each carries
+ * its database and time zone, so that any dnode can serve the next one.
+ */
+import {
+  blob,
+  bool,
+  count,
+  list,
+  maybe,
+  optional,
+  struct,
+  text,
+  trailing,
+  union,
+  variant,
+  type Member,
+  type TypeOf,
+} from '@tdnode/codec';
+import type { Batch } from '@tdnode/common';
+import { DNODES_MAX, MAX_SQL_BYTES } from '../limits.ts';
+import { endPoint, name, precision, resultColumns, sqlDialect } from '../values.ts';
+
+/** Takes `sqlRequest`, and streams `sqlHead` and batches. */
+export const SQL_PATH = '/rpc/sql';
+/** Takes `sqlHello`, and returns `sqlWelcome`. */
+export const SQL_HELLO_PATH = '/rpc/sql/hello';
+/** A statement and the fields around it. */
+export const MAX_SQL_REQUEST_BYTES = MAX_SQL_BYTES + 1024;
+
+const zone = text(256);
+
+/** A program's connection, as `show connections` lists it. */
+const connection = struct({
+  /** Random, and the same in all its requests. */
+  token: text(64),
+  program: text(64),
+  pid: count,
+});
+export type SqlConnection = TypeOf<typeof connection>;
+
+/** A statement. */
+export const sqlRequest = struct({
+  sql: blob(MAX_SQL_BYTES),
+  /** The database of bare names, for this request only. */
+  db: maybe(name),
+  /** Undefined: the server's. */
+  timezone: maybe(zone),
+  /** Undefined: a single request, which shares the database of `use` with all others of its user and password. */
+  connection: maybe(connection),
+  /** Omitted: the user's dialect, or else the server's. */
+  dialect: trailing(sqlDialect),
+});
+
+/** Opens a connection, keeps it listed, or ends it. */
+export const sqlHello = struct({ connection, isLeaving: bool });
+
+/** What a connection learns of the server. */
+export const sqlWelcome = struct({
+  /** The result of `server_version()`. */
+  version: text(64),
+  /** As the server's taos.cfg has it. */
+  timezone: zone,
+  /** Of all dnodes. */
+  endPoints: list(endPoint, DNODES_MAX),
+});
+export type SqlWelcome = TypeOf<typeof sqlWelcome>;
+
+/** The frame before the batches. */
+export const sqlHead = union({
+  /** `db`: the database that `use` chose. */
+  affected: variant(0, { rows: count, columns: optional(resultColumns), db: optional(name) }),
+  /** `precision`: of the TIMESTAMP columns that do not have their own. */
+  rows: variant(1, { columns: resultColumns, precision }),
+});
+export type SqlHead = TypeOf<typeof sqlHead>;
+
+/** A statement's result. */
+export type SqlAnswer =
+  | Member<SqlHead, 'affected'>
+  | (Member<SqlHead, 'rows'> & { readonly batches: AsyncIterable<Batch> | Iterable<Batch> });
+
+/** The client of a statement. */
+export interface SqlCaller {
+  readonly user: string;
+  /** `ip:port`. */
+  readonly clientAddress: string;
+  readonly connection?: SqlConnection;
+}

@@ -1,0 +1,111 @@
+/**
+ * The report that a dnode sends the mnode leader every `statusInterval`. The response repeats the commands of dnode.ts that the dnode
+ * has missed, so every command may arrive twice.
+ */
+import {
+  count,
+  f64,
+  list,
+  optional,
+  struct,
+  text,
+  trailing,
+  union,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import { call } from '../call.ts';
+import { DNODES_MAX } from '../limits.ts';
+import { checkedByte, endPoint } from '../values.ts';
+import { streamDefinitions, streamsReport } from './streams.ts';
+import { dnodeAddress, vnodeConfig } from './vnode-config.ts';
+import { vnodeReport } from './vnode-state.ts';
+
+const MAX_VNODES = 65_536;
+const message = text(2048);
+const id = text(64);
+
+/** taos.cfg's `role`: 0 any, 1 mnode only, 2 vnodes only. */
+export const dnodeRole = checkedByte<0 | 1 | 2>('role', (role) => role <= 2);
+export type DnodeRole = TypeOf<typeof dnodeRole>;
+
+/** Settings that must be the same on every dnode. Times are in seconds, as in taos.cfg. */
+const parameters = struct({
+  numOfMnodes: f64,
+  balance: f64,
+  mnodeEqualVnodeNum: f64,
+  offlineThreshold: f64,
+  statusInterval: f64,
+  maxTablesPerVnode: f64,
+  maxVgroupsPerDb: f64,
+  arbitrator: text(256),
+  timezone: text(256),
+});
+export type ClusterParameters = TypeOf<typeof parameters>;
+
+/** How busy a host is, in percent. `disk` is 100 when less than `minimalDataDirGB` is free. */
+const load = struct({ cpu: f64, memory: f64, disk: f64, bandwidth: f64 });
+export type HostLoad = TypeOf<typeof load>;
+
+const report = struct({
+  /** 0: it has never joined a cluster. */
+  dnodeId: count,
+  endPoint,
+  /** Empty: it has never joined a cluster. */
+  clusterId: id,
+  /** See `versionWithLevel`. */
+  version: id,
+  cores: count,
+  role: dnodeRole,
+  load,
+  parameters,
+  vnodes: list(vnodeReport, MAX_VNODES),
+  /** Omitted: it runs no continuous queries, and wants none. */
+  streams: optional(streamsReport),
+});
+export type StatusReport = TypeOf<typeof report>;
+
+const command = union({
+  create: variant(0, { config: vnodeConfig, life: count }),
+  alter: variant(1, { config: vnodeConfig }),
+  drop: variant(2, { vgId: count }),
+});
+export type VnodeCommand = TypeOf<typeof command>;
+
+const addresses = list(dnodeAddress, DNODES_MAX);
+
+const response = union({
+  welcome: variant(0, {
+    dnodeId: count,
+    clusterId: id,
+    dnodes: addresses,
+    /** The dnodes that have an mnode, the leader first. */
+    mnodes: addresses,
+    /** The replica id of the mnode that this dnode is to have; 0: none. One of another incarnation is to stop. */
+    mnodeId: count,
+    commands: list(command, MAX_VNODES),
+    /** The continuous queries that this dnode is to run; omitted: those that it reported. */
+    streams: optional(streamDefinitions),
+    /** The cluster's committed feature level. */
+    featureLevel: trailing(count),
+  }),
+  /** No `create dnode` has named this endpoint. It serves nothing, and keeps reporting. */
+  unknown: variant(1, { detail: message }),
+  /** Its parameters, version or ids do not fit. It stays offline, logs why, and keeps reporting. */
+  refused: variant(2, { reason: message, detail: message }),
+  /** It was dropped and may not come back with its old data. It exits with status 78. */
+  dropped: variant(3, { detail: message }),
+});
+export type StatusAnswer = TypeOf<typeof response>;
+
+/** Dnodes of no cluster, or of another, may call it too: that is how they join, and how `show dnodes` knows why one is refused. */
+export const status = call({
+  name: 'mnode.status',
+  request: report,
+  response,
+  isIdempotent: true,
+  cluster: 'any',
+  lane: 'control',
+  maxBytes: 32 * 1024 * 1024,
+  deadlineMs: 3_000,
+});

@@ -1,0 +1,42 @@
+/** What a vnode must know to exist. It is stored as the vnode's config.json. */
+import { crc32 } from 'node:zlib';
+import { count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
+import type { DbOptions } from '@tdnode/common';
+import { MAX_REPLICAS } from '../limits.ts';
+import { dbOptions, endPoint, feedKeep, name, vgId, type FeedKeep } from '../values.ts';
+
+const MAX_STABLE_KEEPS = 1_000_000;
+
+/** A dnode and where it listens. */
+export const dnodeAddress = struct({ dnodeId: count, endPoint });
+export type DnodeAddress = TypeOf<typeof dnodeAddress>;
+
+/** For how many days the rows of a supertable are kept. */
+const stableKeep = struct({ uid: f64, days: f64 });
+export type StableKeep = TypeOf<typeof stableKeep>;
+
+/** The configuration of a vnode. */
+export const vnodeConfig = struct({
+  vgId,
+  db: name,
+  options: dbOptions,
+  /** In the order of `show vgroups`. */
+  replicas: list(dnodeAddress, MAX_REPLICAS),
+  /** Supertables whose rows are kept for fewer days than the database's; omitted: there are none. */
+  stableKeeps: optional(list(stableKeep, MAX_STABLE_KEEPS)),
+  /** Omitted: the database has no topic, and no continuous query reads it. */
+  feedKeep: optional(feedKeep),
+});
+export type VnodeConfig = TypeOf<typeof vnodeConfig>;
+
+/** A checksum of a vnode's options and retention, which the mnode compares with its own. */
+export function optionsHash(
+  options: DbOptions,
+  stableKeeps: readonly StableKeep[] = [],
+  feed?: FeedKeep,
+): number {
+  const names = Object.keys(options).sort() as (keyof DbOptions)[];
+  const keeps = stableKeeps.map(({ uid, days }) => `${uid}=${days}`).sort();
+  if (feed !== undefined) keeps.push(`feed=${feed.ms},${feed.bytes}`);
+  return crc32([...names.map((key) => `${key}=${String(options[key])}`), ...keeps].join(';'));
+}

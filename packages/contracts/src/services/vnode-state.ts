@@ -1,0 +1,105 @@
+/** What a vnode says about itself, in its statistics and in its dnode's status reports. */
+import {
+  advisory,
+  bool,
+  count,
+  f64,
+  list,
+  oneOf,
+  optional,
+  struct,
+  text,
+  type TypeOf,
+} from '@tdnode/codec';
+import { Level } from '../levels.ts';
+import { MAX_REPLICAS } from '../limits.ts';
+
+/** As `show vgroups` and `show mnodes` print it. */
+const role = oneOf('master', 'slave', 'syncing', 'unsynced', 'offline');
+export type ReplicaRole = TypeOf<typeof role>;
+
+/** The members of a vgroup as its own WAL has them: replica ids, ascending. */
+const members = struct({
+  /** Of the WAL record that set them; 0: as created. */
+  version: count,
+  voters: list(count, MAX_REPLICAS),
+  learners: list(count, MAX_REPLICAS),
+});
+export type VgroupMembers = TypeOf<typeof members>;
+
+/** The damage of a replica that is still a working member of its vgroup. */
+const damageReport = struct({
+  /** The first few files, relative to the replica's folder. */
+  files: list(text(256), 16),
+  count,
+  /** No other replica can restore them. */
+  isBeyondRepair: bool,
+});
+export type DamageReport = TypeOf<typeof damageReport>;
+
+const replication = struct({
+  role,
+  term: count,
+  /** The last version in its WAL. */
+  lastVersion: count,
+  /** A majority has the versions up to this one. */
+  commit: count,
+  /** The leader's dnode; -1: unknown. */
+  master: f64,
+  replicaId: count,
+  members,
+});
+export type VnodeReplicationStats = TypeOf<typeof replication>;
+
+/** The statistics of one replica. */
+export const vnodeStats = struct({
+  db: text(255),
+  tables: count,
+  /** Rows in memory and in files; one that is in both counts twice. */
+  rows: count,
+  version: count,
+  memoryBytes: count,
+  fileBytes: count,
+  /** The number of its last change of the mnode's stream. */
+  lastChange: count,
+  /** Records that its WAL keeps. */
+  logRecords: count,
+  /** Flushes since it was opened. */
+  commits: count,
+  /** How long the last flush took; omitted before the first. */
+  lastCommitMs: optional(f64),
+  replication,
+  /** Omitted: no damage is known. */
+  damaged: optional(damageReport),
+  /** How often data was restored from another replica since the vnode was opened; omitted: never. */
+  repairs: optional(count),
+  /** Bytes of segment files that wait to be merged. */
+  compactionBacklog: advisory(Level.declaredCalls, count),
+});
+export type VnodeStats = TypeOf<typeof vnodeStats>;
+
+/** One vnode, or the mnode as vgroup 1, in a status report. */
+export const vnodeReport = struct({
+  vgId: count,
+  replicaId: count,
+  role,
+  term: count,
+  /** The last version in its WAL. */
+  version: count,
+  tables: count,
+  rows: count,
+  points: count,
+  /** Bytes on disk. */
+  storage: count,
+  /** `optionsHash` of its configuration; omitted: unknown. */
+  optionsHash: optional(f64),
+  /** The number of its last change of the mnode's stream. Only leaders report it. */
+  lastChange: optional(count),
+  /** Only leaders report them. */
+  members: optional(members),
+  /** Why the replica is lost although its folder exists: its files are damaged, or belong to another dnode. */
+  damage: optional(text(2048)),
+  /** Damage that the replica repairs by itself, if it can. */
+  damaged: optional(damageReport),
+});
+export type VnodeReport = TypeOf<typeof vnodeReport>;

@@ -1,0 +1,195 @@
+/** The calls to vnodes, in this process or on another dnode. */
+import {
+  blob,
+  bool,
+  count,
+  f64,
+  list,
+  mapped,
+  maybe,
+  oneOf,
+  optional,
+  struct,
+  u64,
+  union,
+  variant,
+  type TypeOf,
+} from '@tdnode/codec';
+import type { VgId } from '@tdnode/common';
+import { call, service, stream } from '../call.ts';
+import { runnableFragment } from '../fragment/fragment.ts';
+import { Level } from '../levels.ts';
+import { MAX_LARGE_BYTES } from '../limits.ts';
+import {
+  clientOf,
+  serve,
+  type CallClient,
+  type CallServer,
+  type RequestOf,
+  type Service,
+} from '../service.ts';
+import { tagValue, vgId } from '../values.ts';
+import { feedFrame, feedRead } from './feed-read.ts';
+import { vnodeStats } from './vnode-state.ts';
+
+const MAX_UIDS = 1_000_000;
+const MAX_TAGS = 1024;
+
+const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array =>
+  new Uint8Array(buffer, byteOffset, byteLength);
+const f64Array = mapped<Float64Array, Uint8Array>(
+  'f64s',
+  blob(MAX_LARGE_BYTES),
+  bytesOf,
+  (raw) => new Float64Array(new Uint8Array(raw).buffer, 0, raw.length >> 3),
+);
+const u32Array = mapped<Uint32Array, Uint8Array>(
+  'u32s',
+  blob(MAX_LARGE_BYTES),
+  bytesOf,
+  (raw) => new Uint32Array(new Uint8Array(raw).buffer, 0, raw.length >> 2),
+);
+
+/** The tables of a vnode at one moment. */
+const catalog = struct({
+  /** The number of its last change of the mnode's stream. */
+  lastChange: count,
+  tableUids: f64Array,
+  /** Of supertables and normal tables, with the version of each. */
+  schemaUids: f64Array,
+  schemaVersions: u32Array,
+});
+export type VnodeCatalog = TypeOf<typeof catalog>;
+
+const flushProgress = union({
+  flushing: variant(0, {}),
+  done: variant(1, {}),
+  /** `backlog`: the bytes that wait to be rewritten. */
+  compacting: variant(2, { backlog: f64 }),
+});
+export type FlushProgress = TypeOf<typeof flushProgress>;
+
+const wideCount = mapped('number', u64, (value: number) => BigInt(value), Number);
+
+/** What a replica holds at one version. */
+export const replicaDigest = struct({
+  tables: wideCount,
+  rows: wideCount,
+  schemaHash: u64,
+  /** Covers the uid, name, supertable and tags of every table. */
+  tableHash: u64,
+  rowHash: u64,
+});
+export type ReplicaDigest = TypeOf<typeof replicaDigest>;
+
+/** Omitted: only the leader responds. Otherwise a follower does too, once it has applied this version; it redirects after 100 ms. */
+const atLeast = optional(f64);
+
+/** One replica, once it has applied `version`; it redirects after 100 ms. */
+const replicaAt = { vgId, dnodeId: count, version: count };
+
+/** A request with a `dnodeId` goes to the replica there. Any other goes to the vgroup's leader, and is retried after a failover. */
+export const vnodeCalls = service('vnode', {
+  /** Runs one fragment of a query. The frames are encoded batches. */
+  query: stream({
+    since: Level.declaredCalls,
+    request: struct({
+      vgId,
+      fragment: runnableFragment,
+      atLeast,
+      /** The last split that the query knows of; it reads the tables that the vgroup had then. */
+      lastSplit: optional(count),
+    }),
+    isIdempotent: true,
+    maxBytes: MAX_LARGE_BYTES,
+  }),
+  /** Reads the change feed: a head, then batches, which in the feed of a whole database follow their schema. */
+  feed: stream({
+    since: Level.declaredCalls,
+    request: struct({ vgId, ...feedRead, atLeast }),
+    frames: [feedFrame],
+    isIdempotent: true,
+    lane: 'feed',
+  }),
+  /** Hashes the read view that a `digest` write left at `version`. Empty frames show progress, and the last is the digest. */
+  digest: stream({
+    since: Level.declaredCalls,
+    request: struct(replicaAt),
+    frames: [replicaDigest],
+    isIdempotent: true,
+  }),
+  /** Starts a flush unless the files cover `version`, and with `compacts` then rewrites all files. Repeated until it says `done`. */
+  flush: call({
+    since: Level.declaredCalls,
+    request: struct({ ...replicaAt, compacts: bool }),
+    response: flushProgress,
+    isIdempotent: true,
+  }),
+  /** The tid of each table; 0 if the vnode has no such table. */
+  tids: call({
+    request: struct({ vgId, uids: f64Array }),
+    response: u32Array,
+    isIdempotent: true,
+    maxBytes: MAX_UIDS * 8 + 64,
+  }),
+  /** The tag values of a child table in its schema's order; undefined if the vnode has no such table. */
+  tags: call({
+    request: struct({ vgId, uid: f64 }),
+    response: maybe(list(tagValue, MAX_TAGS)),
+    isIdempotent: true,
+  }),
+  /** Any replica responds. */
+  stats: call({ request: struct({ vgId }), response: vnodeStats, isIdempotent: true }),
+  /** The lists are empty unless `withTables` is set. */
+  catalog: call({
+    request: struct({ vgId, withTables: bool }),
+    response: catalog,
+    isIdempotent: true,
+    deadlineMs: 60_000,
+  }),
+});
+
+export type QueryRequest = RequestOf<typeof vnodeCalls.query>;
+export type FeedRequest = RequestOf<typeof vnodeCalls.feed>;
+export type DigestRequest = RequestOf<typeof vnodeCalls.digest>;
+export type FlushRequest = RequestOf<typeof vnodeCalls.flush>;
+
+const writeKind = oneOf('submit', 'change', 'digest');
+export type WriteKind = TypeOf<typeof writeKind>;
+
+/** The version that a write got in its vgroup. */
+const writeResult = struct({ version: count });
+export type WriteResult = TypeOf<typeof writeResult>;
+
+/** Writes have faster ways than this call: the engines' `work` message, and frames on the replication connection. */
+export const vnodeWrite = call({
+  name: 'vnode.write',
+  request: struct({ vgId, kind: writeKind, payload: blob(MAX_LARGE_BYTES) }),
+  response: writeResult,
+  isIdempotent: false,
+  maxBytes: MAX_LARGE_BYTES,
+});
+
+/** Buffers in requests are copied before the call returns; those in responses belong to the caller. */
+export interface VnodeService extends Service<typeof vnodeCalls> {
+  /**
+   * Logs and applies a submit (docs/format/submit.md), a change (docs/format/change.md) or an empty `digest`. Resolves when it is
+   * acknowledged as `walLevel`, `fsync` and `quorum` say. A change of the mnode's stream, or of a tag, also waits until a majority
+   * has synced it.
+   */
+  readonly write: (vgId: VgId, kind: WriteKind, payload: Uint8Array) => Promise<WriteResult>;
+}
+
+/** The vnodes at an endpoint. */
+export function remoteVnodes(client: CallClient, endPoint: () => string = () => ''): VnodeService {
+  return {
+    ...clientOf(vnodeCalls, client, endPoint),
+    write: (id, kind, payload) => client.call(endPoint(), vnodeWrite, { vgId: id, kind, payload }),
+  };
+}
+
+/** The counterpart of `remoteVnodes`. */
+export function serveVnodes(server: CallServer, vnodes: VnodeService): void {
+  serve(server, vnodeCalls, vnodes);
+  server.handle(vnodeWrite, (write) => vnodes.write(write.vgId, write.kind, write.payload));
+}

@@ -1,0 +1,165 @@
+/** Shapes of the values that records, changes, fragments and calls share. */
+import {
+  blob,
+  count,
+  f64,
+  leaf,
+  list,
+  malformed,
+  mapped,
+  oneOf,
+  optional,
+  string,
+  struct,
+  structOf,
+  text,
+  tuple,
+  u16,
+  u32,
+  u8,
+  type Shape,
+  type TypeOf,
+} from '@tdnode/codec';
+import {
+  decodeBatch,
+  encodeBatch,
+  isSqlType,
+  type Batch,
+  type ByteReader,
+  type ByteWriter,
+  type Column,
+  type DbOptions,
+  type Precision,
+  type Schema,
+  type SqlDialect,
+  type SqlType,
+  type TagValue,
+  type VgId,
+} from '@tdnode/common';
+
+const MAX_RESULT_COLUMNS = 4_500;
+
+/** The name of a database, table, column or user, in a message. */
+export const name = text(256);
+/** `fqdn:port`. */
+export const endPoint = text(256);
+/** A vgroup's id, in a message. */
+export const vgId = count as Shape<VgId>;
+/** Table uids. */
+export const uids = list(f64);
+/** The unit of timestamps. */
+export const precision: Shape<Precision> = oneOf('ms', 'us', 'ns');
+/** What a user may do unless grants say otherwise. */
+export const privilege = oneOf('super', 'writable', 'readable');
+
+/** A byte that must pass a test. */
+export function checkedByte<T extends number>(
+  what: string,
+  isValid: (value: number) => boolean,
+): Shape<T> {
+  return mapped<T, number>(
+    what,
+    u8,
+    (value) => value,
+    (value, reader) => {
+      if (!isValid(value)) reader.fail(`unknown ${what} ${value}`);
+      return value as T;
+    },
+  );
+}
+
+/** 2 or 3. */
+export const sqlDialect = checkedByte<SqlDialect>('dialect', (n) => n === 2 || n === 3);
+/** TDengine's type number. */
+export const sqlType = checkedByte<SqlType>('data type', isSqlType);
+
+const ValueTag = { null: 0, number: 1, negative: 2, bytes: 3, unsigned: 4 } as const;
+
+/** A tag's value or a constant: a tag byte, then nothing, an f64, 64 bits, or a length and bytes, which are read as a copy. */
+export const tagValue = leaf<TagValue>('tagValue', writeTagValue, readTagValue);
+
+function writeTagValue(writer: ByteWriter, value: TagValue): void {
+  if (value === null) {
+    writer.u8(ValueTag.null);
+  } else if (typeof value === 'number') {
+    writer.u8(ValueTag.number);
+    writer.f64(value);
+  } else if (typeof value === 'bigint') {
+    if (value < -(2n ** 63n) || value >= 2n ** 64n) throw malformed('integer exceeds 64 bits');
+    writer.u8(value < 0n ? ValueTag.negative : ValueTag.unsigned);
+    writer.i64(BigInt.asIntN(64, value));
+  } else {
+    writer.u8(ValueTag.bytes);
+    writer.varint(value.length);
+    writer.bytes(value);
+  }
+}
+
+function readTagValue(reader: ByteReader): TagValue {
+  const tag = reader.u8();
+  if (tag === ValueTag.number) return reader.f64();
+  if (tag === ValueTag.negative) return reader.i64();
+  if (tag === ValueTag.unsigned) return BigInt.asUintN(64, reader.i64());
+  if (tag === ValueTag.bytes) return new Uint8Array(reader.bytes(reader.varint()));
+  if (tag !== ValueTag.null) reader.fail(`unknown kind of value ${tag}`);
+  return null;
+}
+
+const columns = list(structOf<Column>({ colId: u16, type: sqlType, bytes: u16, name: string }));
+
+/** The columns and tags of a table. */
+export const schema = structOf<Schema>({ version: u32, columns, tags: columns });
+
+/** A batch (docs/protocol/batch.md). An untrusted one is decoded from a copy, so that wrong lengths cannot reach other memory. */
+export function batchOf(maxBytes: number, { isTrusted }: { isTrusted: boolean }): Shape<Batch> {
+  return mapped('batch', blob(maxBytes), encodeBatch, (encoded, reader) => {
+    try {
+      if (reader.error === undefined)
+        return decodeBatch(isTrusted ? encoded : new Uint8Array(encoded));
+    } catch (error) {
+      reader.fail(`a batch: ${String(error)}`);
+    }
+    return { rows: 0, columns: [] };
+  });
+}
+
+/** A database's options, in a message. records/databases.ts has their stored form. */
+export const dbOptions = structOf<DbOptions>({
+  replica: f64,
+  quorum: f64,
+  days: f64,
+  keep: tuple(f64, f64, f64),
+  cache: f64,
+  blocks: f64,
+  minRows: f64,
+  maxRows: f64,
+  comp: f64,
+  walLevel: f64,
+  fsync: f64,
+  update: f64,
+  cacheLast: f64,
+  precision,
+  future: optional(count),
+});
+
+/** A column of a result, as `column_meta` prints it. */
+export const resultColumn = struct({
+  /** Expressions make long names. */
+  name: text(65_536),
+  type: sqlType,
+  bytes: f64,
+  /** Of a TIMESTAMP whose unit is not the database's, as in `show` statements. */
+  precision: optional(precision),
+});
+export type ResultColumn = TypeOf<typeof resultColumn>;
+
+/** The columns of a result. */
+export const resultColumns = list(resultColumn, MAX_RESULT_COLUMNS);
+
+/** How long a vnode keeps flushed WAL for the readers of its change feed. */
+export const feedKeep = struct({ ms: f64, bytes: f64 });
+export type FeedKeep = TypeOf<typeof feedKeep>;
+
+/** The next offset to read in the change feed, by vgroup. */
+export const feedOffsets = list(tuple<[vgId: number, offset: number]>(u32, f64));
+export type FeedOffsets = TypeOf<typeof feedOffsets>;

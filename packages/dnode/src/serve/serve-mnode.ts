@@ -1,0 +1,84 @@
+/** Serves the metadata to other dnodes, and to the HTTP workers of this one. */
+import {
+  catalogCalls,
+  feedCalls,
+  routed,
+  serve,
+  type CallServer,
+  type ChangeNews,
+  type FeedService,
+  type MnodeService,
+} from '@tdnode/contracts';
+import type { Mnode } from '@tdnode/mnode';
+import type { MnodeRouter } from '../mnode-router.ts';
+import { notHere } from '../not-here.ts';
+import { ChangeLog } from './change-log.ts';
+
+/** Where the calls of one server go. */
+export interface MnodeSource<S extends MnodeService = MnodeService> extends Pick<
+  MnodeService,
+  'onChange'
+> {
+  /** The service for the next call. It may throw RedirectError instead. */
+  readonly current: () => S;
+  /** Awaited before a statement returns, whether it failed or not. */
+  readonly afterStatement?: () => Promise<void>;
+  /** Called with each change, for a client that does not poll (`MnodeClient.hear`). */
+  readonly push?: (news: ChangeNews) => void;
+}
+
+/** For the calls of other dnodes: the mnode here while it leads. The router would forward them, and might get them back. */
+export function ownLeader(router: MnodeRouter, demandMaster: () => void): MnodeSource<Mnode> {
+  return {
+    current: () => {
+      demandMaster();
+      if (router.local === undefined) throw notHere('mnode');
+      return router.local;
+    },
+    onChange: (listener) => router.onChange(listener),
+    afterStatement: () => router.changesDelivered(),
+  };
+}
+
+/** The feed calls of a source. */
+export function feedOf({ current }: MnodeSource): FeedService {
+  return routed(feedCalls, async (invoke) => invoke(current().feed));
+}
+
+/** Registers `catalogCalls` and `feedCalls`; returns a function that stops following the changes. */
+export function serveMnode(server: CallServer, source: MnodeSource): () => void {
+  const { current } = source;
+  const changes = new ChangeLog();
+  const stop = source.onChange((change) => {
+    const news = changes.add(change);
+    source.push?.(news);
+  });
+  serve(server, feedCalls, feedOf(source));
+  serve(server, catalogCalls, {
+    execute: async ({ sql, session, place }) => {
+      const value = await current().execute(sql, session).finally(source.afterStatement);
+      return { value, news: changes.since(place) };
+    },
+    ensureChildTables: async ({ db, stable, tables, session, place }) => {
+      const value = await current().ensureChildTables(db, stable, tables, session);
+      return { value, news: changes.since(place) };
+    },
+    authenticate: ({ user, password, address }, { signal }) => {
+      const client = address === '' ? undefined : { address, isGone: () => signal.aborted };
+      return current().authenticate(user, password, client);
+    },
+    user: ({ name }) => current().user(name),
+    database: ({ name }) => current().database(name),
+    tables: ({ db, names }) => current().tables(db, names),
+    changes: async (place, { signal }) => {
+      current();
+      const news = await changes.wait(place, signal);
+      current(); // the leadership may have ended meanwhile
+      return news;
+    },
+  });
+  return () => {
+    stop();
+    changes.close();
+  };
+}

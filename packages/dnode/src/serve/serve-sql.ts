@@ -1,0 +1,235 @@
+/**
+ * `POST /rpc/sql`, `/rpc/sql/write` and `/rpc/sql/hello`: a user's statements and rows, for the taos shell and the tools. `authorization: Basic`
+ * as in HTTP; the password is checked before the body is read.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { decode, encode } from '@tdnode/codec';
+import { ErrorCode, TaosError, encodeBatch, type Batch, type SqlDialect } from '@tdnode/common';
+import {
+  MAX_ROW_WRITE_BYTES,
+  MAX_SQL_REQUEST_BYTES,
+  ROW_WRITE_PATH,
+  SQL_HELLO_PATH,
+  SQL_PATH,
+  failureOf,
+  failureShape,
+  rowWrite,
+  rowsWritten,
+  sqlHead,
+  sqlHello,
+  sqlRequest,
+  sqlWelcome,
+  type LoginClient,
+  type RowWrite,
+  type RowsWritten,
+  type SqlAnswer,
+  type SqlCaller,
+  type SqlConnection,
+  type SqlHead,
+  type SqlWelcome,
+} from '@tdnode/contracts';
+import {
+  addressOf,
+  loginOf,
+  readAuthorization,
+  readBody,
+  sendStream,
+  watchLogin,
+  type RpcServer,
+} from '@tdnode/rpc';
+
+/** What the coordinator is asked. */
+export interface SqlBackend {
+  execute(
+    sql: Uint8Array,
+    context: SqlCaller & {
+      readonly password: string;
+      readonly pathDb: string | undefined;
+      readonly timezone?: string;
+      readonly dialect: SqlDialect | undefined;
+      readonly signal: AbortSignal | undefined;
+    },
+  ): Promise<SqlAnswer>;
+  writeRows(
+    write: RowWrite,
+    context: { readonly user: string; readonly signal: AbortSignal },
+  ): Promise<RowsWritten>;
+  /** Throws TaosError on a wrong password. */
+  authenticate(user: string, password: string, client: LoginClient): Promise<unknown>;
+  /** Lists the caller in `show connections`. */
+  greet(caller: SqlCaller): SqlWelcome;
+  /** The caller has gone. */
+  leave(caller: SqlCaller): void;
+}
+
+/** Registers the three paths. */
+export function serveSqlClients(server: RpcServer, service: SqlBackend): void {
+  server.handleRaw(SQL_PATH, (request, response) =>
+    guarded(request, response, () => serveSql(request, response, service)),
+  );
+  server.handleRaw(ROW_WRITE_PATH, (request, response) =>
+    guarded(request, response, () => serveWrite(request, response, service)),
+  );
+  server.handleRaw(SQL_HELLO_PATH, (request, response) =>
+    guarded(request, response, () => serveHello(request, response, service)),
+  );
+}
+
+async function serveSql(
+  request: IncomingMessage,
+  response: ServerResponse,
+  service: SqlBackend,
+): Promise<void> {
+  const gone = new AbortController();
+  response.once('close', () => gone.abort());
+  const { user, password } = credentials(request);
+  const authenticate = (): Promise<unknown> =>
+    service.authenticate(user, password, loginOf(request));
+  await authenticate();
+  const body = await readBody(request, MAX_SQL_REQUEST_BYTES);
+  const { sql, db, timezone, connection, dialect } = decode(sqlRequest, body);
+  const answer = await service.execute(sql, {
+    ...callerOf(request, user, connection),
+    password,
+    pathDb: db,
+    dialect,
+    ...(timezone === undefined ? {} : { timezone }),
+    signal: gone.signal,
+  });
+  if (response.destroyed) return;
+  response.writeHead(200, BINARY);
+  await sendAnswer(
+    response,
+    answer.kind === 'affected'
+      ? answer
+      : { ...answer, batches: whileLoggedIn(answer.batches, authenticate, gone) },
+  );
+}
+
+/** The same batches, until the login is no longer valid: the result of `subscribe` has no other end. `stop` ends the statement. */
+async function* whileLoggedIn(
+  batches: AsyncIterable<Batch> | Iterable<Batch>,
+  authenticate: () => Promise<unknown>,
+  stop: AbortController,
+): AsyncGenerator<Batch> {
+  let refusal: TaosError | undefined;
+  const stopWatching = watchLogin(authenticate, (error) => {
+    refusal = error;
+    stop.abort();
+  });
+  try {
+    yield* batches;
+  } catch (error) {
+    throw refusal ?? error;
+  } finally {
+    stopWatching();
+  }
+}
+
+async function serveWrite(
+  request: IncomingMessage,
+  response: ServerResponse,
+  service: SqlBackend,
+): Promise<void> {
+  const gone = new AbortController();
+  response.once('close', () => gone.abort());
+  const { user, password } = credentials(request);
+  await service.authenticate(user, password, loginOf(request));
+  const write = decode(rowWrite, await readBody(request, MAX_ROW_WRITE_BYTES));
+  const body = encode(rowsWritten, await service.writeRows(write, { user, signal: gone.signal }));
+  response.writeHead(200, { ...BINARY, 'content-length': body.length });
+  response.end(body);
+}
+
+async function serveHello(
+  request: IncomingMessage,
+  response: ServerResponse,
+  service: SqlBackend,
+): Promise<void> {
+  const { user, password } = credentials(request);
+  await service.authenticate(user, password, loginOf(request));
+  const body = await readBody(request, MAX_SQL_REQUEST_BYTES);
+  const { connection, isLeaving } = decode(sqlHello, body);
+  const caller = callerOf(request, user, connection);
+  const welcome = service.greet(caller);
+  if (isLeaving) service.leave(caller);
+  const answer = encode(sqlWelcome, welcome);
+  response.writeHead(200, { ...BINARY, 'content-length': answer.length });
+  response.end(answer);
+}
+
+const BINARY = { 'content-type': 'application/octet-stream' };
+
+/** Answers by a failure what `serve` throws. */
+async function guarded(
+  request: IncomingMessage,
+  response: ServerResponse,
+  serve: () => Promise<void>,
+): Promise<void> {
+  try {
+    await serve();
+  } catch (error) {
+    fail(request, response, error);
+  }
+}
+
+function callerOf(
+  request: IncomingMessage,
+  user: string,
+  connection: SqlConnection | undefined,
+): SqlCaller {
+  const clientAddress = addressOf(request);
+  return { user, clientAddress, ...(connection === undefined ? {} : { connection }) };
+}
+
+function credentials(request: IncomingMessage): { user: string; password: string } {
+  const authorization = readAuthorization(request.headers.authorization ?? '');
+  if (request.method !== 'POST' || authorization.scheme !== 'basic' || !authorization.login)
+    throw new TaosError(ErrorCode.RPC_AUTH_REQUIRED);
+  return authorization.login;
+}
+
+async function sendAnswer(response: ServerResponse, answer: SqlAnswer): Promise<void> {
+  if (answer.kind === 'affected') {
+    await sendStream(response, streamOf([]), { head: encode(sqlHead, answer) });
+    return;
+  }
+  const { kind, columns, precision, batches } = answer;
+  const head: SqlHead = { kind, columns, precision };
+  await sendStream(response, streamOf(batches), { head: encode(sqlHead, head) });
+}
+
+/** Encoded batches; leaving the loop early ends what makes them. */
+function streamOf(
+  batches: AsyncIterable<Batch> | Iterable<Batch>,
+): AsyncIterable<Uint8Array> & { cancel(): void } {
+  let isCancelled = false;
+  return {
+    async *[Symbol.asyncIterator]() {
+      for await (const batch of batches) {
+        if (isCancelled) return;
+        yield encodeBatch(batch);
+      }
+    },
+    cancel() {
+      isCancelled = true; // what waits inside a batch is stopped by the request's signal
+    },
+  };
+}
+
+function fail(request: IncomingMessage, response: ServerResponse, error: unknown): void {
+  if (response.headersSent || response.destroyed) {
+    response.destroy();
+    return;
+  }
+  const body = encode(failureShape, failureOf(error));
+  const isUnknown =
+    error instanceof TaosError &&
+    (error.code === ErrorCode.RPC_AUTH_REQUIRED || error.code === ErrorCode.RPC_AUTH_FAILURE);
+  if (!request.complete) {
+    response.setHeader('connection', 'close');
+    response.once('finish', () => request.destroy());
+  }
+  response.writeHead(isUnknown ? 401 : 422, { ...BINARY, 'content-length': body.length });
+  response.end(body);
+}

@@ -1,0 +1,160 @@
+/** The WAL archives of all databases, as one mnode leader keeps them. */
+import type { DatabaseBackup, Repository } from '@tdnode/backup';
+import { sentenceOf } from '@tdnode/common';
+import { LogHolds, MNODE_VGID, stateOf, type Context } from '@tdnode/mnode';
+import { ArchiveEnded, ArchiveStep, resumeArchive, type Archive } from './archive-step.ts';
+
+/** The state of one database's archive. */
+interface Entry {
+  /** Undefined: not looked up in the target yet. Null: there is none, or it has ended. */
+  archive: Archive | null | undefined;
+  /** A backup is about to begin an archive, so replicas must keep their WAL. */
+  isStarting: boolean;
+  /** Steps follow each other. Never rejects. */
+  last: Promise<unknown>;
+  /** The last error that was logged. */
+  problem: string;
+}
+
+/** What archives need besides the context. */
+export interface ArchiveServices {
+  readonly repository: Repository;
+  /** This cluster's newest backup of a database. */
+  readonly newest: (db: string) => DatabaseBackup | undefined;
+  /** Waits for the rate limit. */
+  readonly send: (bytes: number) => Promise<void>;
+}
+
+/** A database has an archive from its first backup on. */
+export class Archives {
+  readonly #context: Context;
+  readonly #services: ArchiveServices;
+  readonly #holds: LogHolds;
+  readonly #entries = new Map<string, Entry>();
+
+  constructor(context: Context, services: ArchiveServices) {
+    this.#context = context;
+    this.#services = services;
+    this.#holds = new LogHolds(context, 'archive');
+  }
+
+  /** The first version of the mnode's WAL that some archive lacks. */
+  get catalogFrom(): number {
+    const needed = Array.from(this.#entries.values(), ({ archive }) =>
+      archive === null ? Infinity : (archive?.positions.get(MNODE_VGID) ?? 0) + 1,
+    );
+    return needed.reduce((first, from) => Math.min(first, from), Infinity);
+  }
+
+  /** Up to when a database is archived; undefined: it has no archive now. */
+  through(db: string): number | undefined {
+    return this.#entries.get(db)?.archive?.through;
+  }
+
+  /** Whether a database has a backup, but no archive that continues it. */
+  hasEnded(db: string): boolean {
+    const entry = this.#entries.get(db);
+    return entry?.archive === null && !entry.isStarting && this.#services.newest(db) !== undefined;
+  }
+
+  /** Takes a step for each database. Errors are logged. */
+  async stepAll(): Promise<void> {
+    const { dbs } = stateOf(this.#context);
+    for (const name of this.#entries.keys()) if (!dbs.has(name)) this.#entries.delete(name);
+    for (const name of dbs.keys()) await this.step(name, false);
+  }
+
+  /** Archives what a database has logged so far. Errors are logged. */
+  step(db: string, isForced: boolean): Promise<void> {
+    return this.#inTurn(db, async (entry) => {
+      try {
+        await this.#catchUp(db, entry, isForced);
+        entry.problem = '';
+      } catch (error) {
+        const problem = sentenceOf(error);
+        if (problem !== entry.problem && !this.#services.repository.signal.aborted)
+          this.#context.logger.error('MND', `the WAL of ${db} is not archived: ${problem}`);
+        entry.problem = problem;
+      }
+      await this.#hold(db, entry);
+    });
+  }
+
+  /**
+   * Before a backup takes its snapshots. Returns where the present archive continues it; undefined: there is none, and the backup
+   * calls `started` with a new one. It calls `started` in any case, with undefined if it has nothing to set.
+   */
+  prepare(db: string, signal: AbortSignal): Promise<DatabaseBackup['wal']> {
+    return this.#inTurn(db, async (entry) => {
+      signal.throwIfAborted();
+      entry.isStarting = true;
+      await this.#catchUp(db, entry, false);
+      await this.#hold(db, entry);
+      const { archive } = entry;
+      if (!archive) return undefined;
+      // A closed vgroup gets no snapshot, so the archive cannot continue it from this backup.
+      for (const vgId of archive.positions.keys())
+        if (vgId !== MNODE_VGID && stateOf(this.#context).vgroups.find(vgId) === undefined)
+          archive.positions.delete(vgId);
+      return { archive: archive.id, seq: archive.seq };
+    });
+  }
+
+  /** Ends `prepare`. Null: the backup that began the archive has failed. */
+  started(db: string, archive: Archive | null | undefined): void {
+    const entry = this.#entry(db);
+    entry.isStarting = false;
+    if (archive !== undefined) entry.archive = archive;
+  }
+
+  async #catchUp(name: string, entry: Entry, isForced: boolean): Promise<void> {
+    const context = this.#context;
+    const { repository, newest, send } = this.#services;
+    if (entry.archive === undefined) {
+      const backup = newest(name);
+      entry.archive = (backup && (await resumeArchive(repository, backup))) ?? null;
+    }
+    try {
+      for (let isDone = false; !isDone;) {
+        const [db, { archive }] = [stateOf(context).dbs.get(name), entry];
+        if (db === undefined || !archive) return;
+        const { seq } = archive;
+        isDone = await new ArchiveStep(context, repository, { db, archive }, send).run(isForced);
+        isDone ||= archive.seq === seq;
+        await this.#hold(name, entry);
+      }
+    } catch (error) {
+      if (!(error instanceof ArchiveEnded)) throw error;
+      entry.archive = null;
+      context.logger.warn(
+        'MND',
+        `the WAL archive of ${name} has ended, and continues after a new backup: ${error.message}`,
+      );
+    }
+  }
+
+  async #hold(name: string, entry: Entry): Promise<void> {
+    const db = stateOf(this.#context).dbs.get(name);
+    if (db === undefined || entry.archive === undefined) return;
+    await this.#holds.tell(db, (vgId) => {
+      if (entry.archive) return (entry.archive.positions.get(vgId) ?? -1) + 1;
+      return entry.isStarting ? 0 : Infinity;
+    });
+  }
+
+  #entry(db: string): Entry {
+    let entry = this.#entries.get(db);
+    if (entry === undefined) {
+      entry = { archive: undefined, isStarting: false, last: Promise.resolve(), problem: '' };
+      this.#entries.set(db, entry);
+    }
+    return entry;
+  }
+
+  #inTurn<T>(db: string, work: (entry: Entry) => Promise<T>): Promise<T> {
+    const entry = this.#entry(db);
+    const result = entry.last.then(() => work(entry));
+    entry.last = Promise.allSettled([result]);
+    return result;
+  }
+}

@@ -1,0 +1,236 @@
+/** The backups of one mnode leader: it takes them on request and by schedule, prunes them, and keeps the WAL archives going. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  RateLimit,
+  Repository,
+  backupId,
+  pruneBackups,
+  type DatabaseBackup,
+  type ObjectStore,
+} from '@tdnode/backup';
+import { ErrorCode, ROOT_USER, TaosError, sentenceOf } from '@tdnode/common';
+import { encodeBatch, stateOf, userRecords, type BackupAge, type Context } from '@tdnode/mnode';
+import { unlessKilled, type Job, type Jobs, type ListedJob } from '../jobs.ts';
+import { Archives } from './archives.ts';
+import { takeBackup } from './take-backup.ts';
+
+/** The pause after a failure of work that nobody waits for, ms. */
+const RETRY_MS = 30_000;
+/** How long a drop waits for the archive, ms. */
+const ARCHIVE_WAIT_MS = 10_000;
+
+/** What the target has of this cluster. */
+interface Known {
+  readonly newest: Map<string, DatabaseBackup>;
+  clusterTakenAt: number;
+  readonly archives: Archives | undefined;
+}
+
+/** Lives as long as one leadership, which `signal` ends. */
+export class Backups {
+  readonly #context: Context;
+  readonly #jobs: Jobs;
+  readonly #signal: AbortSignal;
+  readonly #rate: RateLimit;
+  #target: Promise<ObjectStore | undefined> | undefined;
+  #loading: Promise<Known> | undefined;
+  #known: Known | undefined;
+  /** The last job that was started without a statement, by database; the schedule's under the empty name. */
+  readonly #automatic = new Map<string, { readonly job: ListedJob; readonly startedAt: number }>();
+  #isTicking = false;
+  #tickAt = 0;
+  #archiveAt = 0;
+
+  constructor(context: Context, jobs: Jobs, signal: AbortSignal) {
+    this.#context = context;
+    this.#jobs = jobs;
+    this.#signal = signal;
+    this.#rate = new RateLimit(context.clock, context.config.backup.bytesPerSecond);
+  }
+
+  /** The first version of the mnode's WAL that an archive needs. */
+  get catalogFrom(): number {
+    return this.#known === undefined ? 0 : (this.#known.archives?.catalogFrom ?? Infinity);
+  }
+
+  /** The target, for calls that `signal` ends. Throws if none is set. */
+  async repository(signal = this.#signal): Promise<Repository> {
+    const store = await (this.#target ??= this.#context.config.backup.openTarget());
+    if (store !== undefined) return new Repository(store, signal);
+    throw new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, undefined, {
+      detail: `backupTarget is not set in taos.cfg of the mnode leader, ${this.#context.dnode.endPoint}`,
+    });
+  }
+
+  /** The databases that exist and have a backup. */
+  ages(): BackupAge[] {
+    const { newest = [], archives } = this.#known ?? {};
+    const secondsSince = (time: number): number => (this.#context.clock.now() - time) / 1000;
+    return [...newest]
+      .filter(([db]) => stateOf(this.#context).dbs.has(db))
+      .map(([db, { takenAt }]) => ({
+        db,
+        backupSeconds: secondsSince(takenAt),
+        restoreSeconds: secondsSince(Math.max(takenAt, archives?.through(db) ?? 0)),
+      }));
+  }
+
+  /** `Context.archiveNow`. */
+  async archiveNow(db: string): Promise<void> {
+    if (this.#context.config.backup.walIntervalMs === 0 || !stateOf(this.#context).dbs.has(db))
+      return;
+    // If the target cannot be listed, `tick` logs that.
+    const archived = this.#load().then(({ archives }) => archives?.step(db, true));
+    await Promise.race([Promise.allSettled([archived]), sleep(ARCHIVE_WAIT_MS, 0, { ref: false })]);
+  }
+
+  /**
+   * `backup database`, or without a name `backup cluster`. Resolves with a sentence about the result. If a database fails, the others
+   * are still backed up, but there is no backup of the cluster.
+   */
+  async backUp(job: Job, name: string | undefined, isForArchive = false): Promise<string> {
+    const context = this.#context;
+    const repository = await this.repository(job.signal);
+    const known = await unlessKilled(job, this.#load());
+    const { clusterId, dbs } = stateOf(context);
+    const id = backupId(context.clock.now(), clusterId);
+    const send = (bytes: number): Promise<void> => this.#rate.take(bytes, job.signal);
+    const order = { id, job, repository, archives: known.archives, send, isForArchive };
+    const taken: DatabaseBackup[] = [];
+    const failures = new Map<string, unknown>();
+    for (const db of name === undefined ? Array.from(dbs.keys()) : [name]) {
+      if (name === undefined && !stateOf(context).dbs.has(db)) continue;
+      try {
+        taken.push(await takeBackup(context, { ...order, db, previous: known.newest.get(db) }));
+        known.newest.set(db, taken.at(-1)!);
+      } catch (error) {
+        if (name !== undefined || job.signal.aborted) throw error;
+        failures.set(db, error);
+      }
+    }
+    const databases = taken.map(({ db }) => db);
+    if (failures.size > 0) {
+      await this.#prune(repository, databases);
+      throw incomplete(databases, failures);
+    }
+    if (name === undefined)
+      known.clusterTakenAt = await this.#putCluster(repository, id, databases);
+    await this.#prune(repository, name === undefined ? [...known.newest.keys()] : databases);
+    const sent = taken.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
+    return `backup ${id} of ${name ?? `${taken.length} databases and the users`}: ${sent} new bytes sent`;
+  }
+
+  async #putCluster(repository: Repository, id: string, databases: string[]): Promise<number> {
+    const { clusterId, users: all } = stateOf(this.#context);
+    const records = encodeBatch([...all.values()].flatMap(userRecords));
+    await this.#context.sdb.settled();
+    const users = await repository.putBytes(`clusters/${id}.users`, records);
+    const takenAt = Math.ceil(this.#context.clock.now());
+    await repository.putManifest({ id, clusterId, takenAt, databases, users });
+    return takenAt;
+  }
+
+  /** The backup is complete even if this fails. */
+  async #prune(repository: Repository, databases: readonly string[]): Promise<void> {
+    const { config, clock, logger } = this.#context;
+    if (config.backup.keepMs === 0) return;
+    const { clusterId } = stateOf(this.#context);
+    const cutoff = clock.now() - config.backup.keepMs;
+    for (const db of databases) {
+      try {
+        const count = await pruneBackups(repository, db, { clusterId, cutoff });
+        if (count > 0)
+          logger.info('MND', `removed ${count} backups of ${db}, older than backupKeep`);
+      } catch (error) {
+        logger.error('MND', `old backups of ${db} were not removed: ${sentenceOf(error)}`);
+      }
+    }
+  }
+
+  /** Does what is due, in the background. To be called about once a second. */
+  tick(): void {
+    const { clock, logger } = this.#context;
+    if (this.#isTicking || clock.monotonic() < this.#tickAt) return;
+    this.#isTicking = true;
+    void this.#work()
+      .catch((error: unknown) => {
+        this.#tickAt = clock.monotonic() + RETRY_MS;
+        if (!this.#signal.aborted) logger.error('MND', `backups are delayed: ${sentenceOf(error)}`);
+      })
+      .finally(() => (this.#isTicking = false));
+  }
+
+  async #work(): Promise<void> {
+    const { config, clock } = this.#context;
+    const { intervalMs, walIntervalMs } = config.backup;
+    const store = await (this.#target ??= config.backup.openTarget());
+    if (store === undefined && intervalMs === 0 && walIntervalMs === 0) return;
+    const { archives, clusterTakenAt } = await this.#load();
+    if (intervalMs > 0 && clock.now() - clusterTakenAt >= intervalMs)
+      this.#startAutomatic(undefined);
+    if (archives === undefined || clock.monotonic() < this.#archiveAt) return;
+    this.#archiveAt = clock.monotonic() + walIntervalMs;
+    await archives.stepAll();
+    for (const db of stateOf(this.#context).dbs.keys())
+      if (archives.hasEnded(db)) this.#startAutomatic(db);
+  }
+
+  #startAutomatic(db: string | undefined): void {
+    const startedAt = this.#context.clock.monotonic();
+    const last = this.#automatic.get(db ?? '');
+    const isOver = last?.job.state === 'done' || last?.job.state === 'failed';
+    // Each attempt of the schedule backs up the healthy databases again.
+    const pauseMs = Math.max(
+      RETRY_MS,
+      db === undefined ? this.#context.config.backup.intervalMs / 10 : 0,
+    );
+    const isTooSoon = last?.job.state === 'failed' && startedAt - last.startedAt < pauseMs;
+    if ((last !== undefined && !isOver) || isTooSoon || this.#signal.aborted) return;
+    const job = this.#jobs.start({
+      statement:
+        db === undefined
+          ? 'backup cluster (scheduled)'
+          : `backup database ${db} (for the WAL archive)`,
+      user: ROOT_USER,
+      databases: db === undefined ? undefined : [db],
+      run: (running) => this.backUp(running, db, db !== undefined),
+    });
+    this.#automatic.set(db ?? '', { job, startedAt });
+  }
+
+  #load(): Promise<Known> {
+    this.#loading ??= this.#list().catch((error: unknown) => {
+      this.#loading = undefined;
+      throw error;
+    });
+    return this.#loading;
+  }
+
+  async #list(): Promise<Known> {
+    const context = this.#context;
+    const repository = await this.repository();
+    const { clusterId } = stateOf(context);
+    const skip = (error: unknown): void => context.logger.warn('MND', sentenceOf(error));
+    const isOwn = (backup: { readonly clusterId: string }): boolean =>
+      backup.clusterId === clusterId;
+    const backups = (await repository.databaseBackups(undefined, skip)).filter(isOwn);
+    const clusters = (await repository.clusterBackups(skip)).filter(isOwn);
+    const newest = new Map(backups.map((backup) => [backup.db, backup]));
+    const services = {
+      repository,
+      newest: (db: string) => newest.get(db),
+      send: (bytes: number) => this.#rate.take(bytes, this.#signal),
+    };
+    const isArchiving = context.config.backup.walIntervalMs > 0;
+    const archives = isArchiving ? new Archives(context, services) : undefined;
+    return (this.#known = { newest, clusterTakenAt: clusters.at(-1)?.takenAt ?? 0, archives });
+  }
+}
+
+function incomplete(saved: readonly string[], failures: ReadonlyMap<string, unknown>): TaosError {
+  const [first] = failures.values();
+  const reasons = Array.from(failures, ([db, error]) => `${db}: ${sentenceOf(error)}`);
+  const detail = `${saved.length} of ${saved.length + failures.size} databases were backed up, and the users were not; ${reasons.join('; ')}`;
+  const code = first instanceof TaosError ? first.code : ErrorCode.MND_APP_ERROR;
+  return new TaosError(code, undefined, { detail });
+}

@@ -1,0 +1,13 @@
+/** Which of the mnode's records belong to one database. */
+import type { SdbRecord } from '@tdnode/contracts';
+
+/** Whether a record changes this database. */
+export function isAbout(record: SdbRecord, db: string): boolean {
+  return record.kind === 'putDb' ? record.name === db : 'db' in record && record.db === db;
+}
+
+/** Whether a record drops this database. */
+export function endsDatabase(record: SdbRecord, db: string): boolean {
+  if (record.kind === 'dropDb') return record.name === db;
+  return record.kind === 'softDrop' && record.db === db && record.name === '';
+}

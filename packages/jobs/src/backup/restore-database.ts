@@ -1,0 +1,242 @@
+/** Builds the vgroups for some or all tables of one restore point, and gives the records that make them visible. */
+import { invalidOperation, type DbOptions } from '@tdnode/common';
+import type { SdbRecord, StableKeep, VgroupMarks } from '@tdnode/contracts';
+import {
+  emptyFeed,
+  encodeTableRows,
+  feedRecords,
+  fillRecord,
+  findAlert,
+  findTopic,
+  hasRoom,
+  placeableDnodes,
+  requireFreeDbName,
+  schemaChange,
+  schemaRecords,
+  stableKeepsOf,
+  stateOf,
+  streamRecords,
+  vnodeConfig,
+  type Context,
+  type DbState,
+  type FeedState,
+  type SchemaState,
+} from '@tdnode/mnode';
+import { forEachLimited, type Job } from '../jobs.ts';
+import {
+  placeVgroups,
+  seedCatalog,
+  type NewVgroup,
+  type NewVgroups,
+} from '../vgroups/new-vgroups.ts';
+import { requireFreeNames, uidRange, type RestoredTable, type Selection } from './restore-plan.ts';
+import type { RestorePoint } from './restore-point.ts';
+
+const VGROUPS_AT_ONCE = 4;
+
+const encoder = new TextEncoder();
+
+/** What goes where. */
+export interface RestoreOrder {
+  readonly point: RestorePoint;
+  readonly selection: Selection;
+  /** Whether the selection is the whole database. */
+  readonly isWhole: boolean;
+  readonly name: string;
+  /** The database of that name; undefined: it is to be created. */
+  readonly target: DbState | undefined;
+}
+
+/** Restored tables get new uids, because their originals may exist in this cluster. */
+export class DatabaseRestore {
+  /** What differs from the backup, for the job's result. */
+  readonly remarks: string[] = [];
+  readonly #context: Context;
+  readonly #job: Job;
+  readonly #order: RestoreOrder;
+  readonly #options: DbOptions;
+  /** The new vgroups by the ids of the old ones. */
+  readonly #vgroups = new Map<number, NewVgroup>();
+  /** The new schemas by those of the selection. */
+  readonly #schemas = new Map<SchemaState, SchemaState>();
+  /** New uids of child tables that were created too late for their vgroup's image. */
+  /** Where the files of each new vgroup end. */
+  readonly #versions = new Map<number, number>();
+  readonly #missing = new Set<number>();
+  #uidShift = 0;
+
+  /** Throws if a name is in use. */
+  constructor(context: Context, job: Job, order: RestoreOrder) {
+    this.#context = context;
+    this.#job = job;
+    this.#order = order;
+    this.#check();
+    const { options } = order.target ?? order.point.db;
+    const dnodes = Math.max(1, placeableDnodes(context).filter(hasRoom).length);
+    const replica =
+      order.target === undefined ? Math.min(options.replica, dnodes) : options.replica;
+    this.#options = { ...options, replica, quorum: Math.min(options.quorum, replica) };
+    if (replica < options.replica)
+      this.remarks.push(
+        `${order.name} has replica ${replica} instead of ${options.replica}, for lack of dnodes`,
+      );
+    if (order.isWhole && order.point.db.streams.size > 0 && !this.#keepsStreams)
+      this.remarks.push('continuous queries are left out, because they may name the old database');
+  }
+
+  get #keepsStreams(): boolean {
+    const { isWhole, name, point } = this.#order;
+    return isWhole && name === point.db.name;
+  }
+
+  get tables(): number {
+    return this.#order.selection.tables.length - this.#missing.size;
+  }
+
+  #check(): void {
+    const { name, target, selection } = this.#order;
+    if (target === undefined) requireFreeDbName(this.#context, name);
+    const { liveStable } = selection;
+    const isStableGone =
+      liveStable !== undefined && target?.schemaByUid.get(liveStable.uid) !== liveStable;
+    if (stateOf(this.#context).dbs.get(name) !== target || isStableGone)
+      throw invalidOperation('restore failed', `${name} or the supertable was dropped meanwhile`);
+    requireFreeNames(selection, target);
+  }
+
+  /** Seeds and opens the vnodes. */
+  async build(building: NewVgroups): Promise<void> {
+    const { point, selection, name } = this.#order;
+    const byVgroup = new Map(point.db.vgroups.map(({ vgId }) => [vgId, [] as RestoredTable[]]));
+    for (const table of selection.tables) byVgroup.get(table.vgId)!.push(table);
+    const used = [...byVgroup].filter(([, tables]) => tables.length > 0);
+    const places = placeVgroups(this.#context, used.length, this.#options.replica);
+    const { first, count } = uidRange(selection);
+    const { vgroups, firstUid } = await building.reserve(places, count);
+    this.#uidShift = firstUid - first;
+    for (const schema of selection.schemas)
+      this.#schemas.set(schema, { ...schema, uid: schema.uid + this.#uidShift });
+    used.forEach(([vgId], i) => this.#vgroups.set(vgId, vgroups[i]!));
+    this.#job.message = `reading ${name}`;
+    for (const [vgId] of used) this.#job.totalBytes += point.sizeOf(point.sourceOf(vgId));
+    await forEachLimited(used, VGROUPS_AT_ONCE, ([vgId, tables]) => this.#seed(vgId, tables));
+  }
+
+  async #seed(oldId: number, tables: readonly RestoredTable[]): Promise<void> {
+    const { point, name } = this.#order;
+    const vgroup = this.#vgroups.get(oldId)!;
+    const source = point.sourceOf(oldId);
+    const options = this.#options;
+    await vgroup.begin(options);
+    for (const file of source.files) await vgroup.write(file, point.read(file));
+    for await (const bytes of point.records(source)) {
+      await vgroup.replay(bytes);
+      this.#job.doneBytes += bytes.length;
+    }
+    const db = { name, options, stables: new Map(), feed: this.#feed };
+    const { missing, version } = await vgroup.finish({
+      config: vnodeConfig(this.#context, db, vgroup.vgId, vgroup.replicas, this.#stableKeeps()),
+      catalog: seedCatalog(
+        this.#stables(),
+        tables.map((table) => this.#renumbered(table)),
+      ),
+      uidShift: this.#uidShift,
+      isReleased: false,
+    });
+    this.#versions.set(vgroup.vgId, version);
+    for (const uid of new Float64Array(missing.slice().buffer)) this.#missing.add(uid);
+  }
+
+  /** A new database gets its retention, and under its old name its topics, without consumer groups: their offsets mean nothing now. */
+  get #feed(): FeedState {
+    const { point, target, name, isWhole } = this.#order;
+    if (target !== undefined) return target.feed;
+    const feed = { ...emptyFeed(), keep: point.db.feed.keep };
+    const topics = isWhole && name === point.db.name ? point.db.feed.topics : [];
+    for (const [topic, { definition }] of topics) {
+      const { sourceUid } = definition;
+      const isThere = sourceUid === 0 || this.#hasUid(sourceUid);
+      if (!isThere || findTopic(stateOf(this.#context), topic) !== undefined) continue;
+      const uid = this.#context.sdb.version + 1;
+      const renumbered = { ...definition, uid, sourceUid: sourceUid && sourceUid + this.#uidShift };
+      feed.topics.set(topic, { definition: renumbered, groups: new Map() });
+    }
+    return feed;
+  }
+
+  #hasUid(uid: number): boolean {
+    const { schemas, tables } = this.#order.selection;
+    return schemas.some((one) => one.uid === uid) || tables.some((one) => one.uid === uid);
+  }
+
+  #renumbered(table: RestoredTable): RestoredTable {
+    const schema = this.#schemas.get(table.schema) ?? table.schema;
+    const { vgId } = this.#vgroups.get(table.vgId)!;
+    return { ...table, uid: table.uid + this.#uidShift, vgId, schema };
+  }
+
+  /** All supertables that the database will have. */
+  #stables(): SchemaState[] {
+    const { target, selection } = this.#order;
+    const existing = new Set([
+      ...(target?.stables.values() ?? []),
+      ...(selection.liveStable ? [selection.liveStable] : []),
+    ]);
+    return [...existing, ...this.#schemas.values()].filter(({ isStable }) => isStable);
+  }
+
+  #stableKeeps(): readonly StableKeep[] {
+    return stableKeepsOf({ stables: new Map(this.#stables().map((one) => [one.name, one])) });
+  }
+
+  /** A whole database under its old name gets its alert rules, but for those whose names are taken. They start without series. */
+  #alertRecords(): SdbRecord[] {
+    const { point, name: db, isWhole } = this.#order;
+    const uid = this.#context.sdb.version + 1;
+    return [...(isWhole ? point.db.alerts.values() : [])].flatMap((rule): SdbRecord[] => {
+      if (this.#keepsStreams && findAlert(stateOf(this.#context), rule.name) === undefined)
+        return [{ kind: 'putAlert', db, rule: { ...rule, uid } }];
+      const reason = this.#keepsStreams ? 'its name is taken' : 'it may name the old database';
+      this.remarks.push(`alert ${rule.name} is left out, because ${reason}`);
+      return [];
+    });
+  }
+
+  /** To be logged in the same event loop iteration. Throws if a name has been taken meanwhile. */
+  records(): SdbRecord[] {
+    this.#check();
+    const { point, selection, name: db, target, isWhole } = this.#order;
+    const rows = encodeTableRows((add) => {
+      for (const old of selection.tables) {
+        const { uid, vgId, name, created, schema } = this.#renumbered(old);
+        if (!this.#missing.has(uid))
+          add({ name: encoder.encode(name), uid, vgId, schemaUid: schema.uid, created });
+      }
+    });
+    const marksOf = (vgId: number): Partial<VgroupMarks> => ({
+      needsCompaction: !isWhole,
+      parentVersion: this.#versions.get(vgId)! - 1,
+    });
+    const stables = this.#stables().map(schemaChange);
+    const streams = this.#keepsStreams ? [...point.db.streams.values()] : [];
+    const created = this.#context.clock.now();
+    return [
+      ...(target === undefined
+        ? [
+            { kind: 'putDb', name: db, created, options: this.#options } as const,
+            fillRecord(db, { room: point.db.room, current: 0 }),
+          ]
+        : []),
+      ...[...this.#schemas.values()].flatMap((schema) => schemaRecords(db, schema)),
+      ...[...this.#vgroups.values()].flatMap((vgroup) =>
+        vgroup.records(db, marksOf(vgroup.vgId), stables),
+      ),
+      { kind: 'putTables', db, rows },
+      ...(target === undefined ? feedRecords(db, this.#feed) : []),
+      ...this.#alertRecords(),
+      ...streams.flatMap((stream) =>
+        streamRecords(db, { ...stream, uid: stream.uid + this.#uidShift }),
+      ),
+    ];
+  }
+}

@@ -1,0 +1,164 @@
+/** What a restore adds to the catalog: which tables of a restore point, under which names and uids. Pure. */
+import { ErrorCode, TaosError, invalidOperation, type Column } from '@tdnode/common';
+import {
+  checkTableName,
+  childName,
+  nameTaken,
+  schemaOfTable,
+  type DbState,
+  type SchemaState,
+} from '@tdnode/mnode';
+
+const decoder = new TextDecoder();
+
+/** A table to restore, with its uid and vgroup as they were. */
+export interface RestoredTable {
+  readonly uid: number;
+  readonly vgId: number;
+  /** Its new name. */
+  readonly name: string;
+  readonly created: number;
+  /** One of `Selection.schemas`, or `Selection.liveStable`. */
+  readonly schema: SchemaState;
+}
+
+/** The tables to restore. */
+export interface Selection {
+  /** The schemas to create, under their new names and old uids. */
+  readonly schemas: readonly SchemaState[];
+  /** The existing supertable that a restored child table joins. */
+  readonly liveStable?: SchemaState;
+  readonly tables: readonly RestoredTable[];
+}
+
+/** The tables for which `choose` returns a schema. */
+function tablesOf(
+  source: DbState,
+  choose: (schema: SchemaState) => SchemaState | undefined,
+): RestoredTable[] {
+  const tables: RestoredTable[] = [];
+  const { tables: index } = source;
+  index.forEach((name, at) => {
+    const schema = choose(schemaOfTable(source, at));
+    if (schema === undefined) return;
+    const [uid, vgId, created] = [index.uid(at), index.vgId(at), index.created(at)];
+    tables.push({ uid, vgId, name: decoder.decode(name), created, schema });
+  });
+  return tables;
+}
+
+/** All that a database has. */
+export function selectAll(source: DbState): Selection {
+  return {
+    schemas: [...source.schemaByUid.values()],
+    tables: tablesOf(source, (schema) => schema),
+  };
+}
+
+/** One table or supertable, as `newName` in `target`; undefined: a new database. Throws if it does not fit there. */
+export function selectOne(
+  source: DbState,
+  {
+    name,
+    newName,
+    isStable,
+  }: { readonly name: string; readonly newName: string; readonly isStable: boolean },
+  target: DbState | undefined,
+): Selection {
+  checkTableName(newName);
+  for (const option of ['precision', 'days', 'update'] as const)
+    if (target !== undefined && target.options[option] !== source.options[option])
+      throw invalidOperation(
+        'restore failed',
+        `${target.name} has ${option} ${target.options[option]}, and the backup ${source.options[option]}; restore into a new database`,
+      );
+  const stable = source.stables.get(name);
+  if (stable !== undefined) {
+    const schema = { ...stable, name: newName };
+    const children = tablesOf(source, (one) => (one === stable ? schema : undefined));
+    const tables = children.map((child) => ({
+      ...child,
+      name: childName(child.name, name, newName),
+    }));
+    for (const child of tables) checkTableName(child.name);
+    return { schemas: [schema], tables };
+  }
+  const at = isStable ? -1 : source.tables.findText(name);
+  if (at < 0)
+    throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+      detail: `${source.name} had no ${isStable ? 'supertable' : 'table'} ${name} at that time`,
+    });
+  const { tables: index } = source;
+  const table = {
+    uid: index.uid(at),
+    vgId: index.vgId(at),
+    name: newName,
+    created: index.created(at),
+  };
+  const old = schemaOfTable(source, at);
+  const liveStable = old.isStable ? target?.stables.get(old.name) : undefined;
+  if (liveStable !== undefined) {
+    requireCompatible(old, liveStable);
+    return { schemas: [], liveStable, tables: [{ ...table, schema: liveStable }] };
+  }
+  const schema = old.isStable ? old : { ...old, name: newName };
+  return { schemas: [schema], tables: [{ ...table, schema }] };
+}
+
+/** Values are stored by column id, so each id must mean the same in both, now and in the future. */
+function requireCompatible(old: SchemaState, live: SchemaState): void {
+  for (const kind of ['columns', 'tags'] as const) {
+    const lost = old.schema[kind].find(({ colId }) =>
+      live.schema[kind].every((one) => one.colId !== colId),
+    );
+    if (lost !== undefined)
+      throw invalidOperation(
+        'restore failed',
+        `${lost.name} was dropped from ${live.name} after the backup; restore into another database`,
+      );
+  }
+  const isLater = old.nextColId <= live.nextColId && old.nextTagId <= live.nextTagId;
+  if (isLater && old.uid === live.uid && old.created === live.created) return; // its columns may be renamed
+  const fits = (was: readonly Column[], is: readonly Column[], nextId: number): boolean =>
+    is.every((column) => {
+      const same = was.find(({ colId }) => colId === column.colId);
+      if (same === undefined)
+        return column.colId >= nextId && was.every(({ name }) => name !== column.name);
+      return same.name === column.name && same.type === column.type && same.bytes <= column.bytes;
+    });
+  const fitsColumns = fits(old.schema.columns, live.schema.columns, old.nextColId);
+  if (isLater && fitsColumns && fits(old.schema.tags, live.schema.tags, old.nextTagId)) return;
+  throw invalidOperation(
+    'restore failed',
+    `supertable ${live.name} has other columns or tags than in the backup; restore into another database`,
+  );
+}
+
+/** Throws if one of the new names is in use in `target`, or twice in the selection. */
+export function requireFreeNames(
+  { schemas, tables }: Selection,
+  target: DbState | undefined,
+): void {
+  const stables = schemas.filter(({ isStable }) => isStable).map(({ name }) => name);
+  const names = [...stables, ...tables.map(({ name }) => name)];
+  const used = names.find(
+    (name, i) =>
+      (target !== undefined && nameTaken(target, name)) ||
+      (i >= stables.length && stables.includes(name)),
+  );
+  if (used !== undefined)
+    throw new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, {
+      detail: `${used} exists, and a restore overwrites nothing; choose another name or database with: as <database>.<name>`,
+    });
+}
+
+/** The lowest of the old uids, and how many lie between it and the highest. */
+export function uidRange({ schemas, tables }: Selection): {
+  readonly first: number;
+  readonly count: number;
+} {
+  let [first, last] = [Infinity, 0];
+  for (const list of [schemas, tables])
+    for (const { uid } of list) [first, last] = [Math.min(first, uid), Math.max(last, uid)];
+  return last === 0 ? { first: 0, count: 0 } : { first, count: last - first + 1 };
+}

@@ -1,0 +1,202 @@
+/** Copies one database to the backup target: a snapshot of each vgroup, then the catalog, and last the manifest. */
+import { crc32 } from 'node:zlib';
+import type { DatabaseBackup, ObjectRef, Repository, StoredFile } from '@tdnode/backup';
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { ImageFile } from '@tdnode/contracts';
+import { databaseRecords, dbByName, encodeBatch, stateOf, type Context } from '@tdnode/mnode';
+import { forEachLimited, unlessKilled, type Job } from '../jobs.ts';
+import { PinnedSnapshot } from '../vgroups/pinned-snapshot.ts';
+import { newArchive } from './archive-step.ts';
+import type { Archives } from './archives.ts';
+
+const FILES_AT_ONCE = 4;
+const PINS_AT_ONCE = 16;
+/** Table metadata grows by appending, so it is stored in pieces of this size, of which only the last changes. */
+const PIECE_BYTES = 256 * 1024;
+
+/** One backup of one database. */
+export interface BackupOrder {
+  readonly id: string;
+  readonly db: string;
+  readonly job: Job;
+  readonly isForArchive: boolean;
+  readonly repository: Repository;
+  /** This cluster's last backup of the database. */
+  readonly previous: DatabaseBackup | undefined;
+  /** Undefined: the WAL is not archived. */
+  readonly archives: Archives | undefined;
+  /** Waits for the rate limit. */
+  readonly send: (bytes: number) => Promise<void>;
+}
+
+/** Resolves with the manifest, once it is stored. What a failed backup has sent is not sent again by the next. */
+export async function takeBackup(context: Context, order: BackupOrder): Promise<DatabaseBackup> {
+  const { id, db: name, job, repository, archives } = order;
+  const { clusterId } = stateOf(context);
+  const prefix = repository.filesPrefix(name, clusterId);
+  const stored = await repository.store.list(prefix, job.signal);
+  const upload = new Upload(order, prefix, new Map(stored.map(({ key, size }) => [key, size])));
+  const snapshots: PinnedSnapshot[] = [];
+  let beginsArchive = false;
+  try {
+    job.message = `flushing ${name}`;
+    const continued = archives && (await unlessKilled(job, archives.prepare(name, job.signal)));
+    const { records, ...taken } = await takeSnapshots(context, order, snapshots);
+    beginsArchive = archives !== undefined && continued === undefined;
+    archives?.started(
+      name,
+      beginsArchive ? newArchive({ id, ...taken, vgroups: snapshots }) : undefined,
+    );
+    job.message = `sending ${name}`;
+    job.totalBytes += snapshots.reduce((sum, { size }) => sum + size, 0);
+    const vgroups = await upload.snapshots(snapshots);
+    const catalog = await upload.bytes(1, 'catalog/', records, 0);
+    const wal = archives && { wal: continued ?? { archive: id, seq: 0 } };
+    const { sentBytes } = upload;
+    const { isForArchive } = order;
+    const backup = {
+      id,
+      db: name,
+      clusterId,
+      isForArchive,
+      ...taken,
+      sentBytes,
+      catalog,
+      vgroups,
+      ...wal,
+    };
+    job.signal.throwIfAborted();
+    await repository.putManifest(backup);
+    return backup;
+  } catch (error) {
+    archives?.started(name, beginsArchive ? null : undefined);
+    throw error;
+  } finally {
+    await Promise.all(snapshots.map((snapshot) => snapshot.release()));
+  }
+}
+
+/** The catalog is taken after the snapshots, so that it knows every column and table that they have. */
+async function takeSnapshots(
+  context: Context,
+  { db: name, previous }: BackupOrder,
+  snapshots: PinnedSnapshot[],
+): Promise<
+  Pick<DatabaseBackup, 'takenAt' | 'tables' | 'catalogVersion'> & { readonly records: Uint8Array }
+> {
+  const { sdb, sender, clock } = context;
+  const db = dbByName(context, name);
+  const [failure] = await sender.catchUp(db.vgroups);
+  if (failure !== undefined) throw failure;
+  await forEachLimited(
+    db.vgroups.filter(({ hasBegun }) => hasBegun),
+    PINS_AT_ONCE,
+    async (vgroup) => {
+      const preferred = previous?.vgroups.find(({ vgId }) => vgId === vgroup.vgId)?.dnodeId;
+      snapshots.push(await PinnedSnapshot.take(context, vgroup, preferred));
+    },
+  );
+  if (stateOf(context).dbs.get(name) !== db)
+    throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
+      detail: `database ${name} was dropped during its backup`,
+    });
+  // Without queues, which only the vnodes of this cluster need, an unchanged catalog has the same bytes.
+  const records = encodeBatch(databaseRecords(db).filter(({ kind }) => kind !== 'setChanges'));
+  const taken = { takenAt: Math.ceil(clock.now()), catalogVersion: sdb.version };
+  const tables = db.tables.size;
+  await sdb.settled();
+  return { ...taken, tables, records };
+}
+
+/** Sends the objects that the target lacks. */
+class Upload {
+  sentBytes = 0;
+  readonly #order: BackupOrder;
+  readonly #prefix: string;
+  /** The size of each object in the target. */
+  readonly #stored: Map<string, number>;
+
+  constructor(order: BackupOrder, prefix: string, stored: Map<string, number>) {
+    this.#order = order;
+    this.#prefix = prefix;
+    this.#stored = stored;
+  }
+
+  async snapshots(snapshots: readonly PinnedSnapshot[]): Promise<DatabaseBackup['vgroups']> {
+    const sent = new Map<ImageFile, StoredFile>();
+    const all = snapshots.flatMap((snapshot) => snapshot.files.map((file) => ({ snapshot, file })));
+    await forEachLimited(all, FILES_AT_ONCE, async ({ snapshot, file }) => {
+      const objects = file.name.endsWith('.seg')
+        ? [await this.#segment(snapshot, file)]
+        : await this.#pieces(snapshot, file);
+      sent.set(file, { ...file, objects });
+    });
+    return snapshots
+      .map(({ vgId, dnodeId, version, files }) => ({
+        vgId,
+        dnodeId,
+        version,
+        files: files.map((file) => sent.get(file)!),
+      }))
+      .sort((a, b) => a.vgId - b.vgId);
+  }
+
+  /** Stores bytes that are in memory, as the piece of `name` at `offset`. */
+  async bytes(vgId: number, name: string, bytes: Uint8Array, offset: number): Promise<ObjectRef> {
+    const { repository, send } = this.#order;
+    const content = { name, size: bytes.length, crc: crc32(bytes) };
+    const object = repository.objectOf(this.#prefix, vgId, content, offset);
+    if (this.#stored.get(object.key) === object.size) return object;
+    await send(bytes.length);
+    this.sentBytes += bytes.length;
+    return repository.putBytes(object.key, bytes);
+  }
+
+  /** A segment's checksum is known, so one that the target has is not even read. */
+  async #segment(snapshot: PinnedSnapshot, file: ImageFile): Promise<ObjectRef> {
+    const { repository, job, send } = this.#order;
+    const object = repository.objectOf(this.#prefix, snapshot.vgId, file);
+    if (this.#stored.get(object.key) === object.size) {
+      job.doneBytes += file.size;
+      return object;
+    }
+    const pieces = this.#checked(snapshot, file, snapshot.read(file));
+    const limited = async function* (): AsyncGenerator<Uint8Array> {
+      for await (const piece of pieces) {
+        await send(piece.length);
+        yield piece;
+      }
+    };
+    await repository.store.put(object.key, file.size, limited(), job.signal);
+    this.sentBytes += file.size;
+    return object;
+  }
+
+  async #pieces(snapshot: PinnedSnapshot, file: ImageFile): Promise<ObjectRef[]> {
+    const objects: ObjectRef[] = [];
+    for await (const piece of this.#checked(snapshot, file, snapshot.read(file, PIECE_BYTES)))
+      objects.push(await this.bytes(snapshot.vgId, file.name, piece, objects.length * PIECE_BYTES));
+    return objects;
+  }
+
+  /** Throws after the last piece if the replica's file is damaged. */
+  async *#checked(
+    { vgId, dnodeId }: PinnedSnapshot,
+    file: ImageFile,
+    pieces: AsyncIterable<Uint8Array>,
+  ): AsyncGenerator<Uint8Array> {
+    const { job } = this.#order;
+    let [crc, size] = [0, 0];
+    for await (const piece of pieces) {
+      job.signal.throwIfAborted();
+      if (piece.length > 0) crc = crc32(piece, crc);
+      size += piece.length;
+      yield piece;
+      job.doneBytes += piece.length;
+    }
+    if (crc !== file.crc || size !== file.size)
+      throw new TaosError(ErrorCode.TDB_FILE_CORRUPTED, undefined, {
+        detail: `${file.name} of vgroup ${vgId} on dnode ${dnodeId} does not match its checksum; run check database, and back up again`,
+      });
+  }
+}

@@ -1,0 +1,1 @@
+export { openJobs } from './job-service.ts';

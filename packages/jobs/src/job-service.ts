@@ -1,0 +1,190 @@
+/** The statements that start, list and kill jobs, and the backups that start by themselves. */
+import { ErrorCode, TaosError } from '@tdnode/common';
+import type { AdminResult, Session } from '@tdnode/contracts';
+import {
+  alterDatabase,
+  bigint,
+  dbByName,
+  done,
+  int,
+  notReady,
+  requireSuperRight,
+  requireUser,
+  rowsResult,
+  text,
+  time,
+  type BackupAge,
+  type Context,
+  type JobService,
+} from '@tdnode/mnode';
+import { printStatement, type AlterDatabase, type JobStatement } from '@tdnode/sql';
+import { Backups } from './backup/backups.ts';
+import { showBackups, verifyBackups } from './backup/inspect.ts';
+import { restoreJob } from './backup/restore.ts';
+import { Jobs, type ListedJob, type NewJob } from './jobs.ts';
+import { Loads } from './vgroups/loads.ts';
+import { balanceDatabase, explainBalance, splitUntil } from './vgroups/rebalance.ts';
+import { giveUpSplits, requireSplittable, splitVgroup } from './vgroups/split.ts';
+
+const JOB_COLUMNS = [
+  bigint('job_id'),
+  text('statement', 512),
+  text('user', 24),
+  time('created_time'),
+  text('state', 7),
+  bigint('done_bytes'),
+  bigint('total_bytes'),
+  int('code'),
+  text('message', 4096),
+];
+
+/** The jobs of one leadership, which `signal` ends. */
+export function openJobs(context: Context, signal: AbortSignal): JobService {
+  return new LeaderJobs(context, signal);
+}
+
+class LeaderJobs implements JobService {
+  readonly #context: Context;
+  readonly #jobs: Jobs;
+  readonly #loads: Loads;
+  readonly #backups: Backups;
+
+  constructor(context: Context, signal: AbortSignal) {
+    this.#context = context;
+    this.#jobs = new Jobs(context.clock, context.logger);
+    this.#loads = new Loads(context.cluster);
+    this.#backups = new Backups(context, this.#jobs, signal);
+    signal.addEventListener('abort', () => this.#jobs.abandon());
+  }
+
+  get catalogFrom(): number {
+    return this.#backups.catalogFrom;
+  }
+
+  start(statement: JobStatement, session: Session): AdminResult {
+    requireSuperRight(this.#context, session);
+    return this.#start(statement, session, this.#jobOf(statement, session));
+  }
+
+  async alterVgroups(
+    context: Context,
+    statement: AlterDatabase,
+    session: Session,
+  ): Promise<AdminResult> {
+    const { name, options, vgroups: count = 0 } = statement;
+    const { vgroups, tables } = dbByName(context, name);
+    const splits = vgroups.length < Math.min(count, tables.size);
+    if (splits) this.#requireReady();
+    if (options.length > 0) await alterDatabase(context, statement);
+    if (!splits) return done;
+    const run: NewJob['run'] = (job) =>
+      splitUntil(this.#context, job, this.#loads, { name, count });
+    return this.#start(statement, session, { databases: [name], run });
+  }
+
+  explainBalance(db: string | undefined): AdminResult {
+    return explainBalance(this.#context, this.#loads, db);
+  }
+
+  /** A superuser sees all jobs, others their own. */
+  show(id: string | undefined, { user }: Session): AdminResult {
+    const isSuper = requireUser(this.#context, user).privilege === 'super';
+    const jobs = this.#jobs.list().filter((job) => isSuper || job.user === user);
+    return jobsResult(jobs.filter((job) => id === undefined || job.id === Number(id)));
+  }
+
+  kill(id: number, session: Session): AdminResult {
+    requireSuperRight(this.#context, session);
+    if (this.#jobs.kill(id)) return done;
+    throw new TaosError(ErrorCode.MND_INVALID_QUERY_ID, undefined, {
+      detail: `no job ${id} is waiting or running; see show jobs`,
+    });
+  }
+
+  async showBackups(session: Session): Promise<AdminResult> {
+    requireSuperRight(this.#context, session);
+    return showBackups(await this.#backups.repository());
+  }
+
+  backupAges(): readonly BackupAge[] {
+    return this.#backups.ages();
+  }
+
+  archiveNow(db: string): Promise<void> {
+    return this.#backups.archiveNow(db);
+  }
+
+  abandonSplits(): Promise<void> {
+    return giveUpSplits(this.#context);
+  }
+
+  tick(): void {
+    this.#loads.sample(this.#context.clock.monotonic());
+    this.#backups.tick();
+  }
+
+  #jobOf(statement: JobStatement, session: Session): Pick<NewJob, 'databases' | 'run'> {
+    const context = this.#context;
+    const backups = this.#backups;
+    switch (statement.kind) {
+      case 'backup': {
+        const { db } = statement;
+        const databases = db === undefined ? undefined : [dbByName(context, db).name];
+        return { databases, run: (job) => backups.backUp(job, db) };
+      }
+      case 'verifyBackup':
+        return {
+          databases: undefined, // so that nothing is pruned meanwhile
+          run: async (job) =>
+            verifyBackups(await backups.repository(job.signal), job, statement.backupId),
+        };
+      case 'restore':
+        return restoreJob(context, backups, statement, session);
+      case 'splitVgroup': {
+        const { vgId } = statement;
+        const databases = [requireSplittable(context, vgId).db.name];
+        return { databases, run: (job) => splitVgroup(context, job, { vgId, parts: 2 }) };
+      }
+      case 'balanceDatabase': {
+        const { name } = dbByName(context, statement.name);
+        return {
+          databases: [name],
+          run: (job) => balanceDatabase(context, job, this.#loads, name),
+        };
+      }
+    }
+  }
+
+  #start(
+    statement: JobStatement | AlterDatabase,
+    { user }: Session,
+    job: Pick<NewJob, 'databases' | 'run'>,
+  ): AdminResult {
+    this.#requireReady();
+    return jobsResult([this.#jobs.start({ ...job, user, statement: printStatement(statement) })]);
+  }
+
+  /** Placement needs to know which dnodes are online. */
+  #requireReady(): void {
+    if (this.#context.cluster.isGathering)
+      throw notReady('the new mnode master has not received status from all dnodes yet');
+  }
+}
+
+function jobsResult(jobs: readonly ListedJob[]): AdminResult {
+  const rows = jobs.map((job) => {
+    const { id, statement, user, created, state, doneBytes, totalBytes, code, message } = job;
+    return [
+      id,
+      statement.slice(0, 128),
+      user,
+      created,
+      state,
+      doneBytes,
+      totalBytes,
+      code,
+      message,
+    ];
+  });
+  return rowsResult(JOB_COLUMNS, rows);
+}

@@ -1,0 +1,207 @@
+/**
+ * Vgroups that a job builds from images. All their replicas are seeded and opened first; one batch of records then adds them to the
+ * catalog. If that never comes, their vnodes are unknown to the mnode and are dropped like any such vnode.
+ */
+import { ErrorCode, TaosError, sentenceOf, type DbOptions, type VgId } from '@tdnode/common';
+import {
+  encodeChanges,
+  type Change,
+  type FinishedSeed,
+  type ImageFile,
+  type ImageService,
+  type SdbRecord,
+  type SeedEnd,
+  type VgroupMarks,
+} from '@tdnode/contracts';
+import {
+  NO_MARKS,
+  chooseReplicas,
+  commit,
+  hasRoom,
+  normalTableChanges,
+  placeableDnodes,
+  schemaChange,
+  stateOf,
+  type Context,
+  type SchemaDefinition,
+} from '@tdnode/mnode';
+import type { Job } from '../jobs.ts';
+
+/** The least loaded dnodes with free disk space for each of `count` vgroups. Throws if there are too few. */
+export function placeVgroups(context: Context, count: number, replica: number): number[][] {
+  const dnodes = placeableDnodes(context).filter(hasRoom);
+  const places = chooseReplicas(dnodes, count, replica, context.config.cluster.mnodeEqualVnodeNum);
+  if (places !== undefined) return places;
+  throw new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
+    detail: `a new vgroup needs ${replica} dnodes, and ${dnodes.length} are online with free disk space`,
+  });
+}
+
+/** A table that a seed keeps. */
+export interface SeedTable {
+  readonly uid: number;
+  readonly name: string;
+  readonly schema: SchemaDefinition;
+}
+
+/** `SeedEnd.catalog` for these tables, and for supertables that may have none of them. */
+export function seedCatalog(
+  stables: Iterable<SchemaDefinition>,
+  tables: readonly SeedTable[],
+): Uint8Array {
+  const changes: Change[] = Array.from(stables, schemaChange);
+  const children = new Map<number, { uid: number; name: string; tags: [] }[]>();
+  for (const { uid, name, schema } of tables) {
+    if (!schema.isStable) changes.push(...normalTableChanges(schema));
+    else if (children.has(schema.uid)) children.get(schema.uid)!.push({ uid, name, tags: [] });
+    else children.set(schema.uid, [{ uid, name, tags: [] }]);
+  }
+  for (const [schemaUid, own] of children)
+    changes.push({ kind: 'createTables', schemaUid, tables: own });
+  return encodeChanges(changes);
+}
+
+/** One new vgroup. Each call goes to all its replicas. */
+export class NewVgroup {
+  readonly vgId: VgId;
+  readonly replicas: readonly number[];
+  readonly #context: Context;
+  readonly #job: Job;
+
+  constructor(context: Context, job: Job, vgId: number, replicas: readonly number[]) {
+    this.#context = context;
+    this.#job = job;
+    this.vgId = vgId as VgId;
+    this.replicas = replicas;
+  }
+
+  async begin(options: DbOptions): Promise<void> {
+    await this.#all((images, vgId) => images.beginSeed({ vgId, options }));
+  }
+
+  /** Sends a file of the snapshot. The next piece is fetched while one is being written. */
+  async write({ name, size, crc }: ImageFile, pieces: AsyncIterable<Uint8Array>): Promise<void> {
+    let offset = 0;
+    let writing: Promise<unknown> = Promise.resolve();
+    try {
+      for await (const bytes of pieces) {
+        await writing;
+        const piece = { file: { name, size, crc }, offset, bytes };
+        writing = this.#all((images, vgId) => images.writeSeed({ vgId, ...piece }));
+        writing.catch(() => undefined); // awaited with the next piece, or below
+        offset += bytes.length;
+        this.#job.doneBytes += bytes.length;
+      }
+    } finally {
+      await writing;
+    }
+  }
+
+  /** Applies WAL records. */
+  async replay(bytes: Uint8Array, flushes = false): Promise<void> {
+    await this.#all((images, vgId) => images.replaySeed({ vgId, bytes, flushes }));
+  }
+
+  /** Opens the vnodes. */
+  async finish(end: SeedEnd): Promise<FinishedSeed> {
+    return (await this.#all((images, vgId) => images.finishSeed({ vgId, ...end })))[0]!;
+  }
+
+  /** The records that add it to a database, without tables. Its vnodes are sent `changes` first. */
+  records(db: string, marks: Partial<VgroupMarks>, changes: readonly Change[]): SdbRecord[] {
+    const { vgId, replicas } = this;
+    return [
+      { kind: 'addVgroup', db, vgId, replicas },
+      { kind: 'beginVgroup', db, vgId },
+      { kind: 'setChanges', db, vgId, trimmed: 0, payloads: [encodeChanges(changes)] },
+      { kind: 'setMarks', db, vgId, marks: { ...NO_MARKS, ...marks } },
+    ];
+  }
+
+  async #all<T>(invoke: (images: ImageService, vgId: VgId) => Promise<T>): Promise<T[]> {
+    this.#job.signal.throwIfAborted();
+    const outcomes = await Promise.allSettled(
+      this.replicas.map((id) => invoke(this.#context.images(id), this.vgId)),
+    );
+    return outcomes.map((outcome, i) => {
+      if (outcome.status === 'fulfilled') return outcome.value;
+      const { code = ErrorCode.MND_APP_ERROR } = outcome.reason as Partial<TaosError>;
+      const detail = `the new vnode on dnode ${this.replicas[i]} failed: ${sentenceOf(outcome.reason)}`;
+      throw new TaosError(code, undefined, { detail });
+    });
+  }
+}
+
+/** The new vgroups of one job. It calls `close` in any case. */
+export class NewVgroups {
+  readonly #context: Context;
+  readonly #job: Job;
+  readonly #vgroups: NewVgroup[] = [];
+  #mayBeCommitted = false;
+
+  constructor(context: Context, job: Job) {
+    this.#context = context;
+    this.#job = job;
+  }
+
+  /** Reserves ids for a vgroup on each of `places`, and `uids` consecutive table uids. */
+  async reserve(
+    places: readonly (readonly number[])[],
+    uids = 0,
+  ): Promise<{ readonly vgroups: readonly NewVgroup[]; readonly firstUid: number }> {
+    const context = this.#context;
+    this.#job.signal.throwIfAborted();
+    const { nextVgId, nextUid } = stateOf(context);
+    const next = { nextVgId: nextVgId + places.length, nextUid: nextUid + uids };
+    await commit(context, [{ kind: 'reserveIds', db: '', ...next }]);
+    const vgroups = places.map((ids, i) => new NewVgroup(context, this.#job, nextVgId + i, ids));
+    for (const { vgId } of vgroups) context.cluster.building.add(vgId);
+    this.#vgroups.push(...vgroups);
+    return { vgroups, firstUid: nextUid };
+  }
+
+  /** Logs the records that add the vgroups. It must be called in the iteration that computed them. */
+  async commit(records: readonly SdbRecord[]): Promise<void> {
+    const context = this.#context;
+    this.#job.signal.throwIfAborted();
+    const { dnodes } = stateOf(context);
+    const gone = this.#vgroups.flatMap(({ replicas }) => replicas).find((id) => !dnodes.has(id));
+    if (gone !== undefined)
+      throw new TaosError(ErrorCode.MND_DNODE_NOT_EXIST, undefined, {
+        detail: `dnode ${gone} was dropped while it received a new vnode`,
+      });
+    this.#mayBeCommitted = true;
+    for (const { vgId } of this.#vgroups) context.cluster.liveness.expectVgroup(vgId);
+    const changed = new Set(records.flatMap((record) => ('db' in record ? [record.db] : [])));
+    const committed = commit(context, records);
+    const notify = (): void => changed.forEach((db) => context.notify({ db, table: undefined }));
+    try {
+      // Waiting writes need the new placement, but not the delivery of changes that `commit` waits for.
+      await Promise.all([context.sdb.settled().then(notify, () => undefined), committed]);
+    } finally {
+      notify();
+    }
+    context.cluster.wake();
+  }
+
+  /** Removes the vnodes, unless they may be in the catalog. What cannot be reached is removed later by its dnode. */
+  async close(): Promise<void> {
+    const { cluster, commands, images, logger } = this.#context;
+    for (const { vgId } of this.#vgroups) cluster.building.delete(vgId);
+    if (this.#mayBeCommitted) return;
+    const remove = async (id: number, vgId: VgId): Promise<void> => {
+      try {
+        await images(id).discardSeed({ vgId });
+        await commands(id).dropVnode({ vgId });
+        await images(id).purge({ vgId });
+      } catch (error) {
+        logger.info('MND', `vgId:${vgId} is removed later on dnode ${id}: ${sentenceOf(error)}`);
+      }
+    };
+    await Promise.all(
+      this.#vgroups.flatMap(({ vgId, replicas }) =>
+        replicas.filter((id) => cluster.liveness.isOnline(id)).map((id) => remove(id, vgId)),
+      ),
+    );
+  }
+}

@@ -1,0 +1,98 @@
+/** The source of a copy: one replica's snapshot, pinned while a job reads it. */
+import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
+import { encodeChanges, type ImageFile, type PinnedImage } from '@tdnode/contracts';
+import { askOrder, type Context, type VgroupState } from '@tdnode/mnode';
+
+/** A quarter of a pin's lease. */
+const RENEW_MS = 15_000;
+const READ_BYTES = 2 * 1024 * 1024;
+
+/** Whoever takes one releases it. */
+export class PinnedSnapshot {
+  readonly vgId: VgId;
+  readonly dnodeId: number;
+  readonly version: number;
+  readonly files: readonly ImageFile[];
+  /** The replica keeps its WAL from this version on. */
+  logFrom = Infinity;
+  readonly #context: Context;
+  readonly #pinId: number;
+  readonly #timer: NodeJS.Timeout;
+
+  /** A snapshot with every write that was acknowledged so far, of `preferred` if possible, else of the leader or any other replica. */
+  static async take(
+    context: Context,
+    vgroup: VgroupState,
+    preferred?: number,
+  ): Promise<PinnedSnapshot> {
+    const { cluster, vnodes, images } = context;
+    const vgId = vgroup.vgId as VgId;
+    const { version: minVersion } = await vnodes.write(vgId, 'change', encodeChanges([]));
+    const replicas = askOrder(cluster, vgroup)
+      .filter((id) => cluster.liveness.isOnline(id))
+      .sort((a, b) => Number(b === preferred) - Number(a === preferred));
+    const problems: string[] = [];
+    for (const id of replicas) {
+      try {
+        return new PinnedSnapshot(context, vgId, id, await images(id).pin({ vgId, minVersion }));
+      } catch (error) {
+        problems.push(`dnode ${id}: ${sentenceOf(error)}`);
+      }
+    }
+    throw new TaosError(ErrorCode.MND_VGROUP_NOT_READY, undefined, {
+      detail: `no replica of vgroup ${vgId} can be copied: ${problems.join('; ') || 'all are offline'}`,
+    });
+  }
+
+  private constructor(context: Context, vgId: VgId, dnodeId: number, image: PinnedImage) {
+    this.#context = context;
+    this.vgId = vgId;
+    this.dnodeId = dnodeId;
+    this.version = image.version;
+    this.files = image.files;
+    this.#pinId = image.pinId;
+    this.#timer = setInterval(() => void this.#tell('renew'), RENEW_MS).unref();
+  }
+
+  /** The bytes of all files. */
+  get size(): number {
+    return this.files.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** A file in pieces; an empty one has one empty piece. Each is requested while the one before is in use. */
+  async *read(image: ImageFile, length = READ_BYTES): AsyncGenerator<Uint8Array> {
+    const file = this.files.indexOf(image);
+    const request = (offset: number): Promise<Uint8Array> => {
+      const what = { vgId: this.vgId, pinId: this.#pinId, file, offset, length };
+      const piece = this.#context.images(this.dnodeId).readFile(what);
+      piece.catch(() => undefined); // awaited below, unless the reader has stopped
+      return piece;
+    };
+    let next = request(0);
+    for (let offset = 0; offset < Math.max(1, image.size); offset += length) {
+      const piece = await next;
+      if (offset + length < image.size) next = request(offset + length);
+      yield piece;
+    }
+  }
+
+  /** Never rejects. */
+  async release(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#tell('unpin');
+  }
+
+  /** A lost renewal fails the next read, and a pin that is not released expires. */
+  async #tell(operation: 'renew' | 'unpin'): Promise<void> {
+    const { images, logger } = this.#context;
+    try {
+      await images(this.dnodeId)[operation]({
+        vgId: this.vgId,
+        pinId: this.#pinId,
+        logFrom: this.logFrom,
+      });
+    } catch (error) {
+      logger.debug('MND', () => `vgId:${this.vgId}, ${operation} failed: ${sentenceOf(error)}`);
+    }
+  }
+}

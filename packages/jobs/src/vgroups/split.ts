@@ -1,0 +1,219 @@
+/**
+ * Splits a vgroup while it serves. Page: docs/protocol/images.md.
+ *
+ * 1. The new vgroup's replicas copy a snapshot of the old one, and follow its WAL until they have nearly caught up.
+ * 2. A `release` change stops writes to the moving tables. The seeds apply the WAL up to it, and are opened.
+ * 3. One batch of records adds the vgroup and moves the tables.
+ *
+ * A split that ends between 2 and 3, for whatever reason, is given up by `giveUpSplits`.
+ */
+import { ErrorCode, TaosError, invalidOperation, sentenceOf } from '@tdnode/common';
+import {
+  allVgroups,
+  changeRecord,
+  commit,
+  findVgroup,
+  marksRecord,
+  schemaChange,
+  schemaOfTable,
+  stateOf,
+  vnodeConfig,
+  type Context,
+  type VgroupPlace,
+} from '@tdnode/mnode';
+import type { Job } from '../jobs.ts';
+import {
+  NewVgroups,
+  placeVgroups,
+  seedCatalog,
+  type NewVgroup,
+  type SeedTable,
+} from './new-vgroups.ts';
+import { PinnedSnapshot } from './pinned-snapshot.ts';
+
+/** Writes stop when one round of the WAL has at most this many bytes, or is no smaller than the one before. */
+const CAUGHT_UP_BYTES = 512 * 1024;
+/** A failover or a concurrent drop fails an attempt. */
+const ATTEMPTS = 3;
+
+const decoder = new TextDecoder();
+
+/** One split. */
+export interface SplitOrder {
+  readonly vgId: number;
+  /** One in this many tables moves. */
+  readonly parts: number;
+  /** Where the new vgroup goes, and stays; omitted: on the least loaded dnodes. */
+  readonly replicas?: readonly number[];
+}
+
+/** The vgroup; throws if there is none. */
+export function requireVgroup(context: Context, vgId: number): VgroupPlace {
+  const place = findVgroup(stateOf(context), vgId);
+  if (place !== undefined) return place;
+  throw new TaosError(ErrorCode.MND_VGROUP_NOT_EXIST, undefined, { detail: `no vgroup ${vgId}` });
+}
+
+/** The vgroup; throws if there is none, or if it has too few tables. */
+export function requireSplittable(context: Context, vgId: number): VgroupPlace {
+  const place = requireVgroup(context, vgId);
+  if (place.vgroup.tables >= 2) return place;
+  throw invalidOperation('vgroup cannot be split', `vgroup ${vgId} has fewer than two tables`);
+}
+
+/** Resolves with a sentence about the result. */
+export async function splitVgroup(context: Context, job: Job, order: SplitOrder): Promise<string> {
+  for (let attempt = 1; ; attempt++) {
+    const { db } = requireSplittable(context, order.vgId);
+    const replicas = order.replicas ?? placeVgroups(context, 1, db.options.replica)[0]!;
+    const building = new NewVgroups(context, job);
+    const { lastSplit } = requireVgroup(context, order.vgId).vgroup.marks;
+    try {
+      const { vgroups } = await building.reserve([replicas]);
+      return await split({ context, job, order, building, target: vgroups[0]! });
+    } catch (error) {
+      const isMade = findVgroup(stateOf(context), order.vgId)?.vgroup.marks.lastSplit !== lastSplit;
+      if (attempt === ATTEMPTS || job.signal.aborted || isMade) throw error;
+      context.logger.warn(
+        'MND',
+        `vgId:${order.vgId}, the split starts again: ${sentenceOf(error)}`,
+      );
+    } finally {
+      const closing = building.close();
+      if (context.sdb.isMaster) await giveUpSplits(context);
+      await closing;
+    }
+  }
+}
+
+interface Split {
+  readonly context: Context;
+  readonly job: Job;
+  readonly order: SplitOrder;
+  readonly building: NewVgroups;
+  readonly target: NewVgroup;
+}
+
+async function split(work: Split): Promise<string> {
+  const { context, job, order, target } = work;
+  const { db, vgroup } = requireVgroup(context, order.vgId);
+  job.message = `copying vgroup ${order.vgId} to vgroup ${target.vgId}`;
+  await context.sender.catchUp([vgroup]);
+  const source = await PinnedSnapshot.take(context, vgroup);
+  try {
+    source.logFrom = source.version + 1;
+    job.totalBytes += source.size;
+    await target.begin(db.options);
+    for (const file of source.files) await target.write(file, source.read(file));
+    for (let before = Infinity; ;) {
+      const bytes = await follow(work, source);
+      await target.replay(new Uint8Array(0), true);
+      if (bytes <= CAUGHT_UP_BYTES || bytes >= before) break;
+      before = bytes;
+    }
+    await follow(work, source);
+    const tables = await release(work);
+    await follow(work, source);
+    await adopt(work, tables);
+    return `${tables.length} tables moved from vgroup ${order.vgId} to the new vgroup ${target.vgId}`;
+  } finally {
+    await source.release();
+  }
+}
+
+/** Applies what the source has logged by now; returns its bytes. */
+async function follow({ context, target }: Split, source: PinnedSnapshot): Promise<number> {
+  let bytes = 0;
+  for (let end: number | undefined; ;) {
+    const { dnodeId, vgId, logFrom: from } = source;
+    const copy = await context.images(dnodeId).readLog({ vgId, from });
+    if (copy === undefined)
+      throw new TaosError(ErrorCode.MND_APP_ERROR, undefined, {
+        detail: `dnode ${dnodeId} could not keep the WAL of vgroup ${vgId} during the copy`,
+      });
+    end ??= copy.end;
+    if (copy.bytes.length > 0) await target.replay(copy.bytes);
+    bytes += copy.bytes.length;
+    source.logFrom = copy.last + 1;
+    if (copy.last >= end || copy.bytes.length === 0) return bytes;
+  }
+}
+
+/** The vgroup's tables, in order of creation. */
+function tablesOf({ db, vgroup }: VgroupPlace): SeedTable[] {
+  const tables: SeedTable[] = [];
+  db.tables.forEach((name, ordinal) => {
+    if (db.tables.vgId(ordinal) !== vgroup.vgId) return;
+    const schema = schemaOfTable(db, ordinal);
+    tables.push({ uid: db.tables.uid(ordinal), name: decoder.decode(name), schema });
+  });
+  return tables.sort((a, b) => a.uid - b.uid);
+}
+
+/** Chooses the tables and stops writes to them. They are taken evenly, because tables of one age often have the same load. */
+async function release({ context, job, order, target }: Split): Promise<SeedTable[]> {
+  job.signal.throwIfAborted();
+  const place = requireSplittable(context, order.vgId);
+  const parts = Math.min(order.parts, place.vgroup.tables);
+  const tables = tablesOf(place).filter((_, i) => i % parts === parts - 1);
+  const uids = tables.map(({ uid }) => uid);
+  const after = place.vgroup.marks.lastSplit;
+  const [failure] = await commit(context, [
+    marksRecord(place, { openSplit: target.vgId }),
+    changeRecord(place, { kind: 'release', after, target: target.vgId, uids }),
+  ]);
+  if (failure !== undefined) throw failure;
+  return tables;
+}
+
+/** Opens the new vgroup, and moves the tables in the catalog. */
+async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
+  const { context, order, target, building } = work;
+  const { vgId, replicas } = target;
+  const { db: before } = requireVgroup(context, order.vgId);
+  const schemas = new Set(tables.map(({ schema }) => schema));
+  const stables = [...schemas].filter(({ isStable }) => isStable);
+  const { version } = await target.finish({
+    config: vnodeConfig(context, before, vgId, replicas),
+    catalog: seedCatalog(stables, tables),
+    uidShift: 0,
+    isReleased: true,
+  });
+  const place = requireVgroup(context, order.vgId);
+  const { db, vgroup } = place;
+  const isThere = ({ uid, name }: SeedTable): boolean => {
+    const ordinal = db.tables.findText(name);
+    return ordinal >= 0 && db.tables.uid(ordinal) === uid;
+  };
+  if (vgroup.marks.openSplit !== vgId || !tables.every(isThere))
+    throw invalidOperation('split failed', 'a table that was to move was dropped meanwhile');
+  const normals = [...schemas].filter(({ isStable }) => !isStable);
+  const current = normals.map(({ uid }) => db.schemaByUid.get(uid)!);
+  const pinnedAt = order.replicas === undefined ? 0 : stateOf(context).nextDnodeId;
+  const marks = { parent: order.vgId, parentVersion: version - 1, needsCompaction: true, pinnedAt };
+  await building.commit([
+    ...target.records(db.name, marks, [...db.stables.values(), ...current].map(schemaChange)),
+    {
+      kind: 'moveTables',
+      db: db.name,
+      from: order.vgId,
+      to: vgId,
+      uids: tables.map(({ uid }) => uid),
+    },
+    marksRecord(place, { openSplit: 0, lastSplit: vgId, hasMovedTables: true }),
+  ]);
+}
+
+/** Lets vgroups take writes again whose open split no job of this leader works on. */
+export async function giveUpSplits(context: Context): Promise<void> {
+  const records = [...allVgroups(stateOf(context))].flatMap((place) => {
+    const { openSplit, lastSplit } = place.vgroup.marks;
+    if (openSplit === 0 || context.cluster.building.has(openSplit)) return [];
+    context.logger.warn('MND', `vgId:${place.vgroup.vgId}, the split to ${openSplit} is given up`);
+    return [
+      marksRecord(place, { openSplit: 0 }),
+      changeRecord(place, { kind: 'release', after: lastSplit, target: lastSplit, uids: [] }),
+    ];
+  });
+  if (records.length > 0) await commit(context, records);
+}

@@ -1,0 +1,77 @@
+/** Raises the cluster's feature level. Page: docs/protocol/levels.md. */
+import { sentenceOf } from '@tdnode/common';
+import { BUILD_LEVEL, Level } from '@tdnode/contracts';
+import { levelInForce } from '../sdb/state.ts';
+import type { ClusterContext } from './cluster-context.ts';
+import type { Liveness } from './liveness.ts';
+
+/** What the gate knows of the dnodes. */
+export interface DnodeReports {
+  readonly liveness: Pick<Liveness, 'of'>;
+  /** Whether reports are missing only because the mnode leader is new. */
+  readonly isGathering: boolean;
+}
+
+/** Runs on the mnode leader, which consults it for each status response. The level is the lowest that any dnode reports. */
+export class LevelGate {
+  readonly #context: Pick<ClusterContext, 'sdb' | 'logger'>;
+  readonly #reports: DnodeReports;
+  /** The proposal under way, which resolves with the committed level. The state shows its record, but that may be rolled back. */
+  #raising: Promise<number> | undefined;
+  #lastLogged = '';
+
+  constructor(context: Pick<ClusterContext, 'sdb' | 'logger'>, reports: DnodeReports) {
+    this.#context = context;
+    this.#reports = reports;
+  }
+
+  /** Raises the level as far as the dnodes allow, and returns the level that is committed. */
+  async committedLevel(): Promise<number> {
+    const { state } = this.#context.sdb;
+    if (this.#raising === undefined && state.featureLevel < BUILD_LEVEL) {
+      const level = this.#supportedLevel();
+      if (level > state.featureLevel)
+        this.#raising = this.#raise(level).finally(() => (this.#raising = undefined));
+    }
+    return this.#raising ?? levelInForce(state);
+  }
+
+  /** An offline dnode may come back with an older build. One that has never reported holds no data, and is refused if it is too old. */
+  #supportedLevel(): number {
+    let supported = BUILD_LEVEL;
+    for (const { id, endPoint, hasJoined } of this.#context.sdb.state.dnodes.values()) {
+      const { isOnline, hasReported, featureLevel } = this.#reports.liveness.of(id);
+      const level = isOnline && hasReported ? featureLevel : Level.base;
+      if ((!hasJoined && !hasReported) || level >= supported) continue;
+      const isLate = isOnline ? !hasReported : this.#reports.isGathering;
+      const why = isOnline ? `reports level ${level}` : 'is offline';
+      if (!isLate && supported === BUILD_LEVEL)
+        this.#log(
+          'info',
+          `feature level ${BUILD_LEVEL} waits for dnode ${id} (${endPoint}), which ${why}`,
+        );
+      supported = level;
+    }
+    return supported;
+  }
+
+  /** A failure, as on a full disk, must not fail the status response; the next report tries again. */
+  async #raise(level: number): Promise<number> {
+    const { sdb } = this.#context;
+    const before = levelInForce(sdb.state);
+    try {
+      await sdb.propose([{ kind: 'setFeatureLevel', level }]);
+    } catch (error) {
+      this.#log('warn', `feature level ${level} was not enabled, will retry: ${sentenceOf(error)}`);
+      return before;
+    }
+    if (level > before)
+      this.#log('info', `feature level ${level} is enabled; older dnodes are refused from now on`);
+    return level;
+  }
+
+  #log(level: 'info' | 'warn', text: string): void {
+    if (text !== this.#lastLogged) this.#context.logger[level]('MND', text);
+    this.#lastLogged = text;
+  }
+}

@@ -1,0 +1,82 @@
+/** Frees the space that splits, purges and partial restores leave: it drops moved tables after `splitGrace`, and compacts marked vgroups. */
+import type { VgId } from '@tdnode/common';
+import { encodeChanges, type VgroupMarks } from '@tdnode/contracts';
+import { allVgroups, findVgroup, type VgroupPlace } from '../cluster/view.ts';
+import { commit, stateOf, type Context } from '../context.ts';
+import { changeRecord, marksRecord } from '../delivery/marks.ts';
+import type { VgroupState } from '../sdb/db-state.ts';
+import { feedKeepOf } from '../sdb/feed-state.ts';
+
+/** What this leader remembers of a vgroup while its marks are the same object. */
+interface Progress {
+  /** Monotonic ms. */
+  readonly seenAt: number;
+  /** The version that the replicas flush before they compact. */
+  version?: number;
+}
+
+/** Works from the marks alone, so a new leader continues it. */
+export class Cleanup {
+  readonly #context: Context;
+  readonly #progress = new WeakMap<VgroupMarks, Progress>();
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Takes each marked vgroup a step further. Goes on after a failure, and throws the first at the end. */
+  async step(): Promise<void> {
+    const failures: unknown[] = [];
+    const marked = [...allVgroups(stateOf(this.#context))]
+      .filter(({ vgroup: { marks } }) => marks.hasMovedTables || marks.needsCompaction)
+      .map(({ vgroup }) => vgroup.vgId);
+    for (const vgId of marked) {
+      const place = findVgroup(stateOf(this.#context), vgId);
+      if (place !== undefined)
+        await this.#stepOne(place).catch((error: unknown) => failures.push(error));
+    }
+    if (failures.length > 0) throw failures[0];
+  }
+
+  async #stepOne(place: VgroupPlace): Promise<void> {
+    const context = this.#context;
+    const { vgroup } = place;
+    const { marks } = vgroup;
+    const now = context.clock.monotonic();
+    const progress = this.#progress.get(marks) ?? { seenAt: now };
+    this.#progress.set(marks, progress);
+    if (marks.hasMovedTables && now - progress.seenAt >= this.#graceOf(place)) {
+      await commit(context, [
+        marksRecord(place, { hasMovedTables: false, needsCompaction: true }),
+        changeRecord(place, { kind: 'purgeMoved', upTo: marks.lastSplit }),
+      ]);
+    } else if (marks.needsCompaction && (await this.#isCompacted(vgroup, progress))) {
+      const isUnchanged = findVgroup(stateOf(context), vgroup.vgId)?.vgroup.marks === marks;
+      if (isUnchanged) await commit(context, [marksRecord(place, { needsCompaction: false })]);
+    }
+  }
+
+  /** Subscribers need the names and tags of moved tables for as long as the WAL has their rows. */
+  #graceOf({ db: { feed } }: VgroupPlace): number {
+    const { splitGraceMs, feedKeep } = this.#context.config;
+    return Math.max(splitGraceMs, feed.topics.size === 0 ? 0 : feedKeepOf(feed, feedKeep)!.ms);
+  }
+
+  /** Asks each replica that is online to compact, or how far it is. */
+  async #isCompacted(vgroup: VgroupState, progress: Progress): Promise<boolean> {
+    const { vnodes, sender, cluster } = this.#context;
+    const vgId = vgroup.vgId as VgId;
+    if (progress.version === undefined) {
+      if ((await sender.catchUp([vgroup])).length > 0) return false;
+      progress.version = (await vnodes.write(vgId, 'change', encodeChanges([]))).version;
+    }
+    const { version } = progress;
+    let isDone = true;
+    for (const dnodeId of vgroup.replicas) {
+      const request = { vgId, dnodeId, version, compacts: true };
+      const progress = cluster.liveness.isOnline(dnodeId) ? await vnodes.flush(request) : undefined;
+      isDone &&= progress?.kind === 'done';
+    }
+    return isDone;
+  }
+}

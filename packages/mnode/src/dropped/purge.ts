@@ -1,0 +1,119 @@
+/** Makes drops final: on request, when `dropGrace` has passed, and when a disk is full. */
+import { sentenceOf, type VgId } from '@tdnode/common';
+import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
+import type { Purge } from '@tdnode/sql';
+import { hasRoom } from '../balance/score.ts';
+import { commit, stateOf, type Context } from '../context.ts';
+import { marksRecord } from '../delivery/marks.ts';
+import type { DbState, VgroupState } from '../sdb/db-state.ts';
+import { droppedIn } from '../sdb/dropped.ts';
+import { closedPart, findDropped } from './undrop.ts';
+
+/** Objects in one record. */
+const PURGES_AT_ONCE = 10_000;
+/** Objects that a log line names. */
+const NAMED = 10;
+
+type Reason = 'it was requested' | 'dropGrace has passed' | 'a disk is full';
+
+/** `purge …`; the result counts the objects. */
+export async function purgeObjects(
+  context: Context,
+  { object }: Purge,
+  session: Session,
+): Promise<AdminResult> {
+  const reason = 'it was requested';
+  if (object === undefined)
+    return { kind: 'affected', rows: await purgeWhere(context, reason, () => true) };
+  const { db, entries } = findDropped(context, object, session);
+  await purge(context, db, entries, reason);
+  return { kind: 'affected', rows: entries.length };
+}
+
+/** Purges what was dropped before `cutoff`, and what was dropped on dnodes that are out of space. */
+export async function purgeDue(context: Context, cutoff: number): Promise<void> {
+  await purgeWhere(context, 'dropGrace has passed', ({ droppedAt }) => droppedAt <= cutoff);
+  const { dnodes, vgroups } = stateOf(context);
+  const { liveness } = context.cluster;
+  const full = [...dnodes.keys()].filter(
+    (id) => liveness.isOnline(id) && !hasRoom(liveness.of(id)),
+  );
+  if (full.length === 0) return;
+  const onFull = new Set(
+    full.flatMap((id) => Array.from(vgroups.on(id), ({ vgroup }) => vgroup.vgId)),
+  );
+  // A full dnode empties its vnode_bak by itself, and a database cannot come back without a majority of those copies.
+  const isLost = ({ replicas }: VgroupState): boolean =>
+    replicas.filter((id) => full.includes(id)).length * 2 >= replicas.length;
+  await purgeWhere(context, 'a disk is full', (entry) =>
+    entry.what === 'database'
+      ? closedPart(undefined, entry, entry.name).vgroups.some(isLost)
+      : entry.vgIds.some((id) => onFull.has(id)),
+  );
+}
+
+async function purgeWhere(
+  context: Context,
+  reason: Reason,
+  isDue: (entry: Dropped) => boolean,
+): Promise<number> {
+  let count = 0;
+  for (const name of [undefined, ...stateOf(context).dbs.keys()]) {
+    for (;;) {
+      const db = name === undefined ? undefined : stateOf(context).dbs.get(name);
+      if (name !== undefined && db === undefined) break;
+      const entries: Dropped[] = [];
+      for (const entry of droppedIn(stateOf(context), db).values())
+        if (entry.what !== 'vgroup' && isDue(entry) && entries.push(entry) === PURGES_AT_ONCE)
+          break;
+      if (entries.length === 0) break;
+      await purge(context, db, entries, reason);
+      count += entries.length;
+    }
+  }
+  return count;
+}
+
+/** Rewriting a whole vgroup is worth it if the space is needed now, or if much of it is freed. */
+async function purge(
+  context: Context,
+  db: DbState | undefined,
+  entries: readonly Dropped[],
+  reason: Reason,
+): Promise<void> {
+  const vgIds = new Set(entries.flatMap((entry) => entry.vgIds));
+  const tables = entries.reduce((sum, entry) => sum + entry.tables, 0);
+  const compacts = reason !== 'dropGrace has passed' || tables * 4 >= (db?.tables.size ?? 0);
+  const marks = (db?.vgroups ?? [])
+    .filter(({ vgId }) => compacts && vgIds.has(vgId))
+    .map((vgroup) => marksRecord({ db: db!, vgroup }, { needsCompaction: true }));
+  const closed =
+    db === undefined ? [...vgIds] : [...db.dropped.keys()].filter((id) => id < 0).map((id) => -id);
+  const ids = entries.map(({ id }) => id);
+  await commit(context, [{ kind: 'purge', db: db?.name ?? '', ids }, ...marks]);
+  const names = entries.slice(0, NAMED).map(({ name }) => (db ? `${db.name}.${name}` : name));
+  const more = entries.length > NAMED ? ` and ${entries.length - NAMED} more` : '';
+  context.logger[reason === 'a disk is full' ? 'warn' : 'info'](
+    'MND',
+    `purged ${names.join(', ')}${more}, which can no longer be undropped: ${reason}`,
+  );
+  for (const vgId of closed) if (db?.dropped.has(-vgId) !== true) await removeVnodes(context, vgId);
+}
+
+/** A dnode that is offline removes its copy when vnode_bak's own retention ends. */
+async function removeVnodes(context: Context, vgId: number): Promise<void> {
+  const { cluster, images, logger } = context;
+  const online = [...stateOf(context).dnodes.keys()].filter((id) => cluster.liveness.isOnline(id));
+  await Promise.all(
+    online.map((id) =>
+      images(id)
+        .purge({ vgId: vgId as VgId })
+        .catch((error: unknown) =>
+          logger.warn(
+            'MND',
+            `vgId:${vgId} stays in vnode_bak of dnode ${id}: ${sentenceOf(error)}`,
+          ),
+        ),
+    ),
+  );
+}

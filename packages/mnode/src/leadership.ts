@@ -1,0 +1,78 @@
+/** The services that live as long as one mnode leadership, and their background work. */
+import { sentenceOf } from '@tdnode/common';
+import { AlertStore } from './alerts/alert-store.ts';
+import type { Context } from './context.ts';
+import { Cleanup } from './dropped/cleanup.ts';
+import { purgeDue } from './dropped/purge.ts';
+import { Feeds } from './feed/feeds.ts';
+import type { JobService, OpenJobs } from './job-service.ts';
+import { notReady } from './sdb/refusals.ts';
+
+/** Made anew for each leadership, and stopped when that ends. */
+export class Leadership {
+  readonly alerts: AlertStore;
+  readonly feeds: Feeds;
+  readonly jobs: JobService;
+  readonly #context: Context;
+  readonly #stop = new AbortController();
+  readonly #cleanup: Cleanup;
+  /** The wall time less the monotonic time when this leadership began. */
+  readonly #epoch: number;
+  /** The last undrop or purge. Never rejects. */
+  #lastDropWork: Promise<unknown> = Promise.resolve();
+  /** Background work that is running, and the last error of each kind. */
+  readonly #running = new Set<string>();
+  readonly #problems = new Map<string, string>();
+
+  constructor(context: Context, openJobs: OpenJobs) {
+    const { clock } = context;
+    this.#context = context;
+    this.#cleanup = new Cleanup(context);
+    this.#epoch = clock.now() - clock.monotonic();
+    this.alerts = new AlertStore(context, this.#stop.signal);
+    this.feeds = new Feeds(context);
+    this.jobs = openJobs(context, this.#stop.signal);
+  }
+
+  /** Starts the background work that is due. To be called about once a second. */
+  tick(): void {
+    const context = this.#context;
+    const { clock, config, cluster } = context;
+    this.feeds.expireSessions();
+    this.#inBackground('giving up a split', () => this.jobs.abandonSplits());
+    if (cluster.isGathering) return;
+    // A wall clock that jumps ahead must not purge anything.
+    const cutoff = Math.min(clock.now(), this.#epoch + clock.monotonic()) - config.dropGraceMs;
+    this.#inBackground('purging', () => this.afterDropWork(() => purgeDue(context, cutoff)));
+    this.#inBackground('freeing space', () => this.#cleanup.step());
+    this.#inBackground('keeping the WAL for subscribers', () => this.feeds.hold());
+    this.#inBackground('copying retained WAL', () => this.feeds.fillAll());
+    this.jobs.tick();
+  }
+
+  /** The leadership is over. */
+  stop(): void {
+    this.#stop.abort(notReady('the mnode is no longer the master'));
+  }
+
+  /** Undrops and purges run one at a time. */
+  afterDropWork<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#lastDropWork.then(work);
+    this.#lastDropWork = Promise.allSettled([result]);
+    return result;
+  }
+
+  /** Runs `work` unless it still runs. It is tried again at the next tick, so an error is logged only when it is a new one. */
+  #inBackground(what: string, work: () => Promise<void>): void {
+    if (this.#running.has(what)) return;
+    this.#running.add(what);
+    void work()
+      .catch((error: unknown) => {
+        const problem = sentenceOf(error);
+        if (problem !== this.#problems.get(what) && !this.#stop.signal.aborted)
+          this.#context.logger.warn('MND', `${what} is delayed: ${problem}`);
+        this.#problems.set(what, problem);
+      })
+      .finally(() => this.#running.delete(what));
+  }
+}

@@ -1,0 +1,61 @@
+/** What the records of the change feed do to a database, and the records that would create that state. */
+import type { FeedProgress, RecordOf } from '@tdnode/contracts';
+import type { DbState } from './db-state.ts';
+import type { FeedState, ReaderState } from './feed-state.ts';
+
+/** The records that change a database's feed. */
+export type FeedRecord = RecordOf<
+  'putTopic' | 'dropTopic' | 'putOffsets' | 'dropReader' | 'setFeedKeep' | 'setStreamOptions'
+>;
+
+/** Changes a database by one record. One about a topic or continuous query that is gone changes nothing. */
+export function applyFeedRecord({ feed, streams }: DbState, record: FeedRecord): void {
+  switch (record.kind) {
+    case 'putTopic':
+      return void feed.topics.set(record.topic.name, {
+        definition: record.topic,
+        groups: new Map(),
+      });
+    case 'dropTopic':
+      return void feed.topics.delete(record.name);
+    case 'putOffsets':
+      if (record.topic === '') return putProgress(feed.streams, Number(record.reader), record);
+      return putProgress(feed.topics.get(record.topic)?.groups, record.reader, record);
+    case 'dropReader':
+      if (record.topic === '') return void feed.streams.delete(Number(record.reader));
+      return void feed.topics.get(record.topic)?.groups.delete(record.reader);
+    case 'setFeedKeep':
+      return void (feed.keep = record.keep);
+    case 'setStreamOptions': {
+      const stream = streams.get(record.uid);
+      if (stream !== undefined) streams.set(record.uid, { ...stream, options: record.options });
+    }
+  }
+}
+
+function putProgress<Key>(
+  readers: Map<Key, ReaderState> | undefined,
+  key: Key,
+  { offsets, completeBefore }: FeedProgress,
+): void {
+  const state = readers?.get(key) ?? { offsets: new Map<number, number>(), completeBefore };
+  for (const [vgId, offset] of offsets) state.offsets.set(vgId, offset);
+  state.completeBefore = completeBefore;
+  readers?.set(key, state);
+}
+
+/** The records that would create a database's feed state. */
+export function feedRecords(db: string, { topics, streams, keep }: FeedState): FeedRecord[] {
+  const progress = (topic: string, reader: string, state: ReaderState): FeedRecord => {
+    const { offsets, completeBefore } = state;
+    return { kind: 'putOffsets', db, topic, reader, offsets: [...offsets], completeBefore };
+  };
+  return [
+    ...(keep.ms === 0 && keep.bytes === 0 ? [] : [{ kind: 'setFeedKeep', db, keep } as const]),
+    ...[...topics].flatMap(([name, { definition, groups }]) => [
+      { kind: 'putTopic', db, topic: definition } as const,
+      ...Array.from(groups, ([group, state]) => progress(name, group, state)),
+    ]),
+    ...Array.from(streams, ([uid, state]) => progress('', String(uid), state)),
+  ];
+}

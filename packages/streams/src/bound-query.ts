@@ -1,0 +1,199 @@
+/** A continuous query planned against the current schemas of its source and its result table. It computes and stores windows. */
+import { ErrorCode, TaosError, assert, timeZone, type Clock } from '@tdnode/common';
+import type { StreamDefinition, TableMeta } from '@tdnode/contracts';
+import { planStream, type PlanEnvironment, type StreamPlan } from '@tdnode/query';
+import { parseStatement, type SelectStatement } from '@tdnode/sql';
+import { planEnvironmentOf, requireStreamRights, type SelectEnvironment } from '@tdnode/taosc';
+import { partitionsOf, windowOf, type WindowRange } from './result-batch.ts';
+import { fitResultTable, resultMeta } from './result-layout.ts';
+import type { TableFailures } from './result-subtables.ts';
+import { ResultTable, type ResultWriter, type Results } from './result-table.ts';
+import type { Piece } from './schedule.ts';
+import {
+  GENERATED_DIALECT,
+  firstTime,
+  readBatches,
+  readTags,
+  type Reader,
+} from './stream-reads.ts';
+
+/** The cluster as a continuous query uses it. */
+export interface StreamHost {
+  readonly environment: SelectEnvironment;
+  readonly writer: ResultWriter;
+}
+
+/** One time slice of a query on the runner. */
+export interface TimeSlice {
+  readonly signal: AbortSignal;
+  /** Called for each batch, to show that the slice does not hang. */
+  readonly onProgress: () => void;
+}
+
+/** What became of some windows. */
+export interface Outcome {
+  /** No window had a result. */
+  readonly isEmpty: boolean;
+  readonly failures: TableFailures;
+}
+
+interface Parts {
+  readonly definition: StreamDefinition;
+  readonly host: StreamHost;
+  readonly select: SelectStatement;
+  /** Reads as the query's user, with the time of its creation as `now`. */
+  readonly reader: Reader;
+  readonly source: TableMeta;
+  readonly planEnvironment: PlanEnvironment;
+  readonly plan: StreamPlan;
+  readonly table: ResultTable;
+}
+
+/** Valid for one version of each schema; `refreshed` returns its successor. */
+export class BoundQuery {
+  readonly parts: Parts;
+
+  /** Plans the query and alters its result table to fit. Throws TaosError if either is impossible. */
+  static async open(
+    definition: StreamDefinition,
+    host: StreamHost,
+    signal: AbortSignal,
+    previous?: Parts,
+  ): Promise<BoundQuery> {
+    const { environment } = host;
+    const { mnode } = environment;
+    const { user, sessionDb, timezone, dialect, created, sql } = definition;
+    const select = parseStatement(sql, { dialect });
+    assert(select.kind === 'select', 'a continuous query is a select');
+    await requireStreamRights(definition, select, mnode);
+    const source = await sourceOf(definition, select, environment);
+    const session = { user, db: sessionDb, timezone, dialect, zone: timeZone(timezone) };
+    const clock: Clock = { now: () => created, monotonic: () => environment.clock.monotonic() };
+    const reader = { session, environment: { ...environment, clock } };
+    const planEnvironment = await planEnvironmentOf(select, session, reader.environment);
+    const plan = planStream(select, planEnvironment);
+    // The user may write there or has been dropped. In both cases the query goes on.
+    const root = { ...session, user: 'root', dialect: GENERATED_DIALECT };
+    const links = previous?.source.uid === source.uid ? previous.table.layout.links : undefined;
+    const layout = await fitResultTable(definition, plan, links, { mnode, session: root });
+    const table = await ResultTable.open(layout, { ...host, session: root }, signal);
+    const parts = { definition, host, select, reader, source, planEnvironment, plan, table };
+    return new BoundQuery(parts);
+  }
+
+  private constructor(parts: Parts) {
+    this.parts = parts;
+  }
+
+  /** Checks the user's rights, and returns this query, or a new one if a table has changed or moved. */
+  async refreshed(signal: AbortSignal): Promise<BoundQuery> {
+    const { definition, host, select, source, table } = this.parts;
+    const { environment } = host;
+    await requireStreamRights(definition, select, environment.mnode);
+    const isCurrent =
+      isUnchanged(source, await sourceOf(definition, select, environment)) &&
+      isUnchanged(table.layout.meta, await resultMeta(definition, environment.mnode));
+    return isCurrent ? this : BoundQuery.open(definition, host, signal, this.parts);
+  }
+
+  /** Computes windows for the first time, and writes them. */
+  async write(piece: Piece, slice: TimeSlice): Promise<Outcome> {
+    const { plan, table } = this.parts;
+    const failures: TableFailures = new Map();
+    let isEmpty = !plan.fillsNull;
+    let start = piece.from;
+    const emptyBefore = (end: number, filled: readonly number[]): number[] => {
+      const known = new Set(filled);
+      const empty: number[] = [];
+      for (; start < end; start = plan.windows.next(start))
+        if (!known.has(start)) empty.push(start);
+      return empty;
+    };
+    for await (const results of this.#compute(piece, slice)) {
+      isEmpty = false;
+      const { batch, partitions } = results;
+      const filled = plan.fillsNull ? partitions[0]!.rows.map((row) => windowOf(batch, row)) : [];
+      const empty = plan.fillsNull ? emptyBefore(plan.windows.next(filled.at(-1)!), filled) : [];
+      merge(failures, await table.write(results, empty));
+    }
+    if (plan.fillsNull) await table.write(undefined, emptyBefore(piece.end, []));
+    return { isEmpty, failures };
+  }
+
+  /** Computes windows again and corrects the stored ones; with `only`, just those of these source tables. */
+  async rewrite(piece: Piece, slice: TimeSlice, only?: ReadonlySet<string>): Promise<Outcome> {
+    const { table } = this.parts;
+    const failures: TableFailures = new Map();
+    const stored = await table.read(piece, slice.signal);
+    let isEmpty = true;
+    for await (const { batch, partitions: all } of this.#compute(piece, slice)) {
+      isEmpty = false;
+      const partitions = all.filter(({ name }) => only?.has(name) ?? true);
+      merge(failures, await table.replace({ batch, partitions }, stored));
+    }
+    return { isEmpty, failures };
+  }
+
+  /** The first window of a range that has rows in the source, or the end of the range. */
+  async firstWithRows({ from, end }: WindowRange, { signal }: TimeSlice): Promise<number> {
+    if (from >= end) return from;
+    const { plan, reader } = this.parts;
+    const time = await firstTime(plan.selectOf(from, plan.windows.end(end)), reader, signal);
+    return time === undefined ? end : Math.max(from, Math.min(plan.windows.first(time), end));
+  }
+
+  /** Copies changed tag values of all source tables, including idle ones. Returns their number, and why a copy failed. */
+  async copyTags(slice: TimeSlice): Promise<{ tables: number; problem: string | undefined }> {
+    const { source, plan, reader, table } = this.parts;
+    let tables = 0;
+    let problem: string | undefined;
+    if (plan.tags === undefined || table.subtables === undefined) return { tables, problem };
+    for await (const sources of readTags(source, plan.tags, reader, slice.signal)) {
+      slice.onProgress();
+      tables += sources.length;
+      problem = (await table.subtables.copyTags(sources)) ?? problem;
+    }
+    return { tables, problem };
+  }
+
+  async *#compute(piece: Piece, { signal, onProgress }: TimeSlice): AsyncGenerator<Results> {
+    const { plan, reader } = this.parts;
+    const width = plan.columns.length;
+    const expected = width + (plan.tags === undefined ? 0 : plan.tags.length + 1);
+    const select = plan.selectOf(piece.from, piece.rowsEnd);
+    for await (const batch of readBatches(select, reader, signal)) {
+      onProgress();
+      if (batch.columns.length !== expected)
+        throw new TaosError(ErrorCode.TSC_ACTION_IN_PROGRESS, undefined, {
+          detail: 'the columns of the source changed during the run',
+        });
+      const partitions = partitionsOf(batch, width, piece);
+      if (partitions.length > 0) yield { batch, partitions };
+    }
+  }
+}
+
+function merge(all: TableFailures, some: TableFailures): void {
+  for (const [table, reason] of some) all.set(table, reason);
+}
+
+function isUnchanged(before: TableMeta, now: TableMeta): boolean {
+  const isInPlace = before.kind === 'stable' || before.vgId === now.vgId; // a split may move it
+  return before.uid === now.uid && before.schema.version === now.schema.version && isInPlace;
+}
+
+/** The table that a continuous query reads; throws 866 if it is gone. */
+async function sourceOf(
+  { sessionDb }: StreamDefinition,
+  { branches }: SelectStatement,
+  { mnode }: SelectEnvironment,
+): Promise<TableMeta> {
+  const [source] = branches[0]?.from ?? [];
+  assert(source?.kind === 'table', 'a continuous query reads one table');
+  const db = source.db ?? sessionDb ?? '';
+  const [meta] = await mnode.tables(db, [source.name]);
+  if (meta !== undefined) return meta;
+  throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+    detail: `there is no table ${db}.${source.name}`,
+  });
+}

@@ -1,0 +1,1 @@
+export { StreamRunner, type StreamRunnerOptions } from './stream-runner.ts';

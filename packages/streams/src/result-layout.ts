@@ -1,0 +1,73 @@
+/** Alters the result table of a continuous query to fit its source, and tells where each result and tag goes. */
+import { ErrorCode, TaosError, invalidOperation, typeName, type Column } from '@tdnode/common';
+import type { MnodeService, Session, StreamDefinition, TableMeta } from '@tdnode/contracts';
+import type { StreamPlan } from '@tdnode/query';
+import { printTableName } from '@tdnode/sql';
+import {
+  columnActions,
+  linkTags,
+  matchColumns,
+  tagActions,
+  type TagLink,
+} from './result-schema.ts';
+
+/** How the results of one plan map to the result table. */
+export interface ResultLayout {
+  readonly meta: TableMeta;
+  /** One per result, the timestamp first. */
+  readonly columns: readonly Column[];
+  readonly links: readonly TagLink[];
+  /** The position of each link's tag among the tags that the query returns. */
+  readonly tagPositions: readonly number[];
+  /** A change that the table cannot follow. The query goes on without it. */
+  readonly problem: string | undefined;
+}
+
+/** The result table; throws 866 if it is gone. */
+export async function resultMeta(
+  { db, table, uid }: StreamDefinition,
+  mnode: MnodeService,
+): Promise<TableMeta> {
+  const [meta] = await mnode.tables(db, [table]);
+  if (meta?.uid === uid) return meta;
+  throw new TaosError(ErrorCode.MND_INVALID_TABLE_NAME, undefined, {
+    detail: `there is no table ${db}.${table}`,
+  });
+}
+
+/** `known`: the links of the previous layout. Throws 512 if a result has no column of its type. */
+export async function fitResultTable(
+  definition: StreamDefinition,
+  { columns: results, tags = [], hasStar }: StreamPlan,
+  known: readonly TagLink[] | undefined,
+  { mnode, session }: { readonly mnode: MnodeService; readonly session: Session },
+): Promise<ResultLayout> {
+  const before = await resultMeta(definition, mnode);
+  const actions = [
+    ...tagActions(tags, before.schema.tags, known),
+    ...columnActions(results, before.schema.columns, hasStar),
+  ];
+  let problem: string | undefined;
+  for (const action of actions) {
+    const sql = `alter table ${printTableName(before)} ${action}`;
+    try {
+      await mnode.execute(sql, session);
+    } catch (error) {
+      if (!(error instanceof TaosError) || error.code !== ErrorCode.TSC_INVALID_OPERATION)
+        throw error;
+      problem ??= `cannot ${sql}: ${error.detail ?? error.message}`;
+    }
+  }
+  const meta = actions.length === 0 ? before : await resultMeta(definition, mnode);
+  const columns = matchColumns(results, meta.schema.columns, hasStar).map((column, at) => {
+    const { name, type } = results[at]!;
+    if (column?.type === type) return column;
+    throw invalidOperation(
+      'invalid column name',
+      problem ?? `table ${meta.db}.${meta.name} has no column ${name} of type ${typeName(type)}`,
+    );
+  });
+  const links = linkTags(tags, meta.schema.tags, linkTags(tags, before.schema.tags, known));
+  const tagPositions = links.map(({ source }) => tags.indexOf(source));
+  return { meta, columns, links, tagPositions, problem };
+}

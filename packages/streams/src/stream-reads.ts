@@ -1,0 +1,101 @@
+/** The selects that a continuous query needs besides its own. */
+import { assert, ticksOfStored, type Batch, type SqlDialect, type TimeZone } from '@tdnode/common';
+import type { Session, TableMeta } from '@tdnode/contracts';
+import { parseStatement, printName, printTableName, type SelectStatement } from '@tdnode/sql';
+import { executeSelect, oneCall, oneTime, type SelectEnvironment } from '@tdnode/taosc';
+import { tableAt, type TaggedTable, type WindowRange } from './result-batch.ts';
+
+/** The dialect of the statements that are generated for a continuous query, whatever its own is. */
+export const GENERATED_DIALECT: SqlDialect = 2;
+
+/** Who reads, and from which cluster. */
+export interface Reader {
+  readonly session: Session & { readonly zone: TimeZone };
+  readonly environment: SelectEnvironment;
+}
+
+/** The batches of a select. Throws when `signal` is aborted, since a cancelled fragment ends like a complete one. */
+export async function* readBatches(
+  select: SelectStatement,
+  { session, environment }: Reader,
+  signal: AbortSignal,
+): AsyncGenerator<Batch> {
+  const { batches } = await executeSelect(select, session, environment, signal);
+  for await (const batch of batches) {
+    signal.throwIfAborted();
+    yield batch;
+  }
+  signal.throwIfAborted();
+}
+
+/** As `readBatches`, for a select that is generated in this file. */
+export function readGenerated(
+  select: SelectStatement,
+  { session, environment }: Reader,
+  signal: AbortSignal,
+): AsyncGenerator<Batch> {
+  return readBatches(
+    select,
+    { session: { ...session, dialect: GENERATED_DIALECT }, environment },
+    signal,
+  );
+}
+
+/** The time of the first row that the select of a continuous query reads. Its condition is the user's, and so is the dialect. */
+export function firstTime(
+  { branches: [branch] }: SelectStatement,
+  reader: Reader,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const [source] = branch?.from ?? [];
+  assert(branch !== undefined && source?.kind === 'table', 'a continuous query reads one table');
+  const select = oneCall({ name: 'first', column: '_c0' }, source, branch.where, branch);
+  return oneTime(readBatches(select, reader, signal));
+}
+
+/** The time of a table's last row up to `now`. Later rows are not results. */
+export function lastTime(
+  table: TableMeta,
+  now: number,
+  reader: Reader,
+  signal: AbortSignal,
+): Promise<number | undefined> {
+  const time = timeOf(table);
+  const select = selectFrom(table, `last(${time})`, `where ${time} <= ${ticksOfStored(now)}`);
+  return oneTime(readGenerated(select, reader, signal));
+}
+
+/** The select of these columns in a time range. Of a supertable it also returns `tbname`. */
+export function rowsBetween(
+  table: TableMeta,
+  columns: readonly { readonly name: string }[],
+  { from, end }: WindowRange,
+): SelectStatement {
+  const time = timeOf(table);
+  const names = columns.map(({ name }) => printName(name));
+  if (table.kind === 'stable') names.push('tbname');
+  const where = `where ${time} >= ${ticksOfStored(from)} and ${time} < ${ticksOfStored(end)}`;
+  return selectFrom(table, names.join(), where);
+}
+
+/** All subtables of a supertable with their values of these tags, a batch at a time. */
+export async function* readTags(
+  supertable: TableMeta,
+  tags: readonly { readonly name: string }[],
+  reader: Reader,
+  signal: AbortSignal,
+): AsyncGenerator<TaggedTable[]> {
+  const names = ['tbname', ...tags.map(({ name }) => printName(name))];
+  for await (const batch of readGenerated(selectFrom(supertable, names.join(), ''), reader, signal))
+    yield Array.from({ length: batch.rows }, (_, row) => tableAt(batch, 0, row));
+}
+
+function timeOf({ schema }: TableMeta): string {
+  return printName(schema.columns[0]!.name);
+}
+
+function selectFrom(table: TableMeta, items: string, where: string): SelectStatement {
+  const statement = parseStatement(`select ${items} from ${printTableName(table)} ${where}`);
+  assert(statement.kind === 'select', 'this is a select');
+  return statement;
+}

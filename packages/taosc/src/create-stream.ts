@@ -1,0 +1,113 @@
+/**
+ * `create table t as select …` and `create stream`: plans the select, so that what cannot run is refused now, and says the columns of `t`.
+ * The mnode, which does not plan, gets the same statement with these columns in it.
+ */
+import {
+  hasLength,
+  invalidOperation,
+  typeName,
+  type TaosError,
+  type TimeZone,
+} from '@tdnode/common';
+import type { AdminResult, Session } from '@tdnode/contracts';
+import { planStream, type PlanColumn } from '@tdnode/query';
+import { printStreamHead, tablesOf, type CreateStream } from '@tdnode/sql';
+import { endOffsets } from './feed/table-offsets.ts';
+import { planEnvironmentOf, type SelectEnvironment } from './select.ts';
+
+/** Longest select that is kept, bytes. */
+const SQL_BYTES_MAX = 16_384;
+
+/** Creates the query and its table; `text` is what the client wrote. Throws TaosError. */
+export async function createStream(
+  statement: CreateStream,
+  text: string,
+  session: Session & { readonly zone: TimeZone },
+  environment: SelectEnvironment,
+): Promise<AdminResult> {
+  const { mnode } = environment;
+  const complete = await completeStream(statement, text, session, environment);
+  if (statement.options?.fillsHistory !== false) return mnode.execute(complete, session);
+  // Without history, rows of earlier windows count if they are written from now on, which is before the first run.
+  const { db = session.db!, name } = tablesOf(statement.select)[0]!;
+  const [source] = await mnode.tables(db, [name]);
+  const offsets = source && (await endOffsets(source, environment));
+  const result = await mnode.execute(complete, session);
+  const [target] = await mnode.tables(statement.table.db ?? session.db!, [statement.table.name]);
+  if (offsets !== undefined && target !== undefined)
+    await mnode.feed.saveStream({
+      db,
+      uid: target.uid,
+      isFirst: true,
+      offsets,
+      completeBefore: NaN,
+    });
+  return result;
+}
+
+/** The statement for the mnode. */
+async function completeStream(
+  statement: CreateStream,
+  text: string,
+  session: Session & { readonly zone: TimeZone },
+  environment: SelectEnvironment,
+): Promise<string> {
+  const { select, table } = statement;
+  const sql = text.slice(select.start, select.end);
+  if (Buffer.byteLength(sql) > SQL_BYTES_MAX)
+    throw invalidOperation('sql too long', `the limit is ${SQL_BYTES_MAX} bytes`);
+  const planEnvironment = await planEnvironmentOf(select, session, environment);
+  const { columns, tags } = planStream(select, planEnvironment);
+  const db = await environment.mnode.database(table.db ?? session.db ?? '');
+  if (db !== undefined && db.options.precision !== planEnvironment.precision)
+    throw invalidOperation(
+      'databases of a continuous query have one precision',
+      `${db.name} has precision ${db.options.precision}, the source table has ${planEnvironment.precision}`,
+    );
+  const definitions = (statement.columns ?? columns.map(definitionOf)).map((column, i) =>
+    checked(column, columns[i]),
+  );
+  if (definitions.length < columns.length) throw differentColumns();
+  const tagDefinitions = (statement.tags ?? tags?.map(definitionOf))?.map((tag, i) =>
+    checked(tag, tags?.[i]),
+  );
+  if ((tagDefinitions?.length ?? 0) < (tags?.length ?? 0)) throw differentColumns();
+  const head = printStreamHead({ ...statement, columns: definitions, tags: tagDefinitions });
+  return `${head} as ${sql}`;
+}
+
+type Definition = NonNullable<CreateStream['columns']>[number];
+
+function definitionOf({
+  name,
+  type,
+  bytes,
+}: Pick<PlanColumn, 'name' | 'type' | 'bytes'>): Definition {
+  const span = { start: 0, end: 0 };
+  const length = hasLength(type) ? bytes : undefined;
+  return {
+    kind: 'columnDefinition',
+    name,
+    quoted: true,
+    type: typeName(type).toLowerCase(),
+    length,
+    ...span,
+  };
+}
+
+/** A definition that the client wrote must have the type of its result. */
+function checked(
+  definition: Definition,
+  result: Pick<PlanColumn, 'name' | 'type' | 'bytes'> | undefined,
+): Definition {
+  const wanted = result === undefined ? undefined : definitionOf(result);
+  if (wanted?.type !== definition.type) throw differentColumns();
+  return definition;
+}
+
+function differentColumns(): TaosError {
+  return invalidOperation(
+    'columns are not those of the results',
+    'expected the timestamp, then one column of the same type per result, and the tags of the source supertable',
+  );
+}

@@ -1,0 +1,80 @@
+/** What an engine serves: the calls of vnodes and images, and a few that stay within a dnode. Requests are cloned, not encoded. */
+import type { VgId } from '@tdnode/common';
+import {
+  implement,
+  isStream,
+  vnodeCalls,
+  type ImageService,
+  type MemberChange,
+  type QueryRequest,
+  type ResponseStream,
+  type Service,
+  type VnodeConfig,
+  type VnodeService,
+} from '@tdnode/contracts';
+import { packFragment, type PackedFragment } from '../packed-fragment.ts';
+
+type VnodeMethods = Service<typeof vnodeCalls>;
+type StreamMethod = {
+  [K in keyof VnodeMethods]: ReturnType<VnodeMethods[K]> extends ResponseStream ? K : never;
+}[keyof VnodeMethods];
+
+/** The calls with one response. */
+export interface EngineCalls extends Omit<VnodeMethods, StreamMethod>, ImageService {
+  create(request: { readonly config: VnodeConfig; readonly life: number }): Promise<void>;
+  alter(config: VnodeConfig): Promise<void>;
+  drop(request: { readonly vgId: VgId }): Promise<void>;
+  changeMembers(request: { readonly vgId: VgId; readonly change: MemberChange }): Promise<void>;
+  flushNow(request: { readonly vgId: VgId }): Promise<void>;
+  handOver(request: undefined): Promise<void>;
+  ping(request: undefined): Promise<void>;
+  close(request: undefined): Promise<void>;
+}
+
+export type EngineMethod = keyof EngineCalls;
+export type EngineRequest<K extends EngineMethod> = Parameters<EngineCalls[K]>[0];
+export type EngineResponse<K extends EngineMethod> = Awaited<ReturnType<EngineCalls[K]>>;
+
+/** A handler that returns no promise is answered before the engine takes its next message. */
+export type EngineHandlers<Methods extends EngineMethod = EngineMethod> = {
+  readonly [K in Methods]: (
+    request: EngineRequest<K>,
+  ) => EngineResponse<K> | Promise<EngineResponse<K>>;
+};
+
+/** A query as an engine receives it. */
+export interface PackedQuery extends Omit<QueryRequest, 'fragment'> {
+  readonly fragment: QueryRequest['fragment'] | PackedFragment;
+}
+
+/** The calls whose response is a stream. */
+export type EngineRead = {
+  [K in StreamMethod]: {
+    readonly method: K;
+    readonly request: K extends 'query' ? PackedQuery : Parameters<VnodeMethods[K]>[0];
+  };
+}[StreamMethod];
+
+/** The way to one engine. */
+export interface EngineChannel {
+  call<K extends EngineMethod>(method: K, request: EngineRequest<K>): Promise<EngineResponse<K>>;
+  read(read: EngineRead): ResponseStream;
+}
+
+/** The calls of vnodes, each sent to the engine that has its vgroup. */
+export function vnodeMethods(
+  channelOf: (vgId: VgId) => EngineChannel,
+): Omit<VnodeService, 'write'> {
+  return {
+    ...implement(vnodeCalls, (call, method) =>
+      isStream(call)
+        ? (request) => channelOf(request.vgId).read({ method, request } as EngineRead)
+        : (request) => channelOf(request.vgId).call(method as EngineMethod, request),
+    ),
+    query: (request) =>
+      channelOf(request.vgId).read({
+        method: 'query',
+        request: { ...request, fragment: packFragment(request.fragment) },
+      }),
+  };
+}
