@@ -16,8 +16,13 @@ export class OwnServer {
     mkdirSync(home);
     const own = `fqdn localhost\nserverPort ${port}\ndataDir ${home}/data\nlogDir ${home}/log\nmonitor 0\n`;
     writeFileSync(path.join(home, 'taos.cfg'), own + settings);
+    this.home = home;
+    this.start();
+  }
+
+  start() {
     const taosd = path.join(this.root, 'packages/taosd/bin/taosd');
-    this.process = spawn(taosd, ['-c', home], { stdio: ['ignore', 'ignore', 'inherit'] });
+    this.process = spawn(taosd, ['-c', this.home], { stdio: ['ignore', 'ignore', 'inherit'] });
     this.exited = once(this.process, 'exit');
   }
 
@@ -38,8 +43,8 @@ export class OwnServer {
     return this.server.send({ path: '/rest/sql', body });
   }
 
-  async stop() {
-    this.process.kill();
+  async stop(signal = 'SIGTERM') {
+    this.process.kill(signal);
     await this.exited;
   }
 }
