@@ -1,3 +1,5 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
 /** Tests run from source: each package's `exports` names its `source` first. Real threads and processes run on `dist`. */
@@ -42,42 +44,62 @@ const LONG = [
   'websocket/src/bind-message',
 ].map((name) => `packages/${name}.test.ts`);
 
+/** Unit tests that replace a module. All others share their process and its modules, which halves their time. */
+const MOCKING = readdirSync(`${import.meta.dirname}/packages`)
+  .flatMap((name) =>
+    readdirSync(`${import.meta.dirname}/packages/${name}/src`, {
+      recursive: true,
+      encoding: 'utf8',
+    }).map((file) => `packages/${name}/src/${file}`),
+  )
+  .filter(
+    (file) =>
+      file.endsWith('.test.ts') &&
+      /\bvi\.(?:doMock|mock)\(/u.test(readFileSync(`${import.meta.dirname}/${file}`, 'utf8')),
+  );
+
 /** The end-to-end tests of `npm test`. They need no privileges and no other program. */
 const SMOKE = ofTaosd('smoke statements doors points websocket shell-door');
 
-/** End-to-end tests that watch timeouts, latency or memory, and so need the machine to themselves. */
-const SERIAL = ofTaosd(
-  `arbitrator clocks election-timeout failover host-scripts model neighbours netlab-cluster pauses rude-clients
-  tutorials two-hosts`,
-);
+/** Tests of development tools, which only `npm run test:full` runs. */
+const TOOLS = ofTaosd('bench');
 
 // The limits end what hangs; a busy machine may take minutes for half a minute's work.
-const inProcess = { testTimeout: 300_000 };
-const endToEnd = { testTimeout: 600_000, hookTimeout: 120_000 };
+const inProcess = { testTimeout: 300_000, isolate: false };
+const endToEnd = {
+  testTimeout: 600_000,
+  hookTimeout: 900_000,
+  setupFiles: ['packages/taosd/test/keep-failed-logs.ts'],
+  globalSetup: ['packages/taosd/test/start-shared-server.ts'],
+};
 
 export default defineConfig({
   plugins: [consoleModules],
   ssr: { resolve: resolveFromSource },
   resolve: resolveFromSource,
   test: {
-    maxWorkers: '100%',
-    // A server writes its log in the background, so tests poll for a line.
+    // One more than there are cores, because end-to-end tests spend a third of their time waiting for timers.
+    maxWorkers: availableParallelism() + 1,
+    coverage: {
+      include: ['packages/*/src/**/*.ts'],
+      exclude: ['packages/{sim,testkit}/**', '**/{testing,fixtures}/**', '**/*.bench.ts'],
+      reporter: ['text-summary', 'html'],
+    },
     expect: { poll: { timeout: 30_000 } },
     // scripts/test.mjs says which projects make up which tier.
     projects: [
-      { name: 'unit', include: [UNIT], exclude: LONG, ...inProcess },
+      { name: 'unit', include: [UNIT], exclude: [...LONG, ...MOCKING], ...inProcess },
+      { name: 'mocking', include: MOCKING, ...inProcess, isolate: true },
       { name: 'long', include: LONG, ...inProcess },
       { name: 'smoke', include: SMOKE, ...endToEnd },
-      { name: 'e2e', include: [END_TO_END], exclude: [...SMOKE, ...SERIAL], ...endToEnd },
-      { name: 'serial', include: SERIAL, fileParallelism: false, ...endToEnd },
+      { name: 'e2e', include: [END_TO_END], exclude: [...SMOKE, ...TOOLS], ...endToEnd },
+      { name: 'tools', include: TOOLS, ...endToEnd },
       {
         // Real client programs, which come from the registries.
         name: 'clients',
         include: ['packages/*/clients/**/*.test.ts'],
-        globalSetup: ['packages/taosd/clients/downloads.ts'],
-        fileParallelism: false,
-        testTimeout: 300_000,
-        hookTimeout: 600_000,
+        ...endToEnd,
+        globalSetup: [...endToEnd.globalSetup, 'packages/taosd/clients/downloads.ts'],
       },
     ].map((test) => ({ extends: true as const, test })),
   },

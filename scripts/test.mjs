@@ -1,9 +1,10 @@
 #!/usr/bin/env node
-// Builds, then runs a tier of tests. Ends with the slowest files and a line of counts.
+// Builds, then runs the tiers of tests that its arguments name. Ends with the slowest files and a line of counts.
 //
 //   quick     `npm test`: lint, format, unit tests, smoke tests with real processes
-//   extended  `npm run test:extended`: long searches and all end-to-end tests
-//   full      `npm run test:full`: both, with more seeds and rows
+//   extended  `npm run test:extended`: long searches and the other end-to-end tests
+//   clients   `npm run test:clients`: real connectors and agents
+//   full      `npm run test:full`: quick and extended, with more seeds, rows and variants
 //
 // With TDNODE_SKIP_NOTHING=1, a test that this machine cannot run is a failure.
 import { spawnSync } from 'node:child_process';
@@ -11,33 +12,34 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+const QUICK = ['unit', 'mocking', 'smoke'];
+const EXTENDED = ['long', 'e2e'];
 const TIERS = {
-  quick: { isLinted: true, projects: ['unit', 'smoke'] },
-  extended: { isLinted: false, projects: ['long', 'smoke', 'e2e', 'serial'] },
-  full: { isLinted: true, projects: ['unit', 'long', 'smoke', 'e2e', 'serial'] },
+  quick: QUICK,
+  extended: EXTENDED,
+  clients: ['clients'],
+  full: [...QUICK, ...EXTENDED, 'tools'],
 };
 const SLOWEST_FILES = 10;
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '..');
 process.chdir(root);
-const tierName = process.argv[2] ?? 'quick';
-const tier = TIERS[tierName];
-if (tier === undefined) {
-  console.error(`unknown tier ${tierName}: choose ${Object.keys(TIERS).join(', ')}`);
+const tiers = process.argv.slice(2);
+if (tiers.length === 0 || tiers.some((tier) => !Object.hasOwn(TIERS, tier))) {
+  console.error(`choose tiers among ${Object.keys(TIERS).join(', ')}`);
   process.exit(2);
 }
+const isFull = tiers.includes('full');
 const report = '.test-report.json';
-const bin = (name) => path.join('node_modules', '.bin', name);
-const checks = [
-  ['lint', bin('oxlint'), ['--type-aware', '--deny-warnings']],
-  ['format', bin('oxfmt'), ['--check', 'packages', 'scripts']],
-];
-const projects = tier.projects.map((name) => `--project=${name}`);
+
+const projects = tiers.flatMap((tier) => TIERS[tier]).map((name) => `--project=${name}`);
 const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
 const steps = [
   ['build and type check', 'npm', ['run', '--silent', 'build']],
-  ...(tier.isLinted ? checks : []),
-  ['tests', bin('vitest'), ['run', ...projects, ...reporters]],
+  ...(isFull || tiers.includes('quick')
+    ? [['lint and format', 'npm', ['run', '--silent', 'lint']]]
+    : []),
+  ['tests', 'node_modules/.bin/vitest', ['run', ...projects, ...reporters]],
 ];
 
 /** Prints what the report says; returns its counts. */
@@ -62,7 +64,7 @@ for (const step of steps) {
   const [name, command, args] = step;
   const started = Date.now();
   console.log(`\n== ${name}`);
-  const env = { ...process.env, TDNODE_FULL: tierName === 'full' ? '1' : '' };
+  const env = { ...process.env, TDNODE_FULL: isFull ? '1' : '' };
   const { status } = spawnSync(command, args, { stdio: 'inherit', env });
   const seconds = ((Date.now() - started) / 1000).toFixed(1);
   console.log(`== ${name}: ${status === 0 ? 'ok' : 'FAILED'} in ${seconds} s`);

@@ -4,6 +4,7 @@ import { userInfo } from 'node:os';
 import { afterAll, beforeAll, test } from 'vitest';
 import { startTaosd, type Taosd } from '../test/harness.ts';
 import { reservePorts, type PortBlock } from '../test/ports.ts';
+import { until } from '../test/wait.ts';
 import { blocksOf } from './pages.ts';
 import {
   answering,
@@ -122,11 +123,7 @@ test("Node-RED runs its page's flow", async () => {
   const words = [main, '--userDir', dir, '--port', String(port), file];
   const nodeRed = start(process.execPath, words);
   const inject = `http://127.0.0.1:${port}/inject/a1`;
-  await answering(inject, nodeRed);
-  const click = setInterval(() => void fetch(inject, { method: 'POST' }), 500); // 404 until the flow runs
-  try {
-    await stored(taosd, 'select temperature from home.room', nodeRed);
-  } finally {
-    clearInterval(click);
-  }
+  await answering(`http://127.0.0.1:${port}/`, nodeRed);
+  await until(async () => (await fetch(inject, { method: 'POST' })).ok); // 404 until the flow runs
+  await stored(taosd, 'select temperature from home.room', nodeRed);
 });

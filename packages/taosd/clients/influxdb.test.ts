@@ -1,13 +1,7 @@
 /** InfluxDB itself beside TDnode: its shell, its subscriptions, and the same questions asked of both. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from '../test/harness.ts';
+import { expect, test } from 'vitest';
+import { taosd } from '../test/shared-server.ts';
 import { answering, folder, freePort, outputOf, program, start, stored } from './program.ts';
-
-let taosd: Taosd;
-beforeAll(async () => {
-  taosd = await startTaosd();
-});
-afterAll(() => taosd.dispose());
 
 /** InfluxDB's shell, with the words that its manual begins with. */
 function shell(port: number, words: string, ...more: string[]): Promise<string> {

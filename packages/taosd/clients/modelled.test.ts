@@ -1,15 +1,9 @@
 /** Clients that are not run: requests modelled on theirs, with the settings of their pages. None is captured traffic. */
 import { gzipSync } from 'node:zlib';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from '../test/harness.ts';
+import { expect, test } from 'vitest';
+import { taosd } from '../test/shared-server.ts';
 import { blocksOf } from './pages.ts';
 import { stored } from './program.ts';
-
-let taosd: Taosd;
-beforeAll(async () => {
-  taosd = await startTaosd();
-});
-afterAll(() => taosd.dispose());
 
 function settings(page: string, language: string): string {
   return blocksOf(page, [language], taosd.port + 11)[0]!.code;

@@ -4,8 +4,9 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { expect, inject, onTestFinished } from 'vitest';
-import type { Taosd } from '../test/harness.ts';
+import { isAnswering, type Server } from '../test/harness.ts';
 import { reservePorts } from '../test/ports.ts';
+import { until } from '../test/wait.ts';
 import { debianIn } from './downloads.ts';
 
 const execute = promisify(execFile);
@@ -71,28 +72,15 @@ export async function freePort(): Promise<number> {
   return ports.port;
 }
 
-/** Resolves when an address answers. */
+/** Resolves when a GET of `url` succeeds. */
 export async function answering(url: string, { output }: Program): Promise<void> {
-  const ask = (): Promise<boolean> =>
-    fetch(url).then(
-      () => true,
-      () => false,
-    );
-  await expect
-    .poll(ask, { timeout: 60_000, interval: 100 })
-    .toBe(true)
-    .catch((error: unknown) => {
-      throw new Error(output(), { cause: error });
-    });
+  await until(async () => expect(await isAnswering(url), output()).toBe(true));
 }
 
 /** Resolves when the first value of a statement's answer is there and not 0. */
-export async function stored(taosd: Taosd, sql: string, sender?: Program): Promise<void> {
-  const ask = async (): Promise<unknown> => (await taosd.sql(sql)).data?.[0]?.[0];
-  await expect
-    .poll(ask, { timeout: 60_000, interval: 100 })
-    .toBeTruthy()
-    .catch((error: unknown) => {
-      throw new Error(`${sql}: ${sender?.output() ?? ''}`, { cause: error });
-    });
+export async function stored(server: Server, sql: string, sender?: Program): Promise<void> {
+  await until(async () => {
+    const { data } = await server.sql(sql);
+    expect(data?.[0]?.[0], `${sql}: ${sender?.output() ?? ''}`).toBeTruthy();
+  });
 }

@@ -1,16 +1,10 @@
 /** Prometheus and its relatives, as Debian and npm have them. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from '../test/harness.ts';
+import { expect, test } from 'vitest';
+import { taosd } from '../test/shared-server.ts';
 import { blocksOf } from './pages.ts';
 import { answering, folder, freePort, outputOfModule, program, start, stored } from './program.ts';
-
-let taosd: Taosd;
-beforeAll(async () => {
-  taosd = await startTaosd();
-});
-afterAll(() => taosd.dispose());
 
 test('Prometheus scrapes, writes and reads back what others have written', async () => {
   const [config] = blocksOf('prometheus', ['yaml'], taosd.port + 11);

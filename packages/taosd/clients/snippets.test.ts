@@ -1,16 +1,10 @@
 /** The snippets of docs/connect, run as a reader would, with the real packages: they print what their page says. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from '../test/harness.ts';
+import { expect, test } from 'vitest';
+import { taosd } from '../test/shared-server.ts';
 import { blocksOf, type Snippet } from './pages.ts';
 import { folder, outputOf } from './program.ts';
-
-let taosd: Taosd;
-beforeAll(async () => {
-  taosd = await startTaosd();
-});
-afterAll(() => taosd.dispose());
 
 /** File name and command, by language. */
 const runners: Readonly<Record<string, readonly [file: string, program: string]>> = {

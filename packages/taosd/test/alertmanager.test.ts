@@ -6,9 +6,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { sql } from './cluster-harness.ts';
-import { skipUnless, startTaosd } from './harness.ts';
+import { isAnswering, skipUnless, startTaosd } from './harness.ts';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
 import { reservePorts } from './ports.ts';
+import { until } from './wait.ts';
 
 const PROGRAM = 'prometheus-alertmanager';
 const hasAlertmanager = spawnSync(PROGRAM, ['--version']).status === 0;
@@ -38,7 +39,7 @@ async function startAlertmanager(receiver: MockWebhook): Promise<string> {
     rmSync(dir, { recursive: true, force: true });
   });
   const url = `http://127.0.0.1:${ports.port}`;
-  await expect.poll(async () => (await fetch(`${url}/-/ready`)).text()).toContain('OK');
+  await until(() => isAnswering(`${url}/-/ready`));
   return url;
 }
 
@@ -64,23 +65,23 @@ test('Alertmanager gets a firing alert, its repetitions and its end', async (con
     `create alert hot every 1s labels (severity 'page') annotations (summary 'too hot')
      as select last(v) from d.meters group by tbname, \`site name\` having last(v) > 100`,
   );
-  await expect.poll(() => routed.eventsOf('hot')).toEqual(['firing d1']);
+  await until(() => expect(routed.eventsOf('hot')).toEqual(['firing d1']));
   const [first] = await active();
   expect(first).toMatchObject({
     labels: { alertname: 'hot', severity: 'page', site_name: '北京', tbname: 'd1' },
     annotations: { summary: 'too hot', last_v: '100.1' },
     status: { state: 'active' },
   });
-  await expect
-    .poll(async () => Date.parse((await active())[0]!.endsAt))
-    .toBeGreaterThan(Date.parse(first!.endsAt));
+  await until(async () =>
+    expect(Date.parse((await active())[0]!.endsAt)).toBeGreaterThan(Date.parse(first!.endsAt)),
+  );
 
   await sql(dnode, 'insert into d.d1 values (now, 20)');
-  await expect.poll(() => routed.eventsOf('hot')).toEqual(['firing d1', 'resolved d1']);
+  await until(() => expect(routed.eventsOf('hot')).toEqual(['firing d1', 'resolved d1']));
   expect(await active()).toEqual([]);
 
   // A webhook gets from TDnode what it would get from Alertmanager, fingerprints included.
-  await expect.poll(() => direct.requests).toHaveLength(2);
+  await until(() => expect(direct.requests).toHaveLength(2));
   const comparable = ({ requests }: MockWebhook): unknown[] =>
     requests.map(({ body }) => ({
       ...body,

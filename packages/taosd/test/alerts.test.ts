@@ -3,7 +3,9 @@ import { mkdtempSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, endPoint, refusal, sql } from './cluster-harness.ts';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
+import { until } from './wait.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 
@@ -41,7 +43,7 @@ function statesOf(dnode: Taosd, rule: string): Promise<Row[]> {
 /** Resolves when an evaluation that began after this call has ended. */
 async function evaluatedAgain(dnode: Taosd, rule: string): Promise<void> {
   const text = `select count(*) from information_schema.ins_alerts where alert_name = '${rule}' and last_evaluation > ${Date.now()}`;
-  await expect.poll(async () => (await dnode.sql(text)).data).toEqual([[1]]);
+  await until(async () => expect((await dnode.sql(text)).data).toEqual([[1]]));
 }
 
 async function sqlAs(dnode: Taosd, user: string, body: string): Promise<SqlAnswer> {
@@ -82,21 +84,25 @@ describe('one dnode', () => {
     const clauses = `labels (severity 'page') annotations (summary 'too hot') notify dead, chat`;
     await sql(dnode, `create alert hot every 1s for 2s ${clauses} as ${hot('basic')}`);
     await sql(dnode, `create alert slow every 1s for 1h notify chat as ${hot('basic')}`);
-    await expect
-      .poll(() => ruleOf(dnode, 'hot'))
-      .toMatchObject({
+    await until(async () =>
+      expect(await ruleOf(dnode, 'hot')).toMatchObject({
         status: 'ok',
         db_name: 'basic',
         user: 'root',
         interval_ms: 1000,
         for_ms: 2000,
         targets: 'dead,chat',
-      });
+      }),
+    );
     await sql(dnode, 'insert into basic.d1 values (now, 120) basic.d2 values (now, 20)');
-    await expect
-      .poll(() => ruleOf(dnode, 'slow'))
-      .toMatchObject({ status: 'pending', pending: 1, firing: 0 });
-    await expect.poll(() => chat.eventsOf('hot')).toEqual(['firing d1']);
+    await until(async () =>
+      expect(await ruleOf(dnode, 'slow')).toMatchObject({
+        status: 'pending',
+        pending: 1,
+        firing: 0,
+      }),
+    );
+    await until(() => expect(chat.eventsOf('hot')).toEqual(['firing d1']));
     const [firing] = chat.alertsOf('hot');
     expect(firing!.labels).toEqual({ alertname: 'hot', severity: 'page', tbname: 'd1', rack: '1' });
     expect(firing!.annotations).toEqual({ summary: 'too hot', v: '120' });
@@ -111,14 +117,14 @@ describe('one dnode', () => {
     );
 
     await sql(dnode, 'insert into basic.d1 values (now, 130)');
-    await expect
-      .poll(() => statesOf(dnode, 'hot'))
-      .toMatchObject([{ state: 'firing', value: '{"v":130}' }]);
+    await until(async () =>
+      expect(await statesOf(dnode, 'hot')).toMatchObject([{ state: 'firing', value: '{"v":130}' }]),
+    );
     await sql(dnode, 'insert into basic.d1 values (now + 1s, 10)');
-    await expect.poll(() => chat.eventsOf('hot')).toEqual(['firing d1', 'resolved d1']);
-    await expect.poll(() => ruleOf(dnode, 'slow')).toMatchObject({ status: 'ok' });
+    await until(() => expect(chat.eventsOf('hot')).toEqual(['firing d1', 'resolved d1']));
+    await until(async () => expect(await ruleOf(dnode, 'slow')).toMatchObject({ status: 'ok' }));
     expect(chat.eventsOf('slow')).toEqual([]);
-    await expect.poll(() => dnode.logTail(1000)).toMatch(/user root at .*create alert hot/);
+    await waitForLog(dnode, /user root at .*create alert hot/);
   });
 
   test.each(['ms', 'us', 'ns'])('no data finds old and empty tables, in %s', async (unit) => {
@@ -136,7 +142,7 @@ describe('one dnode', () => {
       dnode,
       `create alert ${db} every 1s notify chat as no data from ${db}.meters where (rack < 3) or (site is null) for 1h`,
     );
-    await expect.poll(() => chat.eventsOf(db).toSorted()).toEqual(['firing d2', 'firing d3']);
+    await until(() => expect(chat.eventsOf(db).toSorted()).toEqual(['firing d2', 'firing d3']));
     const states = (await statesOf(dnode, db)).map((row) =>
       [row['labels'], row['value']].join(' '),
     );
@@ -147,7 +153,7 @@ describe('one dnode', () => {
       `{"alertname":"${db}","rack":"3","tbname":"d3"} {"last_seen":null}`,
     ]);
     await sql(dnode, `insert into ${db}.d3 values (now, null)`);
-    await expect.poll(() => chat.eventsOf(db).slice(2)).toEqual(['resolved d3']);
+    await until(() => expect(chat.eventsOf(db).slice(2)).toEqual(['resolved d3']));
   });
 
   test('no data of one table fires as time passes', async () => {
@@ -158,7 +164,7 @@ describe('one dnode', () => {
       dnode,
       'create alert single every 1s notify chat as no data from alerts.alert for 2s',
     );
-    await expect.poll(() => chat.eventsOf('single')).toEqual(['firing alert']);
+    await until(() => expect(chat.eventsOf('single')).toEqual(['firing alert']));
   });
 
   test.each([
@@ -184,7 +190,7 @@ describe('one dnode', () => {
   ])('the labels and values of %s', async (query, labels, values) => {
     const alertname = `labels_${query.replaceAll(/\W/g, '')}`;
     await sql(dnode, `create alert ${alertname} every 1h for 1h as ${query}`);
-    await expect.poll(() => statesOf(dnode, alertname)).toHaveLength(1);
+    await until(async () => expect(await statesOf(dnode, alertname)).toHaveLength(1));
     const [state] = await statesOf(dnode, alertname);
     expect(JSON.parse(String(state!['labels']))).toEqual({ alertname, ...labels });
     expect(JSON.parse(String(state!['value']))).toEqual(values);
@@ -214,21 +220,21 @@ describe('one dnode', () => {
     await sql(dnode, `create alert ${create}`);
     await sql(dnode, `create alert if not exists ${create}`);
     expect(await refusal(dnode, `create alert ${create}`)).toContain('alert already exists');
-    await expect.poll(() => chat.eventsOf('bad')).toEqual(['firing d1']);
+    await until(() => expect(chat.eventsOf('bad')).toEqual(['firing d1']));
     await sql(dnode, 'insert into bad.d1 values (now, 2)');
     const failing = (cause: string): Row => ({
       status: 'failing',
       firing: 1,
       last_error: expect.stringContaining(cause),
     });
-    await expect
-      .poll(() => ruleOf(dnode, 'bad'))
-      .toMatchObject(failing('several rows have the labels'));
+    await until(async () =>
+      expect(await ruleOf(dnode, 'bad')).toMatchObject(failing('several rows have the labels')),
+    );
     await sql(dnode, 'alter stable bad.meters drop tag site');
-    await expect.poll(() => ruleOf(dnode, 'bad')).toMatchObject(failing('site'));
+    await until(async () => expect(await ruleOf(dnode, 'bad')).toMatchObject(failing('site')));
     expect(chat.eventsOf('bad')).toEqual(['firing d1']);
     await sql(dnode, 'drop alert bad');
-    await expect.poll(() => chat.eventsOf('bad')).toEqual(['firing d1', 'resolved d1']);
+    await until(() => expect(chat.eventsOf('bad')).toEqual(['firing d1', 'resolved d1']));
     await sql(dnode, 'drop alert if exists bad');
     expect(await refusal(dnode, 'drop alert bad')).toContain('there is no alert bad');
   });
@@ -239,24 +245,23 @@ describe('one dnode', () => {
     await sql(dnode, 'insert into retry.d1 values (now - 1m, 120)');
     await sql(dnode, `create alert retry every 1s notify flaky as ${hot('retry')}`);
     const dropped = 'tdnode_alert_notifications_dropped_total{target="flaky"}';
-    await expect.poll(() => metricsOf(dnode)).toContain(`${dropped} 1`);
+    await until(async () => expect(await metricsOf(dnode)).toContain(`${dropped} 1`));
     expect(await ruleOf(dnode, 'retry')).toMatchObject({
       status: 'firing',
       last_error: 'target flaky: the response has HTTP status 503',
     });
     flaky.status = 307;
     await sql(dnode, 'insert into retry.d2 values (now, 120)');
-    await expect.poll(() => metricsOf(dnode)).toContain(`${dropped} 2`);
+    await until(async () => expect(await metricsOf(dnode)).toContain(`${dropped} 2`));
     flaky.status = 200;
     await sql(dnode, 'insert into retry.d1 values (now, 1)');
-    await expect.poll(() => flaky.eventsOf('retry')).toEqual(['resolved d1']);
-    await expect.poll(() => ruleOf(dnode, 'retry')).toMatchObject({ last_error: '' });
+    await until(() => expect(flaky.eventsOf('retry')).toEqual(['resolved d1']));
+    await until(async () => expect(await ruleOf(dnode, 'retry')).toMatchObject({ last_error: '' }));
     expect(flaky.requests.map(({ status }) => status)).toEqual([503, 503, 307, 200]);
-    await expect
-      .poll(() => dnode.logTail(1000))
-      .toContain('dropped 1 notifications of retry after 2 attempts');
+    await waitForLog(dnode, 'dropped 1 notifications of retry after 2 attempts');
     const variables = JSON.stringify(await sql(dnode, 'show variables'));
-    expect(variables + dnode.logTail(10_000) + dnode.output).not.toContain('s3cret');
+    expect(variables + (await dnode.finalLog()) + dnode.output).not.toContain('s3cret');
+    await dnode.start();
   });
 
   test('a rule needs the rights of its creator, now and later', async () => {
@@ -273,7 +278,9 @@ describe('one dnode', () => {
     const create = 'create alert owned every 1s for 1h as no data from owned.meters for 1m';
     for (const user of ['bob', 'cy']) expect((await sqlAs(dnode, user, create)).code).toBe(771);
     expect((await sqlAs(dnode, 'ann', create)).status).toBe('succ');
-    await expect.poll(() => ruleOf(dnode, 'owned')).toMatchObject({ user: 'ann', pending: 2 });
+    await until(async () =>
+      expect(await ruleOf(dnode, 'owned')).toMatchObject({ user: 'ann', pending: 2 }),
+    );
     expect((await sqlAs(dnode, 'bob', 'drop alert owned')).code).toBe(771);
     expect((await sqlAs(dnode, 'bob', 'show alerts')).rows).toBe(1);
     expect(
@@ -282,25 +289,30 @@ describe('one dnode', () => {
     for (const text of ['show alerts', 'show alert states'])
       expect((await sqlAs(dnode, 'cy', text)).data!.map(([name]) => name)).not.toContain('owned');
     await sql(dnode, 'revoke read on owned.* from ann');
-    await expect
-      .poll(() => ruleOf(dnode, 'owned'))
-      .toMatchObject({ status: 'failing', pending: 2 });
+    await until(async () =>
+      expect(await ruleOf(dnode, 'owned')).toMatchObject({ status: 'failing', pending: 2 }),
+    );
     await sql(dnode, 'grant read on owned.* to ann');
-    await expect.poll(() => ruleOf(dnode, 'owned')).toMatchObject({ status: 'pending' });
+    await until(async () =>
+      expect(await ruleOf(dnode, 'owned')).toMatchObject({ status: 'pending' }),
+    );
     await sql(dnode, 'drop user ann');
-    await expect
-      .poll(() => ruleOf(dnode, 'owned'))
-      .toMatchObject({ status: 'failing', last_error: expect.stringContaining('no user ann') });
+    await until(async () =>
+      expect(await ruleOf(dnode, 'owned')).toMatchObject({
+        status: 'failing',
+        last_error: expect.stringContaining('no user ann'),
+      }),
+    );
   });
 
   test('series survive a restart, and rules follow their database through drop, undrop and restore', async () => {
     await createMeters(dnode, 'kept');
     await sql(dnode, 'insert into kept.d1 values (now, 120)');
     await sql(dnode, `create alert kept every 1s notify chat as ${hot('kept')}`);
-    await expect.poll(() => chat.eventsOf('kept')).toEqual(['firing d1']);
-    await expect
-      .poll(() => metricsOf(dnode))
-      .toContain('tdnode_alert_queue_bytes{target="chat"} 0');
+    await until(() => expect(chat.eventsOf('kept')).toEqual(['firing d1']));
+    await until(async () =>
+      expect(await metricsOf(dnode)).toContain('tdnode_alert_queue_bytes{target="chat"} 0'),
+    );
     const before = await statesOf(dnode, 'kept');
     expect(await dnode.stop()).toBe(0);
     await dnode.start();
@@ -311,11 +323,11 @@ describe('one dnode', () => {
     for (const text of ['undrop database kept', 'restore database kept']) {
       await sql(dnode, 'drop database kept');
       events.push('resolved d1');
-      await expect.poll(() => chat.eventsOf('kept')).toEqual(events);
+      await until(() => expect(chat.eventsOf('kept')).toEqual(events));
       expect(await ruleOf(dnode, 'kept')).toBeUndefined();
       await sql(dnode, text);
       events.push('firing d1');
-      await expect.poll(() => chat.eventsOf('kept')).toEqual(events);
+      await until(() => expect(chat.eventsOf('kept')).toEqual(events));
     }
     const copy = await sql(dnode, 'restore database kept as other');
     expect(JSON.stringify(copy)).toContain('alert kept is left out');
@@ -330,7 +342,7 @@ test('a new mnode leader continues the series and delivers what the old one coul
   for (let i = 0; i < 3; i++) await cluster.join();
   const roles = async (): Promise<unknown[]> =>
     (await sql(cluster.first, 'show mnodes')).map((row) => row[2]).toSorted();
-  await expect.poll(roles).toEqual(['master', 'slave', 'slave']);
+  await until(async () => expect(await roles()).toEqual(['master', 'slave', 'slave']));
   const [, leaderEndPoint] = (await sql(cluster.first, 'show mnodes')).find(
     (row) => row[2] === 'master',
   )!;
@@ -343,10 +355,12 @@ test('a new mnode leader continues the series and delivers what the old one coul
   );
   await sql(other, `create alert hot every 1s as ${hot('d')}`);
   await sql(other, `create alert slow every 1s for 1h as ${hot('d')}`);
-  await expect.poll(() => chat.eventsOf('hot').toSorted()).toEqual(['firing d1', 'firing d3']);
-  await expect
-    .poll(async () => (await Promise.all(cluster.dnodes.map(metricsOf))).flat())
-    .toContain('tdnode_alert_queue_bytes{target="chat"} 0');
+  await until(() => expect(chat.eventsOf('hot').toSorted()).toEqual(['firing d1', 'firing d3']));
+  await until(async () =>
+    expect((await Promise.all(cluster.dnodes.map(metricsOf))).flat()).toContain(
+      'tdnode_alert_queue_bytes{target="chat"} 0',
+    ),
+  );
 
   chat.status = 503;
   await sql(other, 'insert into d.d1 values (now, 1) d.d2 values (now, 120)');
@@ -363,13 +377,19 @@ test('a new mnode leader continues the series and delivers what the old one coul
 
   // A request that was under way at the kill may arrive twice.
   const later = (): Set<string> => new Set(chat.eventsOf('hot').slice(2));
-  await expect.poll(later).toEqual(new Set(['firing d2', 'resolved d1']));
-  await expect
-    .poll(() => ruleOf(other, 'hot'))
-    .toMatchObject({ status: 'firing', last_evaluation: expect.any(String) });
-  await expect
-    .poll(() => ruleOf(other, 'slow'))
-    .toMatchObject({ status: 'pending', last_evaluation: expect.any(String) });
+  await until(() => expect(later()).toEqual(new Set(['firing d2', 'resolved d1'])));
+  await until(async () =>
+    expect(await ruleOf(other, 'hot')).toMatchObject({
+      status: 'firing',
+      last_evaluation: expect.any(String),
+    }),
+  );
+  await until(async () =>
+    expect(await ruleOf(other, 'slow')).toMatchObject({
+      status: 'pending',
+      last_evaluation: expect.any(String),
+    }),
+  );
   expect(await states()).toEqual(before);
   expect(later().size).toBe(2);
 });

@@ -8,21 +8,13 @@ import type { ChildProcess } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test, type TestContext } from 'vitest';
-import {
-  Load,
-  areInSync,
-  byRole,
-  expectEqualLogs,
-  isServing,
-  sql,
-  until,
-  untilInSync,
-} from './failover-load.ts';
+import { sql } from './cluster-harness.ts';
+import { Load, byRole, expectEqualLogs, found, rowsOrNone, untilInSync } from './failover-load.ts';
 import { skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
+import { until } from './wait.ts';
 
 const WHY = 'network namespaces need root and iproute2';
-const MUST_RUN = process.env['TDNODE_SKIP_NOTHING'] === '1';
 const NOT_SYNCED = 0x0511;
 const here = path.dirname(fileURLToPath(import.meta.url));
 const program = path.resolve(here, '../../tarbitrator/bin/tarbitrator.mjs');
@@ -33,11 +25,11 @@ afterAll(() => lab?.dispose());
 
 /** The laboratory with its cluster, made by the first test that needs it; all up, all replicas in sync. */
 async function cluster(context: TestContext): Promise<readonly [LabHost, LabHost]> {
-  skipUnless(context, hasLab || MUST_RUN, WHY);
+  skipUnless(context, hasLab, WHY);
   if (lab === undefined) {
     lab = new Lab('arb', 3, { arbitrator: 'hadoop3:6042' });
     launchArbitrator();
-    await found(lab.hosts.slice(0, 2));
+    await createCluster(lab.hosts.slice(0, 2));
   }
   lab.run('heal');
   const hosts = lab.hosts.slice(0, 2) as [LabHost, LabHost];
@@ -55,7 +47,7 @@ async function cluster(context: TestContext): Promise<readonly [LabHost, LabHost
 function launchArbitrator(): void {
   const host = lab!.hosts[2]!;
   const folder = path.dirname(host.dataDir);
-  const words = ['-g', `${folder}/log`, '-D', `${folder}/votes`, '-c', `${folder}/cfg`];
+  const words = ['-g', host.logDir, '-D', `${folder}/votes`, '-c', `${folder}/cfg`];
   arbitrator = host.start(program, ...words);
 }
 
@@ -68,12 +60,9 @@ async function killArbitrator(): Promise<void> {
 }
 
 /** Two databases: `d` answers when the master has a row, `safe` when both have it. */
-async function found([first, second]: readonly LabHost[]): Promise<void> {
-  first!.launch();
-  second!.launch();
-  await until('the first host serves', async () => isServing(first!));
-  await sql(first!, `create dnode '${second!.name}:6030'`);
-  await until('both mnodes follow', async () => areInSync(await sql(first!, 'show mnodes'), 2, 2));
+async function createCluster(hosts: readonly LabHost[]): Promise<void> {
+  const [first] = hosts;
+  await found(hosts);
   for (const [db, quorum] of [
     ['d', 1],
     ['safe', 2],
@@ -84,8 +73,8 @@ async function found([first, second]: readonly LabHost[]): Promise<void> {
 }
 
 async function untilArbitrator(host: LabHost, status: string): Promise<void> {
-  await until(`${host.name} calls the arbitrator ${status}`, async () => {
-    const rows = await sql(host, 'show dnodes');
+  await until(async () => {
+    const rows = await rowsOrNone(host, 'show dnodes');
     return rows.some((row) => row[1] === 'hadoop3:6042' && row[4] === status && row[5] === 'arb');
   });
 }
@@ -106,10 +95,7 @@ for (const [db, quorum] of [
       await load.goesOn();
     } else {
       // Nobody but it has the rows now: it answers reads, and refuses writes.
-      await until(
-        'reads go on',
-        async () => (await sql(slave, `select * from ${db}.killed`)).length > 0,
-      );
+      await until(async () => (await rowsOrNone(slave, `select * from ${db}.killed`)).length > 0);
       const refused = await slave.sql(`insert into ${db}.begin values (now, 1)`);
       expect(refused).toMatchObject({ status: 'error', code: NOT_SYNCED });
     }

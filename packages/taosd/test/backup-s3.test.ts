@@ -2,10 +2,12 @@
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { S3Store } from '../../backup/src/s3-store.ts';
-import { refusal, sql, until } from './cluster-harness.ts';
+import { refusal, sql } from './cluster-harness.ts';
 import { skipUnless, startTaosd, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
 import { contentsOf, createMeters } from './meter-load.ts';
 import { BUCKET, S3Server, credentials, hasWeed } from './s3-server.ts';
+import { until } from './wait.ts';
 
 let server: S3Server | undefined;
 let s3: S3Server;
@@ -89,16 +91,13 @@ test('an outage fails the backup and delays the archive, but stops no write and 
   s3.fault = () => 'reset';
   await sql(dnode, 'insert into d.t0 values (now, 1)');
   expect(await refusal(dnode, 'backup database d')).toContain('backup target');
-  await expect.poll(() => dnode.logTail()).toContain('the WAL of d is not archived');
+  await waitForLog(dnode, 'the WAL of d is not archived');
   await sql(dnode, 'insert into d.t1 values (now, 2)');
   await sql(dnode, 'flush database d');
   s3.fault = () => undefined;
   const end = new Date().toISOString();
   const other = await dnodeWith('outage');
-  await until(
-    async () => (await other.sql(`restore database d until '${end}'`)).status === 'succ',
-    120_000,
-  );
+  await until(async () => (await other.sql(`restore database d until '${end}'`)).status === 'succ');
   expect(await contentsOf(other, 'd')).toEqual(await contentsOf(dnode, 'd'));
 });
 
@@ -108,9 +107,9 @@ test('kill job ends a backup whose target does not answer', async () => {
   await sql(dnode, 'create database d');
   const id = String((await sql(dnode, 'backup database d async'))[0]![0]);
   await sql(dnode, `kill job ${id}`);
-  await expect
-    .poll(async () => (await sql(dnode, `show jobs ${id}`))[0]!.at(-1))
-    .toBe('the job was killed');
+  await until(async () =>
+    expect((await sql(dnode, `show jobs ${id}`))[0]!.at(-1)).toBe('the job was killed'),
+  );
 });
 
 test('wrong keys give a clear error, and no key or address is shown or logged', async () => {
@@ -118,12 +117,9 @@ test('wrong keys give a clear error, and no key or address is shown or logged', 
   await sql(dnode, 'create database d');
   const error = await refusal(dnode, 'backup database d');
   expect(error).toContain('SignatureDoesNotMatch');
-  await expect.poll(() => dnode.logTail()).toContain('SignatureDoesNotMatch');
-  const shown =
-    error +
-    dnode.logTail(10_000) +
-    dnode.output +
-    JSON.stringify(await sql(dnode, 'show variables'));
+  await waitForLog(dnode, 'SignatureDoesNotMatch');
+  const variables = JSON.stringify(await sql(dnode, 'show variables'));
+  const shown = error + variables + (await dnode.finalLog()) + dnode.output;
   for (const secret of ['not-the-secret', credentials.accessKeyId, s3.endpoint])
     expect(shown).not.toContain(secret);
 });

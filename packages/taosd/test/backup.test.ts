@@ -6,15 +6,17 @@ import {
   readdirSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, refusal, sql, until } from './cluster-harness.ts';
-import { pause, type Taosd } from './harness.ts';
+import { clusterOf, refusal, sql, type TestCluster } from './cluster-harness.ts';
+import type { Taosd } from './harness.ts';
 import { MeterLoad, contentsOf, createMeters } from './meter-load.ts';
+import { until } from './wait.ts';
 
 const SMALL_VGROUPS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
 const ARCHIVING = { backupWal: 1, backupWalInterval: 1 };
@@ -26,15 +28,8 @@ function newTarget(): string {
   return `${parent}/target`;
 }
 
-async function clusterOf(dnodes: number, target: string, settings = {}): Promise<TestCluster> {
-  const cluster = new TestCluster({
-    ...SMALL_VGROUPS,
-    backupTarget: `file://${target}`,
-    ...settings,
-  });
-  onTestFinished(() => cluster.dispose());
-  for (let i = 0; i < dnodes; i++) await cluster.join();
-  return cluster;
+function clusterWith(dnodes: number, target: string, settings = {}): Promise<TestCluster> {
+  return clusterOf(dnodes, { ...SMALL_VGROUPS, backupTarget: `file://${target}`, ...settings });
 }
 
 async function fill(dnode: Taosd, db: string, options = ''): Promise<void> {
@@ -65,14 +60,13 @@ function objectsIn(target: string): string[] {
 
 /** A time after everything so far, and before everything that follows. */
 async function instant(): Promise<string> {
-  await pause(20);
-  const time = new Date().toISOString();
-  await pause(20);
-  return time;
+  const time = Date.now() + 1;
+  await until(() => Date.now() > time);
+  return new Date(time).toISOString();
 }
 
 test('a second backup sends only what is new, and each can be restored', async () => {
-  const { first } = await clusterOf(1, newTarget());
+  const { first } = await clusterWith(1, newTarget());
   await fill(first, 'd');
   const before = await contentsOf(first, 'd');
   await sql(first, 'backup database d');
@@ -104,7 +98,7 @@ test('a second backup sends only what is new, and each can be restored', async (
 });
 
 test('one table or supertable is restored beside the live data', async () => {
-  const { first } = await clusterOf(1, newTarget(), ARCHIVING);
+  const { first } = await clusterWith(1, newTarget(), ARCHIVING);
   await fill(first, 'd');
   const rowsOf = (table: string): Promise<unknown> => sql(first, `select ts, v, g from ${table}`);
   const [t5, before] = [await rowsOf('d.t5'), await contentsOf(first, 'd')];
@@ -129,7 +123,7 @@ test('one table or supertable is restored beside the live data', async () => {
 
 test('a cluster is restored into one of another size, with users, grants and continuous queries', async () => {
   const target = newTarget();
-  const old = await clusterOf(1, target);
+  const old = await clusterWith(1, target);
   await fill(old.first, 'd');
   await sql(old.first, 'create database other');
   await sql(old.first, 'create table d.hourly as select count(*) from d.notes interval(1d)');
@@ -139,7 +133,7 @@ test('a cluster is restored into one of another size, with users, grants and con
   const before = await contentsOf(old.first, 'd');
   const user = await sql(old.first, 'show create user ann');
   await old.dispose();
-  const { first } = await clusterOf(2, target);
+  const { first } = await clusterWith(2, target);
   await sql(first, 'restore cluster');
   expect(await contentsOf(first, 'd')).toEqual(before);
   expect((await sql(first, 'show databases')).map(([name]) => name)).toEqual(['d', 'other']);
@@ -166,7 +160,7 @@ test('a cluster is restored into one of another size, with users, grants and con
 
 test('every moment is restored on a new cluster: late rows, deletes, schema changes, a split, a failover and the drop', async () => {
   const target = newTarget();
-  const old = await clusterOf(3, target, { ...ARCHIVING, numOfMnodes: 3, slaveQuery: 0 });
+  const old = await clusterWith(3, target, { ...ARCHIVING, numOfMnodes: 3, slaveQuery: 0 });
   const [leader, dnode] = old.dnodes as [Taosd, Taosd];
   await until(
     async () =>
@@ -177,6 +171,7 @@ test('every moment is restored on a new cluster: late rows, deletes, schema chan
   const moments: [string, unknown][] = [];
   const change = async (...statements: string[]): Promise<void> => {
     for (const text of statements) await sql(dnode, text);
+    await expectEqualReplicas(dnode, 'd'); // each replica dates a WAL record when it receives it
     moments.push([await instant(), await contentsOf(dnode, 'd')]);
   };
   await change(
@@ -208,7 +203,7 @@ test('every moment is restored on a new cluster: late rows, deletes, schema chan
   );
   await sql(dnode, 'drop database d');
   await old.dispose();
-  const { first } = await clusterOf(1, target);
+  const { first } = await clusterWith(1, target);
   for (const [i, [time, contents]] of moments.entries()) {
     await sql(first, `restore database d as d${i} until '${time}'`);
     expect(await contentsOf(first, `d${i}`), `moment ${i}`).toEqual(contents);
@@ -222,7 +217,7 @@ test('every moment is restored on a new cluster: late rows, deletes, schema chan
 });
 
 test('a backup under load has every write that was acknowledged before it', async () => {
-  const { first, dnodes } = await clusterOf(3, newTarget(), ARCHIVING);
+  const { first, dnodes } = await clusterWith(3, newTarget(), ARCHIVING);
   await sql(first, 'create database d replica 3 quorum 2');
   await createMeters(first, 'd', 20);
   const load = new MeterLoad(dnodes, 'd', 20);
@@ -244,7 +239,7 @@ test('a backup under load has every write that was acknowledged before it', asyn
 
 test('a missing or damaged object is named, and the failed restore leaves nothing', async () => {
   const target = newTarget();
-  const { first } = await clusterOf(1, target);
+  const { first } = await clusterWith(1, target);
   await fill(first, 'd');
   await sql(first, 'backup database d');
   const vnodes = (): string[] => readdirSync(`${first.dataDir}/vnode`);
@@ -267,13 +262,13 @@ test('a missing or damaged object is named, and the failed restore leaves nothin
     writeFileSync(file, bytes);
   }
   expect((await sql(first, 'show databases')).map(([name]) => name)).toEqual(['d']);
-  await expect.poll(vnodes).toEqual(before);
+  await until(() => expect(vnodes()).toEqual(before));
   await sql(first, 'restore database d as e');
   expect(await contentsOf(first, 'e')).toEqual(await contentsOf(first, 'd'));
 });
 
 test('a database that cannot be read does not keep the others from being backed up', async () => {
-  const { first, dnodes } = await clusterOf(2, newTarget(), { numOfMnodes: 1, balance: 0 });
+  const { first, dnodes } = await clusterWith(2, newTarget(), { numOfMnodes: 1, balance: 0 });
   await fill(first, 'lost');
   await dnodes[1]!.stop();
   await until(async () => (await sql(first, 'show dnodes'))[1]![4] === 'offline');
@@ -285,7 +280,7 @@ test('a database that cannot be read does not keep the others from being backed 
 });
 
 test('a slow backup shows progress, and the next one continues where it was killed', async () => {
-  const { first } = await clusterOf(1, newTarget(), { backupRate: 0.002 });
+  const { first } = await clusterWith(1, newTarget(), { backupRate: 0.002 });
   await fill(first, 'd');
   const id = String((await sql(first, 'backup database d async'))[0]![0]);
   const job = async (): Promise<readonly unknown[]> => (await sql(first, `show jobs ${id}`))[0]!;
@@ -304,7 +299,11 @@ test('a slow backup shows progress, and the next one continues where it was kill
 
 test('scheduled backups are pruned, and their age is a metric', async () => {
   const target = newTarget();
-  const { first } = await clusterOf(1, target, { ...ARCHIVING, backupInterval: 1, backupKeep: 2 });
+  const { first } = await clusterWith(1, target, {
+    ...ARCHIVING,
+    backupInterval: 1,
+    backupKeep: 2,
+  });
   await fill(first, 'd');
   await until(async () => (await backups(first)).length > 0);
   const [oldest] = await backups(first);
@@ -321,7 +320,7 @@ test('scheduled backups are pruned, and their age is a metric', async () => {
 
 test('while the target is away, writes go on and the WAL stays bounded; then archiving resumes', async () => {
   const target = newTarget();
-  const { first } = await clusterOf(1, target, { ...ARCHIVING, backupWalMaxSize: 1 });
+  const { first } = await clusterWith(1, target, { ...ARCHIVING, backupWalMaxSize: 1 });
   await sql(first, 'create database d');
   await sql(first, 'create table d.t (ts timestamp, text binary(10000))');
   await sql(first, 'backup database d');
@@ -336,7 +335,7 @@ test('while the target is away, writes go on and the WAL stays bounded; then arc
   expect(await refusal(first, 'backup database d')).not.toContain(target);
   const walBytes = objectsIn(`${first.dataDir}/vnode`)
     .filter((file) => file.includes('/wal/'))
-    .reduce((sum, file) => sum + readFileSync(file).length, 0);
+    .reduce((sum, file) => sum + (statSync(file, { throwIfNoEntry: false })?.size ?? 0), 0);
   expect(walBytes).toBeLessThan(4_000_000);
   renameSync(`${target}-away`, target);
   await until(async () => (await backups(first)).length === 2);
@@ -345,5 +344,5 @@ test('while the target is away, writes go on and the WAL stays bounded; then arc
   expect(await sql(first, 'select count(*), last(text) from e.t')).toEqual(
     await sql(first, 'select count(*), last(text) from d.t'),
   );
-  expect(first.logTail(1000)).not.toContain(target);
+  expect(await first.finalLog()).not.toContain(target);
 });

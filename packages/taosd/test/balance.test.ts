@@ -5,8 +5,10 @@
  */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, sql, until } from './cluster-harness.ts';
-import { pause, type Taosd } from './harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
+import { isFull, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
+import { pause, until } from './wait.ts';
 
 const DROPPED_STATUS = 78;
 const NOT_IN_DNODE = 824;
@@ -210,7 +212,7 @@ describe('balance 0', () => {
     expect((await refusal(here, 'vnode:2,dnode:3'))[0]).toBe(512);
   });
 
-  const moments = process.env['TDNODE_FULL'] === '1' ? [0, 30, 60, 100, 150, 300] : [0, 150];
+  const moments = isFull ? [0, 30, 60, 100, 150, 300] : [0, 150];
   test.each(
     (['source', 'target', 'mnode'] as const).flatMap((victim) =>
       moments.map((afterMs) => ({ victim, afterMs })),
@@ -348,7 +350,7 @@ describe('roles and absence', () => {
     await gone.stop('SIGKILL');
     await until(async () => (await cluster.stateOf(gone))?.reason === 'status msg timeout');
     await until(async () => (await cluster.stateOf(gone)) === undefined);
-    await expect.poll(() => first.logTail()).toContain('exceeded offlineThreshold and is dropped');
+    await waitForLog(first, 'exceeded offlineThreshold and is dropped');
     await until(async () => {
       const all = await vgroups(first, 'd');
       return all.every(({ replicas }) => {

@@ -7,9 +7,11 @@ import path from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
 import { writeCertificate } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { sql, TestCluster, until } from './cluster-harness.ts';
+import { sql, TestCluster } from './cluster-harness.ts';
+import { newLogDir, waitForLog } from './logs.ts';
 import { reservePorts } from './ports.ts';
 import { startTool } from './run-tool.ts';
+import { until } from './wait.ts';
 
 let dir = '';
 let stem = '';
@@ -70,10 +72,8 @@ test('dnodes notice new files on all ports and threads, trust the new authority,
 
   fs.writeFileSync(`${stem}.pem`, 'not a certificate');
   process.kill(a.pid, 'SIGHUP');
-  await until(async () => a.logTail(100).includes('certificate reload requested: failed'));
-  await expect
-    .poll(() => a.logTail(100))
-    .toContain(`the previous ones stay in use: tlsCert ${stem}.pem holds no certificate`);
+  await waitForLog(a, 'certificate reload requested: failed');
+  await waitForLog(a, `the previous ones stay in use: tlsCert ${stem}.pem holds no certificate`);
   expect(await serialsOn(...ports)).toEqual([serialNumber]);
   expect(await a.stop()).toBe(0);
 });
@@ -92,21 +92,18 @@ test('tarbitrator reloads on SIGHUP and keeps running', async () => {
       .map((line) => line.join(' '))
       .join('\n'),
   );
+  const logDir = newLogDir('arbitrator');
   const { child, result } = startTool(
     'tarbitrator',
-    ['-c', dir, '-p', String(port), '-D', `${dir}/data`, '-g', `${dir}/log`],
+    ['-c', dir, '-p', String(port), '-D', `${dir}/data`, '-g', logDir],
     dir,
   );
   onTestFinished(() => void child.kill('SIGKILL'));
-  const logs = (text: string) => async (): Promise<boolean> =>
-    fs.existsSync(`${dir}/log`) &&
-    fs
-      .readdirSync(`${dir}/log`)
-      .some((name) => fs.readFileSync(`${dir}/log/${name}`, 'utf8').includes(text));
-  await until(logs('listening on port'));
+
+  await waitForLog({ logDir }, 'listening on port');
   writeCertificate(stem);
   child.kill('SIGHUP');
-  await until(logs('certificate reload requested'));
+  await waitForLog({ logDir }, 'certificate reload requested');
   expect(await serialsOn(port)).toEqual([onDisk().serialNumber]);
   child.kill('SIGTERM');
   expect((await result).status).toBe(0);

@@ -1,9 +1,8 @@
 /** The last step of cluster tests: `check database` must find equal replicas. */
 import { expect } from 'vitest';
-import { pause, type SqlAnswer } from './harness.ts';
+import type { SqlAnswer } from './harness.ts';
+import { until } from './wait.ts';
 
-/** How long replicas may take to come back or to be repaired. */
-const PATIENCE_MS = 120_000;
 const STATUS = 2;
 
 /** A dnode of any of the test harnesses. */
@@ -20,15 +19,12 @@ export async function expectEqualReplicas(
   db: string,
   stoppedDnodes: readonly number[] = [],
 ): Promise<void> {
-  const deadline = Date.now() + PATIENCE_MS;
-  for (;;) {
+  await until(async () => {
     const answer = await dnode.sql(`check database ${db}`);
     const replicas = (answer.data ?? []).filter(([, id]) => !stoppedDnodes.includes(Number(id)));
     const message = `check database ${db}: ${JSON.stringify(answer.data ?? answer)}`;
-    const statuses = replicas.map((replica) => replica[STATUS]);
-    expect(statuses, message).not.toContain('differs');
-    if (statuses.length > 0 && statuses.every((status) => status === 'ok')) return;
-    if (Date.now() > deadline) throw new Error(message);
-    await pause(250);
-  }
+    const statuses = new Set(replicas.map((replica) => replica[STATUS]));
+    if (statuses.has('differs')) throw new Error(message);
+    expect([...statuses], message).toEqual(['ok']);
+  });
 }

@@ -8,8 +8,9 @@ import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, sql, until } from './cluster-harness.ts';
-import { pause, type Taosd } from './harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
+import { isAnswering, isFull, type Taosd } from './harness.ts';
+import { pause, until } from './wait.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const DAY_MS = 86_400_000;
@@ -36,9 +37,6 @@ function startWrong(dnode: Taosd, offMs: number): (isWrong: boolean) => void {
   return set;
 }
 
-const isHealthy = async ({ rest }: Taosd): Promise<boolean> =>
-  (await fetch(`${rest}/-/healthy`).catch(() => undefined))?.ok === true;
-
 /** Rows in several partitions, all younger than `keep`, in files after the next stop. */
 async function fill(dnode: Taosd, replica: number): Promise<void> {
   await sql(dnode, `create database k replica ${replica} keep 30 days 10`);
@@ -52,7 +50,7 @@ const count = async (dnode: Taosd): Promise<unknown> =>
 
 test.each([
   { name: 'ahead by 40 days', offMs: 40 * DAY_MS },
-  { name: 'ahead by a year', offMs: YEAR_MS },
+  ...(isFull ? [{ name: 'ahead by a year', offMs: YEAR_MS }] : []),
   { name: 'behind by a year', offMs: -YEAR_MS },
 ])('one server, $name, at the start and while it runs', async ({ offMs }) => {
   const dnode = await cluster.join();
@@ -86,7 +84,7 @@ test('one of three replicas is ahead by 40 days: all go on answering the same', 
   }
   await third.stop();
   const set = startWrong(third, 40 * DAY_MS);
-  await until(() => isHealthy(third));
+  await until(() => isAnswering(`${third.rest}/-/healthy`));
   await pause(WRONG_MS);
   set(false);
   await allInSync();

@@ -1,10 +1,14 @@
 /** Clusters of real processes on loopback: one host name, a port for each dnode. */
-import { PortTakenError, newTaosd, pause, type SqlAnswer, type Taosd } from './harness.ts';
-
-type Settings = Record<string, string | number>;
-
-/** How long something in a cluster may take to come true. */
-const PATIENCE_MS = 60_000;
+import { onTestFinished } from 'vitest';
+import {
+  PortTakenError,
+  newTaosd,
+  type Server,
+  type Settings,
+  type SqlAnswer,
+  type Taosd,
+} from './harness.ts';
+import { until } from './wait.ts';
 
 /** A cluster under test; `stop` everything by `dispose`. */
 export class TestCluster {
@@ -82,6 +86,14 @@ export class TestCluster {
   }
 }
 
+/** A cluster of `size` dnodes that ends with the running test. */
+export async function clusterOf(size: number, settings: Settings = {}): Promise<TestCluster> {
+  const cluster = new TestCluster(settings);
+  onTestFinished(() => cluster.dispose());
+  for (let i = 0; i < size; i++) await cluster.join();
+  return cluster;
+}
+
 export interface DnodeState {
   readonly id: number;
   readonly vnodes: number;
@@ -90,30 +102,22 @@ export interface DnodeState {
 }
 
 /** `fqdn:port` of a dnode on loopback. */
-export function endPoint({ port }: Taosd): string {
+export function endPoint({ port }: Server): string {
   return `localhost:${port}`;
 }
 
 /** Runs a statement that must succeed and gives its rows. */
-export async function sql(dnode: Taosd, text: string): Promise<NonNullable<SqlAnswer['data']>> {
+export async function sql(
+  dnode: Pick<Server, 'sql'>,
+  text: string,
+): Promise<NonNullable<SqlAnswer['data']>> {
   const answer = await dnode.sql(text);
-  if (answer.status === 'error') {
-    throw new Error(`${text}: ${answer.code} ${answer.desc}\n${dnode.logTail()}`);
-  }
+  if (answer.status === 'error') throw new Error(`${text}: ${answer.code} ${answer.desc}`);
   return answer.data ?? [];
 }
 
-/** Resolves when `isTrue`; rejects after a long while. */
-export async function until(isTrue: () => Promise<boolean>, limitMs = PATIENCE_MS): Promise<void> {
-  const end = Date.now() + limitMs;
-  while (!(await isTrue())) {
-    if (Date.now() > end) throw new Error(`not true after ${limitMs} ms: ${String(isTrue)}`);
-    await pause(50);
-  }
-}
-
 /** Runs a statement that must fail, and gives its error text and detail. */
-export async function refusal(dnode: Taosd, text: string): Promise<string> {
+export async function refusal(dnode: Server, text: string): Promise<string> {
   const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
   const response = await fetch(`${dnode.rest}/rest/sql`, { method: 'POST', headers, body: text });
   const { status, desc } = (await response.json()) as SqlAnswer;

@@ -5,8 +5,10 @@ import { ErrorCode } from '@tdnode/common';
 import { SqlClient, type VnodeConfig } from '@tdnode/rpc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
+import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
 const START_MS = 1_600_000_000_000;
 const TABLES = 40;
@@ -25,7 +27,7 @@ beforeAll(async () => {
     const rows = Array.from({ length: ROWS }, (_, i) => `(${START_MS + i}, ${i}, ${i / 7})`);
     await sql(third, `insert into d.t${t} using d.s tags (${t}) values ${rows.join(' ')}`);
   }
-}, 60_000);
+});
 afterAll(() => cluster.dispose());
 
 /** A query that would take very long: every row twice, sorted by what has no index, again and again. */
@@ -126,13 +128,10 @@ test('dnodes that create the same tables at once make each once', async () => {
 });
 
 test('alter dnode reaches another dnode, and says so when it cannot', async () => {
-  const logOf = (dnode: Taosd): boolean => dnode.logTail(500).includes('debugFlag is 135 until');
   await sql(second, 'alter dnode 3 debugFlag 135');
-  await until(async () => logOf(third));
-  expect([logOf(first), logOf(second)]).toEqual([false, false]);
-  await sql(second, 'alter local debugFlag 135');
-  await until(async () => logOf(second));
-  expect(logOf(first)).toBe(false);
+  await waitForLog(third, 'debugFlag is 135 until');
+  await sql(second, 'alter local debugFlag 143');
+  await waitForLog(second, 'debugFlag is 143 until');
   await sql(first, 'create database e replica 3');
   await sql(first, 'create table e.t (ts timestamp, v int)');
   await third.stop('SIGKILL');
@@ -152,4 +151,13 @@ test('a database that was altered while a dnode was away is altered there when i
   await third.start();
   await until(async () => blocksOf(third) === 10);
   await expectEqualReplicas(first, 'e');
+});
+
+test('each debug flag was changed on its own dnode only', async () => {
+  const logs = await Promise.all(cluster.dnodes.map((dnode) => dnode.finalLog()));
+  expect(logs.map((log) => log.match(/debugFlag is \d+(?= until)/gu))).toEqual([
+    null,
+    ['debugFlag is 143'],
+    ['debugFlag is 135'],
+  ]);
 });

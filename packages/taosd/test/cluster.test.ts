@@ -3,8 +3,10 @@
  * answers everything.
  */
 import { afterEach, expect, test } from 'vitest';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
+import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { readAreas, readDisputed, replay } from './corpus.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
 const DROPPED_STATUS = 78;
 
@@ -36,7 +38,7 @@ test('a dnode that nobody created knocks, says why, and serves nothing; created,
   const second = await cluster.add();
   second.launch();
   const sentence = `unknown dnode '${endPoint(second)}'`;
-  await until(async () => second.logTail().includes(sentence));
+  await waitForLog(second, sentence);
   const refused = await second.sql('show databases');
   expect([refused.code, refused.desc]).toEqual([828, 'Cluster not ready']);
   await sql(first, `create dnode '${endPoint(second)}'`);
@@ -87,10 +89,8 @@ test('settings that differ keep a dnode out, with the name of the first that doe
   await sql(cluster.first, `create dnode '${endPoint(second)}'`);
   second.launch();
   await until(async () => (await cluster.stateOf(second))?.reason === 'interval not match');
-  await until(async () => second.logTail().includes('statusInterval is 2 in its taos.cfg'));
-  await expect
-    .poll(() => cluster.first.logTail())
-    .toContain(`${endPoint(second)} is refused: statusInterval is 2`);
+  await waitForLog(second, 'statusInterval is 2 in its taos.cfg');
+  await waitForLog(cluster.first, `${endPoint(second)} is refused: statusInterval is 2`);
 });
 
 test('who does not know the secret is refused, and both sides say so', async () => {
@@ -98,8 +98,8 @@ test('who does not know the secret is refused, and both sides say so', async () 
   const stranger = await cluster.add({ clusterSecret: 'another' });
   await sql(cluster.first, `create dnode '${endPoint(stranger)}'`);
   stranger.launch();
-  await until(async () => stranger.logTail().includes('clusterSecret must be equal'));
-  await until(async () => cluster.first.logTail().includes('clusterSecret must be equal'));
+  await waitForLog(stranger, 'clusterSecret must be equal');
+  await waitForLog(cluster.first, 'clusterSecret must be equal');
   expect(await cluster.stateOf(stranger)).toMatchObject({
     status: 'offline',
     reason: 'status not received',
@@ -110,7 +110,7 @@ test('a firstEp that does not resolve is said with its name', async () => {
   await clusterOf(1);
   const lost = await cluster.add({ firstEp: 'nosuchhost.invalid:6030' });
   lost.launch();
-  await until(async () => lost.logTail().includes('nosuchhost.invalid:6030 cannot be resolved'));
+  await waitForLog(lost, 'nosuchhost.invalid:6030 cannot be resolved');
 });
 
 test('a dropped dnode moves its vnodes away and ends with 78; with its old data it is not let in again', async () => {

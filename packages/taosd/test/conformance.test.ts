@@ -2,9 +2,10 @@
  * The conformance corpus against a real taosd: every statement of every area, but for those whose recorded
  * answer is wrong (`conformance/disputed.json`); the same from files, and over many vnodes.
  */
-import { afterAll, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { sql } from './cluster-harness.ts';
 import { readAreas, readDisputed, replay } from './corpus.ts';
-import { startTaosd, type Taosd } from './harness.ts';
+import { isFull, startTaosd, type Taosd } from './harness.ts';
 
 /** Their answers name or count vgroups, so they depend on the placement settings. */
 const PLACEMENT_DEPENDENT = new Set([
@@ -15,21 +16,12 @@ const PLACEMENT_DEPENDENT = new Set([
   'show-0015',
 ]);
 
-/** Counts the rows after `now`, one of which lies a second ahead: a restart in between takes longer. */
-const TIME_DEPENDENT = new Set(['insert-time-0082']);
-
 const areas = readAreas();
 const defaultAreas = [...areas.values()].filter((area) => area.group === 'default');
 const disputed = readDisputed();
-const running: Taosd[] = [];
-
-afterAll(async () => {
-  for (const taosd of running) await taosd.dispose();
-});
-
 async function server(settings: Record<string, number> = {}): Promise<Taosd> {
   const taosd = await startTaosd(settings);
-  running.push(taosd);
+  onTestFinished(() => taosd.dispose());
   return taosd;
 }
 
@@ -62,22 +54,32 @@ for (const area of areas.values()) {
   });
 }
 
-test('the same answers from files: commit and reopen between statements', async () => {
-  const taosd = await server();
-  const failures: string[] = [];
-  for (const area of defaultAreas) {
-    const { failed } = await replay(taosd, area, { reopenEvery: 40 });
-    failures.push(...wrong(failed, TIME_DEPENDENT));
-  }
-  expect(failures.join('\n')).toBe('');
-});
+async function flush(taosd: Taosd): Promise<void> {
+  for (const [name] of await sql(taosd, 'show databases'))
+    await sql(taosd, `flush database \`${String(name)}\``);
+}
 
-test('the same answers over many vnodes', async () => {
-  const taosd = await server({ minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 8 });
+async function restart(taosd: Taosd): Promise<void> {
+  await taosd.stop();
+  await taosd.start();
+}
+
+const MANY_VNODES = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 8 };
+
+test.each([
+  { name: 'over many vnodes, with flushes', settings: MANY_VNODES, options: { persist: flush } },
+  ...(isFull
+    ? [
+        { name: 'over many vnodes', settings: MANY_VNODES, options: {} },
+        { name: 'with restarts', settings: {}, options: { persist: restart } },
+      ]
+    : []),
+])('the same answers $name', async ({ settings, options }) => {
+  const taosd = await server(settings);
   const failures: string[] = [];
   for (const area of defaultAreas) {
-    const { failed } = await replay(taosd, area);
-    failures.push(...wrong(failed, PLACEMENT_DEPENDENT));
+    const { failed } = await replay(taosd, area, options);
+    failures.push(...wrong(failed, settings === MANY_VNODES ? PLACEMENT_DEPENDENT : undefined));
   }
   expect(failures.join('\n')).toBe('');
 });

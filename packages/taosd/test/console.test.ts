@@ -11,10 +11,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from './awkward-values.ts';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
-import { pause, skipUnless, type Taosd } from './harness.ts';
+import { TestCluster, endPoint, sql } from './cluster-harness.ts';
+import { pause, LIMIT_MS, until } from './wait.ts';
+import { skipUnless, type Taosd } from './harness.ts';
 
 const CHROMIUM = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(
   (file) => existsSync(file),
@@ -45,6 +46,11 @@ beforeAll(async () => {
   browser = await chromium.launch({ executablePath: CHROMIUM, args: ['--no-sandbox'] });
 });
 
+beforeEach((context) => {
+  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+  // An open page keeps polling the cluster.
+  return () => Promise.all(browser.contexts().map((one) => one.close()));
+});
 afterAll(async () => {
   await browser?.close();
   await cluster?.dispose();
@@ -56,6 +62,7 @@ async function open(
   dnode = cluster.first,
 ): Promise<Page> {
   const context = await browser.newContext({ locale: 'en-US', ...options });
+  context.setDefaultTimeout(LIMIT_MS);
   const page = await context.newPage();
   page.on('pageerror', (error) => faults.push(error.message));
   page.on('dialog', (dialog) => faults.push(dialog.message()));
@@ -70,7 +77,10 @@ async function logIn(page: Page, user = 'root', password = 'taosdata'): Promise<
   await page.keyboard.press('Tab');
   await page.keyboard.type(password);
   await page.keyboard.press('Enter');
-  await page.locator('.house').first().waitFor();
+  await page
+    .locator(page.url().endsWith('#query') ? '.editor' : '.house')
+    .first()
+    .waitFor();
 }
 
 /** Writes row after row into all tables until `isOver`; resolves with the count of rows that were acknowledged. */
@@ -94,8 +104,7 @@ async function ask(page: Page, text: string): Promise<void> {
   await page.keyboard.press('Control+Enter');
 }
 
-test('ten vnodes and none become five and five on the page, and no row is lost meanwhile', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('ten vnodes and none become five and five on the page, and no row is lost meanwhile', async () => {
   const page = await open();
   await logIn(page);
   const counts = (): Promise<string> =>
@@ -119,10 +128,9 @@ test('ten vnodes and none become five and five on the page, and no row is lost m
   expect(await sql(cluster.first, 'select count(*) from d.s')).toEqual([[rows]]);
 });
 
-test('statements run, are drawn, and fail at their place', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('statements run, are drawn, and fail at their place', async () => {
   const page = await open({}, '/#query');
-  await logIn(page).catch(() => undefined);
+  await logIn(page);
   await ask(page, 'select avg(v), max(v) from d.s interval(1s) group by city');
   await page.getByRole('grid').getByText(HOSTILE).first().waitFor();
   await page.getByText('Chart', { exact: true }).click();
@@ -132,12 +140,11 @@ test('statements run, are drawn, and fail at their place', async (context) => {
   expect(await page.locator('.cm-lintRange-error').innerText()).toBe('vv');
 });
 
-test('the editor runs in the chosen dialect, which is remembered', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('the editor runs in the chosen dialect, which is remembered', async () => {
   await sql(cluster.first, 'create table d.notes (ts timestamp, note binary(9))');
   await sql(cluster.first, String.raw`insert into d.notes values (1700000000000, 'in2\x')`);
   const page = await open({ timezoneId: 'UTC' }, '/#query');
-  await logIn(page).catch(() => undefined);
+  await logIn(page);
   const probe = String.raw`select ts, concat(note, '\y') from d.notes`;
   await ask(page, probe);
   await page
@@ -155,8 +162,7 @@ test('the editor runs in the chosen dialect, which is remembered', async (contex
   expect(await page.getByLabel('SQL dialect').inputValue()).toBe('3');
 });
 
-test('a chart follows the time that is dragged out of it, and back', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('a chart follows the time that is dragged out of it, and back', async () => {
   await sql(cluster.first, 'create table d.curve (`at` timestamp, v int)');
   const rows = Array.from({ length: 600 }, (_, i) => `(${1_700_000_000_000 + i * 1000},${i})`);
   await sql(cluster.first, `insert into d.curve values ${rows.join('')}`);
@@ -180,8 +186,7 @@ test('a chart follows the time that is dragged out of it, and back', async (cont
   await until(async () => (await range.innerText()) === whole);
 });
 
-test('the newest value of a device is three clicks away, and what was asked stands in tabs', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('the newest value of a device is three clicks away, and what was asked stands in tabs', async () => {
   const page = await open();
   await logIn(page);
   await page.getByRole('link', { name: 'Query' }).click();
@@ -220,8 +225,7 @@ const ENDLESS = Array(30)
   .fill('select count(*) from (select spread(v * v) from d.long state_window(v))')
   .join(' union all ');
 
-test('a query of somebody else is ended from the health page', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('a query of somebody else is ended from the health page', async () => {
   await makeLongTable();
   const page = await open();
   await logIn(page);
@@ -233,8 +237,7 @@ test('a query of somebody else is ended from the health page', async (context) =
   await ended;
 });
 
-test('a long answer scrolls to its end, and ends at the server when it is cancelled', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('a long answer scrolls to its end, and ends at the server when it is cancelled', async () => {
   const { first } = cluster;
   await makeLongTable();
   const page = await open();
@@ -253,8 +256,7 @@ test('a long answer scrolls to its end, and ends at the server when it is cancel
   await until(async () => (await sql(first, 'show queries')).length === 0);
 });
 
-test('a pasted table is looked at and written', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('a pasted table is looked at and written', async () => {
   const page = await open({
     locale: 'zh-CN',
     viewport: { width: 390, height: 844 },
@@ -272,8 +274,7 @@ test('a pasted table is looked at and written', async (context) => {
   expect(await sql(cluster.first, 'select place, t from d.imported')).toEqual([[HOSTILE, 3.5]]);
 });
 
-test('a file with devices gets tags and types from the preview', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('a file with devices gets tags and types from the preview', async () => {
   const page = await open();
   await logIn(page);
   await page.getByRole('link', { name: 'Import' }).click();
@@ -306,7 +307,6 @@ test('a file with devices gets tags and types from the preview', async (context)
 test.for([10_000, 3])(
   'the CSV button exports all rows with restfulRowLimit %i, and they import back',
   async (restfulRowLimit, context) => {
-    skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
     const own = new TestCluster({ restfulRowLimit });
     context.onTestFinished(() => own.dispose());
     const dnode = await own.join();
@@ -314,19 +314,9 @@ test.for([10_000, 3])(
     for (const table of ['a', 'b'])
       await sql(dnode, `create table d.${table} (${AWKWARD_COLUMNS})`);
     await sql(dnode, `insert into d.a values ${AWKWARD_ROWS}`);
-    const page = await (
-      await browser.newContext({ locale: 'en-US', timezoneId: 'Europe/Berlin' })
-    ).newPage();
-    const url = `http://localhost:${dnode.port + 11}`;
-    await page.goto(url);
-    await page.locator('input[name=user]').fill('root');
-    await page.locator('input[type=password]').fill('taosdata');
-    await page.keyboard.press('Enter');
-    await page.getByRole('link', { name: 'Query', exact: true }).click();
-    await page.locator('.editor .cm-content').click();
-    await page.keyboard.press('Control+a');
-    await page.keyboard.insertText('select * from d.a');
-    await page.keyboard.press('Control+Enter');
+    const page = await open({ timezoneId: 'Europe/Berlin' }, '/#query', dnode);
+    await logIn(page);
+    await ask(page, 'select * from d.a');
     const [download] = await Promise.all([
       page.waitForEvent('download'),
       page.getByRole('button', { name: 'CSV' }).click(),
@@ -343,7 +333,7 @@ test.for([10_000, 3])(
     const exported = async (table: string): Promise<string> => {
       const headers = { authorization: `Basic ${btoa('root:taosdata')}`, accept: 'text/csv' };
       return (
-        await fetch(`${url}/rest/sqlt`, {
+        await fetch(`${dnode.rest}/rest/sqlt`, {
           method: 'POST',
           headers,
           body: `select * from d.${table}`,
@@ -367,8 +357,7 @@ async function droppedNames(db: string): Promise<unknown[]> {
   return rows.filter((row) => row[1] === db).map((row) => row[2]);
 }
 
-test('a drop in the editor is confirmed and can be undone', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('a drop in the editor is confirmed and can be undone', async () => {
   const { first } = cluster;
   await sql(first, 'create database oops');
   await sql(first, 'create table oops.t (ts timestamp, v int)');
@@ -402,8 +391,7 @@ test('a drop in the editor is confirmed and can be undone', async (context) => {
   await until(async () => (await droppedNames('oops')).length === 0);
 });
 
-test('dropped objects are undropped under another name, or purged', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('dropped objects are undropped under another name, or purged', async () => {
   const { first } = cluster;
   const name = '<b>A`; b';
   const table = 'bin.`<b>A``; b`';
@@ -431,8 +419,7 @@ test('dropped objects are undropped under another name, or purged', async (conte
   expect(await droppedNames('bin')).toEqual([]);
 });
 
-test('a user with grants sees only the recovery and balance controls that work', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('a user with grants sees only the recovery and balance controls that work', async () => {
   const { first } = cluster;
   await sql(first, "create user app pass 'a'");
   for (const [db, right] of [
@@ -457,7 +444,6 @@ test('a user with grants sees only the recovery and balance controls that work',
 });
 
 test('a skewed database is balanced by a job, and its backup is listed', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
   const folder = mkdtempSync(join(tmpdir(), 'console-backups-'));
   const own = new TestCluster({ balance: 0, backupTarget: pathToFileURL(folder).href });
   context.onTestFinished(async () => {
@@ -492,7 +478,6 @@ test('a skewed database is balanced by a job, and its backup is listed', async (
 });
 
 test('a waiting job is killed, and with dropGrace 0 a drop offers no undo', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
   // A backup target that never answers keeps the first job running and the second waiting.
   const silent = createServer().listen(0, '127.0.0.1');
   await once(silent, 'listening');
@@ -530,8 +515,7 @@ test('a waiting job is killed, and with dropGrace 0 a drop offers no undo', asyn
   await page.close();
 });
 
-test('live rows are appended up to a limit, and stay when the subscription ends', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('live rows are appended up to a limit, and stay when the subscription ends', async () => {
   const { first } = cluster;
   await sql(first, 'create database live');
   await sql(first, 'create table live.t (ts timestamp, v int, note binary(60))');
@@ -564,8 +548,7 @@ test('live rows are appended up to a limit, and stay when the subscription ends'
   expect(faults).toEqual([]);
 });
 
-test('alert rules and what is firing are listed as text', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('alert rules and what is firing are listed as text', async () => {
   const rule = { db_name: 'd', user: 'root', interval_ms: 10_000, for_ms: 60_000, pending: 0 };
   const labels = JSON.stringify({ city: HOSTILE });
   const results: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>> = {
@@ -614,8 +597,7 @@ test('alert rules and what is firing are listed as text', async (context) => {
   expect(await page.locator('main img').count()).toBe(0);
 });
 
-test('no page has a serious fault for those who do not see or use a mouse', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('no page has a serious fault for those who do not see or use a mouse', async () => {
   const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
   const page = await open({ colorScheme: 'dark' });
   const found: string[] = [];
@@ -645,8 +627,7 @@ test('no page has a serious fault for those who do not see or use a mouse', asyn
   expect(found).toEqual([]);
 });
 
-test('who may only read sees no button that would fail; a new password ends the session', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('who may only read sees no button that would fail; a new password ends the session', async () => {
   const { first } = cluster;
   await sql(first, "create user reader pass 'r'");
   await sql(first, 'alter user reader privilege read');
@@ -659,8 +640,7 @@ test('who may only read sees no button that would fail; a new password ends the 
   await page.getByText('The session has expired').waitFor();
 });
 
-test('the page outlives a restart of its server', async (context) => {
-  skipUnless(context, CHROMIUM !== undefined, 'there is no Chromium');
+test('the page outlives a restart of its server', async () => {
   const page = await open();
   await logIn(page);
   await cluster.first.stop();

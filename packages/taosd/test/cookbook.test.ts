@@ -1,7 +1,8 @@
 /** docs/sql/cookbook.md from top to bottom, on an empty server of each dialect. Rows must come in the order of the page. */
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from './harness.ts';
 import { readExamples } from './sql-examples.ts';
+import { until } from './wait.ts';
 
 /** The page prints local times as dialect 2 does. */
 const RFC_3339 = /(\d{4}-\d\d-\d\d)T([\d:.]+)(?:Z|[+-]\d\d:\d\d)/g;
@@ -20,6 +21,6 @@ describe.each([2, 3])('dialect %i', (sqlDialect) => {
       const rows = got.data!.map((row) => JSON.stringify(row).replaceAll(RFC_3339, '$1 $2'));
       if (answer.length > 0 || /^(select|with) /.test(sql)) expect(rows).toEqual(answer);
     };
-    await (isDelayed ? vi.waitFor(check, { timeout: 60_000, interval: 250 }) : check());
+    await (isDelayed ? until(check) : check());
   });
 });

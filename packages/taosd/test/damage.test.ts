@@ -7,8 +7,9 @@ import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
-import { until } from './cluster-harness.ts';
 import { newTaosd, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
 const program = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd.mjs');
 /** `Data file(s) corrupted`. */
@@ -218,7 +219,7 @@ test('a damaged record in the middle of a log: what came before it is back after
   await taosd.start();
   expect(await count(taosd, 'good.t')).toEqual([[1]]);
   expect(await taosd.sql('select * from bad.t')).toMatchObject({ status: 'error', code: CORRUPT });
-  await expect.poll(() => taosd.logTail(200)).toContain(`${log}: record checksum mismatch`);
+  await waitForLog(taosd, `${log}: record checksum mismatch`);
   expect(await taosd.stop()).toBe(0);
   const checked = await run(taosd, '--check');
   expect(checked.code).toBe(1);

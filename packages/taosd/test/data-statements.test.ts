@@ -3,10 +3,11 @@ import { readdirSync, statSync } from 'node:fs';
 import { seededRandom } from '@tdnode/common';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, sql, until } from './cluster-harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
 import type { SqlAnswer, Taosd } from './harness.ts';
 import { runTool } from './run-tool.ts';
 import { ShellUser } from './shell-harness.ts';
+import { until } from './wait.ts';
 import { SocketClient } from './websocket-client.ts';
 
 const TABLES = 40;

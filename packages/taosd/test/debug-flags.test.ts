@@ -14,7 +14,7 @@ test.each<[Record<string, number>, string, boolean]>([
   await sql(taosd, 'create table d.t (ts timestamp, v int)');
   await sql(taosd, 'insert into d.t values (now, 1)');
   expect(await taosd.stop()).toBe(0);
-  expect(/ TDB .*: commit, 1 files/.test(taosd.logTail())).toBe(isLogged);
+  expect(/ TDB .*: commit, 1 files/.test(await taosd.finalLog())).toBe(isLogged);
 });
 
 test('with logFormat json, a flag changed at run time reaches an engine thread', async () => {
@@ -25,7 +25,7 @@ test('with logFormat json, a flag changed at run time reaches an engine thread',
   await sql(taosd, 'alter dnode 1 debugFlag 135');
   await sql(taosd, 'insert into d.t values (now, 1)');
   expect(await taosd.stop()).toBe(0);
-  const lines = taosd.logTail(1000).trimEnd().split('\n');
+  const lines = (await taosd.finalLog()).trimEnd().split('\n');
   const records = lines.map((line) => JSON.parse(line) as Record<string, string>);
   expect(records[0]).toMatchObject({ level: 'info', module: 'DND', thread: 'main' });
   const flush = records.find(({ message }) => message!.includes('commit, 1 files'));

@@ -3,9 +3,10 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster, endPoint, sql as runOn, until } from './cluster-harness.ts';
+import { TestCluster, endPoint, sql as runOn } from './cluster-harness.ts';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
 import { runTool, startTool } from './run-tool.ts';
+import { until } from './wait.ts';
 import { SocketClient } from './websocket-client.ts';
 
 const T = 1_700_000_000_000;

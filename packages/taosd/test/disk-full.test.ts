@@ -8,6 +8,7 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { newTaosd, skipUnless, type Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 const namespace = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-Urm'];
 const canMount =
@@ -52,10 +53,10 @@ test('a full disk refuses writes with a code and heals by itself', async (contex
   expect(await count()).toBe(acknowledged);
 
   freeSpace();
-  await expect.poll(async () => (await insert()).status, { timeout: 20_000 }).toBe('succ');
+  await until(async () => expect((await insert()).status).toBe('succ'));
   acknowledged += 200;
   expect(await count()).toBe(acknowledged);
-  expect(taosd.logTail(1000)).not.toContain('internal error');
+  expect(await taosd.finalLog()).not.toContain('internal error');
 });
 
 test('a disk that is full at the start is named', async (context) => {

@@ -5,8 +5,10 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { endPoint, sql, TestCluster, until } from './cluster-harness.ts';
+import { endPoint, sql, TestCluster } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
 const program = fileURLToPath(new URL('../bin/taosd.mjs', import.meta.url));
 const TABLES = 16;
@@ -47,7 +49,9 @@ async function fill(dnode: Taosd, options = ''): Promise<void> {
 }
 
 async function expectRows(dnode: Taosd, rows: number): Promise<void> {
-  await expect.poll(() => sql(dnode, 'select count(*) from db.st')).toEqual([[rows]]);
+  await until(async () =>
+    expect(await dnode.sql('select count(*) from db.st')).toMatchObject({ data: [[rows]] }),
+  );
 }
 
 function vnodesIn(dataDir: string, name = 'vnode'): string[] {
@@ -109,7 +113,7 @@ test('with one replica, the vgroups of an absent disk fail until it is back', as
       stderr: expect.stringContaining(failure),
     });
   await dnode.start();
-  await expect.poll(() => dnode.logTail(500)).toContain(failure);
+  await waitForLog(dnode, failure);
   const answers = async (): Promise<string[]> => {
     const asked = Array.from({ length: TABLES }, (_, i) => dnode.sql(`select * from db.t${i}`));
     return (await Promise.all(asked)).map(({ status, rows }) => `${status} ${rows ?? ''}`).sort();
@@ -121,7 +125,7 @@ test('with one replica, the vgroups of an absent disk fail until it is back', as
     const request = { method: 'POST', body: 'select count(*) from db.st', headers };
     return (await fetch(`${dnode.rest}/rest/sql`, request)).headers.get('x-taos-detail');
   };
-  await expect.poll(detail).toContain('is its disk mounted?');
+  await until(async () => expect(await detail()).toContain('is its disk mounted?'));
   await sql(dnode, 'create database other');
   await sql(dnode, 'create table other.t (ts timestamp, v int)');
   expect(counts(dnode)).toEqual([3, 0]);
@@ -153,7 +157,7 @@ test('a vnode on both disks is out of service until one copy is removed', async 
   const problem = `the same vnode is also in ${copy}`;
   expect(offline(dnode, '--check').stdout).toContain(problem);
   await dnode.start();
-  await expect.poll(() => dnode.logTail(500)).toContain(problem);
+  await waitForLog(dnode, problem);
   expect((await dnode.sql('select count(*) from db.st')).status).toBe('error');
   await dnode.stop();
   fs.rmSync(copy, { recursive: true });
@@ -173,7 +177,7 @@ test('the vnodes of a lost disk refill from replicas, and its return does not un
   const mount = unmount(third.secondDataDir);
   await third.start();
   await insert(first, 2);
-  await until(async () => vnodesIn(third.dataDir).length === 4, 180_000);
+  await until(async () => vnodesIn(third.dataDir).length === 4);
   await expectEqualReplicas(first, 'db');
 
   await third.stop();
@@ -193,7 +197,7 @@ test('a dropped database waits in vnode_bak of both disks, and undrop brings it 
   await fill(dnode);
   const before = spread(dnode);
   await sql(dnode, 'drop database db');
-  await expect.poll(() => spread(dnode, 'vnode_bak')).toEqual(before);
+  await until(() => expect(spread(dnode, 'vnode_bak')).toEqual(before));
   await sql(dnode, 'undrop database db');
   await expectRows(dnode, TABLES);
   expect(spread(dnode)).toEqual(before);
@@ -205,7 +209,7 @@ test('a split builds its vnodes on both disks', async () => {
   for (const name of vnodesIn(dnode.dataDir)) {
     const before = spread(dnode).flat().length;
     await sql(dnode, `split vgroup ${name.slice('vnode'.length)}`);
-    await expect.poll(() => spread(dnode).flat().length).toBe(before + 1);
+    await until(() => expect(spread(dnode).flat().length).toBe(before + 1));
   }
   expect(counts(dnode)).toEqual([3, 3]);
   await expectRows(dnode, TABLES);

@@ -5,8 +5,8 @@
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { SqlClient } from '@tdnode/rpc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { until } from './cluster-harness.ts';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 const DOORS = 3;
 const preloads = ['end-doors.mjs', 'slow-workers.mjs'].map(

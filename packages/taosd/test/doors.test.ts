@@ -11,11 +11,11 @@ import { PbfWriter } from 'pbf';
 import { compressSync } from 'snappy';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
 import { reservePorts } from './ports.ts';
+import { until } from './wait.ts';
 
 const ROOT = `Basic ${btoa('root:taosdata')}`;
-/** Values are written every 5 s. */
-const POLL = { timeout: 120_000, interval: 200 };
 
 /** Tables that a database may have. */
 const MAX_SERIES = 20;
@@ -58,7 +58,7 @@ describe('line protocol', () => {
       'cpu.load,Host=a\\ 1,in=eth0 user=1.5,state=2i,msg="it\'s" 1700000000000000000\ncpu.load free=t';
     expect((await send('/write?db=iot-data', lines)).status).toBe(204);
     const trail = 'user root, by writing points: create database if not exists `iot-data`';
-    await expect.poll(() => taosd.logTail(100), POLL).toContain(trail);
+    await waitForLog(taosd, trail);
     expect(
       await rows(
         'select `user`, `state`, msg, `free`, `Host`, `in` from `iot-data`.`cpu.load` order by ts',
@@ -412,9 +412,11 @@ test('ports without passwords take lines of OpenTSDB and packets of StatsD', asy
     for (const packet of ['hits:2|c|@0.5|#page:home', '\0\xff|binary', 'temp:21.5|g'])
       await new Promise((resolve) => udp.send(packet, statsd, '127.0.0.1', resolve));
     udp.close();
-    await expect
-      .poll(async () => (await second.sql('select `value`, page from statsd.hits')).data, POLL)
-      .toEqual([[4, 'home']]);
+    await until(async () =>
+      expect((await second.sql('select `value`, page from statsd.hits')).data).toEqual([
+        [4, 'home'],
+      ]),
+    );
   } finally {
     await second.dispose();
     ports.release();

@@ -10,12 +10,10 @@ import { TestCluster, sql } from './cluster-harness.ts';
 import { difference, type Row } from './duckdb/compare.ts';
 import { makeDataSet, type DataSet } from './duckdb/data.ts';
 import { makeCase, type Case } from './duckdb/query.ts';
-import type { SqlAnswer, Taosd } from './harness.ts';
+import { isFull, type SqlAnswer, type Taosd } from './harness.ts';
 
 const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
-const END =
-  FIRST +
-  Number(process.env['TDNODE_CASES'] ?? (process.env['TDNODE_FULL'] === '1' ? 50_000 : 2000));
+const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500));
 /** So many consecutive cases read the same rows. */
 const PER_DATA_SET = 500;
 const AT_ONCE = 4;

@@ -2,12 +2,12 @@
  * Engine threads that end under load, on one dnode and on one of three: the dnode serves again by itself, every row that was
  * acknowledged is there, once, and the log names the cause.
  */
-import { readFileSync } from 'node:fs';
-import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, sql, until } from './cluster-harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
 const preload = new URL('end-engines.mjs', import.meta.url).href;
 const { NODE_OPTIONS = '' } = process.env;
@@ -64,7 +64,7 @@ async function endEnginesUnderLoad(victim: Taosd, client: Taosd, db: string): Pr
     const before = total();
     await until(async () => total() >= before + 100);
     process.kill(victim.pid, 'SIGWINCH');
-    await until(async () => deaths(victim) >= round);
+    await waitForLog(victim, new RegExp(`(?:ERROR.*engine 0 exited[^]*?){${round}}`));
     await until(async () => (await fetch(`${victim.rest}/-/ready`)).ok);
   }
   const before = total();
@@ -78,12 +78,6 @@ async function endEnginesUnderLoad(victim: Taosd, client: Taosd, db: string): Pr
     expect(distinct.size, `${table} has rows twice`).toBe(stored.length);
     expect(acknowledged.filter((ts) => !distinct.has(ts))).toEqual([]);
   }
-}
-
-/** How often the log says that engine 0 exited. */
-function deaths(taosd: Taosd): number {
-  const log = readFileSync(path.join(taosd.dir, 'log/taosdlog.0'), 'utf8');
-  return log.split('\n').filter((line) => /ERROR.*engine 0 exited/.test(line)).length;
 }
 
 test('one dnode', async () => {

@@ -11,10 +11,11 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { pause, type SqlAnswer } from './harness.ts';
+import { sql } from './cluster-harness.ts';
+import type { SqlAnswer } from './harness.ts';
 import type { LabHost } from './lab.ts';
+import { until } from './wait.ts';
 
-const PATIENCE_MS = 60_000;
 /** Rows that arrive before something happens, and again afterwards. */
 const WARM_ROWS = 100;
 const here = path.dirname(fileURLToPath(import.meta.url));
@@ -23,26 +24,18 @@ const client = path.join(here, 'failover-client.mjs');
 /** Rows of an answer. */
 export type Rows = NonNullable<SqlAnswer['data']>;
 
-/** Asks a host's own taosd; throws what it refuses. */
-export async function sql(host: LabHost, text: string): Promise<Rows> {
-  const answer = await host.sql(text);
-  if (answer.status === 'error') throw new Error(`${text}: ${answer.code} ${answer.desc}`);
-  return answer.data ?? [];
+/** The rows of a statement; none while the host or the cluster cannot answer. */
+export async function rowsOrNone(host: LabHost, text: string): Promise<Rows> {
+  return (await host.sql(text)).data ?? [];
 }
 
-/** Resolves when `isTrue` resolves with true; what it throws counts as false until patience ends. */
-export async function until(what: string, isTrue: () => Promise<boolean>): Promise<void> {
-  const end = Date.now() + PATIENCE_MS;
-  let why = '';
-  for (;;) {
-    const itIs = await isTrue().catch((error: unknown) => {
-      why = String(error);
-      return false;
-    });
-    if (itIs) return;
-    if (Date.now() > end) throw new Error(`not so after ${PATIENCE_MS} ms: ${what} ${why}`);
-    await pause(20);
-  }
+/** Starts the hosts and makes one cluster of them, with an mnode on each. */
+export async function found(hosts: readonly LabHost[]): Promise<void> {
+  const [first, ...others] = hosts as [LabHost, ...LabHost[]];
+  for (const host of hosts) host.launch();
+  await until(() => isServing(first));
+  for (const { name } of others) await sql(first, `create dnode '${name}:6030'`);
+  await until(async () => areInSync(await rowsOrNone(first, 'show mnodes'), 2, hosts.length));
 }
 
 /** Whether a host's taosd answers statements. */
@@ -51,7 +44,7 @@ export async function isServing(host: LabHost): Promise<boolean> {
 }
 
 /** Whether column `role` of `size` rows says one master and else slaves. */
-export function areInSync(rows: Rows, role: number, size: number): boolean {
+function areInSync(rows: Rows, role: number, size: number): boolean {
   const roles = rows.map((row) => row[role]);
   const masters = roles.filter((name) => name === 'master').length;
   return (
@@ -74,9 +67,9 @@ export async function untilInSync(
   size = hosts.length,
 ): Promise<void> {
   for (const host of hosts)
-    await until(`${host.name} calls all replicas in sync`, async () => {
-      if (!areInSync(await sql(host, 'show mnodes'), 2, hosts.length)) return false;
-      return areInSync(replicasOf(await sql(host, `show ${db}.vgroups`)), 1, size);
+    await until(async () => {
+      if (!areInSync(await rowsOrNone(host, 'show mnodes'), 2, hosts.length)) return false;
+      return areInSync(replicasOf(await rowsOrNone(host, `show ${db}.vgroups`)), 1, size);
     });
 }
 
@@ -133,11 +126,11 @@ export class Load {
 
   /** Resolves when more rows have arrived than now. */
   async goesOn(): Promise<void> {
-    const count = async () =>
-      Number((await sql(this.#watcher, `select count(*) from ${this.#stable}`))[0]?.[0] ?? 0);
     let before: number | undefined;
-    await until('writes go on', async () => {
-      const now = await count();
+    await until(async () => {
+      const { data } = await this.#watcher.sql(`select count(*) from ${this.#stable}`);
+      if (data === undefined) return false;
+      const now = Number(data[0]?.[0] ?? 0);
       before ??= now;
       return now >= before + WARM_ROWS;
     });
@@ -183,7 +176,7 @@ export async function expectEqualLogs(hosts: readonly LabHost[], db = 'd'): Prom
   const [row] = await sql(hosts[0]!, `show ${db}.vgroups`);
   const vgId = Number(row![0]);
   let logs: Map<number, string>[] = [];
-  await until('all logs end alike', async () => {
+  await until(() => {
     logs = hosts.map((host) => logOf(vnodeFolder({ dataDir: host.dataDir }, vgId)));
     return new Set(logs.map((log) => Math.max(...log.keys()))).size === 1;
   });

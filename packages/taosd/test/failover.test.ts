@@ -5,22 +5,14 @@
  * writes and reads paused is printed and not judged: it depends on the machine.
  */
 import { afterAll, expect, test, type TestContext } from 'vitest';
-import {
-  Load,
-  areInSync,
-  byRole,
-  expectEqualLogs,
-  isServing,
-  sql,
-  until,
-  untilInSync,
-} from './failover-load.ts';
-import { skipUnless } from './harness.ts';
+import { sql } from './cluster-harness.ts';
+import { Load, byRole, expectEqualLogs, found, rowsOrNone, untilInSync } from './failover-load.ts';
+import { isFull, skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
+import { until } from './wait.ts';
 
 const WHY = 'network namespaces need root and iproute2';
-const MUST_RUN = process.env['TDNODE_SKIP_NOTHING'] === '1';
-const ROWS_MISSED = process.env['TDNODE_FULL'] === '1' ? 1_000_000 : 100_000;
+const ROWS_MISSED = isFull ? 1_000_000 : 100_000;
 const ROWS_PER_STATEMENT = 5000;
 
 let lab: Lab | undefined;
@@ -28,10 +20,10 @@ afterAll(() => lab?.dispose());
 
 /** The laboratory with its cluster, made by the first test that needs it; all daemons up and all replicas in sync. */
 async function cluster(context: TestContext): Promise<readonly [LabHost, LabHost, LabHost]> {
-  skipUnless(context, hasLab || MUST_RUN, WHY);
+  skipUnless(context, hasLab, WHY);
   if (lab === undefined) {
     lab = new Lab('over', 3);
-    await found(lab.hosts);
+    await createCluster(lab.hosts);
   }
   lab.run('heal');
   for (const host of lab.hosts) {
@@ -42,12 +34,9 @@ async function cluster(context: TestContext): Promise<readonly [LabHost, LabHost
   return lab.hosts as [LabHost, LabHost, LabHost];
 }
 
-async function found(hosts: readonly LabHost[]): Promise<void> {
+async function createCluster(hosts: readonly LabHost[]): Promise<void> {
   const [first] = hosts as [LabHost];
-  for (const host of hosts) host.launch();
-  await until('the first host serves', async () => isServing(first));
-  for (const { name } of hosts.slice(1)) await sql(first, `create dnode '${name}:6030'`);
-  await until('all mnodes follow', async () => areInSync(await sql(first, 'show mnodes'), 2, 3));
+  await found(hosts);
   // Little memory: what a replica misses for long is in files and no longer in the log.
   await sql(first, 'create database d replica 3 quorum 2 cache 1 blocks 3');
   await sql(first, 'create table d.begin (ts timestamp, v int)');
@@ -135,11 +124,8 @@ test('a slave that was away catches up while writes go on', async (context) => {
   await expectEqualLogs(hosts);
   await master.stop('SIGKILL');
   const sum = (ROWS_MISSED * (ROWS_MISSED - 1)) / 2;
-  await until('the others have all rows', async () => {
-    const rows = await sql(slave, 'select count(*), sum(v) from d.bulk');
-    expect(rows).toEqual([[ROWS_MISSED, sum]]);
-    return true;
-  });
+  const total = 'select count(*), sum(v) from d.bulk';
+  await until(async () => expect(await rowsOrNone(slave, total)).toEqual([[ROWS_MISSED, sum]]));
 });
 
 test('replica 2 without an arbitrator: the master outlives its slave, the slave waits for its master', async (context) => {

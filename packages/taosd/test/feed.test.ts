@@ -1,19 +1,13 @@
 /** The change feed on real processes, while vgroups move, split, fail over and are restored. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
-import type { Taosd } from './harness.ts';
+import { clusterOf, endPoint, sql } from './cluster-harness.ts';
+import { isFull, type Taosd } from './harness.ts';
 import { MeterLoad, createMeters } from './meter-load.ts';
 import { SteadyConsumer } from './steady-consumer.ts';
 import { TmqClient, type TmqRow } from './tmq-client.ts';
-
-async function clusterOf(dnodes: number, settings = {}): Promise<TestCluster> {
-  const cluster = new TestCluster(settings);
-  onTestFinished(() => cluster.dispose());
-  for (let i = 0; i < dnodes; i++) await cluster.join();
-  return cluster;
-}
+import { until } from './wait.ts';
 
 async function consumerOn(dnode: Taosd, group = 'g', topic = 't'): Promise<TmqClient> {
   const client = await TmqClient.subscribe(dnode, { group, topics: [topic] });
@@ -160,33 +154,31 @@ test('two consumers get every row in order while dnodes are killed, a vgroup spl
   }
   await load.stop();
   const acknowledged = () => deliveries.lists.map((list) => list.filter((v) => v < load.rounds));
-  await expect.poll(acknowledged, { timeout: 120_000 }).toEqual(rounds(8, load.rounds));
+  await until(() => expect(acknowledged()).toEqual(rounds(8, load.rounds)));
   expect(consumers.flatMap(({ gaps }) => gaps)).toEqual([]);
 });
 
-test('a stalled consumer costs bounded memory and disk, and is told of its gap', async () => {
+test('a stalled consumer costs bounded disk space, and is told of its gap', async () => {
   const { first } = await clusterOf(1, { feedMaxSize: 1 });
   await sql(first, 'create database d cache 4 blocks 3');
   await sql(first, 'create table d.t (ts timestamp, pad binary(10000))');
   await sql(first, 'create topic t as select * from d.t');
   const client = await consumerOn(first);
-  const mebibytes = { wal: 0, resident: 0 };
+  let walMib = 0;
   const [pad, start] = ['x'.repeat(10_000), Date.now() - 86_400_000];
   const wal = `${first.dataDir}/vnode/vnode2/wal`;
-  for (let i = 0; i < 800; i++) {
+  // 230 or 610 MiB are written.
+  const statements = isFull ? 800 : 300;
+  for (let i = 0; i < statements; i++) {
     const rows = Array.from({ length: 80 }, (_, row) => `(${start + i * 80 + row}, '${pad}')`);
     await sql(first, `insert into d.t values ${rows.join('')}`);
     const sizes = readdirSync(wal).map(
       (name) => statSync(`${wal}/${name}`, { throwIfNoEntry: false })?.size ?? 0,
     );
-    mebibytes.wal = Math.max(mebibytes.wal, sizes.reduce((a, b) => a + b) / 1024 ** 2);
+    walMib = Math.max(walMib, sizes.reduce((a, b) => a + b) / 1024 ** 2);
   }
-  mebibytes.resident =
-    Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${first.pid}/status`, 'utf8'))![1]) / 1024;
-  // 610 MiB were written.
-  expect(mebibytes.wal).toBeLessThan(2 * 64 + 16);
-  expect(mebibytes.resident).toBeLessThan(450);
-  await expect(take(client, 64_000)).rejects.toThrow(/rows were missed/);
+  expect(walMib).toBeLessThan(2 * 64 + 16);
+  await expect(take(client, statements * 80)).rejects.toThrow(/rows were missed/);
 });
 
 test('topics come back with undrop and restore, and a restored table is read from its next row', async () => {

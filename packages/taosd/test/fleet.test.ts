@@ -6,8 +6,9 @@ import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, sql, until } from './cluster-harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 const DEVICES = 600;
 const SITES = 7;

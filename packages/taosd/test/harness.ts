@@ -3,12 +3,21 @@
  * stopped by process id. Runs the built program (`dist`).
  */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { TestContext } from 'vitest';
+import { newLogDir, readLog } from './logs.ts';
 import { reservePorts, type PortBlock } from './ports.ts';
+import { until } from './wait.ts';
 
 const built = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd');
 
@@ -21,36 +30,71 @@ export interface SqlAnswer {
   readonly rows?: number;
 }
 
-type Settings = Readonly<Record<string, string | number>>;
+export type Settings = Readonly<Record<string, string | number>>;
+
+/** Whether this is `npm run test:full`, which runs more seeds, rows and variants. */
+export const isFull = process.env['TDNODE_FULL'] === '1';
 
 /** A port that was free when it was chosen was taken before the server opened it. */
 export class PortTakenError extends Error {
   override readonly name = 'PortTakenError';
 }
 
-export class Taosd {
-  readonly dir = mkdtempSync(path.join(tmpdir(), 'tdnode-'));
-  readonly #program: string;
-  #settings: Settings;
-  #ports: PortBlock;
-  #hasServed = false;
-  #child: ChildProcess | undefined;
-  #output = '';
-
-  constructor(settings: Settings, ports: PortBlock, program = built) {
-    this.#program = program;
-    this.#settings = settings;
-    this.#ports = ports;
-    this.#configure();
-  }
-
+/** What a client sees of a server. */
+export class Server {
   /** serverPort. */
-  get port(): number {
-    return this.#ports.port;
+  port: number;
+  /** Its `cfg` holds taos.cfg. */
+  readonly dir: string;
+
+  constructor(port: number, dir: string) {
+    this.port = port;
+    this.dir = dir;
   }
 
   get rest(): string {
     return `http://127.0.0.1:${this.port + 11}`;
+  }
+
+  /** Sends one statement; resolves with the JSON answer, rejects when the connection fails. */
+  async sql(text: string, url = '/rest/sql', signal?: AbortSignal): Promise<SqlAnswer> {
+    const answer = await fetch(this.rest + url, {
+      method: 'POST',
+      body: text,
+      headers: { authorization: `Basic ${Buffer.from('root:taosdata').toString('base64')}` },
+      signal: signal ?? null,
+    });
+    return (await answer.json()) as SqlAnswer;
+  }
+
+  /** The values of `/metrics`, by name with labels. */
+  async metrics(): Promise<Record<string, number>> {
+    const page = await (await fetch(`${this.rest}/metrics`)).text();
+    const lines = page.matchAll(/^([^#\n].*) (\S+)$/gmu);
+    return Object.fromEntries(Array.from(lines, ([, name, value]) => [name, Number(value)]));
+  }
+}
+
+/** A server process that the test owns. */
+export class Taosd extends Server {
+  readonly logDir: string;
+  /** The `bin/taosd` of the next start. */
+  program: string;
+  #settings: Settings;
+  #ports: PortBlock;
+  #hasServed = false;
+  #child: ChildProcess | undefined;
+  #closed = Promise.resolve<number | null>(null);
+  #output = '';
+
+  constructor(settings: Settings, ports: PortBlock, program = built) {
+    super(ports.port, mkdtempSync(path.join(tmpdir(), 'tdnode-')));
+    this.logDir = newLogDir(ports.port);
+    symlinkSync(this.logDir, path.join(this.dir, 'log'));
+    this.program = program;
+    this.#settings = settings;
+    this.#ports = ports;
+    this.#configure();
   }
 
   get pid(): number {
@@ -79,7 +123,7 @@ export class Taosd {
     this.#hasServed = true;
   }
 
-  /** As `start`; who never served takes other ports where a stranger came first. */
+  /** As `start`, but a server that has never served moves to other ports if another program took its own. */
   async startSomewhere(): Promise<void> {
     try {
       await this.start();
@@ -87,6 +131,7 @@ export class Taosd {
       if (!(error instanceof PortTakenError) || this.#hasServed) throw error;
       this.#ports.release();
       this.#ports = await reservePorts();
+      this.port = this.#ports.port;
       for (const folder of [this.dataDir, this.secondDataDir])
         rmSync(folder, { recursive: true, force: true });
       this.#configure();
@@ -96,82 +141,70 @@ export class Taosd {
 
   /** Starts the process. */
   launch(wrapper: readonly string[] = []): void {
-    const words = [...wrapper, this.#program, '-c', path.join(this.dir, 'cfg')];
+    const words = [...wrapper, this.program, '-c', path.join(this.dir, 'cfg')];
     const child = spawn(words[0]!, words.slice(1), {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, NODE: process.execPath },
     });
     this.#child = child;
+    this.#closed = new Promise((resolve) => child.once('close', resolve));
+    this.#keepOutput();
     this.#output = '';
-    child.stdout.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
-    child.stderr.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
   }
 
   /** Resolves when it answers SQL. */
   async untilServing(): Promise<void> {
-    for (let i = 0; i < 600; i++) {
-      const status = this.#child?.exitCode ?? null;
-      if (status !== null) throw endedWith(status, this.#output);
+    await until(async () => {
+      const child = this.#child!;
+      if (child.exitCode !== null || child.signalCode !== null)
+        throw endedWith(await this.ended(), this.#output);
+      // The port is closed at first.
       const answer = await this.sql('select server_status()').catch(() => undefined);
-      if (answer?.status === 'succ') return;
-      await pause(50);
-    }
-    throw new Error(`taosd does not answer: ${this.#output}`);
+      return answer?.status === 'succ';
+    });
   }
 
-  /** Resolves with the exit code when the process ends by itself. */
-  async ended(): Promise<number | null> {
-    const child = this.#child;
-    if (child === undefined) throw new Error('taosd does not run');
-    if (child.exitCode !== null) return child.exitCode;
-    return new Promise((resolve) => child.once('exit', resolve));
+  /** Resolves with the exit code (null: ended by a signal) when the process has ended and `output` is complete. */
+  ended(): Promise<number | null> {
+    if (this.#child === undefined) throw new Error('taosd does not run');
+    return this.#closed;
   }
 
   /** Sends a signal and waits for the end; returns the exit code (null: ended by the signal). */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     const child = this.#child;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return null;
-    const ended = new Promise<number | null>((resolve) => child.once('exit', resolve));
     child.kill(signal);
-    const code = await ended;
+    const code = await this.#closed;
     this.#child = undefined;
     return code;
   }
 
-  /** Stops the process if it runs and removes its folder. */
+  /** Stops the process if it runs and removes its folder, but not its log. */
   async dispose(): Promise<void> {
     await this.stop('SIGKILL');
+    this.#keepOutput();
     this.#ports.release();
     rmSync(this.dir, { recursive: true, force: true });
   }
 
-  /** Sends one statement; resolves with the JSON answer, rejects when the connection fails. */
-  async sql(text: string, url = '/rest/sql', signal?: AbortSignal): Promise<SqlAnswer> {
-    const answer = await fetch(this.rest + url, {
-      method: 'POST',
-      body: text,
-      headers: { authorization: `Basic ${Buffer.from('root:taosdata').toString('base64')}` },
-      signal: signal ?? null,
-    });
-    return (await answer.json()) as SqlAnswer;
-  }
-
-  /** The last lines of the log, for failures. */
-  logTail(lines = 30): string {
-    try {
-      return readFileSync(path.join(this.dir, 'log/taosdlog.0'), 'utf8')
-        .split('\n')
-        .slice(-lines)
-        .join('\n');
-    } catch (error) {
-      return String(error);
-    }
+  /** Stops the process and returns the whole log. Only then can a test tell that something is not in it. */
+  async finalLog(): Promise<string> {
+    await this.stop();
+    return readLog(this.logDir);
   }
 
   /** Changes taos.cfg; the next start reads it. */
   change(settings: Settings): void {
     this.#settings = { ...this.#settings, ...settings };
     this.#configure();
+  }
+
+  /** Saves what the last process printed beside its log. */
+  #keepOutput(): void {
+    if (this.#output !== '') appendFileSync(path.join(this.logDir, 'output'), this.#output);
   }
 
   /** Writes taos.cfg: the settings over what suits tests. */
@@ -182,6 +215,7 @@ export class Taosd {
       serverPort: this.port,
       dataDir: this.dataDir,
       logDir: path.join(this.dir, 'log'),
+      asyncLog: 0,
       timezone: 'UTC',
       charset: 'UTF-8',
       restfulRowLimit: 100000,
@@ -195,7 +229,7 @@ export class Taosd {
   }
 }
 
-function endedWith(status: number, output: string): Error {
+function endedWith(status: number | null, output: string): Error {
   const text = `taosd ended with ${status}: ${output}`;
   return output.includes('is in use by another program')
     ? new PortTakenError(text)
@@ -214,11 +248,15 @@ export async function startTaosd(settings: Settings = {}): Promise<Taosd> {
   return taosd;
 }
 
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+/** Whether a GET succeeds; false too while nothing listens there. */
+export function isAnswering(url: string): Promise<boolean> {
+  return fetch(url).then(
+    ({ ok }) => ok,
+    () => false,
+  );
 }
 
-/** Skips the running test where the machine does not allow it; `npm test` prints why. */
+/** Skips the running test where the machine does not allow it; the summary of the run prints why. */
 export function skipUnless({ task, skip }: TestContext, isPossible: boolean, why: string): void {
   if (isPossible) return;
   Object.assign(task.meta, { why });

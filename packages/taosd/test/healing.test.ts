@@ -2,8 +2,9 @@
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TestCluster, sql, until } from './cluster-harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 /** More than fit into the first batches of a result. */
 const ROWS = 60_000;

@@ -9,6 +9,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { skipUnless } from './harness.ts';
+import { copyLogs } from './logs.ts';
 import { reservePorts, type PortBlock } from './ports.ts';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../..');
@@ -61,6 +62,7 @@ beforeAll(async () => {
 
 afterAll(() => {
   ports.release();
+  copyLogs(dir, 'host');
   rmSync(dir, { recursive: true, force: true });
 });
 

@@ -6,8 +6,8 @@ import { execFileSync } from 'node:child_process';
 import { chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { skipUnless } from './harness.ts';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { isFull, skipUnless } from './harness.ts';
 import { buildImage, checkout, type Image } from './image/build.ts';
 import { Containers } from './image/containers.ts';
 import {
@@ -18,6 +18,7 @@ import {
 } from './image/manifests.ts';
 import { hasOverlays } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
+import { until } from './wait.ts';
 
 const isPossible = hasLab && hasOverlays();
 const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-image-'));
@@ -42,14 +43,11 @@ beforeAll(async () => {
   if (!isPossible) return;
   image = await buildImage(path.join(checkout, 'docker/Dockerfile'), dir);
   createCertificate();
-}, 900_000);
+});
 beforeEach((context) => {
   skipUnless(context, isPossible, 'containers need root, iproute2 and overlay mounts');
 });
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
-
-const eventually = (check: () => Promise<void>) =>
-  vi.waitFor(check, { timeout: 120_000, interval: 500 });
 
 /** Starts all containers at once and waits until each passes its checks. */
 async function deploy(specs: readonly Deployed[]) {
@@ -57,20 +55,20 @@ async function deploy(specs: readonly Deployed[]) {
   onTestFinished(() => containers.dispose());
   const untilChecked = async (index: number) => {
     for (const check of specs[index]!.checks ?? [image.healthcheck])
-      await eventually(async () => {
+      await until(async () => {
         const { status, output } = await containers.exec(index, check);
         expect(status, output + containers.output).toBe(0);
       });
   };
   /** Repeats statements in the first container's shell until it prints `pattern` `times` times. */
   const untilShown = (sql: string, pattern: RegExp, times = 1) =>
-    eventually(async () => {
+    until(async () => {
       const { output } = await containers.exec(0, ['taos', '-s', sql]);
       expect(output.match(new RegExp(pattern, 'g')) ?? [], output + containers.output).toHaveLength(
         times,
       );
     });
-  for (const index of specs.keys()) containers.start(index);
+  for (const index of specs.keys()) await containers.start(index);
   for (const index of specs.keys()) await untilChecked(index);
   return { containers, untilChecked, untilShown };
 }
@@ -88,7 +86,7 @@ async function expectToSurviveReplacement(cluster: Awaited<ReturnType<typeof dep
   expect(await containers.stop(1)).toBe(0);
   await untilShown('show dnodes', /\| offline /);
   await untilShown('select last(v) from d.t', /4711 \|/);
-  containers.start(1);
+  await containers.start(1);
   await untilChecked(1);
   await untilShown('show dnodes', /\| offline /, 0);
   expect(await identity()).toEqual(before);
@@ -117,9 +115,10 @@ test('one container: its release, its user, its parameters, and a health check t
   expect(elsewhere).toMatchObject({ status: 1, output: expect.stringContaining('port 8041') });
 });
 
+// Outside the full run, only the compose cluster has TLS and only the StatefulSet has none.
 test.each([
-  ['without TLS', ['docker-compose.yml'], 200],
-  ['with TLS', ['docker-compose.yml', 'docker-compose.tls.yml'], 426],
+  ...(isFull ? [['without TLS', ['docker-compose.yml'], 200] as const] : []),
+  ['with TLS', ['docker-compose.yml', 'docker-compose.tls.yml'], 426] as const,
 ])('the compose cluster %s', async (_, files, plainStatus) => {
   const cluster = await deploy(composeServices(files, tlsFolder));
   await cluster.untilShown('show dnodes', /\| ready /, 4);
@@ -130,23 +129,22 @@ test.each([
   await expectToSurviveReplacement(cluster);
 });
 
-test.each([
-  ['without TLS', {}],
-  [
-    'with TLS',
-    {
-      TAOS_TLS_CA: '/etc/taos/tls/ca.pem',
-      TAOS_TLS_CERT: '/etc/taos/tls/node.pem',
-      TAOS_TLS_KEY: '/etc/taos/tls/node.key',
-      TAOS_RESTFUL_TLS: 'require',
-    },
-  ],
-])('the StatefulSet %s', async (_, config) => {
-  const data = { tdnode: { 'cluster-secret': 'of-this-test' }, 'tdnode-config': config };
-  const cluster = await deploy(kubernetesPods({ name: 'plant', data, tlsFolder }));
-  await cluster.untilShown('show dnodes', /\| ready /, 3);
-  await expectToSurviveReplacement(cluster);
-});
+const TLS_CONFIG = {
+  TAOS_TLS_CA: '/etc/taos/tls/ca.pem',
+  TAOS_TLS_CERT: '/etc/taos/tls/node.pem',
+  TAOS_TLS_KEY: '/etc/taos/tls/node.key',
+  TAOS_RESTFUL_TLS: 'require',
+};
+
+test.each([['without TLS', {}] as const, ...(isFull ? [['with TLS', TLS_CONFIG] as const] : [])])(
+  'the StatefulSet %s',
+  async (_, config) => {
+    const data = { tdnode: { 'cluster-secret': 'of-this-test' }, 'tdnode-config': config };
+    const cluster = await deploy(kubernetesPods({ name: 'plant', data, tlsFolder }));
+    await cluster.untilShown('show dnodes', /\| ready /, 3);
+    await expectToSurviveReplacement(cluster);
+  },
+);
 
 test('the Services and the disruption budget select the pods, and unready pods have names', () => {
   type Labels = Record<string, string>;

@@ -3,11 +3,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from './awkward-values.ts';
-import { startTaosd, type Taosd } from './harness.ts';
+import { taosd } from './shared-server.ts';
 import { ShellUser } from './shell-harness.ts';
 
-let taosd: Taosd;
-let user: ShellUser;
+const user = new ShellUser(taosd);
 
 async function post(sql: string, accept = 'application/json', route = 'sqlt'): Promise<string> {
   const response = await fetch(`http://localhost:${taosd.port + 11}/rest/${route}`, {
@@ -29,14 +28,9 @@ function save(name: string, ...parts: (string | number[] | Uint8Array)[]): strin
 const GBK = [0xb9, 0xf8, 0xc2, 0xaf];
 
 beforeAll(async () => {
-  taosd = await startTaosd();
-  user = new ShellUser(taosd);
-  await post('create database d keep 36500');
+  await post('create database csv keep 36500');
 });
-afterAll(async () => {
-  user.dispose();
-  await taosd.dispose();
-});
+afterAll(() => user.dispose());
 
 test.each(['ms', 'ns'])(
   'what the shell and REST export imports back exactly, in %s',
@@ -74,27 +68,29 @@ test('a file with many devices: repeats are reported, and tags keep every row', 
     'Time;Site;Device;V\n',
     ...['n;1;1,5', 'n;2;2,5', 's;1;'].map((row) => `13.01.2024 08:00;${row}\n`),
   );
-  const flat = await shell(`insert into d.flat file '${file}' with (create='yes')`);
+  const flat = await shell(`insert into csv.flat file '${file}' with (create='yes')`);
   expect(flat.out).toContain('Query OK, 1 of 3 row(s)');
   expect(flat.err).toContain('3 row(s) read, 1 written, 2 repeated, 0 refused');
-  const sql = `insert into d.many file '${file}' with (tags='site,device', types='device int, v float')`;
-  expect((await shell(`${sql}; insert into d.many file '${file}'`)).out).toMatch(
+  const sql = `insert into csv.many file '${file}' with (tags='site,device', types='device int, v float')`;
+  expect((await shell(`${sql}; insert into csv.many file '${file}'`)).out).toMatch(
     /(3 of 3 row[^]*){2}/,
   );
-  expect(await rows('select site, device, v from d.many order by site, device')).toEqual([
+  expect(await rows('select site, device, v from csv.many order by site, device')).toEqual([
     ['n', 1, 1.5],
     ['n', 2, 2.5],
     ['s', 1, null],
   ]);
   const exported = save('children.csv');
-  await post('create table d.copy (time timestamp, v float) tags (device int, site binary(8))');
-  await post('create database e keep 36500');
-  await post('create table e.copy (time timestamp, v float) tags (device int, site binary(8))');
-  await shell(`select tbname, * from d.many >> ${exported}; insert into e.copy file ${exported}`);
+  await post('create table csv.copy (time timestamp, v float) tags (device int, site binary(8))');
+  await post('create database csv2 keep 36500');
+  await post('create table csv2.copy (time timestamp, v float) tags (device int, site binary(8))');
+  await shell(
+    `select tbname, * from csv.many >> ${exported}; insert into csv2.copy file ${exported}`,
+  );
   const all = (table: string) =>
     rows(`select tbname, time, v, site, device from ${table} order by site, device`);
-  expect(await all('e.copy')).toEqual(await all('d.many'));
-  const foreign = await shell(`insert into d.copy file ${exported}`);
+  expect(await all('csv2.copy')).toEqual(await all('csv.many'));
+  const foreign = await shell(`insert into csv.copy file ${exported}`);
   expect(foreign.err).toContain('is not a child table of copy');
 });
 
@@ -120,14 +116,14 @@ test('the server refuses single rows; a user who may only write can import', asy
 });
 
 test('insert into a supertable names the child table in each row', async () => {
-  await post('create table d.m (ts timestamp, v int, s nchar(9)) tags (city binary(9), g int)');
-  await post('create table d.plain (ts timestamp, v int)');
+  await post('create table csv.m (ts timestamp, v int, s nchar(9)) tags (city binary(9), g int)');
+  await post('create table csv.plain (ts timestamp, v int)');
   const inserted = await rows(
-    `insert into d.m (ts, g, tbname, s, city, v) values (2, 1, 'a', 'x,)', 'it''s', 1) (1, 2, "B-1", null, null, 2),
-      (1, 1, 'a', '', 'it''s', 3) d.plain values (1, 1) d.m (tbname, ts) values ('a', 3) ('c', 3)`,
+    `insert into csv.m (ts, g, tbname, s, city, v) values (2, 1, 'a', 'x,)', 'it''s', 1) (1, 2, "B-1", null, null, 2),
+      (1, 1, 'a', '', 'it''s', 3) csv.plain values (1, 1) csv.m (tbname, ts) values ('a', 3) ('c', 3)`,
   );
   expect(inserted).toEqual([[6]]);
-  expect(await rows('select tbname, ts, v, s, city, g from d.m order by g, ts')).toEqual([
+  expect(await rows('select tbname, ts, v, s, city, g from csv.m order by g, ts')).toEqual([
     ['c', 3, null, null, null, null],
     ['a', 1, 3, '', "it's", 1],
     ['a', 2, 1, 'x,)', "it's", 1],
@@ -141,20 +137,20 @@ test('insert into a supertable names the child table in each row', async () => {
     ["(tbname, ts) values ('', 9)", 'table name invalid'],
     ["(tbname, ts, v) values ('a', 9)", '2 values for 3 listed columns'],
     ["(tbname, ts, g) values ('n', 9, 'x')", 'invalid int data'],
-    ["(tbname, ts, v) values ('a', 8, 1) ('a', 9, 'x')", "column 'v', row 2 (at 60)"],
+    ["(tbname, ts, v) values ('a', 8, 1) ('a', 9, 'x')", "column 'v', row 2 (at 62)"],
     ["(tbname, ts, w) values ('a', 9, 1)", 'invalid column/tag name'],
   ])
-    await expect(post(`insert into d.m ${sql}`)).rejects.toThrow(message);
-  expect(await rows('select count(*) from d.m')).toEqual([[5]]);
+    await expect(post(`insert into csv.m ${sql}`)).rejects.toThrow(message);
+  expect(await rows('select count(*) from csv.m')).toEqual([[5]]);
 });
 
 test('scripts: UTF-16, CR, named encodings, and invalid bytes only in comments', async () => {
-  await post('create table d.texts (ts timestamp, s nchar(9))');
-  const insert = (ts: number) => `insert into d.texts values (${ts}, '`;
+  await post('create table csv.texts (ts timestamp, s nchar(9))');
+  const insert = (ts: number) => `insert into csv.texts values (${ts}, '`;
   const gbk = save('gbk.sql', '-- ', GBK, `\n${insert(1)}a');\n${insert(2)}`, GBK, "');\n");
   const refused = await user.run(['-f', gbk]);
   expect(refused.err).toContain('gbk.sql: line 3 is not valid UTF-8');
-  expect(await rows('select s from d.texts')).toEqual([['a']]);
+  expect(await rows('select s from csv.texts')).toEqual([['a']]);
   const wide = save(
     'wide.sql',
     Buffer.from(
@@ -165,7 +161,7 @@ test('scripts: UTF-16, CR, named encodings, and invalid bytes only in comments',
   expect((await user.run(['-f', wide])).err).toBe('');
   const latin = save('latin.sql', insert(4), [0x80], "')");
   expect((await user.run(['--encoding', 'windows-1252', '-f', latin])).err).toBe('');
-  expect(await rows('select s from d.texts')).toEqual([['a'], ['锅炉'], ['锅'], ['€']]);
+  expect(await rows('select s from csv.texts')).toEqual([['a'], ['锅炉'], ['锅'], ['€']]);
 });
 
 test("a dump of TDengine's taosdump: all its file names and escapes; a lost row is a failure", async () => {

@@ -1,9 +1,8 @@
 /** InfluxQL selects from request to response. Unless a case says otherwise, its rows are those that InfluxDB returns. */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { startTaosd } from './harness.ts';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { taosd } from './shared-server.ts';
 
 const T = 1_711_843_200; // 2024-03-31T00:00Z, an hour before Berlin's clocks go forward
-let taosd;
 
 async function post(path, body) {
   const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
@@ -52,12 +51,10 @@ const points = [
 ];
 
 beforeAll(async () => {
-  taosd = await startTaosd();
   await post('/rest/sql', "create database ms precision 'ms' keep 36500");
   for (const db of ['ns', 'ms'])
     expect(await post(`/write?db=${db}&precision=s`, points.join('\n'))).toBe('');
 });
-afterAll(() => taosd.dispose());
 
 const BY_2M = 'where time >= @0 and time < @8 group by time(2m)';
 

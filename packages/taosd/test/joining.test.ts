@@ -16,8 +16,10 @@ import {
 } from '@tdnode/rpc';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
+import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
 let cluster = new TestCluster();
 beforeEach(() => {
@@ -62,24 +64,24 @@ test('alone from the first start: the secret is random and readable by its owner
   expect(statSync(secretFile(first)).mode & 0o777).toBe(0o600);
   expect(await takeOver(first, 'tdnode')).toMatchObject({ code: 3 });
   expect(await sql(first, 'show users')).toHaveLength(3);
-  expect(first.logTail(500)).not.toContain(secretOf(first).secret);
-  expect(await takeOver(first, secretOf(first).secret)).toMatchObject({ kind: 'affected' }); // the forger above is no dummy
+
+  expect(await takeOver(first, secretOf(first).secret)).toMatchObject({ kind: 'affected' }); // the right secret does work
+  expect(await first.finalLog()).not.toContain(secretOf(first).secret);
 });
 
 test('create dnode brings the secret to that name; both logs show the same fingerprint', async () => {
   const first = await cluster.join();
   const second = await cluster.add();
   second.launch();
-  await until(async () => second.logTail().includes(`unknown dnode '${endPoint(second)}'`));
+  await waitForLog(second, `unknown dnode '${endPoint(second)}'`);
   expect((await second.sql('show databases')).code).toBe(828);
   await sql(first, `create dnode '${endPoint(second)}'`);
   await cluster.untilReady(second);
   expect(secretOf(second)).toEqual(secretOf(first));
   const given = /received the cluster secret, encrypted for its key (SHA256:\S+)/u;
-  await until(async () => given.test(first.logTail(200))); // logs are written a moment later
-  const [, fingerprint] = given.exec(first.logTail(200))!;
+  const [, fingerprint] = await waitForLog(first, given);
   const taken = `encrypted for this dnode's key ${fingerprint}`;
-  await until(async () => second.logTail(200).includes(taken));
+  await waitForLog(second, taken);
   const again = await first.sql(`create dnode '${endPoint(second)}'`);
   expect(again.status).toBe('error');
 });
@@ -92,7 +94,7 @@ test('a host that lost its disk waits until it is created again', async () => {
   await until(async () => (await cluster.stateOf(second))?.status === 'offline');
   second.launch();
   const sentence = `run create dnode '${endPoint(second)}' again`;
-  await until(async () => second.logTail().includes(sentence));
+  await waitForLog(second, sentence);
   await sql(first, `create dnode '${endPoint(second)}'`);
   await cluster.untilReady(second);
   expect((await cluster.stateOf(second))?.id).toBe(2);
@@ -119,9 +121,7 @@ test('a cluster that ran on the public secret replaces it, and goes on', async (
   for (const dnode of dnodes) rmSync(secretFile(dnode)); // as dataDir was before
   await Promise.all(dnodes.slice(0, 2).map((dnode) => dnode.start()));
   await until(async () => (await first!.sql('insert into d.t values (now, 1)')).status === 'succ');
-  await until(async () =>
-    dnodes.slice(0, 2).some((dnode) => dnode.logTail(200).includes('it is replaced when dnode 3')),
-  );
+  await waitForLog(dnodes.slice(0, 2), 'it is replaced when dnode 3');
   await dnodes[2]!.start();
   const isOver = (dnode: Taosd): boolean => {
     try {

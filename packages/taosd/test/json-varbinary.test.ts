@@ -3,6 +3,7 @@ import { SqlType } from '@tdnode/common';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd } from './harness.ts';
 import { ProtocolClient } from './protocol-client.ts';
+import { until } from './wait.ts';
 import { SocketClient, bindMessage } from './websocket-client.ts';
 
 const T = 1_700_000_040_000;
@@ -254,21 +255,21 @@ test('a continuous query copies the tag and follows its changes; all of it survi
     `create table d.r as select last(raw) as raw from d.s where info->'site' = 'north' and ts >= ${T} partition by tbname interval(1m)`,
   );
   const select = "select raw, info->'kw' from r order by info->'kw'";
-  await expect
-    .poll(() => run(select), { timeout: 30_000 })
-    .toEqual([
+  await until(async () =>
+    expect(await run(select)).toEqual([
       ['7f8290', 7.5],
       ['7f8290', '11'],
-    ]);
+    ]),
+  );
   await http.sql('alter table d.t0 set tag info = \'{"site":"north","kw":9}\'');
   await taosd.stop();
   await taosd.start();
-  await expect
-    .poll(() => run(select), { timeout: 30_000 })
-    .toEqual([
+  await until(async () =>
+    expect(await run(select)).toEqual([
       ['7f8290', 9],
       ['7f8290', '11'],
-    ]);
+    ]),
+  );
   expect(await run("select v from s where raw = '\\x7f8290' order by v")).toEqual([[0], [2]]);
   for (const row of await http.sql('check database d')) expect(row).toContain('ok');
 });

@@ -9,6 +9,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { copyLogs } from './logs.ts';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../..');
 const netlab = path.join(root, 'scripts/netlab');
@@ -93,10 +94,12 @@ export class Machines {
     if (written.status !== 0) throw new Error(written.output);
   }
 
-  /** Ends all processes of all machines and removes their files. */
+  /** Ends all processes of all machines and removes their files, except the logs. */
   async dispose(): Promise<void> {
     const ended = [...this.#first].map(async ([host, first]) => {
       const exit = new Promise((resolve) => first.once('exit', resolve));
+      for (const folder of ['/var/log/taos', `${root}/var`])
+        copyLogs(`/proc/${this.#init(host)}/root${folder}`, host);
       process.kill(this.#init(host), 'SIGKILL'); // and with it all others there
       await exit;
     });

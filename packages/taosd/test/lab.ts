@@ -3,13 +3,14 @@
  * The test cannot reach the hosts by network, so statements are sent by a small program on a host.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import type { SqlAnswer } from './harness.ts';
+import { newLogDir } from './logs.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const netlab = path.resolve(here, '../../../scripts/netlab');
@@ -76,6 +77,7 @@ interface Asker {
 /** One host with a taosd. */
 export class LabHost {
   readonly name: string;
+  readonly logDir: string;
   readonly #dir: string;
   readonly #env: NodeJS.ProcessEnv;
   readonly #clients: ChildProcess[] = [];
@@ -95,12 +97,15 @@ export class LabHost {
     this.#dir = dir;
     this.#env = env;
     mkdirSync(path.join(dir, 'cfg'), { recursive: true });
+    this.logDir = newLogDir(name);
+    symlinkSync(this.logDir, path.join(dir, 'log'));
     const all = {
       fqdn: name,
       firstEp: 'hadoop1:6030',
       serverPort: 6030,
       dataDir: path.join(dir, 'data'),
       logDir: path.join(dir, 'log'),
+      asyncLog: 0,
       monitor: 0,
       timezone: 'UTC',
       charset: 'UTF-8',
@@ -138,7 +143,7 @@ export class LabHost {
     const child = this.#server;
     if (child === undefined) throw new Error('taosd does not run');
     if (child.exitCode !== null || child.signalCode !== null) return child.exitCode;
-    return new Promise((resolve) => child.once('exit', resolve));
+    return new Promise((resolve) => child.once('close', resolve));
   }
 
   /** Ends taosd. */
@@ -187,12 +192,6 @@ export class LabHost {
     const child = this.#spawn(process.execPath, script, ...words);
     this.#clients.push(child);
     return child;
-  }
-
-  /** The last lines of the log. */
-  logTail(lines = 40): string {
-    const text = readFileSync(path.join(this.#dir, 'log/taosdlog.0'), 'utf8');
-    return text.split('\n').slice(-lines).join('\n');
   }
 
   async dispose(): Promise<void> {

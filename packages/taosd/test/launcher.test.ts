@@ -14,8 +14,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { newTaosd, skipUnless } from './harness.ts';
+import { until } from './wait.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 
@@ -66,17 +67,10 @@ test('a running server needs none of its files', async () => {
         fetch(taosd.rest + page, { ...init, headers: { ...init.headers, connection: 'close' } }),
       ),
     );
-  await vi.waitFor(
-    async () => {
-      const pages = await Promise.all(
-        (await onNewConnections('/metrics')).map((one) => one.text()),
-      );
-      expect(pages.some((page) => /^tdnode_door_connections\{door="1"\} [1-9]/m.test(page))).toBe(
-        true,
-      );
-    },
-    { timeout: 60_000 },
-  );
+  await until(async () => {
+    const pages = await Promise.all((await onNewConnections('/metrics')).map((one) => one.text()));
+    return pages.some((page) => /^tdnode_door_connections\{door="1"\} [1-9]/m.test(page));
+  });
   // Overwritten in place, as `cp` does. The native addons are mapped into memory, and can only be unlinked.
   for (const entry of readdirSync(path.join(folder, 'dist'), {
     recursive: true,
@@ -117,7 +111,7 @@ test('an ordinary user without a taos.cfg gets a server and is told where its da
   onTestFinished(() => void server.kill('SIGKILL'));
   let output = '';
   server.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  await vi.waitFor(() => expect(output).toContain('Ctrl-C'), { timeout: 60_000 });
+  await until(() => expect(output).toContain('Ctrl-C'));
   const data = path.join(home, '.local/share/tdnode/data');
   expect(output).toContain(`data     ${data}\n`);
   expect(readdirSync(data)).toContain('mnode');

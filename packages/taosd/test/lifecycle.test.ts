@@ -4,8 +4,9 @@ import { appendFileSync, chmodSync, mkdirSync, readFileSync, rmSync } from 'node
 import { createServer } from 'node:net';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { newTaosd, startTaosd, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
 
 const program = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd.mjs');
 const started: Taosd[] = [];
@@ -21,17 +22,15 @@ function keep(taosd: Taosd): Taosd {
 
 /** Runs taosd to its end; it must end by itself. */
 function run(args: readonly string[]): Promise<{ code: number | null; output: string }> {
-  const child = spawn(process.execPath, [program, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(process.execPath, [program, ...args], {
+    stdio: ['ignore', 'pipe', 'pipe'],
+    timeout: 120_000,
+    killSignal: 'SIGKILL',
+  });
   let output = '';
   child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
   child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
-  const giveUp = setTimeout(() => child.kill('SIGKILL'), 20_000);
-  return new Promise((resolve) => {
-    child.once('close', (code) => {
-      clearTimeout(giveUp);
-      resolve({ code, output });
-    });
-  });
+  return new Promise((resolve) => child.once('close', (code) => resolve({ code, output })));
 }
 
 const cfg = (taosd: Taosd): string => path.join(taosd.dir, 'cfg');
@@ -95,9 +94,9 @@ test('an unknown parameter is a warning, a wrong type refuses to start', async (
   const taosd = keep(await newTaosd());
   appendFileSync(path.join(cfg(taosd), 'taos.cfg'), 'maxVgroupPerDb 4\nblocks 2\n');
   await taosd.start();
+  await taosd.stop();
   expect(taosd.output).toMatch(/maxVgroupPerDb.*maxVgroupsPerDb/s);
   expect(taosd.output).toMatch(/blocks/);
-  await taosd.stop();
   appendFileSync(path.join(cfg(taosd), 'taos.cfg'), 'cache many\n');
   const { code, output } = await run(['-c', cfg(taosd)]);
   expect(code).not.toBe(0);
@@ -128,15 +127,15 @@ test('-C shows what it warns of, and refuses a wrong type', async () => {
 });
 
 test('SIGUSR1 makes the log verbose, SIGUSR2 begins a new file; neither stops the server', async () => {
-  const taosd = keep(await startTaosd({ asyncLog: 0 }));
-  const log = (turn: 0 | 1): string =>
-    readFileSync(path.join(taosd.dir, `log/taosdlog.${turn}`), 'utf8');
+  const taosd = keep(await startTaosd());
   process.kill(taosd.pid, 'SIGUSR1');
-  await vi.waitFor(() => expect(log(0)).toContain('debugFlag is 143'), { timeout: 10_000 });
+  await waitForLog(taosd, 'debugFlag is 143');
   process.kill(taosd.pid, 'SIGUSR2');
-  await vi.waitFor(() => expect(log(1)).toContain('SIGUSR2 received'), { timeout: 10_000 });
-  expect(taosd.output).not.toContain('Debugger');
+  await waitForLog(taosd, 'SIGUSR2 received');
   expect((await taosd.sql('show dnodes')).status).toBe('succ');
+  expect(await taosd.stop()).toBe(0);
+  expect(readFileSync(path.join(taosd.logDir, 'taosdlog.1'), 'utf8')).toContain('SIGUSR2 received');
+  expect(taosd.output).not.toContain('Debugger');
 });
 
 test('no configuration file, no start', async () => {

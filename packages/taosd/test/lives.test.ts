@@ -6,8 +6,9 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
+import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 /** With a secret in taos.cfg an emptied host comes back without another `create dnode`. */
 const cluster = new TestCluster({ clusterSecret: 'of-this-test' });

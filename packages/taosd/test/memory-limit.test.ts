@@ -1,8 +1,11 @@
-/** A real server with a small `memoryLimit`: many databases are written and queried at once, with more rows than fit. */
-import { readFileSync } from 'node:fs';
+/**
+ * A real server with a small `memoryLimit`: many databases are written and queried at once, with more rows than fit.
+ * `npm run bench:limits` checks its resident memory under the same load.
+ */
 import { ErrorCode } from '@tdnode/common';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { newTaosd, startTaosd, type Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 const MIB = 1024 ** 2;
 const LIMIT_MIB = 512;
@@ -26,16 +29,6 @@ async function sql(text: string): Promise<readonly (readonly unknown[])[]> {
   return data;
 }
 
-async function metrics(): Promise<(name: string) => number> {
-  const lines = (await (await fetch(`${taosd.rest}/metrics`)).text()).split('\n');
-  return (name) => Number(lines.find((line) => line.startsWith(`${name} `))?.split(' ')[1]);
-}
-
-function peakMib(): number {
-  const status = readFileSync(`/proc/${taosd.pid}/status`, 'latin1');
-  return Number(/^VmHWM:\s*(\d+)/mu.exec(status)![1]) / 1024;
-}
-
 /** Row `n` has `n` in its first column. */
 function rowsOf(round: number): string {
   const text = 'x'.repeat(TEXT_BYTES);
@@ -46,6 +39,18 @@ function rowsOf(round: number): string {
 async function totals(db: string): Promise<{ count: number; sum: number }> {
   const [row = [0, 0]] = await sql(`select count(*), sum(c0) from ${db}.t`);
   return { count: Number(row[0]), sum: Number(row[1]) };
+}
+
+/** By the server's own count; the memtables may have a quarter of the limit. */
+async function expectWithinLimits(): Promise<void> {
+  await until(async () => {
+    const metrics = await taosd.metrics();
+    expect(metrics['tdnode_memory_limit_bytes']).toBe(LIMIT_MIB * MIB);
+    expect(metrics['tdnode_memory_used_bytes{part="other"}']).toBeGreaterThan(0);
+    expect(metrics['tdnode_memory_used_bytes{part="memtables"}']).toBeLessThanOrEqual(
+      (LIMIT_MIB / 4) * MIB,
+    );
+  });
 }
 
 const sumOf = (count: number): number => (count * Math.max(0, count - 1)) / 2;
@@ -74,17 +79,14 @@ test('writes and queries stay within the limit, and every row is there, also aft
     }
   };
   await Promise.all([write(), read()]);
-  const metric = await metrics();
-  expect(metric('tdnode_memory_limit_bytes')).toBe(LIMIT_MIB * MIB);
-  expect(metric('tdnode_memory_early_flushes_total')).toBeGreaterThan(0);
-  expect(metric('tdnode_memory_used_bytes{part="other"}')).toBeGreaterThan(0);
-  expect(peakMib()).toBeLessThan(LIMIT_MIB);
+  await expectWithinLimits();
+  expect((await taosd.metrics())['tdnode_memory_early_flushes_total']).toBeGreaterThan(0);
 
   await taosd.stop('SIGKILL');
   await taosd.start();
   const count = ROUNDS * ROWS;
   for (const db of databases) expect(await totals(db)).toEqual({ count, sum: sumOf(count) });
-  expect(peakMib()).toBeLessThan(LIMIT_MIB);
+  await expectWithinLimits();
 });
 
 test('the console is sent the parts', async () => {

@@ -1,7 +1,8 @@
 /** A steady writer and reader on a supertable `meters`, for tests that move or copy its data meanwhile. */
 import { expect } from 'vitest';
-import { sql, until } from './cluster-harness.ts';
-import { pause, type Taosd } from './harness.ts';
+import { sql } from './cluster-harness.ts';
+import type { Taosd } from './harness.ts';
+import { pause, until } from './wait.ts';
 
 const START = Date.now() - 30 * 86_400_000;
 
@@ -76,7 +77,7 @@ export class MeterLoad {
   /** Resolves after a few more rounds. */
   async more(): Promise<void> {
     const wanted = this.rounds + 5;
-    await until(async () => this.rounds >= wanted, 120_000);
+    await until(async () => this.rounds >= wanted);
   }
 
   /** Ends the load. */
@@ -97,11 +98,11 @@ export class MeterLoad {
           dnode,
           `select count(*), sum(v) from ${this.#db}.meters where ts < ${START + rounds * 1000} group by g`,
         );
-      await expect
-        .poll(rows)
-        .toEqual(
+      await until(async () =>
+        expect(await rows()).toEqual(
           Array.from({ length: this.#tables }, (_, g) => [rounds, (rounds * (rounds - 1)) / 2, g]),
-        );
+        ),
+      );
     }
   }
 

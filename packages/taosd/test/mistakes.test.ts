@@ -8,11 +8,12 @@ import { createServer, type Server } from 'node:net';
 import { systemClock } from '@tdnode/common';
 import { Authenticator, RpcClient, deriveClusterKeys, ping } from '@tdnode/rpc';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
+import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { skipUnless } from './harness.ts';
 import { Lab, hasLab } from './lab.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
-const MUST_RUN = process.env['TDNODE_SKIP_NOTHING'] === '1';
 const REST_OFFSET = 11;
 const TRANSPORT_OFFSET = 10;
 
@@ -39,7 +40,7 @@ test('firstEp where nothing listens', async () => {
   lost.change({ firstEp: `localhost:${lost.port + 1}` });
   lost.launch();
   const sentence = `localhost:${lost.port + 1} does not answer (ECONNREFUSED): nothing is listening on that port`;
-  await until(async () => lost.logTail().includes(sentence));
+  await waitForLog(lost, sentence);
   expect((await lost.sql('show databases')).code).toBe(828);
 });
 
@@ -48,9 +49,7 @@ test('firstEp corrected after a start that founded a cluster', async () => {
   await dnode.stop();
   dnode.change({ firstEp: 'hadoop1:6030' });
   await dnode.start();
-  await expect
-    .poll(() => dnode.logTail())
-    .toContain('firstEp hadoop1:6030 is ignored: it is not a dnode of cluster');
+  await waitForLog(dnode, 'firstEp hadoop1:6030 is ignored: it is not a dnode of cluster');
 });
 
 test('firstEp with the port of REST instead of serverPort', async () => {
@@ -58,7 +57,7 @@ test('firstEp with the port of REST instead of serverPort', async () => {
   const lost = await cluster.add({ firstEp: `localhost:${port + REST_OFFSET}` });
   lost.launch();
   const sentence = `the response from localhost:${port + REST_OFFSET} is not signed with this cluster's secret: it is another program`;
-  await until(async () => lost.logTail().includes(sentence));
+  await waitForLog(lost, sentence);
 });
 
 test('an fqdn spelled otherwise than in create dnode', async () => {
@@ -67,10 +66,10 @@ test('an fqdn spelled otherwise than in create dnode', async () => {
   await sql(cluster.first, `create dnode '${endPoint(lost)}'`);
   lost.launch();
   const sentence = `unknown dnode '127.0.0.1:${lost.port}' in this cluster`;
-  await until(async () => lost.logTail().includes(sentence));
-  await until(async () => cluster.first.logTail().includes(sentence));
+  await waitForLog(lost, sentence);
+  await waitForLog(cluster.first, sentence);
   const known = `${endPoint(lost)} resolves to a dnode that calls itself 127.0.0.1:${lost.port}`;
-  await until(async () => cluster.first.logTail().includes(known));
+  await waitForLog(cluster.first, known);
 });
 
 test('a dnode that was created and not started', async () => {
@@ -78,7 +77,7 @@ test('a dnode that was created and not started', async () => {
   const absent = await cluster.add();
   await sql(cluster.first, `create dnode '${endPoint(absent)}'`);
   const sentence = `${endPoint(absent)} does not report: ${endPoint(absent)} does not answer (ECONNREFUSED)`;
-  await until(async () => cluster.first.logTail().includes(sentence));
+  await waitForLog(cluster.first, sentence);
   expect((await cluster.stateOf(absent))?.reason).toBe('status not received');
 });
 
@@ -101,11 +100,9 @@ test('the replication port is taken: said, and opened once it is free', async ()
   const squatter = await squat(first.port + TRANSPORT_OFFSET);
   await cluster.join();
   const port = first.port + TRANSPORT_OFFSET;
-  await until(async () =>
-    first.logTail().includes(`port ${port} (replication) is in use by another program`),
-  );
+  await waitForLog(first, `port ${port} (replication) is in use by another program`);
   squatter.close();
-  await until(async () => first.logTail().includes(`replication server listening on port ${port}`));
+  await waitForLog(first, `replication server listening on port ${port}`);
 });
 
 test('a clock that is wrong is refused, and both sides are told by how much', async () => {
@@ -123,12 +120,12 @@ test('a clock that is wrong is refused, and both sides are told by how much', as
   await expect(client.call(endPoint(first), ping, undefined)).rejects.toMatchObject({
     detail: sentence,
   });
-  await until(async () => first.logTail().includes(sentence));
+  await waitForLog(first, sentence);
   await client.close();
 });
 
 test('a hosts file without the other host', async (context) => {
-  skipUnless(context, hasLab || MUST_RUN, 'network namespaces need root and iproute2');
+  skipUnless(context, hasLab, 'network namespaces need root and iproute2');
   lab = new Lab('names', 2);
   const [first, second] = lab.hosts;
   const hosts = `/etc/netns/${lab.name}-hadoop1/hosts`;
@@ -138,12 +135,10 @@ test('a hosts file without the other host', async (context) => {
   await until(async () => (await first!.sql('select server_status()')).status === 'succ');
   await first!.sql("create dnode 'hadoop2:6030'");
   const sentence = 'hadoop2:6030 does not report: the name in hadoop2:6030 cannot be resolved';
-  await until(async () => first!.logTail().includes(sentence));
+  await waitForLog(first!, sentence);
   second!.launch();
-  await until(async () =>
-    /dnode 2: the name in hadoop2:6040 cannot be resolved/.test(first!.logTail()),
-  );
+  await waitForLog(first!, 'dnode 2: the name in hadoop2:6040 cannot be resolved');
   writeFileSync(hosts, all);
   await until(async () => (await second!.sql('select server_status()')).status === 'succ');
-  await until(async () => first!.logTail().includes('connection to dnode 2 is up'));
+  await waitForLog(first!, 'connection to dnode 2 is up');
 });

@@ -10,8 +10,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, sql, until } from './cluster-harness.ts';
-import { pause } from './harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
+import { isFull } from './harness.ts';
 import { Client, type World } from './model/client.ts';
 import { expectModel } from './model/compare.ts';
 import { Consumers } from './model/consumers.ts';
@@ -19,9 +19,10 @@ import { Dice } from './model/dice.ts';
 import { FAULTS } from './model/faults.ts';
 import { Model, usable } from './model/model.ts';
 import { OPERATIONS, createSupertable, insert, ownTables } from './model/operations.ts';
+import { until } from './wait.ts';
 
 const SEED = Number(process.env['TDNODE_MODEL_SEED'] ?? 2);
-const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? 25);
+const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? (isFull ? 60 : 15));
 const CLIENTS = 5;
 const MNODES = SEED % 2 === 1 ? 1 : 3;
 /** The next fault comes after so many acknowledged operations, or after `CALM_MS`. */
@@ -69,7 +70,7 @@ class Run {
     while (!this.#hasFailed && Date.now() < this.#endsAt) {
       const dueAt = Date.now() + CALM_MS;
       const dueAfter = this.#acknowledged + CALM_OPERATIONS;
-      while (this.#acknowledged < dueAfter && Date.now() < dueAt) await pause(50);
+      await until(() => this.#acknowledged >= dueAfter || Date.now() >= dueAt);
       const { name, run } = dice.weighted(FAULTS);
       await run(world, dice);
       this.#count(name, true);
@@ -124,10 +125,7 @@ async function verifyRestored(clients: readonly Client[], world: World): Promise
     if (!isBackedUp.has(name)) await sql(dnode, `backup database ${name}`);
     // If a fault has ended the archive, the mnode is about to take a new backup.
     const now = Date.now();
-    await until(
-      () => clients[0]!.execute(`restore database ${name} as probe until ${now}`),
-      120_000,
-    );
+    await until(() => clients[0]!.execute(`restore database ${name} as probe until ${now}`));
     await sql(dnode, 'drop database probe');
     await sql(dnode, `drop database ${name}`);
     await sql(dnode, `restore database ${name} until 'latest'`);
@@ -170,7 +168,6 @@ test(
       await verifyRestored(clients, world);
     } catch (error) {
       for (const { history } of clients) process.stdout.write(`${history.join('\n')}\n`);
-      for (const dnode of cluster.dnodes) process.stdout.write(`${dnode.logTail(60)}\n`);
       throw error;
     } finally {
       const counts = Array.from(

@@ -2,8 +2,9 @@
  * What a running server says of itself: addresses for load balancers, the page of `/metrics`, the database `log`, slow queries.
  * One server with the shortest interval.
  */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 let taosd: Taosd;
 beforeAll(async () => {
@@ -30,10 +31,7 @@ test('it is healthy and ready', async () => {
 });
 
 test('the log database fills: a row an interval, with the figures of this host', async () => {
-  await vi.waitFor(async () => expect(await rows('select count(*) from log.dn1')).not.toEqual([]), {
-    timeout: 30_000,
-    interval: 100,
-  });
+  await until(async () => expect((await taosd.sql('select count(*) from log.dn1')).rows).toBe(1));
   const [row] = await rows('select cpu_cores, mem_taosd, mem_total, disk_total from log.dn');
   for (const figure of row!) expect(figure).toBeGreaterThan(0);
   expect(await rows('select dnodeid, fqdn from log.dn1')).toEqual([[1, `localhost:${taosd.port}`]]);
@@ -47,10 +45,7 @@ test('the log database fills: a row an interval, with the figures of this host',
 
 test('errors are events', async () => {
   await taosd.sql('create database if not exists m');
-  await vi.waitFor(async () => expect(await rows('select count(*) from log.log')).not.toEqual([]), {
-    timeout: 30_000,
-    interval: 100,
-  });
+  await until(async () => expect((await taosd.sql('select count(*) from log.log')).rows).toBe(1));
   const [event] = await rows('select last(level), last(ipaddr) from log.log');
   expect(event![1]).toBe(`localhost:${taosd.port}`);
 });

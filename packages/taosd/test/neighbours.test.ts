@@ -1,10 +1,13 @@
 /**
- * Statements that have much to do: they are answered, or refused with a sentence, and the main thread is not held by any of
- * them. That is read from taosd's own watch, which leaves out what a busy machine does to it.
+ * Statements that have much to do are answered, or refused with the reason, and give back what they held.
+ * `npm run bench:limits` checks how long they block the main thread.
  */
 import { existsSync, readdirSync } from 'node:fs';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { request, type IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startTaosd, type Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 const TABLES = 20;
 const ROWS = 10_000;
@@ -30,19 +33,14 @@ beforeAll(async () => {
 });
 afterAll(() => taosd.dispose());
 
-/** The figures of /metrics, by name and labels. */
-async function metrics(): Promise<ReadonlyMap<string, number>> {
-  const page = await (await fetch(`${taosd.rest}/metrics`)).text();
-  const lines = page.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
-  return new Map(lines.map((line) => [line.replace(/ \S+$/u, ''), Number(line.split(' ').at(-1))]));
+/** What queries hold, of memory and of disk. */
+async function taken(): Promise<readonly [memory: number, disk: number]> {
+  const metrics = await taosd.metrics();
+  return [metrics['tdnode_query_memory_bytes']!, metrics['tdnode_query_disk_bytes']!];
 }
 
-/** How many pieces of work held the main thread, and how many of them for half a second at most. */
-async function held(): Promise<{ readonly all: number; readonly short: number }> {
-  const figures = await metrics();
-  const upTo = (le: string): number =>
-    figures.get(`tdnode_thread_held_seconds_bucket{thread="main",le="${le}"}`)!;
-  return { all: upTo('+Inf'), short: upTo('0.5') };
+async function untilAllIsFree(): Promise<void> {
+  await until(async () => expect(await taken()).toEqual([0, 0]));
 }
 
 test.each([
@@ -61,37 +59,59 @@ test.each([
 ])('%s', async (sql, rows) => {
   const answer = await taosd.sql(sql);
   expect([answer.desc, answer.rows]).toEqual([undefined, rows]);
-  const { all, short } = await held();
-  expect(short, taosd.logTail()).toBe(all);
+  await untilAllIsFree();
 });
 
-test('all memory is one budget: what does not fit is refused, and it is free again', async () => {
-  const sql = 'select count(*) from g.m group by tbname, a';
-  const answers = await Promise.all(Array.from({ length: 5 }, () => taosd.sql(sql)));
-  for (const { code, rows } of answers)
-    if (rows !== ALL) expect([code, rows]).toEqual([1803, undefined]);
-  expect(answers.some(({ code }) => code === 1803)).toBe(true);
-  expect((await taosd.sql(sql)).rows).toBe(ALL);
-});
+/** It makes a result too large for the buffers of a socket. */
+const PADDING = `'${'x'.repeat(200)}'`;
+/** It holds 20 of the 64 MiB. */
+const GROUPS = `select count(*), ${PADDING} from g.m group by tbname, a`;
 
-/** What queries hold, of memory and of disk. */
-async function taken(): Promise<readonly [memory: number, disk: number]> {
-  const figures = await metrics();
-  return [figures.get('tdnode_query_memory_bytes')!, figures.get('tdnode_query_disk_bytes')!];
+/** Sends a query and leaves the body of its response unread, so that the query keeps what it holds. */
+async function stall(sql: string): Promise<IncomingMessage> {
+  const options = { method: 'POST', auth: 'root:taosdata', agent: false };
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    request(`${taosd.rest}/rest/sql`, options, resolve).on('error', reject).end(sql);
+  });
+  onTestFinished(() => void response.destroy());
+  return response;
 }
 
+test('all memory is one budget: what does not fit is refused, and it is free again', async () => {
+  const responses: IncomingMessage[] = [];
+  for (let i = 0; i < 4; i++) responses.push(await stall(GROUPS));
+  expect(JSON.parse(await text(responses[3]!))).toMatchObject({ code: 1803 });
+  expect(JSON.parse(await text(responses[0]!))).toMatchObject({ rows: ALL });
+  for (const response of responses) response.destroy();
+  await untilAllIsFree();
+  expect((await taosd.sql(GROUPS)).rows).toBe(ALL);
+  await untilAllIsFree();
+});
+
 test.each([
-  ['groups', 'select count(*) from g.m group by tbname, a', 0],
-  ['a sort that has no room in memory', 'select * from g.m order by b', 1],
+  ['groups', GROUPS, 0],
+  ['a sort that has no room in memory', `select *, ${PADDING} from g.m order by b`, 1],
 ])('%s: what a client that leaves had taken is free again', async (_name, sql, onDisk) => {
-  const leaving = new AbortController();
-  const answer = taosd.sql(sql, '/rest/sql', leaving.signal);
-  await expect
-    .poll(async () => (await taken())[onDisk], { interval: 1, timeout: 20_000 })
-    .toBeGreaterThan(2 ** 20);
-  leaving.abort();
-  await expect(answer).rejects.toThrow();
-  await expect.poll(taken, { timeout: 20_000 }).toEqual([0, 0]);
+  const response = await stall(sql);
+  expect((await taken())[onDisk]).toBeGreaterThan(2 ** 20);
+  response.destroy();
+  await untilAllIsFree();
   const sorted = `${taosd.dataDir}/tmp`;
   expect(existsSync(sorted) ? readdirSync(sorted) : []).toEqual([]);
+});
+
+test('a client that leaves before the first row frees everything too', async () => {
+  const leaving = new AbortController();
+  const answer = taosd.sql(
+    Array(200)
+      .fill('select count(*) from (select count(*) from g.m group by tbname, a)')
+      .join(' union all '),
+    '/rest/sql',
+    leaving.signal,
+  );
+  await until(async () => (await taken())[0] > 2 ** 20);
+  leaving.abort();
+  await expect(answer).rejects.toThrow('aborted');
+  await until(async () => (await taosd.sql('show queries')).rows === 0);
+  await untilAllIsFree();
 });

@@ -6,9 +6,12 @@ import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { until } from './cluster-harness.ts';
-import { skipUnless, type SqlAnswer } from './harness.ts';
+import { sql } from './cluster-harness.ts';
+import { found, isServing } from './failover-load.ts';
+import { isFull, skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
 const DROPPED_STATUS = 78;
 const NOT_READY = 828;
@@ -21,15 +24,8 @@ afterEach(async () => {
   lab = undefined;
 });
 
-async function sql(host: LabHost, text: string): Promise<NonNullable<SqlAnswer['data']>> {
-  const answer = await host.sql(text);
-  if (answer.status === 'error')
-    throw new Error(`${text}: ${answer.code} ${answer.desc}\n${host.logTail()}`);
-  return answer.data ?? [];
-}
-
 async function untilServing(host: LabHost): Promise<void> {
-  await until(async () => (await host.sql('select server_status()')).status === 'succ');
+  await until(() => isServing(host));
 }
 
 /** Vnodes of each dnode, by id. */
@@ -52,7 +48,7 @@ function foldersOf({ dataDir }: LabHost): string[] {
 const TABLES = 40;
 const ROWS_PER_STATEMENT = 5000;
 /** Of each table: 200,000 in all, or two million. */
-const ROWS = process.env['TDNODE_FULL'] === '1' ? 50_000 : 5000;
+const ROWS = isFull ? 50_000 : 5000;
 
 /** A database with rows in ten vnodes. */
 async function fillTenVnodes(host: LabHost): Promise<void> {
@@ -89,7 +85,7 @@ test('a host joins, 10:0 becomes 5:5 under load; it leaves and is not let in aga
   const stopReader = first.load('read', 'd.s');
   second.launch();
   await until(async () => (await second.sql('show databases')).code === NOT_READY);
-  await until(async () => second.logTail().includes(`unknown dnode '${name}'`));
+  await waitForLog(second, `unknown dnode '${name}'`);
   const begin = performance.now();
   await sql(first, `create dnode '${name}'`);
   expect([
@@ -138,43 +134,38 @@ test('a host joins, 10:0 becomes 5:5 under load; it leaves and is not let in aga
   await expectAllRows(second, written.rows);
 });
 
-test("replica 3, quorum 2: a master's host dies, then a cable is pulled; nothing acknowledged is lost", async (context) => {
-  skipUnless(context, hasLab, WHY);
-  lab = new Lab('fail', 3);
-  const [first, second, third] = lab.hosts as [LabHost, LabHost, LabHost];
-  for (const host of lab.hosts) host.launch();
-  await untilServing(first);
-  await sql(first, "create dnode 'hadoop2:6030'");
-  await sql(first, "create dnode 'hadoop3:6030'");
-  await untilServing(second);
-  await untilServing(third);
-  await until(async () => {
-    const roles = (await sql(first, 'show mnodes')).map((row) => row[2]);
-    return roles.length === 3 && roles.every((role) => role === 'master' || role === 'slave');
+// failover.test.ts has each of these faults by itself.
+if (isFull)
+  test("replica 3, quorum 2: a master's host dies, then a cable is pulled; nothing acknowledged is lost", async (context) => {
+    skipUnless(context, hasLab, WHY);
+    lab = new Lab('fail', 3);
+    const [first, second, third] = lab.hosts as [LabHost, LabHost, LabHost];
+    await found(lab.hosts);
+    await sql(first, 'create database d replica 3 quorum 2');
+    await sql(first, 'create table d.s (ts timestamp, v int) tags (g int)');
+    for (let t = 0; t < 20; t++) await sql(first, `create table d.t${t} using d.s tags (${t})`);
+    const stopWriter = second.load('write', 'd.t');
+    await until(async () => Number((await sql(second, 'select count(*) from d.s'))[0]?.[0]) > 20);
+    await first.stop('SIGKILL');
+    await until(
+      async () =>
+        (await second.sql('insert into d.t0 values (1650000000001, 1)')).status === 'succ',
+    );
+    await until(async () => (await second.sql('create database e')).status === 'succ');
+    first.launch();
+    await untilServing(first);
+    lab.run('isolate', 'hadoop3');
+    await until(
+      async () =>
+        (await second.sql('insert into d.t0 values (1650000000002, 2)')).status === 'succ',
+    );
+    lab.run('rejoin', 'hadoop3');
+    const written = await stopWriter();
+    for (const host of [second, third])
+      await until(async () => {
+        const [row] = (await host.sql('select count(*) from d.s')).data ?? [];
+        return Number(row?.[0]) >= written.rows + 2;
+      });
+    expect(written.rows).toBeGreaterThan(20);
+    await expectEqualReplicas(second, 'd');
   });
-  await sql(first, 'create database d replica 3 quorum 2');
-  await sql(first, 'create table d.s (ts timestamp, v int) tags (g int)');
-  for (let t = 0; t < 20; t++) await sql(first, `create table d.t${t} using d.s tags (${t})`);
-  const stopWriter = second.load('write', 'd.t');
-  await until(async () => Number((await sql(second, 'select count(*) from d.s'))[0]?.[0]) > 20);
-  await first.stop('SIGKILL');
-  await until(
-    async () => (await second.sql('insert into d.t0 values (1650000000001, 1)')).status === 'succ',
-  );
-  await until(async () => (await second.sql('create database e')).status === 'succ');
-  first.launch();
-  await untilServing(first);
-  lab.run('isolate', 'hadoop3');
-  await until(
-    async () => (await second.sql('insert into d.t0 values (1650000000002, 2)')).status === 'succ',
-  );
-  lab.run('rejoin', 'hadoop3');
-  const written = await stopWriter();
-  for (const host of [second, third])
-    await until(async () => {
-      const [row] = (await host.sql('select count(*) from d.s')).data ?? [];
-      return Number(row?.[0]) >= written.rows + 2;
-    });
-  expect(written.rows).toBeGreaterThan(20);
-  await expectEqualReplicas(second, 'd');
-});

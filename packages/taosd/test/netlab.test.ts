@@ -7,6 +7,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 import { skipUnless } from './harness.ts';
+import { until } from './wait.ts';
 
 const netlab = path.resolve(
   path.dirname(fileURLToPath(import.meta.url)),
@@ -42,13 +43,13 @@ test('hosts by name, a link that is cut and healed', async (context) => {
   expect(lab('exec', 'hadoop2', 'hostname').trim()).toBe('hadoop2');
   server = spawn(netlab, ['exec', 'hadoop2', process.execPath, '-e', listen], { env });
   await new Promise((resolve) => server!.stdout!.once('data', resolve));
-  expect(heard()).toBe('reached');
+  await until(() => heard() === 'reached');
   lab('cut', 'hadoop1', 'hadoop2');
   expect(heard()).toBe('');
   lab('heal');
-  expect(heard()).toBe('reached');
+  await until(() => heard() === 'reached');
   lab('isolate', 'hadoop2');
   expect(heard()).toBe('');
   lab('rejoin', 'hadoop2');
-  expect(heard()).toBe('reached');
+  await until(() => heard() === 'reached');
 });

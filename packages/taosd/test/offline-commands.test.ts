@@ -4,8 +4,10 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
-import { sql, TestCluster, until } from './cluster-harness.ts';
+import { sql, TestCluster } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
 const program = fileURLToPath(new URL('../bin/taosd.mjs', import.meta.url));
 const RESET = ['--reset-root-password'];
@@ -89,7 +91,7 @@ test("a reset replaces root's password and tokens once, and leaves other users a
     true,
   ]);
   expect(fs.existsSync(requestOf(dnode))).toBe(false);
-  await until(async () => dnode.logTail().includes('tokens dropped: 1'));
+  await waitForLog(dnode, 'tokens dropped: 1');
 });
 
 test('a folder without a dnode is refused and stays absent', async () => {
@@ -110,7 +112,7 @@ test('with three mnodes a reset waits for a majority, and then holds without the
   await Promise.all(cluster.dnodes.map((dnode) => dnode.stop()));
   expect(offline(c, RESET, 'recovered').status).toBe(0);
   c.launch();
-  await until(async () => c.logTail().includes('is pending and will be retried'));
+  await waitForLog(c, 'is pending and will be retried');
   expect(fs.existsSync(requestOf(c))).toBe(true);
   a.launch();
   b.launch();

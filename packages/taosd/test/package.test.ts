@@ -1,6 +1,6 @@
 /**
- * The package as users install it, outside the checkout: the tarball of `npm pack`, locally and with -g, and a git URL. Needs git and
- * the npm registry.
+ * The package as users install it, outside the checkout: the tarball of `npm pack` with -g, and in the full run also locally and
+ * from a git URL. Needs git and the npm registry.
  */
 import { execFile } from 'node:child_process';
 import {
@@ -17,7 +17,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { newTaosd } from './harness.ts';
+import { isFull, newTaosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 const { version } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
@@ -53,19 +54,23 @@ beforeAll(async () => {
   await git('add', '.');
   await git('-c', 'user.name=test', '-c', 'user.email=test@example.com', 'commit', '-qm', 'test');
   commit = (await git('rev-parse', 'HEAD')).slice(0, 8);
-  await installInto(fromGit, `git+file://${repository}`);
-  // That was the build from nothing. `npm pack` builds again, from this checkout's tools and compiled packages.
+  if (isFull) await installInto(fromGit, `git+file://${repository}`);
+  // `npm pack` builds with this checkout's tools and compiled packages. image.test.ts has a build from nothing.
   const compiled = readdirSync(path.join(root, 'packages')).map((name) => `packages/${name}/dist`);
   await run(root, 'cp', '-a', '--parents', 'node_modules', ...compiled, repository);
   await run(repository, 'npm', 'pack', '--pack-destination', dir);
   await run(dir, 'npm', 'install', '--no-audit', '-g', '--prefix', global, tarball);
-  await installInto(path.join(dir, 'from-tarball'), tarball);
-}, 900_000);
+  if (isFull) await installInto(path.join(dir, 'from-tarball'), tarball);
+});
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 test.each([
-  ['a git URL', 'from-git/node_modules/.bin'],
-  ['the tarball', 'from-tarball/node_modules/.bin'],
+  ...(isFull
+    ? [
+        ['a git URL', 'from-git/node_modules/.bin'],
+        ['the tarball', 'from-tarball/node_modules/.bin'],
+      ]
+    : []),
   ['the tarball, with -g', 'global/bin'],
 ])('installed from %s, all programs work', async (_, folder) => {
   const bin = (name: string) => path.join(dir, folder, name);
@@ -74,10 +79,10 @@ test.each([
   expect(await run(cwd, bin('taosd'), '-V')).toContain(release);
   expect(await run(cwd, bin('tarbitrator'), '--help')).toContain('tarbitrator');
 
-  const taosd = await newTaosd({ doorThreads: 2, asyncLog: 0 }, bin('taosd'));
+  const taosd = await newTaosd({ doorThreads: 2 }, bin('taosd'));
   onTestFinished(() => taosd.dispose());
   await taosd.startSomewhere();
-  await expect.poll(() => taosd.logTail(1000)).toContain(release);
+  await waitForLog(taosd, release);
   expect(readFileSync(`/proc/${taosd.pid}/cmdline`, 'utf8')).toContain('--v8-pool-size=');
   expect(readFileSync(`/proc/${taosd.pid}/environ`, 'utf8')).toContain('MALLOC_TRIM_THRESHOLD_=');
   const get = async (page: string) => {

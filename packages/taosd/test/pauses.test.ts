@@ -4,8 +4,9 @@
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, sql, until } from './cluster-harness.ts';
-import { pause, type Taosd } from './harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
+import type { Taosd } from './harness.ts';
+import { pause, until } from './wait.ts';
 
 const ROUNDS = 3;
 /** Writes that come to a master as it wakes, for longer than it takes until the others reach it again. */

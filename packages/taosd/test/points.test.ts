@@ -1,7 +1,9 @@
 /** A protocol's value is stored as sent, or refused with its line and the reason, whatever schema, limit or other protocol it meets. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startTaosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
 import { ProtocolClient, STALE } from './protocol-client.ts';
+import { until } from './wait.ts';
 import { SocketClient, bindMessage } from './websocket-client.ts';
 
 const T = 1_700_000_040;
@@ -128,8 +130,7 @@ describe('points into an existing schema', () => {
     await client.write(db, [`m,r=1 a=1 ${T}`, `m,r=1 b=2 ${T}`, `m,r=2 a=1 ${T}`]);
     await client.write(db, [`m,r=2 b=2 ${T}`]);
     expect(await sql(`select a, b from ${db}.m`)).toEqual([row, row]);
-    if (update === 0)
-      await expect.poll(() => taosd.logTail(200)).toContain(`database ${db}, which has update 0`);
+    if (update === 0) await waitForLog(taosd, `database ${db}, which has update 0`);
   });
 });
 
@@ -436,7 +437,7 @@ describe('InfluxQL', () => {
     await reader.cancel();
     expect(await values(query(200, 'group by time(10s)'))).toContain('more than 1000000 windows');
     expect(await values(query(5, 'group by time(10s)'))).toHaveLength(5 * 8640);
-    await expect.poll(() => metric('query_memory_bytes')).toBe(0);
+    await until(async () => expect(await metric('query_memory_bytes')).toBe(0));
   });
 
   test('a GET, which an image on any page is, drops nothing', async () => {

@@ -2,7 +2,7 @@
 import { PbfReader, PbfWriter } from 'pbf';
 import { compressSync, uncompressSync } from 'snappy';
 import { expect } from 'vitest';
-import type { Taosd } from './harness.ts';
+import type { Server } from './harness.ts';
 
 /** A sample's value that stands for Prometheus' staleness marker. */
 export const STALE = 'stale';
@@ -93,10 +93,10 @@ function fieldsOf(bytes: Uint8Array, wanted: number): Buffer[] {
 
 /** Talks to one server as one user. */
 export class ProtocolClient {
-  readonly #taosd: Taosd;
+  readonly #taosd: Server;
   readonly #authorization: string;
 
-  constructor(taosd: Taosd, login = 'root:taosdata') {
+  constructor(taosd: Server, login = 'root:taosdata') {
     this.#taosd = taosd;
     this.#authorization = `Basic ${btoa(login)}`;
   }

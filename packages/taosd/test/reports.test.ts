@@ -4,7 +4,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from './harness.ts';
+import { startTaosd, type Server, type Taosd } from './harness.ts';
+import { taosd } from './shared-server.ts';
 
 interface Answer {
   readonly head?: readonly string[];
@@ -37,7 +38,8 @@ afterAll(async () => {
   for (const server of servers.values()) await (await server).dispose();
 });
 
-function serverIn(timezone: string): Promise<Taosd> {
+async function serverIn(timezone: string): Promise<Server> {
+  if (timezone === 'UTC') return taosd;
   const known = servers.get(timezone);
   if (known !== undefined) return known;
   const started = startTaosd({ timezone });

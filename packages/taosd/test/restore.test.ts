@@ -6,17 +6,16 @@ import { SqlType, f64Vector } from '@tdnode/common';
 import { SqlClient } from '@tdnode/rpc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { sql } from './cluster-harness.ts';
-import { startTaosd, type Taosd } from './harness.ts';
+import { taosd } from './shared-server.ts';
 import { runTool, startTool } from './run-tool.ts';
 
 const T = 1_700_000_000_000;
 const DAY = 86_400_000;
 
 const folder = fs.mkdtempSync(path.join(tmpdir(), 'restore-'));
-let taosd: Taosd;
+
 let client: SqlClient;
-beforeAll(async () => {
-  taosd = await startTaosd();
+beforeAll(() => {
   client = new SqlClient({
     endPoint: `localhost:${taosd.port}`,
     user: 'root',
@@ -25,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await client.close();
-  await taosd.dispose();
+
   fs.rmSync(folder, { recursive: true });
 });
 

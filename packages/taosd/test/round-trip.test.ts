@@ -6,7 +6,7 @@ import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common'
 import { SqlClient } from '@tdnode/rpc';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd } from './harness.ts';
+import { taosd } from './shared-server.ts';
 import { ProtocolClient } from './protocol-client.ts';
 import { creationOf, readTags, tagWaysIn, tagWaysOut } from './round-trip/tags.ts';
 import { anyColumn, anyValue, definitionOf, fits, stored } from './round-trip/values.ts';
@@ -23,7 +23,6 @@ const NAMES = ['a', 'select', 'Temp C', '电压', 'b', 'c', 'd', 'e'];
 
 let clients;
 beforeAll(async () => {
-  const taosd = await startTaosd();
   const login = { user: 'root', password: 'taosdata' };
   const socket = await SocketClient.open(taosd.rest);
   await socket.ask('conn', login);
@@ -34,7 +33,6 @@ afterAll(async () => {
   clients.socket.close();
   clients.shell.dispose();
   await clients.rpc.close();
-  await clients.taosd.dispose();
 });
 
 const sorted = (table) =>

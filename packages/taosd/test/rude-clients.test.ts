@@ -1,17 +1,18 @@
 /**
  * Clients that misbehave, all at once, at a real server: none of them is noticed by one that behaves, and none makes
- * the server hold what it does not read.
+ * the server hold what it does not read. `npm run bench:limits` checks the resident memory.
  */
-import { readFileSync } from 'node:fs';
 import net from 'node:net';
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { newTaosd, startTaosd, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
+import { until } from './wait.ts';
 
+/** The result with all rows has 40 MB, far more than a socket buffers. */
 const ROWS = 300_000;
 const CLIENTS = 20;
-/** The answer with all rows has 40 MB, so those of all clients would take 800 MB. */
-const GROWTH_LIMIT_KIB = 250 * 1024;
+
 const auth = `Basic ${Buffer.from('root:taosdata').toString('base64')}`;
 
 let taosd: Taosd;
@@ -52,10 +53,6 @@ function head(length: number, more = ''): string {
   return `POST /rest/sql HTTP/1.1\r\nHost: h\r\nAuthorization: ${auth}\r\nContent-Length: ${length}\r\n${more}\r\n`;
 }
 
-function residentKib(): number {
-  return Number(/VmRSS:\s+(\d+)/u.exec(readFileSync(`/proc/${taosd.pid}/status`, 'utf8'))![1]);
-}
-
 /** The well-behaved client: what it writes and counts must come out right. */
 async function behave(rounds: number, table: string): Promise<void> {
   await taosd.sql(`create table d.${table} (ts timestamp, v int)`);
@@ -68,13 +65,15 @@ async function behave(rounds: number, table: string): Promise<void> {
   }
 }
 
-test('clients that do not read their answer make nothing grow', async () => {
+test('the query of a client that does not read its result waits for it', async () => {
   const select = 'select * from d.t';
-  expect((await taosd.sql(select)).rows).toBe(ROWS); // what one query takes is there already
-  const before = residentKib();
+  const running = async (): Promise<unknown> => (await taosd.sql('show queries')).rows;
   await Promise.all(Array.from({ length: CLIENTS }, () => send(head(select.length), select)));
+  await until(async () => (await running()) === CLIENTS);
   await behave(50, 'reading');
-  expect(residentKib() - before).toBeLessThan(GROWTH_LIMIT_KIB);
+  // A later query ends while they wait, so the server had the time to buffer them.
+  expect((await taosd.sql(select)).rows).toBe(ROWS);
+  expect(await running()).toBe(CLIENTS);
 });
 
 test('half requests, broken gzip, lies about length and noise disturb nobody', async () => {
@@ -100,23 +99,21 @@ test('clients that leave in the middle of a query leave nothing running', async 
   }
   for (const socket of sockets) socket.destroy();
   await behave(10, 'leaving');
-  await expect
-    .poll(async () => (await taosd.sql('show queries')).rows, { timeout: 20_000 })
-    .toBe(0);
+  await until(async () => expect((await taosd.sql('show queries')).rows).toBe(0));
 });
 
 test('with 256 open files it serves who asks, whoever holds connections open', async () => {
   const small = await newTaosd();
   try {
     await small.start(['sh', '-c', 'ulimit -n 256; exec "$0" "$@"']);
-    await expect.poll(() => small.logTail()).toContain('the open file limit is 256,');
+    await waitForLog(small, 'the open file limit is 256,');
     const crowd = [small.port, small.port + 11].flatMap((port) =>
       Array.from({ length: 300 }, () => net.connect(port, '127.0.0.1').on('error', () => {})),
     );
     sockets.push(...crowd);
-    await expect
-      .poll(() => crowd.filter(({ destroyed }) => destroyed).length, { timeout: 20_000 })
-      .toBeGreaterThan(400);
+    await until(() =>
+      expect(crowd.filter(({ destroyed }) => destroyed).length).toBeGreaterThan(400),
+    );
     for (const db of ['a', 'b', 'c']) {
       await small.sql(`create database ${db} cache 1 blocks 3`);
       await small.sql(`create table ${db}.t (ts timestamp, v int)`);

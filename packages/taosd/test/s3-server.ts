@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
-import { until } from './cluster-harness.ts';
 import { reservePorts, type PortBlock } from './ports.ts';
+import { until } from './wait.ts';
 
 export const hasWeed = spawnSync('weed', ['version']).status === 0;
 export const BUCKET = 'backups';
@@ -71,7 +71,7 @@ export class S3Server {
         client.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'probe', Body: 'x'.repeat(5000) })),
       ]);
       return put.status === 'fulfilled';
-    }, 110_000);
+    });
     client.destroy();
   }
 

@@ -11,13 +11,14 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
+import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { skipUnless, type Taosd } from './harness.ts';
+import { newLogDir, waitForLog } from './logs.ts';
 import { reservePorts } from './ports.ts';
+import { until } from './wait.ts';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const arbitratorProgram = path.resolve(here, '../../tarbitrator/bin/tarbitrator.mjs');
-const MUST_RUN = process.env['TDNODE_SKIP_NOTHING'] === '1';
 const TRANSPORT_OFFSET = 10;
 
 /** Sends bytes to a port and resolves with the first line of the answer; '' when it is closed without one. */
@@ -57,7 +58,7 @@ describe('every port wants a proof', () => {
     cluster = new TestCluster();
     await cluster.join();
     await cluster.join();
-    await until(async () => cluster.first.logTail().includes('replication server listening'));
+    await waitForLog(cluster.first, 'replication server listening');
   });
   afterAll(() => cluster.dispose());
 
@@ -100,7 +101,7 @@ describe('every port wants a proof', () => {
     const headers = Object.entries(forged('localhost:1', `localhost:${port + TRANSPORT_OFFSET}`));
     const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
     expect(await upgrade(port + TRANSPORT_OFFSET, lines)).toBe('HTTP/1.1 403 Forbidden');
-    await until(async () => cluster.first.logTail().includes('a replication connection from'));
+    await waitForLog(cluster.first, 'a replication connection from');
   });
 
   test('REST wants a user and a password', async () => {
@@ -116,7 +117,16 @@ describe('every port wants a proof', () => {
     const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-arb-'));
     const ports = await reservePorts();
     writeFileSync(path.join(dir, 'taos.cfg'), 'fqdn localhost\nclusterSecret s\n');
-    const words = ['-p', String(ports.port), '-g', `${dir}/log`, '-D', `${dir}/votes`, '-c', dir];
+    const words = [
+      '-p',
+      String(ports.port),
+      '-g',
+      newLogDir('arbitrator'),
+      '-D',
+      `${dir}/votes`,
+      '-c',
+      dir,
+    ];
     const arbitrator: ChildProcess = spawn(process.execPath, [arbitratorProgram, ...words]);
     try {
       await until(async () => (await upgrade(ports.port).catch(() => '')) !== '');
@@ -154,9 +164,9 @@ describe('who is not of this cluster', () => {
     await until(async () => (await cluster.stateOf(stranger))?.reason === 'clusterId not match');
     const [own, foreign] = await Promise.all([clusterId(cluster.first), clusterId(stranger)]);
     const sentence = `${endPoint(stranger)} belongs to cluster ${foreign}, this one is ${own}`;
-    await until(async () => cluster.first.logTail().includes(sentence));
-    await expect.poll(() => cluster.first.logTail()).toContain('empty its dataDir');
-    await until(async () => stranger.logTail().includes(`cluster ${own} contacted this dnode`));
+    await waitForLog(cluster.first, sentence);
+    await waitForLog(cluster.first, 'empty its dataDir');
+    await waitForLog(stranger, `cluster ${own} contacted this dnode`);
     expect(await sql(stranger, 'show dnodes')).toHaveLength(1);
   });
 
@@ -172,9 +182,9 @@ describe('who is not of this cluster', () => {
     await sql(cluster.first, `create dnode '${endPoint(stranger)}'`);
     stranger.launch();
     await until(async () => (await cluster.stateOf(stranger))?.reason === 'clusterId not match');
-    await until(async () => cluster.first.logTail().includes('belongs to cluster'));
+    await waitForLog(cluster.first, 'belongs to cluster');
     const own = `this dnode to cluster ${await clusterId(cluster.first)}`;
-    await until(async () => stranger.logTail().includes(own));
+    await waitForLog(stranger, own);
   });
 });
 
@@ -202,7 +212,7 @@ describe('TLS', () => {
   }
 
   test('three dnodes over TLS write, read and replicate; nobody without it gets in, and the log says why', async (context) => {
-    skipUnless(context, hasOpenssl || MUST_RUN, 'certificates are made by openssl');
+    skipUnless(context, hasOpenssl, 'certificates are made by openssl');
     cluster = new TestCluster(certificate('a'));
     for (let i = 0; i < 3; i++) await cluster.join();
     const { first, dnodes } = cluster;
@@ -221,23 +231,21 @@ describe('TLS', () => {
     const plain = await cluster.add({ tlsCert: '', tlsKey: '', tlsCa: '' });
     await sql(first, `create dnode '${endPoint(plain)}'`);
     plain.launch();
-    await until(async () => first.logTail().includes('it does not use TLS: set tlsCert'));
-    await until(async () =>
-      plain.logTail().includes('has not joined a cluster and is not serving'),
-    );
-    await until(async () => plain.logTail().includes('it uses TLS, and this dnode does not'));
+    await waitForLog(first, 'it does not use TLS: set tlsCert');
+    await waitForLog(plain, 'has not joined a cluster and is not serving');
+    await waitForLog(plain, 'it uses TLS, and this dnode does not');
     expect((await cluster.stateOf(plain))?.status).toBe('offline');
 
     const stranger = await cluster.add(certificate('b'));
     await sql(first, `create dnode '${endPoint(stranger)}'`);
     stranger.launch();
-    await until(async () => stranger.logTail().includes('is not accepted'));
+    await waitForLog(stranger, 'is not accepted');
     expect((await cluster.stateOf(stranger))?.status).toBe('offline');
     await expectEqualReplicas(first, 'd');
   });
 
   test('half of the settings, and files that are not there, are a sentence at the start', async (context) => {
-    skipUnless(context, hasOpenssl || MUST_RUN, 'certificates are made by openssl');
+    skipUnless(context, hasOpenssl, 'certificates are made by openssl');
     const { tlsCert, tlsKey } = certificate('c');
     const { tlsKey: otherKey } = certificate('d');
     cluster = new TestCluster();

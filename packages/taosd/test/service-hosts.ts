@@ -3,14 +3,13 @@
  * test does to a host is what happens to hosts: `systemctl stop`, an empty disk, a clock that is wrong.
  */
 import { expect } from 'vitest';
-import { pause, type SqlAnswer } from './harness.ts';
+import type { SqlAnswer } from './harness.ts';
 import type { LoadResult } from './lab.ts';
 import { Machines } from './lab-machine.ts';
+import { until } from './wait.ts';
 
 const CLIENT = 'node packages/taosd/test/lab-client.mjs';
 const SECRET = 'of-this-test';
-/** Far beyond what anything here takes on a busy machine. */
-const LIMIT_MS = 120_000;
 
 /** Hosts `hadoop1`, `hadoop2`, …; the first founds the cluster. */
 export class ServiceHosts {
@@ -60,30 +59,27 @@ export class ServiceHosts {
   /** Rows of a statement that must succeed. */
   sql(host: string, text: string): readonly (readonly unknown[])[] {
     const answer = this.ask(host, text);
-    expect(answer.status, `${text}: ${answer.desc}\n${this.log(host)}`).toBe('succ');
+    expect(answer.status, `${text}: ${answer.desc}`).toBe('succ');
     return answer.data ?? [];
   }
 
   /** Until a host answers so; errors in between are not it. */
-  async until(
+  async untilRows(
     host: string,
     text: string,
     isSo: (rows: readonly (readonly unknown[])[]) => boolean,
   ): Promise<void> {
-    const begun = performance.now();
-    for (;;) {
+    await until(() => {
       const answer = this.ask(host, text);
-      if (answer.status === 'succ' && isSo(answer.data ?? [])) return;
-      if (performance.now() - begun > LIMIT_MS)
-        throw new Error(`${host}: ${text}: ${JSON.stringify(answer)}\n${this.log(host)}`);
-      await pause(200);
-    }
+      const message = `${host}: ${text}: ${JSON.stringify(answer)}`;
+      expect(answer.data !== undefined && isSo(answer.data), message).toBe(true);
+    });
   }
 
   /** Until all dnodes are online, as the given host sees it. */
   untilReady(host = 'hadoop1'): Promise<void> {
     const { length } = this.#names;
-    return this.until(
+    return this.untilRows(
       host,
       'show dnodes',
       (rows) => rows.filter((row) => row[4] === 'ready').length === length,
@@ -96,11 +92,8 @@ export class ServiceHosts {
     const pid = this.run(host, `setsid ${CLIENT} write ${table} >${out} 2>&1 & echo $!`).trim();
     return async () => {
       this.run(host, `kill ${pid}`);
-      for (;;) {
-        const text = this.run(host, `cat ${out}`);
-        if (text !== '') return JSON.parse(text) as LoadResult;
-        await pause(50);
-      }
+      await until(() => this.run(host, `cat ${out}`) !== '');
+      return JSON.parse(this.run(host, `cat ${out}`)) as LoadResult;
     };
   }
 
@@ -110,11 +103,6 @@ export class ServiceHosts {
       host,
       'systemctl kill --signal=KILL taosd; systemctl stop taosd; rm -rf /var/lib/taos/*',
     );
-  }
-
-  /** The end of a host's log, for the reader of a failure. */
-  log(host: string): string {
-    return this.#machines.run(host, 'tail -15 /var/log/taos/taosdlog.0').output;
   }
 
   dispose(): Promise<void> {

@@ -4,9 +4,10 @@
  * systemd; the tests follow each other on them, as a host's life does.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { pause, skipUnless } from './harness.ts';
+import { skipUnless } from './harness.ts';
 import { Machines, NEEDS_MACHINES, hasOverlays, hasSystemd } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
+import { until } from './wait.ts';
 
 const canRun = hasLab && hasOverlays() && hasSystemd();
 const machines = new Machines('service', 'systemd');
@@ -23,7 +24,7 @@ afterAll(async () => {
 /** What a line prints, which must succeed. */
 function run(line: string): string {
   const { status, output } = machines.run('hadoop1', line);
-  expect(status, `${line}\n${output}\n${journal()}`).toBe(0);
+  if (status !== 0) throw new Error(`${line}: status ${status}\n${output}\n${journal()}`);
   return output;
 }
 
@@ -32,11 +33,7 @@ function journal(): string {
 }
 
 async function untilShown(line: string, wanted: string | RegExp): Promise<void> {
-  for (let i = 0; i < 300; i++) {
-    if (machines.run('hadoop1', line).output.match(wanted) !== null) return;
-    await pause(200);
-  }
-  throw new Error(`${line} does not print ${wanted}: ${journal()}`);
+  await until(() => expect(machines.run('hadoop1', line).output, line).toMatch(wanted));
 }
 
 const onHost = (name: string, story: () => Promise<void> | void): void =>

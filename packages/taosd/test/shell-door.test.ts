@@ -2,8 +2,8 @@
 import { ErrorCode, SqlType, type Batch } from '@tdnode/common';
 import { SqlClient, type SqlAnswer, type SqlClientOptions } from '@tdnode/rpc';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { until } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 const ROWS = 100_000;
 const START_MS = Date.UTC(2021, 0, 1);

@@ -7,15 +7,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Taosd } from './harness.ts';
+import { expect } from 'vitest';
+import type { Server } from './harness.ts';
+import { until } from './wait.ts';
 
 const program = path.resolve(
   path.dirname(fileURLToPath(import.meta.url)),
   '../../taos/bin/taos.mjs',
 );
-
-/** How long a terminal may stay silent. */
-const PATIENCE_MS = 20_000;
 
 /** What a run left behind. */
 export interface Run {
@@ -30,7 +29,7 @@ export class ShellUser {
   readonly #config: string;
   readonly #terminals: Terminal[] = [];
 
-  constructor(taosd: Taosd) {
+  constructor(taosd: Server) {
     this.#config = path.join(taosd.dir, 'cfg');
   }
 
@@ -75,16 +74,13 @@ export class Terminal {
   readonly #ended: Promise<number | null>;
   #out = '';
   #read = 0;
-  #wake: (() => void) | undefined;
+  #hasEnded = false;
 
   constructor(child: ChildProcessWithoutNullStreams) {
     this.#child = child;
     this.#ended = new Promise((resolve) => child.once('close', resolve));
-    child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      this.#out += text;
-      this.#wake?.();
-    });
-    void this.#ended.then(() => this.#wake?.());
+    child.stdout.setEncoding('utf8').on('data', (text: string) => (this.#out += text));
+    child.once('close', () => (this.#hasEnded = true));
   }
 
   /** Types keys. Tab is to come alone: readline takes it for a pasted one otherwise. */
@@ -95,26 +91,23 @@ export class Terminal {
   /** Types a line and Enter, waits for `answer` and the next prompt; returns what stood between. */
   async enter(line: string, answer = 'Query OK'): Promise<string> {
     this.type(`${line}\r`);
-    const before = await this.until(answer);
-    return before + answer + (await this.until('taos> '));
+    const before = await this.readTo(answer);
+    return before + answer + (await this.readTo('taos> '));
   }
 
   /** Waits until `text` appears behind what was waited for last; returns what stood before it, plain. */
-  async until(text: string): Promise<string> {
-    const end = Date.now() + PATIENCE_MS;
-    for (;;) {
-      const at = this.#out.indexOf(text, this.#read);
-      if (at >= 0) {
-        const before = this.#out.slice(this.#read, at);
-        this.#read = at + text.length;
-        return plain(before);
-      }
-      if (Date.now() > end || this.#child.exitCode !== null) {
-        const seen = JSON.stringify(this.#out.slice(this.#read).slice(-2000));
-        throw new Error(`the terminal does not show ${JSON.stringify(text)}, but ${seen}`);
-      }
-      await this.#more(end - Date.now());
-    }
+  async readTo(text: string): Promise<string> {
+    const unread = (): string => this.#out.slice(this.#read);
+    const expectShown = (): void =>
+      expect(
+        unread().includes(text),
+        `${JSON.stringify(text)} in ${JSON.stringify(unread().slice(-2000))}`,
+      ).toBe(true);
+    await until(() => (this.#hasEnded ? undefined : expectShown()));
+    expectShown();
+    const before = unread().slice(0, unread().indexOf(text));
+    this.#read += before.length + text.length;
+    return plain(before);
   }
 
   /** Resolves with the exit status. */
@@ -124,16 +117,6 @@ export class Terminal {
 
   kill(): void {
     this.#child.kill('SIGKILL');
-  }
-
-  #more(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, ms);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 }
 

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster, endPoint } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
 import { ShellUser } from './shell-harness.ts';
+import { until } from './wait.ts';
 
 const recorded = path.resolve(
   path.dirname(fileURLToPath(import.meta.url)),
@@ -253,14 +254,14 @@ insert into b file '${file}'; select * from a; select * from b`,
 describe('at a terminal', () => {
   test('statements over lines, errors with their place, wide characters, history', async () => {
     const terminal = user.open();
-    const banner = await terminal.until('taos> ');
+    const banner = await terminal.readTo('taos> ');
     expect(banner).toContain(BANNER);
     await terminal.enter('create database if not exists typed;');
     expect(await terminal.enter('use typed;', 'Database changed.')).toContain(
       'Database changed.\n\n',
     );
     terminal.type('create table t (ts timestamp,\r');
-    await terminal.until('   -> ');
+    await terminal.readTo('   -> ');
     await terminal.enter('name nchar(20));');
     await terminal.enter("insert into t values (1600000000000, '中文字符 and latin');", '1 of 1');
     await terminal.enter('set max_binary_display_width 12;', '\n');
@@ -279,13 +280,13 @@ Query OK`,
     const history = readFileSync(path.join(user.home, '.taos_history'), 'utf8');
     expect(history).toContain('create table t (ts timestamp, name nchar(20));\n');
     const later = user.open(['-d', 'typed']);
-    await later.until('taos> ');
+    await later.readTo('taos> ');
     later.type('create t\x1b[A\r'); // the newest that begins like this
-    await later.until('Table already exists');
-    await later.until('taos> ');
+    await later.readTo('Table already exists');
+    await later.readTo('taos> ');
     later.type('latin\x12\r');
-    await later.until('Query OK, 1 of 1 row(s)');
-    await later.until('taos> ');
+    await later.readTo('Query OK, 1 of 1 row(s)');
+    await later.readTo('taos> ');
     later.type('\x04');
     expect(await later.ended()).toBe(0);
   });
@@ -296,57 +297,59 @@ Query OK`,
       'create database if not exists tabbed; create table if not exists tabbed.meters1 (ts timestamp, voltage int)',
     ]);
     const terminal = user.open();
-    await terminal.until('taos> ');
+    await terminal.readTo('taos> ');
     terminal.type('desc');
     terminal.type('\t');
-    await terminal.until('describe');
+    await terminal.readTo('describe');
     terminal.type(' tabb');
     terminal.type('\t');
-    await terminal.until('tabbed.');
+    await terminal.readTo('tabbed.');
     terminal.type('\t');
-    await terminal.until('meters1');
+    await terminal.readTo('meters1');
     expect(await terminal.enter(';')).toContain('voltage');
     terminal.type('select * from tabbed.meters1 where vol');
     terminal.type('\t');
-    await terminal.until('voltage');
+    await terminal.readTo('voltage');
     await terminal.enter(' > 0;');
   });
 
   test('Ctrl-C ends a statement here and on the server, and what is typed', async () => {
     await makeBase();
     const terminal = user.open(['-d', 'base']);
-    await terminal.until('taos> ');
+    await terminal.readTo('taos> ');
     terminal.type(`${LONG};\r`);
-    await terminal.until(' 2020-09-13 12:26:40.000 |');
+    await terminal.readTo(' 2020-09-13 12:26:40.000 |');
     terminal.type('\x03');
-    const interrupted = await terminal.until('taos> ');
+    const interrupted = await terminal.readTo('taos> ');
     const rows = /Query interrupted \(Query terminated\), (\d+) row\(s\) in set/.exec(
       interrupted,
     )?.[1];
     expect(Number(rows)).toBeLessThan(999_000);
-    expect(await terminal.enter('show queries;')).toContain('Query OK, 0 row(s) in set');
+    await until(async () =>
+      expect(await terminal.enter('show queries;')).toContain('Query OK, 0 row(s) in set'),
+    );
     terminal.type('select forgotten\x03');
-    await terminal.until('^C');
-    await terminal.until('taos> ');
+    await terminal.readTo('^C');
+    await terminal.readTo('taos> ');
     await terminal.enter('show mnodes;');
   });
 
   test('a paste of several lines is one line until Enter', async () => {
     const terminal = user.open();
-    await terminal.until('taos> ');
+    await terminal.readTo('taos> ');
     terminal.type('\x1b[200~show mnodes;\nshow\n dnodes;\n\x1b[201~');
-    await terminal.until('show mnodes; show  dnodes;');
+    await terminal.readTo('show mnodes; show  dnodes;');
     terminal.type('\r');
-    const both = await terminal.until('taos> ');
+    const both = await terminal.readTo('taos> ');
     expect(both).toContain('role');
     expect(both).toContain('offline reason');
   });
 
   test('a password that is asked for is not shown', async () => {
     const terminal = user.open(['-p']);
-    await terminal.until('Enter password: ');
+    await terminal.readTo('Enter password: ');
     terminal.type('taosdata\r');
-    expect(await terminal.until('taos> ')).not.toContain('taosdata');
+    expect(await terminal.readTo('taos> ')).not.toContain('taosdata');
     await terminal.enter('show mnodes;');
   });
 });
@@ -357,7 +360,7 @@ test('where its dnode goes away, a shell goes on with another', async () => {
     await cluster.join();
     const second = await cluster.join();
     const terminal = user.open(['-h', 'localhost', '-P', String(second.port)]);
-    await terminal.until('taos> ');
+    await terminal.readTo('taos> ');
     await terminal.enter('show dnodes;');
     await second.stop('SIGKILL');
     expect(await terminal.enter('show dnodes;')).toContain(endPoint(second));

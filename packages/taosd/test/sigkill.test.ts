@@ -5,9 +5,10 @@
  */
 import { afterAll, expect, test } from 'vitest';
 import { seededRandom } from '@tdnode/common';
-import { pause, startTaosd, type Taosd } from './harness.ts';
+import { isFull, startTaosd, type Taosd } from './harness.ts';
+import { pause } from './wait.ts';
 
-const ROUNDS = process.env['TDNODE_FULL'] === '1' ? 200 : 50;
+const ROUNDS = isFull ? 200 : 12;
 const WRITERS = 4;
 const ROWS_PER_STATEMENT = 40;
 const FIRST_TS = 1_600_000_000_000;

@@ -22,7 +22,7 @@ beforeAll(async () => {
     for (let t = 0; t < 3; t++)
       await sql(cluster.first, `create table ${db}.t${t} using ${db}.s tags (0)`);
   }
-}, 60_000);
+});
 afterAll(() => cluster.dispose());
 
 /** Writes rows, tags and deletes through one dnode; every read must show them. */

@@ -1,16 +1,10 @@
 /** `split vgroup`, `alter database … vgroups` and `balance database` on real processes, under load. */
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, sql, until } from './cluster-harness.ts';
-import { pause, type Taosd } from './harness.ts';
+import { clusterOf, sql } from './cluster-harness.ts';
+import type { Taosd } from './harness.ts';
 import { MeterLoad, contentsOf, createMeters } from './meter-load.ts';
-
-async function clusterOf(dnodes: number, settings = {}): Promise<TestCluster> {
-  const cluster = new TestCluster(settings);
-  onTestFinished(() => cluster.dispose());
-  for (let i = 0; i < dnodes; i++) await cluster.join();
-  return cluster;
-}
+import { pause, until } from './wait.ts';
 
 async function loadOn(dnodes: readonly Taosd[], tables: number): Promise<MeterLoad> {
   const load = new MeterLoad(dnodes, 'd', tables);
@@ -51,14 +45,11 @@ test('a split keeps schemas, tags, deletes and dropped tables, and frees the mov
   expect(await contentsOf(first, 'd')).toEqual(before);
   await sql(first, 'alter database d vgroups 4');
   expect(await vgroups(first)).toHaveLength(4);
-  const stored = async (): Promise<number> => {
-    const metrics = await fetch(`${first.rest}/metrics`, {
-      headers: { authorization: `Basic ${btoa('root:taosdata')}` },
-    });
-    const counts = (await metrics.text()).matchAll(/^tdnode_vnode_tables\{.*\} (\d+)$/gm);
-    return Array.from(counts).reduce((sum, [, count]) => sum + Number(count), 0);
-  };
-  await expect.poll(stored).toBe(11);
+  const stored = async (): Promise<number> =>
+    Object.entries(await first.metrics())
+      .filter(([name]) => name.startsWith('tdnode_vnode_tables{'))
+      .reduce((sum, [, count]) => sum + count, 0);
+  await until(async () => expect(await stored()).toBe(11));
   await first.stop('SIGKILL');
   await first.start();
   expect(await contentsOf(first, 'd')).toEqual(before);
@@ -95,12 +86,12 @@ test('continuous queries go on, and correct late windows, when their sources and
         async (name) => (await sql(first, `select sum(s) from d.${name}`))[0]?.[0],
       ),
     );
-  await expect.poll(sums).toEqual([4, 4, 1]);
+  await until(async () => expect(await sums()).toEqual([4, 4, 1]));
   await sql(first, 'alter database d vgroups 10');
   await write(-1, 10);
-  await expect.poll(sums).toEqual([44, 44, 11]);
+  await until(async () => expect(await sums()).toEqual([44, 44, 11]));
   await write(1, 100);
-  await expect.poll(sums).toEqual([444, 444, 111]);
+  await until(async () => expect(await sums()).toEqual([444, 444, 111]));
 });
 
 test('a split is refused for a vgroup that does not exist or has one table', async () => {
@@ -132,16 +123,19 @@ test('balance database turns 1,000 and 200 tables into four even vgroups, under 
   await createMeters(first, 'd', 1200);
   expect((await vgroups(first)).map(({ tables }) => tables)).toEqual([1000, 200]);
   for (let i = 0; i < 3; i++) await cluster.join();
+  // Automatic balancing moves both to the only dnode without an mnode. A move changes the plan and restarts the write rate.
+  await until(async () => {
+    const rows = (await sql(first, 'explain balance database d')).slice(0, 2);
+    expect(rows.map(([, , , replicas]) => replicas)).toEqual(['4', '4']);
+  });
   const load = await loadOn(dnodes, 1200);
   const largest = async (): Promise<readonly unknown[]> =>
     (await sql(first, 'explain balance database d'))[0]!;
-  // The write rates take a few status reports to settle, and can pass through the right value before.
-  let unsettledAt = performance.now();
   await until(async () => {
     const [rate, skew] = (await largest()).slice(6, 8).map(Number);
-    if (!(rate! > 0 && Math.abs(skew! - 2000 / 1200) < 0.05)) unsettledAt = performance.now();
-    return performance.now() - unsettledAt > 3000;
-  }, 90_000);
+    expect(rate).toBeGreaterThan(0);
+    expect(skew).toBeCloseTo(2000 / 1200, 1);
+  });
   expect((await largest()).at(-1)).toMatch(/split into 3/);
   await sql(first, 'balance database d');
   await load.finish();
@@ -175,7 +169,7 @@ test('splits survive a crash of each dnode at any moment', async () => {
     await victim.start();
     await load.more();
   }
-  await until(() => succeeds('alter database d vgroups 8'), 120_000);
+  await until(() => succeeds('alter database d vgroups 8'));
   await load.finish();
   expect((await vgroups(first)).reduce((sum, { tables }) => sum + tables, 0)).toBe(64);
   await expectEqualReplicas(first, 'd');

@@ -7,9 +7,10 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
-import { pause, startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
+import { TestCluster, endPoint, sql } from './cluster-harness.ts';
+import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
 import { runTool } from './run-tool.ts';
+import { pause, until } from './wait.ts';
 
 /** Late rows have most of a window's length: a busy machine may take that long between `now` and the row. */
 const SETTINGS = {
@@ -59,15 +60,18 @@ async function createTables(taosd: Taosd, options = ''): Promise<void> {
 
 /** Expects one row a window from the first to the last, in step, each as the select has it. */
 async function expectWhole(taosd: Taosd, stepMs: number, calls: string): Promise<void> {
-  const rows = await sql(taosd, 'select * from d.w');
-  const times = timesOf(rows);
-  expect(times).toEqual(times.map((_, i) => times[0]! + i * stepMs));
-  const wanted = await sql(taosd, `select ${calls} from d.m interval(${stepMs}a)`);
-  const byTime = new Map(wanted.map((row) => [row[0], row]));
-  for (const row of rows) {
-    const empty = [row[0], ...row.slice(1).map(() => null)];
-    expect(row).toEqual(byTime.get(row[0]) ?? empty);
-  }
+  // A row that came too late for its window is added by a later run.
+  await until(async () => {
+    const rows = await sql(taosd, 'select * from d.w');
+    const times = timesOf(rows);
+    expect(times).toEqual(times.map((_, i) => times[0]! + i * stepMs));
+    const wanted = await sql(taosd, `select ${calls} from d.m interval(${stepMs}a)`);
+    const byTime = new Map(wanted.map((row) => [row[0], row]));
+    for (const row of rows) {
+      const empty = [row[0], ...row.slice(1).map(() => null)];
+      expect(row).toEqual(byTime.get(row[0]) ?? empty);
+    }
+  });
 }
 
 test('restarts and kills: every window once, with the rows that it has', async () => {

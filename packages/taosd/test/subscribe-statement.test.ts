@@ -2,10 +2,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { refusal, sql, until } from './cluster-harness.ts';
+import { refusal, sql } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
 import { startTool, type RunningTool } from './run-tool.ts';
 import { ShellUser } from './shell-harness.ts';
+import { until } from './wait.ts';
 import { SocketClient } from './websocket-client.ts';
 
 let taosd: Taosd;
@@ -49,17 +50,17 @@ async function running(): Promise<unknown[]> {
 
 test('a terminal shows the header at once, then every row, until Ctrl-C', async () => {
   const terminal = user.open();
-  await terminal.until('taos> ');
+  await terminal.readTo('taos> ');
   terminal.type('subscribe topic all_rows;\r');
-  expect(await terminal.until('=====')).toMatch(/ts +\| +v +\| +tbname/);
+  expect(await terminal.readTo('=====')).toMatch(/ts +\| +v +\| +tbname/);
   const rows = Array.from({ length: 150 }, (_, i) => `(now + ${i}s, ${7000 + i})`);
   await sql(taosd, `insert into d.a values ${rows.join(' ')}`);
-  await terminal.until('7149 | a');
+  await terminal.readTo('7149 | a');
   await sql(taosd, 'insert into d.a values (now - 1h, 8000)');
-  expect(await terminal.until('8000 | a')).not.toContain('tbname');
+  expect(await terminal.readTo('8000 | a')).not.toContain('tbname');
   terminal.type('\x03');
-  await terminal.until('Query OK, 151 row(s) in set');
-  await terminal.until('taos> ');
+  await terminal.readTo('Query OK, 151 row(s) in set');
+  await terminal.readTo('taos> ');
   await until(async () => (await running()).length === 0);
   expect(await terminal.enter('select count(*) from d.a;')).toContain('151');
 });

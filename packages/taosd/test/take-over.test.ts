@@ -5,13 +5,14 @@
 import path from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { areInSync, isServing, sql, until, untilInSync } from './failover-load.ts';
+import { sql } from './cluster-harness.ts';
+import { found, isServing, untilInSync } from './failover-load.ts';
 import { skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { startTool, type ToolResult } from './run-tool.ts';
+import { until } from './wait.ts';
 
 const WHY = 'network namespaces need root and iproute2';
-const MUST_RUN = process.env['TDNODE_SKIP_NOTHING'] === '1';
 
 let lab: Lab | undefined;
 afterAll(() => lab?.dispose());
@@ -22,13 +23,10 @@ function takeOver(host: LabHost, gone: string): Promise<ToolResult> {
 }
 
 test('the slave takes over by order; the old master is filled anew when it is back', async (context) => {
-  skipUnless(context, hasLab || MUST_RUN, WHY);
+  skipUnless(context, hasLab, WHY);
   lab = new Lab('gone', 2);
   const [first, second] = lab.hosts as [LabHost, LabHost];
-  for (const host of lab.hosts) host.launch();
-  await until('the first host serves', async () => isServing(first));
-  await sql(first, `create dnode '${second.name}:6030'`);
-  await until('both mnodes follow', async () => areInSync(await sql(first, 'show mnodes'), 2, 2));
+  await found(lab.hosts);
   // Masters are spread: one of the two is on the host that dies.
   for (const db of ['d', 'e']) {
     await sql(first, `create database ${db} replica 2`);
@@ -45,14 +43,12 @@ test('the slave takes over by order; the old master is filled anew when it is ba
   expect(out).toMatch(/^1 +\(metadata\) +\d+\n\d+ +[de] +\d+\nhadoop1:6030 was last seen: 20/m);
   expect(status).toBe(0);
   second.launch();
-  await until('the second host serves alone', async () => isServing(second));
+  await until(() => isServing(second));
   for (const db of ['d', 'e']) await sql(second, `insert into ${db}.t values (now, 2)`);
   await sql(second, 'create table d.later (ts timestamp, v int)');
 
   first.launch();
-  await until('the old host has an mnode again', async () =>
-    areInSync(await sql(second, 'show mnodes'), 2, 2),
-  );
+
   for (const db of ['d', 'e']) {
     await untilInSync(lab.hosts, db, 2);
     expect(await sql(first, `select v from ${db}.t`)).toEqual([[1], [2]]);

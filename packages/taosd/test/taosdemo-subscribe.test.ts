@@ -2,9 +2,10 @@
 import { existsSync, mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { sql, until } from './cluster-harness.ts';
+import { sql } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
 import { startTool, type RunningTool } from './run-tool.ts';
+import { until } from './wait.ts';
 
 let taosd: Taosd;
 let folder: string;

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster, sql } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
 import { runTool, startTool } from './run-tool.ts';
+import { until } from './wait.ts';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'taosdemo-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -206,7 +207,10 @@ test('three dnodes share the work, and go on when one of them is killed', async 
     const words = ['-h', 'localhost', '-P', String(first.port), '-y', '-a', '2'];
     const rows = ['-t', '12', '-n', '3000', '-r', '50', '-T', '6'];
     const running = startTool('taosdemo', [...words, ...rows], first.dir);
-    await untilRows(first, 6000);
+    await until(
+      async () =>
+        Number((await first.sql('select count(*) from test.meters')).data?.[0]?.[0]) >= 6000,
+    );
     await dnodes[1]!.stop('SIGKILL');
     await dnodes[1]!.start();
     const { status, out, err } = await running.result;
@@ -220,11 +224,3 @@ test('three dnodes share the work, and go on when one of them is killed', async 
     await cluster.dispose();
   }
 });
-
-async function untilRows(dnode: Taosd, count: number): Promise<void> {
-  for (let i = 0; i < 2000; i++) {
-    const { data } = await dnode.sql('select count(*) from test.meters');
-    if (Number(data?.[0]?.[0] ?? 0) >= count) return;
-  }
-  throw new Error(`never ${count} rows`);
-}

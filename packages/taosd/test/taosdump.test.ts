@@ -1,6 +1,6 @@
 /**
  * taosdump: out of one server, into another one that is empty, equal by checksums of all rows and by select; types at
- * their extremes; a dump while rows are written; dumps and restores that are killed. `--full` dumps a million rows.
+ * their extremes; a dump while rows are written; dumps and restores that are killed. The full run dumps a million rows.
  */
 import {
   existsSync,
@@ -15,10 +15,11 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { sql } from './cluster-harness.ts';
-import { pause, startTaosd, type Taosd } from './harness.ts';
+import { isFull, startTaosd, type Taosd } from './harness.ts';
 import { runTool, startTool } from './run-tool.ts';
+import { until } from './wait.ts';
 
-const ROWS_PER_TABLE = process.env['TDNODE_FULL'] === '1' ? 10_000 : 2_000;
+const ROWS_PER_TABLE = isFull ? 10_000 : 2_000;
 const TABLES = 100;
 
 const folder = mkdtempSync(path.join(tmpdir(), 'taosdump-'));
@@ -168,7 +169,7 @@ test('each table is of one moment while rows are written', async () => {
       written += rows.length;
     }
   })();
-  while (written < 20_000) await pause(5);
+  await until(() => written >= 20_000);
   const before = written;
   await dump(...at(from), '-o', 'busy', 'busy');
   isOver = true;
@@ -211,7 +212,7 @@ test('a dump that is killed goes on, and so does a restore', async () => {
 /** Runs the tool until something is true, and kills it then; it may have ended by itself. */
 async function killWhen(words: readonly string[], isTrue: () => boolean): Promise<void> {
   const { child, result } = start(...words);
-  while (!isTrue() && child.exitCode === null) await pause(2);
+  await until(() => isTrue() || child.exitCode !== null);
   child.kill('SIGKILL');
   await result;
 }

@@ -9,11 +9,13 @@ import {
   type TmqSubscription,
   type TmqValue,
 } from './tmq-client.ts';
+import { until } from './wait.ts';
 
-const taosd = await startTaosd({ minTablesPerVnode: 10, maxVgroupsPerDb: 4 });
+const taosd = await startTaosd({ doorThreads: 2, minTablesPerVnode: 10, maxVgroupsPerDb: 4 });
 const clients: TmqClient[] = [];
 const T0 = Date.now() - 3_600_000;
-const WAIT = { timeout: 15_000, interval: 100 };
+/** How long the server may block a poll whose message is certain to come. */
+const POLL_MS = 120_000;
 const AUTOMATIC = { 'enable.auto.commit': 'true', 'auto.commit.interval.ms': '0' };
 
 afterEach(() => clients.splice(0).forEach((client) => client.close()));
@@ -60,7 +62,7 @@ async function subscribe(topic: string, more: Partial<TmqSubscription> = {}): Pr
 async function read(client: TmqClient, count: number): Promise<TmqRow[]> {
   const rows: TmqRow[] = [];
   while (rows.length < count) {
-    const more = await client.poll(WAIT.timeout);
+    const more = await client.poll(POLL_MS);
     if (more.length === 0) throw new Error(`only ${rows.length} of ${count} rows arrived`);
     rows.push(...more);
   }
@@ -78,7 +80,7 @@ async function announce(
   client: TmqClient,
   args: object = {},
 ): Promise<{ id: number; vgId: number; offset: number }> {
-  const response = await client.ask('poll', { blocking_time: WAIT.timeout, ...args });
+  const response = await client.ask('poll', { blocking_time: POLL_MS, ...args });
   expect(response).toMatchObject({ have_message: true, message_type: 1 });
   const { message_id: id, vgroup_id: vgId, offset } = response;
   return { id: Number(id), vgId: Number(vgId), offset: Number(offset) };
@@ -320,12 +322,12 @@ describe('membership', () => {
     expect(await readValues(a, 40)).toEqual(range(0, 40));
     await a.commit();
     const b = await subscribe('shared');
-    await expect
-      .poll(
-        async () => [(await a.assignment('shared')).length, (await b.assignment('shared')).length],
-        WAIT,
-      )
-      .toEqual([2, 2]);
+    await until(async () =>
+      expect([
+        (await a.assignment('shared')).length,
+        (await b.assignment('shared')).length,
+      ]).toEqual([2, 2]),
+    );
     await write('shared', range(40, 80), (v) => `t${v - 40}`);
     const ofA: number[] = [];
     const ofB: number[] = [];
@@ -386,9 +388,9 @@ describe('membership', () => {
     joining.close();
     expect(await pending).toMatchObject([{ status: 'rejected' }, { status: 'rejected' }]);
     await subscribe('closing', { group: 'last' });
-    await expect
-      .poll(() => consumersOf('closing'), WAIT)
-      .toEqual([expect.arrayContaining(['last'])]);
+    await until(async () =>
+      expect(await consumersOf('closing')).toEqual([expect.arrayContaining(['last'])]),
+    );
   });
 
   test('a waiting poll gives way to the next request', async () => {
@@ -396,7 +398,7 @@ describe('membership', () => {
     const client = await subscribe('waiting');
     const responses = Promise.all([client.poll(-1), client.ask('list_topics', {})]);
     expect(await responses).toMatchObject([[], { topics: ['waiting'] }]);
-  }, 20_000);
+  });
 });
 
 describe('access', () => {
@@ -411,7 +413,7 @@ describe('access', () => {
     const login = { user: 'revoked', password: 'first-secret' };
     const client = await subscribe('revoked', login);
     await read(client, 1);
-    const polled = Promise.allSettled([client.poll(WAIT.timeout)]);
+    const polled = Promise.allSettled([client.poll(POLL_MS)]);
     await run('revoke read on revoked.* from revoked');
     expect(await polled).toMatchObject([{ reason: { code: 771 } }]);
     await expect(subscribe('revoked', login)).rejects.toMatchObject({ code: 771 });
@@ -444,7 +446,7 @@ describe('access', () => {
     });
     expect(await readValues(client, 1)).toEqual([1]);
     await client.ask('subscribe', { bearer_token: token, group_id: 'i', topics: ['holder'] });
-    const polled = Promise.allSettled([client.poll(WAIT.timeout)]);
+    const polled = Promise.allSettled([client.poll(POLL_MS)]);
     await run('drop token feed');
     expect(await polled).toMatchObject([{ reason: { code: 3 } }]);
   });

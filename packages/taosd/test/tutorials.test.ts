@@ -8,13 +8,13 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isAsPrinted, parseTutorial, type Command, type Step } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { pause, skipUnless } from './harness.ts';
+import { isFull, skipUnless } from './harness.ts';
 import { Machines, NEEDS_MACHINES, hasOverlays, hasSystemd } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
+import { until } from './wait.ts';
 
 const docs = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../docs/tutorials');
 const canRun = hasLab && hasOverlays() && hasSystemd();
-const UNTIL_LIMIT_MS = 90_000;
 
 /** Types what a page says. */
 class Reader {
@@ -31,14 +31,13 @@ class Reader {
       this.#machines.configure(step.host, step.file, step.lines);
       return;
     }
-    const begun = Date.now();
-    for (;;) {
+    const check = (): void => {
       const outputs = this.#typeAll(step.commands);
       const isSo = step.commands.every(({ expected }, i) => isAsPrinted(expected, outputs[i]!));
-      if (isSo) return;
-      if (!step.isRepeated || Date.now() - begun > UNTIL_LIMIT_MS) throw unlike(step, outputs);
-      await pause(300);
-    }
+      if (!isSo) expect.fail(unlike(step, outputs));
+    };
+    if (step.isRepeated) await until(check);
+    else check();
   }
 
   /** What each command prints. */
@@ -73,19 +72,19 @@ class Reader {
 }
 
 /** Both texts, for the reader of the failure. */
-function unlike(step: Step & { kind: 'console' }, outputs: readonly string[][]): Error {
+function unlike(step: Step & { kind: 'console' }, outputs: readonly string[][]): string {
   const texts = step.commands.map(({ host, input, expected }, i) =>
     [`${host}: ${input}`, '--- the page says', ...expected, '--- it printed', ...outputs[i]!].join(
       '\n',
     ),
   );
-  return new Error(texts.join('\n\n'));
+  return texts.join('\n\n');
 }
 
 describe.each([
   { page: 'first-cluster.md', size: 1, first: 'nothing' },
   { page: 'two-node-cluster.md', size: 2, first: 'systemd' },
-  { page: 'uneven-data-distribution.md', size: 1, first: 'nothing' },
+  ...(isFull ? [{ page: 'uneven-data-distribution.md', size: 1, first: 'nothing' } as const] : []),
 ] as const)('$page', ({ page, size, first }) => {
   const machines = new Machines('tut', first);
   const reader = new Reader(machines);

@@ -16,7 +16,7 @@ beforeAll(async () => {
   // Without adjustMaster masterships stay where a stop has brought them.
   await hosts.start(2, { maxVgroupsPerDb: 1, adjustMaster: 0 });
   for (const db of ['a', 'b']) makeTables(db, 2);
-}, 300_000);
+});
 afterAll(async () => {
   if (canRun) await hosts.dispose();
 });
@@ -37,12 +37,12 @@ const onHosts = (name: string, story: () => Promise<void>): void =>
 
 /** Whether both copies of a database's only vgroup are in sync. */
 const inSync = (host: string, db: string): Promise<void> =>
-  hosts.until(host, `show ${db}.vgroups`, ([vgroup]) => vgroup?.[3] === 2);
+  hosts.untilRows(host, `show ${db}.vgroups`, ([vgroup]) => vgroup?.[3] === 2);
 
 /** Starts a writer and waits for its first row; the returned function ends it. */
 async function startWriter(host: string, db: string) {
   const end = hosts.write(host, `${db}.t`);
-  await hosts.until(host, `select count(*) from ${db}.meters`, (rows) => rows.length > 0);
+  await hosts.untilRows(host, `select count(*) from ${db}.meters`, (rows) => rows.length > 0);
   return end;
 }
 
@@ -120,7 +120,11 @@ onHosts('hadoop1 loses its disk: hadoop2 takes over, and fills it when it is bac
   hosts.run('hadoop2', 'systemctl stop taosd');
   hosts.run('hadoop2', 'taosd --take-over hadoop1 --yes');
   hosts.run('hadoop2', 'systemctl start taosd');
-  await hosts.until('hadoop2', `select count(*) from ${led}.meters`, ([row]) => row?.[0] === rows);
+  await hosts.untilRows(
+    'hadoop2',
+    `select count(*) from ${led}.meters`,
+    ([row]) => row?.[0] === rows,
+  );
   hosts.sql('hadoop2', `insert into ${led}.t0 values (now, 1)`);
 
   hosts.configure('hadoop1', ['secondEp hadoop2:6030']); // or it would not know whom to join

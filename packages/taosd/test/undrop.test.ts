@@ -3,9 +3,11 @@ import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, refusal, sql, until } from './cluster-harness.ts';
+import { TestCluster, refusal, sql } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
 import { contentsOf, createMeters } from './meter-load.ts';
+import { until } from './wait.ts';
 
 const SMALL_VGROUPS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
 
@@ -157,9 +159,7 @@ test('purge is final, frees the files and is logged', async () => {
   await sql(taosd, 'purge database gone');
   expect(closedVnodes(taosd)).toEqual(others);
   await refusal(taosd, 'undrop database gone');
-  await expect
-    .poll(() => taosd.logTail(200))
-    .toContain('purged gone, which can no longer be undropped');
+  await waitForLog(taosd, 'purged gone, which can no longer be undropped');
 });
 
 test('drops become final after dropGrace', async () => {
@@ -182,12 +182,10 @@ test('a full disk makes drops final, and the log says so', async () => {
   await full.stop();
   full.change({ minimalDataDirGB: 10_000_000 });
   await full.start();
-  await expect
-    .poll(() => full.logTail(100))
-    .toContain('purged d.t0, which can no longer be undropped: a disk is full');
-  await expect.poll(() => closedVnodes(full)).toEqual([]);
-  await expect.poll(() => sql(full, 'show dropped')).toEqual([]);
-  await expect.poll(() => full.logTail(100)).toContain('purged e, which');
+  await waitForLog(full, 'purged d.t0, which can no longer be undropped: a disk is full');
+  await until(() => expect(closedVnodes(full)).toEqual([]));
+  await until(async () => expect(await sql(full, 'show dropped')).toEqual([]));
+  await waitForLog(full, 'purged e, which');
 });
 
 test('a replicated database comes back after a failover, with one dnode away', async () => {

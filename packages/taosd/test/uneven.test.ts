@@ -8,8 +8,9 @@ import { statfs } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { systemResources } from '@tdnode/common';
 import { afterEach, expect, test } from 'vitest';
-import { TestCluster, sql, until } from './cluster-harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
+import { until } from './wait.ts';
 
 const TABLES = 1200;
 const BATCH = 100;

@@ -10,9 +10,11 @@ import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
-import { TestCluster, endPoint, sql, until } from './cluster-harness.ts';
-import { pause, type Taosd } from './harness.ts';
+import { TestCluster, endPoint, sql } from './cluster-harness.ts';
+import type { Taosd } from './harness.ts';
+import { waitForLog } from './logs.ts';
 import { runTool } from './run-tool.ts';
+import { until } from './wait.ts';
 
 const RELEASES = fileURLToPath(new URL('releases', import.meta.url));
 const SCENARIOS = ['single-stopped', 'single-killed', 'two-stopped', 'three-killed'];
@@ -85,12 +87,14 @@ async function start({ dnodes, first }: TestCluster): Promise<void> {
 }
 
 /** The rows as text, so that 64-bit integers keep their digits. An election may fail a query, so errors are retried. */
-async function rowsOf(dnode: Taosd, query: string, attempts = 20): Promise<string> {
-  const text = await send(dnode, query);
-  const rows = /"data":(.*),"rows":/s.exec(text)?.[1];
-  if (rows !== undefined || attempts === 1) return rows ?? text;
-  await pause(1000);
-  return rowsOf(dnode, query, attempts - 1);
+async function rowsOf(dnode: Taosd, query: string): Promise<string> {
+  let rows: string | undefined;
+  await until(async () => {
+    const text = await send(dnode, query);
+    rows = /"data":(.*),"rows":/s.exec(text)?.[1];
+    expect(rows, `${query}: ${text}`).toBeDefined();
+  });
+  return rows!;
 }
 
 /** Each dnode answers its share of the queries. */
@@ -170,7 +174,7 @@ test('segment format 2 is written only after the last dnode is upgraded', async 
   await sql(first, 'create table d.m (ts timestamp, v int) tags (g int)');
   await insert(1);
   await restart(first, 255);
-  await until(async () => first.logTail(200).includes('segment format 2 waits for dnode 2'));
+  await waitForLog(first, 'segment format 2 waits for dnode 2');
   await insert(2);
   await allHave(1);
 

@@ -1,12 +1,10 @@
 /** TDengine 3's connectors, as docs/protocol/websocket.md describes their messages, byte by byte. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startTaosd, type Taosd } from './harness.ts';
+import { taosd } from './shared-server.ts';
 import { SocketClient, bindMessage } from './websocket-client.ts';
 
-let taosd: Taosd;
 let client: SocketClient;
 beforeAll(async () => {
-  taosd = await startTaosd({});
   for (const statement of [
     'create database ws3',
     'create table ws3.t (ts timestamp, a int, s binary(8))',
@@ -16,10 +14,7 @@ beforeAll(async () => {
     expect((await taosd.sql(statement)).status, statement).toBe('succ');
   client = await SocketClient.open(taosd.rest);
 });
-afterAll(async () => {
-  client.close();
-  await taosd.dispose();
-});
+afterAll(() => client.close());
 
 async function rows(sql: string): Promise<unknown> {
   const answer = await taosd.sql(sql);

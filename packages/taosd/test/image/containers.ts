@@ -3,6 +3,8 @@ import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_pro
 import { once } from 'node:events';
 import { chownSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { copyLogs } from '../logs.ts';
+import { until } from '../wait.ts';
 import { checkout, copyTree, enter, type Image } from './build.ts';
 
 const netlab = path.join(checkout, 'scripts/netlab');
@@ -20,6 +22,15 @@ export interface ContainerSpec {
 export interface Executed {
   readonly status: number;
   readonly output: string;
+}
+
+function childrenOf({ pid }: ChildProcess): string {
+  return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
+}
+
+/** Before it becomes the `unshare` that forks the container, the process has other children. */
+function isUnshare({ pid }: ChildProcess): boolean {
+  return readFileSync(`/proc/${pid}/cmdline`, 'utf8').startsWith('unshare\0--mount');
 }
 
 /** The containers of one network, by index. */
@@ -45,7 +56,7 @@ export class Containers {
   }
 
   /** Creates the container from the image and starts it. */
-  start(index: number): void {
+  async start(index: number): Promise<void> {
     const { user, workdir, entrypoint, command: defaultCommand } = this.#image;
     const { names, volumes, command = defaultCommand } = this.#specs[index]!;
     const folder = mkdtempSync(path.join(this.#folder, 'container-'));
@@ -61,6 +72,7 @@ export class Containers {
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk: Buffer) => (this.output += `${names.at(-1)}: ${chunk.toString()}`));
     this.#running.set(index, child);
+    await until(() => child.exitCode !== null || (isUnshare(child) && childrenOf(child) !== ''));
   }
 
   /** Sends a signal to the container's first process; resolves with its exit status. */
@@ -89,6 +101,7 @@ export class Containers {
 
   async dispose(): Promise<void> {
     await Promise.all([...this.#running.keys()].map((index) => this.stop(index, 'SIGKILL')));
+    copyLogs(this.#folder, 'containers');
     execFileSync(netlab, ['down'], { env: this.#env });
   }
 
@@ -107,8 +120,7 @@ export class Containers {
   }
 
   #firstProcess(index: number): number {
-    const { pid } = this.#running.get(index)!;
-    const first = Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
+    const first = Number(childrenOf(this.#running.get(index)!));
     if (!(first > 0)) throw new Error(`container ${index} has no process: ${this.output}`);
     return first;
   }

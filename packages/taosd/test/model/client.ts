@@ -1,7 +1,7 @@
 /** One sequential client of the model test. It sends each statement to a random dnode and never retries. */
 import { ErrorCode } from '@tdnode/common';
-import { expect } from 'vitest';
-import { pause, type SqlAnswer, type Taosd } from '../harness.ts';
+import type { SqlAnswer, Taosd } from '../harness.ts';
+import { pause } from '../wait.ts';
 import type { Dice } from './dice.ts';
 import type { Model } from './model.ts';
 
@@ -58,7 +58,7 @@ export class Client {
     const line = `client ${this.id}, dnode ${dnodes.indexOf(dnode) + 1}: ${text.slice(0, 160)} -> ${outcome}`;
     if (this.history.push(line) > HISTORY_LINES) this.history.shift();
     if (answer.status === 'succ') return answer.data ?? [];
-    expect(NEVER_EXPECTED, line).not.toContain(answer.code);
+    if (NEVER_EXPECTED.includes(answer.code ?? 0)) throw new Error(line);
     await pause(BACKOFF_MS);
     return undefined;
   }

@@ -1,5 +1,7 @@
 /** Compares one client's share of a supertable with the model. */
-import { pause, type Taosd } from '../harness.ts';
+import { expect } from 'vitest';
+import type { Taosd } from '../harness.ts';
+import { until } from '../wait.ts';
 import type { Client } from './client.ts';
 import {
   tablePrefix,
@@ -10,27 +12,21 @@ import {
   type Table,
 } from './model.ts';
 
-/**
- * A read may be stale, may fail during a fault, and may see another client's DDL before the model does. Only a difference that
- * lasts this long is an error.
- */
-const PATIENCE_MS = 120_000;
-const RETRY_MS = 200;
-
 type Rows = readonly (readonly unknown[])[];
 
-/** Resolves once the cluster's answers agree with the model. The client must have no statement under way. */
+/**
+ * Resolves once the cluster's answers agree with the model. A read may be stale, may fail during a fault, and may see another client's
+ * DDL before the model does, so only a lasting difference is an error. The client must have no statement under way.
+ */
 export async function expectModel(client: Client, st: Supertable, via?: Taosd): Promise<void> {
-  const deadline = Date.now() + PATIENCE_MS;
-  let lastDifferences: readonly string[] = ['no complete answer'];
-  while (Date.now() < deadline) {
-    const differences = await compare(client, st, via);
-    if (differences?.length === 0) return;
-    lastDifferences = differences ?? lastDifferences;
-    await pause(RETRY_MS);
-  }
-  const lines = [...lastDifferences.slice(0, 10), ...client.history.slice(-6)];
-  throw new Error(`${st.path} differs from the model:\n${lines.join('\n')}`);
+  let last: readonly string[] = ['no complete answer'];
+  await until(async () => {
+    last = (await compare(client, st, via)) ?? last;
+    const history = client.history.slice(-6).join('\n');
+    expect(last.slice(0, 10), `${st.path} differs from the model, after:\n${history}\n`).toEqual(
+      [],
+    );
+  });
 }
 
 /** The differences; undefined if a query failed. */

@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import { sql } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { SteadyConsumer } from '../steady-consumer.ts';
+import { until } from '../wait.ts';
 import type { Client } from './client.ts';
 import type { Database, Model, Write } from './model.ts';
 
@@ -45,7 +46,7 @@ export class Consumers {
         ? []
         : [...found.slice(0, 10), ...this.#consumers.map((one) => one.lastError)];
     };
-    await expect.poll(problems, { timeout: CATCH_UP_MS, interval: 1000 }).toEqual([]);
+    await until(async () => expect(await problems()).toEqual([]), CATCH_UP_MS);
     const sent = new Map(all.map((write) => [write.id, write]));
     expect([...this.#received].filter(([id, ts]) => sent.get(id)?.ts !== ts)).toEqual([]);
     const last = new Map<unknown, number>();

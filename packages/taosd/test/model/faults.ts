@@ -1,7 +1,7 @@
 /** What happens to the dnodes during the model test. To cover a new fault, add an entry to `FAULTS`. */
 import { expect } from 'vitest';
-import { until } from '../cluster-harness.ts';
-import { pause, type Taosd } from '../harness.ts';
+import type { Taosd } from '../harness.ts';
+import { pause, until } from '../wait.ts';
 import type { World } from './client.ts';
 import { flipBit, repairableFiles } from './damage.ts';
 import type { Dice, Weighted } from './dice.ts';
@@ -84,7 +84,7 @@ async function stop(
   expect(() => process.kill(dnode.pid, 0), `a dnode has crashed: ${dnode.output}`).not.toThrow();
   const status = await dnode.stop(signal);
   stopped.add(dnode);
-  expect(status, dnode.logTail()).toBe(signal === 'SIGTERM' ? 0 : null);
+  expect(status, dnode.output).toBe(signal === 'SIGTERM' ? 0 : null);
 }
 
 /** A dnode cannot serve before the mnodes have a majority, so all are launched before any is waited for. */

@@ -13,7 +13,7 @@ import {
 } from '@tdnode/common';
 import type { SqlClient } from '@tdnode/rpc';
 import { printLiteral } from '@tdnode/sql';
-import type { Taosd } from '../harness.ts';
+import type { Server } from '../harness.ts';
 import type { ProtocolClient } from '../protocol-client.ts';
 import type { ShellUser } from '../shell-harness.ts';
 import { bindMessage, type Bound, type SocketClient } from '../websocket-client.ts';
@@ -21,7 +21,7 @@ import { bytesOf, type Column, type Row, type Value } from './values.ts';
 
 /** The server, its clients, and the database of one run with its current columns. */
 export interface Bench {
-  readonly taosd: Taosd;
+  readonly taosd: Server;
   readonly http: ProtocolClient;
   readonly rpc: SqlClient;
   readonly socket: SocketClient;

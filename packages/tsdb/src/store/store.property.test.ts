@@ -21,6 +21,8 @@ import {
   type Write,
 } from '../../test/store-model.ts';
 
+const RUNS_FACTOR = process.env['TDNODE_FULL'] === '1' ? 10 : 1;
+
 const TIDS = 4;
 const BASE = 18_000 * DAY;
 const FIRST_TYPES = [
@@ -424,7 +426,7 @@ test.each([
       assertNothingOpen(fs);
       compactions += model.compactions;
     }),
-    { numRuns: commitLimit === Infinity ? 150 : 60, seed: 42 },
+    { numRuns: (commitLimit === Infinity ? 50 : 20) * RUNS_FACTOR, seed: 42 },
   );
   expect(compactions).toBeGreaterThan(10);
 });

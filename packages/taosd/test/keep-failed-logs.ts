@@ -1,0 +1,36 @@
+/** Runs before each end-to-end test file (`setupFiles`). Its logs are removed only if all of it passes. */
+import { readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { afterAll, beforeEach, expect, type RunnerTask } from 'vitest';
+import { openLogFolder } from './logs.ts';
+
+const PRINTED_LINES = 25;
+
+const folder = openLogFolder(path.basename(expect.getState().testPath!, '.test.ts'));
+
+function hasFailed(task: RunnerTask): boolean {
+  return task.result?.state === 'fail' || (task.type === 'suite' && task.tasks.some(hasFailed));
+}
+
+/** For those who see only the output of a run. */
+function printLogsChangedSince(time: number): void {
+  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    const file = path.join(folder, name);
+    const stats = statSync(file);
+    if (!stats.isFile() || stats.mtimeMs < time) continue;
+    const lines = readFileSync(file, 'utf8').split('\n').slice(-PRINTED_LINES);
+    process.stderr.write(`==> ${file} <==\n${lines.join('\n')}\n`);
+  }
+}
+
+beforeEach(({ onTestFailed }) => {
+  const start = Date.now();
+  onTestFailed(() => printLogsChangedSince(start));
+});
+
+// Vitest requires the first parameter to be destructured.
+// oxlint-disable-next-line no-empty-pattern
+afterAll(({}, file) => {
+  if (hasFailed(file)) process.stderr.write(`the logs of ${file.name} are kept in ${folder}\n`);
+  else rmSync(folder, { recursive: true });
+});

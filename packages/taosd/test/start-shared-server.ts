@@ -1,0 +1,21 @@
+/** Starts the server of `shared-server.ts` before the first test file (`globalSetup`), and stops it after the last. */
+import { rmSync } from 'node:fs';
+import type { TestProject } from 'vitest/node';
+import { startTaosd } from './harness.ts';
+import { openLogFolder } from './logs.ts';
+
+declare module 'vitest' {
+  interface ProvidedContext {
+    readonly sharedServer: { readonly port: number; readonly dir: string };
+  }
+}
+
+export default async function setup(project: TestProject): Promise<() => Promise<void>> {
+  const logs = openLogFolder('shared-server');
+  const taosd = await startTaosd({ doorThreads: 2 });
+  project.provide('sharedServer', { port: taosd.port, dir: taosd.dir });
+  return async () => {
+    await taosd.dispose();
+    if (project.vitest.state.getCountOfFailedTests() === 0) rmSync(logs, { recursive: true });
+  };
+}
