@@ -1,0 +1,56 @@
+/** End-to-end tests wait in one way, read logs in one way, and do not depend on the speed or the memory of the machine. */
+import { readFileSync, readdirSync } from 'node:fs';
+import path from 'node:path';
+import { expect, test } from 'vitest';
+
+const root = path.resolve(import.meta.dirname, '../../../..');
+
+/** By path below `packages/taosd`, without comments. */
+const files = ['test', 'clients'].flatMap((folder) =>
+  readdirSync(path.join(root, 'packages/taosd', folder), { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.ts'))
+    .map((file) => ({
+      name: `${folder}/${file}`,
+      code: readFileSync(path.join(root, 'packages/taosd', folder, file), 'utf8').replaceAll(
+        /^\s*(?:\/\*\*|\*|\/\/).*/gmu,
+        '',
+      ),
+    })),
+);
+
+/** Where time itself is the input: the length or moment of a fault, the pace of a load, or a recorded delay. */
+const PAUSING =
+  `balance.test clocks.test console.test corpus election-timeout.test meter-load model/client model/faults model/operations
+  pauses.test sigkill.test split.test steady-consumer streams.test wait`.split(/\s+/u);
+
+test.each([
+  {
+    rule: 'wait with `until` of wait.ts',
+    banned:
+      /\bexpect\s*\.poll\b|\bvi\s*\.wait|\bset(?:Timeout|Interval)\b|\bwaitForTimeout\b|\b(?:function|const|async) (?:until|eventually|sleep)\b/u,
+    allowed: ['wait'],
+  },
+  { rule: 'wait for a result, not for a time', banned: /\bpause\((?!\))/u, allowed: PAUSING },
+  {
+    rule: 'read logs with `waitForLog` or `finalLog`',
+    banned: /\breadLog\b|taosdlog/u,
+    allowed: ['logs', 'harness', 'lifecycle.test', 'service.test'],
+  },
+  {
+    rule: 'leave memory and latency to scripts/bench/limits.mjs',
+    banned: /\bVm(?:RSS|HWM)\b|\bmemoryUsage\b|_seconds_bucket/u,
+    allowed: [],
+  },
+])('end-to-end tests $rule', ({ banned, allowed }) => {
+  const found = files.filter(({ code }) => banned.test(code)).map(({ name }) => name);
+  expect(found.toSorted()).toEqual(allowed.map((name) => `test/${name}.ts`).toSorted());
+});
+
+test('no failed test is repeated', () => {
+  const settings = ['vitest.config.ts', 'scripts/test.mjs', 'package.json'].map((name) => ({
+    name,
+    code: readFileSync(path.join(root, name), 'utf8'),
+  }));
+  const retrying = [...files, ...settings].filter(({ code }) => /\bretry:|--retry\b/u.test(code));
+  expect(retrying.map(({ name }) => name)).toEqual([]);
+});
