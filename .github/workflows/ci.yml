@@ -1,0 +1,87 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
+env:
+  # Scheduled and manual runs are full ones.
+  TIER: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'full' || '' }}
+
+jobs:
+  test:
+    name: Node.js ${{ matrix.node }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 240 || 40 }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { node: 20, workers: 1 }
+          - { node: 22, workers: 1 }
+          - { node: 24, workers: 2 }
+    container:
+      # The client tests use the packages of Debian 12.
+      image: node:${{ matrix.node }}-bookworm
+      # Tests create namespaces, and overlays whose upper folder, in /tmp, cannot itself be on an overlay.
+      options: --privileged --init --volume /tmp
+    env:
+      TDNODE_NODE: ${{ matrix.node }}
+      TDNODE_HTTP_WORKERS: ${{ matrix.workers }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # The upgrade tests build an earlier release from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --system --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/run "$TIER"
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v6
+        with:
+          name: logs-node-${{ matrix.node }}
+          path: var/test-logs
+
+  image:
+    name: Image and compose cluster
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    env:
+      COMPOSE_FILE: docker/docker-compose.yml
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: docker build -f docker/Dockerfile -t tdnode .
+      - run: docker compose up --detach --no-build --wait
+      - name: Three dnodes and the arbitrator are ready
+        timeout-minutes: 3
+        run: |
+          until [ "$(docker compose exec -T hadoop1 taos -s 'show dnodes' | grep -c '| ready ')" = 4 ]; do sleep 1; done
+      - name: A row with three replicas is written through the published port, and read on another dnode
+        run: |
+          for statement in 'create database d replica 3 quorum 2' 'create table d.t (ts timestamp, v int)' 'insert into d.t values (now, 4711)'; do
+            curl --silent --show-error --fail-with-body -u root:taosdata -d "$statement" http://localhost:6041/rest/sql
+          done
+          docker compose exec -T hadoop3 taos -h hadoop3 -s 'select v from d.t' | grep '4711 |'
+      - if: failure()
+        run: |
+          docker compose logs
+          for host in hadoop1 hadoop2 hadoop3; do docker compose exec -T "$host" cat /var/log/taos/taosdlog.0; done
+      - if: always()
+        run: docker compose down --volumes
