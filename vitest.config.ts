@@ -44,19 +44,20 @@ const LONG = [
   'websocket/src/bind-message',
 ].map((name) => `packages/${name}.test.ts`);
 
-/** Unit tests that replace a module. All others share their process and its modules, which halves their time. */
-const MOCKING = readdirSync(`${import.meta.dirname}/packages`)
-  .flatMap((name) =>
-    readdirSync(`${import.meta.dirname}/packages/${name}/src`, {
-      recursive: true,
-      encoding: 'utf8',
-    }).map((file) => `packages/${name}/src/${file}`),
+/** What a test file does that needs a process of its own: it replaces modules, timers or methods, or inspects V8. */
+const NEEDS_ISOLATION = /\bvi\.(?:mock|doMock|useFakeTimers|spyOn|stub\w+)\(|'node:v8'/u;
+const root = import.meta.dirname;
+
+/** All other unit tests share a process and its modules, which halves their time. */
+const ISOLATED = readdirSync(`${root}/packages`)
+  .map((name) => `packages/${name}/src`)
+  .flatMap((src) =>
+    readdirSync(`${root}/${src}`, { recursive: true, encoding: 'utf8' }).map(
+      (file) => `${src}/${file}`,
+    ),
   )
-  .filter(
-    (file) =>
-      file.endsWith('.test.ts') &&
-      /\bvi\.(?:doMock|mock)\(/u.test(readFileSync(`${import.meta.dirname}/${file}`, 'utf8')),
-  );
+  .filter((file) => file.endsWith('.test.ts') && !LONG.includes(file))
+  .filter((file) => NEEDS_ISOLATION.test(readFileSync(`${root}/${file}`, 'utf8')));
 
 /** The end-to-end tests of `npm test`. They need no privileges and no other program. */
 const SMOKE = ofTaosd('smoke statements doors points websocket shell-door');
@@ -65,7 +66,7 @@ const SMOKE = ofTaosd('smoke statements doors points websocket shell-door');
 const TOOLS = ofTaosd('bench');
 
 // The limits end what hangs; a busy machine may take minutes for half a minute's work.
-const inProcess = { testTimeout: 300_000, isolate: false };
+const inProcess = { testTimeout: 300_000 };
 const endToEnd = {
   testTimeout: 600_000,
   hookTimeout: 900_000,
@@ -88,8 +89,14 @@ export default defineConfig({
     expect: { poll: { timeout: 30_000 } },
     // scripts/test.mjs says which projects make up which tier.
     projects: [
-      { name: 'unit', include: [UNIT], exclude: [...LONG, ...MOCKING], ...inProcess },
-      { name: 'mocking', include: MOCKING, ...inProcess, isolate: true },
+      {
+        name: 'unit',
+        include: [UNIT],
+        exclude: [...LONG, ...ISOLATED],
+        ...inProcess,
+        isolate: false,
+      },
+      { name: 'isolated', include: ISOLATED, ...inProcess },
       { name: 'long', include: LONG, ...inProcess },
       { name: 'smoke', include: SMOKE, ...endToEnd },
       { name: 'e2e', include: [END_TO_END], exclude: [...SMOKE, ...TOOLS], ...endToEnd },

@@ -12,7 +12,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const QUICK = ['unit', 'mocking', 'smoke'];
+const QUICK = ['unit', 'isolated', 'smoke'];
 const EXTENDED = ['long', 'e2e'];
 const TIERS = {
   quick: QUICK,
