@@ -148,3 +148,4 @@ export { threadEntry } from './launch/thread-entry.ts';
 export { readDiskSpace } from './fs/disk-space.ts';
 export type { DataDirLine } from './config/load.ts';
 export { electionTicksOf, masterSearchMs, scaledTimeoutMs } from './config/election-timeout.ts';
+export { exactText } from './text/exact-text.ts';

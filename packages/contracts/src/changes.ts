@@ -20,16 +20,16 @@ import {
   type Shape,
   type TypeOf,
 } from '@tdnode/codec';
-import { ByteReader, ByteWriter } from '@tdnode/common';
-import { schema, tagValue, uids } from './values.ts';
+import { ByteReader, ByteWriter, type TagValue } from '@tdnode/common';
+import { schema, skippedTagValue, tagValue, uids } from './values.ts';
 
-const newTable = struct({
-  uid: f64,
-  name: string,
+/** A table to create. */
+export interface NewTable {
+  readonly uid: number;
+  readonly name: string;
   /** One value per tag of the layout. */
-  tags: list(tagValue),
-});
-export type NewTable = TypeOf<typeof newTable>;
+  readonly tags: readonly TagValue[];
+}
 
 /** Which tags the values of new child tables belong to. */
 const tagLayout = struct({
@@ -38,28 +38,31 @@ const tagLayout = struct({
   tagIds: list(u16),
 });
 
-const newTables = {
-  schemaUid: f64,
-  /** Omitted: the values are in the order of the vnode's schema, as release 0.1.0 wrote them. */
-  layout: transient<TypeOf<typeof tagLayout>>(),
-  tables: list(newTable),
-};
+/** Creates child tables of the supertable `schemaUid`, or the normal table of that schema, which has no tags. */
+function createTables<Name, Tag>(name: Shape<Name>, tag: Shape<Tag>) {
+  const fields = {
+    schemaUid: f64,
+    /** Omitted: the values are in the order of the vnode's schema, as release 0.1.0 wrote them. */
+    layout: transient<TypeOf<typeof tagLayout>>(),
+    tables: list(struct({ uid: f64, name, tags: list(tag) })),
+  };
+  return variant(2, fields, {
+    alternatives: [
+      {
+        tag: 8,
+        fields: { ...fields, layout: tagLayout },
+        isFor: ({ layout }) => layout !== undefined,
+      },
+    ],
+  });
+}
 
 /** One change. */
 export const change = withOwnLevel(
   union({
     /** Creates or replaces the schema of a supertable or a normal table. */
     putSchema: variant(1, { uid: f64, name: string, isStable: bool, schema }),
-    /** Creates child tables of the supertable `schemaUid`, or the normal table of that schema, which has no tags. */
-    createTables: variant(2, newTables, {
-      alternatives: [
-        {
-          tag: 8,
-          fields: { ...newTables, layout: tagLayout },
-          isFor: ({ layout }) => layout !== undefined,
-        },
-      ],
-    }),
+    createTables: createTables(string, tagValue),
     dropTables: variant(3, { uids }),
     /** Drops a supertable's schema and all its child tables. */
     dropStable: variant(4, { uid: f64 }),
@@ -112,6 +115,13 @@ export function encodeChanges(values: readonly Change[]): Uint8Array<ArrayBuffer
 /** Throws CorruptionError without a file name. */
 export function decodeChanges(payload: Uint8Array): readonly Change[] {
   return decodeStored(changeList, payload, 'change payload');
+}
+
+const namesOnly = list(withOwnLevel(union({ createTables: createTables(bytes, skippedTagValue) })));
+
+/** A payload that only creates tables, without its tag values. Names are views of their exact bytes. Throws as `decodeChanges`. */
+export function decodeTableNames(payload: Uint8Array): TypeOf<typeof namesOnly> {
+  return decodeStored(namesOnly, payload, 'change payload');
 }
 
 /** One payload with the changes of several, in their order. */

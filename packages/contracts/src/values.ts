@@ -78,6 +78,16 @@ const ValueTag = { null: 0, number: 1, negative: 2, bytes: 3, unsigned: 4 } as c
 /** A tag's value or a constant: a tag byte, then nothing, an f64, 64 bits, or a length and bytes, which are read as a copy. */
 export const tagValue = leaf<TagValue>('tagValue', writeTagValue, readTagValue);
 
+/** The same for a reader that needs no value: it reads as NULL. */
+export const skippedTagValue: Shape<TagValue> = {
+  ...tagValue,
+  read(reader) {
+    const tag = reader.u8();
+    if (tag !== ValueTag.null) reader.skip(tag === ValueTag.bytes ? reader.varint() : 8);
+    return null;
+  },
+};
+
 function writeTagValue(writer: ByteWriter, value: TagValue): void {
   if (value === null) {
     writer.u8(ValueTag.null);

@@ -322,3 +322,23 @@ test('a vgroup that cannot be told holds up no checkpoint: what it has not heard
   const [vgroup] = readCheckpoint(fs, '/data/mnode').state.dbs.get('d1')!.vgroups;
   expect(vgroup!.changes.payloads).toEqual([]);
 });
+
+test.each(["using d.s tags (1, 'x')", '(ts timestamp, v int)'])(
+  'a name that begins with a byte order mark lasts: create table %s',
+  async (definition) => {
+    const [fs, vnodes] = [new MemoryFileSystem(), new FakeVnodes()];
+    const { mnode } = await openHarness({ fs, vnodes });
+    const names = ['t', '\uFEFFt'];
+    await mnode.execute('create database d', session);
+    await mnode.execute(
+      'create table d.s (ts timestamp, v int) tags (g int, h binary(4))',
+      session,
+    );
+    for (const name of names)
+      await mnode.execute(`create table d.\`${name}\` ${definition}`, session);
+    const uids = (await mnode.tables('d', names)).map((table) => table.uid);
+    expect(new Set(uids).size).toBe(2);
+    const restarted = await openHarness({ fs: fs.crash({ data: 'keep', names: 'keep' }), vnodes });
+    expect((await restarted.mnode.tables('d', names)).map((table) => table.uid)).toEqual(uids);
+  },
+);

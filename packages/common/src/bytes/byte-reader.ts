@@ -2,7 +2,8 @@
  * Reads what `ByteWriter` wrote, with a sticky error: read all fields, then ask `error` once. After the
  * first overrun every read returns zero or an empty value and moves nothing.
  */
-const decoder = new TextDecoder('utf-8', { fatal: true });
+/** By default a leading U+FEFF would be dropped, and a name would not come back as it was written. */
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Reads fields one after the other; see the head of this file for errors. */
 export class ByteReader {

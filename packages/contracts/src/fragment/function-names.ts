@@ -21,6 +21,9 @@ export const scalarName = nameFrom({
     truncate, upper, week, weekday, weekofyear, year, |, ||, ~`),
 });
 
+/** From this level on, vnodes can compute any expression. */
+export const ALL_SCALARS_LEVEL: number = Math.max(...scalarName.levels);
+
 /** An aggregate, a selector, or a function of consecutive rows. */
 export const aggregateName = nameFrom({
   [Level.base]: names(`

@@ -1,5 +1,5 @@
 /** What a restore adds to the catalog: which tables of a restore point, under which names and uids. Pure. */
-import { ErrorCode, TaosError, invalidOperation, type Column } from '@tdnode/common';
+import { ErrorCode, TaosError, exactText, invalidOperation, type Column } from '@tdnode/common';
 import {
   checkTableName,
   childName,
@@ -8,8 +8,6 @@ import {
   type DbState,
   type SchemaState,
 } from '@tdnode/mnode';
-
-const decoder = new TextDecoder();
 
 /** A table to restore, with its uid and vgroup as they were. */
 export interface RestoredTable {
@@ -42,7 +40,7 @@ function tablesOf(
     const schema = choose(schemaOfTable(source, at));
     if (schema === undefined) return;
     const [uid, vgId, created] = [index.uid(at), index.vgId(at), index.created(at)];
-    tables.push({ uid, vgId, name: decoder.decode(name), created, schema });
+    tables.push({ uid, vgId, name: exactText(name), created, schema });
   });
   return tables;
 }

@@ -7,7 +7,7 @@
  *
  * A split that ends between 2 and 3, for whatever reason, is given up by `giveUpSplits`.
  */
-import { ErrorCode, TaosError, invalidOperation, sentenceOf } from '@tdnode/common';
+import { ErrorCode, TaosError, exactText, invalidOperation, sentenceOf } from '@tdnode/common';
 import {
   allVgroups,
   changeRecord,
@@ -35,8 +35,6 @@ import { PinnedSnapshot } from './pinned-snapshot.ts';
 const CAUGHT_UP_BYTES = 512 * 1024;
 /** A failover or a concurrent drop fails an attempt. */
 const ATTEMPTS = 3;
-
-const decoder = new TextDecoder();
 
 /** One split. */
 export interface SplitOrder {
@@ -145,7 +143,7 @@ function tablesOf({ db, vgroup }: VgroupPlace): SeedTable[] {
   db.tables.forEach((name, ordinal) => {
     if (db.tables.vgId(ordinal) !== vgroup.vgId) return;
     const schema = schemaOfTable(db, ordinal);
-    tables.push({ uid: db.tables.uid(ordinal), name: decoder.decode(name), schema });
+    tables.push({ uid: db.tables.uid(ordinal), name: exactText(name), schema });
   });
   return tables.sort((a, b) => a.uid - b.uid);
 }

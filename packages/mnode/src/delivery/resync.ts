@@ -1,4 +1,5 @@
 /** The changes that bring a vnode's catalog in line with the mnode's, where the numbered changes cannot. Pure. */
+import { exactText } from '@tdnode/common';
 import { decodeChanges, type Change, type VnodeCatalog } from '@tdnode/contracts';
 import { normalTableChanges, schemaChange, type SchemaDefinition } from '../sdb/change-queue.ts';
 import type { DbState } from '../sdb/db-state.ts';
@@ -7,8 +8,6 @@ import { isSkippedUid } from '../sdb/skipped-ids.ts';
 import type { SdbState } from '../sdb/state.ts';
 import { entryOf, visitTableRows, type TableEntry } from '../sdb/table-rows.ts';
 import type { VgroupPlace } from '../sdb/vgroup-index.ts';
-
-const decoder = new TextDecoder();
 
 /** The result of comparing the catalogs. */
 export interface Resync {
@@ -74,7 +73,7 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
     } else if (!isThere && queued.has(uid)) {
       changes.push(queued.get(uid)!);
     } else if (!isThere) {
-      const name = decoder.decode(nameBytes);
+      const name = exactText(nameBytes);
       untagged.push(name);
       changes.push({ kind: 'createTables', schemaUid, tables: [{ uid, name, tags: [] }] });
     }

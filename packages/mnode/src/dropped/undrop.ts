@@ -1,5 +1,12 @@
 /** `undrop`: reopens the closed vgroups that an object needs, then puts it back into the catalog with one record. */
-import { ErrorCode, TaosError, invalidOperation, sentenceOf, type VgId } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  exactText,
+  invalidOperation,
+  sentenceOf,
+  type VgId,
+} from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import type { DataObject, Undrop } from '@tdnode/sql';
 import { done, requireFreeDbName } from '../catalog/databases.ts';
@@ -11,8 +18,6 @@ import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { childName, closedVgroups, droppedIn, recordsOf } from '../sdb/dropped.ts';
 import { scratchDatabase } from '../sdb/scratch.ts';
 import { visitTableRows } from '../sdb/table-rows.ts';
-
-const decoder = new TextDecoder();
 
 /** The drops of an object, oldest first, and the database that they are in. Throws if there is none. */
 export function findDropped(
@@ -101,7 +106,7 @@ function check(context: Context, db: DbState | undefined, entry: Dropped, name: 
   for (const record of recordsOf(entry, db.name))
     if (record.kind === 'putTables')
       visitTableRows(record.rows, (child) => {
-        const text = childName(decoder.decode(child.name), entry.name, name);
+        const text = childName(exactText(child.name), entry.name, name);
         checkTableName(text);
         if (text === name || nameTaken(db, text))
           throw taken(

@@ -4,7 +4,7 @@
  */
 import { assert } from '@tdnode/common';
 import {
-  decodeChanges,
+  decodeTableNames,
   type ChildRun,
   type FillMark,
   type RecordOf,
@@ -277,12 +277,11 @@ function putSchema(state: SdbState, db: DbState, record: RecordOf<'putSchema'>):
 
 function addChildren(state: SdbState, db: DbState, run: ChildRun, created: number): void {
   const vgroup = vgroupOf(db, run.vgId);
-  for (const change of decodeChanges(run.payload)) {
-    assert(change.kind === 'createTables', 'a run only creates tables');
+  for (const change of decodeTableNames(run.payload)) {
     const schema = db.schemaByUid.get(change.schemaUid);
     assert(schema !== undefined, 'a child table has its stable');
     for (const { uid, name } of change.tables) {
-      db.tables.add(Buffer.from(name), { uid, vgId: run.vgId, schema: schema.ordinal, created });
+      db.tables.add(name, { uid, vgId: run.vgId, schema: schema.ordinal, created });
       if (uid >= state.nextUid) state.nextUid = uid + 1;
     }
     schema.tables += change.tables.length;

@@ -2,6 +2,7 @@
  * Drops that can be undone. A dropped object leaves the catalog and is kept as the records that would create it again. Vnodes hide
  * dropped tables; a vgroup without other tables is closed, and its vnodes wait in vnode_bak. Page: docs/format/mnode.md.
  */
+import { exactText } from '@tdnode/common';
 import {
   encodeChanges,
   type Change,
@@ -32,7 +33,6 @@ type Undrop = RecordOf<'undrop'>;
 const CHANGES_AT_ONCE = 10_000;
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
 /** What was dropped in a database, or without one the dropped databases. */
 export function droppedIn(state: SdbState, db: DbState | undefined): Map<number, Dropped> {
@@ -135,7 +135,7 @@ export function undrop(
   const { name } = record;
   const reveals = new Map<number, Change[]>(db.vgroups.map(({ vgId }) => [vgId, []]));
   const rename = (table: TableEntry): TableEntry => {
-    const old = decoder.decode(table.name);
+    const old = exactText(table.name);
     const own = entry.what === 'stable' ? childName(old, entry.name, name) : name;
     if (entry.what === 'table' || own !== old)
       reveals.get(table.vgId)?.push({ kind: 'reveal', uid: table.uid, name: own });

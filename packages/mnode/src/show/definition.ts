@@ -4,6 +4,7 @@ import {
   SqlType,
   TaosError,
   declaredType,
+  exactText,
   shortestFloat,
   sqlTypes,
   typeName,
@@ -67,18 +68,16 @@ async function childSql(context: Context, table: TableMeta): Promise<string> {
   return `CREATE TABLE ${printName(table.name)} USING ${stable} TAGS (${tags.join(',')})`;
 }
 
-const decoder = new TextDecoder();
-
 /** A tag as SQL that gives it back. */
 function tagSql(tag: Column, value: TagValue): string {
   if (value === null) return 'NULL';
   switch (sqlTypes[tag.type].family) {
     case 'string':
-      return `"${decoder.decode(value as Uint8Array).replaceAll(/["\\]/g, '\\$&')}"`;
+      return `"${exactText(value as Uint8Array).replaceAll(/["\\]/g, '\\$&')}"`;
     case 'bytes':
       return `"${varbinaryText(value as Uint8Array)}"`;
     case 'json':
-      return printLiteral({ form: 'string', text: decoder.decode(value as Uint8Array) });
+      return printLiteral({ form: 'string', text: exactText(value as Uint8Array) });
     case 'bool':
       return value === 0 ? 'false' : 'true';
     case 'float':

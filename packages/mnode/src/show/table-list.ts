@@ -5,6 +5,7 @@
 import {
   MAX_BATCH_ROWS,
   TaosError,
+  exactText,
   f64Vector,
   nextTurn,
   type Batch,
@@ -41,7 +42,6 @@ interface TablePage {
 }
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 const noName = new Uint8Array(0);
 
 export async function showTables(
@@ -85,7 +85,7 @@ async function listTables(
   for (let place = 0; place < list.length; place++) {
     if (place > 0 && place % MAX_BATCH_ROWS === 0) await nextTurn();
     const name = list.name(place);
-    if (name === undefined || accepts?.(decoder.decode(name)) === false) continue;
+    if (name === undefined || accepts?.(exactText(name)) === false) continue;
     let page = pages.at(-1);
     if (page === undefined || page.names.length === MAX_BATCH_ROWS) pages.push((page = newPage()));
     const { uid, vgId, schema, created } = list.row(place);

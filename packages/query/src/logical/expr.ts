@@ -3,7 +3,13 @@
  * object, so they are compared with `===` and used as keys of maps.
  */
 import { SqlType, invalidOperation, type Precision, type TagValue } from '@tdnode/common';
-import { BUILD_LEVEL, scalarName, type Program, type Step } from '@tdnode/contracts';
+import {
+  ALL_SCALARS_LEVEL,
+  BUILD_LEVEL,
+  scalarName,
+  type Program,
+  type Step,
+} from '@tdnode/contracts';
 import { keyOf, type Key } from '../functions/value-key.ts';
 import { valueOfTable } from '../scalar/evaluate.ts';
 import { plannedName } from '../scalar/json-comparisons.ts';
@@ -147,7 +153,7 @@ export class Exprs {
 
   /** Whether every dnode of the cluster has the functions of an expression. */
   runsInVnodes(expr: Expr): boolean {
-    if (this.#featureLevel >= BUILD_LEVEL) return true;
+    if (this.#featureLevel >= ALL_SCALARS_LEVEL) return true;
     const parts = new Set([expr]);
     for (const part of parts) {
       if (part.kind !== 'call') continue;

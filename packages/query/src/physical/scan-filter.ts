@@ -2,7 +2,7 @@
  * A scan's filter as the vnodes apply it: a range of time, and tests that tag indexes and block statistics can decide. Whatever has
  * no such form is computed for each table or row.
  */
-import { isStringType } from '@tdnode/common';
+import { exactText, isStringType } from '@tdnode/common';
 import type { Condition, Operand, Test, TimeRange } from '@tdnode/contracts';
 import {
   conjunctsOf,
@@ -133,7 +133,7 @@ function nameTestOf({ name }: Call, constants: readonly Expr[]): Condition | und
   return {
     kind: 'test',
     operand,
-    test: { kind: 'names', names: texts.map((text) => decoder.decode(text)) },
+    test: { kind: 'names', names: texts.map((text) => exactText(text)) },
   };
 }
 
@@ -141,8 +141,6 @@ function likeTestOf(name: string, pattern: Uint8Array): Test | undefined {
   if (name !== 'like' && name !== 'bytewise like') return undefined;
   return { kind: 'like', pattern, characters: name === 'like' };
 }
-
-const decoder = new TextDecoder();
 
 function bytesOf(expr: Expr | undefined): Uint8Array | undefined {
   return expr?.kind === 'constant' && expr.value instanceof Uint8Array ? expr.value : undefined;

@@ -2,7 +2,12 @@
  * The plan cache. A select that comes again with other literals in its where clause, or for another child table (the statement's
  * `shape` says so), has only that clause planned anew. A table that has changed since is planned as if it were new.
  */
-import { BUILD_LEVEL, type AggregateFragment, type RowsFragment } from '@tdnode/contracts';
+import {
+  ALL_SCALARS_LEVEL,
+  BUILD_LEVEL,
+  type AggregateFragment,
+  type RowsFragment,
+} from '@tdnode/contracts';
 import {
   expressionsOf,
   partsOf,
@@ -100,8 +105,8 @@ export class KnownPlans {
       (fragment?.kind !== 'aggregate' || (fragment.interp ?? fragment.lookBack) !== undefined)
     )
       return;
-    // Below this build's level, a part of the where clause may be a filter at the coordinator.
-    const isLimited = (environment.featureLevel ?? BUILD_LEVEL) < BUILD_LEVEL;
+    // Until the cluster has all scalar functions, a part of the where clause may be a filter at the coordinator.
+    const isLimited = (environment.featureLevel ?? BUILD_LEVEL) < ALL_SCALARS_LEVEL;
     if (!isRepeatable(branch) || (isLimited && hasFilter(plan.root))) return;
     const relation = bindTable(from, environment);
     const select = expandedSelect(branch, relation.scope, environment.keepColumnName, false);

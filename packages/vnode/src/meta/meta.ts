@@ -6,7 +6,14 @@
  * Invariants: a tid is allotted in log order; a table's schema number is that of a living schema; a stable's
  * list of children may name tables that were dropped, never lack one that lives.
  */
-import { ErrorCode, TaosError, type Column, type Schema, type TagValue } from '@tdnode/common';
+import {
+  ErrorCode,
+  TaosError,
+  exactText,
+  type Column,
+  type Schema,
+  type TagValue,
+} from '@tdnode/common';
 import type { Change, MarkChange, VnodeCatalog } from '@tdnode/contracts';
 import { TABLE_NAME } from '@tdnode/query';
 import { TableMap } from './table-map.ts';
@@ -16,7 +23,6 @@ import { TagIndex } from './tag-index.ts';
 import { TidList } from './tid-list.ts';
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
 /** A stable or a normal table as the vnode keeps it. */
 export interface MetaSchema {
@@ -65,7 +71,7 @@ export class Meta {
   }
 
   name(tid: number): string {
-    return decoder.decode(this.tables.name(tid));
+    return exactText(this.tables.name(tid));
   }
 
   tag(tid: number, colId: number): TagValue {
