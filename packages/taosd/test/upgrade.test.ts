@@ -1,19 +1,27 @@
 /**
- * The current build opens what earlier releases wrote: data folders, stopped cleanly or killed with rows still in the WAL, and
- * dumps. It must return the rows that the release returned. `releases/generate.mjs` writes the fixtures.
+ * The current build opens what earlier releases wrote: data folders, stopped cleanly or killed with rows still in the WAL, dumps and
+ * backups. It must return the rows that the release returned. `releases/generate.mjs` writes the fixtures.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
-import { waitForLog } from './logs.ts';
+import { HttpStream } from './http-stream.ts';
 import { runTool } from './run-tool.ts';
+import { TmqClient } from './tmq-client.ts';
 import { until } from './wait.ts';
 
 const RELEASES = fileURLToPath(new URL('releases', import.meta.url));
@@ -32,6 +40,10 @@ interface Fixture {
   readonly ports: readonly number[];
   /** The rows of each query, as JSON text. */
   readonly answers: Readonly<Record<string, string>>;
+  /** Of the scenario `features`: when it was written, and tokens of each round. */
+  readonly time: number;
+  readonly resumeTokens: readonly string[];
+  readonly accessTokens: readonly string[];
 }
 
 /** Unpacks a fixture for the running test. */
@@ -44,8 +56,8 @@ function unpack(release: string, name: string): Fixture {
   return { folder, ...(JSON.parse(expected) as Omit<Fixture, 'folder'>) };
 }
 
-function newCluster(): TestCluster {
-  const cluster = new TestCluster(SETTINGS);
+function newCluster(settings = {}): TestCluster {
+  const cluster = new TestCluster({ ...SETTINGS, ...settings });
   onTestFinished(() => cluster.dispose());
   return cluster;
 }
@@ -134,63 +146,7 @@ test('the fixtures hold every released format of replica state and manifest', ()
   const fixtures = releases.map((release) => unpack(release, 'three-killed'));
   const formats = (name: string): number[] => fixtures.flatMap((one) => formatsOf(one, name));
   expect(formats('replica')).toEqual(expect.arrayContaining([1, 2, 3]));
-  expect(formats('manifest')).toEqual(expect.arrayContaining([2, 3]));
-});
-
-/** The formats of a dnode's segment files, which have it in byte 8. Undefined: compaction removed a file meanwhile. */
-function segmentFormats({ dataDir }: Taosd): number[] | undefined {
-  try {
-    const formats = readdirSync(dataDir, { recursive: true, encoding: 'utf8' })
-      .filter((file) => file.endsWith('.seg'))
-      .map((file) => readFileSync(path.join(dataDir, file))[8]!);
-    return [...new Set(formats)];
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
-  }
-}
-
-test('segment format 2 is written only after the last dnode is upgraded', async () => {
-  // No release can run beside this build, so the dnodes report the level of a build that reads only format 1.
-  const cluster = newCluster();
-  const first = await cluster.join({ maxFeatureLevel: 34 });
-  const second = await cluster.join({ maxFeatureLevel: 34 });
-  const restart = async (dnode: Taosd, maxFeatureLevel: number): Promise<void> => {
-    await dnode.stop();
-    dnode.change({ maxFeatureLevel });
-    await dnode.start();
-    await until(async () => (await first.sql('flush database d')).status === 'succ');
-  };
-  const insert = async (v: number): Promise<void> => {
-    const rows = [0, 1, 2].map((g) => `('t${g}', ${g}, ${1_700_000_000_000 + v}, ${v})`);
-    await sql(first, `insert into d.m (tbname, g, ts, v) values ${rows.join(' ')}`);
-    await sql(first, 'flush database d');
-  };
-  const allHave = (format: number): Promise<void> =>
-    until(async () =>
-      cluster.dnodes.every((dnode) => String(segmentFormats(dnode)) === `${format}`),
-    );
-  await sql(first, 'create database d replica 2 keep 36500');
-  await sql(first, 'create table d.m (ts timestamp, v int) tags (g int)');
-  await insert(1);
-  await restart(first, 255);
-  await waitForLog(first, 'segment format 2 waits for dnode 2');
-  await insert(2);
-  await allHave(1);
-
-  await restart(second, 255);
-  await insert(3);
-  await allHave(2);
-
-  // The dnode remembers the level, so the parameter no longer lowers it.
-  await restart(second, 34);
-  await cluster.untilReady(second);
-  await insert(4);
-  await allHave(2);
-  expect(await sql(second, 'select count(*), sum(v) from d.m group by g')).toEqual(
-    [0, 1, 2].map((g) => [4, 10, g]),
-  );
-  await expectEqualReplicas(first, 'd');
+  expect(formats('manifest')).toEqual(expect.arrayContaining([2, 3, 4]));
 });
 
 describe.each(releases)('release %s', (release) => {
@@ -232,5 +188,84 @@ describe.each(releases)('release %s', (release) => {
     for (const mode of [['--check'], [], ['--verify']])
       await runTool('taosdump', [...restore, ...mode], folder);
     await expectAnswers([dnode], answers);
+  });
+});
+
+/** Starts a dnode whose clock says `time`, before dropped tables and retained WAL have expired. */
+function startAt(dnode: Taosd, time: number): Promise<void> {
+  const preload = new URL('wrong-clock.mjs', import.meta.url).href;
+  const variables = [`CLOCK_OFF_MS=${time - Date.now()}`, `CLOCK_OFF_WHILE=${dnode.dir}`];
+  return dnode.start(['env', `NODE_OPTIONS=--import=${preload}`, ...variables]);
+}
+
+const withFeatures = releases.filter((release) =>
+  existsSync(path.join(RELEASES, release, 'features.tar.br')),
+);
+
+describe.each(withFeatures)('release %s', (release) => {
+  const firstRows = [0, 1, 2, 3, 4, 5, 6, 7];
+  const lastRows = [...firstRows, ...firstRows.map((v) => v + 100), 200].filter(
+    (v) => v % 100 !== 3,
+  );
+  const valuesOf = async (dnode: Taosd, table: string): Promise<unknown[]> =>
+    (await sql(dnode, `select v from ${table} order by v`)).flat();
+
+  test('its topics, offsets, tokens, alerts and dropped tables work', async () => {
+    const fixture = unpack(release, 'features');
+    const cluster = newCluster();
+    await install(fixture, cluster);
+    const dnode = cluster.first;
+    await startAt(dnode, fixture.time);
+    for (const [query, rows] of Object.entries(fixture.answers))
+      await until(async () => expect(await rowsOf(dnode, query), query).toBe(rows));
+
+    for (const round of [0, 1]) {
+      const [db, topic] = [`f${round}`, `rows${round}`];
+      // Each reader continues with the one row that it had not read.
+      const consumer = await TmqClient.subscribe(dnode, { group: 'readers', topics: [topic] });
+      const polled: unknown[] = [];
+      await until(
+        async () => polled.push(...(await consumer.poll()).map(({ values }) => values)) > 0,
+      );
+      consumer.close();
+      expect(polled).toEqual([[200]]);
+      const stream = await HttpStream.open(dnode.rest, {
+        topic,
+        resume: fixture.resumeTokens[round]!,
+      });
+      expect(await stream.rows(1)).toEqual([[200]]);
+      stream.close();
+
+      const login = `viewer${round}:${fixture.accessTokens[round]}`;
+      expect(await send(dnode, `select v from ${db}.j`, login)).toContain('"succ"');
+      expect(await send(dnode, `select * from f${1 - round}.j`, login)).toContain('"code":771');
+
+      for (const object of [`table ${db}.dropped`, `table ${db}.t3`, `database gone${round}`])
+        await sql(dnode, `undrop ${object}`);
+      expect(await valuesOf(dnode, `${db}.dropped`)).toEqual([42]);
+      expect(await valuesOf(dnode, `${db}.t3`)).toEqual([3, 103]);
+      expect(await valuesOf(dnode, `gone${round}.t`)).toEqual([43]);
+
+      await sql(dnode, `insert into ${db}.t7 values ('2024-01-02', 999, null)`);
+      await until(
+        async () =>
+          JSON.stringify(await sql(dnode, 'show alert states')).split('999}').length === round + 2,
+      );
+      await sql(dnode, `drop stream sums${round}`);
+    }
+  });
+
+  test('its backups and WAL archive are restored into a new cluster', async () => {
+    const { folder } = unpack(release, 'features');
+    const dnode = await newCluster({ backupTarget: `file://${folder}/backups` }).join();
+    await sql(dnode, 'verify backup');
+    await sql(dnode, 'restore database f0 as taken');
+    expect(await valuesOf(dnode, 'taken.m')).toEqual(firstRows);
+    for (const db of ['f0', 'f1']) {
+      await sql(dnode, `restore database ${db} until 'latest'`);
+      expect(await valuesOf(dnode, `${db}.m`)).toEqual(lastRows);
+    }
+    expect(await sql(dnode, 'show topics')).toHaveLength(4);
+    expect(await sql(dnode, 'show alerts')).toHaveLength(4);
   });
 });

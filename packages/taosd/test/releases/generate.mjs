@@ -6,7 +6,8 @@
 //
 // Each scenario becomes <commit>/<scenario>.tar.br beside this file. An archive holds the data folders (dnode1, dnode2, ...)
 // or a dump, and expected.json: the dnodes' ports, and queries with the rows that the release returned.
-// Generating needs the ports 9030 to 9241 on loopback; the test runs on any ports.
+// The scenario `features` needs 0.2.0 or later. Its archive also holds a backup target.
+// Generating needs Node.js 24, and the ports 9030 to 9241 on loopback; the test runs on any ports.
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
@@ -15,7 +16,19 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
-import { DATABASES, QUERIES, SETTINGS, statementsOf } from './workload.mjs';
+import { HttpStream } from '../http-stream.ts';
+import { TmqClient } from '../tmq-client.ts';
+import {
+  CONSUMED_ROWS,
+  DATABASES,
+  FEATURE_QUERIES,
+  FEATURE_SETTINGS,
+  QUERIES,
+  SETTINGS,
+  featureStatementsOf,
+  statementsOf,
+  unreadRowOf,
+} from './workload.mjs';
 
 const FIRST_PORT = 9030;
 const TIMEOUT_MS = 180_000;
@@ -24,6 +37,7 @@ const SCENARIOS = {
   'single-killed': { count: 1, signal: 'SIGKILL' },
   'two-stopped': { count: 2, signal: 'SIGTERM' },
   'three-killed': { count: 3, signal: 'SIGKILL' },
+  features: { count: 1, signal: 'SIGKILL' },
 };
 
 const [build, release, ...chosen] = process.argv.slice(2);
@@ -40,13 +54,14 @@ const program = (name) => path.resolve(build, 'packages', name, 'bin', `${name}.
 class Dnode {
   #child;
 
-  constructor(root, id) {
+  constructor(root, id, more) {
     this.name = `dnode${id}`;
     this.port = FIRST_PORT + (id - 1) * 100;
     this.dataDir = path.join(root, this.name);
     this.configDir = path.join(root, `config${id}`);
     const settings = {
       ...SETTINGS,
+      ...more,
       fqdn: 'localhost',
       firstEp: `localhost:${FIRST_PORT}`,
       serverPort: this.port,
@@ -56,6 +71,10 @@ class Dnode {
     const lines = Object.entries(settings).map(([name, value]) => `${name} ${value}\n`);
     fs.mkdirSync(this.configDir);
     fs.writeFileSync(path.join(this.configDir, 'taos.cfg'), lines.join(''));
+  }
+
+  get rest() {
+    return `http://127.0.0.1:${this.port + 11}`;
   }
 
   get isRunning() {
@@ -79,7 +98,7 @@ class Dnode {
   }
 
   async send(statement) {
-    const response = await fetch(`http://127.0.0.1:${this.port + 11}/rest/sql`, {
+    const response = await fetch(`${this.rest}/rest/sql`, {
       method: 'POST',
       body: statement,
       headers: { authorization: `Basic ${btoa('root:taosdata')}` },
@@ -119,20 +138,20 @@ async function untilInSync(dnodes, databases) {
 const startAll = (dnodes) => Promise.all(dnodes.map((dnode) => dnode.start()));
 const stopAll = (dnodes, signal) => Promise.all(dnodes.map((dnode) => dnode.stop(signal)));
 
-/** The format number in a vnode's `replica` file. */
+/** The format number in a vnode's `replica` file; undefined while the vnode is being replaced. */
 function replicaFormat(dnode, vnode) {
-  return fs.readFileSync(path.join(dnode.dataDir, vnode, 'replica')).readUInt32LE(4);
+  const file = path.join(dnode.dataDir, vnode, 'replica');
+  return fs.existsSync(file) ? fs.readFileSync(file).readUInt32LE(4) : undefined;
 }
 
 /**
- * Makes the release write a replica state with a vote floor (format 3). Two of three replicas lose the tail of their WAL, as in
+ * Makes 8b2579c5, the only release with vote floors, write one (replica format 3). Two of three replicas lose the tail of their WAL, as in
  * a power failure, while the third has flushed it. They continue without it, and the third is replaced from a snapshot.
  */
 async function loseWalTail(dnodes) {
   const [first, ...others] = dnodes;
   const [[vgId]] = JSON.parse(await first.rows('show events.vgroups'));
   const vnode = `vnode/vnode${vgId}`;
-  if (replicaFormat(first, vnode) === 1) return; // This release has no vote floors.
   const walOf = (dnode) => path.join(dnode.dataDir, vnode, 'wal');
   const copyOf = (dnode) => path.join(dnode.configDir, 'wal');
   for (const dnode of others) fs.cpSync(walOf(dnode), copyOf(dnode), { recursive: true });
@@ -189,7 +208,7 @@ async function generate(name, root, dnodes) {
   await stopAll(dnodes, 'SIGTERM');
   await startAll(dnodes);
   await untilInSync(dnodes, DATABASES);
-  if (count === 3) await loseWalTail(dnodes);
+  if (count === 3 && release === '8b2579c5') await loseWalTail(dnodes);
   for (const statement of statementsOf(1, count)) await first.rows(statement);
   const answers = await record(first, QUERIES);
   if (hasDump) {
@@ -203,11 +222,53 @@ async function generate(name, root, dnodes) {
   archive(name, root, folders, { ports: dnodes.map(({ port }) => port), answers });
 }
 
+/** Has the consumer group `readers` read and commit all rows of a topic. */
+async function consume(dnode, topic) {
+  const consumer = await TmqClient.subscribe(dnode, { group: 'readers', topics: [topic] });
+  for (let rows = 0; rows < CONSUMED_ROWS;) rows += (await consumer.poll()).length;
+  await consumer.commit();
+  await consumer.unsubscribe();
+  consumer.close();
+}
+
+/** A token for the end of a topic. */
+async function resumeToken(dnode, topic) {
+  const stream = await HttpStream.open(dnode.rest, { topic });
+  stream.close();
+  return stream.token;
+}
+
+/** Round 0 ends in the mnode's checkpoint, and round 1 stays in its WAL. */
+async function generateFeatures(name, root, [dnode]) {
+  fs.mkdirSync(path.join(root, 'backups'));
+  const [resumeTokens, accessTokens] = [[], []];
+  for (const round of [0, 1]) {
+    await dnode.stop('SIGTERM');
+    await dnode.start();
+    let last;
+    for (const statement of featureStatementsOf(round)) last = await dnode.rows(statement);
+    accessTokens.push(JSON.parse(last)[0][0]);
+    await consume(dnode, `rows${round}`);
+    resumeTokens.push(await resumeToken(dnode, `rows${round}`));
+    await dnode.rows(unreadRowOf(round));
+  }
+  await sleep(3000); // The WAL is archived every second.
+  const answers = await record(dnode, FEATURE_QUERIES);
+  await dnode.stop(SCENARIOS[name].signal);
+  const expected = { ports: [dnode.port], answers, resumeTokens, accessTokens, time: Date.now() };
+  archive(name, root, [dnode.name, 'backups'], expected);
+}
+
 for (const name of chosen.length > 0 ? chosen : Object.keys(SCENARIOS)) {
   const root = fs.mkdtempSync(path.join(tmpdir(), 'tdnode-release-'));
-  const dnodes = Array.from({ length: SCENARIOS[name].count }, (_, i) => new Dnode(root, i + 1));
+  const more =
+    name === 'features' ? { ...FEATURE_SETTINGS, backupTarget: `file://${root}/backups` } : {};
+  const dnodes = Array.from(
+    { length: SCENARIOS[name].count },
+    (_, i) => new Dnode(root, i + 1, more),
+  );
   try {
-    await generate(name, root, dnodes);
+    await (name === 'features' ? generateFeatures : generate)(name, root, dnodes);
   } finally {
     await stopAll(dnodes, 'SIGKILL');
     fs.rmSync(root, { recursive: true });

@@ -133,3 +133,65 @@ export const QUERIES = [
   ]),
   'select * from events.raw',
 ];
+
+/** taos.cfg of the scenario `features`, besides `backupTarget`. */
+export const FEATURE_SETTINGS = { backupWal: 1, backupWalInterval: 1 };
+
+/** The statements of round 0 or 1 for what is stored since 0.2.0. Each round has objects of its own. */
+export function* featureStatementsOf(round) {
+  const db = `f${round}`;
+  const insert = (ms) =>
+    range(8).map(
+      (i) =>
+        `insert into ${db}.t${i} using ${db}.m tags (${i}) values (${START_MS + ms}, ${ms + i}, '\\x0${i}ff')`,
+    );
+  yield `create database ${db} keep 36500 cache 1 blocks 3 future 10 wal_retention_period 7200`;
+  yield `create table ${db}.m (ts timestamp, v int, b varbinary(8)) tags (g int) keep 36400`;
+  yield `create table ${db}.j (ts timestamp, v int) tags (info json)`;
+  yield `insert into ${db}.j1 using ${db}.j tags ('{"site": "北"}') values (${START_MS}, 1)`;
+  yield `create topic rows${round} as select v from ${db}.m`;
+  yield `create topic all${round} as database ${db}`;
+  yield* insert(0);
+  yield `backup database ${db}`;
+  yield `create stream sums${round} watermark 1s fill_history 1 into ${db}.sums as select _wstart, sum(v) from ${db}.m interval(1000d)`;
+  yield `create alert high${round} every 1s labels (severity 'page') as select tbname, max(v) from ${db}.m where g = 7 partition by tbname having max(v) > 5`;
+  yield `create alert pending${round} every 1s for 365d as no data from ${db}.j for 1m`;
+  yield `alter database ${db} vgroups 3`;
+  yield* insert(100);
+  yield `create table ${db}.dropped (ts timestamp, v int)`;
+  yield `insert into ${db}.dropped values (${START_MS}, 42)`;
+  yield `drop table ${db}.dropped`;
+  yield `drop table ${db}.t3`;
+  yield `create database gone${round} keep 36500 cache 1 blocks 3`;
+  yield `create table gone${round}.t (ts timestamp, v int)`;
+  yield `insert into gone${round}.t values (${START_MS}, 43)`;
+  yield `drop database gone${round}`;
+  yield `create user viewer${round} pass 'view-${round}'`;
+  yield `revoke all on *.* from viewer${round}`;
+  yield `grant read on ${db}.* to viewer${round}`;
+  yield `alter user viewer${round} dialect 3`;
+  yield `create token token${round} from user viewer${round}`;
+}
+
+/** The rows of a round's topic: 8 tables of 2 rows, less a dropped table. */
+export const CONSUMED_ROWS = 14;
+
+/** The row that a round writes after its consumer has committed and its resume token was taken. */
+export const unreadRowOf = (round) =>
+  `insert into f${round}.t0 values (${START_MS + 200}, 200, null)`;
+
+/** Queries on those objects whose results do not depend on the time. */
+export const FEATURE_QUERIES = [
+  ...[0, 1].flatMap((round) => [
+    `select tbname, * from f${round}.m order by ts, g`,
+    `select tbname, * from f${round}.j`,
+    `show create database f${round}`,
+    `show create table f${round}.m`,
+    `show create user viewer${round}`,
+  ]),
+  'show topics',
+  'show dropped',
+  'show user privileges',
+  'show alert states',
+  'select alert_name, db_name, `user`, `sql`, interval_ms, for_ms, firing, pending from information_schema.ins_alerts',
+];
