@@ -1,14 +1,15 @@
 /** Three dnodes: what clients do on one of them is seen and ended from any other. One cluster for all cases. */
 import { readFileSync } from 'node:fs';
-import path from 'node:path';
+import { SqlClient } from '@tdnode/client';
 import { ErrorCode } from '@tdnode/common';
-import { SqlClient, type VnodeConfig } from '@tdnode/rpc';
+import type { VnodeConfig } from '@tdnode/contracts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
 import { until } from './wait.ts';
+import path from 'node:path';
 
 const START_MS = 1_600_000_000_000;
 const TABLES = 40;

@@ -3,7 +3,7 @@
  * takes its connections with it and nothing else.
  */
 import { Agent, request, type IncomingMessage } from 'node:http';
-import { SqlClient } from '@tdnode/rpc';
+import { SqlClient } from '@tdnode/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
 import { until } from './wait.ts';

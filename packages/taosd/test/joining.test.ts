@@ -4,22 +4,17 @@
  * Method: real processes on loopback, and strangers who know all but the secret.
  */
 import { readFileSync, rmSync, statSync } from 'node:fs';
-import path from 'node:path';
+import { MnodeClient } from '@tdnode/client';
 import { systemClock, systemRandom } from '@tdnode/common';
-import {
-  Authenticator,
-  RemoteMnodeService,
-  RpcClient,
-  deriveClusterKeys,
-  greet,
-  knock,
-} from '@tdnode/rpc';
+import { greet, knock } from '@tdnode/contracts';
+import { Authenticator, RpcClient, deriveClusterKeys } from '@tdnode/rpc';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
 import { until } from './wait.ts';
+import path from 'node:path';
 
 let cluster = new TestCluster();
 beforeEach(() => {
@@ -45,7 +40,7 @@ async function takeOver(dnode: Taosd, secret: string): Promise<unknown> {
   await open.close();
   const auth = new Authenticator(() => [rpc], { ...me, clusterId: () => clusterId }, systemClock);
   const client = new RpcClient({ auth, clock: systemClock });
-  const mnode = new RemoteMnodeService({
+  const mnode = new MnodeClient({
     client,
     mnodes: () => [endPoint(dnode)],
     clock: systemClock,

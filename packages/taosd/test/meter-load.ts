@@ -53,12 +53,14 @@ export class MeterLoad {
   readonly #dnodes: readonly Taosd[];
   readonly #db: string;
   readonly #tables: number;
+  readonly #pauseMs: number;
   #running: Promise<unknown> | undefined;
   #isStopping = false;
   #reads = 0;
 
   /** Statements go to each of `dnodes` in turn. A failed write is repeated. */
-  constructor(dnodes: readonly Taosd[], db: string, tables: number) {
+  constructor(dnodes: readonly Taosd[], db: string, tables: number, pauseMs = 5) {
+    this.#pauseMs = pauseMs;
     this.#dnodes = dnodes;
     this.#db = db;
     this.#tables = tables;
@@ -68,7 +70,7 @@ export class MeterLoad {
   async start(): Promise<void> {
     this.#isStopping = false;
     const repeat = async (step: () => Promise<void>): Promise<void> => {
-      while (!this.#isStopping) await step().then(() => pause(5));
+      while (!this.#isStopping) await step().then(() => pause(this.#pauseMs));
     };
     this.#running = Promise.all([repeat(() => this.#write()), repeat(() => this.#read())]);
     await this.more();

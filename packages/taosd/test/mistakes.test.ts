@@ -6,7 +6,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { systemClock } from '@tdnode/common';
-import { Authenticator, RpcClient, deriveClusterKeys, ping } from '@tdnode/rpc';
+import { ping } from '@tdnode/contracts';
+import { Authenticator, RpcClient, deriveClusterKeys } from '@tdnode/rpc';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { skipUnless } from './harness.ts';

@@ -1,5 +1,5 @@
 /** What a user may not do, he may do through no door: one server, one user who may read `a` and write `w`, and nothing of `b`. */
-import { SqlClient } from '@tdnode/rpc';
+import { SqlClient } from '@tdnode/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';

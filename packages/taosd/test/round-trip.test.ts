@@ -2,18 +2,18 @@
  * Random schemas and awkward values go in by every way, with schema changes between, and come back by every way out. A value is equal
  * or refused, never changed. `TDNODE_ROUND_TRIP_SEEDS=first,count` chooses the seeds.
  */
+import { SqlClient } from '@tdnode/client';
 import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common';
-import { SqlClient } from '@tdnode/rpc';
-import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { taosd } from './shared-server.ts';
 import { ProtocolClient } from './protocol-client.ts';
 import { creationOf, readTags, tagWaysIn, tagWaysOut } from './round-trip/tags.ts';
 import { anyColumn, anyValue, definitionOf, fits, stored } from './round-trip/values.ts';
 import { waysIn } from './round-trip/ways-in.ts';
 import { readTyped, waysOut } from './round-trip/ways-out.ts';
+import { taosd } from './shared-server.ts';
 import { ShellUser } from './shell-harness.ts';
 import { SocketClient } from './websocket-client.ts';
+import fc from 'fast-check';
 
 const [FIRST_SEED, SEEDS] = (process.env['TDNODE_ROUND_TRIP_SEEDS'] ?? '1,3')
   .split(',')

@@ -1,6 +1,7 @@
 /** A shell at serverPort of a real taosd: what `SqlClient` promises. One server for all cases. */
+import { SqlClient, type SqlClientOptions } from '@tdnode/client';
 import { ErrorCode, SqlType, type Batch } from '@tdnode/common';
-import { SqlClient, type SqlAnswer, type SqlClientOptions } from '@tdnode/rpc';
+import type { SqlAnswer } from '@tdnode/contracts';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from './harness.ts';
 import { until } from './wait.ts';

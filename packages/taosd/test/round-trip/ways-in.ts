@@ -1,23 +1,23 @@
 /** Every way of writing rows to the supertable `s`. Each writes the series whose tag `way` is its name, and returns how many rows it acknowledged. */
 import { isUtf8 } from 'node:buffer';
 import { writeFileSync } from 'node:fs';
-import path from 'node:path';
+import type { SqlClient } from '@tdnode/client';
 import {
   SqlType,
   f64Vector,
+  isStringType,
   sqlTypes,
   ticksPerSecond,
-  isStringType,
   type Precision,
   type Vector,
 } from '@tdnode/common';
-import type { SqlClient } from '@tdnode/rpc';
 import { printLiteral } from '@tdnode/sql';
 import type { Server } from '../harness.ts';
 import type { ProtocolClient } from '../protocol-client.ts';
 import type { ShellUser } from '../shell-harness.ts';
 import { bindMessage, type Bound, type SocketClient } from '../websocket-client.ts';
 import { bytesOf, type Column, type Row, type Value } from './values.ts';
+import path from 'node:path';
 
 /** The server, its clients, and the database of one run with its current columns. */
 export interface Bench {
