@@ -86,7 +86,6 @@ export default defineConfig({
       exclude: ['packages/{sim,testkit}/**', '**/{testing,fixtures}/**', '**/*.bench.ts'],
       reporter: ['text-summary', 'html'],
     },
-    expect: { poll: { timeout: 30_000 } },
     // scripts/test.mjs says which projects make up which tier.
     projects: [
       {

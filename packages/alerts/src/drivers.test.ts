@@ -2,6 +2,7 @@
 import { SqlType, f64Vector, silentLogger } from '@tdnode/common';
 import { defaultMnodeConfig, type AlertStore, type AlertTransition } from '@tdnode/mnode';
 import type { AlertRows, StopSignal } from '@tdnode/taosc';
+import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { openHarness, rootSession, type Harness } from '../../mnode/src/testing/harness.ts';
 import { Evaluator } from './evaluator.ts';
@@ -70,7 +71,7 @@ test('four queries run at once, and one that takes too long fails and makes room
   const errors = (): unknown[] => opened.store.summaries().map(({ run }) => run?.error);
   const timeout = 'the query took more than 5 s (alertQueryTimeout)';
   expect(errors()).toEqual([timeout, timeout, timeout, timeout, undefined]);
-  await expect.poll(() => started).toBe(8);
+  await until(() => expect(started).toBe(8));
   opened.clock.advance(5000);
   evaluator.tick();
   expect(errors()[4]).toBe(timeout);
@@ -84,7 +85,7 @@ test('only transitions are written, and too many rows change nothing', async () 
   const evaluate = async (): Promise<void> => {
     clock.advance(1000);
     evaluator.tick();
-    await expect.poll(() => store.summaries()[0]!.run?.at).toBe(clock.now());
+    await until(() => expect(store.summaries()[0]!.run?.at).toBe(clock.now()));
   };
   await evaluate();
   const { version } = mnode.report();
@@ -107,7 +108,7 @@ test('the result of a rule that was dropped meanwhile is discarded', async () =>
     isAnswered = true;
     return rowsOf(1);
   }).tick();
-  await expect.poll(() => isAnswered).toBe(true);
+  await until(() => expect(isAnswered).toBe(true));
   expect([opened.store.groups.size, opened.store.queues.size]).toEqual([0, 0]);
 });
 

@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { silentLogger } from '@tdnode/common';
 import type { SqlService } from '@tdnode/taosc';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { RestServer } from './rest-server.ts';
@@ -271,7 +272,7 @@ test('WebSockets: a path that is none is refused, and a stop waits for no client
   const closed = once(client, 'close');
   await other.close();
   expect((await closed)[0]).toBe(1001);
-  await expect.poll(() => heard).toEqual(['closed']);
+  await until(() => expect(heard).toEqual(['closed']));
 });
 
 test('a WebSocket client that sends faster than it is answered is not read any more', async () => {
@@ -292,11 +293,11 @@ test('a WebSocket client that sends faster than it is answered is not read any m
   const client = new WebSocket(`ws://127.0.0.1:${await other.listen()}/ws`);
   await once(client, 'open');
   for (let i = 0; i < MESSAGES; i++) client.send(Buffer.alloc(256 * 1024));
-  await expect.poll(() => heard).toBeGreaterThan(3); // the limit is 1 MiB
+  await until(() => expect(heard).toBeGreaterThan(3)); // the limit is 1 MiB
   for (let i = 0; i < 200; i++) await new Promise((resolve) => setImmediate(resolve));
   expect(heard).toBeLessThan(10);
   const answer = setInterval(() => waiting.splice(0).forEach((done) => done()), 1);
-  await expect.poll(() => heard, { timeout: 10_000 }).toBe(MESSAGES);
+  await until(() => expect(heard).toBe(MESSAGES));
   clearInterval(answer);
   client.terminate();
   await other.close();

@@ -1,10 +1,10 @@
 /** Programs that collect figures and send them on, each by a protocol of its own. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, test } from 'vitest';
 import { startTaosd, type Taosd } from '../test/harness.ts';
 import { reservePorts, type PortBlock } from '../test/ports.ts';
-import { until } from '../test/wait.ts';
 import { blocksOf } from './pages.ts';
 import {
   answering,

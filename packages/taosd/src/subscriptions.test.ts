@@ -1,7 +1,7 @@
 /** Subscriptions and consumer groups on a whole server in memory. */
 import { ErrorCode, vectorValue } from '@tdnode/common';
-import { ManualClock, type MemoryFileSystem } from '@tdnode/testkit';
 import type { ConsumerOptions, FeedMessage, FeedReader } from '@tdnode/taosc';
+import { ManualClock, until, type MemoryFileSystem } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { Server, openServer, rowsOf } from '../test/stream-server.ts';
 
@@ -230,7 +230,7 @@ test('a database without readers keeps no flushed WAL', async () => {
   expect(walBytes()).toBeGreaterThan(30_000);
   await server.sql('drop topic t');
   await write(1000);
-  await expect.poll(walBytes).toBeLessThan(200);
+  await until(async () => expect(await walBytes()).toBeLessThan(200));
   await server.close();
 });
 

@@ -1,11 +1,11 @@
 /** Alert rules on real servers, with mock webhooks. */
 import { mkdtempSync } from 'node:fs';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, endPoint, refusal, sql } from './cluster-harness.ts';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
-import { until } from './wait.ts';
 
 type Row = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,6 @@
 /** Backups to a real S3 server. */
 import { randomBytes } from 'node:crypto';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { S3Store } from '../../backup/src/s3-store.ts';
 import { refusal, sql } from './cluster-harness.ts';
@@ -7,7 +8,6 @@ import { skipUnless, startTaosd, type Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
 import { contentsOf, createMeters } from './meter-load.ts';
 import { BUCKET, S3Server, credentials, hasWeed } from './s3-server.ts';
-import { until } from './wait.ts';
 
 let server: S3Server | undefined;
 let s3: S3Server;

@@ -3,12 +3,12 @@
  * which dnodes take vnodes and mnodes at all. Aim: no statement fails, no row is lost or doubled, and a move comes to
  * its end whoever is killed on the way. Method: real processes on loopback.
  */
+import { pause, until } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
 import { isFull, type Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
-import { pause, until } from './wait.ts';
 
 const DROPPED_STATUS = 78;
 const NOT_IN_DNODE = 824;

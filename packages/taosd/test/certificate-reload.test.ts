@@ -1,17 +1,16 @@
 /** Real processes renew their certificates on every port without a restart. */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
-import { writeCertificate } from '@tdnode/testkit';
+import { until, writeCertificate } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { sql, TestCluster } from './cluster-harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
 import { newLogDir, waitForLog } from './logs.ts';
 import { reservePorts } from './ports.ts';
 import { startTool } from './run-tool.ts';
-import { until } from './wait.ts';
+import fs from 'node:fs';
+import path from 'node:path';
 
 let dir = '';
 let stem = '';

@@ -1,7 +1,7 @@
 /** The last step of cluster tests: `check database` must find equal replicas. */
+import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { SqlAnswer } from './harness.ts';
-import { until } from './wait.ts';
 
 const STATUS = 2;
 

@@ -1,4 +1,5 @@
 /** Clusters of real processes on loopback: one host name, a port for each dnode. */
+import { until } from '@tdnode/testkit';
 import { onTestFinished } from 'vitest';
 import {
   PortTakenError,
@@ -8,7 +9,6 @@ import {
   type SqlAnswer,
   type Taosd,
 } from './harness.ts';
-import { until } from './wait.ts';
 
 /** A cluster under test; `stop` everything by `dispose`. */
 export class TestCluster {

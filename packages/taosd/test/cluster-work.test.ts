@@ -3,12 +3,12 @@ import { readFileSync } from 'node:fs';
 import { SqlClient } from '@tdnode/client';
 import { ErrorCode } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
-import { until } from './wait.ts';
 import path from 'node:path';
 
 const START_MS = 1_600_000_000_000;

@@ -2,11 +2,11 @@
  * A cluster of three real processes on loopback: who is let in and who is not, where vgroups go, and that any dnode
  * answers everything.
  */
+import { until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { readAreas, readDisputed, replay } from './corpus.ts';
 import { waitForLog } from './logs.ts';
-import { until } from './wait.ts';
 
 const DROPPED_STATUS = 78;
 

@@ -10,11 +10,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { LIMIT_MS, pause, until } from '@tdnode/testkit';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { AWKWARD_COLUMNS, AWKWARD_ROWS } from './awkward-values.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
-import { pause, LIMIT_MS, until } from './wait.ts';
 import { skipUnless, type Taosd } from './harness.ts';
 
 const CHROMIUM = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(

@@ -1,8 +1,8 @@
 /** docs/sql/cookbook.md from top to bottom, on an empty server of each dialect. Rows must come in the order of the page. */
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from './harness.ts';
 import { readExamples } from './sql-examples.ts';
-import { until } from './wait.ts';
 
 /** The page prints local times as dialect 2 does. */
 const RFC_3339 = /(\d{4}-\d\d-\d\d)T([\d:.]+)(?:Z|[+-]\d\d:\d\d)/g;

@@ -1,13 +1,13 @@
 /** `insert … select`, delete by tag, renames, `flush database` and `compact` in a cluster with three replicas, through every kind of client. */
 import { readdirSync, statSync } from 'node:fs';
 import { seededRandom } from '@tdnode/common';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
 import type { SqlAnswer, Taosd } from './harness.ts';
 import { runTool } from './run-tool.ts';
 import { ShellUser } from './shell-harness.ts';
-import { until } from './wait.ts';
 import { SocketClient } from './websocket-client.ts';
 
 const TABLES = 40;

@@ -4,9 +4,9 @@
  */
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { SqlClient } from '@tdnode/client';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
-import { until } from './wait.ts';
 
 const DOORS = 3;
 const preloads = ['end-doors.mjs', 'slow-workers.mjs'].map(

@@ -1,4 +1,5 @@
 /** One of each kind of work that involves other dnodes, with its expected result: for clusters of mixed releases. */
+import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { sql } from './cluster-harness.ts';
@@ -6,7 +7,6 @@ import type { Taosd } from './harness.ts';
 import { HttpStream } from './http-stream.ts';
 import { contentsOf } from './meter-load.ts';
 import { TmqClient } from './tmq-client.ts';
-import { until } from './wait.ts';
 
 const TABLES = 12;
 const START = Math.floor(Date.now() / 60_000) * 60_000 - 3_600_000;

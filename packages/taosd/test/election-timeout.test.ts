@@ -1,8 +1,8 @@
 /** Real processes with a long `electionTimeout`: a paused master keeps its vgroups, a dead one still loses them. */
+import { pause, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { sql, TestCluster } from './cluster-harness.ts';
+import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
-import { pause, until } from './wait.ts';
 
 /** The gauge lines of a dnode's vnodes that match a pattern. */
 async function gauges(dnode: Taosd, pattern: RegExp): Promise<string[]> {

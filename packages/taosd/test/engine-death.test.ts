@@ -2,12 +2,12 @@
  * Engine threads that end under load, on one dnode and on one of three: the dnode serves again by itself, every row that was
  * acknowledged is there, once, and the log names the cause.
  */
+import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
-import { until } from './wait.ts';
 
 const preload = new URL('end-engines.mjs', import.meta.url).href;
 const { NODE_OPTIONS = '' } = process.env;

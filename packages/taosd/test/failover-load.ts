@@ -3,18 +3,18 @@
  * die and cables are pulled.
  */
 import type { ChildProcess } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { crc32 } from 'node:zlib';
 import { nodeFileSystem } from '@tdnode/common';
+import { until } from '@tdnode/testkit';
 import { vnodeFolder } from '@tdnode/vnode';
 import { visitSound } from '@tdnode/wal';
-import path from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { sql } from './cluster-harness.ts';
 import type { SqlAnswer } from './harness.ts';
 import type { LabHost } from './lab.ts';
-import { until } from './wait.ts';
+import path from 'node:path';
 
 /** Rows that arrive before something happens, and again afterwards. */
 const WARM_ROWS = 100;

@@ -4,12 +4,12 @@
  * twice, no read misses what was acknowledged before it, all replicas have the same log, whatever happened. How long
  * writes and reads paused is printed and not judged: it depends on the machine.
  */
+import { until } from '@tdnode/testkit';
 import { afterAll, expect, test, type TestContext } from 'vitest';
 import { sql } from './cluster-harness.ts';
 import { Load, byRole, expectEqualLogs, found, rowsOrNone, untilInSync } from './failover-load.ts';
 import { isFull, skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
-import { until } from './wait.ts';
 
 const WHY = 'network namespaces need root and iproute2';
 const ROWS_MISSED = isFull ? 1_000_000 : 100_000;

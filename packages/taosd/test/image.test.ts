@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import path from 'node:path';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { isFull, skipUnless } from './harness.ts';
 import { buildImage, checkout, type Image } from './image/build.ts';
@@ -18,7 +18,7 @@ import {
 } from './image/manifests.ts';
 import { hasOverlays } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
-import { until } from './wait.ts';
+import path from 'node:path';
 
 const isPossible = hasLab && hasOverlays();
 const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-image-'));

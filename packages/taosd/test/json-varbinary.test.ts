@@ -1,9 +1,9 @@
 /** JSON tags and VARBINARY in definitions, queries, responses and continuous queries. Writes and exports are in round-trip.test.ts. */
 import { SqlType } from '@tdnode/common';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd } from './harness.ts';
 import { ProtocolClient } from './protocol-client.ts';
-import { until } from './wait.ts';
 import { SocketClient, bindMessage } from './websocket-client.ts';
 
 const T = 1_700_000_040_000;

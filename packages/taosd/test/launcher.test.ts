@@ -7,16 +7,16 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
+  readdirSync,
   rmSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import path from 'node:path';
+import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { newTaosd, skipUnless } from './harness.ts';
-import { until } from './wait.ts';
+import path from 'node:path';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 

@@ -1,8 +1,8 @@
 /** The logs of servers under test. They are written below `var/test-logs`, where `keep-failed-logs.ts` leaves those of a failure. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync } from 'node:fs';
+import { until } from '@tdnode/testkit';
 import path from 'node:path';
-import { until } from './wait.ts';
 
 const ROOT = path.resolve(import.meta.dirname, '../../../var/test-logs');
 

@@ -3,9 +3,9 @@
  * `npm run bench:limits` checks its resident memory under the same load.
  */
 import { ErrorCode } from '@tdnode/common';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { newTaosd, startTaosd, type Taosd } from './harness.ts';
-import { until } from './wait.ts';
 
 const MIB = 1024 ** 2;
 const LIMIT_MIB = 512;

@@ -8,12 +8,12 @@ import { createServer, type Server } from 'node:net';
 import { systemClock } from '@tdnode/common';
 import { ping } from '@tdnode/contracts';
 import { Authenticator, RpcClient, deriveClusterKeys } from '@tdnode/rpc';
+import { until } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { skipUnless } from './harness.ts';
 import { Lab, hasLab } from './lab.ts';
 import { waitForLog } from './logs.ts';
-import { until } from './wait.ts';
 
 const REST_OFFSET = 11;
 const TRANSPORT_OFFSET = 10;

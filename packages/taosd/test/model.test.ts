@@ -8,6 +8,7 @@
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
@@ -19,7 +20,6 @@ import { Dice } from './model/dice.ts';
 import { FAULTS } from './model/faults.ts';
 import { Model, usable } from './model/model.ts';
 import { OPERATIONS, createSupertable, insert, ownTables } from './model/operations.ts';
-import { until } from './wait.ts';
 
 const SEED = Number(process.env['TDNODE_MODEL_SEED'] ?? 2);
 const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? (isFull ? 60 : 15));

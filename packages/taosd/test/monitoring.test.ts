@@ -2,9 +2,9 @@
  * What a running server says of itself: addresses for load balancers, the page of `/metrics`, the database `log`, slow queries.
  * One server with the shortest interval.
  */
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from './harness.ts';
-import { until } from './wait.ts';
 
 let taosd: Taosd;
 beforeAll(async () => {

@@ -5,9 +5,9 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { request, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startTaosd, type Taosd } from './harness.ts';
-import { until } from './wait.ts';
 
 const TABLES = 20;
 const ROWS = 10_000;

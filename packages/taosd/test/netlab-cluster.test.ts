@@ -3,7 +3,7 @@
  * is not let in again.
  */
 import { readdirSync, rmSync } from 'node:fs';
-import path from 'node:path';
+import { until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { sql } from './cluster-harness.ts';
@@ -11,7 +11,7 @@ import { found, isServing } from './failover-load.ts';
 import { isFull, skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { waitForLog } from './logs.ts';
-import { until } from './wait.ts';
+import path from 'node:path';
 
 const DROPPED_STATUS = 78;
 const NOT_READY = 828;

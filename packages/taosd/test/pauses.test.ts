@@ -2,11 +2,11 @@
  * A master that stands still (SIGSTOP, a suspended virtual machine) for as long as the others need to go on without it, and wakes while
  * clients still write to it. Aim: what it acknowledges after that is there for good, at quorum 1 too. Real processes on loopback.
  */
+import { pause, until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
-import { pause, until } from './wait.ts';
 
 const ROUNDS = 3;
 /** Writes that come to a master as it wakes, for longer than it takes until the others reach it again. */

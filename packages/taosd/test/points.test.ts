@@ -1,9 +1,9 @@
 /** A protocol's value is stored as sent, or refused with its line and the reason, whatever schema, limit or other protocol it meets. */
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startTaosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
 import { ProtocolClient, STALE } from './protocol-client.ts';
-import { until } from './wait.ts';
 import { SocketClient, bindMessage } from './websocket-client.ts';
 
 const T = 1_700_000_040;

@@ -4,10 +4,10 @@
  */
 import net from 'node:net';
 import { gzipSync } from 'node:zlib';
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { newTaosd, startTaosd, type Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
-import { until } from './wait.ts';
 
 /** The result with all rows has 40 MB, far more than a socket buffers. */
 const ROWS = 300_000;

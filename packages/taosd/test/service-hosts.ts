@@ -2,11 +2,11 @@
  * A cluster of hosts as administrators have them: taosd installed by scripts/install.sh and run by the systemd of each host. What a
  * test does to a host is what happens to hosts: `systemctl stop`, an empty disk, a clock that is wrong.
  */
+import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { SqlAnswer } from './harness.ts';
-import type { LoadResult } from './lab.ts';
 import { Machines } from './lab-machine.ts';
-import { until } from './wait.ts';
+import type { LoadResult } from './lab.ts';
 
 const CLIENT = 'node packages/taosd/test/lab-client.mjs';
 const SECRET = 'of-this-test';

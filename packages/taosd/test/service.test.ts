@@ -3,11 +3,11 @@
  * upgrades and removes taosd, and a name service that is late delays it only. Method: machines of a lab whose first process is
  * systemd; the tests follow each other on them, as a host's life does.
  */
+import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { skipUnless } from './harness.ts';
 import { Machines, NEEDS_MACHINES, hasOverlays, hasSystemd } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
-import { until } from './wait.ts';
 
 const canRun = hasLab && hasOverlays() && hasSystemd();
 const machines = new Machines('service', 'systemd');

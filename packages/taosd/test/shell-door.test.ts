@@ -2,9 +2,9 @@
 import { SqlClient, type SqlClientOptions } from '@tdnode/client';
 import { ErrorCode, SqlType, type Batch } from '@tdnode/common';
 import type { SqlAnswer } from '@tdnode/contracts';
+import { until } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { startTaosd, type Taosd } from './harness.ts';
-import { until } from './wait.ts';
 
 const ROWS = 100_000;
 const START_MS = Date.UTC(2021, 0, 1);

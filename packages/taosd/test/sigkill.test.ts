@@ -3,10 +3,10 @@
  * every acknowledged row is there afterwards, exactly once, and nothing that was never sent. Commits and
  * compaction run meanwhile (the database's memory is as small as it gets).
  */
-import { afterAll, expect, test } from 'vitest';
 import { seededRandom } from '@tdnode/common';
+import { pause } from '@tdnode/testkit';
+import { afterAll, expect, test } from 'vitest';
 import { isFull, startTaosd, type Taosd } from './harness.ts';
-import { pause } from './wait.ts';
 
 const ROUNDS = isFull ? 200 : 12;
 const WRITERS = 4;

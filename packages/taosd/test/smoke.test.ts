@@ -1,8 +1,8 @@
 /** One cluster from end to end, on loopback and without privileges: the tools write, a leader dies, and every way out has all rows. */
+import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { TestCluster, sql } from './cluster-harness.ts';
 import { runTool } from './run-tool.ts';
-import { until } from './wait.ts';
 
 const cluster = new TestCluster({ doorThreads: 2 });
 afterAll(() => cluster.dispose());

@@ -1,10 +1,10 @@
 /** `split vgroup`, `alter database … vgroups` and `balance database` on real processes, under load. */
+import { pause, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { clusterOf, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 import { MeterLoad, contentsOf, createMeters } from './meter-load.ts';
-import { pause, until } from './wait.ts';
 
 async function loadOn(dnodes: readonly Taosd[], tables: number): Promise<MeterLoad> {
   const load = new MeterLoad(dnodes, 'd', tables);

@@ -1,8 +1,8 @@
 /** A consumer that outlives faults: it reconnects to any dnode, and commits what it has handed over. */
 import { ErrorCode } from '@tdnode/common';
+import { pause } from '@tdnode/testkit';
 import type { Taosd } from './harness.ts';
 import { TmqClient, TmqError, type TmqRow } from './tmq-client.ts';
-import { pause } from './wait.ts';
 
 /** It runs from its construction until `stop`. */
 export class SteadyConsumer {

@@ -3,6 +3,7 @@
  * hosts of their own.
  */
 import path from 'node:path';
+import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { sql } from './cluster-harness.ts';
@@ -10,7 +11,6 @@ import { found, isServing, untilInSync } from './failover-load.ts';
 import { skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { startTool, type ToolResult } from './run-tool.ts';
-import { until } from './wait.ts';
 
 const WHY = 'network namespaces need root and iproute2';
 

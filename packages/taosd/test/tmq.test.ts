@@ -1,4 +1,5 @@
 /** The subscription protocol at /rest/tmq, against a running server (docs/protocol/websocket.md). */
+import { until } from '@tdnode/testkit';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import { startTaosd } from './harness.ts';
 import {
@@ -9,7 +10,6 @@ import {
   type TmqSubscription,
   type TmqValue,
 } from './tmq-client.ts';
-import { until } from './wait.ts';
 
 const taosd = await startTaosd({ doorThreads: 2, minTablesPerVnode: 10, maxVgroupsPerDb: 4 });
 const clients: TmqClient[] = [];

@@ -7,10 +7,10 @@
 import { statfs } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { systemResources } from '@tdnode/common';
+import { until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
-import { until } from './wait.ts';
 
 const TABLES = 1200;
 const BATCH = 100;

@@ -13,19 +13,24 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
+import { until } from '@tdnode/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
-import type { Taosd } from './harness.ts';
+import { isFull, type Taosd } from './harness.ts';
 import { HttpStream } from './http-stream.ts';
 import { runTool } from './run-tool.ts';
 import { TmqClient } from './tmq-client.ts';
-import { until } from './wait.ts';
+import path from 'node:path';
 
 const RELEASES = fileURLToPath(new URL('releases', import.meta.url));
-const SCENARIOS = ['single-stopped', 'single-killed', 'two-stopped', 'three-killed'];
+/** A killed dnode has both files and a WAL to replay. */
+const SCENARIOS = [
+  'single-killed',
+  'three-killed',
+  ...(isFull ? ['single-stopped', 'two-stopped'] : []),
+];
 const DATABASES = ['millis', 'micros', 'nanos', 'events'];
 /** As in releases/workload.mjs. */
 const SETTINGS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };

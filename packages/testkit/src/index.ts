@@ -11,3 +11,4 @@ export { isAsPrinted, parseTutorial } from './tutorial.ts';
 export type { Command, Section, Step } from './tutorial.ts';
 export { writeCertificate } from './certificate.ts';
 export type { CertificateSettings } from './certificate.ts';
+export { LIMIT_MS, pause, until } from './wait.ts';

@@ -1,8 +1,8 @@
 /** A requested compaction on one replica, with drops, restarts and a full disk in between. */
 import { silentLogger, type VgId } from '@tdnode/common';
 import { encodeChanges, type FlushProgress } from '@tdnode/contracts';
-import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
-import { expect, test, vi } from 'vitest';
+import { FaultyFileSystem, ManualClock, MemoryFileSystem, until } from '@tdnode/testkit';
+import { expect, test } from 'vitest';
 import { TestCluster } from '../test/test-cluster.ts';
 import type { EngineClient } from './engine/engine-client.ts';
 import { startLocalEngine } from './engine/local-engine.ts';
@@ -69,14 +69,14 @@ test('a compaction that cannot write reports why', async () => {
   const version = await fill(client, clock.now());
   await client.flush(VG);
   fs.fail({ operation: 'create', code: 'ENOSPC', times: 100 });
-  await vi.waitFor(() =>
+  await until(() =>
     expect(poll(client, version)).rejects.toMatchObject({
       detail: expect.stringContaining('ENOSPC'),
     }),
   );
   fs.heal();
   clock.advance(2000);
-  await vi.waitFor(async () => expect(await poll(client, version)).toBe('done'));
+  await until(async () => expect(await poll(client, version)).toBe('done'));
   expect(await client.vnodes.stats({ vgId: VG })).toMatchObject({ rows: 3 });
   await client.close();
 });

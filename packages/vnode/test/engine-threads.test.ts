@@ -1,12 +1,13 @@
 /** Engines in real threads on the real disk; they run the built code. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { silentLogger, type VgId } from '@tdnode/common';
+import { until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import type { EngineClient, startEngineThreads as start } from '../src/index.ts';
 import { createMeters, metersConfig, submitMeters } from '../src/fixtures/meters.ts';
+import type { EngineClient, startEngineThreads as start } from '../src/index.ts';
+import path from 'node:path';
 
 const built = new URL('../dist/index.js', import.meta.url).href;
 const { startEngineThreads } = (await import(built)) as { startEngineThreads: typeof start };
@@ -66,13 +67,12 @@ function watchThreads(): { readonly threads: Set<Worker>; readonly unwatch: () =
 
 /** Resolves when the engine answers: after its second short life it comes back a second later. */
 async function answers(client: EngineClient): Promise<void> {
-  for (;;) {
-    try {
-      return await client.ping(0);
-    } catch {
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
-  }
+  await until(() =>
+    client.ping(0).then(
+      () => true,
+      () => false,
+    ),
+  );
 }
 
 test('an engine that ends under load serves again by itself, with every acknowledged row', async () => {

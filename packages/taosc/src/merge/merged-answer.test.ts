@@ -13,9 +13,10 @@ import {
 } from '@tdnode/common';
 import { planSelect, type PlanEnvironment, type PlanHost } from '@tdnode/query';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
+import { until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
-import { MergeService } from './merge-service.ts';
 import type { MergePort } from './merge-port.ts';
+import { MergeService } from './merge-service.ts';
 import { MergeThreads } from './merge-threads.ts';
 import { mergedAnswer } from './merged-answer.ts';
 import type { FromMerge } from './protocol.ts';
@@ -112,7 +113,7 @@ test.each([
   const rows = await world.rows(world.host(batches));
   expect(rows).toEqual(Array.from({ length: batches * 1.5 * BATCH_ROWS }, (_, i) => i));
   expect(world.ports.started).toBe(threads);
-  await expect.poll(() => world.open).toBe(0);
+  await until(() => expect(world.open).toBe(0));
   // The thread is used again, and ends with the program.
   await world.rows(world.host(batches));
   expect(world.ports.started).toBe(threads);
@@ -126,7 +127,7 @@ test('a fragment that fails in the middle', async () => {
     if (n === 50) throw new TaosError(ErrorCode.VND_IS_DROPPING);
   });
   await expect(world.rows(host)).rejects.toMatchObject({ code: ErrorCode.VND_IS_DROPPING });
-  await expect.poll(() => world.open).toBe(0);
+  await until(() => expect(world.open).toBe(0));
 });
 
 test('a query that is killed ends its thread at once', async () => {
@@ -136,7 +137,7 @@ test('a query that is killed ends its thread at once', async () => {
   });
   await expect(world.rows(host)).rejects.toMatchObject({ code: ErrorCode.TSC_QUERY_CANCELLED });
   expect(world.ports.ended).toBe(1);
-  await expect.poll(() => world.open).toBe(0);
+  await until(() => expect(world.open).toBe(0));
 });
 
 test('a thread that ends takes one query along', async () => {
@@ -163,5 +164,5 @@ test('clients that do not read on hold up nobody', async () => {
   for (const answer of stalled) expect((await answer.next()).done).toBe(false);
   await expect(world.rows(world.host(20))).resolves.toHaveLength(30 * BATCH_ROWS);
   for (const answer of stalled) await answer.return(undefined);
-  await expect.poll(() => world.open).toBe(0);
+  await until(() => expect(world.open).toBe(0));
 });

@@ -1,7 +1,7 @@
 /** Compares one client's share of a supertable with the model. */
+import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { Taosd } from '../harness.ts';
-import { until } from '../wait.ts';
 import type { Client } from './client.ts';
 import {
   tablePrefix,

@@ -1,9 +1,9 @@
 /** A consumer group on the topic of a whole database, and what it must have received. */
+import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { sql } from '../cluster-harness.ts';
 import type { Taosd } from '../harness.ts';
 import { SteadyConsumer } from '../steady-consumer.ts';
-import { until } from '../wait.ts';
 import type { Client } from './client.ts';
 import type { Database, Model, Write } from './model.ts';
 

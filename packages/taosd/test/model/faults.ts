@@ -1,7 +1,7 @@
 /** What happens to the dnodes during the model test. To cover a new fault, add an entry to `FAULTS`. */
+import { pause, until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { Taosd } from '../harness.ts';
-import { pause, until } from '../wait.ts';
 import type { World } from './client.ts';
 import { flipBit, repairableFiles } from './damage.ts';
 import type { Dice, Weighted } from './dice.ts';

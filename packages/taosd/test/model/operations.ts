@@ -1,5 +1,5 @@
 /** What the clients of the model test do. To cover a new statement, add an entry to `OPERATIONS`. */
-import { pause } from '../wait.ts';
+import { pause } from '@tdnode/testkit';
 import type { Client } from './client.ts';
 import { expectModel } from './compare.ts';
 import type { Weighted } from './dice.ts';

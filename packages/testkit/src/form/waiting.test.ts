@@ -21,14 +21,14 @@ const files = ['test', 'clients'].flatMap((folder) =>
 /** Where time itself is the input: the length or moment of a fault, the pace of a load, or a recorded delay. */
 const PAUSING =
   `balance.test clocks.test console.test corpus election-timeout.test meter-load model/client model/faults model/operations
-  pauses.test sigkill.test split.test steady-consumer streams.test wait`.split(/\s+/u);
+  pauses.test sigkill.test split.test steady-consumer streams.test`.split(/\s+/u);
 
 test.each([
   {
-    rule: 'wait with `until` of wait.ts',
+    rule: 'wait with `until`',
     banned:
       /\bexpect\s*\.poll\b|\bvi\s*\.wait|\bset(?:Timeout|Interval)\b|\bwaitForTimeout\b|\b(?:function|const|async) (?:until|eventually|sleep)\b/u,
-    allowed: ['wait'],
+    allowed: [],
   },
   { rule: 'wait for a result, not for a time', banned: /\bpause\((?!\))/u, allowed: PAUSING },
   {
@@ -44,6 +44,17 @@ test.each([
 ])('end-to-end tests $rule', ({ banned, allowed }) => {
   const found = files.filter(({ code }) => banned.test(code)).map(({ name }) => name);
   expect(found.toSorted()).toEqual(allowed.map((name) => `test/${name}.ts`).toSorted());
+});
+
+test('unit tests wait with `until` too', () => {
+  const polling = readdirSync(path.join(root, 'packages'))
+    .map((name) => path.join(root, 'packages', name, 'src'))
+    .flatMap((src) =>
+      readdirSync(src, { recursive: true, encoding: 'utf8' }).map((file) => path.join(src, file)),
+    )
+    .filter((file) => file.endsWith('.test.ts'))
+    .filter((file) => /\bexpect\s*\.poll\(|\bvi\s*\.wait\w+\(/u.test(readFileSync(file, 'utf8')));
+  expect(polling).toEqual([]);
 });
 
 test('no failed test is repeated', () => {

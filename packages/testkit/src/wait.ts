@@ -1,4 +1,4 @@
-/** The one way to wait in end-to-end tests. */
+/** The one way to wait in tests. */
 import { setTimeout } from 'node:timers/promises';
 
 /** It ends what hangs; no test depends on being faster. */
