@@ -1,5 +1,6 @@
 /** Shapes give back what they took, refuse what is too long, and never take a cut or changed message for a whole one. */
 import { TaosError } from '@tdnode/common';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { list, recursive } from './containers.ts';
 import { decode, encode } from './encode.ts';
@@ -7,7 +8,6 @@ import { blob, bool, count, f64, oneOf, text, u8 } from './primitives.ts';
 import type { Shape } from './shape.ts';
 import { optional, struct, structOf, trailing } from './struct.ts';
 import { union, variant } from './union.ts';
-import fc from 'fast-check';
 
 interface Item {
   readonly id: number;

@@ -1,8 +1,8 @@
 import { CorruptionError, SqlType, type Column, type TagValue } from '@tdnode/common';
 import { pageDump } from '@tdnode/testkit';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeChanges, encodeChanges, joinChanges, type Change } from './changes.ts';
-import fc from 'fast-check';
 
 const uid = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 const name = fc.string({ unit: 'binary', maxLength: 20 });

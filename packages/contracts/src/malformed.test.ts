@@ -4,11 +4,11 @@
  */
 import { decode, encode } from '@tdnode/codec';
 import { ErrorCode, TaosError } from '@tdnode/common';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { allCalls } from './fingerprint.ts';
 import { BUILD_LEVEL } from './levels.ts';
 import { catalogCalls } from './services/catalog.ts';
-import fc from 'fast-check';
 
 const session = { user: 'root', db: 'r', timezone: 'UTC', dialect: 2 };
 const place = { epoch: '', sequence: 0 };

@@ -5,10 +5,10 @@
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { NetworkError, RedirectError, type WriteKind, type WriteResult } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
+import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { NO_VGROUP, failedFrame, readWriteFrame, writeHead, writtenFrame } from './write-frames.ts';
 import { WriteWire } from './write-wire.ts';
-import fc from 'fast-check';
 
 const VG = 5 as VgId;
 const ROWS = Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8);

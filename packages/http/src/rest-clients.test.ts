@@ -1,5 +1,7 @@
 /** Clients as they are: ahead, slow, half gone, too many; and what a stop does to them. */
 import { once } from 'node:events';
+import http from 'node:http';
+import net from 'node:net';
 import { silentLogger } from '@tdnode/common';
 import type { SqlService } from '@tdnode/taosc';
 import { until } from '@tdnode/testkit';
@@ -16,12 +18,10 @@ import {
   post,
   seen,
   service,
-  until,
+  readUntil,
   warnings,
 } from './testing/rest-harness.ts';
 import type { WebSocketRoute } from './web-route.ts';
-import http from 'node:http';
-import net from 'node:net';
 
 let close: () => Promise<void>;
 beforeAll(async () => {
@@ -42,7 +42,7 @@ test('pipelined requests run in their order on one connection', async () => {
   const socket = await connect();
   const names = ['slow 1', 'insert 2', 'slow 3', 'insert 4'];
   socket.write(names.map(post).join(''));
-  await until(socket, (text) => text.split('affected_rows"],').length > names.length);
+  await readUntil(socket, (text) => text.split('affected_rows"],').length > names.length);
   expect(seen.slice(-4).map(({ sql }) => sql)).toEqual(names);
   socket.destroy();
 });
@@ -50,7 +50,7 @@ test('pipelined requests run in their order on one connection', async () => {
 test('what Node takes for no HTTP is refused with a reason, and in the log', async () => {
   const socket = await connect();
   socket.write(post('insert').replace('Authorization:', 'Authorization :'));
-  const [head, body] = (await until(socket, () => false)).split('\r\n\r\n');
+  const [head, body] = (await readUntil(socket, () => false)).split('\r\n\r\n');
   expect(head).toMatch(/^HTTP\/1\.1 400/u);
   expect(JSON.parse(body!)).toMatchObject({ status: 'error', code: 0x112e });
   expect(warnings.at(-1)).toContain('a space before its colon');
@@ -63,7 +63,7 @@ test('no Host header, and an absolute URL, are taken', async () => {
   ]) {
     const socket = await connect();
     socket.write(request);
-    expect(await until(socket, (text) => text.includes('affected_rows"],'))).toContain(' 200 ');
+    expect(await readUntil(socket, (text) => text.includes('affected_rows"],'))).toContain(' 200 ');
     socket.destroy();
   }
 });
@@ -76,10 +76,10 @@ test('an offer of HTTP/2 is passed over, as Java makes it with its first request
     const text = post('rows 1').replace('Host: h\r\n', `Host: h\r\n${offer}`);
     socket.write(text.slice(0, text.length - piece));
     if (piece > 0) setTimeout(() => socket.write(text.slice(-piece)), 50);
-    const answer = await until(socket, (part) => part.includes('"rows":1}'));
+    const answer = await readUntil(socket, (part) => part.includes('"rows":1}'));
     expect(answer).toContain('HTTP/1.1 200 OK');
     socket.write(post('rows 2')); // and the connection lives on
-    expect(await until(socket, (part) => part.includes('"rows":2}'))).toContain('[0],[1]');
+    expect(await readUntil(socket, (part) => part.includes('"rows":2}'))).toContain('[0],[1]');
     socket.destroy();
   }
 });
@@ -87,13 +87,13 @@ test('an offer of HTTP/2 is passed over, as Java makes it with its first request
 test('half a request is answered 408 and closed', async () => {
   const socket = await connect();
   socket.write('POST /rest/sql HTTP/1.1\r\nHost:');
-  expect(await until(socket, () => false)).toMatch(/^HTTP\/1\.1 408/u);
+  expect(await readUntil(socket, () => false)).toMatch(/^HTTP\/1\.1 408/u);
 });
 
 test('half a body is answered 408 and closed', async () => {
   const socket = await connect();
   socket.write(post('insert').slice(0, -3));
-  expect(await until(socket, () => false)).toMatch(/^HTTP\/1\.1 408/u);
+  expect(await readUntil(socket, () => false)).toMatch(/^HTTP\/1\.1 408/u);
 });
 
 /** A server whose statements wait for `release`; `isReached` when one has come in. */
@@ -235,7 +235,7 @@ test('a connection with too many requests waiting is closed', async () => {
 test('what is not HTTP is answered 400 and closed', async () => {
   const socket = await connect();
   socket.write('hello\r\n\r\n');
-  expect(await until(socket, () => false)).toMatch(/^HTTP\/1\.1 400/u);
+  expect(await readUntil(socket, () => false)).toMatch(/^HTTP\/1\.1 400/u);
 });
 
 test('a client that stops reading stops the query, and its going ends it', async () => {

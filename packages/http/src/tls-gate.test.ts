@@ -6,14 +6,14 @@ import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { RestServer } from './rest-server.ts';
-import { basic, options, post, until } from './testing/rest-harness.ts';
+import { basic, options, post, readUntil } from './testing/rest-harness.ts';
 import type { WebSocketRoute } from './web-route.ts';
-import path from 'node:path';
 
 const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-gate-'));
 const [keyFile, certFile] = [path.join(dir, 'key.pem'), path.join(dir, 'cert.pem')];
@@ -62,7 +62,7 @@ test('both are answered on one port, request after request on one connection', a
   const port = await open(false);
   expect(await secure(port, 'insert into t values (now, 1)')).toContain('"status":"succ"');
   const socket = await plain(port);
-  const twice = until(socket, (all) => all.split('"status":"succ"').length === 3);
+  const twice = readUntil(socket, (all) => all.split('"status":"succ"').length === 3);
   const whole = post('insert into t values (now, 1)');
   // The first byte alone, then the rest, then another request.
   socket.write(whole.slice(0, 1));
@@ -93,7 +93,7 @@ test('where TLS is required a plain request gets a sentence and is not looked at
   const port = await open(true);
   const socket = await plain(port);
   socket.write(post('insert into t values (now, 1)'));
-  const answer = await until(socket, () => false);
+  const answer = await readUntil(socket, () => false);
   expect(answer).toMatch(/^HTTP\/1\.1 426 Upgrade Required/u);
   expect(answer).toContain('use https instead of http');
   expect(await secure(port, 'insert into t values (now, 1)')).toContain('"status":"succ"');

@@ -3,6 +3,7 @@
  * happens when caches are stale and vgroups fail.
  */
 import { readFileSync } from 'node:fs';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
   ErrorCode,
@@ -29,7 +30,6 @@ import type {
 import { expect, test } from 'vitest';
 import { CatalogCache } from './catalog-cache.ts';
 import { Inserter, type InsertSession } from './insert.ts';
-import path from 'node:path';
 
 type Row = (TagValue | string)[];
 interface Statement {

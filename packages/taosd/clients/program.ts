@@ -1,13 +1,13 @@
 /** Clients as programs: some end by themselves, some run beside a test and end with it. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { promisify } from 'node:util';
 import { until } from '@tdnode/testkit';
 import { expect, inject, onTestFinished } from 'vitest';
 import { isAnswering, type Server } from '../test/harness.ts';
 import { reservePorts } from '../test/ports.ts';
 import { debianIn } from './downloads.ts';
-import path from 'node:path';
 
 const execute = promisify(execFile);
 

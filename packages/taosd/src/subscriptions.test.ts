@@ -230,7 +230,7 @@ test('a database without readers keeps no flushed WAL', async () => {
   expect(walBytes()).toBeGreaterThan(30_000);
   await server.sql('drop topic t');
   await write(1000);
-  await until(async () => expect(await walBytes()).toBeLessThan(200));
+  await until(() => expect(walBytes()).toBeLessThan(200));
   await server.close();
 });
 

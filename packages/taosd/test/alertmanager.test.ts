@@ -3,13 +3,13 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { sql } from './cluster-harness.ts';
 import { isAnswering, skipUnless, startTaosd } from './harness.ts';
 import { MockWebhook, targetLines } from './mock-webhook.ts';
 import { reservePorts } from './ports.ts';
-import path from 'node:path';
 
 const PROGRAM = 'prometheus-alertmanager';
 const hasAlertmanager = spawnSync(PROGRAM, ['--version']).status === 0;

@@ -5,6 +5,7 @@
  * nothing acknowledged is missing, nothing is there twice. How long writes and reads paused is printed and not judged.
  */
 import type { ChildProcess } from 'node:child_process';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test, type TestContext } from 'vitest';
@@ -12,7 +13,6 @@ import { sql } from './cluster-harness.ts';
 import { Load, byRole, expectEqualLogs, found, rowsOrNone, untilInSync } from './failover-load.ts';
 import { skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
-import path from 'node:path';
 
 const WHY = 'network namespaces need root and iproute2';
 const NOT_SYNCED = 0x0511;

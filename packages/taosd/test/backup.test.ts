@@ -10,13 +10,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { clusterOf, refusal, sql, type TestCluster } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 import { MeterLoad, contentsOf, createMeters } from './meter-load.ts';
-import path from 'node:path';
 
 const SMALL_VGROUPS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
 const ARCHIVING = { backupWal: 1, backupWalInterval: 1 };

@@ -1,7 +1,9 @@
 /** Real processes renew their certificates on every port without a restart. */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
+import fs from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { connect, type TLSSocket } from 'node:tls';
 import { until, writeCertificate } from '@tdnode/testkit';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
@@ -9,8 +11,6 @@ import { TestCluster, sql } from './cluster-harness.ts';
 import { newLogDir, waitForLog } from './logs.ts';
 import { reservePorts } from './ports.ts';
 import { startTool } from './run-tool.ts';
-import fs from 'node:fs';
-import path from 'node:path';
 
 let dir = '';
 let stem = '';

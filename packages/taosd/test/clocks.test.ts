@@ -4,13 +4,13 @@
  * is off (wrong-clock.mjs); `keep` is short, so that retention would have work.
  */
 import { rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { pause, until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
 import { isAnswering, isFull, type Taosd } from './harness.ts';
-import path from 'node:path';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const DAY_MS = 86_400_000;

@@ -1,5 +1,6 @@
 /** Three dnodes: what clients do on one of them is seen and ended from any other. One cluster for all cases. */
 import { readFileSync } from 'node:fs';
+import path from 'node:path';
 import { SqlClient } from '@tdnode/client';
 import { ErrorCode } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
@@ -9,7 +10,6 @@ import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
-import path from 'node:path';
 
 const START_MS = 1_600_000_000_000;
 const TABLES = 40;

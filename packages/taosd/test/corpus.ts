@@ -3,10 +3,10 @@
  * are listed with the reason in `conformance/disputed.json`.
  */
 import { readFileSync, readdirSync } from 'node:fs';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { pause } from '@tdnode/testkit';
 import type { Taosd } from './harness.ts';
-import path from 'node:path';
 
 const folder = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../conformance');
 

@@ -4,12 +4,12 @@
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { newTaosd, type Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
-import path from 'node:path';
 
 const program = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd.mjs');
 /** `Data file(s) corrupted`. */

@@ -1,13 +1,13 @@
 /** Choosing the SQL dialect and the time zone, and that the product's own SQL does not depend on the choice. */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TestCluster, endPoint, sql as runOn } from './cluster-harness.ts';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
 import { runTool, startTool } from './run-tool.ts';
 import { SocketClient } from './websocket-client.ts';
-import path from 'node:path';
 
 const T = 1_700_000_000_000;
 const ROOT = 'root:taosdata';

@@ -5,10 +5,10 @@
  */
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { newTaosd, skipUnless, type Taosd } from './harness.ts';
-import path from 'node:path';
 
 const namespace = process.getuid?.() === 0 ? ['unshare', '-m'] : ['unshare', '-Urm'];
 const canMount =

@@ -1,5 +1,7 @@
 /** Real processes with two data folders each. */
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
@@ -7,8 +9,6 @@ import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
-import fs from 'node:fs';
-import path from 'node:path';
 
 const program = fileURLToPath(new URL('../bin/taosd.mjs', import.meta.url));
 const TABLES = 16;

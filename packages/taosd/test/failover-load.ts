@@ -3,6 +3,7 @@
  * die and cables are pulled.
  */
 import type { ChildProcess } from 'node:child_process';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { crc32 } from 'node:zlib';
 import { nodeFileSystem } from '@tdnode/common';
@@ -14,7 +15,6 @@ import { expectEqualReplicas } from './check-replicas.ts';
 import { sql } from './cluster-harness.ts';
 import type { SqlAnswer } from './harness.ts';
 import type { LabHost } from './lab.ts';
-import path from 'node:path';
 
 /** Rows that arrive before something happens, and again afterwards. */
 const WARM_ROWS = 100;

@@ -3,12 +3,12 @@
  * crash, a new replica, damage and compaction. After each step, aggregates over the fleet equal those of a plain model.
  */
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
-import path from 'node:path';
 
 const DEVICES = 600;
 const SITES = 7;

@@ -12,12 +12,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import type { TestContext } from 'vitest';
 import { newLogDir, readLog } from './logs.ts';
 import { reservePorts, type PortBlock } from './ports.ts';
-import path from 'node:path';
 
 const built = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../bin/taosd');
 

@@ -5,6 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { isFull, skipUnless } from './harness.ts';
@@ -18,7 +19,6 @@ import {
 } from './image/manifests.ts';
 import { hasOverlays } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
-import path from 'node:path';
 
 const isPossible = hasLab && hasOverlays();
 const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-image-'));

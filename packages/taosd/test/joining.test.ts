@@ -4,6 +4,7 @@
  * Method: real processes on loopback, and strangers who know all but the secret.
  */
 import { readFileSync, rmSync, statSync } from 'node:fs';
+import path from 'node:path';
 import { MnodeClient } from '@tdnode/client';
 import { systemClock, systemRandom } from '@tdnode/common';
 import { greet, knock } from '@tdnode/contracts';
@@ -14,7 +15,6 @@ import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
-import path from 'node:path';
 
 let cluster = new TestCluster();
 beforeEach(() => {

@@ -13,10 +13,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { newTaosd, skipUnless } from './harness.ts';
-import path from 'node:path';
 
 const root = path.resolve(import.meta.dirname, '../../..');
 

@@ -3,12 +3,12 @@
  * that is out of service for its damage. Method: real processes on loopback, three replicas.
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
 import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
-import path from 'node:path';
 
 /** With a secret in taos.cfg an emptied host comes back without another `create dnode`. */
 const cluster = new TestCluster({ clusterSecret: 'of-this-test' });

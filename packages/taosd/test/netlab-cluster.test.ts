@@ -3,6 +3,7 @@
  * is not let in again.
  */
 import { readdirSync, rmSync } from 'node:fs';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
@@ -11,7 +12,6 @@ import { found, isServing } from './failover-load.ts';
 import { isFull, skipUnless } from './harness.ts';
 import { Lab, hasLab, type LabHost } from './lab.ts';
 import { waitForLog } from './logs.ts';
-import path from 'node:path';
 
 const DROPPED_STATUS = 78;
 const NOT_READY = 828;

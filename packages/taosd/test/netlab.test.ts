@@ -3,11 +3,11 @@
  * Needs root and iproute2; elsewhere it is skipped and says so.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { skipUnless } from './harness.ts';
-import path from 'node:path';
 
 const netlab = path.resolve(
   path.dirname(fileURLToPath(import.meta.url)),

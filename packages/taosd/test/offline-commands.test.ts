@@ -1,13 +1,13 @@
 /** Real processes: the reset of root's password, and the choice among several dataDir lines by the server and its offline commands. */
 import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
 import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
-import fs from 'node:fs';
-import path from 'node:path';
 
 const program = fileURLToPath(new URL('../bin/taosd.mjs', import.meta.url));
 const RESET = ['--reset-root-password'];

@@ -1,13 +1,13 @@
 /** Restores into databases that differ from the dump: each value arrives exactly, or the restore refuses and says why. */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { SqlClient } from '@tdnode/client';
 import { SqlType, f64Vector } from '@tdnode/common';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { sql } from './cluster-harness.ts';
 import { runTool, startTool } from './run-tool.ts';
 import { taosd } from './shared-server.ts';
-import path from 'node:path';
 
 const T = 1_700_000_000_000;
 const DAY = 86_400_000;

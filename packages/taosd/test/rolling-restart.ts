@@ -2,12 +2,12 @@
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { promisify } from 'node:util';
 import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { CHECKOUT } from './build-release.ts';
 import type { Taosd } from './harness.ts';
-import path from 'node:path';
 
 const MANUAL = readFileSync(path.join(CHECKOUT, 'docs/operations/upgrade.md'), 'utf8');
 const SCRIPT = /## Rolling upgrade\n[^]*?```sh\n([^]*?)```/u.exec(MANUAL)![1]!;

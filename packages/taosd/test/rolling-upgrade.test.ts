@@ -1,6 +1,7 @@
 /** A cluster of the last release becomes one of this build, one dnode at a time and under load, as the manual says. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
@@ -13,7 +14,6 @@ import { waitForLog } from './logs.ts';
 import { MeterLoad, createMeters } from './meter-load.ts';
 import { rollingRestart } from './rolling-restart.ts';
 import { SteadyConsumer } from './steady-consumer.ts';
-import path from 'node:path';
 
 const LAST_RELEASE = { commit: 'ca3587d0', level: Level.base };
 const TABLES = 12;

@@ -4,6 +4,7 @@
  */
 import { SqlClient } from '@tdnode/client';
 import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common';
+import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ProtocolClient } from './protocol-client.ts';
 import { creationOf, readTags, tagWaysIn, tagWaysOut } from './round-trip/tags.ts';
@@ -13,7 +14,6 @@ import { readTyped, waysOut } from './round-trip/ways-out.ts';
 import { taosd } from './shared-server.ts';
 import { ShellUser } from './shell-harness.ts';
 import { SocketClient } from './websocket-client.ts';
-import fc from 'fast-check';
 
 const [FIRST_SEED, SEEDS] = (process.env['TDNODE_ROUND_TRIP_SEEDS'] ?? '1,3')
   .split(',')

@@ -2,13 +2,13 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { until } from '@tdnode/testkit';
 import { reservePorts, type PortBlock } from './ports.ts';
-import http from 'node:http';
-import path from 'node:path';
 
 export const hasWeed = spawnSync('weed', ['version']).status === 0;
 export const BUCKET = 'backups';

@@ -7,6 +7,7 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -15,7 +16,6 @@ import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { skipUnless, type Taosd } from './harness.ts';
 import { newLogDir, waitForLog } from './logs.ts';
 import { reservePorts } from './ports.ts';
-import path from 'node:path';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const arbitratorProgram = path.resolve(here, '../../tarbitrator/bin/tarbitrator.mjs');

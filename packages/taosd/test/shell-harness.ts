@@ -5,11 +5,11 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { Server } from './harness.ts';
-import path from 'node:path';
 
 const program = path.resolve(
   path.dirname(fileURLToPath(import.meta.url)),

@@ -1,13 +1,13 @@
 /** `taos` as people and scripts use it, on a real server: recorded output, terminals, pipes, files, exit statuses. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster, endPoint } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
 import { ShellUser } from './shell-harness.ts';
-import path from 'node:path';
 
 const recorded = path.resolve(
   path.dirname(fileURLToPath(import.meta.url)),

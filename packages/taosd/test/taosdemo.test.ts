@@ -1,12 +1,12 @@
 /** taosdemo against one dnode and against three, of which one goes away. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { TestCluster, sql } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
 import { runTool, startTool } from './run-tool.ts';
-import path from 'node:path';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'taosdemo-'));
 afterAll(() => rmSync(folder, { recursive: true }));

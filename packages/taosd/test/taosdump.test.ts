@@ -12,12 +12,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { sql } from './cluster-harness.ts';
 import { isFull, startTaosd, type Taosd } from './harness.ts';
 import { runTool, startTool } from './run-tool.ts';
-import path from 'node:path';
 
 const ROWS_PER_TABLE = isFull ? 10_000 : 2_000;
 const TABLES = 100;

@@ -4,13 +4,13 @@
  * which blocks count and what is not compared); a section is a test.
  */
 import { readFileSync } from 'node:fs';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isAsPrinted, parseTutorial, until, type Command, type Step } from '@tdnode/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { isFull, skipUnless } from './harness.ts';
 import { Machines, NEEDS_MACHINES, hasOverlays, hasSystemd } from './lab-machine.ts';
 import { hasLab } from './lab.ts';
-import path from 'node:path';
 
 const docs = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../docs/tutorials');
 const canRun = hasLab && hasOverlays() && hasSystemd();

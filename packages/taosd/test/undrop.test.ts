@@ -1,5 +1,6 @@
 /** `undrop`, `purge` and `show dropped` on real processes. */
 import { existsSync, readdirSync } from 'node:fs';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';
@@ -7,7 +8,6 @@ import { TestCluster, refusal, sql } from './cluster-harness.ts';
 import { startTaosd, type Taosd } from './harness.ts';
 import { waitForLog } from './logs.ts';
 import { contentsOf, createMeters } from './meter-load.ts';
-import path from 'node:path';
 
 const SMALL_VGROUPS = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 2 };
 

@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
 import { until } from '@tdnode/testkit';
@@ -22,7 +23,6 @@ import { isFull, type Taosd } from './harness.ts';
 import { HttpStream } from './http-stream.ts';
 import { runTool } from './run-tool.ts';
 import { TmqClient } from './tmq-client.ts';
-import path from 'node:path';
 
 const RELEASES = fileURLToPath(new URL('releases', import.meta.url));
 /** A killed dnode has both files and a WAL to replay. */

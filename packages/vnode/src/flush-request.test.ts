@@ -76,7 +76,7 @@ test('a compaction that cannot write reports why', async () => {
   );
   fs.heal();
   clock.advance(2000);
-  await until(async () => expect(await poll(client, version)).toBe('done'));
+  await until(() => expect(poll(client, version)).resolves.toBe('done'));
   expect(await client.vnodes.stats({ vgId: VG })).toMatchObject({ rows: 3 });
   await client.close();
 });

@@ -1,13 +1,13 @@
 /** Engines in real threads on the real disk; they run the built code. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { silentLogger, type VgId } from '@tdnode/common';
 import { until } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { createMeters, metersConfig, submitMeters } from '../src/fixtures/meters.ts';
 import type { EngineClient, startEngineThreads as start } from '../src/index.ts';
-import path from 'node:path';
 
 const built = new URL('../dist/index.js', import.meta.url).href;
 const { startEngineThreads } = (await import(built)) as { startEngineThreads: typeof start };

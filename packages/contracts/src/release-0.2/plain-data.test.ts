@@ -1,8 +1,8 @@
 import { decode, encode } from '@tdnode/codec';
 import { TaosError } from '@tdnode/common';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { plainObject } from './plain-data.ts';
-import fc from 'fast-check';
 
 const plain = fc.dictionary(
   fc.string().filter((key) => key !== '__proto__'),

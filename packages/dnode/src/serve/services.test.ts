@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { MnodeClient } from '@tdnode/client';
 import {
   SqlType,
@@ -42,7 +43,6 @@ import type { RpcClient, RpcServer } from '@tdnode/rpc';
 import { afterEach, expect, test } from 'vitest';
 import { listeningServer, newClient, type NodeSettings } from '../../../rpc/test/nodes.ts';
 import { serveMnode } from './serve-mnode.ts';
-import path from 'node:path';
 
 const closing: (() => Promise<void> | void)[] = [];
 afterEach(async () => {

@@ -175,7 +175,7 @@ export function connect(): Promise<net.Socket> {
 }
 
 /** What a socket gives until it is `done` or closed. */
-export function until(socket: net.Socket, done: (text: string) => boolean): Promise<string> {
+export function readUntil(socket: net.Socket, done: (text: string) => boolean): Promise<string> {
   return new Promise((resolve) => {
     let text = '';
     socket.on('data', (part) => {

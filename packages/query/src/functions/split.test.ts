@@ -12,12 +12,12 @@ import {
   type Vector,
 } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { makeVector } from '../../test/array-scan.ts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
 import type { Aggregator } from './aggregator.ts';
 import { findFunction } from './table.ts';
-import fc from 'fast-check';
 
 const numeric = [SqlType.TINYINT, SqlType.INT, SqlType.UINT, SqlType.FLOAT, SqlType.DOUBLE];
 const wide = [SqlType.BIGINT, SqlType.UBIGINT];

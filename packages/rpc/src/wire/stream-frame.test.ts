@@ -1,7 +1,7 @@
 import { TaosError } from '@tdnode/common';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FrameKind, FrameReader, frameHeader, type Frame } from './stream-frame.ts';
-import fc from 'fast-check';
 
 test('frames come out whole however the bytes are cut', () => {
   const frames = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 8 });

@@ -1,6 +1,7 @@
 /** Widths, numbers, cells and layouts: what 2.1.2 was recorded to print, and what it gets wrong. */
 import { SqlType, f64Vector, timeZone, type Batch } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { strings } from '../testing/fakes.ts';
 import type { Style } from './cell.ts';
@@ -8,7 +9,6 @@ import { csvPrinter } from './csv.ts';
 import { displayWidth, fitted } from './display-width.ts';
 import { exact, fixed, fixedWithin } from './number.ts';
 import { tablePrinter, verticalPrinter } from './table.ts';
-import fc from 'fast-check';
 
 const style: Style = { zone: timeZone('UTC'), isRawTime: false, stringWidth: 30 };
 

@@ -1,6 +1,7 @@
 /** Sessions and scripts over a server that tests answer for: every sentence, where it goes, and how it ends. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { ErrorCode, SqlType, TaosError, timeZone, type Batch } from '@tdnode/common';
 import type { SqlAnswer } from '@tdnode/contracts';
 import { afterEach, expect, test } from 'vitest';
@@ -9,7 +10,6 @@ import { checkTables } from './check-tables.ts';
 import { planFiles } from './directory.ts';
 import { linesOf, runScript, type Outcome } from './script.ts';
 import { Session, type SessionOptions } from './session.ts';
-import path from 'node:path';
 
 const folders: string[] = [];
 afterEach(() => {

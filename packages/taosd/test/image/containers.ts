@@ -2,10 +2,10 @@
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import { until } from '@tdnode/testkit';
 import { copyLogs } from '../logs.ts';
 import { checkout, copyTree, enter, type Image } from './build.ts';
-import path from 'node:path';
 
 const netlab = path.join(checkout, 'scripts/netlab');
 

@@ -1,9 +1,9 @@
 /** Flips bits in the files of a stopped dnode. */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
 import type { VnodeConfig } from '@tdnode/contracts';
 import type { Taosd } from '../harness.ts';
 import type { Dice } from './dice.ts';
-import path from 'node:path';
 
 /** Segments, manifests and table metadata of the vnodes of `db`, and the mnode's checkpoint, as far as the dnode has them. */
 export function repairableFiles({ dataDir }: Taosd, db: string): string[] {

@@ -1,6 +1,7 @@
 /** Every way of writing rows to the supertable `s`. Each writes the series whose tag `way` is its name, and returns how many rows it acknowledged. */
 import { isUtf8 } from 'node:buffer';
 import { writeFileSync } from 'node:fs';
+import path from 'node:path';
 import type { SqlClient } from '@tdnode/client';
 import {
   SqlType,
@@ -17,7 +18,6 @@ import type { ProtocolClient } from '../protocol-client.ts';
 import type { ShellUser } from '../shell-harness.ts';
 import { bindMessage, type Bound, type SocketClient } from '../websocket-client.ts';
 import { bytesOf, type Column, type Row, type Value } from './values.ts';
-import path from 'node:path';
 
 /** The server, its clients, and the database of one run with its current columns. */
 export interface Bench {

@@ -1,5 +1,6 @@
 /** The way into the cluster that a job names: all dnodes behind one host and port. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import path from 'node:path';
 import { ClusterClient, answerRows, type AnswerRows } from '@tdnode/client';
 import { parseConfig, readHostDefaults, systemClock } from '@tdnode/common';
 import { loadClientTls } from '@tdnode/rpc';
@@ -10,7 +11,6 @@ import type { Door } from './door.ts';
 import { RestDoor } from './rest-door.ts';
 import { RpcDoor } from './rpc-door.ts';
 import { pause } from './workers.ts';
-import path from 'node:path';
 
 /** Both ways in; the second is made when it is first asked for. */
 export interface Doors {

@@ -31,7 +31,7 @@ function* filesUnder(folder: string, ending: RegExp): Generator<string> {
 function readSource(file: string): SourceFile {
   const text = readFileSync(path.join(root, file), 'utf8');
   const imports = [...text.matchAll(/(?:from|import)\s*\(?\s*'([^']+)'/g)].map((m) => m[1]!);
-  const isTest = /\.test\.ts$|\/test\//.test(file);
+  const isTest = /\.test\.ts$|\/(test|clients)\//.test(file);
   return { path: file, package: file.split('/')[1]!, text, isTest, imports };
 }
 
