@@ -305,7 +305,7 @@ test('progress counts only for the tables that received the rows, and ends with 
     'create table i.s (ts timestamp, v int) tags (g int)',
     `insert into ${[1, 2, 3, 4].map((i) => `i.t${i} using i.s tags (${i}) values (${T}, ${i})`).join(' ')}`,
   );
-  await dump('-o i i');
+  await dump('-T 1 -o i i'); // files are restored in the order in which they were finished
   const last = inFolder('i/i/stable/s/000004.parquet');
   const bytes = fs.readFileSync(last);
   const stateFiles = () =>

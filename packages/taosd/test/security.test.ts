@@ -72,7 +72,8 @@ describe('every port wants a proof', () => {
     'mnode.changes',
     'vnode.write',
     'vnode.query',
-    'vnode.drop',
+    'vnode.query/36',
+    'image.purge/36',
   ];
 
   test.each(calls)('serverPort refuses %s without and with a false signature', async (call) => {
