@@ -1,13 +1,13 @@
-/** Short answers: acknowledgements, notices and errors, each in one write. */
+/** Short responses (acknowledgements, notices and errors), each sent in one write. */
 import type { ServerResponse } from 'node:http';
 import { CorruptionError, ErrorCode, TaosError, errorHttpStatus } from '@tdnode/common';
 import { isFromBrowser } from './browser.ts';
 import { JSON_TYPE, errorAnswer, errorAnswer3 } from './json/envelope.ts';
 
-/** Characters of a detail in `X-Taos-Detail` at most, before escaping. */
+/** Maximum characters of a detail in `X-Taos-Detail`, before escaping. */
 const MAX_DETAIL = 512;
 
-/** Headers of every answer of this type, as name and value in turn. */
+/** Returns the headers for a response of this content type, as a flat list of names and values. */
 export function headersOf(contentType: string): readonly string[] {
   return contentType === JSON_TYPE ? commonHeaders : ['Content-Type', contentType, ...anyHeaders];
 }
@@ -21,10 +21,10 @@ export const corsHeaders: Readonly<Record<string, string>> = {
 
 const anyHeaders: readonly string[] = Object.entries(corsHeaders).flat();
 
-/** Headers of every answer in JSON. */
+/** Headers of every JSON response. */
 export const commonHeaders: readonly string[] = ['Content-Type', JSON_TYPE, ...anyHeaders];
 
-/** Sends a whole text. */
+/** Sends a complete JSON response with its `Content-Length`. */
 export function sendText(
   response: ServerResponse,
   status: number,
@@ -36,7 +36,7 @@ export function sendText(
   response.end(text);
 }
 
-/** Sends an error with its code, its status and, as a header, what helps. */
+/** Sends an error in the TDengine 2.1 format. Its detail goes into the `X-Taos-Detail` header. */
 export function sendError(response: ServerResponse, error: TaosError): void {
   const headers: string[] = [];
   let status = errorHttpStatus(error.code);
@@ -46,18 +46,21 @@ export function sendError(response: ServerResponse, error: TaosError): void {
   const detail = detailOf(error);
   if (detail !== '')
     headers.push('X-Taos-Detail', detail, 'Access-Control-Expose-Headers', 'X-Taos-Detail');
-  // Behind a string Node would encode the headers' bytes once more.
+  // With a string body, Node would encode the header bytes a second time.
   sendText(response, status, Buffer.from(errorAnswer(error)), headers);
 }
 
-/** An error as TDengine 3 sends it: only who is not let in gets another status than 200. */
+/**
+ * Sends an error in the TDengine 3 format: status 401 for authentication failures, 500 for internal
+ * errors, and otherwise 200.
+ */
 export function sendError3(response: ServerResponse, error: TaosError): void {
   const isStranger = error.code === ErrorCode.RPC_AUTH_FAILURE || isAuthorization(error.code);
   const status = error.code === ErrorCode.RPC_APP_ERROR ? 500 : isStranger ? 401 : 200;
   sendText(response, status, Buffer.from(errorAnswer3(error)));
 }
 
-/** The codes for an `Authorization` that is missing or of no known form. */
+/** Whether the code means a missing or malformed `Authorization` header. */
 function isAuthorization(code: number): boolean {
   return (
     code === ErrorCode.HTTP_NO_AUTH_INFO ||
@@ -65,7 +68,7 @@ function isAuthorization(code: number): boolean {
   );
 }
 
-/** What may be told of any thrown thing. */
+/** Converts a thrown value to an error that is safe to show to a client. */
 export function asTaosError(error: unknown): TaosError {
   if (error instanceof TaosError) return error;
   const options = { cause: error };

@@ -1,4 +1,3 @@
-/** The router: fastify on a server that listens already, with every route and one authentication hook. */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import fastify, { type FastifyReply, type FastifyRequest } from 'fastify';
 import type { WebRequest } from './web-request.ts';
@@ -13,18 +12,21 @@ declare module 'fastify' {
   }
 }
 
-/** The routes, and the steps of a request. */
+/** The routes, and the callbacks for each stage of a request. */
 export interface AppParts {
   readonly routes: readonly WebRoute[];
-  /** Serves what no route matches. */
+  /** Serves requests that match no route. */
   readonly fallback: WebRoute;
   readonly open: (route: WebRoute, raw: IncomingMessage, response: ServerResponse) => WebRequest;
-  /** Calls `proceed` if the request may go on; otherwise it has been answered. */
+  /** Calls `proceed` if the request is authenticated; otherwise sends the error response. */
   readonly authenticate: (route: WebRoute, request: WebRequest, proceed: () => void) => void;
   readonly respond: (route: WebRoute, request: WebRequest) => void;
 }
 
-/** Builds the application and returns its request listener. */
+/**
+ * Builds the fastify application on a server that is already listening, with all routes and one
+ * authentication hook. Returns its request listener.
+ */
 export async function buildApp(
   server: Server,
   { routes, fallback, open, authenticate, respond }: AppParts,
@@ -45,7 +47,7 @@ export async function buildApp(
     },
     // Paths are matched as sent. Handlers decode their own segments, and report a bad one in their protocol's form.
     rewriteUrl: ({ url = '/' }) => url.replaceAll('%', '%25'),
-    clientErrorHandler: () => {}, // the server has its own
+    clientErrorHandler: () => {}, // `RestServer` handles these
     frameworkErrors: (_error, request, reply) =>
       respond(fallback, webRequest(request, reply.hijack(), fallback)),
     exposeHeadRoutes: false,

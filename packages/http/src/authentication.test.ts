@@ -1,4 +1,4 @@
-/** Headers with every code of refusal, and the documented token. */
+/** `Authorization` headers for every error code, and the documented token. */
 import { tokenText } from '@tdnode/common';
 import { encodeToken } from '@tdnode/rpc';
 import { expect, test } from 'vitest';
@@ -42,7 +42,7 @@ test.each([
   expect(() => read(header)).toThrow(expect.objectContaining({ code }));
 });
 
-test('the memory of headers is bounded', () => {
+test('the header cache is bounded', () => {
   for (let i = 0; i < 3000; i++) read(basic(`u${i}:p`));
   expect(read(basic('u1:p'))).toEqual({ user: 'u1', password: 'p' });
 });

@@ -1,4 +1,4 @@
-/** Who sends a request: the one check that every route's requests pass before their handler runs. */
+/** Authentication of HTTP requests. Every request passes this check before its handler runs. */
 import type { IncomingMessage } from 'node:http';
 import { ErrorCode, TaosError, loginAs, tokenOwner } from '@tdnode/common';
 import { loginOf, readAuthorization, type Authorization, type Login } from '@tdnode/rpc';
@@ -16,14 +16,17 @@ import type { WebRequest } from './web-request.ts';
  */
 export type AuthScheme = 'none' | 'rest' | 'restOrUrl' | 'protocol' | 'remote';
 
-/** What authentication needs. */
+/** Dependencies and settings of `Authenticator`. */
 export interface AuthOptions {
   readonly service: Pick<SqlService, 'authenticate' | 'isKnown'>;
-  /** restDefaultPassword; false: root's initial password counts on this host only. Left out: it counts everywhere. */
+  /**
+   * restDefaultPassword. If false, root's default password is accepted only from this host.
+   * Default: true.
+   */
   readonly takesDefaultPassword?: boolean;
 }
 
-/** A request of the `protocol` scheme names no user. */
+/** Thrown when a request of the `protocol` scheme carries no credentials. */
 export class MissingLoginError extends TaosError {
   constructor() {
     super(ErrorCode.RPC_AUTH_FAILURE);
@@ -32,9 +35,9 @@ export class MissingLoginError extends TaosError {
 
 /** Bytes of the longest user name and password that 2.1.2 takes. */
 const MAX_NAME_BYTES = 23;
-/** Headers remembered: enough for the users of a dnode, few enough to be forgotten at once when exceeded. */
+/** Capacity of the cache of parsed headers, which is cleared when full. */
 const MAX_REMEMBERED = 1000;
-/** Most bytes that are read from a client before its password is known to be right. */
+/** Maximum bytes read from a client before its password is verified. */
 const UNAUTHENTICATED_BYTES = 64 * 1024;
 /** With another scheme, such as a proxy's, the `protocol` scheme looks at the URL. */
 const PROTOCOL_SCHEMES: ReadonlySet<string> = new Set(['basic', 'token', 'bearer']);
@@ -44,7 +47,7 @@ interface Header extends Authorization {
   readonly restCode: number;
 }
 
-/** Checks logins, and remembers parsed headers by their text. */
+/** Verifies logins, and caches parsed `Authorization` headers. */
 export class Authenticator {
   readonly #options: AuthOptions;
   readonly #headers = new Map<string, Header>();
@@ -53,7 +56,10 @@ export class Authenticator {
     this.#options = options;
   }
 
-  /** Sets `request.login` as the scheme demands; throws or rejects with TaosError. Returns no promise for a password that is known. */
+  /**
+   * Sets `request.login` as the scheme requires; throws or rejects with TaosError. Completes
+   * synchronously if the password is already verified.
+   */
   authenticate(scheme: AuthScheme, request: WebRequest): Promise<void> | undefined {
     const { raw } = request;
     if (scheme === 'none' || (scheme === 'remote' && isLocal(raw))) return undefined;

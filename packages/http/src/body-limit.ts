@@ -1,13 +1,12 @@
-/**
- * Back-pressure on large request bodies. While those that a thread holds exceed its share of the memory limit, further ones are not
- * read from their sockets, and TCP makes their clients wait.
- */
 import type { Readable } from 'node:stream';
 import { ErrorCode, TaosError } from '@tdnode/common';
 
 /** Every request may send this much, so that queries and small writes never wait. */
 export const SMALL_BODY_BYTES = 64 * 1024;
-/** How often a paused request is let in, ms, if the memory is held by bodies that arrive slowly or never. */
+/**
+ * Interval at which one paused request is resumed while the budget is held by bodies that arrive
+ * slowly or never.
+ */
 const RESUME_MS = 10;
 /** Longer than a write can wait for a flush. */
 const MAX_PAUSE_MS = 30_000;
@@ -17,13 +16,16 @@ interface Paused {
   readonly deadline: number;
 }
 
-/** The large bodies of one thread. */
+/**
+ * Back-pressure on large request bodies. While the bodies that a thread holds exceed its share of
+ * the memory limit, further ones are not read from their sockets, and TCP makes their clients wait.
+ */
 export class BodyLimit {
   readonly #limitBytes: number;
   /** All bytes received, and those among them of bodies that are complete and being processed. */
   #heldBytes = 0;
   #completeBytes = 0;
-  /** In the order of their arrival. */
+  /** In arrival order. */
   readonly #paused = new Map<Readable, Paused>();
   #timer: NodeJS.Timeout | undefined;
 

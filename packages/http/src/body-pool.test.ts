@@ -4,7 +4,7 @@ import { BodyPool } from './body-pool.ts';
 const pieces = (letter: string, ...lengths: number[]) =>
   lengths.map((length) => Buffer.alloc(length, letter));
 
-test('a body is its pieces, and stays so until it is given back', () => {
+test('a joined body keeps its content until it is given back', () => {
   const pool = new BodyPool();
   const bodies = ['a', 'b', 'c'].map((letter) =>
     pool.join(pieces(letter, 65_536, 5000, 1), 70_537),
@@ -18,7 +18,7 @@ test('a body is its pieces, and stays so until it is given back', () => {
   expect(bodies[0]!.equals(Buffer.alloc(70_537, 'a'))).toBe(true);
 });
 
-test('large memory is not kept, nor much of the small', () => {
+test('the pool keeps no large buffers and a bounded number of small ones', () => {
   const pool = new BodyPool();
   const bytes = 2 * 1024 * 1024;
   const large = pool.join(pieces('a', bytes), bytes);

@@ -1,19 +1,20 @@
-/**
- * Memory for bodies that came in several pieces, used again once their request is answered. Left to the garbage collector, it has the
- * whole heap collected more often.
- */
-
-/** Smaller memory is no use, larger is not kept. */
+/** Range of pooled buffer sizes. */
 const LEAST_BYTES = 128 * 1024;
 const MOST_BYTES = 1024 * 1024;
-/** Idle ones kept: 8 MiB at most. */
+/** Bounds the pool at 8 MiB. */
 const MAX_IDLE = 8;
 
-/** A bounded stock of buffers. */
+/**
+ * Reusable buffers for request bodies that arrive in several chunks. Allocating one per request
+ * would trigger full garbage collections more often.
+ */
 export class BodyPool {
   readonly #idle: Buffer[] = [];
 
-  /** The pieces, `bytes` in all, as one. To be given back when nobody looks at it any more, or never. */
+  /**
+   * Concatenates `pieces`, which total `bytes`. The caller may `give` the result back once nothing
+   * references it.
+   */
   join(pieces: readonly Buffer[], bytes: number): Buffer {
     const body = this.#take(bytes).subarray(0, bytes);
     let at = 0;
@@ -24,7 +25,7 @@ export class BodyPool {
     return body;
   }
 
-  /** Takes back what `join` has returned. */
+  /** Returns a result of `join` to the pool. */
   give({ buffer }: Buffer): void {
     if (buffer.byteLength <= MOST_BYTES && this.#idle.length < MAX_IDLE)
       this.#idle.push(Buffer.from(buffer));

@@ -1,24 +1,29 @@
 /**
- * The body of a request: bounded while it arrives and again when it is unpacked. A body is only unpacked for
- * a client that is known.
+ * Request bodies, limited in size both as received and as decompressed. A body is decompressed only
+ * for an authenticated client.
  */
 import type { IncomingMessage } from 'node:http';
 import { gunzip } from 'node:zlib';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { freeBuffers } from './spent-memory.ts';
 
-/** Most bytes of a body, as sent and as unpacked. */
+/** Applies before and after decompression. */
 const MAX_BODY_BYTES = 8 * 1024 * 1024;
 
-/** Most bytes of a refused body that are read and thrown away, so that the client comes to read the answer. */
+/**
+ * Maximum bytes of a rejected body that are drained so that the client gets to read the response.
+ */
 const MAX_DISCARDED_BYTES = 8 * MAX_BODY_BYTES;
 
 const empty = Buffer.alloc(0);
 
-/** Makes one body of its pieces, which have so many bytes. */
+/** Concatenates chunks whose total length is `bytes`. */
 type JoinPieces = (pieces: readonly Buffer[], bytes: number) => Buffer;
 
-/** Collects the body; rejects with 4356 when it is too large, or when the client goes away. */
+/**
+ * Collects the body. Rejects with 4356 if it is too large, and also rejects if the client
+ * disconnects.
+ */
 export function readBody(request: IncomingMessage, join: JoinPieces): Promise<Buffer> {
   const declared = Number(request.headers['content-length'] ?? Number.NaN);
   if (declared > MAX_BODY_BYTES) return Promise.reject(tooLarge());
@@ -44,22 +49,22 @@ export function readBody(request: IncomingMessage, join: JoinPieces): Promise<Bu
       resolve(join(more, size));
       freeBuffers(more);
     });
-    request.on('error', reject); // also when the client goes away
+    request.on('error', reject); // includes a client disconnect
   });
 }
 
-/** Throws away what is left of a body; ends the connection when that is too much. */
+/** Drains the rest of a body, or destroys the connection if it exceeds `MAX_DISCARDED_BYTES`. */
 export function discardBody(request: IncomingMessage): void {
   if (request.readableEnded) return;
   let size = 0;
-  request.removeAllListeners('data'); // what was collected goes with its listener
+  request.removeAllListeners('data'); // releases the chunks collected so far
   request.on('data', (chunk: Buffer) => {
     size += chunk.length;
     if (size > MAX_DISCARDED_BYTES) request.destroy();
   });
 }
 
-/** The body as the client meant it: `Content-Encoding: gzip` is undone. */
+/** Decompresses a body with `Content-Encoding: gzip`. Fails for other encodings. */
 export function unpackBody(request: IncomingMessage, body: Buffer): Buffer | Promise<Buffer> {
   const encoding = request.headers['content-encoding'];
   if (encoding === undefined || encoding === 'identity') return body;

@@ -1,12 +1,15 @@
 /**
- * What a browser sends for a page. It keeps a password that somebody typed into its own window, and attaches it to whatever any page
- * sends here: so it is never asked for one (pages log in by themselves), and what could only carry such a password is refused.
- *
- * `Sec-Fetch-*` would say it best, but browsers send them over TLS and to their own host only. Pure.
+ * CSRF defences. A browser caches a password typed into its Basic prompt and attaches it to
+ * requests from any page. So browsers are never sent the challenge (pages log in themselves), and
+ * cross-site requests that could only carry a cached password are rejected. `Sec-Fetch-*` headers
+ * are the best evidence, but browsers send them only over TLS or to localhost.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 
-/** Whether a page, or the address line, is behind a request. Tools that need the challenge (collectd, curl --anyauth) are not. */
+/**
+ * Whether a request comes from a web page or the address bar. False for tools that need the Basic
+ * challenge (collectd, curl --anyauth).
+ */
 export function isFromBrowser(headers: IncomingHttpHeaders): boolean {
   const { origin, accept } = headers;
   if (origin !== undefined || headers['sec-fetch-site'] !== undefined) return true;
@@ -14,8 +17,8 @@ export function isFromBrowser(headers: IncomingHttpHeaders): boolean {
 }
 
 /**
- * Whether another site's page sends this without a script that could have set `Authorization` by itself: a form, an image, a
- * `fetch` with `no-cors`.
+ * Whether this is a cross-site request on which a script could not have set `Authorization`: a
+ * form, an image, or a `no-cors` fetch.
  */
 export function isForeignForm(headers: IncomingHttpHeaders): boolean {
   const mode = headers['sec-fetch-mode'];
@@ -26,7 +29,7 @@ export function isForeignForm(headers: IncomingHttpHeaders): boolean {
   return isPage && headers.origin !== undefined && hostOf(headers.origin) !== headers.host;
 }
 
-/** Host and port of an origin, as `Host` has them; undefined for `null`. */
+/** Returns an origin's host and port in the form of `Host`; undefined for the origin `null`. */
 function hostOf(origin: string): string | undefined {
   return /^https?:\/\/(.+)$/u.exec(origin)?.[1];
 }

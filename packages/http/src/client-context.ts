@@ -1,20 +1,22 @@
-/** The context of one request; what costs something (the abort signal, the peer's address) is made when asked for. */
 import type { ServerResponse } from 'node:http';
 import type { SqlDialect, TimeZone } from '@tdnode/common';
 import { hostOf, type Login } from '@tdnode/rpc';
 import { Stop, type RequestContext, type StopSignal } from '@tdnode/taosc';
 
-/** How the statements of a request are read. */
+/** Settings that affect how a request's statements are interpreted. */
 export interface StatementSettings<Dialect extends SqlDialect | undefined> {
   /** The database of unqualified names. */
   readonly db?: string | undefined;
   /** See `RequestContext.dialect`. */
   readonly dialect: Dialect;
-  /** Left out: the server's. */
+  /** Default: the server's time zone. */
   readonly zone?: TimeZone | undefined;
 }
 
-/** Request context over a response that is not answered yet. */
+/**
+ * The context of one HTTP request. The abort signal and the peer address are costly, so they are
+ * computed on demand.
+ */
 export class ClientContext<Dialect extends SqlDialect | undefined> implements RequestContext {
   readonly user: string;
   readonly password: string;
@@ -37,7 +39,7 @@ export class ClientContext<Dialect extends SqlDialect | undefined> implements Re
     this.#response = response;
   }
 
-  /** Tells that the client has gone while its answer was not whole. */
+  /** Aborted if the client disconnects before the response is complete. */
   get signal(): StopSignal {
     if (this.#stop !== undefined) return this.#stop;
     const stop = new Stop();

@@ -1,7 +1,6 @@
-/** Knowing that a client has left before it had its answer. */
 import type { ServerResponse } from 'node:http';
 
-/** A signal that is aborted when the client goes while its answer is not whole. */
+/** Returns a signal that is aborted if the client disconnects before the response is complete. */
 export function abortedWithClient(response: ServerResponse): AbortSignal {
   const abort = new AbortController();
   if (response.destroyed) abort.abort();

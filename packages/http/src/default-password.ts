@@ -1,10 +1,12 @@
-/** `restDefaultPassword 0`: who knows no more than the manual gets in on this host only. */
 import type { IncomingMessage } from 'node:http';
 import { DEFAULT_PASSWORD, ErrorCode, ROOT_USER, TaosError } from '@tdnode/common';
 import type { Login } from '@tdnode/rpc';
 import { isLocal } from './local-client.ts';
 
-/** Throws for root with the password that every new cluster has, from another host. */
+/**
+ * Enforces `restDefaultPassword 0`: throws if root logs in from another host with the default
+ * password.
+ */
 export function refuseDefaultPassword(request: IncomingMessage, { user, password }: Login): void {
   if (user !== ROOT_USER || password !== DEFAULT_PASSWORD || isLocal(request)) return;
   throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {

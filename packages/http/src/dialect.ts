@@ -1,16 +1,20 @@
-/** Which generation of TDengine's REST answers a client reads. */
+/** Selects the JSON response format of a REST request. */
 import type { IncomingMessage } from 'node:http';
 
-/** What 2.1.2 answers, or what TDengine 3 does. */
+/** The response format of TDengine 2.1.2 or of TDengine 3. */
 export type Dialect = 2 | 3;
 
-/** restfulDialect. */
+/** The value of `restfulDialect`. */
 export type DialectChoice = 'auto' | '2' | '3';
 
 /**
- * With `auto`, 3 for clients that are known to be of that generation. Its drivers number their requests in the URL. The JDBC-RESTful one does not:
- * it reads types by name, and NULL where they are numbers, and sends what the older one does but for a blank, since that leaves the header to
- * Apache's client, which writes `gzip,deflate`.
+ * Returns the response format for a request. With `auto`, it is 3 for recognized TDengine 3
+ * clients.
+ *
+ * Most of their drivers put `req_id` in the URL. JDBC-RESTful does not, yet it needs format 3: it
+ * reads types by name, and yields NULL for numeric type codes. Its requests differ from the 2.x
+ * driver's only by a space in `Accept-Encoding`, because the older driver leaves that header to
+ * Apache HttpClient, which writes `gzip,deflate`.
  */
 export function dialectOf(
   { headers, url = '' }: Pick<IncomingMessage, 'headers' | 'url'>,

@@ -1,4 +1,4 @@
-/** Aim: who asks without a password learns whether statements are answered here, and why not. */
+/** The liveness and readiness probes, which need no password. */
 import { expect, test } from 'vitest';
 import type { ReadyProbe } from './health.ts';
 import { RestServer } from './rest-server.ts';
@@ -16,21 +16,21 @@ const fine: ReadyProbe = async () => {};
 const waiting: ReadyProbe = () => Promise.reject(new Error('Database not ready'));
 
 test.each(['/-/healthy', '/-/ping', '/health'])(
-  '%s: the process answers, ready or not',
+  '%s: succeeds whether or not the dnode is ready',
   async (url) => {
     expect(await ask(url, waiting)).toEqual([200, 'healthy\n']);
   },
 );
 
-test.each(['/-/ready', '/ready'])('%s: statements are answered', async (url) => {
+test.each(['/-/ready', '/ready'])('%s: succeeds when the dnode is ready', async (url) => {
   expect(await ask(url, fine)).toEqual([200, 'ready\n']);
 });
 
-test.each(['/-/ready', '/ready'])('%s: says why they are not', async (url) => {
+test.each(['/-/ready', '/ready'])('%s: reports why the dnode is not ready', async (url) => {
   expect(await ask(url, waiting)).toEqual([503, 'not ready: Database not ready\n']);
 });
 
-test('the framework is loaded when nobody is disturbed, and once', async () => {
+test('fastify is loaded once, at a quiet moment', async () => {
   const server = new RestServer(options);
   const port = await server.listen();
   let moments = 0;

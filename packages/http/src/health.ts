@@ -1,20 +1,20 @@
 /**
- * What a load balancer, a container or a service script asks, without a password: does the process answer
- * (`/-/healthy`), does it answer statements (`/-/ready`). The answers carry no name, number or path of the cluster.
- * Other generations' spellings (`/-/ping`, `/health`, `/ready`) are the same.
+ * Unauthenticated probes for load balancers, containers and service scripts: liveness
+ * (`/-/healthy`) and readiness to run statements (`/-/ready`). The responses reveal nothing about
+ * the cluster. `/-/ping`, `/health` and `/ready` are aliases.
  */
 import type { WebResponse, WebRoute } from './web-route.ts';
 
-/** Resolves when statements are answered here; rejects with an error whose message says why they are not. */
+/** Resolves if this dnode can run statements; otherwise rejects with the reason. */
 export type ReadyProbe = () => Promise<void>;
 
-/** A probe that takes longer than this says no: whoever asks does not wait for ever. */
+/** A probe that takes longer reports "not ready". */
 const PROBE_LIMIT_MS = 2000;
 
 const HEALTHY = ['/-/healthy', '/-/ping', '/health'] as const;
 const READY = ['/-/ready', '/ready'] as const;
 
-/** The routes of both probes. */
+/** Returns the routes of both probes. */
 export function healthRoutes(isReady: ReadyProbe): WebRoute[] {
   const ready = async (): Promise<WebResponse> => {
     const reason = await reasonNotReady(isReady);

@@ -1,4 +1,7 @@
-/** Aim: root's first password and /metrics are for this host, and a proxy on it is not this host. Method: a server of its own for the setting. */
+/**
+ * Root's default password and /metrics are open to local clients only, and a proxied client is not
+ * local.
+ */
 import http from 'node:http';
 import { silentLogger, timeZone } from '@tdnode/common';
 import type { SqlService } from '@tdnode/taosc';
@@ -52,13 +55,13 @@ function status(path: string, headers: http.OutgoingHttpHeaders): Promise<number
 const basic = (user: string): string => `Basic ${Buffer.from(user).toString('base64')}`;
 const elsewhere = { 'x-forwarded-for': '192.0.2.7' };
 
-test('with restDefaultPassword 0 the first password of root opens REST on this host only', async () => {
+test("with restDefaultPassword 0, root's default password works from this host only", async () => {
   const authorization = basic('root:taosdata');
   for (const path of ['/rest/sql', '/rest/login/root/taosdata']) {
     expect(await status(path, { authorization }), path).toBe(200);
     expect(await status(path, { authorization, ...elsewhere }), path).toBe(400);
   }
-  // Whatever protocol it comes by.
+  // This applies to every protocol.
   expect([
     await status('/write?u=root&p=taosdata', {}),
     await status('/write?u=root&p=taosdata', elsewhere),
@@ -67,7 +70,7 @@ test('with restDefaultPassword 0 the first password of root opens REST on this h
     expect(await status('/rest/sql', { authorization: basic(user), ...elsewhere })).toBe(200);
 });
 
-test('who asks a host by its own name is on it', () => {
+test("a client that connects through the host's own address is local", () => {
   const from = (remoteAddress: string): boolean => {
     const socket = { remoteAddress, localAddress: '::ffff:10.0.0.5' };
     return isLocal({ socket, headers: {}, httpVersion: '1.1' } as unknown as http.IncomingMessage);
@@ -75,7 +78,7 @@ test('who asks a host by its own name is on it', () => {
   expect([from('::ffff:10.0.0.5'), from('::ffff:10.0.0.6')]).toEqual([true, false]);
 });
 
-test('/metrics asks who comes through a proxy for a password', async () => {
+test('/metrics requires a password through a proxy', async () => {
   expect(await status('/metrics', {})).toBe(200);
   for (const name of ['x-forwarded-for', 'x-real-ip', 'forwarded', 'via'])
     expect(await status('/metrics', { [name]: 'a' }), name).toBe(401);

@@ -1,15 +1,14 @@
-/**
- * `GET /metrics`. From this host it needs no password; from elsewhere any user's, as Basic: the page names the databases that
- * he may know of, and says how they are used. What comes through a proxy on this host comes from elsewhere.
- */
 import type { WebRoute } from './web-route.ts';
 
-/** Makes the page of one scrape, for a user; undefined: for whoever is on this host. */
+/** Renders one scrape for `user`, who is undefined for a local client. */
 export type MetricsSource = (
   user?: string,
 ) => Promise<{ readonly contentType: string; readonly text: string }>;
 
-/** The route. */
+/**
+ * `GET /metrics`. Local clients need no password. Remote and proxied clients need any user's
+ * credentials, because the page reveals the names and usage of the databases visible to that user.
+ */
 export function metricsRoute(metrics: MetricsSource): WebRoute {
   return {
     methods: ['GET', 'HEAD'],

@@ -1,4 +1,4 @@
-/** Forms of answers by what clients were seen to send. */
+/** Format selection for request headers recorded from real clients. */
 import { tableFromIPC } from 'apache-arrow';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { dialectOf } from './dialect.ts';
@@ -20,7 +20,7 @@ const jdbc3 = {
   'User-Agent': 'Apache-HttpClient/4.5.14 (Java/17.0.15)',
 };
 
-test('drivers that number their requests are of the third generation', () => {
+test('drivers that send req_id get the TDengine 3 format', () => {
   const headers = { 'user-agent': 'Go-http-client/1.1', 'accept-encoding': 'gzip' };
   expect(dialectOf({ headers, url: '/rest/sql/power?app=x&req_id=72058' })).toBe(3);
   expect(dialectOf({ headers, url: '/rest/sql/power' })).toBe(2);
@@ -35,7 +35,7 @@ async function inPlain(sql: string, headers: Record<string, string>): Promise<An
   return { ...answer, body: isPacked ? gunzipSync(answer.body) : answer.body };
 }
 
-test('the JDBC driver of TDengine 3 is told types by name, and errors with status 200', async () => {
+test("TDengine 3's JDBC driver gets type names, and errors with status 200", async () => {
   const rows = await inPlain('rows 2', jdbc3);
   expect(rows.body.toString()).toBe(
     '{"code":0,"column_meta":[["n","INT",4]],"data":[[0],[1]],"rows":2}',
@@ -54,14 +54,14 @@ test('the JDBC driver of TDengine 3 is told types by name, and errors with statu
   expect([stranger.status, JSON.parse(stranger.body.toString())]).toMatchObject([401, { code: 3 }]);
 });
 
-test('the one before it gets what it always got', async () => {
+test('the 2.x JDBC driver gets the 2.1 format', async () => {
   const answer = await inPlain('rows 1', { ...jdbc3, 'Accept-Encoding': 'gzip,deflate' });
   expect(answer.body.toString()).toBe(
     '{"status":"succ","code":0,"head":["n"],"column_meta":[["n",4,4]],"data":[[0]],"rows":1}',
   );
 });
 
-test('CSV and Arrow are sent whole, however many rows JSON may have', async () => {
+test('CSV and Arrow are exempt from the row limit', async () => {
   const headers = { Authorization: basic };
   const json = await ask('rows 100001', { headers });
   expect(json.body.toString().endsWith('"rows":100000,"truncated":true}')).toBe(true);

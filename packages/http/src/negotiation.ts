@@ -1,18 +1,21 @@
-/** The form in which a client wants rows: what `Accept` names, or the JSON of its generation. */
+/**
+ * Content negotiation for query results: the type named by `Accept`, or else JSON in the client's
+ * response format.
+ */
 import { timeZone, type TimeZone } from '@tdnode/common';
 import type { Dialect } from './dialect.ts';
 import type { RowFormat, RowsResult, TimeForm, TimeOptions } from './row-format.ts';
 import { TextRows } from './text-rows.ts';
 
-/** What a request says of its answer. */
+/** The properties of a request that select the row format. */
 export interface Wanted {
   readonly accept: string | undefined;
   readonly dialect: Dialect;
 }
 
-/** What decides how times are printed. */
+/** The inputs that decide how timestamps are printed. */
 export interface WantedTimes {
-  /** The route's. */
+  /** Determined by the route. */
   readonly form: TimeForm;
   /** The request's `tz`. */
   readonly zone: TimeZone | undefined;
@@ -21,7 +24,10 @@ export interface WantedTimes {
 
 const UTC = timeZone('UTC');
 
-/** The form, and whether all rows are to be sent however many there are: JSON is read into memory, the others row by row. */
+/**
+ * Chooses the row format. `isUnlimited` exempts CSV and Arrow from the row limit, since clients
+ * stream them, whereas they load JSON into memory.
+ */
 export async function formatOf(
   result: RowsResult,
   wantedTimes: WantedTimes,

@@ -1,11 +1,12 @@
 /**
- * Requests that offer another protocol than WebSocket: Java's HttpClient offers HTTP/2 with its first one. A server may pass over such
- * an offer (RFC 9110, 7.8), but Node leaves the request to whoever listens for upgrades, its body unread.
+ * Requests that offer an upgrade to something other than WebSocket, as Java's HttpClient does for
+ * HTTP/2. A server may ignore the offer (RFC 9110, 7.8), but Node hands the request to the
+ * `upgrade` listener with its body unread.
  */
 import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
 
-/** Headers that make the offer. */
+/** Headers that make up the offer. */
 const OFFERS: ReadonlySet<string> = new Set(['upgrade', 'http2-settings', 'connection']);
 
 /** Whether a request wants a WebSocket. */
@@ -13,7 +14,9 @@ export function wantsWebSocket({ headers }: IncomingMessage): boolean {
   return headers.upgrade?.toLowerCase() === 'websocket';
 }
 
-/** Gives the connection back to the server, with the same request but for its offer. */
+/**
+ * Returns the connection to the HTTP server and replays the request without its upgrade headers.
+ */
 export function passOverUpgrade(
   server: Server,
   request: IncomingMessage,

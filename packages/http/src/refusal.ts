@@ -1,11 +1,14 @@
-/** Answers to what never became a request: not HTTP, too slow, or without TLS. */
+/**
+ * Responses to input that never became a request: invalid HTTP, a timeout, or plaintext where TLS
+ * is required.
+ */
 import type { Socket } from 'node:net';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { hostOf, type RareLog } from '@tdnode/rpc';
 import { commonHeaders } from './answer.ts';
 import { errorAnswer } from './json/envelope.ts';
 
-/** Why Node's parser took no request of it, by its code. */
+/** Responses by the error code of Node's HTTP parser. */
 const refusals: Readonly<Record<string, readonly [status: string, code: number, why: string]>> = {
   ERR_HTTP_REQUEST_TIMEOUT: [
     '408 Request Timeout',
@@ -34,7 +37,7 @@ function refusalOf(error: NodeJS.ErrnoException): (typeof refusals)[string] {
   ];
 }
 
-/** Answers what is not HTTP, or came too slowly, says so in the log, and closes. */
+/** Responds to invalid HTTP or a timeout, logs it, and closes the connection. */
 export function refuse(error: NodeJS.ErrnoException, socket: Socket, log: RareLog): void {
   if (error.code === 'ECONNRESET' || !socket.writable) {
     socket.destroy();
@@ -43,7 +46,7 @@ export function refuse(error: NodeJS.ErrnoException, socket: Socket, log: RareLo
   end(socket, refusalOf(error), log);
 }
 
-/** Answers a request that came without TLS where `restfulTls` wants it; of what it holds nothing is looked at. */
+/** Rejects a plaintext connection under `restfulTls require`, without parsing its content. */
 export function refusePlain(socket: Socket, log: RareLog): void {
   socket.on('error', () => socket.destroy());
   socket.resume();

@@ -48,7 +48,7 @@ export class Responder {
   }
 }
 
-/** An unexpected error, for the log. */
+/** Formats an unexpected error for the log. */
 export function describeError(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }

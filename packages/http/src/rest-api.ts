@@ -32,21 +32,21 @@ import type { WebRoute } from './web-route.ts';
 export interface RestApiOptions {
   readonly service: SqlService;
   readonly logger: Logger;
-  /** Of printed times, unless a request names another. */
+  /** The time zone of printed timestamps, unless a request names another. */
   readonly zone: TimeZone;
   /** restfulRowLimit. */
   readonly rowLimit: number;
-  /** restfulDialect; left out: auto. */
+  /** restfulDialect. Default: auto. */
   readonly dialect?: DialectChoice;
   /** maxSQLLength, bytes. */
   readonly maxSqlLength: number;
   /** httpEnableRecordSql: statements go to the log. */
   readonly recordSql?: boolean;
-  /** How long a client may read nothing of its response, ms. */
+  /** How long a client may go without reading its response. */
   readonly stallTimeoutMs?: number;
 }
 
-/** How long a client may read nothing by default: as long as a whole request may take to arrive. */
+/** The default `stallTimeoutMs`, equal to the request timeout. */
 export const STALL_TIMEOUT_MS = 120_000;
 /** Bytes of a statement that go to the log. */
 export const MAX_RECORDED_BYTES = 4096;
@@ -133,7 +133,7 @@ export class RestApi {
     return undefined;
   }
 
-  /** A client without credentials is not told which paths there are. */
+  /** Authenticates first, so that a client without credentials cannot probe for paths. */
   #refuseUnknown({ raw }: WebRequest): never {
     this.#authenticator.restLogin(raw);
     throw new TaosError(ErrorCode.HTTP_INVALID_URL);
@@ -192,7 +192,10 @@ export class RestApi {
     return undefined;
   }
 
-  /** Writes TDengine 3's form of an error for its clients; the other form is the default. */
+  /**
+   * Sends the error if the client expects the TDengine 3 format; otherwise leaves it to the default
+   * handling.
+   */
   #fail(error: unknown, { raw, response }: WebRequest): undefined {
     if (dialectOf(raw, this.#options.dialect) === 3) sendError3(response, asTaosError(error));
     return undefined;

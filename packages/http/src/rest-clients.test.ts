@@ -1,4 +1,4 @@
-/** Clients as they are: ahead, slow, half gone, too many; and what a stop does to them. */
+/** Clients that pipeline, stall, disconnect or exceed limits, and graceful shutdown. */
 import { once } from 'node:events';
 import http from 'node:http';
 import net from 'node:net';
@@ -29,7 +29,7 @@ beforeAll(async () => {
 });
 afterAll(() => close());
 
-test('a form of another site does nothing with the password that a browser attaches', async () => {
+test('a cross-site form cannot use a password that the browser attaches', async () => {
   const form = { Authorization: basic, Accept: 'text/html,*/*' };
   const from = async (origin: string): Promise<number> =>
     (await ask('insert', { headers: { ...form, Host: 'h:6041', Origin: origin } })).status;
@@ -38,7 +38,7 @@ test('a form of another site does nothing with the password that a browser attac
   expect((await ask('insert', { headers: script })).status).toBe(200);
 });
 
-test('pipelined requests run in their order on one connection', async () => {
+test('pipelined requests on one connection run in order', async () => {
   const socket = await connect();
   const names = ['slow 1', 'insert 2', 'slow 3', 'insert 4'];
   socket.write(names.map(post).join(''));
@@ -47,7 +47,7 @@ test('pipelined requests run in their order on one connection', async () => {
   socket.destroy();
 });
 
-test('what Node takes for no HTTP is refused with a reason, and in the log', async () => {
+test('a request that Node cannot parse is rejected with a reason and logged', async () => {
   const socket = await connect();
   socket.write(post('insert').replace('Authorization:', 'Authorization :'));
   const [head, body] = (await readUntil(socket, () => false)).split('\r\n\r\n');
@@ -56,7 +56,7 @@ test('what Node takes for no HTTP is refused with a reason, and in the log', asy
   expect(warnings.at(-1)).toContain('a space before its colon');
 });
 
-test('no Host header, and an absolute URL, are taken', async () => {
+test('a missing Host header and an absolute URL are accepted', async () => {
   for (const request of [
     post('insert').replace('Host: h\r\n', ''),
     post('insert').replace('/rest/sql', 'http://localhost:6041/rest/sql'),
@@ -68,7 +68,7 @@ test('no Host header, and an absolute URL, are taken', async () => {
   }
 });
 
-test('an offer of HTTP/2 is passed over, as Java makes it with its first request', async () => {
+test('an HTTP/2 upgrade offer, as Java sends, is ignored', async () => {
   const offer =
     'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAA\r\n';
   for (const piece of [0, 40]) {
@@ -78,25 +78,25 @@ test('an offer of HTTP/2 is passed over, as Java makes it with its first request
     if (piece > 0) setTimeout(() => socket.write(text.slice(-piece)), 50);
     const answer = await readUntil(socket, (part) => part.includes('"rows":1}'));
     expect(answer).toContain('HTTP/1.1 200 OK');
-    socket.write(post('rows 2')); // and the connection lives on
+    socket.write(post('rows 2')); // The connection stays usable.
     expect(await readUntil(socket, (part) => part.includes('"rows":2}'))).toContain('[0],[1]');
     socket.destroy();
   }
 });
 
-test('half a request is answered 408 and closed', async () => {
+test('incomplete headers get 408 and the connection is closed', async () => {
   const socket = await connect();
   socket.write('POST /rest/sql HTTP/1.1\r\nHost:');
   expect(await readUntil(socket, () => false)).toMatch(/^HTTP\/1\.1 408/u);
 });
 
-test('half a body is answered 408 and closed', async () => {
+test('an incomplete body gets 408 and the connection is closed', async () => {
   const socket = await connect();
   socket.write(post('insert').slice(0, -3));
   expect(await readUntil(socket, () => false)).toMatch(/^HTTP\/1\.1 408/u);
 });
 
-/** A server whose statements wait for `release`; `isReached` when one has come in. */
+/** A server whose statements block until `release`. `isReached` signals that one has arrived. */
 async function slowServer(): Promise<{
   server: RestServer;
   port: number;
@@ -120,7 +120,7 @@ async function slowServer(): Promise<{
   return { server: slow, port: slowPort, isReached, release };
 }
 
-test('a stop lets the running statement answer and takes no new connection', async () => {
+test('close lets a running statement finish and accepts no new connections', async () => {
   const other = await slowServer();
   const answer = ask('insert', { port: other.port });
   await other.isReached;
@@ -131,7 +131,7 @@ test('a stop lets the running statement answer and takes no new connection', asy
   await closed;
 });
 
-test('a stop waits for no client that would keep its connection', async () => {
+test('close does not wait for keep-alive clients', async () => {
   const other = await slowServer();
   const agent = new http.Agent({ keepAlive: true });
   const answer = ask('insert', { port: other.port, agent });
@@ -143,7 +143,7 @@ test('a stop waits for no client that would keep its connection', async () => {
   agent.destroy();
 });
 
-test('a connection beyond maxConnections is closed, those of its address stay', async () => {
+test('a connection beyond maxConnections is closed, and the others from its address stay open', async () => {
   const warnings: string[] = [];
   const logger = { ...silentLogger, warn: (_: string, text: string) => void warnings.push(text) };
   const small = new RestServer({ ...options, logger, maxConnections: 2 });
@@ -157,7 +157,7 @@ test('a connection beyond maxConnections is closed, those of its address stay', 
   await small.close();
 });
 
-test('a crowd of sockets of one address shuts nobody else out, and no request in work is cut off', async () => {
+test('many sockets from one address neither lock out other addresses nor abort running requests', async () => {
   let release = (): void => {};
   const held = new Promise<void>((resolve) => (release = resolve));
   let reached = (): void => {};
@@ -177,7 +177,7 @@ test('a crowd of sockets of one address shuts nobody else out, and no request in
   await isReached;
   const crowd = Array.from({ length: 9 }, () => net.connect(smallPort, '127.0.0.1'));
   for (const [i, socket] of crowd.entries()) {
-    socket.on('error', () => {}); // cut off
+    socket.on('error', () => {}); // the server may reset it
     if (socket.connecting) await new Promise((resolve) => socket.once('connect', resolve));
     if (i % 2 === 0) socket.write(post('insert').slice(0, -3));
   }
@@ -193,7 +193,7 @@ test('a crowd of sockets of one address shuts nobody else out, and no request in
   await small.close();
 });
 
-test('a client that takes nothing of its answer is dropped', async () => {
+test('a client that does not read its response is disconnected', async () => {
   let wasDropped = (): void => {};
   const dropped = new Promise<void>((resolve) => (wasDropped = resolve));
   const watched: SqlService = {
@@ -205,7 +205,7 @@ test('a client that takes nothing of its answer is dropped', async () => {
   };
   const impatient = new RestServer({ ...options, service: watched, stallTimeoutMs: 50 });
   const socket = net.connect(await impatient.listen(), '127.0.0.1');
-  socket.on('error', () => {}); // cut off
+  socket.on('error', () => {}); // the server may reset it
   socket.pause();
   socket.write(post('endless'));
   await dropped;
@@ -224,21 +224,21 @@ test('a connection with too many requests waiting is closed', async () => {
   };
   const busy = new RestServer({ ...options, service: held });
   const socket = net.connect(await busy.listen(), '127.0.0.1');
-  socket.on('error', () => {}); // cut off
+  socket.on('error', () => {}); // the server may reset it
   const closed = new Promise((resolve) => socket.on('close', resolve));
-  socket.write(post('insert').repeat(1002)); // one in work, 1000 waiting, one too many
+  socket.write(post('insert').repeat(1002)); // one running, 1000 queued, one too many
   await closed;
   expect(executed).toBe(1);
   await busy.close();
 });
 
-test('what is not HTTP is answered 400 and closed', async () => {
+test('input that is not HTTP gets 400 and the connection is closed', async () => {
   const socket = await connect();
   socket.write('hello\r\n\r\n');
   expect(await readUntil(socket, () => false)).toMatch(/^HTTP\/1\.1 400/u);
 });
 
-test('a client that stops reading stops the query, and its going ends it', async () => {
+test('a query pauses when its client stops reading, and ends when it disconnects', async () => {
   const socket = await connect();
   socket.pause();
   drawn.batches = 0;
@@ -247,11 +247,11 @@ test('a client that stops reading stops the query, and its going ends it', async
     for (let i = 0; i < 200; i++) await new Promise((resolve) => setImmediate(resolve));
     return drawn.batches === before && drawn.batches > 0 ? drawn.batches : settled(drawn.batches);
   };
-  expect(await settled(0)).toBeLessThan(25); // the limit of rows would be reached at 25
+  expect(await settled(0)).toBeLessThan(25); // the row limit would be reached at 25
   socket.destroy();
 });
 
-test('WebSockets: a path that is none is refused, and a stop waits for no client that would stay', async () => {
+test('WebSockets: an unknown path is rejected, and close does not wait for connected clients', async () => {
   const heard: string[] = [];
   const hearing: WebSocketRoute = {
     path: '/ws',
@@ -275,7 +275,7 @@ test('WebSockets: a path that is none is refused, and a stop waits for no client
   await until(() => expect(heard).toEqual(['closed']));
 });
 
-test('a WebSocket client that sends faster than it is answered is not read any more', async () => {
+test('reading pauses for a WebSocket client that sends faster than it is served', async () => {
   const MESSAGES = 100;
   const waiting: (() => void)[] = [];
   let heard = 0;

@@ -1,6 +1,7 @@
 /**
- * The door's answers on a real socket with a service of the test's own: recorded ones byte for byte where they do not
- * depend on data, then limits and packing. Slow, absent and many clients: rest-clients.test.ts.
+ * REST responses over a real socket with a stub service: recorded responses that need no data, byte
+ * for byte, then limits and compression. See rest-clients.test.ts for slow, disconnecting and
+ * numerous clients.
  */
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
@@ -73,7 +74,7 @@ test.each(recorded.map((r) => [r.id, r] as const))('%s', async (_id, r) => {
   expect(plain).toBe(r.raw);
 });
 
-test('an acknowledgement is one short answer with its length', async () => {
+test('an acknowledgement is one short response with Content-Length', async () => {
   const { status, headers, body } = await ask('insert');
   expect(status).toBe(200);
   expect(headers['content-length']).toBe(String(body.length));
@@ -82,13 +83,13 @@ test('an acknowledgement is one short answer with its length', async () => {
   );
 });
 
-test('what helps comes as a header, harmless', async () => {
+test("an error's detail is sent as a sanitized header", async () => {
   const { status, headers } = await ask('nonsense');
   expect(status).toBe(400);
   expect(headers['x-taos-detail']).toBe('near "nonsense?" \\u00fc... (at 7)');
 });
 
-test('the connection outlives a refusal', async () => {
+test('the connection stays open after an error', async () => {
   const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
   const ports = new Set<number | undefined>();
   agent.on('free', (socket: net.Socket) => ports.add(socket.localPort));
@@ -124,7 +125,7 @@ test('the database of the path reaches the service, the query string does not', 
   ]);
 });
 
-test('packed bodies are unpacked; damaged, cut and foreign ones are refused', async () => {
+test('gzip bodies are decompressed; corrupt, truncated and other encodings are rejected', async () => {
   const headers = { Authorization: basic, 'Content-Encoding': 'gzip' };
   const packed = gzipSync('insert packed');
   expect((await ask(packed, { headers })).status).toBe(200);
@@ -135,7 +136,7 @@ test('packed bodies are unpacked; damaged, cut and foreign ones are refused', as
   expect((await ask(packed, { headers: foreign })).status).toBe(406);
 });
 
-test('a body beyond 8 MiB is 413, declared, chunked or unpacked', async () => {
+test('a body over 8 MiB gets 413, whether declared, chunked or decompressed', async () => {
   const large = Buffer.alloc(8 * 1024 * 1024 + 1, 32);
   const code = async (answer: Promise<Answer>) => {
     const { status, body } = await answer;
@@ -147,7 +148,7 @@ test('a body beyond 8 MiB is 413, declared, chunked or unpacked', async () => {
   expect(await code(ask(large, {}, true))).toEqual([413, 4356]);
 });
 
-test('rows beyond the limit are cut and the answer says so', async () => {
+test('rows beyond the limit are dropped and the response is marked as truncated', async () => {
   const { body } = await ask('rows 100001');
   const { data, rows, truncated } = JSON.parse(body.toString());
   expect([data.length, rows, truncated]).toEqual([100_000, 100_000, true]);
@@ -155,14 +156,14 @@ test('rows beyond the limit are cut and the answer says so', async () => {
   expect([whole.data.at(-1), whole.rows, whole.truncated]).toEqual([[99_999], 100_000, undefined]);
 });
 
-test('memory that only the rows lie in is freed when they are written', async () => {
+test('a batch that owns its memory is freed once it is written', async () => {
   expect(ownBatch.memory!.length).toBeGreaterThan(8000);
   const { data } = JSON.parse((await ask('own memory')).body.toString());
   expect(data).toEqual(Array.from({ length: 1000 }, (_, i) => [i]));
   expect(ownBatch.memory!.length).toBe(0);
 });
 
-test('long answers are packed when asked for', async () => {
+test('long responses are compressed on request', async () => {
   const headers = { Authorization: basic, 'Accept-Encoding': 'deflate, gzip;q=0.5' };
   const answer = await ask('rows 50000', { headers });
   expect(answer.headers['content-encoding']).toBe('gzip');
@@ -171,7 +172,7 @@ test('long answers are packed when asked for', async () => {
   expect((await ask('rows 1', { headers: refused })).headers['content-encoding']).toBeUndefined();
 });
 
-test('an error in mid-stream breaks the answer', async () => {
+test('an error in mid-stream aborts the response', async () => {
   await expect(ask('breaking')).rejects.toThrow();
 });
 

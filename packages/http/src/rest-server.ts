@@ -1,4 +1,3 @@
-/** The listener on the REST port: connections, TLS and upgrades. Requests go to the router. */
 import { createServer } from 'node:http';
 import type { Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
@@ -18,42 +17,47 @@ import { TlsGate, type RestTls } from './tls-gate.ts';
 import { Turns } from './turns.ts';
 import type { WebRoute, WebSocketRoute } from './web-route.ts';
 
-/** Where to listen and what to bear. */
+/** The address, limits and optional features of a `RestServer`. */
 export interface RestOptions extends RestApiOptions, Omit<AuthOptions, 'service'> {
   /** 0: any free port. */
   readonly port: number;
   readonly host?: string;
-  /** Connections at once; see `SocketShares`. */
+  /** Maximum concurrent connections. */
   readonly maxConnections: number;
-  /** Bytes of large request bodies from which further ones wait; left out: none do. */
+  /** Budget for large request bodies; see `BodyLimit`. Default: unlimited. */
   readonly bodyBytes?: number;
-  /** How long the head of a request may take, ms. */
+  /** Time limit for receiving a request's headers. */
   readonly headTimeoutMs?: number;
-  /** How long a whole request may take to arrive, ms. */
+  /** Time limit for receiving a whole request. */
   readonly requestTimeoutMs?: number;
-  /** Left out: ready as soon as the port is open. */
+  /** Default: ready as soon as the port is open. */
   readonly isReady?: ReadyProbe;
-  /** The page of `/metrics`; left out: there is none. */
+  /** Enables `/metrics`. */
   readonly metrics?: MetricsSource;
-  /** Left out: there is no `/rest/subscribe`. */
+  /** Enables `/rest/subscribe`. */
   readonly subscriptions?: SubscribeOptions;
   /** Routes of other packages. */
   readonly routes?: readonly WebRoute[];
-  /** Left out: the port speaks no TLS. */
+  /** Enables TLS. */
   readonly tls?: RestTls | undefined;
-  /** Their WebSockets. */
+  /** WebSocket routes of other packages. */
   readonly sockets?: readonly WebSocketRoute[];
-  /** Whether another server serves a new connection, and has it by now. */
+  /**
+   * Offered each new connection. Returns true if it has handed the connection to another server.
+   */
   readonly passOn?: (socket: Socket) => boolean;
 }
 
 const HEAD_TIMEOUT_MS = 20_000;
 const REQUEST_TIMEOUT_MS = 120_000;
 const KEEP_ALIVE_MS = 75_000;
-/** How long running statements may go on when the server stops. */
+/** How long running statements may continue after `close`. */
 const CLOSE_GRACE_MS = 10_000;
 
-/** An open REST port. */
+/**
+ * The listener on the REST port. It handles connections, TLS and upgrades, and passes requests to
+ * the router.
+ */
 export class RestServer {
   readonly #options: RestOptions;
   readonly #router: Router;
@@ -76,7 +80,7 @@ export class RestServer {
         keepAliveTimeout: KEEP_ALIVE_MS,
         connectionsCheckingInterval: Math.min(headersTimeout, 5000),
         noDelay: true,
-        // Modems and microcontrollers send none, and nothing here needs it.
+        // Modems and microcontrollers often omit it, and nothing here needs it.
         requireHostHeader: false,
       },
       (request, response) => this.#turns.enter(request, response),
@@ -116,7 +120,7 @@ export class RestServer {
     });
   }
 
-  /** Opens the port; rejects when it is taken. Resolves with the port's number. */
+  /** Opens the port and resolves with its number. Rejects if it is in use. */
   async listen(): Promise<number> {
     const { port, host } = this.#options;
     await new Promise<void>((resolve, reject) => {
@@ -129,17 +133,17 @@ export class RestServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Serves without a port of its own: connections come by `take`. */
+  /** Starts serving without a port; connections arrive through `adopt`. */
   open(): void {
-    this.#server.emit('listening'); // Node's server begins to watch how long requests take
+    this.#server.emit('listening'); // starts Node's request timeout checks
   }
 
-  /** Serves a connection that another server has passed on. */
+  /** Serves a connection that another server has handed off. */
   take(socket: Socket): void {
     this.#server.emit('connection', socket);
   }
 
-  /** Loads fastify in moments when `quiet` resolves, so that no request has to wait for it. */
+  /** Preloads fastify whenever `quiet` resolves, so that no request has to wait for it. */
   loadFramework(quiet: () => Promise<void>): Promise<void> {
     return this.#router.preload(quiet);
   }
@@ -154,13 +158,13 @@ export class RestServer {
     this.#subscribe?.close();
     const grace = setTimeout(() => {
       this.#server.closeAllConnections();
-      this.#sockets.terminate(); // connections that were upgraded are not the server's any more
+      this.#sockets.terminate(); // the HTTP server does not track upgraded connections
     }, CLOSE_GRACE_MS).unref();
     this.#server.closeIdleConnections();
     this.#connections.endUnused();
     this.#gate?.end();
     await closed;
-    await this.#connections.allClosed(); // Node's server knows only of those that it has accepted
+    await this.#connections.allClosed(); // Node's server tracks only connections that it accepted itself
     clearTimeout(grace);
   }
 }

@@ -11,7 +11,7 @@ import { Responder } from './responder.ts';
 import { WebRequest, type BodyMemory } from './web-request.ts';
 import type { WebRoute } from './web-route.ts';
 
-/** What the router works with. */
+/** Dependencies of the `Router`. */
 export interface RouterOptions {
   readonly server: Server;
   readonly routes: readonly WebRoute[];
@@ -38,7 +38,7 @@ export class Router {
     this.#responder = new Responder(options.logger);
   }
 
-  /** Serves one request, whatever happens. */
+  /** Serves one request. Never throws. */
   dispatch(raw: IncomingMessage, response: ServerResponse): void {
     raw.url = originForm(raw.url!);
     if (this.#app !== undefined) this.#app(raw, response);
@@ -49,7 +49,10 @@ export class Router {
       );
   }
 
-  /** Loads fastify, unless a request has. That takes the thread 150 ms, in two parts: `quiet` resolves when they disturb nobody. */
+  /**
+   * Loads fastify, unless a request already has. This blocks the thread for 150 ms in two steps,
+   * each of which waits for `quiet`.
+   */
   async preload(quiet: () => Promise<void>): Promise<void> {
     await quiet();
     if (this.#loading === undefined) {

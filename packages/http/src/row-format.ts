@@ -1,35 +1,40 @@
-/** The form in which rows leave: JSON of two generations, CSV, Arrow. `RowStream` sends whichever it is given. */
+/** The interface between `RowStream` and the row formats: JSON (2.1 and 3), CSV and Arrow. */
 import type { Batch, TimeZone } from '@tdnode/common';
 import type { SqlResult } from '@tdnode/taosc';
 
 /** A query's result. */
 export type RowsResult = Extract<SqlResult, { kind: 'rows' }>;
 
-/** How TIMESTAMP is printed: `/rest/sql`, `/rest/sqlutc`, `/rest/sqlt`, and by TDengine 3. */
+/**
+ * How TIMESTAMP is printed by `/rest/sql`, `/rest/sqlutc`, `/rest/sqlt` and TDengine 3,
+ * respectively.
+ */
 export type TimeForm = 'local' | 'utc' | 'epoch' | 'rfc3339';
 
-/** How times are printed. */
+/** The form and time zone of printed timestamps. */
 export interface TimeOptions {
   readonly form: TimeForm;
   readonly zone: TimeZone;
 }
 
 /**
- * Writes one answer, batch after batch. A row is written whole or not at all: `encode` stops before the first one that might
- * not fit.
+ * Encodes one result, batch by batch. Rows are atomic: `encode` stops before the first one that
+ * might not fit.
  */
 export interface RowFormat {
   readonly contentType: string;
-  /** What stands before the rows. */
+  /** Written before the rows. */
   readonly prefix: string | Uint8Array;
-  /** The batch that the next calls of `encode` work through. */
+  /** Sets the batch for the following `encode` calls. */
   begin(batch: Batch): void;
-  /** Whether rows of the batch are left, up to `rows`. */
+  /** Whether rows before index `rows` remain to be encoded. */
   hasMore(rows: number): boolean;
-  /** Room that the next row may need: a buffer that is empty and still too small must be at least this large. */
+  /** Upper bound on the size of the next row; an empty buffer needs at least this capacity. */
   nextRowBytes(): number;
-  /** Writes rows below `rows` from `p` on while they surely fit; returns the position behind them. */
+  /**
+   * Writes rows before index `rows` at `p` while they are certain to fit. Returns the end position.
+   */
   encode(out: Uint8Array, p: number, rows: number): number;
-  /** What stands behind the rows. */
+  /** Written after the rows. */
   suffix(rows: number, truncated: boolean): string | Uint8Array;
 }

@@ -1,10 +1,3 @@
-/**
- * The answer of a query, from the first batch to the last row. A short one leaves in one piece with its
- * length; a long one is chunked, and waits whenever the client reads slower than rows come.
- *
- * Invariant: an answer that looks whole is whole. Rows beyond the limit are marked, and what fails behind the
- * first piece breaks the connection.
- */
 import type { ServerResponse } from 'node:http';
 import type { Writable } from 'node:stream';
 import { promisify } from 'node:util';
@@ -15,23 +8,29 @@ import type { BufferPool } from './buffer-pool.ts';
 import type { RowFormat, RowsResult } from './row-format.ts';
 import { freeBuffers } from './spent-memory.ts';
 
-/** Cells that are printed before it is asked whether others wait. */
+/** Cells encoded between checks of the time slice. */
 const STEP_CELLS = 1024;
-/** Room for `],"rows":…}`. */
+/** Space for `],"rows":…}`. */
 const SUFFIX_BYTES = 64;
 /** Fast rather than small: rows compress well at any level. */
 const gzipOptions = { level: 2 };
 const gzipWhole = promisify(gzip);
 
-/** How an answer is sent, and how many rows of it. */
+/** The row limit and transport settings of a `RowStream`. */
 export interface RowStreamOptions {
   readonly rowLimit: number;
   readonly gzip: boolean;
-  /** A client that takes nothing for so long is dropped, ms. */
+  /** A client that reads nothing for this long is disconnected. */
   readonly stallTimeoutMs: number;
 }
 
-/** Sends one result. Errors before the first piece are thrown; later ones destroy the response. */
+/**
+ * Sends one query result. A short result goes in one write with `Content-Length`; a long one is
+ * chunked, with back-pressure.
+ *
+ * A response that looks complete is complete: truncation at the row limit is marked, errors before
+ * the first chunk are thrown, and later errors destroy the connection.
+ */
 export class RowStream {
   readonly #response: ServerResponse;
   readonly #pool: BufferPool;
@@ -48,12 +47,12 @@ export class RowStream {
     this.#buffer = pool.take();
   }
 
-  /** Whether bytes have left, so that no other answer can be given. */
+  /** Whether bytes have been sent, after which no error response is possible. */
   get hasBegun(): boolean {
     return this.#sink !== undefined;
   }
 
-  /** Draws all batches and ends the response. */
+  /** Consumes all batches and ends the response. */
   async send({ batches }: RowsResult, format: RowFormat): Promise<void> {
     const { rowLimit } = this.#options;
     let sent = 0;
@@ -107,7 +106,7 @@ export class RowStream {
     this.#used += need;
   }
 
-  /** Hands the buffer to the client and takes an empty one; waits while the client is behind. */
+  /** Writes the buffer out and takes an empty one. Waits if the client is behind. */
   async #flush(): Promise<void> {
     if (this.#used === 0) return;
     this.#sink ??= this.#open();
@@ -118,7 +117,7 @@ export class RowStream {
     if (!isTaken) await this.#drained(this.#sink);
   }
 
-  /** Sends the head of a long answer. */
+  /** Sends the headers of a chunked response and returns the stream for its body. */
   #open(): Writable {
     const response = this.#response;
     if (!this.#options.gzip) {
@@ -133,7 +132,10 @@ export class RowStream {
     return packer;
   }
 
-  /** Until the sink takes more, or the client is gone (then `destroyed` says so). */
+  /**
+   * Resolves when the sink drains or the connection closes; `response.destroyed` distinguishes the
+   * two.
+   */
   #drained(sink: Writable): Promise<void> {
     const response = this.#response;
     return new Promise((resolve) => {

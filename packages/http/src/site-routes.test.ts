@@ -1,4 +1,7 @@
-/** Aim: a browser gets the page, a tool what it always got, and nobody a page that loads or runs what is not its own. Method: a real port. */
+/**
+ * Site routes on a real port: browsers get the page with a strict content security policy, and
+ * other clients get the usual error.
+ */
 import { gzipSync } from 'node:zlib';
 import { silentLogger, timeZone } from '@tdnode/common';
 import type { SqlService } from '@tdnode/taosc';
@@ -56,7 +59,7 @@ beforeAll(async () => {
 });
 afterAll(() => server.close());
 
-test('a browser gets the page, with a policy that lets in nothing else', async () => {
+test('a browser gets the page with a policy that blocks external content', async () => {
   const page = await fetch(url, { headers: { Accept: 'text/html,*/*;q=0.8' } });
   expect(await page.text()).toBe('<p>page</p>');
   expect(page.headers.get('content-security-policy')).toContain("default-src 'none'");
@@ -68,7 +71,7 @@ test('a browser gets the page, with a policy that lets in nothing else', async (
   ]);
 });
 
-test('a tool gets what it always got', async () => {
+test('a non-browser client gets the usual error', async () => {
   for (const path of ['/', '/console/none.js']) {
     const answer = await fetch(`${url}${path}`, { headers: { Accept: '*/*' } });
     expect([answer.status, await answer.json()]).toEqual([
@@ -78,7 +81,7 @@ test('a tool gets what it always got', async () => {
   }
 });
 
-test('a stream arrives piece by piece, for users only, and ends with its reader', async () => {
+test('a stream requires a login, arrives incrementally, and ends when its client disconnects', async () => {
   const stranger = await fetch(`${url}/stream`);
   expect([stranger.status, await stranger.json()]).toMatchObject([401, { code: 4357 }]);
   const leaving = new AbortController();

@@ -1,13 +1,14 @@
 /**
- * A page for browsers at `/` and its files below `/console/`. Other clients get at `/` what they always got. The page may load nothing from
- * elsewhere, run no code but its own, and stand in no other page.
+ * Serves a web application: its page at `/` and its assets under `/console/`. Non-browser clients
+ * get the usual error at `/`. The content security policy forbids external resources, inline
+ * scripts and framing.
  */
 import { gunzipSync } from 'node:zlib';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { WebRequest } from './web-request.ts';
 import type { WebResponse, WebRoute } from './web-route.ts';
 
-/** A file, compressed. */
+/** A gzip-compressed file of the site. */
 export interface SiteFile {
   readonly path: string;
   readonly type: string;
@@ -35,7 +36,7 @@ const commonHeaders = {
   Vary: 'Accept, Accept-Encoding',
 };
 
-/** The routes of a site whose files are read when the first browser comes. */
+/** Returns the site's routes. `load` is called on the first request. */
 export function siteRoutes(load: () => Promise<readonly SiteFile[]>): WebRoute[] {
   let files: Promise<ReadonlyMap<string, SiteFile>> | undefined;
   const handle = async (request: WebRequest): Promise<WebResponse> => {
@@ -49,7 +50,10 @@ export function siteRoutes(load: () => Promise<readonly SiteFile[]>): WebRoute[]
   return [{ methods: ['GET', 'HEAD'], paths: ['/', '/console/*'], auth: 'none', handle }];
 }
 
-/** The page itself is asked for each time; its files are named by their content and never change. */
+/**
+ * The page is revalidated on every load. Assets have content-hashed names and are cached for a
+ * year.
+ */
 function answerWith({ path, type, gzip }: SiteFile, { headers }: WebRequest): WebResponse {
   const packed = Buffer.from(gzip, 'base64');
   const takesGzip = /\bgzip\b/u.test(String(headers['accept-encoding']));

@@ -1,4 +1,3 @@
-/** WebSockets on the REST port: the paths of other packages; any other upgrade is refused. */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { hostOf } from '@tdnode/rpc';
@@ -7,16 +6,18 @@ import type { Authenticator } from './authentication.ts';
 import { sqlParametersOf } from './sql-parameters.ts';
 import type { WebSocketPeer, WebSocketRoute } from './web-route.ts';
 
-/** Bytes of one message. */
 const MAX_MESSAGE_BYTES = 8 * 1024 * 1024;
-/** Bytes of messages of one client that wait for their answer; then no more are read until some are done with. */
+/** Reading from a client pauses while its unprocessed messages exceed this. */
 const MAX_WAITING_BYTES = 1024 * 1024;
-/** What a message costs beside its bytes. */
+/** Overhead charged per message. */
 const MESSAGE_BYTES = 1024;
-/** What a client is told when the server stops: it may come again. */
+/** The close code at shutdown; the client may reconnect. */
 const GOING_AWAY = 1001;
 
-/** Takes upgrades for its routes. */
+/**
+ * Serves the WebSocket routes of other packages on the REST port. An upgrade on any other path gets
+ * 404.
+ */
 export class Sockets {
   readonly #routes: readonly WebSocketRoute[];
   readonly #authenticator: Authenticator;
@@ -27,7 +28,7 @@ export class Sockets {
     this.#authenticator = authenticator;
   }
 
-  /** Answers one upgrade. */
+  /** Handles one upgrade request. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     socket.on('error', () => socket.destroy());
     const path = (request.url ?? '/').split('?', 1)[0];
@@ -41,12 +42,12 @@ export class Sockets {
     );
   }
 
-  /** Tells all clients that the server stops. */
+  /** Starts the closing handshake with all clients. */
   end(): void {
     for (const client of this.#server.clients) client.close(GOING_AWAY, 'this dnode is stopping');
   }
 
-  /** Cuts off who has not left. */
+  /** Forcibly disconnects the remaining clients. */
   terminate(): void {
     for (const client of this.#server.clients) client.terminate();
   }
@@ -56,7 +57,7 @@ export class Sockets {
       clientAddress: hostOf(request.socket),
       send: (message) =>
         new Promise((resolve) => {
-          client.send(message, () => resolve()); // a client that has gone is told by 'close'
+          client.send(message, () => resolve()); // a disconnect is reported through 'close'
         }),
       close: (code, reason) => client.close(code, reason),
       sqlParameters: () => sqlParametersOf(request.url),

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { freeBuffers } from './spent-memory.ts';
 
-test('buffers with memory of their own are freed; small ones, and what shares its memory, stay', () => {
+test('frees buffers that own their memory, but not small or shared ones', () => {
   const large = [Buffer.allocUnsafeSlow(65_536), Buffer.allocUnsafeSlow(10_000)];
   const small = Buffer.from('insert into');
   const shared = Buffer.allocUnsafeSlow(20_000).fill(7);

@@ -1,13 +1,13 @@
 /**
- * Memory of large buffers that nobody will look at again, given back at once. Left to the garbage collector, what clients send has it
- * go through the whole heap several times a second.
+ * Frees large dead buffers immediately. Left to the garbage collector, request bodies cause several
+ * full collections per second.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 
-/** Smaller ones cost less than the call. */
+/** Smaller buffers are not worth the cost of the call. */
 const LEAST_BYTES = 4096;
 
-/** A port that nobody listens to: what is transferred to it is freed. */
+/** A closed port: buffers transferred to it are freed. */
 const nowhere = closedPort();
 
 function closedPort(): MessagePort {
@@ -17,7 +17,10 @@ function closedPort(): MessagePort {
   return port1;
 }
 
-/** Frees the memory of buffers that have it for themselves; they are empty then. Others stay as they are. */
+/**
+ * Frees, and thereby detaches, each large buffer that spans its whole `ArrayBuffer`. Other buffers
+ * are left alone.
+ */
 export function freeBuffers(buffers: readonly Uint8Array[]): void {
   const own: ArrayBuffer[] = [];
   for (const { buffer, length } of buffers)

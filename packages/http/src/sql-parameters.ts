@@ -7,7 +7,7 @@ import {
   type TimeZone,
 } from '@tdnode/common';
 
-/** What a request chose; undefined: nothing. */
+/** A request's choices; undefined where the parameter is absent. */
 export interface SqlParameters {
   readonly dialect: SqlDialect | undefined;
   readonly zone: TimeZone | undefined;

@@ -1,10 +1,9 @@
-/** A word before a server's own listeners: who gets a new connection. */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 
 /**
- * From now on `meet` gets each new connection instead of those who listen now. The result hands a connection to them, whenever
- * that is right, or something that speaks for it.
+ * Routes new connections to `onConnection` instead of the server's current listeners. Returns a
+ * function that passes a socket, or a wrapper of it, on to those listeners.
  */
 export function standBefore(
   server: Server,

@@ -1,11 +1,12 @@
-/** Answers whose rows are text: JSON as 2.1.2 and as TDengine 3 write it, and CSV. */
 import type { Batch } from '@tdnode/common';
 import { csvHead } from './json/csv-format.ts';
 import { JSON_TYPE, answerPrefix, answerPrefix3, answerSuffix } from './json/envelope.ts';
 import { RowEncoder, type RowSyntax } from './json/row-encoder.ts';
 import type { RowFormat, RowsResult, TimeOptions } from './row-format.ts';
 
-/** Heads of answers are remembered: those of one query that comes again have the very same list of columns. */
+/**
+ * A small cache of result prefixes, keyed by identity: a repeated query has the same column array.
+ */
 const MOST_HEADS = 16;
 const heads: { readonly columns: RowsResult['columns']; readonly text: string }[] = [];
 let nextHead = 0;
@@ -18,7 +19,7 @@ function headOf(columns: RowsResult['columns']): string {
   return text;
 }
 
-/** See the head of this file. */
+/** The text row formats: JSON as in TDengine 2.1.2 or 3, and CSV. */
 export class TextRows implements RowFormat {
   readonly contentType: string;
   readonly prefix: string;

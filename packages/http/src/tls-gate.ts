@@ -1,42 +1,42 @@
-/**
- * One port for requests with and without TLS: the first byte of a connection tells them apart (RFC 8446, 5.1). Plain ones go on
- * as if nobody had looked; who sends no first byte, or does not finish his handshake, is cut off in time.
- */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { createServer, type Server as TlsServer, type TLSSocket } from 'node:tls';
 import { followCertificate, secureContextOptions, type TlsOptions } from '@tdnode/rpc';
 import { standBefore } from './stand-before.ts';
 
-/** What makes a port speak TLS. */
+/** The TLS settings of the REST port. */
 export interface RestTls {
   readonly certificate: TlsOptions;
-  /** `restfulTls require`: plain requests are refused. */
+  /** `restfulTls require`: plaintext requests are rejected. */
   readonly isRequired: boolean;
 }
 
-/** How a gate deals with who does not get through. */
+/** TLS settings, plus how to treat connections that are not served. */
 export interface TlsGateOptions extends RestTls {
-  /** How long the first byte may take, and then the handshake, ms. */
+  /** Time limit for the first byte, and again for the handshake. */
   readonly timeoutMs: number;
-  /** Answers and ends a plain connection that is refused. */
+  /** Responds to a rejected plaintext connection and closes it. */
   readonly refusePlain: (socket: Socket) => void;
 }
 
-/** Of a record that opens a connection. */
+/** The content type of the TLS record that opens a connection. */
 const HANDSHAKE = 0x16;
 
-/** See the head of this file. */
+/**
+ * Serves TLS and plaintext on one port, distinguished by a connection's first byte (RFC 8446, 5.1).
+ * Plaintext connections are passed on unchanged. A client that sends nothing, or does not finish
+ * its handshake, is disconnected after `timeoutMs`.
+ */
 export class TlsGate {
   readonly #options: TlsGateOptions;
   readonly #serve: (socket: Socket) => void;
   readonly #tls: TlsServer;
-  /** Who has not got through yet, by address and port. */
+  /** Connections that have yet to send a byte or finish the handshake, by address and port. */
   readonly #waiting = new Map<string, Socket>();
-  /** By address and port. */
+  /** Established TLS sockets, by address and port. */
   readonly #secured = new Map<string, TLSSocket>();
 
-  /** Stands before those who listen to the server's connections now. */
+  /** Intercepts connections ahead of the server's current listeners. */
   constructor(server: Server, options: TlsGateOptions) {
     this.#options = options;
     this.#serve = standBefore(server, (socket) => this.#meet(socket));
@@ -51,14 +51,14 @@ export class TlsGate {
     this.#tls.on('tlsClientError', (_error, socket) => socket.destroy());
   }
 
-  /** What speaks on a connection: itself, or the TLS over it. */
+  /** Returns the socket that carries HTTP for a TCP connection: its TLS socket, or else itself. */
   speaker(socket: Socket): Socket {
     return this.#secured.get(nameOf(socket)) ?? socket;
   }
 
-  /** Ends who has asked for nothing yet. */
+  /** Closes the connections that have not reached the HTTP server. */
   end(): void {
-    this.#tls.close(); // it has no port of its own; this ends its subscription to the certificate
+    this.#tls.close(); // it has no port; closing stops it from following certificate reloads
     for (const socket of this.#waiting.values()) socket.destroy();
   }
 
@@ -101,7 +101,7 @@ export class TlsGate {
   }
 }
 
-/** No two connections of one moment share it. */
+/** Unique among open connections. */
 function nameOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

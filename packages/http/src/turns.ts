@@ -1,24 +1,26 @@
-/**
- * Requests of one connection are worked on one after the other, so that pipelined statements take effect in
- * the order in which they were sent. A client may be ahead by a bounded number of requests.
- */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 
-/** Requests that may wait on one connection. */
+/** Maximum queued requests per connection; exceeding it closes the connection. */
 const MAX_WAITING = 1000;
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 type Pair = readonly [IncomingMessage, ServerResponse];
 
-/** What one connection has asked. Kept as long as the connection: `InFlightMap` says what an entry for each request would cost. */
+/**
+ * The requests of one connection. The entry lives as long as the connection, since a map entry per
+ * request is costly (see `InFlightMap`).
+ */
 interface Line {
-  /** The request in work. */
+  /** The request being handled. */
   current: Pair | undefined;
   readonly waiting: Pair[];
 }
 
-/** Calls the handler for one request of a socket at a time. */
+/**
+ * Handles the requests of each connection one at a time, so that pipelined statements take effect
+ * in the order sent.
+ */
 export class Turns {
   readonly #handler: Handler;
   readonly #lines = new Map<Socket, Line>();
@@ -28,7 +30,7 @@ export class Turns {
     this.#handler = handler;
   }
 
-  /** Handles the request now or in its turn. */
+  /** Handles the request now, or queues it behind the connection's earlier ones. */
   enter(request: IncomingMessage, response: ServerResponse): void {
     const { socket } = request;
     const line = this.#lines.get(socket) ?? this.#add(socket);
@@ -37,12 +39,15 @@ export class Turns {
     else socket.destroy();
   }
 
-  /** Whether a request of this connection has come whole and is not answered yet. */
+  /** Whether this connection has a fully received request that has no response yet. */
   isWorking(socket: Socket): boolean {
     return this.#lines.get(socket)?.current?.[0].complete === true;
   }
 
-  /** Lets each connection end with the last answer that it waits for; where it can, the answer says so. */
+  /**
+   * Closes each connection after its last pending response, which carries `Connection: close` if
+   * its headers are still unsent.
+   */
   end(): void {
     this.#isEnding = true;
     for (const { current, waiting } of this.#lines.values()) {

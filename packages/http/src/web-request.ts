@@ -1,4 +1,3 @@
-/** One HTTP request as a route's handler sees it. What costs something is made when it is asked for. */
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { assert, type SqlDialect } from '@tdnode/common';
 import type { Login } from '@tdnode/rpc';
@@ -16,16 +15,19 @@ export interface BodyMemory {
   readonly limit: BodyLimit;
 }
 
-/** A request and the response to write. */
+/**
+ * One HTTP request as a route's handler sees it, with the response to write. Costly properties are
+ * computed on demand.
+ */
 export class WebRequest {
   readonly raw: IncomingMessage;
   readonly response: ServerResponse;
-  /** Who sends; undefined where the route needs no login. */
+  /** The authenticated login; undefined if the route needs none. */
   login: Login | undefined;
   readonly #bodies: BodyMemory;
   readonly #ownEncodings: readonly string[] | undefined;
   #reading: Promise<Buffer> | undefined;
-  /** The body as it came, and whether its memory is the pool's. */
+  /** The body before decompression, and whether it belongs to the pool. */
   #packed: Buffer | undefined;
   #isPooled = false;
   #releaseLimit: (() => void) | undefined;
@@ -64,7 +66,7 @@ export class WebRequest {
     return this.raw.headers;
   }
 
-  /** Aborted when the client leaves before it has its response. */
+  /** Aborted if the client disconnects before the response is complete. */
   get signal(): AbortSignal {
     return (this.#signal ??= abortedWithClient(this.response));
   }
@@ -98,7 +100,7 @@ export class WebRequest {
     this.#reading.catch(() => undefined); // reported by `body`, if that is called
   }
 
-  /** Gives the body's memory back. */
+  /** Releases the body's memory. */
   end(): void {
     this.#releaseLimit?.();
     const packed = this.#packed;

@@ -3,7 +3,7 @@ import type { AuthScheme } from './authentication.ts';
 import type { SqlParameters } from './sql-parameters.ts';
 import type { WebRequest } from './web-request.ts';
 
-/** Paths, and what serves them. */
+/** A set of paths and their handler. */
 export interface WebRoute {
   readonly methods: readonly string[];
   /** A path that ends in `/*` stands for all paths below it. */
@@ -14,29 +14,35 @@ export interface WebRoute {
   readonly encodings?: readonly string[];
   /** Returns the response, or undefined after writing it to `request.response`. */
   handle(request: WebRequest): Promise<WebResponse | undefined>;
-  /** The response to a failure, also of authentication, in the protocol's own form. Left out, or undefined: that of the REST API. */
+  /**
+   * Returns the response to a failure, including an authentication failure, in the protocol's own
+   * format. If absent or undefined, the REST API's error format is used.
+   */
   failure?(error: unknown, request: WebRequest): WebResponse | undefined;
 }
 
-/** What is sent. */
+/** A response that a handler returns. */
 export interface WebResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
-  /** A stream is sent as fast as the client reads; an error in it breaks the response off. */
+  /** An iterable is streamed with back-pressure; if it throws, the connection is aborted. */
   readonly body?: string | Uint8Array | AsyncIterable<string | Uint8Array>;
 }
 
-/** A path where WebSockets are taken. */
+/** A path that accepts WebSocket connections. */
 export interface WebSocketRoute {
   readonly path: string;
-  /** A client has come; what `accept` returns hears it. */
+  /** Called for each new connection. Returns the listener for its messages. */
   accept(peer: WebSocketPeer): WebSocketListener;
 }
 
 /** The other end of a WebSocket. */
 export interface WebSocketPeer {
   readonly clientAddress: string;
-  /** Sends a message; resolves when the socket has taken it, so that a slow client slows its sender down. */
+  /**
+   * Sends a message. Resolves when the socket has accepted it, which gives the sender
+   * back-pressure.
+   */
   send(message: string | Uint8Array): Promise<void>;
   close(code: number, reason: string): void;
   /** The `dialect` and `tz` of the URL; throws TaosError if one is invalid. */
@@ -45,9 +51,12 @@ export interface WebSocketPeer {
   login(user: string, password: string): Promise<void>;
 }
 
-/** What hears a WebSocket. */
+/** Receives the events of one WebSocket. */
 export interface WebSocketListener {
-  /** A text, or bytes that belong to the listener. Resolves when the message is done with: who sends faster is made to wait. Never rejects. */
+  /**
+   * Handles a text or binary message; the listener owns the bytes. Resolves when it has been
+   * processed, and reading pauses while too many are pending. Never rejects.
+   */
   message(data: string | Uint8Array): Promise<void>;
   closed(): void;
 }

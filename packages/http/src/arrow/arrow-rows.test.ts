@@ -1,4 +1,4 @@
-/** What apache-arrow reads back, type by type. */
+/** Round-trips every type through apache-arrow. */
 import { SqlType, f64Vector, type Batch, type Vector } from '@tdnode/common';
 import { tableFromIPC } from 'apache-arrow';
 import { expect, test } from 'vitest';
@@ -13,7 +13,7 @@ const text = (bytes: Uint8Array, ends: number[], nulls: number): Vector => ({
   nullCount: -1,
 });
 
-/** Name, type, three values, and as what they come back. */
+/** Name, type, three input values, and the values read back. */
 const cases: readonly (readonly [string, SqlType, Vector, unknown[]])[] = [
   ['Bool', SqlType.BOOL, f64Vector(Float64Array.of(1, none, 0)), [true, null, false]],
   ['Int8', SqlType.TINYINT, f64Vector(Float64Array.of(-5, none, 5)), [-5, null, 5]],
@@ -55,7 +55,7 @@ const cases: readonly (readonly [string, SqlType, Vector, unknown[]])[] = [
   ],
 ];
 
-test('every type, with NULL', () => {
+test('round-trips every type, including NULL', () => {
   const columns = cases.map(([, type], i) => ({ name: `c${i}`, type, bytes: 8 }));
   const format = new ArrowRows({ kind: 'rows', columns, precision: 'ms', batches: [] });
   const batch: Batch = { rows: 3, columns: cases.map(([, , vector]) => vector) };

@@ -1,16 +1,16 @@
-/**
- * Answers as a stream of Arrow record batches (`application/vnd.apache.arrow.stream`), one a batch of the query: pandas, Polars
- * and DuckDB read them without parsing a number.
- */
 import type { Batch } from '@tdnode/common';
 import type { RowFormat, RowsResult } from '../row-format.ts';
 import { columnBytes } from './column-bytes.ts';
 import { batchMessage, schemaMessage, type ArrowColumn } from './metadata.ts';
 
-/** What ends a stream. */
+/** The end-of-stream marker. */
 const END = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0);
 
-/** See the head of this file. A batch is written whole: it counts as one row to `RowStream`. */
+/**
+ * Encodes a result as an Arrow IPC stream, one record batch per query batch, which pandas, Polars
+ * and DuckDB read without parsing. A batch is written atomically, so `RowStream` treats it as a
+ * single row.
+ */
 export class ArrowRows implements RowFormat {
   readonly contentType = 'application/vnd.apache.arrow.stream';
   readonly prefix: Uint8Array;

@@ -1,4 +1,6 @@
-/** Vectors as the buffers of Arrow's columnar format: bits of what is there, offsets, values. Pure. */
+/**
+ * Converts vectors to the buffers of Arrow's columnar format: validity bitmap, offsets and values.
+ */
 import { isUtf8 } from 'node:buffer';
 import {
   SqlType,
@@ -13,11 +15,14 @@ import {
 /** One column of one batch. */
 export interface ColumnBytes {
   readonly nullCount: number;
-  /** The bits come first; one bit a row, the lowest first, 1: there is a value. */
+  /**
+   * The validity bitmap comes first: one bit per row, least significant first, set if the value is
+   * not NULL.
+   */
   readonly buffers: readonly Uint8Array[];
 }
 
-/** The buffers of a column of `type`. */
+/** Returns the Arrow buffers for a column of `type`. */
 export function columnBytes(vector: Vector, rows: number, type: SqlType): ColumnBytes {
   if (vector.kind === 'str') return texts(vector, rows, type);
   const isMissing = vector.kind === 'f64' ? missingNumber(vector) : missingInteger(vector);
@@ -40,7 +45,7 @@ function missingInteger({ data, unsigned }: I64Vector): (row: number) => boolean
   return (row) => data[row] === missing;
 }
 
-/** Doubles as the values of the type; what stands for NULL there does not matter. */
+/** Converts doubles to the type's native representation. Values in NULL slots are arbitrary. */
 function numbers({ data }: F64Vector, rows: number, type: SqlType): ArrayBufferView {
   const given = data.subarray(0, rows);
   switch (type) {
@@ -74,7 +79,7 @@ function bitsOf(values: Float64Array): Uint8Array {
   return bits;
 }
 
-/** 64-bit integers within ±2⁵³, without a big integer each. */
+/** Converts integers within ±2⁵³ to pairs of 32-bit words, avoiding a BigInt per value. */
 function halves(values: Float64Array): Uint32Array {
   const words = new Uint32Array(values.length * 2);
   for (let row = 0; row < values.length; row++) {
@@ -101,7 +106,9 @@ function texts(vector: StrVector, rows: number, type: SqlType): ColumnBytes {
   return { nullCount, buffers: [bits, bytesOf(offsets), bytes] };
 }
 
-/** BINARY may hold any bytes; readers of Arrow want UTF-8. */
+/**
+ * Replaces invalid UTF-8 with U+FFFD: BINARY may hold any bytes, but Arrow strings must be valid.
+ */
 function mended(vector: StrVector, rows: number): StrVector {
   const offsets = new Uint32Array(rows + 1);
   const parts = Array.from({ length: rows }, (_, row) => {

@@ -1,15 +1,16 @@
 /**
- * The metadata of Arrow's IPC stream (format/Schema.fbs and Message.fbs, version 5), as far as answers need it: flat tables of
- * numbers, times and texts. The numbers are the slots and tags of these files. Pure.
+ * The subset of Arrow's IPC metadata (format/Schema.fbs and Message.fbs, version 5) needed for flat
+ * tables of numbers, timestamps and strings. The numeric literals are the field slots and union
+ * tags of those schemas.
  */
 import { type SqlType, sqlTypes, type Precision } from '@tdnode/common';
 import { Builder } from 'flatbuffers';
 
-/** A column as a reader sees it. */
+/** A field of the Arrow schema. */
 export interface ArrowColumn {
   readonly name: string;
   readonly type: SqlType;
-  /** Of times. */
+  /** Used for TIMESTAMP columns only. */
   readonly precision: Precision;
 }
 
@@ -18,7 +19,7 @@ const Header = { schema: 1, recordBatch: 3 } as const;
 const TypeTag = { int: 2, float: 3, binary: 4, utf8: 5, bool: 6, timestamp: 10 } as const;
 const units: { readonly [P in Precision]: number } = { ms: 1, us: 2, ns: 3 };
 
-/** The first message: names and types. */
+/** Encodes the schema message that starts a stream. */
 export function schemaMessage(columns: readonly ArrowColumn[]): Uint8Array {
   const builder = new Builder(1024);
   const fields = columns.map((column) => field(builder, column));
@@ -29,16 +30,16 @@ export function schemaMessage(columns: readonly ArrowColumn[]): Uint8Array {
   return message(builder, Header.schema, schema, 0);
 }
 
-/** Where the bytes of a batch lie; lengths of buffers are those without padding. */
+/** The layout of a record batch's body. Buffer lengths exclude padding. */
 export interface BatchLayout {
   readonly rows: number;
-  /** By column. */
+  /** One per column. */
   readonly nullCounts: readonly number[];
   readonly buffers: readonly { readonly offset: number; readonly length: number }[];
   readonly bodyBytes: number;
 }
 
-/** The head of a batch; its body follows. */
+/** Encodes the metadata that precedes a record batch's body. */
 export function batchMessage({ rows, nullCounts, buffers, bodyBytes }: BatchLayout): Uint8Array {
   const builder = new Builder(1024);
   const bufferList = pairs(
@@ -57,7 +58,10 @@ export function batchMessage({ rows, nullCounts, buffers, bodyBytes }: BatchLayo
   return message(builder, Header.recordBatch, batch, bodyBytes);
 }
 
-/** `u32 0xffffffff`, `i32` length, the table, zeros up to a multiple of 8. */
+/**
+ * Frames a message: `u32 0xffffffff`, `i32` length, the flatbuffer, and zero padding to a multiple
+ * of 8.
+ */
 function message(builder: Builder, tag: number, header: number, bodyBytes: number): Uint8Array {
   builder.startObject(5);
   builder.addFieldInt16(0, VERSION_5, 0);
@@ -122,7 +126,7 @@ function offsets(builder: Builder, list: readonly number[]): number {
   return builder.endVector();
 }
 
-/** A list of structs of two 64-bit numbers. */
+/** Builds a vector of structs of two 64-bit integers. */
 function pairs(builder: Builder, list: readonly (readonly [number, number])[]): number {
   builder.startVector(16, list.length, 8);
   for (const [first, second] of list.toReversed()) {

@@ -1,7 +1,3 @@
-/**
- * Rows as the Grafana plug-in of TDengine 2.1 reads them: `{"refId","target","datapoints":[[value,time],…]}`, one a run of rows with
- * one label. The first column may be the time, the next one is the value, all others are the label. Pure.
- */
 import {
   SqlType,
   vectorValue,
@@ -13,20 +9,24 @@ import {
 import type { AnswerColumn } from '@tdnode/taosc';
 import { MAX_NUMBER_BYTES, putDouble, putFloat, putReckoned } from '../json/number-format.ts';
 
-/** A query of a panel. */
+/** One query of a Grafana panel. */
 export interface PanelQuery {
   readonly refId: string;
-  /** Before the label; without both, `refId` stands for them. */
+  /** Prefix of the series label. If both are empty, `refId` names the series. */
   readonly alias: string;
   readonly sql: string;
 }
 
-/** Without a time the plug-in is told this. */
+/** Sent as the time when the result has no timestamp column. */
 const NO_TIME = '"-"';
 const ticksPerMs: { readonly [P in Precision]: number } = { ms: 1, us: 1e3, ns: 1e6 };
 const scratch = new Uint8Array(MAX_NUMBER_BYTES);
 
-/** Collects the rows of one query. */
+/**
+ * Collects a query's rows in the format of TDengine 2.1's Grafana plugin: one
+ * `{"refId","target","datapoints":[[value,time],…]}` per run of rows with the same label. The first
+ * column may be the time, the next is the value, and the rest form the label.
+ */
 export class Datapoints {
   readonly #query: PanelQuery;
   readonly #columns: readonly AnswerColumn[];
@@ -56,7 +56,7 @@ export class Datapoints {
     this.rows += rows;
   }
 
-  /** The objects of all targets, without brackets around them. */
+  /** Returns the comma-separated target objects, without the enclosing brackets. */
   text(): string {
     const { refId, alias } = this.#query;
     return this.#targets
@@ -67,7 +67,9 @@ export class Datapoints {
       .join(',');
   }
 
-  /** `{a:1,}`: 2.1.2 puts a comma behind an INT, and panels refer to series by these names. */
+  /**
+   * `{a:1,}`: 2.1.2 puts a comma after an INT, and existing panels refer to series by these names.
+   */
   #labelOf(cells: readonly Cell[]): string {
     const from = this.#value + 1;
     if (cells.length <= from) return '';

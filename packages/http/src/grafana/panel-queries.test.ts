@@ -1,4 +1,4 @@
-/** Lines of panels as TDengine 2.1.2 was seen to answer them. */
+/** Expected series are as observed from TDengine 2.1.2. */
 import { SqlType, f64Vector, type TaosError } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { Datapoints } from './datapoints.ts';
@@ -8,7 +8,7 @@ const column = (name: string, type: SqlType) => ({ name, type, bytes: 8 });
 const numbers = (...values: number[]) => f64Vector(Float64Array.from(values));
 const query = { refId: 'A', alias: '', sql: 'select' };
 
-test('a time and a value are one line; more columns name lines of their own', () => {
+test('a time and a value form one series; further columns label separate series', () => {
   const [ts, v, a] = [
     column('ts', SqlType.TIMESTAMP),
     column('v', SqlType.FLOAT),
@@ -29,7 +29,7 @@ test('a time and a value are one line; more columns name lines of their own', ()
   expect(bare.text()).toBe('{"refId":"A","target":"A","datapoints":[[null,5]]}');
 });
 
-test('a request has one to a hundred queries', () => {
+test('a request must have 1 to 100 queries', () => {
   const codeOf = (text: string): unknown => {
     try {
       return readPanelQueries(Buffer.from(text));

@@ -1,4 +1,7 @@
-/** `/grafana/query`, as the plug-in of TDengine 2.1 asks it: several statements in one request, each for a line of a panel. */
+/**
+ * `/grafana/query` for TDengine 2.1's Grafana plugin: one request carries all the queries of a
+ * panel.
+ */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { RequestContext, SqlService } from '@tdnode/taosc';
 import { refuseSubscribe } from '../subscribe/refusal.ts';
@@ -6,10 +9,10 @@ import { Datapoints, type PanelQuery } from './datapoints.ts';
 
 const MAX_QUERIES = 100;
 
-/** What the plug-in is told when it asks for nothing in particular. */
+/** The response to the plugin's connection test. */
 export const HEARTBEAT = '{"message":"Grafana server receive a quest from you!"}';
 
-/** The queries of a request; throws TaosError. */
+/** Parses a request body. Throws TaosError. */
 export function readPanelQueries(body: Uint8Array): PanelQuery[] {
   let given: unknown;
   try {
@@ -27,7 +30,10 @@ export function readPanelQueries(body: Uint8Array): PanelQuery[] {
     .filter(({ refId, sql }) => refId !== '' && sql !== '');
 }
 
-/** The answer to all queries; one that fails has no lines, as in 2.1.2. Throws 512 if one is `subscribe`. */
+/**
+ * Runs the queries and returns the response body. As in 2.1.2, a failed query contributes no
+ * series. Throws 512 if any is `subscribe`.
+ */
 export async function answerPanelQueries(
   queries: readonly PanelQuery[],
   service: SqlService,

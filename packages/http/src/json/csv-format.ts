@@ -1,11 +1,14 @@
-/** Texts as fields of CSV (RFC 4180): in quotes only where they need them. */
+/** CSV fields (RFC 4180), quoted only where necessary. */
 import { isUtf8 } from 'node:buffer';
 import { csvField, needsQuotes } from '@tdnode/csv';
 
 const QUOTE = 34;
 const decoder = new TextDecoder('utf-8');
 
-/** Writes bytes `[from, to)`; needs 2 + 3 × (to - from) bytes. What is not UTF-8 becomes U+FFFD. */
+/**
+ * Writes bytes `[from, to)`; needs 2 + 3 × (to - from) bytes of space. Invalid UTF-8 becomes
+ * U+FFFD.
+ */
 export function putCsvText(
   out: Uint8Array,
   p: number,
@@ -30,7 +33,7 @@ export function putCsvText(
   return p;
 }
 
-/** The first line: the names of the columns. */
+/** Returns the header line. */
 export function csvHead(names: readonly string[]): string {
   return `${names.map((name) => csvField(name)).join(',')}\r\n`;
 }

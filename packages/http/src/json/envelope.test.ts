@@ -1,4 +1,4 @@
-/** What stands around the rows, byte for byte. */
+/** The JSON envelope, byte for byte. */
 import { SqlType, TaosError, invalidOperation } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import {
@@ -11,7 +11,7 @@ import {
 
 const column = (name: string) => ({ name, type: SqlType.INT, bytes: 4 });
 
-test("head and column_meta; heads are the statement's words", () => {
+test('head and column_meta carry the column names as written', () => {
   expect(answerPrefix([column('a"b'), column('x\ty')])).toBe(
     '{"status":"succ","code":0,"head":["a\\"b","x\\ty"],"column_meta":[["a\\"b",4,4],["x\\ty",4,4]],"data":[',
   );
@@ -26,7 +26,7 @@ test('acknowledgements', () => {
   expect(affectedAnswer(0, [column('c1')])).toContain('"head":["c1"],"column_meta":[["c1",4,4]]');
 });
 
-test('errors have single quotes in their text', () => {
+test('double quotes in an error become single quotes', () => {
   expect(errorAnswer(invalidOperation('no "x"'))).toBe(
     '{"status":"error","code":512,"desc":"invalid SQL: invalid operation: no \'x\'"}',
   );

@@ -1,11 +1,11 @@
 /**
- * What stands around the rows of an answer, and answers without rows, as 2.1.2 writes them plus
- * `"code":0` behind the status of a success, which clients of later generations look for.
+ * The JSON around a result's rows, and responses without rows. The 2.1.2 format is extended with
+ * `"code":0` on success, which newer clients check.
  */
 import { SqlType, typeName, type TaosError } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
 
-/** Its `Content-Type`. */
+/** The `Content-Type` of JSON responses. */
 export const JSON_TYPE = 'application/json;charset=utf-8';
 
 /** `{"status":"succ",…,"data":[`. */
@@ -17,7 +17,7 @@ export function answerPrefix(columns: readonly ResultColumn[]): string {
   return `{"status":"succ","code":0,"head":[${head}],"column_meta":[${meta}],"data":[`;
 }
 
-/** `],"rows":n}`; an answer that was cut says so. */
+/** `],"rows":n}`, with `"truncated":true` if the row limit was hit. */
 export function answerSuffix(rows: number, truncated: boolean): string {
   return truncated ? `],"rows":${rows},"truncated":true}` : `],"rows":${rows}}`;
 }
@@ -25,35 +25,38 @@ export function answerSuffix(rows: number, truncated: boolean): string {
 const ackPrefix =
   '{"status":"succ","code":0,"head":["affected_rows"],"column_meta":[["affected_rows",4,4]],"data":[[';
 
-/** The answer of a statement that changed something; `columns` head the count instead of `affected_rows`. */
+/**
+ * The response to a statement that returns a row count. `columns` replaces the default
+ * `affected_rows` column.
+ */
 export function affectedAnswer(rows: number, columns?: readonly ResultColumn[]): string {
   if (columns === undefined) return `${ackPrefix}${rows}]],"rows":1}`;
   return `${answerPrefix(columns)}[${rows}]${answerSuffix(1, false)}`;
 }
 
-/** `desc` has no double quotes: 2.1.2 turns them into single ones. */
+/** An error response. As in 2.1.2, double quotes in `desc` become single quotes. */
 export function errorAnswer(error: TaosError): string {
   const text = error.message.replaceAll('"', "'");
   return `{"status":"error","code":${error.code},"desc":${JSON.stringify(text)}}`;
 }
 
-/** Answers of login and OPTIONS. */
+/** The response to login and OPTIONS requests. */
 export function noticeAnswer(text: string): string {
   return `{"status":"succ","code":0,"desc":${JSON.stringify(text)}}`;
 }
 
-/** `{"code":0,"column_meta":[["ts","TIMESTAMP",8]],"data":[`: what TDengine 3 answers. */
+/** The TDengine 3 prefix: `{"code":0,"column_meta":[["ts","TIMESTAMP",8]],"data":[`. */
 export function answerPrefix3(columns: readonly ResultColumn[]): string {
   const meta = columns.map(({ name, type, bytes }) => [name, typeName3(type), bytes]);
   return `{"code":0,"column_meta":${JSON.stringify(meta)},"data":[`;
 }
 
-/** What TDengine 3 answers to a statement that changed something. */
+/** The TDengine 3 response to a statement that returns a row count. */
 export function affectedAnswer3(rows: number): string {
   return `{"code":0,"column_meta":[["affected_rows","INT",4]],"data":[[${rows}]],"rows":1}`;
 }
 
-/** TDengine 3's clients show nothing but this: so `desc` has what is wrong with which word, too. */
+/** A TDengine 3 error response. Its clients show only `desc`, so that includes the detail. */
 export function errorAnswer3({ code, message, detail }: TaosError): string {
   const desc = detail === undefined ? message : `${message}: ${detail}`;
   return JSON.stringify({ code, desc });

@@ -1,4 +1,6 @@
-/** Numbers as text: what stands there reads back as the same number, in 2.1.2's form where that does. */
+/**
+ * Formatted numbers parse back to the same value, and use 2.1.2's format wherever that round-trips.
+ */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { putBigInteger, putDouble, putFloat, putInteger, putReckoned } from './number-format.ts';
@@ -51,9 +53,9 @@ test.each([
   [1.23456e-7, '1.23456e-7'],
   [12345678901.25, '12345678901.25'],
   [Number.NaN, 'null'],
-])('reckoned, %d is %s', (value, expected) => expect(text(putReckoned, value)).toBe(expected));
+])('computed DOUBLE %d is %s', (value, expected) => expect(text(putReckoned, value)).toBe(expected));
 
-test('a FLOAT reads back as itself', () => {
+test('a FLOAT round-trips', () => {
   const value = fc.oneof(
     fc.float({ noNaN: true, noDefaultInfinity: true }),
     fc.integer({ min: -99_999_999, max: 99_999_999 }).map((n) => Math.fround(n / 1000)),
@@ -66,7 +68,7 @@ test('a FLOAT reads back as itself', () => {
   );
 });
 
-test('a DOUBLE reads back as itself', () => {
+test('a DOUBLE round-trips', () => {
   const value = fc.oneof(
     fc.double({ noNaN: true, noDefaultInfinity: true }),
     fc.double({ noNaN: true, min: -1e10, max: 1e10 }),
@@ -81,7 +83,7 @@ test('a DOUBLE reads back as itself', () => {
   );
 });
 
-test('whole numbers are exact', () => {
+test('integers are exact', () => {
   fc.assert(
     fc.property(fc.maxSafeInteger(), (n) => {
       expect(text(putInteger, n)).toBe(String(n));
@@ -92,7 +94,7 @@ test('whole numbers are exact', () => {
     expect(text(putInteger, n)).toBe(String(n));
     expect(text(putInteger, 1 - n)).toBe(String(1 - n === 0 ? 0 : 1 - n));
   }
-  // Sums and constants may be doubles beyond.
+  // Sums and constants may exceed 2⁵³.
   for (const n of [2 ** 53 + 2, 2 ** 63, -(2 ** 70), 1e300])
     expect(Number(text(putInteger, n))).toBe(n);
   const out = new Uint8Array(32);

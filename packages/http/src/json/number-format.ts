@@ -1,13 +1,16 @@
 /**
- * Numbers as bytes. Whole numbers in full. FLOAT and DOUBLE as C's printf would write them, `%.5f` and `%.9f`, both with `e`
- * instead of `f` where |x| > 1e10, if that reads back as the same number; else with the digits that it takes.
+ * Formats numbers into a byte buffer. Integers are printed in full. FLOAT and DOUBLE use C's `%.5f`
+ * and `%.9f` (`e` instead of `f` if |x| > 1e10) when that text parses back to the same value, and
+ * otherwise the shortest text that does. Tie-breaking in the last digit is irrelevant, because such
+ * a text never round-trips.
  *
- * How the last digit is rounded never matters: where it could, the text does not read back.
- * Every function writes at `p` and returns the position behind what it wrote; MAX_NUMBER_BYTES must be free.
+ * Every function writes at `p`, needs MAX_NUMBER_BYTES of space, and returns the end position.
  */
 import { shortestFloat } from '@tdnode/common';
 
-/** The longest number: a sign, 17 digits before the point and 9 behind, and some to spare. */
+/**
+ * Upper bound on a formatted number: a sign, 17 digits before the point and 9 after, plus slack.
+ */
 export const MAX_NUMBER_BYTES = 32;
 
 const ZERO = 48;
@@ -15,16 +18,16 @@ const MINUS = 45;
 const POINT = 46;
 /** Larger magnitudes are printed with an exponent. */
 const FIXED_LIMIT = 1e10;
-/** Of smaller numbers nine digits behind the point would leave fewer than six. */
+/** Below this, nine decimals would keep fewer than six significant digits. */
 const LEAST_ROUNDED = 1e-4;
-/** Up to here a number times 1e9 is an exact double. */
+/** Below this, a number times 1e9 is an exact double. */
 const MAX_EXACT_WHOLE = 9_007_199;
 
-/** Whole numbers from 0 up to here are written at once, from a table. */
+/** Non-negative integers below this are written with one store from a lookup table. */
 export const SHORT_INTEGERS = 1000;
-/** Their texts with a comma in front, the first byte lowest. */
+/** For each short integer, a comma and its digits as a little-endian word. */
 export const shortTexts = new Uint32Array(SHORT_INTEGERS);
-/** Bytes of these texts. */
+/** The byte length of each entry of `shortTexts`. */
 export const shortLengths = new Uint8Array(SHORT_INTEGERS);
 for (let n = 0; n < SHORT_INTEGERS; n++) {
   const text = `,${n}`;
@@ -33,7 +36,7 @@ for (let n = 0; n < SHORT_INTEGERS; n++) {
     shortTexts[n] = (shortTexts[n]! << 8) | text.charCodeAt(i);
 }
 
-/** `null`. */
+/** Writes `null`. */
 export function putNull(out: Uint8Array, p: number): number {
   out[p] = 110;
   out[p + 1] = 117;
@@ -42,7 +45,7 @@ export function putNull(out: Uint8Array, p: number): number {
   return p + 4;
 }
 
-/** A whole number; beyond ±2⁵³ as a DOUBLE, which is all that is known of it. */
+/** Writes an integer. Beyond ±2⁵³ it may be inexact, so it is formatted as a DOUBLE. */
 export function putInteger(out: Uint8Array, p: number, value: number): number {
   if (value > Number.MAX_SAFE_INTEGER || value < -Number.MAX_SAFE_INTEGER)
     return putDouble(out, p, value);
@@ -55,12 +58,12 @@ export function putInteger(out: Uint8Array, p: number, value: number): number {
   return putDigits(out, putSmall(out, p, high), value - high * 1e9, 9);
 }
 
-/** A 64-bit whole number. */
+/** Writes a 64-bit integer. */
 export function putBigInteger(out: Uint8Array, p: number, value: bigint): number {
   return putAscii(out, p, value.toString());
 }
 
-/** FLOAT; NaN and infinities are `null`. */
+/** Writes a FLOAT; NaN and infinities become `null`. */
 export function putFloat(out: Uint8Array, p: number, value: number): number {
   const x = Math.fround(value);
   if (x - x !== 0) return putNull(out, p);
@@ -79,7 +82,7 @@ export function putFloat(out: Uint8Array, p: number, value: number): number {
   return putDigits(out, p + 1, fraction, 5);
 }
 
-/** DOUBLE; NaN and infinities are `null`. */
+/** Writes a DOUBLE; NaN and infinities become `null`. */
 export function putDouble(out: Uint8Array, p: number, x: number): number {
   if (x - x !== 0) return putNull(out, p);
   const size = Math.abs(x);
@@ -96,7 +99,10 @@ export function putDouble(out: Uint8Array, p: number, x: number): number {
   return putDigits(out, p + 1, fraction, 9);
 }
 
-/** A DOUBLE that was reckoned: nine digits behind the point, where these are most of what it has. */
+/**
+ * Writes a computed DOUBLE, rounded to nine decimals. Very small and very large values fall back to
+ * `putDouble`.
+ */
 export function putReckoned(out: Uint8Array, p: number, x: number): number {
   const size = Math.abs(x);
   if (!(size >= LEAST_ROUNDED && size <= FIXED_LIMIT)) return putDouble(out, p, x);
@@ -112,14 +118,14 @@ export function putReckoned(out: Uint8Array, p: number, x: number): number {
   return putDigits(out, p + 1, fraction, 9);
 }
 
-/** Whether `whole` and nine digits behind the point are the text of the double `size`. */
+/** Whether the decimal `whole.fraction` (nine digits) parses back to `size`. */
 function readsBack(whole: number, fraction: number, size: number): boolean {
-  // A quotient of two exact doubles is rounded as a reader rounds the text.
+  // Dividing two exact doubles rounds the same way as parsing the decimal.
   if (whole < MAX_EXACT_WHOLE) return (whole * 1e9 + fraction) / 1e9 === size;
   return Number(`${whole}.${String(fraction).padStart(9, '0')}`) === size;
 }
 
-/** 0 ≤ n < 1e9 without leading zeros. */
+/** Writes 0 ≤ n < 1e9 without leading zeros. */
 function putSmall(out: Uint8Array, p: number, n: number): number {
   if (n < 10) {
     out[p] = ZERO + n;
@@ -132,7 +138,7 @@ function putSmall(out: Uint8Array, p: number, n: number): number {
   return putDigits(out, p, n, digits);
 }
 
-/** Exactly `digits` digits of 0 ≤ n < 1e9. */
+/** Writes 0 ≤ n < 1e9, zero-padded to `digits` digits. */
 function putDigits(out: Uint8Array, p: number, n: number, digits: number): number {
   let rest = n | 0;
   for (let i = p + digits - 1; i >= p; i--) {
@@ -143,7 +149,7 @@ function putDigits(out: Uint8Array, p: number, n: number, digits: number): numbe
   return p + digits;
 }
 
-/** A short text of ASCII characters. */
+/** Writes a short ASCII string. */
 export function putAscii(out: Uint8Array, p: number, text: string): number {
   for (let i = 0; i < text.length; i++) out[p + i] = text.charCodeAt(i);
   return p + text.length;

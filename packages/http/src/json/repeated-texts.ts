@@ -1,21 +1,24 @@
 /**
- * Rows of one table repeat its tags: neighbouring text columns that say the same as in the row before need not be written anew,
- * their bytes are copied from there.
+ * Rows of one table repeat its tags. This finds adjacent string columns whose values equal the
+ * previous row's, so that the encoder can copy their encoded bytes.
  */
 import { isNullString, type StrVector, type Vector } from '@tdnode/common';
 
-/** Text columns `[from, to)`, and in which rows they are all as in the row before. */
+/** The string columns `[from, to)`, and the rows in which all of them repeat the previous row. */
 export interface RepeatedTexts {
   readonly from: number;
   readonly to: number;
-  /** 1: as in the row before. */
+  /** Per row: 1 if repeated. */
   readonly isRepeated: Uint8Array;
 }
 
-/** So many rows of a batch tell whether it is worth a look at all of them. */
+/** Rows sampled to decide whether a full comparison is worthwhile. */
 const SAMPLE_ROWS = 16;
 
-/** The longest run of two or more text columns in `columns`; undefined: there is none, or its texts seldom repeat. */
+/**
+ * Analyses the longest run of two or more adjacent string columns. Returns undefined if there is
+ * none or its values seldom repeat.
+ */
 export function repeatedTexts(columns: readonly Vector[], rows: number): RepeatedTexts | undefined {
   let from = 0;
   let to = 0;
@@ -41,15 +44,15 @@ function seemsRepeated(texts: readonly StrVector[], rows: number): boolean {
   return repeated * 2 > looked;
 }
 
-/** Rows that are compared one by one. */
+/** Ranges up to this size are compared row by row. */
 const FEW_ROWS = 8;
 
-/** Strikes the rows where a column has another value than in the row before. */
+/** Clears `isRepeated` for rows whose value differs from the previous row's. */
 function strike(column: StrVector, rows: number, isRepeated: Uint8Array): void {
   const bytes = Buffer.from(column.bytes.buffer, column.bytes.byteOffset, column.bytes.byteLength);
   for (let row = 1; row < rows; row++) {
     if (isRepeated[row] === 0) continue;
-    // Columns mostly change where those before them did.
+    // A column usually changes at the same rows as the columns before it.
     const end = isRepeated.indexOf(0, row);
     const to = end < 0 ? rows : end;
     strikeStretch(column, bytes, { from: row, to }, isRepeated);
@@ -57,7 +60,7 @@ function strike(column: StrVector, rows: number, isRepeated: Uint8Array): void {
   }
 }
 
-/** The same for some rows: all at once, or half and half. */
+/** `markChanges` for a range of rows: tests the whole range at once, and bisects if that fails. */
 function strikeStretch(
   column: StrVector,
   bytes: Buffer,
@@ -74,7 +77,10 @@ function strikeStretch(
   strikeStretch(column, bytes, { from: middle, to }, isRepeated);
 }
 
-/** Whether all of the rows `[from, to)` are as the one before them: what stands there is then itself, one value further on. */
+/**
+ * Whether all rows `[from, to)` equal row `from - 1`. If the lengths agree, it is enough to compare
+ * the bytes with themselves shifted by one value.
+ */
 function isRun({ offsets, nulls }: StrVector, bytes: Buffer, from: number, to: number): boolean {
   if (nulls !== undefined) return false;
   const before = offsets[from - 1]!;

@@ -1,4 +1,5 @@
-// Rows a second of (ts, float, int, float) on one core. Run on the build: node row-encoder.bench.mjs
+// Measures rows per second of (ts, float, int, float) on one core. Run it on the build: node
+// row-encoder.bench.mjs
 import { SqlType, f64Vector, timeZone } from '@tdnode/common';
 import { RowEncoder } from '../../dist/json/row-encoder.js';
 

@@ -78,7 +78,7 @@ test('a full buffer ends a piece between two rows', () => {
   expect(text).toBe(expected.local);
 });
 
-test('neighbouring texts that repeat are written as any others, wherever a buffer ends', () => {
+test('repeated adjacent strings encode correctly wherever a buffer ends', () => {
   const random = seededRandom(5);
   const words = [null, '', 'a', 'b', 'ab"', 'ba"', 'ä'];
   const rows = 200;
@@ -112,7 +112,7 @@ test('neighbouring texts that repeat are written as any others, wherever a buffe
   expect(JSON.parse(`[${json}]`)).toEqual(numbers.map((i) => [a[i], b[i], i, c[i], d[i]]));
 });
 
-test.each(['json2', 'csv'] as const)('neighbouring whole numbers of any length: %s', (syntax) => {
+test.each(['json2', 'csv'] as const)('adjacent integers of any length: %s', (syntax) => {
   const values = [
     0,
     -0,
@@ -146,7 +146,7 @@ test.each(['json2', 'csv'] as const)('neighbouring whole numbers of any length: 
   );
 });
 
-/** A BOOL and a text, in another form than 2.1.2's JSON. */
+/** Encodes a BOOL and a string in a syntax other than 2.1.2's JSON. */
 function written(syntax: 'json3' | 'csv', form: 'local' | 'rfc3339', zone: string): string {
   const heads: ResultColumn[] = [
     { name: 'ts', type: SqlType.TIMESTAMP, bytes: 8 },
@@ -162,12 +162,12 @@ function written(syntax: 'json3' | 'csv', form: 'local' | 'rfc3339', zone: strin
   return Buffer.from(out.subarray(0, encoder.encode(out, 0, 4))).toString();
 }
 
-test('CSV quotes what needs it, and tells an empty text from NULL', () =>
+test('CSV quotes only where needed and distinguishes an empty string from NULL', () =>
   expect(written('csv', 'local', 'UTC')).toBe(
     '2021-01-01 00:00:00.000,true,"a ""b"",\r\n"\r\n1970-01-01 00:00:00.000,false,""\r\n,,\r\n1970-01-01 00:00:00.001,true,A\ufffd\r\n',
   ));
 
-test('the third generation has words for BOOL and times of RFC 3339', () => {
+test('the TDengine 3 format has true and false for BOOL, and RFC 3339 timestamps', () => {
   expect(written('json3', 'rfc3339', 'UTC')).toMatch(
     /^\["2021-01-01T00:00:00\.000Z",true,"a .+\],\["1970-01-01T00:00:00\.000Z",false,""\],\[null,null,null\],/u,
   );

@@ -1,9 +1,3 @@
-/**
- * Rows of column batches as text, written by hand into the caller's buffer: no string a value, no object a row. In JSON
- * `[v,v,…],[v,v,…]`, in CSV `v,v,…` and the end of the line (RFC 4180), where NULL is nothing and an empty text `""`.
- *
- * Invariant: a row is written whole or not at all; `encode` stops before the first row that might not fit.
- */
 import type { Batch, I64Vector, Precision, StrVector, Vector } from '@tdnode/common';
 import {
   MAX_TIMESTAMP_BYTES,
@@ -45,7 +39,7 @@ const TRUE = Buffer.from('true');
 const FALSE = Buffer.from('false');
 const NULL_TIMESTAMP = -(2n ** 63n);
 
-/** How one column's values are written; decided once a batch. */
+/** How a column's values are written; chosen once per batch. */
 const Form = {
   INTEGER: 0,
   FLOAT: 1,
@@ -66,7 +60,13 @@ function putterOf(type: SqlType, isCsv: boolean): PutBytes {
   return type === SqlType.JSON ? putVerbatim : putString;
 }
 
-/** Encodes the batches of one answer, in order. */
+/**
+ * Encodes the batches of one result directly into the caller's buffer, with no string per value and
+ * no object per row. JSON is `[v,v,…],[v,v,…]`. CSV (RFC 4180) writes NULL as an empty field and
+ * the empty string as `""`.
+ *
+ * Rows are atomic: `encode` stops before the first row that might not fit.
+ */
 export class RowEncoder {
   readonly #columns: readonly AnswerColumn[];
   readonly #times: readonly (TimestampFormatter | undefined)[];
@@ -74,7 +74,10 @@ export class RowEncoder {
   readonly #putters: readonly PutBytes[];
   readonly #fixedRowBytes: number;
   readonly #forms: Uint8Array;
-  /** Behind the first column: where neighbouring whole numbers end that begin at a column, else 0. */
+  /**
+   * For each integer column except the first column, the end of its run of adjacent integer
+   * columns; otherwise 0.
+   */
   readonly #integersTo: Uint16Array;
   readonly #syntax: RowSyntax;
   readonly #isCsv: boolean;
@@ -82,12 +85,15 @@ export class RowEncoder {
   #batch: Batch = { rows: 0, columns: [] };
   #strings: StrVector[] = [];
   #repeated: RepeatedTexts | undefined;
-  /** Where the repeated texts of the row before stand in the buffer of now; the end is 0 where they do not. */
+  /**
+   * Position of the previous row's repeated strings in the current buffer. `#textTo` is 0 if they
+   * are not there.
+   */
   #textFrom = 0;
   #textTo = 0;
   #row = 0;
   #anyRow = false;
-  /** The buffer that was written last, for whole words. */
+  /** A view of the current output buffer, for 32-bit stores. */
   #view: DataView = new DataView(new ArrayBuffer(0));
 
   constructor(
@@ -113,7 +119,7 @@ export class RowEncoder {
     this.#fixedRowBytes = columnBytes.reduce((sum, bytes) => sum + bytes, 4);
   }
 
-  /** The batch that the next calls of `encode` work through. */
+  /** Sets the batch for the following `encode` calls. */
   begin(batch: Batch, fromRow = 0): void {
     this.#batch = batch;
     this.#row = fromRow;
@@ -128,17 +134,19 @@ export class RowEncoder {
     this.#repeated = repeatedTexts(batch.columns, batch.rows);
   }
 
-  /** Whether rows of the batch are left, up to `rows`. */
+  /** Whether rows before index `rows` remain to be encoded. */
   hasMore(rows: number): boolean {
     return this.#row < rows;
   }
 
-  /** Room that the next row may need: a buffer that is empty and still too small must be at least this large. */
+  /** Upper bound on the size of the next row; an empty buffer needs at least this capacity. */
   nextRowBytes(): number {
     return this.#bytesOf(this.#row, this.#row + 1);
   }
 
-  /** Writes rows below `rows` from `p` on while they surely fit; returns the position behind them. */
+  /**
+   * Writes rows before index `rows` at `p` while they are certain to fit. Returns the end position.
+   */
   encode(out: Uint8Array, p: number, rows: number): number {
     const { buffer, byteOffset, length } = out;
     const view = this.#view;
@@ -156,7 +164,10 @@ export class RowEncoder {
     }
   }
 
-  /** Up to which of the rows below `rows` there surely is room. To measure each row would cost as much as to write it. */
+  /**
+   * Returns the end of a range of rows that is certain to fit. It bounds whole ranges, since
+   * measuring each row would cost as much as writing it.
+   */
   #lastFitting(room: number, rows: number): number {
     const from = this.#row;
     for (let count = rows - from; count > 0;) {
@@ -167,7 +178,7 @@ export class RowEncoder {
     return from;
   }
 
-  /** Room that rows `[from, to)` may need. */
+  /** Upper bound on the size of rows `[from, to)`. */
   #bytesOf(from: number, to: number): number {
     let bytes = this.#fixedRowBytes * (to - from);
     for (const { offsets } of this.#strings)
@@ -229,14 +240,14 @@ export class RowEncoder {
     return p;
   }
 
-  /** A comma and a whole number that is not in the table, or NULL. */
+  /** Writes a comma and then NULL or an integer that is not in the lookup table. */
   #putLong(out: Uint8Array, p: number, value: number): number {
     out[p++] = COMMA;
     if (value === value) return putInteger(out, p, value);
     return this.#putMissing(out, p);
   }
 
-  /** Neighbouring text columns: as in the row before, or written. */
+  /** Writes the run of string columns, copying the previous row's bytes if they repeat. */
   #putTexts(out: Uint8Array, p: number, row: number): number {
     const { from, to, isRepeated } = this.#repeated!;
     const start = p;
@@ -254,7 +265,7 @@ export class RowEncoder {
     return p;
   }
 
-  /** Strings, 64-bit numbers and words for BOOL. */
+  /** Writes a string, a 64-bit value, or BOOL as `true` or `false`. */
   #putOther(out: Uint8Array, p: number, c: number, row: number): number {
     const vector = this.#batch.columns[c]!;
     if (vector.kind === 'f64') return this.#putWord(out, p, vector.data[row]!);

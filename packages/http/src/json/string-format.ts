@@ -1,11 +1,11 @@
 /**
- * String values as JSON bytes. Stored bytes are UTF-8 (BINARY: any bytes) and are copied as they are, but for
- * `"`, `\` and control characters, which are escaped; a value that is not UTF-8 has U+FFFD where it is broken,
- * so that an answer is JSON whatever was stored.
+ * Encodes string values as JSON. Bytes are copied unchanged, except that `"`, `\` and control
+ * characters are escaped. Invalid UTF-8, which BINARY may hold, becomes U+FFFD so that the response
+ * is always valid JSON.
  */
 import { isUtf8 } from 'node:buffer';
 
-/** Most bytes that one byte becomes (`\u001f`). */
+/** Maximum output per input byte (`\u001f`). */
 export const MAX_ESCAPED_BYTES = 6;
 
 const QUOTE = 34;

@@ -1,4 +1,4 @@
-/** What a request to `/rest/subscribe` asks for. */
+/** Parses the parameters of `/rest/subscribe`. */
 import { invalidOperation } from '@tdnode/common';
 import type { SubscriptionSource, SubscriptionStart } from '@tdnode/taosc';
 import type { TimeForm } from '../row-format.ts';

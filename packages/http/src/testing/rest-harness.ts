@@ -1,4 +1,4 @@
-/** A REST port on loopback with a service of the test's own, and clients from sockets up. */
+/** A REST server on loopback with a stub service, and HTTP and raw socket clients for it. */
 import http from 'node:http';
 import net from 'node:net';
 import {
@@ -24,16 +24,16 @@ const batchOf = (rows: number): Batch => ({
   rows,
   columns: [f64Vector(Float64Array.from({ length: rows }, (_, i) => i))],
 });
-/** What `own memory` answers: its bytes are nobody else's. */
+/** The result of the statement `own memory`: a batch that owns its buffer. */
 export const ownBatch = decodeOwnBatch(encodeBatch(batchOf(1000)));
-/** Batches of `endless` that were drawn. */
+/** Batches consumed from the statement `endless`. */
 export const drawn = { batches: 0 };
-/** What the log was told of statements. */
+/** Statements that the server logged. */
 export const recordedSql: string[] = [];
-/** Warnings of the log. */
+/** Warnings that the server logged. */
 export const warnings: string[] = [];
 
-/** Two megabytes of text a batch: more than sockets hold before the limit of rows is reached. */
+/** About 2 MB of JSON per batch, so that socket buffers fill before the row limit is reached. */
 const wide: Batch = {
   rows: 4096,
   columns: Array.from({ length: 40 }, () => batchOf(4096).columns[0]!),
@@ -75,7 +75,7 @@ async function run(text: string): Promise<SqlResult> {
   throw syntaxError(`near "${text}\n" ü… at character 8`, 7);
 }
 
-/** Answers by the text of the statement. */
+/** A stub that picks its result by the statement's text. */
 export const service: SqlService = {
   execute(sql: Uint8Array, context: RequestContext) {
     const text = Buffer.from(sql).toString().trim();
@@ -89,7 +89,7 @@ export const service: SqlService = {
   },
 };
 
-/** What the server is made with. */
+/** The options of the test server. */
 export const options: RestOptions = {
   service,
   logger: {
@@ -108,23 +108,22 @@ export const options: RestOptions = {
   requestTimeoutMs: 600,
 };
 const server = new RestServer(options);
-/** Where it listens. */
 let port = 0;
 
-/** Opens it; returns the way to close it. */
+/** Starts the server and returns a function that closes it. */
 export async function listen(): Promise<() => Promise<void>> {
   port = await server.listen();
   return () => server.close();
 }
 
-/** A whole answer. */
+/** A fully read response. */
 export interface Answer {
   readonly status: number;
   readonly headers: http.IncomingHttpHeaders;
   readonly body: Buffer;
 }
 
-/** The header of a user who is known. */
+/** A valid `Authorization` header. */
 export const basic = `Basic ${Buffer.from('root:taosdata').toString('base64')}`;
 
 /** Sends one request to the server, or to another port. */
@@ -166,7 +165,7 @@ export function ask(
   });
 }
 
-/** A bare connection to the server. */
+/** Opens a raw TCP connection to the server. */
 export function connect(): Promise<net.Socket> {
   return new Promise((resolve, reject) => {
     const socket = net.connect(port, '127.0.0.1', () => resolve(socket));
@@ -174,7 +173,7 @@ export function connect(): Promise<net.Socket> {
   });
 }
 
-/** What a socket gives until it is `done` or closed. */
+/** Reads from a socket until `done` returns true or the socket closes. */
 export function readUntil(socket: net.Socket, done: (text: string) => boolean): Promise<string> {
   return new Promise((resolve) => {
     let text = '';
@@ -186,6 +185,6 @@ export function readUntil(socket: net.Socket, done: (text: string) => boolean): 
   });
 }
 
-/** A whole request as bytes. */
+/** Returns a raw HTTP request for a statement. */
 export const post = (sql: string): string =>
   `POST /rest/sql HTTP/1.1\r\nHost: h\r\nAuthorization: ${basic}\r\nContent-Length: ${sql.length}\r\n\r\n${sql}`;
