@@ -1,8 +1,8 @@
-/** What the build makes of this package: the page's files, compressed. */
+/** The build output of this package: the page's files, compressed. */
 
 /** A file of the page. */
 export interface SiteFile {
-  /** Path of its URL; it changes with the content, but for `/`. */
+  /** The URL path. It contains a content hash, except for `/`. */
   readonly path: string;
   readonly type: string;
   /** gzip, as base64. */

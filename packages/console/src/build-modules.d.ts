@@ -1,14 +1,14 @@
-/** Modules that the build makes (scripts/console.mjs). */
+/** Virtual modules that the build generates (scripts/console.mjs). */
 
-/** The words of TDnode's SQL; the build makes this module from the parser's keywords and the manual of functions. */
+/** TDnode's SQL vocabulary, generated from the parser's keywords and the function reference. */
 declare module 'console:dialect' {
-  /** Reserved and other words, lower case. */
+  /** Reserved and non-reserved keywords, in lower case. */
   export const keywords: readonly string[];
-  /** Name, usage, and what it does in a sentence. */
+  /** Name, usage, and a one-sentence description. */
   export const functions: readonly (readonly [name: string, usage: string, help: string])[];
 }
 
-/** The mnode's own planner of tables: packages/mnode/src/allocate/placement.ts. */
+/** The mnode's table placement planner: packages/mnode/src/allocate/placement.ts. */
 declare module 'console:placement' {
   export interface PlacementConfig {
     readonly maxVgroupsPerDb: number;

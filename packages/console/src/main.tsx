@@ -1,4 +1,4 @@
-/** Puts the page into the document. */
+/** Entry point: renders the application. */
 import { render } from 'preact';
 import { App } from './ui/app.tsx';
 import { applyTheme } from './ui/preferences.tsx';

@@ -1,7 +1,7 @@
-/** What to say and to offer when a dnode is not ready: the reasons of `show dnodes`, sorted by what helps. Pure. */
+/** Maps the offline reasons of `show dnodes` to the advice that the console displays. Pure. */
 import type { Dnode } from './cluster-state.ts';
 
-/** Kinds of trouble; each has a sentence in every dictionary. */
+/** Kinds of dnode problem; each has a message in every dictionary. */
 export type Trouble =
   | 'silent'
   | 'neverCame'
@@ -18,7 +18,7 @@ export type Trouble =
   | 'leaving'
   | 'unknown';
 
-/** A trouble and the parameter, port or number that its sentence names. */
+/** A problem, and the parameter, port or number that its message names. */
 export interface Advice {
   readonly trouble: Trouble;
   readonly subject: string;
@@ -40,7 +40,7 @@ const known: readonly (readonly [reason: RegExp, trouble: Trouble])[] = [
   [/^(\d+) vnodes? to move$/u, 'leaving'],
 ];
 
-/** Parameters whose names `show dnodes` has no room for. */
+/** Full names of the parameters that `show dnodes` abbreviates. */
 const parameters: Readonly<Record<string, string>> = {
   mnEqualVn: 'mnodeEqualVnodeNum',
   offThreshold: 'offlineThreshold',
@@ -49,7 +49,7 @@ const parameters: Readonly<Record<string, string>> = {
   maxVgPerDb: 'maxVgroupsPerDb',
 };
 
-/** What helps; undefined: nothing is wrong. */
+/** Returns the advice for a dnode, or undefined if it has no problem. */
 export function adviceFor({ reason }: Pick<Dnode, 'reason'>): Advice | undefined {
   if (reason === '') return undefined;
   for (const [pattern, trouble] of known) {

@@ -1,4 +1,7 @@
-/** Aim: an answer cut anywhere reads as the whole one. Method: the same bytes in pieces of every size. */
+/**
+ * Parsing does not depend on where the response is split: the same bytes are fed in chunks of every
+ * size.
+ */
 import { expect, test } from 'vitest';
 import { AnswerReader, readTime } from './answer-reader.ts';
 
@@ -6,7 +9,7 @@ const answer =
   '{"status":"succ","code":0,"head":["ts","a,\\"data\\":[","big","f"],"column_meta":[["ts",9,8],["a",8,20],["big",5,8],["f",7,8]],' +
   '"data":[["2021-01-01T08:00:00.123456789+0800","x\\"],[\\\\",9007199254740993,1.500000000],["2021-01-01T08:00:01.000000000+0800",null,null,-2]],"rows":2,"truncated":true}';
 
-test.each([1, 2, 3, 7, 50, answer.length])('pieces of %i characters', (size) => {
+test.each([1, 2, 3, 7, 50, answer.length])('chunks of %i characters', (size) => {
   const reader = new AnswerReader();
   for (let at = 0; at < answer.length; at += size) reader.push(answer.slice(at, at + size));
   expect([reader.isWhole, reader.isTruncated, reader.rows]).toEqual([true, true, 2]);
@@ -19,7 +22,7 @@ test.each([1, 2, 3, 7, 50, answer.length])('pieces of %i characters', (size) => 
   expect([f!.numbers[0], f!.numbers[1]]).toEqual([1.5, -2]);
 });
 
-test('an answer that breaks off is not whole', () => {
+test('a response that ends early is not complete', () => {
   const reader = new AnswerReader();
   reader.push(answer.slice(0, -60));
   expect(reader.isWhole).toBe(false);
@@ -33,7 +36,7 @@ test('no rows', () => {
   expect([reader.isWhole, reader.rows]).toEqual([true, 0]);
 });
 
-test.each([1, 3, 500])('JSON and VARBINARY in pieces of %i characters', (size) => {
+test.each([1, 3, 500])('JSON and VARBINARY in chunks of %i characters', (size) => {
   const values = ['{"a":"}],\\"","b":null}', '"x,]"', '-1.5', 'true', 'null'];
   const rows = values.map((value) => `[${value},"7f82"]`).join();
   const text = `{"head":["j","b"],"column_meta":[["j",15,4095],["b",16,4]],"data":[${rows}],"rows":5}`;

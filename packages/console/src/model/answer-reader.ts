@@ -1,14 +1,10 @@
-/**
- * Reads the JSON of a REST answer as it comes, in pieces cut anywhere, straight into columns: no object a row, no whole text in memory.
- * Expects what docs/protocol/rest.md promises and nothing else. Pure.
- */
 import { Column, JSON_TYPE, VARBINARY, type Table } from './table.ts';
 
-/** What separates the head of a response from its rows. */
+/** Separates a response's column metadata from its rows. */
 export const DATA = ',"data":[';
 const [QUOTE, BACKSLASH, COMMA, CLOSE, OPEN, N] = [34, 92, 44, 93, 91, 110];
 const [OPEN_BRACE, CLOSE_BRACE] = [123, 125];
-/** More digits than that and a double may be another number. */
+/** An integer with more digits may not be exact as a double. */
 const SAFE_DIGITS = 15;
 
 interface Head {
@@ -16,20 +12,24 @@ interface Head {
   readonly column_meta?: readonly (readonly [string, number, number])[];
 }
 
-/** See the head of this file. */
+/**
+ * Incrementally parses a REST JSON response, split at arbitrary points, directly into columns: no
+ * object per row, and never the whole text in memory. It accepts only the format in
+ * docs/protocol/rest.md.
+ */
 export class AnswerReader {
   columns: readonly Column[] = [];
   rows = 0;
-  /** Set when the server cut the answer off at its own limit. */
+  /** Set if the server truncated the result at its row limit. */
   isTruncated = false;
-  /** Set when the answer came to its end. */
+  /** Set once the end of the response has been parsed. */
   isWhole = false;
   #rest = '';
   #hasHead = false;
   #hasRows = true;
   #textBytes = 0;
 
-  /** Bytes that the columns take, about. */
+  /** Approximate memory used by the columns. */
   get bytes(): number {
     return this.columns.reduce((sum, column) => sum + column.bytesOf(this.rows), this.#textBytes);
   }
@@ -38,7 +38,7 @@ export class AnswerReader {
     return { columns: this.columns, rows: this.rows };
   }
 
-  /** Takes the next piece. */
+  /** Parses the next chunk. */
   push(piece: string): void {
     const text = this.#rest + piece;
     let at = 0;
@@ -70,7 +70,7 @@ export class AnswerReader {
     return end + DATA.length;
   }
 
-  /** Reads the row at `start`; returns the place behind it, -1 where it is not whole yet. */
+  /** Parses the row at `start`. Returns the position after it, or -1 if it is incomplete. */
   #readRow(text: string, start: number): number {
     let at = start;
     if (text.charCodeAt(at) === COMMA) at++;
@@ -91,7 +91,7 @@ export class AnswerReader {
     return at;
   }
 
-  /** Returns the place behind the value. */
+  /** Returns the position after the value, or -1 if it is incomplete. */
   #readCell(column: Column, text: string, at: number): number {
     const first = text.charCodeAt(at);
     if (column.type === JSON_TYPE && (first === QUOTE || first === OPEN_BRACE)) {

@@ -1,4 +1,4 @@
-/** Aim: no load or step of `explain balance` is lost. Method: rows with every kind of step. */
+/** No load or step of `explain balance` is lost, for rows with every kind of step. */
 import { expect, test } from 'vitest';
 import { balanceOf } from './balance.ts';
 

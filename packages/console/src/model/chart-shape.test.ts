@@ -1,4 +1,4 @@
-/** Aim: the chart fits the answer and loses no peak. Method: small tables, one long line. */
+/** The chart fits the result, and downsampling loses no peak. */
 import { expect, test } from 'vitest';
 import { shapeOf, thinned } from './chart-shape.ts';
 import { csvOf } from './csv.ts';
@@ -18,7 +18,7 @@ function table(columns: Record<string, readonly (number | string | null)[]>): Ta
   return { columns: made, rows };
 }
 
-test('times and numbers are lines, one a group, in the order of time', () => {
+test('timestamps and numbers become one line per group, in time order', () => {
   const answer = table({ ts: [2000, 1000, 2000], v: [5, 1, 7], city: ['a', 'a', 'b'] });
   expect(shapeOf(answer)).toEqual({
     kind: 'lines',
@@ -31,12 +31,12 @@ test('times and numbers are lines, one a group, in the order of time', () => {
   });
 });
 
-test('one number is a number, texts alone are no picture', () => {
+test('a single number is shown as a number, and strings alone have no chart', () => {
   expect(shapeOf(table({ n: [42] }))).toEqual({ kind: 'number', name: 'n', text: '42' });
   expect(shapeOf(table({ city: ['a', 'b'] }))).toBeUndefined();
 });
 
-test('thinning keeps the peak', () => {
+test('downsampling keeps the peak', () => {
   const values = Array.from({ length: 100_000 }, (_, i) => (i === 77_777 ? 99 : 1));
   const { times, lines } = thinned(
     values.map((_, i) => i),
@@ -47,7 +47,7 @@ test('thinning keeps the peak', () => {
   expect(Math.max(...(lines[0]!.values as number[]))).toBe(99);
 });
 
-test('CSV quotes what needs it', () => {
+test('CSV quotes only where needed', () => {
   const text = [...csvOf(table({ 'a,b': ['x"y', null] }))].join('');
   expect(text).toBe('"a,b"\r\n"x""y"\r\n\r\n');
 });

@@ -1,6 +1,7 @@
 /**
- * Which picture fits an answer: one number is shown as a number, a time and numbers as lines, texts beside them make a line each. Long
- * lines are thinned so that every peak stays. Pure.
+ * Chooses the chart for a result: a single number is shown as such, and a timestamp with numeric
+ * columns as lines, split by the string columns. Long lines are downsampled without losing peaks.
+ * Pure.
  */
 import type { Column, Table } from './table.ts';
 
@@ -16,20 +17,20 @@ export type Shape =
   | { readonly kind: 'number'; readonly name: string; readonly text: string }
   | {
       readonly kind: 'lines';
-      /** Seconds since 1970, ascending. */
+      /** Unix time in seconds, ascending. */
       readonly times: readonly number[];
       readonly lines: readonly Line[];
-      /** Lines that are too many to be told apart and not drawn. */
+      /** Nonzero if lines beyond `MAX_LINES` were left out; counts their values. */
       readonly left: number;
     };
 
 const MAX_LINES = 16;
-/** More points than a screen has columns say nothing more. */
+/** More points than a screen has pixel columns add nothing. */
 const BUCKETS = 2000;
 const BOOL = 1;
 const MS = 1000;
 
-/** The picture of an answer; undefined: none fits. */
+/** Returns the chart for a result, or undefined if none fits. */
 export function shapeOf({ columns, rows }: Table): Shape | undefined {
   const time = columns.find(({ kind }) => kind === 'time');
   const numbers = columns.filter(({ kind, type }) => kind === 'number' && type !== BOOL);
@@ -80,7 +81,7 @@ function linesOf(
   return { kind: 'lines', ...thinned(times, all), left };
 }
 
-/** Keeps of each bucket the lowest and the highest point of each line. */
+/** Downsamples by keeping each line's lowest and highest point in every bucket. */
 export function thinned(
   times: readonly number[],
   lines: readonly Line[],

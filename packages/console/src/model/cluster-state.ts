@@ -1,26 +1,29 @@
-/** The cluster as the event stream tells it (docs/protocol/events.md): a whole state, then changes of entries. Pure. */
+/**
+ * The cluster state from the event stream (docs/protocol/events.md): a full snapshot, then
+ * per-entry updates. Pure.
+ */
 
 /** A running taosd. */
 export interface Dnode {
   readonly endPoint: string;
   readonly status: 'ready' | 'offline' | 'dropping';
-  /** Why it is not ready, as `show dnodes` says it; '': it is. */
+  /** Why it is not ready, as in `show dnodes`; '' if it is ready. */
   readonly reason: string;
   readonly role: 'any' | 'mnode' | 'vnode';
-  /** Role of its mnode; '': it has none. */
+  /** Role of its mnode; '' if it has none. */
   readonly mnode: string;
-  /** The corrupt files of its mnode and what is done about them; '' or omitted: none. */
+  /** Its mnode's corrupt files and their repair status; '' or omitted if there are none. */
   readonly mnodeDamage?: string;
   readonly cores: number;
   /** Percent. */
   readonly cpu: number;
   readonly memory: number;
   readonly disk: number;
-  /** ms since 1970. */
+  /** Unix time in ms. */
   readonly created: number;
 }
 
-/** One replica of a shard. */
+/** One replica of a vgroup. */
 export interface Vnode {
   readonly vgId: number;
   readonly dnode: number;
@@ -30,15 +33,15 @@ export interface Vnode {
   readonly rows: number;
   readonly bytes: number;
   readonly version: number;
-  /** Versions behind its master. */
+  /** Versions behind its leader. */
   readonly lag: number;
-  /** Whether it comes to this dnode or goes from it. */
+  /** Whether it is moving to or from this dnode. */
   readonly move: '' | 'in' | 'out';
-  /** Its damaged files and what is done about them; '': none. */
+  /** Its corrupt files and their repair status; '' if there are none. */
   readonly damage: string;
 }
 
-/** The dnode that this page talks to, and for whom. */
+/** The dnode that this page is connected to, and the logged-in user. */
 export interface Here {
   readonly id: number;
   readonly version: string;
@@ -46,11 +49,11 @@ export interface Here {
   readonly release: string;
   readonly user: string;
   readonly privilege: 'super' | 'writable' | 'readable';
-  /** Why the mnode does not answer; '': it does. */
+  /** Why the mnode is unreachable; '' if it is reachable. */
   readonly trouble: string;
 }
 
-/** What `show databases` says of one; more for root than for others. */
+/** A row of `show databases`. Root sees more columns than other users. */
 export type Database = Readonly<Record<string, string | number | null>>;
 
 /** Statements of one kind that this dnode ran since its start. */
@@ -59,7 +62,7 @@ export interface StatementCounts {
   readonly failed: number;
   readonly rows: number;
   readonly seconds: number;
-  /** Statements up to each latency bound, cumulated. */
+  /** Cumulative counts per latency bucket. */
   readonly buckets: readonly number[];
 }
 
@@ -69,7 +72,7 @@ export interface MemoryPart {
   readonly limit?: number;
 }
 
-/** All collections, by the names of the protocol. */
+/** All collections, under their protocol names. */
 export interface ClusterState {
   readonly here: Readonly<Record<string, Here>>;
   readonly dnodes: Readonly<Record<string, Dnode>>;
@@ -84,14 +87,14 @@ export interface ClusterState {
 /** A line of the stream. */
 export interface Message {
   readonly n: number;
-  /** The server's clock, ms. */
+  /** Server time in ms. */
   readonly at: number;
   readonly state?: ClusterState;
   readonly set?: Partial<ClusterState>;
   readonly drop?: Partial<Record<keyof ClusterState, readonly string[]>>;
 }
 
-/** The state after a message. Collections that did not change stay the same objects. */
+/** Returns the state after a message. Unchanged collections keep their identity. */
 export function applyMessage(before: ClusterState | undefined, message: Message): ClusterState {
   if (message.state !== undefined) return message.state;
   if (before === undefined) throw new Error('a change came before the state');

@@ -26,7 +26,7 @@ function fieldAt(column: Column, row: number, separator: string): string {
   if (column.kind === 'text') return spreadsheetField(column.textAt(row), separator);
   const value = column.numbers[row]!;
   if (column.kind === 'number') return Object.is(value, -0) ? '-0' : column.textAt(row);
-  // What is copied to the clipboard is not imported again, and looks like the grid.
+  // Tab-separated text goes to the clipboard and is not re-imported, so it matches the grid.
   return (
     column.textAt(row) + (separator === ',' ? offsetSuffix(value, column.hasForeignOffset) : '')
   );

@@ -1,4 +1,4 @@
-/** Aim: Undo refers to the drop that the server would undo. Method: a list in which names repeat. */
+/** Undo refers to the drop that the server would undo, even when names repeat. */
 import { expect, test } from 'vitest';
 import { droppedOf, graceOf, latestDrop } from './dropped.ts';
 

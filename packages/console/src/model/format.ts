@@ -1,4 +1,4 @@
-/** Figures as people read them. Pure. */
+/** Formats numbers, sizes and times for display. Pure. */
 
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'] as const;
 
@@ -52,7 +52,7 @@ const SPANS = [
   [1000, 'second'],
 ] as const;
 
-/** A while in the largest unit that it has whole, `[6, 'hour']`. */
+/** Expresses a duration in the largest unit that divides it evenly, such as `[6, 'hour']`. */
 export function wholeSpan(ms: number): readonly [number, (typeof SPANS)[number][1]] {
   const [size, unit] = SPANS.find(([one]) => ms % one === 0) ?? SPANS[3];
   return [ms / size, unit];

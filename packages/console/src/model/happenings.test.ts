@@ -1,4 +1,4 @@
-/** Aim: a move is told as one, and colours and sizes of tiles say what they mean. Method: states by hand. */
+/** Events, tiles and state updates, from fixed cluster states. */
 import { expect, test } from 'vitest';
 import { applyMessage, type ClusterState, type Dnode, type Vnode } from './cluster-state.ts';
 import { happeningsOf, remember } from './happenings.ts';
@@ -43,7 +43,7 @@ const state = (...vnodes: Vnode[]): ClusterState => ({
   statements: {},
 });
 
-test('vnodes that move together are one happening a step', () => {
+test('vnodes that move together produce one event per step', () => {
   const before = state(vnode(2, 1), vnode(3, 1));
   const under = state(
     ...[2, 3].flatMap((id) => [
@@ -65,7 +65,7 @@ test('vnodes that move together are one happening a step', () => {
   ]);
 });
 
-test('a tile has its database’s colour, an area for what it holds, and how much has come', () => {
+test('a tile has its database’s colour, an area that reflects its size, and its copy progress', () => {
   const [a, b] = housesOf(
     state(
       vnode(2, 1),
@@ -79,7 +79,7 @@ test('a tile has its database’s colour, an area for what it holds, and how muc
   expect(b!.tiles[0]!.progress).toBe(0.25);
 });
 
-test('a change sets entries and drops others', () => {
+test('an update sets some entries and drops others', () => {
   const before = state(vnode(2, 1), vnode(3, 1));
   const drop = { vnodes: ['2@1'] };
   const after = applyMessage(before, {

@@ -1,7 +1,7 @@
-/** What changed from one state of the cluster to the next, as a reader would say it. Pure. */
+/** Derives user-visible events from the difference between two cluster states. Pure. */
 import type { ClusterState, Vnode } from './cluster-state.ts';
 
-/** One thing that happened; `at` is the server's clock, ms. */
+/** One event; `at` is server time in ms. */
 export type Happening = { readonly at: number } & (
   | {
       readonly kind: 'copying' | 'moved' | 'copied';
@@ -19,10 +19,10 @@ export type Happening = { readonly at: number } & (
   | { readonly kind: 'created' | 'dropped'; readonly db: string }
 );
 
-/** Happenings that are kept. */
+/** Maximum length of the event list. */
 const KEPT = 60;
 
-/** What is new, the newest last. */
+/** Returns the events between two states, oldest first. */
 export function happeningsOf(before: ClusterState, after: ClusterState, at: number): Happening[] {
   if (before === after) return [];
   return [
@@ -32,7 +32,10 @@ export function happeningsOf(before: ClusterState, after: ClusterState, at: numb
   ];
 }
 
-/** The list with what is new in front, vnodes that share a fate within a moment as one entry; bounded. */
+/**
+ * Prepends new events to the bounded list. Matching vnode events within `MERGE_WINDOW_MS` become
+ * one entry.
+ */
 export function remember(list: readonly Happening[], news: readonly Happening[]): Happening[] {
   const all = [...list];
   for (const one of news) {

@@ -1,40 +1,43 @@
-/** The cluster as a picture: each dnode a house, each vnode a tile in it. Pure. */
+/** The view model of the cluster page: a card per dnode, with a tile per vnode. Pure. */
 import type { ClusterState, Dnode, Vnode } from './cluster-state.ts';
 
-/** What a tile's size means. */
+/** The quantity that a tile's size represents. */
 export type TileSize = 'tables' | 'bytes';
 
 /** A vnode as it is drawn. */
 export interface Tile extends Vnode {
   readonly key: string;
-  /** Index of its database's colour; -1: TDnode's own database, grey. */
+  /** Index of its database's colour; -1 (grey) for the monitor's database. */
   readonly colour: number;
-  /** Edge of the square, px. */
+  /** Side length in px. */
   readonly edge: number;
-  /** How much of a copy that is coming is there, 0 … 1; 1 for all others. */
+  /** Progress of an incoming replica, from 0 to 1; 1 for all others. */
   readonly progress: number;
 }
 
-/** A dnode with what is in it. */
+/** A dnode with its vnodes. */
 export interface House extends Dnode {
   readonly id: number;
   readonly tiles: readonly Tile[];
-  /** Vnodes that are here or come here; not those that other dnodes are about to take over whole. */
+  /** Number of tiles, including incoming and outgoing vnodes. */
   readonly count: number;
 }
 
-/** Colours that the style sheet has. */
+/** Number of colours in the style sheet. */
 export const COLOURS = 8;
 
 /** The database that the monitor writes. */
 const OWN_DB = 'log';
 
-/** Tiles grow with the square root of what they hold, so that areas compare. */
+/**
+ * Range of side lengths in px. The side grows with the square root of the size, so that areas are
+ * comparable.
+ */
 const EDGES = { roomy: [34, 68], dense: [18, 34] } as const;
-/** More tiles than this in one house are drawn small. */
+/** If any dnode has more tiles than this, all are drawn small. */
 const ROOMY_TILES = 16;
 
-/** All houses by id, tiles by vgroup. */
+/** Returns the cards in order of dnode id, with tiles in order of vgroup. */
 export function housesOf(state: ClusterState, size: TileSize): House[] {
   const vnodes = Object.entries(state.vnodes);
   const perHouse = new Map<number, number>();
@@ -61,7 +64,7 @@ export function housesOf(state: ClusterState, size: TileSize): House[] {
     .sort((a, b) => a.id - b.id);
 }
 
-/** A colour a database, in the order of their creation, so that a new one changes none. */
+/** Assigns colours in order of creation, so that a new database changes no existing colour. */
 export function coloursOf({ databases }: Pick<ClusterState, 'databases'>): Map<string, number> {
   const names = Object.values(databases)
     .filter(({ name }) => name !== OWN_DB)
@@ -74,7 +77,10 @@ function progressOf({ move, version, lag }: Vnode): number {
   return version + lag === 0 ? 0 : version / (version + lag);
 }
 
-/** Where a copy comes from: the master of its vgroup, on another dnode. */
+/**
+ * Returns the replica that an incoming one is copied from: the outgoing one, else the leader, else
+ * any other.
+ */
 export function sourceOf(state: ClusterState, { vgId, dnode }: Vnode): Vnode | undefined {
   const others = Object.values(state.vnodes).filter(
     (vnode) => vnode.vgId === vgId && vnode.dnode !== dnode,
@@ -86,7 +92,10 @@ export function sourceOf(state: ClusterState, { vgId, dnode }: Vnode): Vnode | u
   );
 }
 
-/** How long a copy still takes, ms, at the pace so far; 0: nothing can be said yet. */
+/**
+ * Estimates the remaining time of a copy in ms from its rate so far; 0 if it is too early to
+ * estimate.
+ */
 export function progressTime(progress: number, elapsedMs: number): number {
   const LEAST_MS = 1000;
   if (elapsedMs < LEAST_MS || progress <= 0) return 0;

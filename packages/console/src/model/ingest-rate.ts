@@ -1,15 +1,18 @@
-/** How fast rows come in, from the rows that masters report. Pure. */
+/** Computes the ingest rate from the row counts that leaders report. Pure. */
 import type { ClusterState } from './cluster-state.ts';
 
-/** Rows a second at a moment, ms. */
+/** Rows per second at time `at` (ms). */
 export interface Rate {
   readonly at: number;
   readonly perSecond: number;
 }
 
-/** All that is kept between two states. */
+/** The state carried from one cluster update to the next. */
 export interface RateMemory {
-  /** The highest count of each vgroup so far: what is in memory and in files at once counts twice for a while. */
+  /**
+   * The highest count seen per vgroup. Counts can fall, because rows are briefly counted both in
+   * memory and in files.
+   */
   readonly seen: ReadonlyMap<number, number>;
   readonly total: number;
   readonly samples: readonly { readonly at: number; readonly total: number }[];
@@ -21,7 +24,7 @@ export const noRates: RateMemory = { seen: new Map(), total: 0, samples: [], rat
 const WINDOW_MS = 3000;
 const KEPT = 120;
 
-/** The memory after one more state. */
+/** Returns the history updated with a new cluster state. */
 export function withState(before: RateMemory, { vnodes }: ClusterState, at: number): RateMemory {
   const seen = new Map(before.seen);
   let { total } = before;

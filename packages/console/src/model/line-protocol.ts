@@ -1,4 +1,4 @@
-/** Tells InfluxDB's line protocol from CSV, and cuts it into requests. */
+/** Distinguishes InfluxDB line protocol from CSV, and splits it into requests. */
 import { decodeTextStream } from '@tdnode/common';
 
 const LINES_PER_REQUEST = 5000;

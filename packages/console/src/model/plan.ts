@@ -1,18 +1,18 @@
-/** `explain` and `explain analyze` as steps with their figures. Pure. */
+/** Parses the output of `explain` and `explain analyze` into steps. Pure. */
 
-/** A step; those that it waits for are deeper. */
+/** A plan step. Its inputs follow it at greater depth. */
 export interface Step {
   readonly depth: number;
   readonly text: string;
-  /** What it read, from `explain analyze`. */
+  /** Its read statistics, from `explain analyze`. */
   readonly figures: string;
-  /** Time that it took, ms; undefined: it did not run. */
+  /** Elapsed time; undefined if it did not run. */
   readonly ms: number | undefined;
 }
 
 const INDENT = 2;
 
-/** The steps of the plan's lines. A deeper line of figures belongs to the step above. */
+/** Parses plan lines. An indented `read …` line belongs to the step above it. */
 export function stepsOf(lines: readonly string[]): Step[] {
   const steps: Step[] = [];
   for (const line of lines) {

@@ -1,4 +1,7 @@
-/** Aim: every drop and purge of data is recognized with the name that the server reads. Method: the spellings that the grammar allows. */
+/**
+ * Every drop and purge of data is recognized, with the name that the server would parse, in all
+ * spellings that the grammar allows.
+ */
 import { expect, test } from 'vitest';
 import { purgeSql, removalOf, undropSql } from './removal.ts';
 

@@ -1,4 +1,4 @@
-/** Aim: buttons are offered only to users who may use them. Method: rows of `show user privileges`. */
+/** Buttons are offered only to users whose rows in `show user privileges` allow the action. */
 import { expect, test } from 'vitest';
 import { mayWrite } from './rights.ts';
 

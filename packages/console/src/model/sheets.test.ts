@@ -13,7 +13,7 @@ import {
 const texts = ({ list, front }: Sheets): string[] =>
   list.map(({ id, text }) => (id === front ? `[${text}]` : text));
 
-test('a click replaces what a click brought, never what somebody typed', () => {
+test('a generated statement replaces a generated tab, but never an edited one', () => {
   const typed = sheetsOf(['mine']);
   const asked = withAsked(withAsked(typed, 'a'), 'b');
   expect(texts(asked)).toEqual(['mine', '[b]']);
@@ -21,7 +21,7 @@ test('a click replaces what a click brought, never what somebody typed', () => {
   expect(texts(withAsked(sheetsOf([' ']), 'a'))).toEqual(['[a]']);
 });
 
-test('closing brings a neighbour to the front, and one always stays', () => {
+test('closing a tab activates a neighbour, and one tab always remains', () => {
   const three = sheetsOf(['a', 'b', 'c']);
   expect(texts(withoutSheet(three, 0))).toEqual(['[b]', 'c']);
   expect(texts(withoutSheet({ ...three, front: 2 }, 2))).toEqual(['a', '[b]']);
@@ -29,14 +29,14 @@ test('closing brings a neighbour to the front, and one always stays', () => {
   expect(texts(withoutSheet(sheetsOf(['a']), 0))).toEqual(['[]']);
 });
 
-test('there are never too many', () => {
+test('the number of tabs is bounded', () => {
   let sheets = sheetsOf(['first']);
   for (let i = 0; i < MAX_SHEETS; i++) sheets = withSheet(sheets);
   expect(sheets.list).toHaveLength(MAX_SHEETS);
   expect(sheets.list.some(({ text }) => text === 'first')).toBe(false);
 });
 
-test('a tab is called by a comment, or by the statement', () => {
+test('a tab is titled by its comment, or else by its statement', () => {
   expect(titleOf('-- Fullest tank\nselect max(level) from tanks')).toBe('Fullest tank');
   expect(titleOf('select  *\nfrom t; select 2')).toBe('select * from t');
   expect(titleOf('')).toBe('');

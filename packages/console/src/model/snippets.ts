@@ -1,6 +1,6 @@
-/** Programs that write to this very host, ready to be copied. Pure. */
+/** Ready-to-copy client examples for this host. Pure. */
 
-/** By the name of the tool. */
+/** Returns the snippets, keyed by tool name. */
 export function snippetsFor(origin: string, user: string): Readonly<Record<string, string>> {
   const host = new URL(origin);
   return {

@@ -1,20 +1,25 @@
-/** Statements a second and their latencies over the last while, from the server's cumulated counts. Pure. */
+/**
+ * Statement rates and latency percentiles over a sliding window, from the server's cumulative
+ * counters. Pure.
+ */
 import type { ClusterState, StatementCounts } from './cluster-state.ts';
 
 type Counts = ClusterState['statements'];
 
-/** The counts of a moment, ms. */
+/** The counters at time `at` (ms). */
 export interface CountSample {
   readonly at: number;
   readonly statements: Counts;
 }
 
-/** What one kind of statement did between two samples. */
+/** Statistics for one kind of statement between two samples. */
 export interface KindRate {
   readonly kind: string;
   readonly perSecond: number;
   readonly failed: number;
-  /** The upper bound of the bucket that holds this share of the latencies, ms; undefined: none ran. */
+  /**
+   * Upper bound in ms of the bucket that contains the percentile; undefined if no statement ran.
+   */
   readonly p50: number | undefined;
   readonly p95: number | undefined;
   readonly p99: number | undefined;
@@ -41,7 +46,7 @@ const BOUNDS = [
 ];
 const WINDOW_MS = 30_000;
 
-/** The samples of the last while with one more. */
+/** Appends a sample and drops those outside the window. */
 export function withSample(
   before: readonly CountSample[],
   sample: CountSample,
@@ -51,7 +56,7 @@ export function withSample(
   return [...young, sample];
 }
 
-/** Kinds by how often they ran, until `now`. */
+/** Returns the rates up to `now`, most frequent kind first. */
 export function ratesOf(samples: readonly CountSample[], now: number): KindRate[] {
   const [first, last] = [samples[0], samples.at(-1)];
   if (first === undefined || last === undefined) return [];

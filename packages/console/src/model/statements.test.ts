@@ -1,11 +1,11 @@
-/** Aim: the statement under the cursor is the one that runs. Method: texts with semicolons where they end nothing. */
+/** The statement under the cursor is the one that runs. */
 import { expect, test } from 'vitest';
 import { statementAt, statementsOf } from './statements.ts';
 
 const text = `select ';' from t; -- a; comment
 insert into t values (now, "a\\";b"); /* ; */ show \`a;b\`.tables`;
 
-test('semicolons in quotes and comments end nothing', () => {
+test('semicolons in quotes and comments do not end a statement', () => {
   expect(statementsOf(text).map(({ from, to }) => text.slice(from, to))).toEqual([
     "select ';' from t",
     '-- a; comment\ninsert into t values (now, "a\\";b")',
@@ -13,7 +13,7 @@ test('semicolons in quotes and comments end nothing', () => {
   ]);
 });
 
-test('the cursor stands in a statement, or behind it', () => {
+test('finds the statement at or before the cursor', () => {
   const at = (cursor: number): string => {
     const { from, to } = statementAt(text, cursor)!;
     return text.slice(from, to);

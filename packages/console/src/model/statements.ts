@@ -1,12 +1,12 @@
-/** Where statements begin and end in a text with several of them. Pure. */
+/** Splits editor text into statements. Pure. */
 
-/** A statement without its semicolon and the blanks around; `from` and `to` are places in the text. */
+/** The offsets of a statement, excluding its semicolon and surrounding white space. */
 export interface Span {
   readonly from: number;
   readonly to: number;
 }
 
-/** Pattern of what is not read as SQL: comments, texts and names in quotes, closed or not. */
+/** Matches comments, string literals and quoted names, including unterminated ones. */
 export const QUOTED = [
   String.raw`--[^\n]*`,
   String.raw`\/\*[\s\S]*?(?:\*\/|$)`,
@@ -16,7 +16,7 @@ export const QUOTED = [
 
 const TOKENS = new RegExp(`${QUOTED}|;`, 'gu');
 
-/** All statements of a text; semicolons in quotes and comments end none. */
+/** Returns all statements. Semicolons inside quotes and comments are not separators. */
 export function statementsOf(text: string): Span[] {
   const spans: Span[] = [];
   let from = 0;
@@ -37,7 +37,7 @@ export function statementsOf(text: string): Span[] {
   return spans;
 }
 
-/** The statement that a cursor stands in or behind; the next one where it stands before the first. */
+/** Returns the last statement that starts at or before the cursor, or else the first one. */
 export function statementAt(text: string, cursor: number): Span | undefined {
   const spans = statementsOf(text);
   return spans.findLast(({ from }) => from <= cursor) ?? spans[0];

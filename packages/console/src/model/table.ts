@@ -1,12 +1,12 @@
 /**
- * An answer in memory: a typed array a column, so that a million rows stay small and quick to draw. Grows by doubling; a value that a
- * double cannot hold exactly is kept as its digits beside it.
+ * A query result in memory. Each column is a typed array that grows by doubling, so a million rows
+ * stay compact and fast to draw. Integers that a double cannot represent are also kept as strings.
  */
 
-/** How a column's values are kept. */
+/** How a column's values are stored. */
 export type ColumnKind = 'number' | 'time' | 'text';
 
-/** A TIMESTAMP column's zone and digits are those of its first value. */
+/** TDengine's type code for TIMESTAMP. */
 const TIMESTAMP = 9;
 /** The type whose values are shown and exported as JSON text. */
 export const JSON_TYPE = 15;
@@ -15,20 +15,20 @@ export const VARBINARY = 16;
 const TEXTS: ReadonlySet<number> = new Set([8, 10, JSON_TYPE, VARBINARY]);
 const MS_DIGITS = 3;
 
-/** One column. */
+/** The values of one result column. */
 export class Column {
   readonly name: string;
   readonly kind: ColumnKind;
-  /** TDengine's number of the type. */
+  /** TDengine's type code. */
   readonly type: number;
-  /** Numbers, or ms since 1970; NaN is NULL. */
+  /** Numbers, or Unix time in ms; NaN is NULL. */
   numbers = new Float64Array(0);
-  /** Nanoseconds behind the milliseconds, where a time has them. */
+  /** Nanoseconds within the millisecond, for timestamps that have them. */
   nanos = new Int32Array(0);
   readonly texts: (string | null)[] = [];
-  /** Digits of whole numbers beyond ±2⁵³, by row. */
+  /** Exact digits of integers beyond ±2⁵³, by row. */
   readonly exact = new Map<number, string>();
-  /** Digits behind the second that times are printed with. */
+  /** Fractional digits with which timestamps are printed. */
   digits = MS_DIGITS;
   /** Whether the browser's zone differs from the server's at any of its times. */
   hasForeignOffset = false;
@@ -39,7 +39,7 @@ export class Column {
     this.kind = type === TIMESTAMP ? 'time' : TEXTS.has(type) ? 'text' : 'number';
   }
 
-  /** Makes room for this many rows. */
+  /** Ensures capacity for this many rows. */
   reserve(rows: number): void {
     if (this.kind === 'text' || rows <= this.numbers.length) return;
     const size = Math.max(1024, rows, this.numbers.length * 2);
@@ -64,7 +64,7 @@ export class Column {
     return copy;
   }
 
-  /** Bytes that `rows` rows take, without texts. */
+  /** Approximate memory used by `rows` rows, excluding string contents. */
   bytesOf(rows: number): number {
     const WORD = 8;
     const PER_EXACT = 80;
@@ -99,7 +99,7 @@ export function minuteText(ms: number): string {
   return timeText(ms, 0, 0).slice(0, 16);
 }
 
-/** `2026-12-18 17:05:09.123`, with so many digits, in the browser's zone. */
+/** `2026-12-18 17:05:09.123`, with `digits` fractional digits, in the browser's zone. */
 export function timeText(ms: number, nanos: number, digits: number): string {
   const at = new Date(ms);
   const two = (n: number): string => (n < 10 ? `0${n}` : String(n));

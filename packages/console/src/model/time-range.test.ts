@@ -3,7 +3,7 @@ import { usesRange, withRange } from './time-range.ts';
 
 const NOW = Date.parse('2026-12-18T17:00:00Z');
 
-test('a statement follows the range, but not in quotes and comments', () => {
+test('range variables are substituted, except in quotes and comments', () => {
   const sql = "select avg(v), '$from' from t where ts >= $from and ts < $to interval($step) -- $to";
   expect(usesRange(sql)).toBe(true);
   expect(withRange(sql, { kind: 'last', ms: 3_600_000 }, NOW)).toBe(

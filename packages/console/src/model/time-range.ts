@@ -1,17 +1,20 @@
-/** The time range that all statements of the page share: `$from`, `$to` and `$step` in a statement stand for it. Pure. */
+/**
+ * The time range shared by all statements on the page, which they refer to as `$from`, `$to` and
+ * `$step`. Pure.
+ */
 import { QUOTED } from './statements.ts';
 
-/** The last while, or a while that was chosen in a chart; ms. */
+/** A range relative to now, or an absolute one selected in a chart; in ms. */
 export type TimeRange =
   | { readonly kind: 'last'; readonly ms: number }
   | { readonly kind: 'between'; readonly from: number; readonly to: number };
 
 const [SECOND, MINUTE, HOUR, DAY] = [1000, 60_000, 3_600_000, 86_400_000];
 
-/** What can be chosen from a list. */
+/** The preset relative ranges. */
 export const LAST_MS = [15 * MINUTE, HOUR, 6 * HOUR, DAY, 7 * DAY, 30 * DAY, 365 * DAY] as const;
 
-/** Windows as people would choose them, and how SQL writes them. */
+/** Round window sizes in ms, with their SQL spelling. */
 const STEPS: readonly (readonly [number, string])[] = [
   [10, '10a'],
   [100, '100a'],
@@ -20,7 +23,7 @@ const STEPS: readonly (readonly [number, string])[] = [
   ...[1, 3, 6, 12].map((n) => [n * HOUR, `${n}h`] as const),
   [DAY, '1d'],
 ];
-/** More windows than this in a range are not told apart on a screen. */
+/** A screen cannot resolve more windows than this. */
 const MAX_WINDOWS = 500;
 
 const VARIABLES = new RegExp(`${QUOTED}|\\$(?<name>from|to|step)\\b`, 'gu');
@@ -30,7 +33,7 @@ export function usesRange(sql: string): boolean {
   return Array.from(sql.matchAll(VARIABLES)).some(({ groups }) => groups!['name'] !== undefined);
 }
 
-/** Begin and end, ms since 1970. */
+/** Returns the start and end as Unix time in ms. */
 export function endsOf(
   range: TimeRange,
   now: number,
@@ -38,7 +41,10 @@ export function endsOf(
   return range.kind === 'last' ? { from: now - range.ms, to: now } : range;
 }
 
-/** The statement for a range. Times are written with their zone, so that precision and zones of databases do not matter. */
+/**
+ * Substitutes the range variables. Times are ISO strings in UTC, so they work for any precision and
+ * time zone.
+ */
 export function withRange(sql: string, range: TimeRange, now: number): string {
   const { from, to } = endsOf(range, now);
   const step = STEPS.find(([ms]) => (to - from) / ms <= MAX_WINDOWS) ?? STEPS.at(-1)!;

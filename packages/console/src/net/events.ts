@@ -1,22 +1,22 @@
-/** Reads `GET /events`, and comes again when the server went away. */
+/** Follows `GET /events`, reconnecting with backoff. */
 import type { Message } from '../model/cluster-state.ts';
 import { isLoginOver, sentenceOf } from './failure.ts';
 import { readLines } from './lines.ts';
 import type { Session } from './session.ts';
 
-/** What a follower tells. */
+/** Callbacks of `followEvents`. */
 export interface EventListener {
   message(message: Message): void;
-  /** The stream broke; it is tried again. */
+  /** The stream ended or failed; a reconnect follows. */
   lost(why: string): void;
-  /** The login does not hold any more. */
+  /** The server rejected the login. */
   refused(): void;
 }
 
 const FIRST_PAUSE_MS = 500;
 const LAST_PAUSE_MS = 5000;
 
-/** Follows until `signal`; never rejects. */
+/** Follows the stream until `signal` is aborted or the login is rejected. Never rejects. */
 export async function followEvents(
   session: Session,
   listener: EventListener,

@@ -6,7 +6,7 @@ import { postSql, type Answer } from './sql.ts';
 /** Tells spreadsheets that the file is UTF-8, and the importer that formulas are escaped. */
 const BOM = '\uFEFF';
 
-/** Throws Refusal, or an AbortError when `signal` ended it. */
+/** Throws ServerError, or an AbortError if `signal` is aborted. */
 export async function exportCsv(
   session: Session,
   { table, cut, sql, dialect }: Extract<Answer, { readonly kind: 'rows' }>,

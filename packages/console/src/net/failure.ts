@@ -1,11 +1,11 @@
-/** What the server says when it refuses. */
+/** Error responses of the server. */
 
-/** An answer that is an error: TDengine's code and text, and the sentence that helps. */
+/** An error response: TDengine's code and message, and TDnode's detail. */
 export class Refusal extends Error {
   override readonly name = 'Refusal';
   readonly code: number;
   readonly detail: string;
-  /** Where in the statement, counted from 0; undefined: not known. */
+  /** Zero-based offset in the statement, if known. */
   readonly position: number | undefined;
 
   constructor(code: number, text: string, detail: string) {
@@ -17,15 +17,15 @@ export class Refusal extends Error {
   }
 }
 
-/** Codes that mean: who asks is not let in (any more). */
+/** Error codes of authentication failures. */
 const STRANGER: ReadonlySet<number> = new Set([3, 0x0350, 4357]);
 
-/** Whether a new login would help. */
+/** Whether the user has to log in again. */
 export function isLoginOver(error: unknown): boolean {
   return error instanceof Refusal && STRANGER.has(error.code);
 }
 
-/** Reads an answer whose status is not 200. */
+/** Parses a response whose status is not 200. */
 export async function refusalOf(answer: Response): Promise<Refusal> {
   const text = await answer.text();
   const detail = (answer.headers.get('X-Taos-Detail') ?? '').replaceAll(
@@ -40,7 +40,7 @@ export async function refusalOf(answer: Response): Promise<Refusal> {
   }
 }
 
-/** One sentence for any thrown thing. */
+/** Returns a displayable message for any thrown value. */
 export function sentenceOf(error: unknown): string {
   if (error instanceof Refusal)
     return error.detail === '' ? error.message : `${error.message}: ${error.detail}`;

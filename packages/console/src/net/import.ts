@@ -4,7 +4,7 @@ import { refusalOf } from './failure.ts';
 import type { Session } from './session.ts';
 import { postSql, runSql } from './sql.ts';
 
-/** What the Import page has been given. */
+/** The inputs of the Import page. */
 export interface ImportOrder {
   readonly data: Blob;
   readonly db: string;

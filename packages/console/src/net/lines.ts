@@ -4,7 +4,10 @@ import { refusalOf } from './failure.ts';
 /** Such responses have a line at least every 10 s. */
 const SILENCE_MS = 25_000;
 
-/** Calls `take` for each line that is not empty. Throws Refusal, an Error if the server falls silent, or an AbortError after `signal`. */
+/**
+ * Calls `take` for each non-empty line. Throws ServerError, an Error if the server goes silent, or
+ * an AbortError after `signal`.
+ */
 export async function readLines(
   url: string,
   init: RequestInit & { readonly signal: AbortSignal },

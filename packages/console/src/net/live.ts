@@ -14,7 +14,7 @@ export interface LiveOptions {
   readonly signal: AbortSignal;
   /** The texts of its own errors. */
   readonly words: Words['live'];
-  /** Gets the kept rows: at the start, soon after new ones have come, and last at the end. */
+  /** Receives the retained rows: at the start, shortly after new ones arrive, and at the end. */
   readonly onAnswer: (answer: Answer) => void;
 }
 
@@ -31,7 +31,7 @@ type Notice =
 /** New rows are shown at most this often. */
 const SHOW_MS = 250;
 
-/** Ends only by throwing: Refusal or Error if it fails, or an AbortError after `signal`. */
+/** Ends only by throwing: ServerError or Error on failure, or an AbortError after `signal`. */
 export async function followRows(
   session: Session,
   sql: string,

@@ -1,9 +1,9 @@
 /**
- * Who is logged in. The password stays in this tab: in memory, and in `sessionStorage`, which ends with the tab, so that a reload
- * does not ask again. It is sent in a header only, never in a URL.
+ * The current login. The password stays in this browser tab: in memory, and in `sessionStorage` so
+ * that it survives a reload. It is sent only in a header, never in a URL.
  */
 
-/** A login that the server has taken. */
+/** A login that the server has accepted. */
 export interface Session {
   readonly user: string;
   /** The value of `Authorization`. */
@@ -12,19 +12,19 @@ export interface Session {
 
 const KEY = 'tdnode-session';
 
-/** The header for a user and his password. */
+/** Builds the session for a user and password. */
 export function sessionOf(user: string, password: string): Session {
   const bytes = new TextEncoder().encode(`${user}:${password}`);
   return { user, authorization: `Basic ${btoa(String.fromCodePoint(...bytes))}` };
 }
 
-/** The session of this tab before it was loaded again. */
+/** Returns the session that this tab saved before a reload. */
 export function savedSession(): Session | undefined {
   const text = sessionStorage.getItem(KEY);
   return text === null ? undefined : (JSON.parse(text) as Session);
 }
 
-/** Remembers a session for this tab; undefined: forgets it. */
+/** Saves the session for this tab, or clears it if undefined. */
 export function saveSession(session: Session | undefined): void {
   if (session === undefined) sessionStorage.removeItem(KEY);
   else sessionStorage.setItem(KEY, JSON.stringify(session));

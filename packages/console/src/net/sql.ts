@@ -1,11 +1,11 @@
-/** Statements over REST. Ending the request ends the statement at the server. */
+/** Runs statements over REST. Aborting the request cancels the statement on the server. */
 import type { SqlDialect } from '@tdnode/common';
 import { AnswerReader } from '../model/answer-reader.ts';
 import type { Table } from '../model/table.ts';
 import { refusalOf } from './failure.ts';
 import type { Session } from './session.ts';
 
-/** What a statement brought. */
+/** The result of a statement. */
 export type Answer =
   | { readonly kind: 'affected'; readonly rows: number; readonly elapsedMs: number }
   | {
@@ -15,9 +15,12 @@ export type Answer =
       readonly dialect: SqlDialect | undefined;
       readonly table: Table;
       readonly elapsedMs: number;
-      /** Who cut it off: the server at `restfulRowLimit`, or this page at its memory. */
+      /**
+       * Which side truncated the result: the server at `restfulRowLimit`, or this page at
+       * `MAX_RESULT_BYTES`.
+       */
       readonly cut: 'server' | 'page' | undefined;
-      /** Of a subscription only: all rows so far. `table` has the newest of them. */
+      /** For a subscription, the total rows received; `table` holds only the newest. */
       readonly received?: number;
     };
 
@@ -25,14 +28,14 @@ export type Answer =
 export interface RunOptions {
   /** undefined: the user's dialect, or else the server's. That is for what a user typed; the console's own SQL is in dialect 2. */
   readonly dialect: SqlDialect | undefined;
-  /** What bare names belong to. */
+  /** The database of unqualified names. */
   readonly db?: string | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Hears how many rows have come. */
+  /** Called with the number of rows received so far. */
   readonly onRows?: ((rows: number) => void) | undefined;
 }
 
-/** An answer takes at most this much of the page's memory. */
+/** Memory limit for one result. */
 export const MAX_ANSWER_BYTES = 100_000_000;
 
 /** Sends a statement; resolves with the text of a successful response. */
@@ -61,7 +64,7 @@ export async function postSql(
   return answer.body.pipeThrough(new TextDecoderStream());
 }
 
-/** Runs one statement; throws Refusal, or an AbortError when `signal` ended it. */
+/** Runs one statement. Throws ServerError, or an AbortError if `signal` is aborted. */
 export async function runSql(
   session: Session,
   sql: string,
@@ -91,7 +94,10 @@ export async function runSql(
   return { kind: 'rows', sql, dialect, table, elapsedMs, cut };
 }
 
-/** A small answer as rows of texts and numbers by column, for the page's own lists. */
+/**
+ * Runs a small query for the console's own lists, and returns its rows as objects keyed by column
+ * name.
+ */
 export async function askRows(
   session: Session,
   sql: string,

@@ -1,7 +1,3 @@
-/**
- * Everything that changes something goes through one dialog: it says what will happen, asks what it has to know, shows the SQL, and runs it
- * when told to.
- */
 import {
   createContext,
   type ComponentChildren,
@@ -15,7 +11,7 @@ import type { Session } from '../net/session.ts';
 import { runSql, type Answer } from '../net/sql.ts';
 import { useWords } from '../words/choose.ts';
 
-/** Something that an action asks for. */
+/** An input of an action's dialog. */
 export interface Field {
   readonly name: string;
   readonly label: string;
@@ -25,12 +21,12 @@ export interface Field {
   readonly isOptional?: boolean;
 }
 
-/** What may be done. */
+/** An operation that the user confirms in `ActionDialog`. */
 export interface Action {
   readonly title: string;
   readonly help?: ComponentChildren;
   readonly fields?: readonly Field[];
-  /** The statements for what was filled in. */
+  /** Returns the statements for the entered values. */
   readonly sql: (values: Readonly<Record<string, string>>) => readonly string[];
   readonly isDangerous?: boolean;
   /** Closes the dialog even if the last statement returns rows. */
@@ -43,7 +39,7 @@ export interface Action {
 /** Opens the dialog. */
 export const ActionContext = createContext<(action: Action) => void>(() => {});
 
-/** A function that offers an action. */
+/** Returns a function that opens the dialog for an action. */
 export function useAct(): (action: Action) => void {
   return useContext(ActionContext);
 }
@@ -71,7 +67,10 @@ async function perform(
     : undefined;
 }
 
-/** See the head of this file. */
+/**
+ * The dialog through which every change goes. It explains the action, collects its inputs, shows
+ * the SQL, and runs it on confirmation.
+ */
 export function ActionDialog({ action, session, onClose }: Props) {
   const words = useWords();
   const dialog = useRef<HTMLDialogElement>(null);

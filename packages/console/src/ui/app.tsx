@@ -1,4 +1,3 @@
-/** The whole page: a login, or the frame with one of its pages. */
 import { useEffect, useState } from 'preact/hooks';
 import { saveSession, savedSession, type Session } from '../net/session.ts';
 import {
@@ -11,7 +10,7 @@ import {
 import { Frame } from './frame.tsx';
 import { Login } from './login.tsx';
 
-/** See the head of this file. */
+/** The root component: the login form, or the frame with the current page. */
 export function App() {
   const [language, setLanguage] = useState<Language>(firstLanguage);
   const [session, setSession] = useState<Session | undefined>(savedSession);

@@ -1,4 +1,3 @@
-/** What stands around every page: the way to the others, who is here, whether the server is. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Session } from '../net/session.ts';
 import { useWords } from '../words/choose.ts';
@@ -16,7 +15,7 @@ import { DropNotices } from './recovery/drop-notice.tsx';
 import { RecoveryPage } from './recovery/recovery-page.tsx';
 import { useCluster, type Live } from './use-cluster.ts';
 
-/** Pages that are there, in the order of the navigation. */
+/** In navigation order. */
 const PAGES = [
   'cluster',
   'query',
@@ -31,7 +30,7 @@ type Page = (typeof PAGES)[number];
 
 interface Props extends LanguageChoice {
   readonly session: Session;
-  /** `wasRefused`: the server does not take the login any more. */
+  /** `wasRefused`: the server has rejected the login. */
   readonly onLeave: (wasRefused: boolean) => void;
 }
 
@@ -40,7 +39,7 @@ function pageOfHash(): Page {
   return PAGES.find((page) => page === name) ?? 'cluster';
 }
 
-/** The page that the address names. */
+/** Returns the page that the URL fragment names. */
 function usePage(): Page {
   const [page, setPage] = useState(pageOfHash);
   useEffect(() => {
@@ -51,7 +50,7 @@ function usePage(): Page {
   return page;
 }
 
-/** See the head of this file. */
+/** The layout around every page: navigation, the current user and the connection status. */
 export function Frame({ session, onLeave, ...choice }: Props) {
   const words = useWords();
   const page = usePage();

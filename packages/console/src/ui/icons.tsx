@@ -1,4 +1,4 @@
-/** The page's drawings, as SVG in the colour of the text around. */
+/** SVG icons, drawn in the colour of the surrounding text. */
 import type { ComponentChildren } from 'preact';
 
 function Icon({ children, size = 20 }: { readonly children: ComponentChildren; size?: number }) {
@@ -20,7 +20,7 @@ function Icon({ children, size = 20 }: { readonly children: ComponentChildren; s
   );
 }
 
-/** The product's mark: two hosts that share four tiles. */
+/** The logo: two hosts that share four tiles. */
 export function Mark({ size = 22 }: { readonly size?: number }) {
   return (
     <svg width={size} height={size} viewBox="0 0 22 22" aria-hidden="true">
@@ -32,7 +32,7 @@ export function Mark({ size = 22 }: { readonly size?: number }) {
   );
 }
 
-/** One drawing a page. */
+/** The navigation icon of each page. */
 export const pageIcons = {
   cluster: () => (
     <Icon>
@@ -77,7 +77,7 @@ export const pageIcons = {
   ),
 } as const;
 
-/** A half-filled circle, for light and dark. */
+/** The light/dark theme icon. */
 export function ThemeIcon() {
   return (
     <Icon size={18}>

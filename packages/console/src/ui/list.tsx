@@ -1,4 +1,4 @@
-/** A small table for what the page asks by itself: a row a thing, with what can be done to it. */
+/** A small table component, and a hook that polls a statement for its rows. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Row } from '../model/table.ts';
@@ -6,7 +6,10 @@ import { sentenceOf } from '../net/failure.ts';
 import type { Session } from '../net/session.ts';
 import { askRows } from '../net/sql.ts';
 
-/** Runs a statement now, every `everyMs` if given, and when `version` changes; `undefined` until the first answer. */
+/**
+ * Runs a statement on mount, every `everyMs` if given, and when `version` changes. `rows` is
+ * undefined until the first result.
+ */
 export function useRows(
   session: Session,
   sql: string,
@@ -49,7 +52,7 @@ export interface ListColumn<T> {
   readonly isNumber?: boolean;
 }
 
-/** See the head of this file. */
+/** A titled table with one row per item. */
 export function List<T>({
   title,
   rows,
@@ -61,11 +64,11 @@ export function List<T>({
   readonly title: string;
   readonly rows: readonly T[];
   readonly columns: readonly ListColumn<T>[];
-  /** Said where there are no rows. */
+  /** Shown if there are no rows. */
   readonly empty: string;
   /** Why the rows are missing or out of date. */
   readonly trouble?: string;
-  /** Beside the title. */
+  /** Shown next to the title. */
   readonly children?: ComponentChildren;
 }) {
   return (

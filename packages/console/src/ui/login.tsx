@@ -1,4 +1,3 @@
-/** The first page: who are you? */
 import type { TargetedSubmitEvent } from 'preact';
 import { useState } from 'preact/hooks';
 import { isLoginOver, sentenceOf } from '../net/failure.ts';
@@ -9,7 +8,7 @@ import { Mark } from './icons.tsx';
 import { Preferences, type LanguageChoice } from './preferences.tsx';
 
 interface Props extends LanguageChoice {
-  /** An earlier session was refused. */
+  /** The server has rejected the previous session. */
   readonly isOver: boolean;
   readonly onEnter: (session: Session) => void;
 }
@@ -19,7 +18,7 @@ interface Fields {
   readonly password: HTMLInputElement;
 }
 
-/** See the head of this file. */
+/** The login form. It verifies the credentials by running a trivial query. */
 export function Login({ isOver, onEnter, ...choice }: Props) {
   const words = useWords();
   const [trouble, setTrouble] = useState('');

@@ -1,10 +1,10 @@
-/** Language and light or dark, in every corner where they can be changed. */
+/** The language and theme switches. */
 import { dictionaries, useWords, type Language } from '../words/choose.ts';
 import { ThemeIcon } from './icons.tsx';
 
 const KEY = 'tdnode-theme';
 
-/** Applies what was chosen in this browser; without a choice the system's setting rules. */
+/** Applies the theme saved in this browser. Without one, the system setting applies. */
 export function applyTheme(): void {
   const chosen = localStorage.getItem(KEY);
   if (chosen !== null) document.documentElement.dataset['theme'] = chosen;
@@ -22,13 +22,13 @@ function switchTheme(): void {
   applyTheme();
 }
 
-/** What both frames hand on. */
+/** The language props that the login form and the frame pass down. */
 export interface LanguageChoice {
   readonly language: Language;
   readonly onLanguage: (language: Language) => void;
 }
 
-/** Two quiet buttons. */
+/** The buttons that switch language and theme. */
 export function Preferences({ language, onLanguage }: LanguageChoice) {
   const words = useWords();
   const other: Language = language === 'en' ? 'zh' : 'en';

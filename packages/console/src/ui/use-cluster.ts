@@ -1,4 +1,4 @@
-/** The cluster's state for all pages, kept up by one event stream. */
+/** The cluster state shared by all pages, kept current by one event stream. */
 import { useEffect, useState } from 'preact/hooks';
 import { applyMessage, type ClusterState, type Message } from '../model/cluster-state.ts';
 import { happeningsOf, remember, type Happening } from '../model/happenings.ts';
@@ -7,18 +7,18 @@ import { withSample, type CountSample } from '../model/statement-rates.ts';
 import { followEvents } from '../net/events.ts';
 import type { Session } from '../net/session.ts';
 
-/** What is known, and whether it is still so. */
+/** The latest cluster state, the data derived from it, and the connection status. */
 export interface Live {
   readonly state: ClusterState | undefined;
-  /** The server's clock at the last message, ms. */
+  /** Server time of the last message, in ms. */
   readonly at: number;
   readonly isLost: boolean;
   readonly rates: RateMemory;
-  /** Statement counts of the last while. */
+  /** Recent samples of the statement counters. */
   readonly samples: readonly CountSample[];
-  /** When copies that are under way were seen first, ms, by key of the vnode. */
+  /** When each incoming replica was first seen, in ms, by vnode key. */
   readonly arrivals: ReadonlyMap<string, number>;
-  /** The newest first. */
+  /** Newest first. */
   readonly happenings: readonly Happening[];
 }
 
@@ -46,7 +46,7 @@ function after(live: Live, message: Message): Live {
   return { state, at: message.at, isLost: false, rates, samples, arrivals, happenings };
 }
 
-/** Follows the events of this session; `onRefused` hears when it is over. */
+/** Follows the session's event stream. Calls `onRefused` if the server rejects the login. */
 export function useCluster(session: Session, onRefused: () => void): Live {
   const [live, setLive] = useState(nothing);
   useEffect(() => {

@@ -1,12 +1,11 @@
-/** The cluster's parameters, as `show variables` has them. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Session } from '../net/session.ts';
 import { askRows } from '../net/sql.ts';
 
-/** Values by name; undefined until they are there. */
+/** Values by name; undefined until loaded. */
 export type Variables = ReadonlyMap<string, string> | undefined;
 
-/** See the head of this file. */
+/** Loads the cluster's parameters from `show variables`. */
 export function useVariables(session: Session): Variables {
   const [variables, setVariables] = useState<Variables>();
   useEffect(() => {
@@ -14,7 +13,7 @@ export function useVariables(session: Session): Variables {
       const rows = await askRows(session, 'show variables');
       setVariables(new Map(rows.map((row) => [String(row['name']), String(row['value'])])));
     };
-    read().catch(() => {}); // what rests on them is left out
+    read().catch(() => {}); // the parts of the page that need them stay hidden
   }, [session]);
   return variables;
 }

@@ -1,4 +1,3 @@
-/** The page's words in English; the type of this dictionary is what every other one must have. */
 import { wholeSpan } from '../model/format.ts';
 
 function vnodes(ids: readonly number[]): string {
@@ -10,7 +9,7 @@ function duration(ms: number): string {
   return `${amount} ${unit}${amount === 1 ? '' : 's'}`;
 }
 
-/** See the head of this file. */
+/** The English UI strings. Their type defines what every other dictionary must contain. */
 export const en = {
   language: 'English',
   title: 'TDnode',
@@ -425,5 +424,5 @@ export const en = {
   },
 };
 
-/** What a dictionary has. */
+/** The shape of a dictionary. */
 export type Words = typeof en;

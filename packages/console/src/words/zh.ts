@@ -1,4 +1,4 @@
-/** The page's words in Chinese. */
+/** The Chinese UI strings. */
 import { wholeSpan } from '../model/format.ts';
 import type { Words } from './en.ts';
 

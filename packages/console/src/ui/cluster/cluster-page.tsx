@@ -1,4 +1,3 @@
-/** The cluster as it is now: a sentence, the houses, and what happened. */
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { coloursOf, housesOf, type TileSize } from '../../model/houses.ts';
@@ -20,7 +19,7 @@ interface Props {
   readonly session: Session;
 }
 
-/** The one sentence that says how things are. */
+/** Summarizes the cluster's status in one sentence. */
 function headline(words: Words, { dnodes, vnodes }: ClusterState): string {
   const all = Object.values(vnodes);
   const moving = all.filter(({ move }) => move === 'in').length;
@@ -31,7 +30,7 @@ function headline(words: Words, { dnodes, vnodes }: ClusterState): string {
   return words.cluster.calm(all.length, Object.keys(dnodes).length);
 }
 
-/** See the head of this file. */
+/** The live view of the cluster: a status headline, the dnodes, and recent events. */
 export function ClusterPage({ live, session }: Props) {
   const words = useWords();
   const act = useAct();
@@ -68,7 +67,7 @@ export function ClusterPage({ live, session }: Props) {
   );
 }
 
-/** `create dnode`, with what has to be done before. */
+/** The `create dnode` action, with its prerequisites as help text. */
 function addDnode({ cluster }: Words): Action {
   return {
     title: cluster.addDnode,

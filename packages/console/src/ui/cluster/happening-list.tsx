@@ -1,4 +1,3 @@
-/** What happened, the newest first. */
 import { clockText } from '../../model/format.ts';
 import type { Happening } from '../../model/happenings.ts';
 import { useWords } from '../../words/choose.ts';
@@ -22,7 +21,7 @@ function sentenceFor({ happened }: Words, one: Happening): string {
   }
 }
 
-/** See the head of this file. */
+/** Lists recent cluster events, newest first. */
 export function HappeningList({ happenings }: { readonly happenings: readonly Happening[] }) {
   const words = useWords();
   return (

@@ -1,4 +1,3 @@
-/** The dnodes side by side, with their vnodes as tiles that travel. */
 import { useRef, useState } from 'preact/hooks';
 import { adviceFor } from '../../model/advice.ts';
 import { bytesText, countText, durationText } from '../../model/format.ts';
@@ -15,11 +14,13 @@ interface Props {
   readonly live: Live;
   /** Whether this user may add and remove dnodes. */
   readonly isRoot: boolean;
-  /** Whether this user may move vnodes: only where the balance does not (`balance 0`). */
+  /**
+   * Whether this user may move vnodes, which requires automatic balancing to be off (`balance 0`).
+   */
   readonly mayMove: boolean;
 }
 
-/** See the head of this file. */
+/** Shows the dnodes side by side, with their vnodes as animated tiles. */
 export function Houses({ houses, live, isRoot, mayMove }: Props) {
   const street = useRef<HTMLDivElement>(null);
   useTravel(street, houses);
@@ -44,7 +45,7 @@ interface HouseProps {
   readonly house: House;
   readonly live: Live;
   readonly mayDrop: boolean;
-  /** Where its vnodes may be moved to. */
+  /** The dnodes to which its vnodes can be moved. */
   readonly targets: readonly House[];
 }
 
@@ -125,7 +126,7 @@ function MoveButton({
   );
 }
 
-/** Why it is not ready, and what to do. */
+/** Explains why a dnode is not ready, and what to do about it. */
 function AdviceText({ house, live }: { readonly house: House; readonly live: Live }) {
   const words = useWords();
   const act = useAct();
@@ -178,7 +179,7 @@ function DropButton({ house: { endPoint } }: { readonly house: House }) {
   );
 }
 
-/** Everything that is known of a vnode, in one line. */
+/** Describes a vnode in one line. */
 function factsOf({ cluster }: Words, tile: Tile, { arrivals, at }: Live): string {
   const { key, vgId, db, role, tables, bytes, lag, move, progress, damage } = tile;
   const leftMs = progressTime(progress, at - (arrivals.get(key) ?? at));

@@ -1,4 +1,3 @@
-/** Rows a second over the last minute: what shows that writes go on while vnodes move. */
 import { shortCount } from '../../model/format.ts';
 import type { Rate } from '../../model/ingest-rate.ts';
 import { useWords } from '../../words/choose.ts';
@@ -6,7 +5,10 @@ import { useWords } from '../../words/choose.ts';
 const [WIDTH, HEIGHT] = [180, 40];
 const SPAN_MS = 60_000;
 
-/** See the head of this file. */
+/**
+ * A sparkline of rows per second over the last minute, which shows that writes continue while
+ * vnodes move.
+ */
 export function IngestLine({
   rates,
   at,

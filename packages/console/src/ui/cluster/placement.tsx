@@ -1,4 +1,3 @@
-/** Where new tables go and why: the three parameters, and what another value would do, reckoned by the mnode's own planner. */
 import { planPlacement, vgroupLimit } from 'console:placement';
 import { useState } from 'preact/hooks';
 import type { ClusterState } from '../../model/cluster-state.ts';
@@ -14,7 +13,7 @@ const NAMES = [
 ] as const;
 type Parameters = Readonly<Record<(typeof NAMES)[number], number>>;
 
-/** Tables a vnode when a new database gets `count` of them. */
+/** Returns the tables per vgroup for a new database with `count` tables. */
 function spread(count: number, parameters: Parameters, cores: number): number[] {
   const empty = { tables: [], room: 0, current: 0 };
   const plan = planPlacement(empty, count, parameters, vgroupLimit(parameters, cores));
@@ -23,7 +22,10 @@ function spread(count: number, parameters: Parameters, cores: number): number[] 
   return tables;
 }
 
-/** See the head of this file. */
+/**
+ * Explains where new tables are placed, and previews another `minTablesPerVnode` with the mnode's
+ * own planner.
+ */
 export function Placement({
   state,
   variables,

@@ -1,7 +1,3 @@
-/**
- * Lets tiles travel: one that appears on a dnode flies there from where its vgroup was, and those around close up. Only where they are
- * drawn changes, so a tile can be clicked and read at any time.
- */
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { House } from '../../model/houses.ts';
@@ -13,10 +9,14 @@ interface Place {
 
 const FLIGHT_MS = 1100;
 const SHIFT_MS = 350;
-/** So that tiles that leave together are seen one by one. */
+/** Delay between tiles that move together, so that each can be seen. */
 const STAGGER_MS = 90;
 
-/** See the head of this file. */
+/**
+ * Animates tiles: a new one flies in from where another replica of its vgroup was, and its
+ * neighbours slide to their new positions. Only the drawn position changes, so tiles stay clickable
+ * and readable.
+ */
 export function useTravel(street: RefObject<HTMLElement | null>, houses: readonly House[]): void {
   const places = useRef(new Map<string, Place>());
   useLayoutEffect(() => {
@@ -37,7 +37,7 @@ export function useTravel(street: RefObject<HTMLElement | null>, houses: readonl
   }, [houses]);
 }
 
-/** Its place in the street, whatever animation is under way. */
+/** Returns a tile's layout position in the container, unaffected by running animations. */
 function placeOf(tile: HTMLElement, street: HTMLElement): Place {
   let x = 0;
   let y = 0;
@@ -49,7 +49,7 @@ function placeOf(tile: HTMLElement, street: HTMLElement): Place {
   return { x, y };
 }
 
-/** Where another replica of the vgroup was. */
+/** Returns the previous position of another replica of the same vgroup. */
 function originOf(key: string, before: ReadonlyMap<string, Place>): Place | undefined {
   const vgroup = `${key.split('@', 1)[0]!}@`;
   for (const [other, place] of before) if (other.startsWith(vgroup)) return place;

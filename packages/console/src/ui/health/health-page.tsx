@@ -1,4 +1,3 @@
-/** What runs now, what was slow, and how fast this dnode answers. */
 import { useMemo } from 'preact/hooks';
 import { bytesText, countText, durationText, shortCount } from '../../model/format.ts';
 import { ratesOf, type KindRate } from '../../model/statement-rates.ts';
@@ -21,13 +20,13 @@ const SLOW_SQL =
   'select ts, username, time, sql from log.slowquery where ts > now - 1d order by time desc limit 20';
 const EVENT_SQL = 'select ts, level, content, ipaddr from log.log order by ts desc limit 50';
 
-/** Latencies are known by buckets: the bound says "up to". */
+/** Latencies are known only by bucket, so they are shown as upper bounds. */
 function upTo(ms: number | undefined): string {
   if (ms === undefined) return '–';
   return ms === Infinity ? '> 10 s' : `≤ ${durationText(ms)}`;
 }
 
-/** See the head of this file. */
+/** Shows running and slow queries, statement latencies, memory, connections and the event log. */
 export function HealthPage({ live, session }: Props) {
   const words = useWords();
   const isRoot = live.state?.here['dnode']?.privilege === 'super';
@@ -56,7 +55,7 @@ export function HealthPage({ live, session }: Props) {
   );
 }
 
-/** The numbers that are asked for first. */
+/** The headline metrics. */
 function Figures({ live, rates }: { readonly live: Live; readonly rates: readonly KindRate[] }) {
   const { health, cluster } = useWords();
   const rows = live.rates.rates.at(-1)?.perSecond ?? 0;

@@ -1,4 +1,7 @@
-/** Bring data: drop or paste a table or line protocol, look at what it becomes, write it; or take a program along. */
+/**
+ * The Import page: drop or paste CSV or line protocol, preview it and write it, or copy a client
+ * example.
+ */
 import { useMemo, useState } from 'preact/hooks';
 import { countText } from '../../model/format.ts';
 import { snippetsFor } from '../../model/snippets.ts';
@@ -33,7 +36,7 @@ interface Target {
   readonly table: string;
 }
 
-/** A table's name from that of a file. */
+/** Derives a table name from a file name. */
 function tableOf({ name }: File): string {
   const base = name.replace(/\..*$/u, '').toLowerCase();
   return base.replaceAll(/\W+/gu, '_') || 'imported';

@@ -1,4 +1,7 @@
-/** What a CSV file becomes: its columns with editable types and tags, its first rows, and the rows that would be lost. */
+/**
+ * The preview of a CSV import: its columns with editable types and tags, its first rows, and the
+ * rows that would be lost.
+ */
 import type { ImportPreview as Preview, ImportSummary } from '@tdnode/csv';
 import { countText } from '../../model/format.ts';
 import { useWords } from '../../words/choose.ts';

@@ -20,7 +20,7 @@ export type ImportState =
       readonly written: number;
       /** Why it stopped early. */
       readonly failure?: string | undefined;
-      /** Only of CSV. */
+      /** For CSV imports only. */
       readonly summary?: ImportSummary;
     };
 

@@ -7,7 +7,7 @@ import { sentenceOf } from '../../net/failure.ts';
 import { importJob, type ImportOrder } from '../../net/import.ts';
 import type { Session } from '../../net/session.ts';
 
-/** What the data turned out to be. */
+/** The result of analyzing the data. */
 export type Preview =
   | { readonly kind: 'nothing' | 'lines' }
   | { readonly kind: 'table'; readonly table: ImportPreview }

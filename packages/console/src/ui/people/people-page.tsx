@@ -1,4 +1,3 @@
-/** Users and what they may do. */
 import { quoteName, quoteText } from '../../model/quote.ts';
 import { timeText, type Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
@@ -17,7 +16,7 @@ interface Props {
 
 const EVERY_MS = 15_000;
 const PRIVILEGES = ['read', 'write', 'super'] as const;
-/** Users that the server itself has, and with whom nobody logs in. */
+/** Internal users, which cannot be used to log in. */
 const OWN_USERS: ReadonlySet<unknown> = new Set(['monitor', '_root']);
 
 function addUser({ people }: Words, onDone: () => void): Action {
@@ -45,7 +44,7 @@ function changePassword({ people }: Words, name: string): Action {
   };
 }
 
-/** See the head of this file. */
+/** Manages users, their privileges and their tokens. */
 export function PeoplePage({ live, session }: Props) {
   const words = useWords();
   const { people } = words;

@@ -1,4 +1,3 @@
-/** Who may do what in which database, and the ways to give and take that. */
 import { quoteName } from '../../model/quote.ts';
 import type { Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
@@ -9,7 +8,7 @@ import { List, useRows, type ListColumn } from '../list.tsx';
 interface Props {
   readonly session: Session;
   readonly isRoot: boolean;
-  /** Users that rights can be given to. */
+  /** Users to whom privileges can be granted. */
   readonly users: readonly string[];
   readonly dbs: readonly string[];
 }
@@ -22,7 +21,7 @@ function databasesOf(row: Row): string {
   return row['db_name'] === 'all' ? ALL : quoteName(String(row['db_name']));
 }
 
-/** See the head of this file. */
+/** Lists per-database privileges, with grant and revoke actions for superusers. */
 export function RightsList({ session, isRoot, users, dbs }: Props) {
   const { people } = useWords();
   const act = useAct();

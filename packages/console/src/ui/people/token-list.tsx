@@ -1,4 +1,3 @@
-/** Tokens: logins for one program or host, which can be taken back by themselves. */
 import { quoteName } from '../../model/quote.ts';
 import { timeText, type Row } from '../../model/table.ts';
 import type { Session } from '../../net/session.ts';
@@ -14,7 +13,7 @@ interface Props {
 
 const EVERY_MS = 15_000;
 
-/** See the head of this file. */
+/** Lists tokens, which are per-program logins that can be revoked individually. */
 export function TokenList({ session, isRoot, users }: Props) {
   const { people } = useWords();
   const act = useAct();

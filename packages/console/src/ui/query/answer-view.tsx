@@ -1,4 +1,3 @@
-/** An answer as a table, a chart or a plan, and the ways to take it along. */
 import { useEffect, useState } from 'preact/hooks';
 import { shapeOf } from '../../model/chart-shape.ts';
 import { csvOf } from '../../model/csv.ts';
@@ -17,7 +16,10 @@ type Rows = Extract<Answer, { readonly kind: 'rows' }>;
 
 const MAX_COPIED_ROWS = 100_000;
 
-/** Cells between tabs, as spreadsheets paste them. The clipboard of `navigator` is for HTTPS only. */
+/**
+ * Copies tab-separated cells for pasting into a spreadsheet. It avoids `navigator.clipboard`, which
+ * requires HTTPS.
+ */
 function copy({ columns, rows }: Table): void {
   const text = [...csvOf({ columns, rows: Math.min(rows, MAX_COPIED_ROWS) }, '\t')].join('');
   const listen = (event: ClipboardEvent): void => {
@@ -28,7 +30,7 @@ function copy({ columns, rows }: Table): void {
   document.execCommand('copy');
 }
 
-/** See the head of this file. */
+/** Shows a result as a grid, a chart or a plan, with copy and export buttons. */
 export function AnswerView({
   session,
   answer,
@@ -37,7 +39,10 @@ export function AnswerView({
 }: {
   readonly session: Session;
   readonly answer: Rows;
-  /** Whether the statement follows the range: its answer is shown as a chart first, and a zoom asks anew. */
+  /**
+   * Whether the statement uses the time range. If so, the chart is shown first and zooming reruns
+   * the statement.
+   */
   readonly isOverTime: boolean;
   readonly range: RangeHands;
 }) {

@@ -1,4 +1,3 @@
-/** The same answer as a picture. Dragging zooms in, a double click zooms out: in the picture, or in the range that the statement follows. */
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { valueAxes, type ValueAxis } from '../../model/chart-axes.ts';
@@ -7,16 +6,19 @@ import { timeText, type Table } from '../../model/table.ts';
 import { useWords } from '../../words/choose.ts';
 import type { RangeHands } from './use-time-range.ts';
 
-/** The style sheet's colours of databases, lighter for thin lines. */
+/** The style sheet's database colours, lightened for thin lines. */
 const COLOURS = [200, 42, 295, 150, 5, 255, 100, 55].map((hue) => `oklch(0.62 0.14 ${hue})`);
 
-/** See the head of this file. */
+/**
+ * Draws a result as a chart. Dragging zooms in and a double click zooms out, changing the shared
+ * time range if the statement uses it.
+ */
 export function Chart({
   table,
   range,
 }: {
   readonly table: Table;
-  /** Undefined: the statement asks for the same time always. */
+  /** Undefined if the statement does not use the time range. */
   readonly range: RangeHands | undefined;
 }) {
   const words = useWords();
@@ -38,12 +40,12 @@ export function Chart({
 }
 
 const MS = 1000;
-/** A chart gets a value axis for each of these widths, within the limits. */
+/** The chart gets one value axis per this much width, within `MIN_AXES` and `MAX_AXES`. */
 const PIXELS_PER_AXIS = 150;
 const [FEWEST_AXES, MOST_AXES] = [2, 6];
 // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- uPlot declares this enum but has no value for it
 const [RIGHT, LEFT] = [1 as uPlot.Axis.Side, 3 as uPlot.Axis.Side];
-/** Width of an axis: its ticks, and about this much for each character of its longest number. */
+/** Axis width: the ticks, plus an estimate per character of the longest label. */
 const [TICK_PIXELS, CHARACTER_PIXELS] = [20, 7];
 const LABEL_CHARACTERS = 28;
 

@@ -1,4 +1,3 @@
-/** What a database holds and how long it keeps it, and the form that changes that. */
 import { bytesText, shortCount } from '../../model/format.ts';
 import { quoteName } from '../../model/quote.ts';
 import { useWords } from '../../words/choose.ts';
@@ -6,7 +5,7 @@ import type { Words } from '../../words/en.ts';
 import { useAct, type Action } from '../action.tsx';
 import type { Live } from '../use-cluster.ts';
 
-/** Options that `alter database` takes, and where `show databases` has them. */
+/** The options of `alter database`, mapped to their columns in `show databases`. */
 const OPTIONS = {
   keep: 'keep0,keep1,keep(D)',
   replica: 'replica',
@@ -17,7 +16,7 @@ const OPTIONS = {
 } as const;
 type Option = keyof typeof OPTIONS;
 
-/** `3650,3650,3650` is one number for whoever has one kind of disk. */
+/** Returns an option's value, collapsing `3650,3650,3650` to one number. */
 function valueOf(live: Live, db: string, option: Option): string {
   const text = String(live.state?.databases[db]?.[OPTIONS[option]] ?? '');
   const parts = text.split(',');
@@ -38,7 +37,10 @@ function optionsForm({ query }: Words, live: Live, db: string): Action {
   };
 }
 
-/** Rows or bytes of a database: of each vgroup's replicas the fullest counts, since others may still be filled. */
+/**
+ * Total rows or bytes of a database. Each vgroup counts its largest replica, since the others may
+ * be catching up.
+ */
 function held(live: Live, db: string, figure: 'rows' | 'bytes'): number {
   const most = new Map<number, number>();
   for (const vnode of Object.values(live.state?.vnodes ?? {}))
@@ -46,7 +48,7 @@ function held(live: Live, db: string, figure: 'rows' | 'bytes'): number {
   return Array.from(most.values()).reduce((sum, count) => sum + count, 0);
 }
 
-/** See the head of this file. */
+/** Shows a database's size and retention, and lets superusers change its options. */
 export function DatabaseFacts({ live, db }: { readonly live: Live; readonly db: string }) {
   const words = useWords();
   const { query } = words;

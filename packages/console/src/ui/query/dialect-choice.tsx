@@ -17,7 +17,7 @@ function dialectNamed(text: string | null): SqlDialect | undefined {
   return DIALECTS.find((dialect) => String(dialect) === text);
 }
 
-/** One choice for all sheets. */
+/** The choice is shared by all tabs. */
 export function useDialect(): DialectState {
   const [chosen, setChosen] = useState(() => dialectNamed(localStorage.getItem(KEY)));
   const choose = (dialect: SqlDialect | undefined): void => {

@@ -1,7 +1,3 @@
-/**
- * The editor. It lives in a shadow root: CodeMirror's styles are constructed sheets there, which the page's Content-Security-Policy
- * allows, and the page's own styles do not reach in.
- */
 import {
   autocompletion,
   closeBrackets,
@@ -22,7 +18,7 @@ import { functions, keywords } from 'console:dialect';
 const TYPES =
   'timestamp bool tinyint smallint int bigint unsigned float double binary nchar varchar varbinary json';
 
-/** Words of statements that the parser does not reserve. */
+/** Keywords that the parser does not reserve. */
 const UNRESERVED =
   'async backup backups balance dropped job jobs purge restore split undrop until verify vgroup';
 
@@ -79,7 +75,10 @@ const look = EditorView.theme({
   '.cm-diagnostic': { padding: '6px 10px', borderLeft: 'none' },
 });
 
-/** What the page does with an editor. */
+/**
+ * The CodeMirror SQL editor. It lives in a shadow root, where CodeMirror uses constructed style
+ * sheets, which the Content-Security-Policy allows, and where the page's styles do not apply.
+ */
 export class Editor {
   readonly #view: EditorView;
   readonly #schema = new Compartment();
@@ -121,7 +120,7 @@ export class Editor {
     });
   }
 
-  /** What is selected, or else the statement at the cursor. */
+  /** The selection, or else the statement at the cursor. */
   get toRun(): { readonly span: Span; readonly text: string } | undefined {
     closeCompletion(this.#view);
     const { state } = this.#view;
@@ -131,7 +130,7 @@ export class Editor {
     return span === undefined ? undefined : { span, text: text.slice(span.from, span.to) };
   }
 
-  /** Completion knows these names. */
+  /** Sets the names offered by completion. */
   setSchema(schema: SQLNamespace): void {
     this.#view.dispatch({ effects: this.#schema.reconfigure(sql({ dialect, schema })) });
   }
@@ -141,13 +140,13 @@ export class Editor {
     this.#view.dispatch({ changes: { from: 0, to: this.#view.state.doc.length, insert: text } });
   }
 
-  /** Puts a text where the cursor is. */
+  /** Inserts text at the cursor. */
   insert(text: string): void {
     this.#view.dispatch(this.#view.state.replaceSelection(text));
     this.focus();
   }
 
-  /** Underlines what is wrong; undefined: nothing is. */
+  /** Underlines an error, or clears the underline if undefined. */
   setTrouble(trouble: (Span & { readonly message: string }) | undefined): void {
     const found = trouble === undefined ? [] : [{ ...trouble, severity: 'error' as const }];
     this.#view.dispatch(setDiagnostics(this.#view.state, found));

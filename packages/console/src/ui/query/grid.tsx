@@ -1,16 +1,25 @@
-/** An answer as a grid. Only the rows that can be seen are in the document, so a million scroll like ten. */
+/**
+ * A virtualized result grid: only the visible rows are in the DOM, so scrolling cost is independent
+ * of the row count.
+ */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Column, Table } from '../../model/table.ts';
 
 const ROW_PX = 28;
-/** Browsers draw no element higher than about 16 million px: beyond, the scroll bar's steps are several rows. */
+/**
+ * Browsers limit an element's height to about 16 million px. Above this cap, the scroll position is
+ * scaled.
+ */
 const MAX_HEIGHT_PX = 8_000_000;
 const SPARE_ROWS = 6;
 const CHAR_PX = 8;
 const WIDTHS_PX = [64, 420] as const;
 const SAMPLED_ROWS = 200;
 
-/** Widths by rows from everywhere: they do not jump while one scrolls. */
+/**
+ * Estimates a column's width from rows sampled across the table, so that it stays constant while
+ * scrolling.
+ */
 function widthOf(column: Column, rows: number): number {
   let longest = column.name.length;
   const samples = Math.min(rows, SAMPLED_ROWS);

@@ -1,19 +1,18 @@
-/** Brings back a statement that ran or was saved, and saves the one that is there. */
 import { useState } from 'preact/hooks';
 import { useWords } from '../../words/choose.ts';
 import { keptStatements, saveStatement } from './kept-statements.ts';
 
 const keptNow = () => ({ saved: keptStatements('saved'), ran: keptStatements('ran') });
 
-/** Only so much of a statement is shown. */
+/** Characters of a statement shown in the list. */
 const SHOWN_LENGTH = 100;
 
-/** See the head of this file. */
+/** A selector for saved and recently run statements, and a button that saves the current text. */
 export function KeptChoice({
   text,
   onChoose,
 }: {
-  /** What is in the editor. */
+  /** The editor's current text. */
   readonly text: string;
   readonly onChoose: (sql: string) => void;
 }) {

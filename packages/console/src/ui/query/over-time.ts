@@ -1,4 +1,4 @@
-/** A first chart of a table: its numbers over the range that all charts share. */
+/** The default chart of a table: its numeric columns over the shared time range. */
 import { quoteName } from '../../model/quote.ts';
 import { endsOf, type TimeRange } from '../../model/time-range.ts';
 import type { Session } from '../../net/session.ts';
@@ -9,7 +9,10 @@ import type { ColumnInfo } from './schema.ts';
 const MAX_COLUMNS = 4;
 const NUMBER = /^(?:float|double|(?:tiny|small|big)?int(?: unsigned)?)$/u;
 
-/** Averages of the first number columns; the count of rows where there are none. It runs in the editor's dialect, so it names all its columns. */
+/**
+ * Returns a query for the averages of the first numeric columns, or the row count if there are
+ * none. It runs in the editor's dialect, so it selects `_wstart` explicitly.
+ */
 export function chartSql(table: string, columns: readonly ColumnInfo[]): string {
   const time = quoteName(columns[0]!.name);
   const numbers = columns.filter(({ type, isTag }) => !isTag && NUMBER.test(type));
@@ -20,7 +23,10 @@ export function chartSql(table: string, columns: readonly ColumnInfo[]): string 
   );
 }
 
-/** The time that a table has rows of, when it has none in `range`; undefined: it has, or has none at all. */
+/**
+ * Returns the time span of a table's rows if it lies entirely outside `range`; otherwise undefined,
+ * also for an empty table.
+ */
 export async function filledRange(
   session: Session,
   table: string,

@@ -1,14 +1,13 @@
-/** A plan as a tree, with a bar for the time that each step took. */
 import { stepsOf } from '../../model/plan.ts';
 import type { Table } from '../../model/table.ts';
 import { durationText } from '../../model/format.ts';
 
-/** Whether an answer is a plan. */
+/** Whether a result is the output of `explain`. */
 export function isPlan({ columns }: Table): boolean {
   return columns.length === 1 && columns[0]!.name === 'plan';
 }
 
-/** See the head of this file. */
+/** Shows a plan as a tree, with a bar for each step's elapsed time. */
 export function PlanView({ table }: { readonly table: Table }) {
   const steps = stepsOf(
     Array.from({ length: table.rows }, (_, row) => table.columns[0]!.textAt(row)),

@@ -1,4 +1,3 @@
-/** Ask: what there is at the left, and texts side by side, each with its answer. */
 import { useMemo, useRef, useState } from 'preact/hooks';
 import {
   sheetsOf,
@@ -29,7 +28,7 @@ interface Props {
 const KEY = 'tdnode-sheets';
 const FIRST_TEXT = 'show databases;\n';
 
-/** The texts of this tab of the browser; they outlive a reload. */
+/** The editor tabs, persisted in `sessionStorage` across reloads. */
 function useSheets(): readonly [Sheets, (change: (before: Sheets) => Sheets) => void] {
   const [sheets, setSheets] = useState(() =>
     sheetsOf(JSON.parse(sessionStorage.getItem(KEY) ?? JSON.stringify([FIRST_TEXT])) as string[]),
@@ -43,7 +42,7 @@ function useSheets(): readonly [Sheets, (change: (before: Sheets) => Sheets) => 
   return [sheets, change];
 }
 
-/** See the head of this file. */
+/** The Query page: the schema tree on the left, and editor tabs with their results. */
 export function QueryPage({ live, session }: Props) {
   const words = useWords();
   const [sheets, change] = useSheets();

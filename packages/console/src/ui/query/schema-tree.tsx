@@ -1,4 +1,3 @@
-/** Databases, their tables and columns. A click puts a name into the editor; the arrow opens what is below. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { shortCount } from '../../model/format.ts';
@@ -14,15 +13,15 @@ import { TableSearch } from './table-search.tsx';
 
 interface Hands {
   readonly session: Session;
-  /** Puts a name where the cursor is. */
+  /** Inserts a name at the cursor. */
   readonly onInsert: (text: string) => void;
-  /** Runs a statement and shows it. */
+  /** Opens a statement in the editor and runs it. */
   readonly onAsk: (sql: string) => void;
-  /** Draws a table's columns over the time range that all charts share. */
+  /** Charts a table's columns over the shared time range. */
   readonly onDraw: (table: string, columns: readonly ColumnInfo[]) => void;
 }
 
-/** See the head of this file. */
+/** A tree of databases, tables and columns. Clicking a name inserts it into the editor. */
 export function SchemaTree({
   dbs,
   live,
@@ -102,7 +101,7 @@ function TableBranch({
   );
 }
 
-/** Statements that people ask of every table. */
+/** Buttons for the most common queries on a table. */
 function TableTools({
   full,
   columns,
@@ -212,7 +211,7 @@ function Branch({
   );
 }
 
-/** Shows what `load` brings, or why it brings nothing. */
+/** Renders the result of `load`, or its error. */
 function Loaded<T>({
   load,
   children,

@@ -1,13 +1,13 @@
-/** What databases hold, asked for when somebody looks, and remembered for completion. */
+/** Queries for the tables and columns of a database, used by the schema tree and by completion. */
 import { likeText, quoteName } from '../../model/quote.ts';
 import type { Session } from '../../net/session.ts';
 import { askRows } from '../../net/sql.ts';
 
-/** A stable, or a table without one. */
+/** A supertable or a normal table. */
 export interface TableInfo {
   readonly name: string;
   readonly isStable: boolean;
-  /** Child tables of a stable. */
+  /** Number of child tables of a supertable. */
   readonly children: number;
 }
 
@@ -18,17 +18,17 @@ export interface ColumnInfo {
   readonly isTag: boolean;
 }
 
-/** Child tables that are listed; a filter finds the others. */
+/** Maximum tables listed; the rest are reachable through a filter. */
 export const MAX_LISTED = 100;
 
 const LENGTHS: ReadonlySet<unknown> = new Set(['BINARY', 'NCHAR', 'VARBINARY']);
 
-/** Stables first, then tables without one, up to a bound. */
+/** Returns the supertables, then up to `MAX_LISTED` normal tables. */
 export async function tablesOf(session: Session, db: string): Promise<TableInfo[]> {
   const stables = await askRows(session, `show ${quoteName(db)}.stables`);
   const children = stables.reduce((sum, row) => sum + Number(row['tables']), 0);
   const all = (await askRows(session, 'show databases')).find(({ name }) => name === db);
-  // The list of all tables is long where there are many: only where some are no child tables it is asked for.
+  // `show tables` can be very long, so it runs only if the database has normal tables.
   const tables =
     Number(all?.['ntables'] ?? 0) > children
       ? await askRows(session, `show ${quoteName(db)}.tables`)
@@ -58,7 +58,7 @@ export async function columnsOf(
   }));
 }
 
-/** Names of child tables whose name or a tag has the text in it. */
+/** Returns the child tables whose name or string tags contain `text`. */
 export async function childrenOf(
   session: Session,
   db: string,

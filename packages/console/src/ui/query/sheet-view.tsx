@@ -1,4 +1,3 @@
-/** One text in an editor, and under it the answer of what ran last. */
 import type { SQLNamespace } from '@codemirror/lang-sql';
 import { useEffect, useRef } from 'preact/hooks';
 import { verbOf } from '../../model/first-tokens.ts';
@@ -29,12 +28,15 @@ interface Props {
   readonly schema: SQLNamespace;
   readonly range: RangeHands;
   readonly dialect: DialectState;
-  /** Where the editor is entered while it is there. */
+  /** The editor registers itself here while it is mounted. */
   readonly editors: Map<number, Editor>;
   readonly onText: (text: string) => void;
 }
 
-/** Where a refusal points to: its position, else the last of its words that the statement has. */
+/**
+ * Returns the offset that an error refers to: its reported position, or else the last word of its
+ * detail that occurs in the statement.
+ */
 function placeOf({ position, detail }: Refusal, text: string, sent: string): number {
   if (position !== undefined && !usesRange(text))
     return Math.min(position - (sent.length - text.length), text.length - 1);
@@ -43,7 +45,10 @@ function placeOf({ position, detail }: Refusal, text: string, sent: string): num
   return words.reduceRight((at, word) => (at < 0 ? lower.indexOf(word.toLowerCase()) : at), -1);
 }
 
-/** Underlines the word that the server names. `sent` is the text, possibly behind a keyword. */
+/**
+ * Underlines the word that the server's error names. `sent` is the text, possibly prefixed with
+ * `subscribe`.
+ */
 function markTrouble(
   editor: Editor,
   { span, text }: { readonly span: Span; readonly text: string },
@@ -85,7 +90,7 @@ function useRunPart(
   };
 }
 
-/** See the head of this file. */
+/** One editor tab: the editor, its toolbar, and the result of the last statement. */
 export function SheetView({
   sheet: { id, text, isAsked },
   isFront,
@@ -145,7 +150,7 @@ export function SheetView({
   );
 }
 
-/** Run or cancel, how it went, and what may be chosen. */
+/** The toolbar: run or cancel, the status, and the options. */
 function Bar({
   asking,
   text,

@@ -1,4 +1,3 @@
-/** Finds tables by a part of their name, in all databases; a click shows the newest row. */
 import { useEffect, useState } from 'preact/hooks';
 import { likeText, quoteName } from '../../model/quote.ts';
 import { sentenceOf } from '../../net/failure.ts';
@@ -12,7 +11,7 @@ interface Found {
 }
 
 const MAX_FOUND = 50;
-/** Nobody is asked while somebody types. */
+/** Debounce delay while the user types. */
 const PAUSE_MS = 250;
 
 async function find(session: Session, text: string, signal: AbortSignal): Promise<Found[]> {
@@ -24,7 +23,7 @@ async function find(session: Session, text: string, signal: AbortSignal): Promis
   return rows.map((row) => ({ db: String(row['db_name']), name: String(row['table_name']) }));
 }
 
-/** See the head of this file. */
+/** Searches all databases for tables by substring. Clicking a match shows its newest row. */
 export function TableSearch({
   session,
   onAsk,

@@ -1,4 +1,4 @@
-/** Which time a statement asks for, and how often it is asked again. */
+/** Selectors for the time range and the refresh interval. */
 import { timeText } from '../../model/table.ts';
 import { LAST_MS } from '../../model/time-range.ts';
 import { useWords } from '../../words/choose.ts';
@@ -6,7 +6,7 @@ import type { RangeHands } from './use-time-range.ts';
 
 const REFRESH_MS = [0, 5000, 15_000, 60_000] as const;
 
-/** `07-14 02:40:00 – 02:41:00`: the day once, the year never. */
+/** `07-14 02:40:00 – 02:41:00`: omits the year, and the second date if it is the same. */
 function betweenText(from: number, to: number): string {
   const [begin, end] = [from, to].map((at) => timeText(at, 0, 0).slice('2026-'.length, -1)) as [
     string,
@@ -16,7 +16,7 @@ function betweenText(from: number, to: number): string {
   return `${begin} – ${end.startsWith(day) ? end.slice(day.length) : end}`;
 }
 
-/** The last hour, day, …; and what was chosen by dragging over a chart. */
+/** Offers the preset ranges, and shows a range that was selected in a chart. */
 export function RangeChoice({ hands: { range, choose } }: { readonly hands: RangeHands }) {
   const { query } = useWords();
   return (
@@ -35,7 +35,7 @@ export function RangeChoice({ hands: { range, choose } }: { readonly hands: Rang
   );
 }
 
-/** Never, or every so many seconds. */
+/** Selects the refresh interval; 0 is off. */
 export function RefreshChoice({
   ms,
   onChoose,

@@ -1,4 +1,3 @@
-/** What a sheet asked last, asked again when the time range changes and as often as somebody wants. */
 import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { usesRange, withRange } from '../../model/time-range.ts';
@@ -6,24 +5,30 @@ import type { Session } from '../../net/session.ts';
 import { useRunner, type Outcome } from './use-runner.ts';
 import type { RangeHands } from './use-time-range.ts';
 
-/** Only these are asked again by themselves. */
+/** Only read-only statements are rerun automatically. */
 const READS = /^(?:--[^\n]*\n|\s)*(?:select|with|show|describe|explain)\b/iu;
 
-/** See the head of this file. */
+/** The state and controls that `useRefreshingRunner` returns. */
 export interface Asking {
   readonly outcome: Outcome;
-  /** Runs a statement for the range; undefined when another one runs, unless it `replaces` that one. */
+  /**
+   * Runs a statement over the time range. Resolves with undefined if another one is running and
+   * `replaces` is not set.
+   */
   readonly ask: (sql: string, replaces?: boolean) => Promise<Outcome | undefined>;
   readonly cancel: () => void;
-  /** Whether the last statement is asked again when the range changes. */
+  /** Whether the last statement is rerun when the range changes. */
   readonly followsRange: boolean;
   readonly mayRepeat: boolean;
-  /** 0: never. */
+  /** 0 disables refresh. */
   readonly refreshMs: number;
   readonly setRefreshMs: (ms: number) => void;
 }
 
-/** See the head of this file. Behind other sheets nothing is asked. */
+/**
+ * Runs a tab's statements, and reruns the last one when the time range changes or the refresh
+ * interval elapses. An inactive tab reruns nothing.
+ */
 export function useAsking(
   session: Session,
   { range }: RangeHands,
@@ -48,7 +53,7 @@ export function useAsking(
     const timer = setInterval(() => void runNow(last), refreshMs);
     return () => clearInterval(timer);
   }, [refreshMs, last, isFront, range, dialect]);
-  // A browser opens only six connections to a server, so hidden sheets must not hold any.
+  // A browser opens only six connections per server, so hidden tabs must not hold any.
   useEffect(() => {
     if (!isFront && outcome.kind === 'live') cancel();
   }, [isFront, outcome.kind]);

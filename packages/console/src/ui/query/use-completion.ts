@@ -1,13 +1,15 @@
-/** The names of stables, columns and tags for completion, one question after the other so that nobody waits for it. */
 import type { SQLNamespace } from '@codemirror/lang-sql';
 import { useEffect, useState } from 'preact/hooks';
 import type { Session } from '../../net/session.ts';
 import { columnsOf, tablesOf } from './schema.ts';
 
-/** Databases and tables with more names than that are completed in part. */
+/** Completion covers only this many databases, and tables per database. */
 const [MAX_DBS, MAX_TABLES] = [10, 30];
 
-/** See the head of this file. */
+/**
+ * Loads table, column and tag names for completion, one query at a time so that the user's
+ * statements are not delayed.
+ */
 export function useCompletion(session: Session, dbs: readonly string[]): SQLNamespace {
   const [known, setKnown] = useState<SQLNamespace>({});
   useEffect(() => {
@@ -23,7 +25,7 @@ export function useCompletion(session: Session, dbs: readonly string[]): SQLName
       }
       if (!leaving.signal.aborted) setKnown(schema);
     };
-    learn().catch(() => {}); // a database that was dropped meanwhile: completion knows less
+    learn().catch(() => {}); // e.g. a database was dropped meanwhile; keep the previous names
     return () => leaving.abort();
   }, [session, dbs]);
   return known;

@@ -1,4 +1,4 @@
-/** Runs one statement at a time, and knows how it goes. */
+/** Runs one statement at a time and tracks its status. */
 import type { SqlDialect } from '@tdnode/common';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { verbOf } from '../../model/first-tokens.ts';
@@ -8,13 +8,16 @@ import type { Session } from '../../net/session.ts';
 import { runSql, type Answer, type RunOptions } from '../../net/sql.ts';
 import { useWords } from '../../words/choose.ts';
 
-/** How a statement goes or went. */
+/** The status of the current or last statement. */
 export type Outcome =
   | { readonly kind: 'nothing' | 'cancelled'; readonly answer?: undefined }
   | {
       readonly kind: 'running';
       readonly rows: number;
-      /** What stands there until the new answer comes; a long one is let go at once, since two take twice the memory. */
+      /**
+       * The previous result, shown until the new one arrives. A large one is released at once to
+       * avoid holding both.
+       */
       readonly answer: Answer | undefined;
     }
   | {
@@ -32,12 +35,12 @@ function keptAnswer({ answer }: Outcome): Answer | undefined {
   return answer?.kind === 'rows' && answer.table.rows <= MAX_KEPT_ROWS ? answer : undefined;
 }
 
-/** What a runner can be told. */
+/** The state and controls that `useRunner` returns. */
 export interface Runner {
   readonly outcome: Outcome;
   /** Does nothing while another statement runs, unless it `replaces` that one or that is a subscription. */
   readonly run: (sql: string, replaces?: boolean) => Promise<Outcome | undefined>;
-  /** Ends the statement, at the server too. */
+  /** Cancels the statement, on the server too. */
   readonly cancel: () => void;
 }
 

@@ -1,19 +1,18 @@
-/** One time range for all sheets; zooming into a chart can be undone step by step. */
 import { useState } from 'preact/hooks';
 import type { TimeRange } from '../../model/time-range.ts';
 
-/** The range, and who changes it. */
+/** The shared time range, and the functions that change it. */
 export interface RangeHands {
   readonly range: TimeRange;
   readonly choose: (range: TimeRange) => void;
-  /** From a chart: the last range comes back by `zoomOut`. */
+  /** Narrows the range from a chart selection; `zoomOut` restores the previous one. */
   readonly zoomTo: (from: number, to: number) => void;
   readonly zoomOut: () => void;
 }
 
 const FIRST: TimeRange = { kind: 'last', ms: 86_400_000 };
 
-/** See the head of this file. */
+/** The time range shared by all tabs, with a stack of zoom levels. */
 export function useTimeRange(): RangeHands {
   const [[range, ...before], setRanges] = useState<readonly [TimeRange, ...TimeRange[]]>([FIRST]);
   const [last, ...earlier] = before;
