@@ -1,6 +1,9 @@
 /**
- * The program `taos`. Exit status: 0, also when a statement failed, as in 2.1.2; 1 with `--strict` when one did, when nobody
- * answers or the password is wrong, and when options or taos.cfg are wrong; 130 when Ctrl-C ended a script.
+ * The program `taos`. Its exit status is:
+ * - 0 normally, even if a statement failed, as in 2.1.2
+ * - 1 if a statement failed under `--strict`, no dnode responds, or the password, options or
+ *   taos.cfg are invalid
+ * - 130 if Ctrl-C ended a script
  */
 import { homedir } from 'node:os';
 import path from 'node:path';
@@ -24,17 +27,17 @@ import type { Screen } from './run/screen.ts';
 import { Session } from './run/session.ts';
 import type { Outcome } from './run/script.ts';
 
-/** What shells give a program that Ctrl-C ended. */
+/** The conventional exit status after SIGINT. */
 const INTERRUPTED = 130;
 const HISTORY_FILE = '.taos_history';
-/** A built statement is at most this part of maxSQLLength. */
+/** Generated statements are limited to maxSQLLength divided by this. */
 const SQL_SHARE = 2;
 const DEFAULT_PASSWORD_NOTICE =
   "root still has the default password; change it: alter user root pass 'a better one';\n\n";
 
-/** Runs the program with the words behind its name; resolves with the exit status. */
+/** Runs the program with its command-line arguments and resolves with the exit status. */
 export async function main(words: readonly string[]): Promise<number> {
-  process.title = 'taos'; // the words may hold a password, and every user of the host sees titles
+  process.title = 'taos'; // the arguments may contain a password, and every user of the host can see them
   const screen = processScreen();
   try {
     const command = parseArguments(words);
@@ -55,10 +58,10 @@ export async function main(words: readonly string[]): Promise<number> {
   }
 }
 
-/** Of a command line without a word. */
+/** The defaults of an empty command line. */
 const noArguments = (parseArguments([]) as { readonly arguments: Arguments }).arguments;
 
-/** One run: what was asked for, and what it stands on. */
+/** One invocation of the shell. */
 class Program {
   readonly #given: Arguments;
   readonly #settings: Settings;
@@ -165,7 +168,8 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
     const screen = this.#screen;
     if (dumpSignature(folder) === undefined)
       return this.#statusOf(await runDirectory(folder, () => this.#open(false), threads));
-    // A dump has a statement for each row or few: it gets a line per file instead of an echo, and lost rows are a failure.
+    // A dump has very many statements, so it prints one line per file instead of echoing them. Lost
+    // rows make the run fail.
     const quiet: Screen = { ...screen, write: async () => {} };
     const outcome = await runDirectory(
       folder,
@@ -232,7 +236,10 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
   }
 }
 
-/** Lets a person type; `stopScript` gives Ctrl-C to the prompt. */
+/**
+ * Runs the interactive prompt. `stopScript` removes the script's SIGINT handler so that the prompt
+ * can install its own.
+ */
 async function prompt(
   session: Session,
   { screen, stopScript }: { readonly screen: Screen; readonly stopScript: () => void },
@@ -246,7 +253,10 @@ async function prompt(
   return 0;
 }
 
-/** Ctrl-C ends the statement that runs; when none does, the program. Returns the way to stop that. */
+/**
+ * Makes Ctrl-C cancel the running statement, or exit if there is none. Returns a function that
+ * removes the handler.
+ */
 function onInterrupt(cancel: () => boolean): () => void {
   const onSignal = (): void => {
     if (!cancel()) process.exit(INTERRUPTED);

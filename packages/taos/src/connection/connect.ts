@@ -1,12 +1,15 @@
-/** Finds a dnode that answers: the one that was named, else firstEp and then secondEp of taos.cfg. */
+/**
+ * Connects to the dnode named on the command line, or else to `firstEp` and then `secondEp` of
+ * taos.cfg.
+ */
 import { SqlClient } from '@tdnode/client';
 import type { Clock, TaosError } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 import type { ClientTls } from '@tdnode/rpc';
 
-/** Who connects, and to whom. */
+/** The credentials and the dnodes to try. */
 export interface ConnectOptions {
-  /** End points in the order in which they are tried. */
+  /** Tried in order. */
   readonly endPoints: readonly string[];
   readonly user: string;
   readonly password: string;
@@ -16,7 +19,7 @@ export interface ConnectOptions {
   readonly program?: string;
 }
 
-/** Resolves with a connection that has checked the password and knows the cluster; throws TaosError. */
+/** Resolves with an authenticated client that has discovered the cluster. Throws TaosError. */
 export async function connect(options: ConnectOptions): Promise<SqlClient> {
   let last: TaosError | undefined;
   for (const endPoint of options.endPoints) {
@@ -43,7 +46,7 @@ export async function connect(options: ConnectOptions): Promise<SqlClient> {
   throw last!;
 }
 
-/** Seconds since `startedMs` as every answer ends with them: `0.001604`. */
+/** Formats the seconds since `startedMs` as printed after every result: `0.001604`. */
 export function elapsed(clock: Clock, startedMs: number): string {
   return ((clock.monotonic() - startedMs) / 1000).toFixed(6);
 }

@@ -1,6 +1,6 @@
 /**
- * Whom a shell talks to: `SqlClient` of `@tdnode/rpc` is one, tests have their own. It follows the cluster by itself:
- * where a dnode went away, the next statement goes to another.
+ * The shell's view of the server. `SqlClient` of `@tdnode/rpc` implements it, with failover to
+ * another dnode; tests use stubs.
  */
 import type { SqlDialect } from '@tdnode/common';
 import type { SqlAnswer } from '@tdnode/contracts';
@@ -16,7 +16,7 @@ export interface StatementSettings {
 export interface Server {
   /** The database in use. */
   readonly db: string | undefined;
-  /** Runs a statement; throws TaosError. The signal ends it here and there. */
+  /** Runs a statement; throws TaosError. Aborting the signal also cancels it on the server. */
   execute(sql: string, settings: StatementSettings): Promise<SqlAnswer>;
   close(): Promise<void>;
 }

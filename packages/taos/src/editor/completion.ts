@@ -1,18 +1,14 @@
-/**
- * What Tab offers: keywords by where the word stands, and names of databases, tables and columns from the server, which are
- * asked for when first needed and forgotten when a statement may have changed them.
- */
 import { vectorValue } from '@tdnode/common';
 import type { Server } from '../connection/server.ts';
 import { masked } from '../statement/mask.ts';
 import { firstWords, keywords, showWords } from './keywords.ts';
 
-/** How readline takes it: what fits, and the part that it replaces. */
+/** readline's completion result: the matches, and the prefix that they replace. */
 export type Completion = [hits: string[], part: string];
 
-/** Names of one kind are cut here: nobody reads more, and a database may have millions of tables. */
+/** Maximum names fetched per statement, since a database may have millions of tables. */
 const MAX_NAMES = 1000;
-/** A name whose completion takes longer than this is not completed. */
+/** Time limit for fetching names. */
 const DEADLINE_MS = 1500;
 
 const CHANGES = /^\s*(?:alter|create|drop|insert|use)\b/i;
@@ -22,7 +18,10 @@ const TABLE_OF = /\b(?:from|into|table|stable|using|describe)\s+([a-z_]\w*(?:\.\
 
 const decoder = new TextDecoder();
 
-/** See the head of this file. */
+/**
+ * Tab completion of keywords by position, and of database, table and column names. Names are
+ * fetched on first use and cached until a statement may have changed them.
+ */
 export class Completer {
   readonly #server: Server;
   readonly #names = new Map<string, Promise<readonly string[]>>();
@@ -31,12 +30,12 @@ export class Completer {
     this.#server = server;
   }
 
-  /** Takes notice of a statement: what it may have changed is asked for again. */
+  /** Clears the cached names if `statement` may have changed them. */
   forget(statement: string): void {
     if (CHANGES.test(statement)) this.#names.clear();
   }
 
-  /** Offers completions of the last word of `line`; `before` is what the statement has above it. */
+  /** Completes the last word of `line`. `before` is the statement's earlier lines. */
   async complete(before: string, line: string): Promise<Completion> {
     const { mask, open } = masked(`${before}\n${line}`);
     const statement = mask.slice(mask.lastIndexOf(';') + 1);
@@ -91,7 +90,7 @@ export class Completer {
     const known = this.#names.get(key);
     if (known !== undefined) return known;
     const asked = this.#firstColumn(sql).catch((): readonly string[] => {
-      // No database in use, no such table, no server: there is nothing to offer, and Tab is no place to say so.
+      // No current database, no such table or no server: offer nothing rather than print an error.
       this.#names.delete(key);
       return [];
     });
@@ -117,7 +116,7 @@ export class Completer {
   }
 }
 
-/** Keywords as the user writes them: who began in capitals goes on in capitals. */
+/** Returns the keywords in upper case if the typed prefix starts with a capital. */
 function inCaseOf(words: readonly string[], part: string): readonly string[] {
   return /^[A-Z]/.test(part) ? words.map((word) => word.toUpperCase()) : words;
 }

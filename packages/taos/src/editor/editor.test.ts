@@ -1,4 +1,7 @@
-/** History, completion and pastes; the prompt itself is tested on a pseudo-terminal with the programs. */
+/**
+ * History, completion and pasting. The prompt itself is tested on a pseudo-terminal with the built
+ * programs.
+ */
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -17,7 +20,7 @@ function fail(sentence: string): never {
   throw new Error(sentence);
 }
 
-test('history is kept across sessions, one line a statement, for its owner only', () => {
+test('history persists across sessions, one line per statement, readable only by its owner', () => {
   const file = path.join(folder, 'history');
   const first = new History(file, fail);
   first.add('show dnodes;\n');
@@ -33,7 +36,7 @@ test('history is kept across sessions, one line a statement, for its owner only'
   expect(second.find('s', 2)).toBeUndefined();
 });
 
-test('a history that cannot be kept is said once, and lives on in memory', () => {
+test('a history that cannot be saved warns once and continues in memory', () => {
   const said: string[] = [];
   const history = new History(path.join(folder, 'nowhere', 'history'), (one) => said.push(one));
   history.add('show dnodes;');
@@ -43,7 +46,7 @@ test('a history that cannot be kept is said once, and lives on in memory', () =>
   expect(said).toEqual([expect.stringMatching(/^cannot save the history: ENOENT/)]);
 });
 
-test('history is cut to its newest entries', () => {
+test('history is trimmed to its newest entries', () => {
   const file = path.join(folder, 'long');
   writeFileSync(file, Array.from({ length: MAX_HISTORY + 5 }, (_, i) => `q${i};\n`).join(''));
   new History(file, fail).close();
@@ -78,12 +81,12 @@ test.each([
   ['', "select * from meters where location = 'x v", []],
   ['', 'select 1; sho', ['show']],
   ['', 'select * from nosuch where curr', ['current']],
-])('%j %j goes on as %j', async (before, line, expected) => {
+])('%j %j completes to %j', async (before, line, expected) => {
   const [hits] = await new Completer(catalog()).complete(before, line);
   expect(hits).toEqual(expected);
 });
 
-test('names are asked for once, and again after a change', async () => {
+test('names are fetched once, and again after a change', async () => {
   const server = catalog();
   const completer = new Completer(server);
   await completer.complete('', 'use p');
@@ -95,14 +98,14 @@ test('names are asked for once, and again after a change', async () => {
   expect(server.asked).toEqual(['show databases', 'show databases']);
 });
 
-test('a paste is one line, however it arrives, and keys pass', () => {
+test('a paste becomes one line however it is chunked, and keys pass through', () => {
   const keys = 'a\x1b[A\x1b[200~select 1;\r\n\tselect 中;\n\x1b[201~\x1b[200~b\x1b[201~\r';
   for (let size = 1; size <= keys.length; size++) {
     const filter = new PasteFilter({} as ReadStream);
     const bytes = Buffer.from(keys);
     for (let at = 0, end = 0; at < bytes.length; at = end) {
       end = at + size;
-      if (bytes[end - 1] === 0x1b) end++; // terminals do not part an escape from what it begins
+      if (bytes[end - 1] === 0x1b) end++; // terminals do not split ESC from the byte after it
       filter.write(bytes.subarray(at, end));
     }
     const got = (filter.read() as string | null) ?? '';

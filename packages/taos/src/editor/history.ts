@@ -1,15 +1,15 @@
-/**
- * What was typed, across sessions: `~/.taos_history`, oldest first, a line an entry, at most 1000, as 2.1.2 keeps it. The
- * file is for its owner's eyes only: statements may hold passwords. Several shells append; the last to leave cuts.
- * Where the file cannot be read or written, that is said once, and this session's entries live in memory only.
- */
 import fs from 'node:fs';
 
-/** Entries that are kept. */
+/** Maximum number of entries. */
 export const MAX_HISTORY = 1000;
 const OWNER_ONLY = 0o600;
 
-/** See the head of this file. */
+/**
+ * The statement history in `~/.taos_history`, in 2.1.2's format: one entry per line, oldest first.
+ * Only the owner can read the file, since statements may contain passwords. Concurrent shells
+ * append, and each trims the file on exit. After an I/O error it warns once and keeps entries in
+ * memory only.
+ */
 export class History {
   readonly #file: string;
   readonly #warn: (sentence: string) => void;
@@ -22,12 +22,12 @@ export class History {
     this.#onDisk(() => (this.#entries = readEntries(file).slice(-MAX_HISTORY)));
   }
 
-  /** Newest first, as readline wants them. */
+  /** The order that readline expects. */
   get newestFirst(): string[] {
     return this.#entries.toReversed();
   }
 
-  /** Keeps a statement, on one line; what equals the last entry is not kept again. */
+  /** Appends a statement as one line, unless it equals the last entry. */
   add(statement: string): void {
     const entry = statement.replaceAll(/\s*\n\s*/g, ' ').trim();
     if (entry === '' || entry === this.#entries.at(-1)) return;
@@ -36,13 +36,13 @@ export class History {
     this.#onDisk(() => fs.appendFileSync(this.#file, `${entry}\n`, { mode: OWNER_ONLY }));
   }
 
-  /** The newest entry that contains `part`, behind the first `skip` different ones. */
+  /** Returns the newest entry that contains `part`, after skipping `skip` distinct matches. */
   find(part: string, skip: number): string | undefined {
     const found = new Set(this.newestFirst.filter((entry) => entry.includes(part)));
     return [...found][skip];
   }
 
-  /** Cuts the file to its newest entries. */
+  /** Trims the file to its newest entries. */
   close(): void {
     this.#onDisk(() => {
       const newest = readEntries(this.#file);

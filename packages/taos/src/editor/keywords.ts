@@ -1,12 +1,12 @@
-/** Words that Tab completes: those of TDengine's statements, its functions, and the shell's own. */
+/** Words for Tab completion: SQL keywords, function names and shell commands. */
 
-/** Statements begin with these. */
+/** Words that can start a statement. */
 export const firstWords: readonly string[] =
   'alter clear create delete describe drop exit explain grant help import insert kill quit reset revoke select set show source subscribe use'.split(
     ' ',
   );
 
-/** Where a statement goes on. */
+/** Words that can occur later in a statement. */
 export const keywords: readonly string[] = (
   'account accounts add alert alerts all and apercentile as asc avg balance between binary bigint blocks bool bottom by cache cachelast ' +
   'ceil change column comp connection connections consumer consumers contains count create current databases database days desc diff distinct dnode dnodes ' +
@@ -18,7 +18,7 @@ export const keywords: readonly string[] = (
   'vgroups vnodes wal walLevel where write'
 ).split(' ');
 
-/** What follows `show`. */
+/** Words that can follow `show`. */
 export const showWords: readonly string[] =
   'accounts alert alerts connections consumers create databases dnodes grants modules mnodes queries scores stables streams subscriptions tables tokens topics user users variables vgroups vnodes'.split(
     ' ',

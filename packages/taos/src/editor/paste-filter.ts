@@ -1,21 +1,20 @@
-/**
- * Keys on their way from the terminal to readline. Terminals mark what is pasted (bracketed paste); a paste of
- * several lines becomes one line that can be looked at and edited before Enter, instead of statements that run while
- * the rest still arrives. Tabs in it complete nothing.
- */
 import { Transform, type TransformCallback } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import type { ReadStream } from 'node:tty';
 
-/** Written to the terminal: mark what is pasted from now on. */
+/** Enables the terminal's bracketed paste mode. */
 export const PASTE_MARKS_ON = '\x1b[?2004h';
-/** Written to the terminal: mark it no longer. */
+/** Disables the terminal's bracketed paste mode. */
 export const PASTE_MARKS_OFF = '\x1b[?2004l';
 
 const BEGIN = '\x1b[200~';
 const END = '\x1b[201~';
 
-/** Passes bytes on as text, pastes flattened; `setRawMode` goes to the terminal. */
+/**
+ * Filters terminal input before readline. A bracketed paste is flattened to one line that the user
+ * can review before pressing Enter, so its line breaks run nothing and its tabs trigger no
+ * completion.
+ */
 export class PasteFilter extends Transform {
   readonly #terminal: ReadStream;
   readonly #decoder = new StringDecoder('utf8');
@@ -28,7 +27,7 @@ export class PasteFilter extends Transform {
     this.#terminal = terminal;
   }
 
-  /** As of a terminal: readline calls it. */
+  /** Forwards to the terminal; readline calls it. */
   setRawMode(isRaw: boolean): this {
     this.#terminal.setRawMode(isRaw);
     return this;
@@ -51,7 +50,10 @@ export class PasteFilter extends Transform {
   }
 }
 
-/** How much of a mark stands at the end of a text. Outside of pastes a lone escape is a key, not the beginning of one. */
+/**
+ * Returns the length of an incomplete marker at the end of `text`. Outside a paste, a lone ESC is a
+ * key press.
+ */
 function partialMark(text: string, mark: string, isPasting: boolean): number {
   const least = isPasting ? 1 : 2;
   for (let length = Math.min(mark.length - 1, text.length); length >= least; length--) {

@@ -1,10 +1,3 @@
-/**
- * The prompt: lines with history, completion and editing by `node:readline`, statements over several of them, one
- * statement at a time.
- *
- * While a statement runs the terminal is in its normal mode and nobody reads from it: Ctrl-C is a signal then, and what
- * is typed ahead waits in the terminal.
- */
 import readline from 'node:readline';
 import type { ReadStream, WriteStream } from 'node:tty';
 import { LineJoiner } from '../statement/line-joiner.ts';
@@ -15,10 +8,10 @@ import { Completer, type Completion } from './completion.ts';
 import { MAX_HISTORY, type History } from './history.ts';
 import { PASTE_MARKS_OFF, PASTE_MARKS_ON, PasteFilter } from './paste-filter.ts';
 
-/** Under an unfinished statement. */
+/** The prompt for the further lines of a statement. */
 const GOES_ON = '   -> ';
 
-/** What the prompt stands on. */
+/** Dependencies of the `Repl`. */
 export interface ReplOptions {
   readonly session: Session;
   readonly history: History;
@@ -33,14 +26,20 @@ interface Key {
   readonly ctrl?: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * The interactive prompt, built on `node:readline`, with history, completion and multi-line
+ * statements.
+ *
+ * One statement runs at a time. Meanwhile the terminal is in cooked mode and is not read, so Ctrl-C
+ * arrives as a signal and type-ahead stays in the terminal's buffer.
+ */
 export class Repl {
   readonly #options: ReplOptions;
   readonly #joiner = new LineJoiner('terminal');
   readonly #completer: Completer;
   readonly #filter: PasteFilter;
   readonly #line: readline.Interface;
-  /** Lines that came while a statement ran. */
+  /** Lines received but not yet processed. */
   readonly #waiting: string[] = [];
   #typed = '';
   #isBusy = false;
@@ -66,7 +65,7 @@ export class Repl {
     });
   }
 
-  /** Prompts until the user leaves. */
+  /** Prompts until the user exits. */
   async run(): Promise<void> {
     const { session, output } = this.#options;
     const onSignal = (): void => void session.cancel();
@@ -91,7 +90,7 @@ export class Repl {
     this.#line.prompt();
   }
 
-  /** Runs what the waiting lines complete, with the terminal in its normal mode. */
+  /** Consumes the waiting lines and runs the statements that they complete. */
   async #work(): Promise<void> {
     this.#isBusy = true;
     for (let line = this.#waiting.shift(); line !== undefined; line = this.#waiting.shift()) {
@@ -138,13 +137,18 @@ export class Repl {
     done(null, await this.#completer.complete(this.#joiner.pending, line));
   }
 
-  /** Keeps what was typed as one entry: readline keeps the lines for this session. */
+  /**
+   * Saves the typed lines as one entry of the history file. readline keeps its own per-line
+   * history.
+   */
   #remember(): void {
     this.#options.history.add(this.#typed);
     this.#typed = '';
   }
 
-  /** Ctrl-C as a key: the line and the statement are forgotten. */
+  /**
+   * Handles Ctrl-C in raw mode: cancels a running statement, or else discards the unfinished one.
+   */
   #interrupt(): void {
     if (this.#isBusy) {
       this.#options.session.cancel();
@@ -167,7 +171,9 @@ export class Repl {
     this.#end?.();
   }
 
-  /** Ctrl-R: the newest entry that contains what is typed; again: an older one. */
+  /**
+   * Ctrl-R recalls the newest entry that contains the typed text; repeating it recalls older ones.
+   */
   #onKey({ name, ctrl }: Key): void {
     if (name !== 'r' || ctrl !== true) return;
     const last = this.#search?.found === this.#line.line ? this.#search : undefined;

@@ -17,7 +17,7 @@ import type { FileSource } from '../statement/statement.ts';
 import { ProgressLine, lossReport } from './report.ts';
 import { parseTarget } from './target.ts';
 
-/** What an import needs from the session. */
+/** Dependencies and settings that an import takes from the session. */
 export interface ImportContext {
   readonly server: Server;
   readonly screen: Screen;
@@ -83,7 +83,7 @@ async function run(source: FileSource, context: ImportContext): Promise<ImportSu
   }
 }
 
-/** The name as the server spells it, which `-d` need not. */
+/** Returns the current database as the server spells it, which may differ from `-d`. */
 async function currentDatabase(server: Server, database: Database): Promise<string | undefined> {
   if (server.db === undefined) return undefined;
   const [row = {}] = await database.query('select database()');

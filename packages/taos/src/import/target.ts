@@ -1,9 +1,12 @@
-/** Parses what stands between `insert into` and `file`: `[db.]table [(columns)] [using supertable [(tags)] tags (…)] [(columns)]`. */
+/**
+ * Parses the text between `insert into` and `file`: `[db.]table [(columns)] [using supertable
+ * [(tags)] tags (…)] [(columns)]`.
+ */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { ImportTarget, TableName } from '@tdnode/csv';
 import { BLOT, masked } from '../statement/mask.ts';
 
-/** These patterns apply to the masked text, in which quoted parts are blots. */
+/** These patterns apply to the masked text, in which quoted characters are `MASKED_CHAR`. */
 const NAME = `[\\w${BLOT}]+`;
 const TABLE = `${NAME}(?:\\.${NAME})?`;
 const LIST = String.raw`\([^()]*\)`;

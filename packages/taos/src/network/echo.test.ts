@@ -1,11 +1,11 @@
-/** Packets there and back on loopback. Ports that others have are told, not hidden. */
+/** The echo test on loopback. Ports in use by other programs are reported. */
 import { expect, test } from 'vitest';
 import { TESTED_PORTS, openEcho, tcpConnects, testEcho } from './echo.ts';
 
-/** Below the ephemeral ports, away from servers under test; a taken port is no failure here. */
+/** Below the ephemeral range and away from test servers. A port in use does not fail the test. */
 const PORT = 9_100;
 
-test('every port that the echo has gives a packet back, and nothing after it closed', async () => {
+test('every open port echoes a packet, and none does after close', async () => {
   const echo = await openEcho(PORT);
   const results: string[] = [];
   try {

@@ -1,33 +1,36 @@
 /**
- * `-n server` and `-n client`: whether packets of a size get from one host to another and back, on every port that a dnode
- * uses, by TCP and UDP. The server echoes; the client compares.
+ * `-n server` and `-n client`: an echo test of TCP and UDP packets of a given size on every port
+ * that a dnode uses.
  */
 import dgram from 'node:dgram';
 import { once } from 'node:events';
 import net from 'node:net';
 
-/** How many ports from serverPort on are tested. */
+/** Number of consecutive ports tested, starting at serverPort. */
 export const TESTED_PORTS = 12;
-/** How long a packet may take there and back. */
+/** Time limit for one round trip. */
 const DEADLINE_MS = 2_000;
-/** The longest datagram. */
+/** The largest UDP payload over IPv4. */
 const MAX_DATAGRAM_BYTES = 65_507;
 
-/** Where to, and how large. */
+/** The server and the packet size of an echo test. */
 export interface EchoTarget {
   readonly host: string;
   readonly port: number;
   readonly packetBytes: number;
 }
 
-/** One port's result; undefined: all came back. */
+/** The result for one port and protocol; `failure` is undefined on success. */
 export interface EchoResult {
   readonly port: number;
   readonly protocol: 'tcp' | 'udp';
   readonly failure: string | undefined;
 }
 
-/** Opens the echo on all ports that are free; returns those that are not, and the way to close. */
+/**
+ * Starts echo servers on all free ports. Returns the ports that could not be opened, and a function
+ * that closes the rest.
+ */
 export async function openEcho(
   port: number,
 ): Promise<{ readonly taken: readonly string[]; close(): void }> {
@@ -50,7 +53,7 @@ export async function openEcho(
   return { taken, close: () => open.forEach((one) => one.close()) };
 }
 
-/** Sends a packet to every port and waits for it. */
+/** Sends a packet to each port and waits for its echo. */
 export async function* testEcho({
   host,
   port,
@@ -64,7 +67,7 @@ export async function* testEcho({
   }
 }
 
-/** Whether somebody accepts a connection; undefined: yes. */
+/** Tries a TCP connection. Resolves with the reason for failure, or undefined on success. */
 export async function tcpConnects(host: string, port: number): Promise<string | undefined> {
   const socket = net.connect({ host, port });
   try {

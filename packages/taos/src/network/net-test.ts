@@ -1,6 +1,6 @@
 /**
- * `-n`: looks at the network instead of running statements. Exit status 0: all is well, 1: not; for `startup` 0 means
- * that taosd serves, which is what readiness probes wait for.
+ * `-n`: network diagnostics. The exit status is 0 on success and 1 on failure. For `startup`, 0
+ * means that taosd is serving, so it can be used as a readiness probe.
  */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
@@ -8,20 +8,20 @@ import type { NetRole } from '../options/arguments.ts';
 import type { Screen } from '../run/screen.ts';
 import { TESTED_PORTS, openEcho, tcpConnects, testEcho } from './echo.ts';
 
-/** Ports of a dnode behind serverPort. */
+/** Offsets of a dnode's ports from serverPort. */
 const SYNC_OFFSET = 10;
 const REST_OFFSET = 11;
 
-/** What a test stands on. */
+/** The settings and dependencies of a network test. */
 export interface NetTest {
   readonly role: NetRole;
   readonly host: string;
   readonly port: number;
   readonly packetBytes: number;
   readonly screen: Screen;
-  /** Says hello with user and password, resolves with the server's version. */
+  /** Logs in, and resolves with the server's version. */
   readonly hello: () => Promise<string>;
-  /** Resolves when the user wants the echo server to end. */
+  /** Resolves when the user stops the echo server. */
   readonly untilStopped: () => Promise<void>;
 }
 
@@ -69,7 +69,7 @@ async function startup({ host, port, screen, hello }: NetTest): Promise<number> 
   }
 }
 
-/** A server that knows that the password is wrong serves. */
+/** A server that rejects the login is up. */
 function isUp(error: TaosError): boolean {
   const refusals: readonly number[] = [ErrorCode.RPC_AUTH_FAILURE, ErrorCode.MND_INVALID_USER];
   return !(error instanceof NetworkError) && refusals.includes(error.code);

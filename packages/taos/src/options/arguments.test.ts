@@ -1,4 +1,4 @@
-/** The command line as argp reads it. */
+/** The command line is parsed as argp would parse it. */
 import { expect, test } from 'vitest';
 import { parseArguments } from './arguments.ts';
 
@@ -40,7 +40,7 @@ test.each([
   ['-V', { kind: 'version' }],
   ['--help', { kind: 'help' }],
   ['-h h1 -?', { kind: 'help' }],
-])('taos %s is something else', (words, expected) => {
+])('taos %s selects another command', (words, expected) => {
   expect(parseArguments(words.split(' '))).toEqual(expected);
 });
 

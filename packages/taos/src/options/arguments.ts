@@ -3,15 +3,15 @@ import { UsageError, parseCommandLine } from '@tdnode/cli';
 import { parseSqlDialect, type SqlDialect } from '@tdnode/common';
 import { program } from './options.ts';
 
-/** What a network test does; `startup` is what scripts wait for. */
+/** The kind of network test. Scripts use `startup` to wait for the server. */
 export type NetRole = (typeof program.options.netRole.choices)[number];
 
-/** What the command line says; undefined: nothing. */
+/** The parsed command line; undefined means not given. */
 export interface Arguments {
   readonly host: string | undefined;
   readonly port: number | undefined;
   readonly user: string;
-  /** `ask`: from the terminal. */
+  /** `ask`: prompt for it. */
   readonly password: string | { readonly ask: true };
   readonly database: string | undefined;
   readonly configPath: string | undefined;
@@ -30,7 +30,7 @@ export interface Arguments {
   readonly isStrict: boolean;
 }
 
-/** What to do. */
+/** The action that the command line selects. */
 export type Command =
   | { readonly kind: 'run'; readonly arguments: Arguments }
   | { readonly kind: 'version' | 'help' };

@@ -1,16 +1,15 @@
-/** Asks for a password: from the terminal without showing it, else the first line of standard input. */
 import readline from 'node:readline';
 import { Writable } from 'node:stream';
 
-/** Resolves with what was typed. */
+/** Prompts for a password without echo. If the input is not a terminal, reads its first line. */
 export async function askPassword(
   input: NodeJS.ReadStream,
   output: NodeJS.WriteStream,
 ): Promise<string> {
-  // readline echoes what is typed: into the void.
+  // Discards readline's echo.
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() });
   const line = readline.createInterface({ input, output: silent, terminal: input.isTTY });
-  output.write('Enter password: '); // now that the terminal echoes nothing
+  output.write('Enter password: '); // only after terminal echo is off
   try {
     return await new Promise((resolve, reject) => {
       line.once('line', resolve);

@@ -1,4 +1,4 @@
-/** What the command line and taos.cfg come to together. */
+/** Combines the command line with taos.cfg. */
 import fs from 'node:fs';
 import path from 'node:path';
 import {
@@ -15,15 +15,15 @@ import type { Arguments } from './arguments.ts';
 /** Everything a shell needs to know before it connects. */
 export interface Settings {
   readonly config: Config;
-  /** Lines about what is wrong in taos.cfg. */
+  /** Warnings about taos.cfg. */
   readonly problems: readonly string[];
-  /** `fqdn:port` in the order in which they are tried. */
+  /** `fqdn:port`, in the order in which they are tried. */
   readonly endPoints: readonly string[];
   readonly zone: TimeZone;
   readonly tls: ClientTls | undefined;
 }
 
-/** The user's mistake, for standard error. */
+/** A configuration error to report to the user. */
 export class SettingsError extends Error {
   override readonly name = 'SettingsError';
 }
@@ -47,7 +47,7 @@ export function readSettings(given: Arguments): Settings {
   };
 }
 
-/** `-h` and `-P`; else firstEp and secondEp where taos.cfg has them; else this host. */
+/** Uses `-h` and `-P` if given; otherwise firstEp and secondEp of taos.cfg; otherwise localhost. */
 function endPointsOf(
   { host, port }: Arguments,
   config: Config,

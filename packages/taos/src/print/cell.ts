@@ -1,6 +1,6 @@
 /**
- * One value of an answer as text, and how wide its column is: the widths of 2.1.2, where every type has one, names may
- * widen it and strings take at most `max_binary_display_width`.
+ * Formats result values and computes column widths as 2.1.2 does: each type has a fixed width, a
+ * long column name widens it, and strings are capped at `max_binary_display_width`.
  */
 import {
   MAX_TIMESTAMP_BYTES,
@@ -18,17 +18,17 @@ import type { ResultColumn } from '@tdnode/contracts';
 import { displayWidth } from './display-width.ts';
 import { exact, fixed, fixedWithin } from './number.ts';
 
-/** What `set max_binary_display_width default` means. */
+/** The value of `set max_binary_display_width default`. */
 export const DEFAULT_STRING_WIDTH = 30;
-/** What stands for no value. */
+/** How NULL is printed. */
 export const NULL_TEXT = 'NULL';
 
-/** Digits behind the point. */
+/** Decimal places. */
 const FLOAT_DIGITS = 5;
 const DOUBLE_DIGITS = 9;
 const FLOAT_WIDTH = 20;
 const DOUBLE_WIDTH = 25;
-/** nchar counts characters of up to four bytes. */
+/** An NCHAR character takes up to four bytes. */
 const NCHAR_BYTES = 4;
 
 const widths: { readonly [T in SqlType]: number } = {
@@ -53,16 +53,16 @@ const widths: { readonly [T in SqlType]: number } = {
 const timestampWidths: { readonly [P in Precision]: number } = { ms: 23, us: 26, ns: 29 };
 const RAW_TIME_WIDTHS: { readonly [P in Precision]: number } = { ms: 14, us: 17, ns: 20 };
 
-/** What decides how values look. */
+/** Display settings for values. */
 export interface Style {
   readonly zone: TimeZone;
-  /** `-r`: times are whole numbers since 1970. */
+  /** `-r`: print timestamps as integers since the Unix epoch. */
   readonly isRawTime: boolean;
-  /** Most columns of a string. */
+  /** Maximum display width of a string. */
   readonly stringWidth: number;
 }
 
-/** Columns that a result column takes, its name included. */
+/** Returns the display width of a result column, which is at least that of its name. */
 export function columnWidth(column: ResultColumn, precision: Precision, style: Style): number {
   return Math.max(valueWidth(column, precision, style), displayWidth(column.name));
 }
@@ -79,7 +79,7 @@ function valueWidth(
   return (style.isRawTime ? RAW_TIME_WIDTHS : timestampWidths)[own ?? precision];
 }
 
-/** Whether values, and NULL, stand at the right end of their column: 2.1.2 puts NULL of some types to the left. */
+/** Whether a value is right-aligned. 2.1.2 left-aligns NULL for some right-aligned types. */
 export function isRightAligned(type: SqlType, isNull: boolean): boolean {
   switch (sqlTypes[type].family) {
     case 'string':
@@ -96,13 +96,13 @@ export function isRightAligned(type: SqlType, isNull: boolean): boolean {
   }
 }
 
-/** Where a text goes: a table, the lines of `\G`, or a file that is read back. */
+/** Where a value is printed: a table, the lines of `\G`, or a file that may be imported again. */
 export type Purpose = 'table' | 'line' | 'file';
 
-/** Makes texts of one result column's values; `undefined` is NULL. */
+/** Formats one value of a result column; returns undefined for NULL. */
 export type CellReader = (vector: Vector, row: number) => string | undefined;
 
-/** The reader for a column. It keeps a cache for times: one user at a time. */
+/** Returns the formatter for a column. It caches timestamp state, so it must not be shared. */
 export function cellReader(
   column: ResultColumn,
   precision: Precision,
@@ -128,7 +128,7 @@ export function cellReader(
 function numberText(type: SqlType, purpose: Purpose): (value: number) => string {
   switch (sqlTypes[type].family) {
     case 'bool':
-      // A file has what an insert reads in every version.
+      // Files get 0 and 1, which every version can insert.
       return (value) => (purpose === 'file' ? String(value) : value === 0 ? 'false' : 'true');
     case 'float':
       if (type === SqlType.FLOAT) return (value) => floatText(Math.fround(value), purpose);
@@ -155,13 +155,13 @@ function doubleText(value: number, purpose: Purpose): string {
   return fixedWithin(value, DOUBLE_DIGITS, DOUBLE_WIDTH);
 }
 
-/** The reserved values of 64-bit columns are NULL. */
+/** Formats a 64-bit value; the reserved sentinels are NULL. */
 function wideText(value: bigint, isUnsigned: boolean): string | undefined {
   if (isUnsigned) return value === -1n ? undefined : BigInt.asUintN(64, value).toString();
   return value === -(2n ** 63n) ? undefined : value.toString();
 }
 
-/** The reader for timestamps; the form `utc` has the zone's offset. */
+/** Returns a formatter for timestamps. The form `utc` appends the zone's offset. */
 export function timeReader(
   zone: TimeZone,
   precision: Precision,
@@ -181,7 +181,7 @@ export function timeReader(
   };
 }
 
-/** UTF-8; bytes that are none show as U+FFFD. */
+/** Invalid bytes are shown as U+FFFD. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 function stringAt(vector: Vector, row: number): string | undefined {

@@ -16,7 +16,7 @@ import { csvField, singleQuotedField } from '@tdnode/csv';
 import { NULL_TEXT, cellReader, timeReader, type CellReader, type Style } from './cell.ts';
 import type { RowPrinter } from './table.ts';
 
-/** The layout of a file. */
+/** Returns the printer for `>> file`. */
 export function csvPrinter(
   columns: readonly ResultColumn[],
   precision: Precision,

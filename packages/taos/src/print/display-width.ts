@@ -1,7 +1,7 @@
 /**
- * How many columns of a terminal a text takes. A user sees graphemes: a base with its marks is one, a flag or a family
- * of emoji is one. Wide and full-width characters (East Asian Width W and F) and emoji take two columns, marks and
- * control characters none. What a terminal should not get (control characters, escape sequences) is taken out.
+ * Terminal display width, measured per grapheme cluster. Wide and full-width characters (East Asian
+ * Width W and F) and emoji take two columns; marks and control characters take none. Control
+ * characters are stripped, so data cannot inject escape sequences.
  */
 import { eastAsianWidth } from 'get-east-asian-width';
 
@@ -12,10 +12,10 @@ const CONTROL = /[\x00-\x1f\x7f-\x9f]/gu;
 const INVISIBLE = /^(?:\p{Mark}|\p{Default_Ignorable_Code_Point}|\p{Format})+$/u;
 const EMOJI_PAIR = /\u{fe0f}|\p{Regional_Indicator}{2}/u;
 
-/** What is cut off is shown by these. */
+/** Marks truncated text. */
 const DOTS = '...';
 
-/** Columns that `text` takes, control characters aside. */
+/** Returns the terminal columns that `text` takes, ignoring control characters. */
 export function displayWidth(text: string): number {
   if (PLAIN.test(text)) return text.length;
   let width = 0;
@@ -25,7 +25,8 @@ export function displayWidth(text: string): number {
 }
 
 /**
- * Exactly `width` columns: `text` and blanks, or as much of it as leaves room for `...`. Width 0: all of it, as it is.
+ * Pads `text`, or truncates it with `...`, to exactly `width` columns. Width 0 only strips control
+ * characters.
  */
 export function fitted(text: string, width: number): string {
   if (PLAIN.test(text)) return fittedPlain(text, width);
@@ -61,7 +62,7 @@ function withoutControls(text: string): string {
   return text.replaceAll(CONTROL, '');
 }
 
-/** Columns of one grapheme: those of its base, and two for what is drawn as an emoji. */
+/** A grapheme has the width of its base character, or 2 if it is drawn as an emoji. */
 function graphemeWidth(grapheme: string): number {
   const first = grapheme.codePointAt(0)!;
   if (first >= 0x20 && first < 0x300 && grapheme.length === 1) return first === 0xad ? 0 : 1;

@@ -1,20 +1,21 @@
 /**
- * What a failed statement says. The first line is 2.1.2's: `DB error: <text> (0.000512s)`, where the text of a syntax error
- * shows what stands where it went wrong. At a terminal the place and the server's sentence follow below.
+ * Error messages for failed statements. The first line is 2.1.2's, `DB error: <text> (0.000512s)`,
+ * where a syntax error quotes the text at its position. On a terminal, a caret and the server's
+ * detail follow.
  */
 import { ErrorCode, type TaosError } from '@tdnode/common';
 import { isInsertSelect, outlineOf } from '@tdnode/sql';
 
-/** Most characters of a statement that 2.1.2 shows: of a grammar error, of a value. */
+/** Maximum characters that 2.1.2 quotes for a grammar error and for an invalid value. */
 const MAX_NEAR = 127;
 const MAX_VALUE_NEAR = 63;
-/** Most columns of a statement above the caret. */
+/** Maximum width of the excerpt above the caret. */
 const MAX_EXCERPT = 72;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** The text behind `DB error: `. */
+/** Returns the text that follows `DB error: `. */
 export function failureText(error: TaosError, sql: string): string {
   if (error.code === ErrorCode.TSC_SQL_SYNTAX_ERROR && error.position !== undefined) {
     return isInsert(sql) ? valueText(error, sql) : grammarText(error.position, sql);
@@ -39,7 +40,10 @@ function valueText({ position, detail = '' }: TaosError, sql: string): string {
   return `syntax error near '${near}' (${isOrder ? 'invalid data or symbol' : reason})`;
 }
 
-/** Inserts are read as bytes: their positions count those. */
+/**
+ * Returns the text from `position` on. Inserts are parsed as bytes, so their positions are byte
+ * offsets.
+ */
 function behind(sql: string, position: number): string {
   return decoder.decode(encoder.encode(sql).subarray(position));
 }
@@ -49,7 +53,10 @@ function isInsert(sql: string): boolean {
   return verb === 'import' || (verb === 'insert' && !isInsertSelect(sql));
 }
 
-/** The lines that help a person: where it is, and what the server says of it. Empty: there is nothing to add. */
+/**
+ * Returns extra lines for a human reader: the error's position and the server's detail. Empty if
+ * there is neither.
+ */
 export function failureHint(error: TaosError, sql: string): string {
   const { detail, position } = error;
   if (position === undefined) return detail === undefined ? '' : `          ${detail}\n`;

@@ -1,6 +1,6 @@
 /**
- * Numbers as C's `printf` writes them, which is what 2.1.2 shows: FLOAT `%.5f`, DOUBLE `%.9f`. Ties go to the even digit
- * (`toFixed` takes the larger).
+ * Formats numbers like C's `printf`, as 2.1.2 does: FLOAT `%.5f`, DOUBLE `%.9f`. Ties round to
+ * even, unlike in `toFixed`.
  */
 import { shortestFloat } from '@tdnode/common';
 
@@ -14,18 +14,18 @@ export function fixed(value: number, digits: number): string {
   const isTie = Math.abs((size * 2 ** (digits + 1)) % 2) === 1;
   const last = text.charCodeAt(text.length - 1) - 48;
   if (!isTie || last % 2 === 0) return sign + text;
-  return sign + text.slice(0, -1) + String(last - 1); // it went up, to an odd digit
+  return sign + text.slice(0, -1) + String(last - 1); // `toFixed` rounded a tie up to an odd digit
 }
 
-/** As `fixed`, but with an exponent where that takes more than `width` columns. */
+/** Like `fixed`, but uses an exponent if the text would exceed `width`. */
 export function fixedWithin(value: number, digits: number, width: number): string {
   const text = fixed(value, digits);
   return text.length <= width ? text : value.toExponential(digits);
 }
 
 /**
- * `%.<digits>f` where that says which double (or, `isSingle`, which float) it was; else the shortest text that does.
- * So a file of exported rows can be read back without loss.
+ * `%.<digits>f` if that round-trips as a double (or as a float, with `isSingle`); otherwise the
+ * shortest text that does. This makes exports lossless.
  */
 export function exact(value: number, digits: number, isSingle: boolean): string {
   const text = fixed(value, digits);

@@ -1,4 +1,4 @@
-/** Widths, numbers, cells and layouts: what 2.1.2 was recorded to print, and what it gets wrong. */
+/** Widths, numbers, cells and layouts, against 2.1.2's recorded output and where it is wrong. */
 import { SqlType, f64Vector, timeZone, type Batch } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
 import fc from 'fast-check';
@@ -67,7 +67,7 @@ test.each([
   expect(fixed(value, digits)).toBe(expected);
 });
 
-test('numbers that are too wide get an exponent, exported ones as many digits as they need', () => {
+test('numbers that are too wide get an exponent, and exported ones get all the digits they need', () => {
   expect(fixedWithin(1e308, 9, 25)).toBe('1.000000000e+308');
   expect(fixedWithin(12345678.5, 9, 25)).toBe('12345678.500000000');
   expect(exact(Math.fround(10.3), 5, true)).toBe('10.30000');
@@ -98,7 +98,7 @@ const batch: Batch = {
   ],
 };
 
-test('a table', () => {
+test('table layout', () => {
   const printer = tablePrinter(columns, 'ms', style);
   expect(printer.head + printer.rows(batch, 0, 2, 1)).toBe(
     `           ts            |  bo   |          f           |   us   |   名称   |
@@ -109,7 +109,7 @@ test('a table', () => {
   );
 });
 
-test('one line a value, from any row on', () => {
+test('vertical layout, starting at any row', () => {
   const printer = verticalPrinter(columns, 'ms', style);
   expect(printer.rows(batch, 0, 2, 5)).toBe(
     `*************************** 5.row ***************************
@@ -128,7 +128,7 @@ test('one line a value, from any row on', () => {
   );
 });
 
-test('a file', () => {
+test('file layout', () => {
   const printer = csvPrinter(columns, 'ms', style);
   expect(printer.head + printer.rows(batch, 0, 2, 1)).toBe(
     `ts,bo,f,us,名称

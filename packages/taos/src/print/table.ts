@@ -1,8 +1,7 @@
 /**
- * Rows as 2.1.2 lays them out: ` value | value |` under a centred head and a line of `=`; or, behind `\G`, one line a
- * value under the number of its row. Pure: batches in, text out.
- *
- * Unlike in 2.1.2 heads and rows line up where a name is wide or wider than its values.
+ * The result layouts of 2.1.2: ` value | value |` under a centred header and a line of `=`, or with
+ * `\G`, one line per value under the row number. Unlike in 2.1.2, headers stay aligned when a name
+ * has wide characters or is wider than its values.
  */
 import type { Batch, Precision } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
@@ -16,11 +15,11 @@ import {
 } from './cell.ts';
 import { displayWidth, fitted } from './display-width.ts';
 
-/** Lays out the rows of one answer, batch by batch. */
+/** Formats the rows of one result, batch by batch. */
 export interface RowPrinter {
-  /** What comes before the first row. */
+  /** Printed before the first row. */
   readonly head: string;
-  /** Rows `[from, to)` of a batch; `number` is the first one's, from 1. */
+  /** Formats rows `[from, to)` of a batch. `number` is the 1-based row number of the first. */
   rows(batch: Batch, from: number, to: number, number: number): string;
 }
 
@@ -30,7 +29,7 @@ interface TableColumn {
   readonly read: CellReader;
 }
 
-/** The layout with a line a row. */
+/** Returns the layout with one line per row. */
 export function tablePrinter(
   columns: readonly ResultColumn[],
   precision: Precision,
@@ -72,7 +71,7 @@ function cell({ column, width }: TableColumn, text: string | undefined): string 
   return fitted(text ?? NULL_TEXT, width);
 }
 
-/** The layout with a line a value. */
+/** Returns the layout with one line per value. */
 export function verticalPrinter(
   columns: readonly ResultColumn[],
   precision: Precision,

@@ -1,10 +1,13 @@
-/** `-k`: reads one row of every table of a database, some at a time, and says which cannot be read. */
+/**
+ * `-k`: reads one row of every table in a database, several tables at a time, and reports those
+ * that fail.
+ */
 import { TaosError, vectorValue } from '@tdnode/common';
 import type { Server } from '../connection/server.ts';
 import { failureText } from '../print/failure.ts';
 import type { Screen } from './screen.ts';
 
-/** What a check found. */
+/** The number of tables checked, and of those that could not be read. */
 export interface CheckResult {
   readonly tables: number;
   readonly failed: number;
@@ -12,7 +15,7 @@ export interface CheckResult {
 
 const decoder = new TextDecoder();
 
-/** Checks the database in use; throws TaosError where its tables cannot even be listed. */
+/** Checks the current database. Throws TaosError if its tables cannot be listed. */
 export async function checkTables(
   server: Server,
   screen: Screen,

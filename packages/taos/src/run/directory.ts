@@ -1,6 +1,7 @@
 /**
- * `-D`: runs all `.sql` files of a folder, as taosdump writes them: those that make databases and tables first, one after
- * the other, then the rest side by side. Each worker has a connection of its own, so that their `use` do not meet.
+ * `-D`: runs all `.sql` files of a folder, as taosdump writes them: first the schema files in
+ * order, then the rest in parallel. Each worker has its own connection, so that their `use`
+ * statements do not interfere.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -8,10 +9,10 @@ import { SettingsError } from '../options/settings.ts';
 import type { Session } from './session.ts';
 import type { Outcome } from './script.ts';
 
-/** Made before anything is written into it. */
+/** The schema files, which must run before any data. */
 const FIRST = ['dbs.sql', 'tables.sql'];
 
-/** The files of a folder in the order in which they are run. */
+/** Splits a folder's `.sql` files into the schema files and the rest, each in running order. */
 export function planFiles(names: readonly string[]): { first: string[]; rest: string[] } {
   const files = names.filter((name) => name.endsWith('.sql')).toSorted();
   return {
@@ -20,7 +21,10 @@ export function planFiles(names: readonly string[]): { first: string[]; rest: st
   };
 }
 
-/** Runs a folder's files on sessions that `open` makes, at most `threads` at once; throws SettingsError without a folder. */
+/**
+ * Runs a folder's files on sessions from `open`, at most `threads` at once. Throws SettingsError if
+ * the folder cannot be read.
+ */
 export async function runDirectory(
   folder: string,
   open: () => Promise<Session>,

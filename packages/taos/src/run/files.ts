@@ -7,7 +7,7 @@ export function fullPath(file: string): string {
   return /^~(?=$|[\\/])/.test(file) ? path.join(homedir(), file.slice(1)) : file;
 }
 
-/** The operating system's code of an error; undefined where it has none, or is the server's. */
+/** Returns an error's operating system code; undefined for other errors, including the server's. */
 export function systemCodeOf(error: unknown): string | undefined {
   const code = (error as { code?: unknown } | undefined)?.code;
   return typeof code === 'string' ? code : undefined;

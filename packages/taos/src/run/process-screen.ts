@@ -1,8 +1,10 @@
-/** Standard output and standard error as a Screen. */
 import { once } from 'node:events';
 import type { Screen } from './screen.ts';
 
-/** Writes wait for slow readers; when the reader of a pipe has left, the program ends quietly, as pipes do. */
+/**
+ * Returns a Screen on standard output and standard error. Writes apply back-pressure, and a broken
+ * pipe exits quietly.
+ */
 export function processScreen(): Screen {
   const { stdout, stderr } = process;
   stdout.on('error', (error: NodeJS.ErrnoException) => {

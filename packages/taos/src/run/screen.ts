@@ -1,11 +1,9 @@
-/** Where a shell writes: the seam between sessions and the process. */
-
-/** Answers and messages. */
+/** The shell's output, which keeps sessions independent of the process. */
 export interface Screen {
   /** Standard output; resolves when more may be written. */
   write(text: string): Promise<void>;
   /** Standard error. */
   warn(text: string): void;
-  /** Whether a person reads standard error, and so is helped by more than the recorded line. */
+  /** Whether standard error is a terminal. If so, errors get hints beyond 2.1.2's single line. */
   readonly hasReader: boolean;
 }

@@ -1,24 +1,29 @@
-/** Statements from a stream of text: files by `source` and `-f`, and standard input that is no terminal. */
+/**
+ * Runs statements from a text stream: files given to `source` and `-f`, and piped standard input.
+ */
 import { TextEncodingError, decodeTextStream, encodingName, hasInvalidBytes } from '@tdnode/common';
 import { fromDump, hasByteEscape } from '../statement/dumped-text.ts';
 import { LineJoiner } from '../statement/line-joiner.ts';
 import { masked } from '../statement/mask.ts';
 import type { Screen } from './screen.ts';
 
-/** How a statement, or a script, ended. `interrupted`: the user cancelled it, so what would follow is not run either. */
+/**
+ * How a statement or script ended. `interrupted` means that the user cancelled it, and the
+ * remaining statements are skipped.
+ */
 export type Outcome = 'ok' | 'failed' | 'interrupted' | 'quit';
 
-/** What a line of the shell begins with. */
+/** The shell's prompt. */
 export const PROMPT = 'taos> ';
 
 /** How a script is run. */
 export interface ScriptOptions {
   readonly screen: Screen;
-  /** The first failure ends it. */
+  /** Stop at the first failure. */
   readonly isStrict: boolean;
-  /** Statements are shown behind a prompt, as if they had been typed. */
+  /** Print each statement after a prompt, as if it had been typed. */
   readonly isEchoed: boolean;
-  /** Where the text is from, for messages; undefined: it was given on the command line. */
+  /** The source's name for messages; undefined for text from the command line. */
   readonly file: string | undefined;
   /** Its strings have the escapes of TDengine's taosdump. */
   readonly isDump?: boolean;
@@ -54,8 +59,8 @@ export async function runEncodedScript(
 }
 
 /**
- * Runs all statements of a text; `failed` where at least one was, `interrupted` where the user ended it. Memory: the
- * longest statement.
+ * Runs all statements of a text. Returns `failed` if any failed and `interrupted` if the user
+ * cancelled. Memory use is bounded by the longest statement.
  */
 export async function runScript(
   text: AsyncIterable<string>,
@@ -101,7 +106,7 @@ function isMisdecoded(statement: string): boolean {
   return hasInvalidBytes(code) || (/[\u0080-\u07ff]/.test(code) && !/[\u0800-\uffff]/.test(code));
 }
 
-/** Lines without their ends: LF, CRLF, or CR if the first line ends with that. */
+/** Splits text into lines at LF or CRLF, or at CR if the first line ends with that. */
 export async function* linesOf(text: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = '';
   let newline: string | undefined;

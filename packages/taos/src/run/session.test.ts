@@ -1,4 +1,7 @@
-/** Sessions and scripts over a server that tests answer for: every sentence, where it goes, and how it ends. */
+/**
+ * Sessions and scripts against a fake server: each message, the stream that it goes to, and the
+ * outcome.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -24,7 +27,7 @@ function folder(): string {
 
 type Answer = (sql: string, signal: AbortSignal | undefined) => SqlAnswer;
 
-/** Every look at the clock is 1.604 ms later than the one before. */
+/** The clock advances 1.604 ms on every reading. */
 function session(
   answer: Answer,
   options: Partial<SessionOptions> = {},
@@ -46,7 +49,7 @@ function session(
   return { run, screen, server };
 }
 
-test('rows, counts, use, nothing, and the way out', async () => {
+test('prints rows, counts and use, ignores empty statements, and quits', async () => {
   const { run, screen, server } = session((sql) => {
     if (sql.startsWith('select')) return numbers(2);
     if (sql.startsWith('show')) return numbers(0);
@@ -135,7 +138,7 @@ test.each<[string, TaosError, string, string]>([
   expect(screen.out).toBe('');
 });
 
-test('a person sees a hundred rows of a long answer, a file or a pipe all of them', async () => {
+test('a terminal shows 100 rows of a long result, and a file or pipe gets all', async () => {
   const shown = async (statement: string, isInteractive: boolean): Promise<string> => {
     const { run, screen } = session(() => numbers(250), { isInteractive });
     await run.run(statement);
@@ -155,7 +158,7 @@ test('a person sees a hundred rows of a long answer, a file or a pipe all of the
   expect(await shown('select v from t\\G', true)).toContain('* 250.row *');
 });
 
-test('a statement that is cancelled says how far it came', async () => {
+test('a cancelled statement reports the rows read so far', async () => {
   const made: { readonly run: Session; readonly screen: FakeScreen } = session((_sql, signal) => {
     const batches = (function* (): Generator<Batch> {
       const all = numbers(128);
@@ -183,7 +186,7 @@ test('rows go into a file; files that cannot be opened are named', async () => {
   expect(screen.err).toContain('ERROR: failed to open file: /nowhere/x.csv');
 });
 
-test('sourced files show what they run, may source others, and go on after errors unless strict', async () => {
+test('sourced files echo their statements, may nest, and continue after errors unless strict', async () => {
   const dir = folder();
   const [outer, inner] = [path.join(dir, 'outer.sql'), path.join(dir, 'inner.sql')];
   writeFileSync(outer, `\u{feff}# outer\r\nbad;\r\nsource ${inner};\ncreate database d\nuse d`);
@@ -206,7 +209,7 @@ test('sourced files show what they run, may source others, and go on after error
   expect(lax.screen.err).toContain('ERROR: failed to open file /nowhere.sql');
 });
 
-test('texts that taosdump wrote are what was dumped, in others what stands there', async () => {
+test("taosdump's escapes are decoded in dump files and left alone in other scripts", async () => {
   const { run, server } = session(() => oneColumn('a', []));
   const source = async (name: string, text: string): Promise<string> => {
     const file = path.join(folder(), name);
@@ -233,7 +236,7 @@ test('the width of strings can be set', async () => {
   expect(screen.out).toContain(` ${'abcdefghij'.padEnd(30)} |\n`);
 });
 
-test('lines of pieces', async () => {
+test('splits chunks into lines', async () => {
   const got: string[] = [];
   async function* pieces(): AsyncGenerator<string> {
     yield* ['a', 'b\r', '\nc\n\n', 'd'];

@@ -1,9 +1,3 @@
-/**
- * Runs statements one after the other and shows their answers, as 2.1.2 words them. What differs between a terminal, a
- * pipe and `-s` is in the options; where lines come from is not its business.
- *
- * Invariant: at most one statement runs at a time.
- */
 import { createReadStream } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { TaosError, type Clock, type SqlDialect, type TimeZone } from '@tdnode/common';
@@ -22,25 +16,25 @@ import { helpText } from './help.ts';
 import type { Screen } from './screen.ts';
 import { runEncodedScript, type Outcome } from './script.ts';
 
-/** Rows that a terminal shows of a select without LIMIT. */
+/** Rows shown on a terminal for a select without LIMIT. */
 export const SHOWN_ROWS = 100;
-/** How deep `source` may stand in sourced files. */
+/** Maximum nesting of `source`. */
 const MAX_SOURCE_DEPTH = 16;
 
-/** What a session stands on. */
+/** Dependencies and settings of a `Session`. */
 export interface SessionOptions {
   readonly server: Server;
   readonly screen: Screen;
   readonly clock: Clock;
   readonly zone: TimeZone;
   readonly isRawTime: boolean;
-  /** A person types: long answers are cut at SHOWN_ROWS. */
+  /** Whether long results are cut off at SHOWN_ROWS. */
   readonly isInteractive: boolean;
-  /** `--strict`: scripts end with their first failure. */
+  /** `--strict`: scripts stop at their first failure. */
   readonly isStrict: boolean;
-  /** Longest statement that an import builds, bytes. */
+  /** Maximum size of a statement that an import generates. */
   readonly maxSqlBytes: number;
-  /** `--encoding`: of scripts and imported files that name none. */
+  /** `--encoding`: the default for scripts and imported files. */
   readonly encoding?: string | undefined;
   /** `--dialect`; undefined: the user's, or else the server's. */
   readonly dialect?: SqlDialect | undefined;
@@ -58,7 +52,11 @@ const NOTICE = `
 
 `;
 
-/** See the head of this file. */
+/**
+ * Runs statements, one at a time, and prints their results in 2.1.2's wording. It does not know
+ * where statements come from; the options cover the differences between a terminal, a pipe and
+ * `-s`.
+ */
 export class Session {
   readonly #options: SessionOptions;
   #stringWidth = DEFAULT_STRING_WIDTH;
@@ -71,18 +69,18 @@ export class Session {
     this.#dialect = options.dialect;
   }
 
-  /** The connection, for who asks beside the user's statements. */
+  /** The connection, for auxiliary queries such as completion. */
   get server(): Server {
     return this.#options.server;
   }
 
-  /** Ends the statement that runs; false: none does. */
+  /** Cancels the running statement. Returns false if there is none. */
   cancel(): boolean {
     this.#running?.abort();
     return this.#running !== undefined;
   }
 
-  /** Runs one statement without its semicolon and shows its answer or its error. */
+  /** Runs one statement, given without its semicolon, and prints its result or error. */
   async run(text: string): Promise<Outcome> {
     const statement = readStatement(text);
     const { screen } = this.#options;
@@ -120,7 +118,10 @@ export class Session {
     }
   }
 
-  /** Runs a file of statements, each shown behind a prompt. A dump's files are in dialect 2, and a `set dialect` ends with its file. */
+  /**
+   * Runs a file of statements, echoing each after a prompt. Dump files run in dialect 2, and a
+   * `set dialect` lasts until the end of its file.
+   */
   async source(file: string, named = this.#options.encoding): Promise<Outcome> {
     const { screen, isStrict } = this.#options;
     if (this.#depth === MAX_SOURCE_DEPTH) {
@@ -152,7 +153,7 @@ export class Session {
     }
   }
 
-  /** Gives `work` a signal and shows what it throws. */
+  /** Runs `work` with a cancellation signal, and prints any TaosError that it throws. */
   async #guarded(
     sql: string,
     work: (signal: AbortSignal, startedMs: number) => Promise<Outcome>,
@@ -203,7 +204,10 @@ export class Session {
     return this.#show(answer, { printer, most, startedMs, isLive, write });
   }
 
-  /** Draws all rows, shows `most` of them, and says how many there were. A live result shows its head at once, and Ctrl-C is its normal end. */
+  /**
+   * Consumes all rows, prints at most `maxRows`, and reports the total. A live result prints its
+   * header immediately, and Ctrl-C is its normal end.
+   */
   async #show(
     { batches }: Rows,
     to: {
@@ -262,7 +266,7 @@ export class Session {
       const what = handle === undefined ? 'open' : 'write';
       const why = (error as Error).message;
       this.#options.screen.warn(`ERROR: failed to ${what} file: ${file}: ${why}\n`);
-      this.cancel(); // nobody reads the rest of the result
+      this.cancel(); // the rest of the result will not be read
       return 'failed';
     } finally {
       await handle?.close();

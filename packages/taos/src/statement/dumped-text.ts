@@ -31,7 +31,7 @@ export function fromDump(sql: string, encoding?: string): string {
         return CONTROLS[letter!] ?? (/['"\\]/.test(letter!) ? letter! : part);
       },
     );
-    // Only an NCHAR has characters that are not escaped and not ASCII.
+    // Only NCHAR values contain unescaped non-ASCII characters.
     const mayBeBytes = !/\P{ASCII}/u.test(content) && /\P{ASCII}/u.test(unescaped);
     const text = mayBeBytes
       ? (textOfBytes(unescaped, encoding) ??

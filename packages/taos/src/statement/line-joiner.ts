@@ -1,44 +1,45 @@
-/**
- * Makes statements of lines. At a terminal a statement ends with its semicolon (or `\G`, or is a command like `quit`).
- * In files it may also end with its line, as in 2.1.2, where one line was one statement: what has no semicolon is whole when
- * its quotes and parentheses are closed and the next line begins like a statement. A backslash at the end of a line
- * goes on with the next; lines that begin with `#` are comments.
- */
 import { awaitsSelect, outlineOf } from '@tdnode/sql';
 import { isBlank, masked, splitStatements } from './mask.ts';
 import { standsAlone } from './statement.ts';
 
-/** Lines of which sort. */
+/** Where the lines come from. */
 export type LineSource = 'terminal' | 'file';
 
 const FIRST_WORD =
   /^\s*(?:alter|clear|compact|create|delete|desc|describe|drop|exit|explain|flush|help|import|insert|kill|q|quit|reset|select|set|show|source|subscribe|use)\b/i;
-/** What cannot be the last word of a statement. */
+/** Tokens that cannot end a statement. */
 const GOES_ON =
   /(?:[,(=<>+*/-]|\b(?:all|and|as|by|explain|from|in|into|or|select|subscribe|tags|using|values|where))\s*$/i;
 
-/** See the head of this file. */
+/**
+ * Assembles lines into statements.
+ *
+ * On a terminal, a statement ends with a semicolon or `\G`, or is a command such as `quit`. In a
+ * file it may also end with its line, as in 2.1.2: a statement without a semicolon is complete if
+ * its quotes and parentheses are closed and the next line starts like a statement. In files, a
+ * trailing backslash continues the line and `#` starts a comment line.
+ */
 export class LineJoiner {
   readonly #source: LineSource;
   #rest = '';
-  /** What stands between the last line and the next: nothing behind a backslash. */
+  /** The separator before the next line; empty after a backslash. */
   #joint = '\n';
 
   constructor(source: LineSource) {
     this.#source = source;
   }
 
-  /** Whether something waits for its end. */
+  /** Whether a statement is unfinished. */
   get isOpen(): boolean {
     return !isBlank(this.#rest) || masked(this.#rest).open !== undefined;
   }
 
-  /** What waits. */
+  /** The text of the unfinished statement. */
   get pending(): string {
     return this.#rest;
   }
 
-  /** Takes a line, without its line feed; returns the statements that are whole now. */
+  /** Adds a line, without its line feed, and returns the statements that it completes. */
   add(line: string): string[] {
     const whole: string[] = [];
     if (this.#source === 'file') {
@@ -50,7 +51,7 @@ export class LineJoiner {
     const isWithin = this.#rest !== '';
     this.#rest = isWithin ? this.#rest + this.#joint + piece : piece;
     this.#joint = goesOn ? '' : '\n';
-    // A long statement over many lines is looked at again only where it may end.
+    // Rescan a multi-line statement only at lines that could end it.
     if (goesOn || (isWithin && !/;|\\g\s*$/i.test(line))) return whole;
     const { statements, rest } = splitStatements(this.#rest);
     this.#rest = rest;
@@ -60,14 +61,14 @@ export class LineJoiner {
     return whole;
   }
 
-  /** No line follows: what waits is whole. */
+  /** Ends the input, and returns the pending statement if there is one. */
   finish(): string[] {
     const rest = this.#rest;
     this.#rest = '';
     return isBlank(rest) ? [] : [rest];
   }
 
-  /** Forgets what waits. */
+  /** Discards the pending statement. */
   clear(): void {
     this.#rest = '';
   }

@@ -1,25 +1,28 @@
 /**
- * A statement with its strings and comments blotted out, offset by offset, so that a search meets only what stands
- * outside of them. Quotes are `'` and `"`, in which a backslash takes the next character with it, and the backquote of names; comments are `--` to the end of
- * the line and the ones between slash and star.
+ * Masks the strings and comments of a statement while preserving offsets, so that a search matches
+ * only SQL syntax. Quotes are `'` and `"`, with backslash escapes, and backquotes for names.
+ * Comments are `--` to the end of the line, and C-style blocks.
  */
 
-/** What a quoted character becomes. */
+/** Replaces each quoted character in a mask. */
 export const BLOT = '\u{1}';
 
-/** A text and its shadow. */
+/** A text and its mask. */
 export interface Masked {
   readonly text: string;
-  /** As long as `text`: quoted characters are BLOT (the quotes too), comments are blanks. */
+  /**
+   * The same length as `text`. Quoted characters and their quotes are MASKED_CHAR; comments are
+   * spaces.
+   */
   readonly mask: string;
-  /** The quote that is still open at the end, or a comment's slash. */
+  /** The quote that is still open at the end, or `/` for an open comment. */
   readonly open: "'" | '"' | '`' | '/' | undefined;
 }
 
 const PARTS =
   /'[^'\\]*(?:\\[^][^'\\]*)*(?:'|\\?$)|"[^"\\]*(?:\\[^][^"\\]*)*(?:"|\\?$)|`[^`]*(?:`|$)|--[^\n]*|\/\*[^]*?(?:\*\/|$)/g;
 
-/** Blots out strings and comments. */
+/** Masks the strings and comments of `text`. */
 export function masked(text: string): Masked {
   let open: Masked['open'];
   const mask = text.replaceAll(PARTS, (part) => {
@@ -35,20 +38,20 @@ export function masked(text: string): Masked {
   return { text, mask, open };
 }
 
-/** Whether a quoted part ends with its own quote, not one behind a backslash. */
+/** Whether a quoted part ends with an unescaped closing quote. */
 function isClosed(part: string): boolean {
   return /^(?:'[^'\\]*(?:\\[^][^'\\]*)*'|"[^"\\]*(?:\\[^][^"\\]*)*"|`[^`]*`)$/.test(part);
 }
 
-/** Statements in a text, as far as they are whole. */
+/** The complete statements of a text, and the remainder. */
 export interface Split {
-  /** What semicolons end, without them. */
+  /** Without their semicolons. */
   readonly statements: readonly string[];
   /** What follows the last semicolon. */
   readonly rest: string;
 }
 
-/** Parts a text at its semicolons. */
+/** Splits a text at semicolons outside strings and comments. */
 export function splitStatements(text: string): Split {
   const { mask } = masked(text);
   const statements: string[] = [];
@@ -60,7 +63,7 @@ export function splitStatements(text: string): Split {
   return { statements, rest: text.slice(from) };
 }
 
-/** Whether nothing but blanks and comments is in it. */
+/** Whether the text has only white space and comments. */
 export function isBlank(text: string): boolean {
   return masked(text).mask.trim() === '';
 }

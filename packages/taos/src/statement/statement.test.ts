@@ -1,4 +1,4 @@
-/** Lines to statements, and statements to what the shell does with them. */
+/** Joining lines into statements, and parsing statements into shell commands. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LineJoiner, type LineSource } from './line-joiner.ts';
@@ -13,7 +13,7 @@ test.each([
   ['select "a;', [], 'select "a;'],
   ["select `a;\\`, `'` from t;", ["select `a;\\`, `'` from t"], ''],
   [';;', ['', ''], ''],
-])('%j parts at its semicolons', (text, statements, rest) => {
+])('%j splits at its semicolons', (text, statements, rest) => {
   expect(splitStatements(text)).toEqual({ statements, rest });
 });
 
@@ -103,7 +103,7 @@ test.each([
     { ...sql, sql: 'select * from t', output: { kind: 'file', path: '/tmp/a b.csv' } },
   ],
   ["select '>>\\G' from t", { ...sql, sql: "select '>>\\G' from t", isLong: true }],
-  // The server reads texts, here as from everywhere else.
+  // String literals are left for the server to interpret.
   [
     String.raw`insert into t values (1, 'c:\temp\x41')`,
     { ...sql, sql: String.raw`insert into t values (1, 'c:\temp\x41')` },

@@ -1,20 +1,20 @@
 /**
- * What a typed statement asks of the shell: its own commands (`quit`, `clear`, `set`, `source`, `insert … file`), and how
- * the answer of what goes to the server is shown (`\G`, `>> file`). Pure: text in, a description out.
+ * Parses the shell's own syntax: its commands (`quit`, `clear`, `set`, `source`, `insert … file`)
+ * and the output suffixes of SQL statements (`\G`, `>> file`). Pure.
  */
 import { parseSqlDialect, type SqlDialect } from '@tdnode/common';
 import { isInsertSelect, outlineOf } from '@tdnode/sql';
 import { BLOT, masked, type Masked } from './mask.ts';
 
-/** Where an answer goes. */
+/** How and where a result is printed. */
 export type Output =
   | { readonly kind: 'table' }
   | { readonly kind: 'vertical' }
   | { readonly kind: 'file'; readonly path: string };
 
-/** Rows of a file for one table. */
+/** A file to import into one table. */
 export interface FileSource {
-  /** What stands between `insert into` and `file`: table, perhaps tags and columns. */
+  /** The text between `insert into` and `file`: the table, with optional tags and columns. */
   readonly target: string;
   readonly path: string;
   /** From `with (name='value', …)`. */
@@ -33,16 +33,16 @@ export type Statement =
       /** undefined: the default. */ readonly dialect: SqlDialect | undefined;
     }
   | { readonly kind: 'source'; readonly path: string; readonly options: FileOptions }
-  /** A command of the shell with a mistake. */
+  /** A malformed shell command. */
   | { readonly kind: 'invalid'; readonly reason: string }
   | { readonly kind: 'insertFiles'; readonly sources: readonly FileSource[] }
   | {
       readonly kind: 'sql';
       readonly sql: string;
       readonly output: Output;
-      /** A select without LIMIT: at a terminal only its first rows are shown. */
+      /** A select without LIMIT, of which a terminal shows only the first rows. */
       readonly isLong: boolean;
-      /** `use`, which answers by a sentence of its own. */
+      /** `use`, which prints its own message. */
       readonly isUse: boolean;
       /** `subscribe`, whose result has no end. */
       readonly isLive: boolean;
@@ -58,7 +58,7 @@ const SOURCE = /^\s*source\s+(\S.*?)(?:\s+with\s*\((.*)\))?\s*$/is;
 const OPTION =
   /\s*(\w+)\s*=\s*('(?:[^'\\]|''|\\[^])*'|"(?:[^"\\]|""|\\[^])*"|[\w/+-]+)\s*(?:,|$)/gy;
 
-/** Understands one statement, without its semicolon. */
+/** Parses one statement, given without its semicolon. */
 export function readStatement(text: string): Statement {
   const whole = masked(text);
   const { mask } = whole;
@@ -90,7 +90,7 @@ function setDialect(value: string): Statement {
     : { kind: 'invalid', reason: `'${value}' is not an SQL dialect: use 2, 3 or default` };
 }
 
-/** Whether a text is a command of the shell that needs no semicolon. */
+/** Whether the text is complete without a semicolon. */
 export function standsAlone(text: string): boolean {
   return QUIT.test(text) || CLEAR.test(text) || HELP.test(text) || endsVertically(text);
 }
@@ -118,7 +118,10 @@ function forServer({ text, mask }: Masked): Statement {
   return { kind: 'sql', sql, output, isLong, isUse: verb === 'use', isLive: verb === 'subscribe' };
 }
 
-/** `insert into t file 'a' [with (…)] [u file 'b' …]`; undefined where no FILE is. */
+/**
+ * Parses `insert into t file 'a' [with (…)] [u file 'b' …]`. Returns undefined if there is no FILE
+ * clause.
+ */
 function fileImport({ text, mask }: Masked): Statement | undefined {
   const into = /^\s*(?:insert|import)\s+into\s+/i.exec(mask);
   if (into === null || /\bvalues\b/i.test(mask) || isInsertSelect(text)) return undefined;

@@ -1,10 +1,10 @@
-/** A server and a screen for tests: answers by statement, and what was written. */
+/** A fake server and screen for tests, and builders for results. */
 import { SqlType, f64Vector, type Batch, type StrVector } from '@tdnode/common';
 import type { ResultColumn, SqlAnswer } from '@tdnode/contracts';
 import type { Server } from '../connection/server.ts';
 import type { Screen } from '../run/screen.ts';
 
-/** Answers statements by a function, and keeps them. */
+/** Records statements and computes their results with a callback. */
 export class FakeServer implements Server {
   readonly asked: string[] = [];
   readonly #answer: (sql: string, signal: AbortSignal | undefined) => SqlAnswer;
@@ -22,7 +22,7 @@ export class FakeServer implements Server {
   async close(): Promise<void> {}
 }
 
-/** Keeps what is written. */
+/** Records the output. */
 export class FakeScreen implements Screen {
   out = '';
   err = '';
@@ -49,7 +49,7 @@ export function strings(values: readonly (string | null)[]): StrVector {
   return { kind: 'str', offsets, bytes: Buffer.concat(parts), nulls, nullCount: -1 };
 }
 
-/** An answer of one column of strings. */
+/** A result with one string column. */
 export function oneColumn(name: string, values: readonly string[], bytes = 32): SqlAnswer {
   return rowsOf(
     [{ name, type: SqlType.BINARY, bytes }],
@@ -57,7 +57,7 @@ export function oneColumn(name: string, values: readonly string[], bytes = 32): 
   );
 }
 
-/** An answer with rows. */
+/** A result with the given columns and batches. */
 export function rowsOf(columns: readonly ResultColumn[], batches: Iterable<Batch>): SqlAnswer {
   return { kind: 'rows', columns, precision: 'ms', batches };
 }
