@@ -1,4 +1,4 @@
-/** Programs that collect figures and send them on, each by a protocol of its own. */
+/** Metric collection agents, each of which sends its own protocol. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { until } from '@tdnode/testkit';
@@ -29,7 +29,7 @@ afterAll(async () => {
   open.release();
 });
 
-test('collectd sends its values after the challenge', async () => {
+test('collectd sends its values after an authentication challenge', async () => {
   const dir = folder('collectd');
   const lines = [
     `BaseDir "${dir}"`,
@@ -53,7 +53,7 @@ test('collectd sends its values after the challenge', async () => {
   await stored(taosd, 'select count(*) from collectd.load_load', collectd);
 });
 
-test("netdata exports by OpenTSDB's lines", async () => {
+test('netdata exports over the OpenTSDB line protocol', async () => {
   const dir = folder('netdata');
   for (const name of ['cache', 'lib', 'log', 'plugins']) mkdirSync(`${dir}/${name}`);
   const off = (section: string, name = 'enabled'): string[] => [`[${section}]`, `${name} = no`];
@@ -88,7 +88,7 @@ test("netdata exports by OpenTSDB's lines", async () => {
   await stored(taosd, 'select count(*) from opentsdb_telnet.`netdata.system.cpu.user`', netdata);
 });
 
-test('hot-shots sends to the port of StatsD', async () => {
+test('hot-shots sends to the StatsD port', async () => {
   await outputOfModule(`
     import StatsD from 'hot-shots';
     const client = new StatsD({ host: '127.0.0.1', port: ${open.port + 1}, globalTags: { page: 'home' } });
@@ -111,7 +111,7 @@ test('OpenTelemetry exports its metrics', async () => {
   await stored(taosd, 'select `value` from otel.http_duration_sum');
 });
 
-test("Node-RED runs its page's flow", async () => {
+test('Node-RED runs the documented flow', async () => {
   const [flow] = blocksOf('node-red', ['json'], taosd.port + 11);
   const nodes = JSON.parse(flow!.code) as object[];
   const tab = { id: 'tab', type: 'tab', label: 'imported' };

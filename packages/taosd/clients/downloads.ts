@@ -1,6 +1,7 @@
 /**
- * The clients themselves, from the registries into a folder of their own: the workspace never depends on them. Debian's packages are
- * unpacked, not installed, since installing them starts daemons. Fetched once for all files of the suite (`globalSetup`).
+ * Downloads the third-party clients into a temporary folder, once per suite (`globalSetup`), so
+ * that the workspace does not depend on them. Debian packages are unpacked rather than installed,
+ * because installing them starts daemons.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
@@ -12,7 +13,7 @@ import type { TestProject } from 'vitest/node';
 
 const run = promisify(execFile);
 
-/** Each from its makers. */
+/** Packages from npm, each published by its own maintainers. */
 const fromNpm = [
   'influx@5.12.0',
   '@influxdata/influxdb-client@1.35.0',
@@ -22,7 +23,7 @@ const fromNpm = [
   'node-red@4.1.18',
   'prometheus-remote-write@0.5.1',
   'prometheus-query@3.5.1',
-  'snappy@7.4.4', // prometheus-remote-write asks for it and does not name it
+  'snappy@7.4.4', // undeclared dependency of prometheus-remote-write
   '@opentelemetry/sdk-metrics@2.12.1',
   '@opentelemetry/exporter-metrics-otlp-proto@0.223.2',
 ];
@@ -34,7 +35,7 @@ const fromDebian = [
   'prometheus',
   'victoria-metrics',
   'python3-influxdb',
-  // What they need and a small installation lacks.
+  // Dependencies that a minimal installation lacks.
   'libjson-c5',
   'libmnl0',
   'libnetfilter-acct1',
@@ -53,12 +54,12 @@ const fromDebian = [
 
 declare module 'vitest' {
   interface ProvidedContext {
-    /** The folder that all clients are in. */
+    /** The folder that holds all clients. */
     readonly clients: string;
   }
 }
 
-/** Fetches all clients before the first file runs, and removes them behind the last one. */
+/** Downloads all clients before the first test file. The returned function removes them. */
 export default async function setup(project: TestProject): Promise<() => Promise<void>> {
   const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-clients-'));
   project.provide('clients', folder);
@@ -68,7 +69,8 @@ export default async function setup(project: TestProject): Promise<() => Promise
 
 async function fetchFromNpm(folder: string): Promise<void> {
   writeFileSync(path.join(folder, 'package.json'), '{"private":true}');
-  // Some of what they depend on asks for a newer Node.js and runs with this one; `npm run` hands on that the workspace is strict.
+  // Some dependencies declare a newer Node.js but run on this one, and `npm run` would pass on the
+  // workspace's engine-strict setting.
   const words = ['install', '--no-audit', '--no-fund', '--ignore-scripts', '--no-engine-strict'];
   await run('npm', [...words, ...fromNpm], { cwd: folder });
 }
@@ -82,7 +84,7 @@ async function fetchFromDebian(folder: string): Promise<void> {
       cause,
     });
   });
-  // A machine that never asked knows no list, or one so old that its files are gone.
+  // The package lists may be missing, or so old that their files are gone from the mirror.
   await download().catch(async () => {
     await run('apt-get', ['update', '-qq']);
     await download();
@@ -91,7 +93,7 @@ async function fetchFromDebian(folder: string): Promise<void> {
     execFileSync('dpkg', ['-x', file, '.'], { cwd: folder });
 }
 
-/** What Debian has under `/`, in the folder of the clients. */
+/** Returns the root of the unpacked Debian packages within the clients folder. */
 export function debianIn(folder: string): string {
   return path.join(folder, 'debian');
 }

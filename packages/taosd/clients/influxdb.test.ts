@@ -1,9 +1,9 @@
-/** InfluxDB itself beside TDnode: its shell, its subscriptions, and the same questions asked of both. */
+/** A real InfluxDB beside TDnode: its shell, its subscriptions, and the same queries on both. */
 import { expect, test } from 'vitest';
 import { taosd } from '../test/shared-server.ts';
 import { answering, folder, freePort, outputOf, program, start, stored } from './program.ts';
 
-/** InfluxDB's shell, with the words that its manual begins with. */
+/** Runs the InfluxDB shell with the options from the start of its manual. */
 function shell(port: number, words: string, ...more: string[]): Promise<string> {
   const login = ['-username', 'root', '-password', 'taosdata', '-precision', 'rfc3339'];
   const where = ['-host', '127.0.0.1', '-port', String(port), ...more];
@@ -26,7 +26,7 @@ async function startInfluxDb(): Promise<number> {
   return port;
 }
 
-test('its shell, as the first page of its manual has it', async () => {
+test('the InfluxDB shell runs the getting-started examples of its manual', async () => {
   const port = taosd.port + 11;
   await shell(port, 'CREATE DATABASE mydb');
   await shell(port, 'INSERT cpu,host=serverA,region=us_west value=0.64', '-database', 'mydb');
@@ -34,7 +34,7 @@ test('its shell, as the first page of its manual has it', async () => {
   expect(answer).toMatch(/serverA +us_west +0\.64/u);
 });
 
-test('a whole InfluxDB forwards what it is sent', async () => {
+test('InfluxDB forwards its writes through a subscription', async () => {
   const port = await startInfluxDb();
   await shell(port, 'create database moved');
   const target = taosd.rest.replace('//', '//root:taosdata@');
@@ -43,7 +43,7 @@ test('a whole InfluxDB forwards what it is sent', async () => {
   await stored(taosd, 'select v from moved.n');
 });
 
-/** Two hours of two places, a point each six minutes but for a gap. */
+/** Two hours of data for two places, with a point every six minutes except for one gap. */
 const points = Array.from({ length: 20 }, (_, i) => i)
   .filter((i) => i < 9 || i > 12)
   .flatMap((i) =>
@@ -91,7 +91,7 @@ const questions = [
   'select nothing from feet',
   'show measurements; show series; show field keys; show tag keys from feet',
   "show tag values with key =~ /place/ where place != 'creek'; show retention policies",
-  // What Grafana's query builder asks while somebody types.
+  // Autocompletion queries of Grafana's query builder.
   'show measurements with measurement =~ /(?i)FEET/ limit 100',
   `show measurements where "nothing" = 'x' limit 100`,
   `show tag keys where "place" = 'nowhere'`,
@@ -100,7 +100,7 @@ const questions = [
   'select level, mean(n) from feet',
 ];
 
-test('both answer the same', async () => {
+test('InfluxDB and TDnode return the same results', async () => {
   const influx = `http://127.0.0.1:${await startInfluxDb()}`;
   const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
   const post = async (url: string, body = ''): Promise<unknown> =>
@@ -119,7 +119,7 @@ test('both answer the same', async () => {
   expect(answers.get(taosd.rest)).toEqual(answers.get(influx));
 });
 
-/** Sums differ in their last digits by the order of their terms. */
+/** Rounds numbers, because the last digits of a sum depend on the order of its terms. */
 function rounded(value: unknown): unknown {
   if (typeof value === 'number') return Number(value.toPrecision(12));
   if (Array.isArray(value)) return value.map(rounded);

@@ -1,4 +1,7 @@
-/** Clients that are not run: requests modelled on theirs, with the settings of their pages. None is captured traffic. */
+/**
+ * Clients that are not run here. Their requests are modelled on the real ones, with the documented
+ * settings; none is captured traffic.
+ */
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { taosd } from '../test/shared-server.ts';

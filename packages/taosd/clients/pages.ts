@@ -1,22 +1,22 @@
-/** The pages under docs/connect: their snippets, and what they say that these print. */
+/** Extracts code snippets and their documented output from the pages under docs/connect. */
 import { readFileSync } from 'node:fs';
 
 const folder = new URL('../../../docs/connect/', import.meta.url);
 
-/** A block of code that the page says the output of. */
+/** A code block of a page, with its documented output. */
 export interface Snippet {
   readonly page: string;
   readonly language: string;
   readonly code: string;
-  /** Text that the output has. */
+  /** A substring of the expected output. */
   readonly prints: string;
 }
 
-/** The port that all pages speak of. */
+/** The port that the pages use in their examples. */
 const PORT = '6041';
 const BLOCK = /^```(\w+)\n([^]*?)^```\n(?:\nprints `([^`]+)`)?/gmu;
 
-/** All blocks of a page in one of these languages, for a server on `port`. */
+/** Returns the page's code blocks in the given languages, rewritten to use `port`. */
 export function blocksOf(page: string, languages: readonly string[], port: number): Snippet[] {
   const text = readFileSync(new URL(`${page}.md`, folder), 'utf8').replaceAll(PORT, String(port));
   return Array.from(text.matchAll(BLOCK), ([, language, code, prints = '']) => ({

@@ -1,4 +1,4 @@
-/** Clients as programs: some end by themselves, some run beside a test and end with it. */
+/** Runs client programs, either to completion or in the background for the duration of a test. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -11,9 +11,9 @@ import { debianIn } from './downloads.ts';
 
 const execute = promisify(execFile);
 
-/** The folder that the clients are in; programs there find the npm packages. */
+/** The folder that holds the clients. Scripts placed in it can import the npm packages. */
 export const clients = inject('clients');
-/** What Debian has under `/`. */
+/** The root of the unpacked Debian packages. */
 export const debian = debianIn(clients);
 
 const variables = {
@@ -22,22 +22,22 @@ const variables = {
   PYTHONPATH: path.join(debian, 'usr/lib/python3/dist-packages'),
 };
 
-/** A program of Debian's. */
+/** Returns the path of a program from the Debian packages. */
 export function program(name: string): string {
   return path.join(debian, 'usr', name);
 }
 
-/** A folder that goes with the clients. */
+/** Creates a temporary folder that is removed together with the clients. */
 export function folder(name: string): string {
   return mkdtempSync(path.join(clients, `${name}-`));
 }
 
-/** Runs a program to its end and resolves with what it prints; rejects when it fails. */
+/** Runs a program to completion and resolves with its stdout. Rejects if it fails. */
 export async function outputOf(file: string, words: readonly string[]): Promise<string> {
   return (await execute(file, words, { env: variables })).stdout;
 }
 
-/** Runs a module of JavaScript that may import the clients. */
+/** Runs a JavaScript module, which may import the clients, and resolves with its stdout. */
 export async function outputOfModule(code: string): Promise<string> {
   const file = path.join(folder('module'), 'program.mjs');
   writeFileSync(file, code);
@@ -47,11 +47,11 @@ export async function outputOfModule(code: string): Promise<string> {
 /** A running program. */
 export interface Program {
   readonly child: ChildProcess;
-  /** What it has printed of late, for failures. */
+  /** The most recent output, for failure messages. */
   readonly output: () => string;
 }
 
-/** Starts a program for the test that runs. */
+/** Starts a program that is killed when the current test finishes. */
 export function start(
   file: string,
   words: readonly string[],
@@ -65,7 +65,7 @@ export function start(
   return { child, output: () => text };
 }
 
-/** A port of this host for the test that runs. */
+/** Reserves a local port for the current test. */
 export async function freePort(): Promise<number> {
   const ports = await reservePorts();
   onTestFinished(() => ports.release());
@@ -77,7 +77,7 @@ export async function answering(url: string, { output }: Program): Promise<void>
   await until(async () => expect(await isAnswering(url), output()).toBe(true));
 }
 
-/** Resolves when the first value of a statement's answer is there and not 0. */
+/** Resolves once the first value of the statement's result is present and non-zero. */
 export async function stored(server: Server, sql: string, sender?: Program): Promise<void> {
   await until(async () => {
     const { data } = await server.sql(sql);

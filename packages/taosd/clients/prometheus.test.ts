@@ -1,4 +1,4 @@
-/** Prometheus and its relatives, as Debian and npm have them. */
+/** Prometheus and related tools, from Debian and npm. */
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
@@ -6,7 +6,7 @@ import { taosd } from '../test/shared-server.ts';
 import { blocksOf } from './pages.ts';
 import { answering, folder, freePort, outputOfModule, program, start, stored } from './program.ts';
 
-test('Prometheus scrapes, writes and reads back what others have written', async () => {
+test('Prometheus scrapes, writes remotely and reads what other clients wrote', async () => {
   const [config] = blocksOf('prometheus', ['yaml'], taosd.port + 11);
   const [push] = blocksOf('prometheus', ['js'], taosd.port + 11);
   await outputOfModule(push!.code);
@@ -20,7 +20,7 @@ test('Prometheus scrapes, writes and reads back what others have written', async
   ];
   const prometheus = start(program('bin/prometheus'), flags);
   await stored(taosd, 'select count(*) from metrics.up', prometheus);
-  // Nobody but TDnode has this one: it was pushed by the page's program.
+  // Only TDnode has this series, which the documented snippet pushed.
   const answer = await outputOfModule(`
     import { PrometheusDriver } from 'prometheus-query';
     const driver = new PrometheusDriver({ endpoint: 'http://${address}' });
@@ -29,7 +29,7 @@ test('Prometheus scrapes, writes and reads back what others have written', async
   expect(answer, prometheus.output()).toBe('15\n');
 });
 
-test('promtool finds nothing to mend in /metrics', async () => {
+test('promtool finds no problems in /metrics', async () => {
   const page = await fetch(`${taosd.rest}/metrics`);
   const check = start(program('bin/promtool'), ['check', 'metrics']);
   check.child.stdin!.end(await page.text());

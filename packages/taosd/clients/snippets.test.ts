@@ -1,4 +1,4 @@
-/** The snippets of docs/connect, run as a reader would, with the real packages: they print what their page says. */
+/** Runs the snippets of docs/connect with the real packages and checks their documented output. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
@@ -21,7 +21,7 @@ function run({ language, code }: Snippet): Promise<string> {
   return outputOf(command, [file]);
 }
 
-/** curl's page comes first: it makes the table that the others read. */
+/** The curl page runs first, because it creates the table that the others read. */
 test.each(['curl', 'node', 'python', 'java', 'prometheus'])('%s', async (page) => {
   const snippets = blocksOf(page, Object.keys(runners), taosd.port + 11);
   expect(snippets.length).toBeGreaterThan(0);

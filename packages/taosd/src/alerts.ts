@@ -1,11 +1,14 @@
-/** The alert rules, which run where the mnode leader is, and their figures for `/metrics`. */
+/** Wires up alert evaluation, which runs on the dnode of the mnode leader, and its metrics. */
 import { Alerting } from '@tdnode/alerts';
 import { mayAccess, systemClock, type Config, type Logger } from '@tdnode/common';
 import type { Dnode } from '@tdnode/dnode';
 import type { AlertFigures } from '@tdnode/monitor';
 import type { Coordinator } from '@tdnode/taosc';
 
-/** Begins to evaluate and notify whenever this dnode's mnode is the leader. */
+/**
+ * Starts the alert runner, which evaluates rules and sends notifications while this dnode's mnode
+ * is the leader.
+ */
 export function startAlerts(
   config: Config,
   dnode: Dnode,
@@ -16,7 +19,10 @@ export function startAlerts(
   return new Alerting({ config, store, coordinator, clock: systemClock, logger });
 }
 
-/** The rules of the databases that the user may read (without a user, all), and all targets. Empty unless the mnode leader is here. */
+/**
+ * Returns metrics for all targets and for the rules in databases that the user may read (all rules
+ * without a user). Empty unless this dnode hosts the mnode leader.
+ */
 export async function alertFigures(dnode: Dnode, user: string | undefined): Promise<AlertFigures> {
   const store = dnode.alerts;
   if (store === undefined) return { rules: [], targets: [] };

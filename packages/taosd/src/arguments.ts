@@ -33,7 +33,7 @@ export const program = {
   },
 } as const satisfies Program;
 
-/** What the command line asks for. */
+/** The action that the command line selects. */
 export type Command =
   | {
       readonly kind: 'run' | 'dump' | 'check' | 'repair' | 'resetRootPassword';
@@ -44,7 +44,7 @@ export type Command =
       readonly kind: 'takeOver';
       readonly configPath: string;
       readonly isExplicit: boolean;
-      /** Dnodes that are gone for good. */
+      /** The permanently lost dnodes, comma-separated. */
       readonly gone: string;
       readonly isConfirmed: boolean;
     }
@@ -57,7 +57,7 @@ export type Command =
   | { readonly kind: 'version' }
   | { readonly kind: 'help' };
 
-/** Parses the arguments after the program's name; throws UsageError. */
+/** Parses the arguments that follow the program name. Throws UsageError. */
 export function parseArguments(words: readonly string[]): Command {
   const given = parseCommandLine(program, words);
   const [asked] = given.inOrder('help', 'version');

@@ -1,4 +1,4 @@
-/** Finds and reads taos.cfg; the parsing is `@tdnode/common`'s. */
+/** Locates and reads taos.cfg. The parser is in `@tdnode/common`. */
 import fs from 'node:fs';
 import path from 'node:path';
 import { parseConfig, readHostDefaults } from '@tdnode/common';
@@ -6,7 +6,7 @@ import type { Config, ConfigProblem, DataDirLine } from '@tdnode/common';
 import { StartupError, errnoOf, reasonOf } from './startup-error.ts';
 import { withUserFolders } from './unconfigured.ts';
 
-/** A configuration and what was found wrong with its file. */
+/** A configuration, with the problems found in its file. */
 export interface ConfigFile {
   readonly config: Config;
   readonly problems: readonly ConfigProblem[];
@@ -16,8 +16,8 @@ export interface ConfigFile {
 }
 
 /**
- * Reads `place/taos.cfg`, or `place` itself where it is a file. A place that the user named must exist; without
- * the default one the defaults rule.
+ * Reads `location/taos.cfg`, or `location` itself if it is a file. A location that the user named
+ * must exist; if the default one is missing, the default settings apply.
  */
 export function readConfigFile(place: string, isExplicit: boolean): ConfigFile {
   const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;

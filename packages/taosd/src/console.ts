@@ -1,4 +1,4 @@
-/** The console of this dnode: the page for browsers, and the events that it shows. */
+/** Wires up the web console: its static page and its event stream. */
 import { systemClock, type Config } from '@tdnode/common';
 import type { Dnode } from '@tdnode/dnode';
 import { siteRoutes, type WebRoute } from '@tdnode/http';
@@ -11,21 +11,24 @@ import {
 } from '@tdnode/monitor';
 import type { MemoryGovernor } from './memory-governor.ts';
 
-/** Its routes are for the REST port; it has to be closed before that, for its answers have no end. */
+/**
+ * The console's routes on the REST port. Close it before the port, because its event streams never
+ * end by themselves.
+ */
 export interface Console {
   readonly routes: readonly WebRoute[];
-  /** The lines that a user's page is sent; throws TaosError when too many look. */
+  /** Streams the event lines for a user's page. Throws TaosError if there are too many viewers. */
   follow(user: string, signal: AbortSignal): AsyncIterable<string>;
   close(): void;
 }
 
-/** The page, and the events that `watch` tells. */
+/** Returns the routes for the page and for the events of `watch`. */
 export function consoleRoutes(watch: EventSource): WebRoute[] {
   const files = async () => (await import('@tdnode/console')).files;
   return [eventRoute(watch), ...siteRoutes(files)];
 }
 
-/** The console over this dnode. */
+/** Creates the console for this dnode. */
 export function newConsole(
   { version, timezone }: Config,
   dnode: Dnode,

@@ -1,4 +1,4 @@
-/** The life of one server: configuration, log, checks, lock, services, and the way back. */
+/** The server's lifecycle: logging, startup checks, folder locks, services and shutdown. */
 import {
   collectAtRest,
   debugFlags,
@@ -23,23 +23,26 @@ import { StartupError, startupSentence } from './startup-error.ts';
 import { welcomeLines } from './unconfigured.ts';
 import type { Services } from './wire.ts';
 
-/** A stop that takes longer is cut off; what was acknowledged is in the log. */
+/** A shutdown that takes longer is aborted. Acknowledged writes are already in the WAL. */
 const STOP_LIMIT_MS = 60_000;
 
-/** What SIGUSR1 sets all debug flags to: errors, warnings, information, details; into the file. */
+/** The value that SIGUSR1 gives all debug flags: error, warning, info and debug, to the file. */
 const VERBOSE_FLAG = 143;
 
-/** Exit status of a dnode that was dropped from its cluster; the service unit does not start it again on this one. */
+/**
+ * Exit status of a dnode that was dropped from its cluster. The systemd unit does not restart on
+ * it.
+ */
 const DROPPED_STATUS = 78;
 
-/** Runs until a signal; resolves with the exit status. */
+/** Runs the server until a stop signal or a fatal error. Resolves with the exit status. */
 export async function runDaemon(file: DataDirChoice, say: (line: string) => void): Promise<number> {
   const { config, problems } = file;
-  const loadingServices = import('./wire.ts'); // the slow part of a start: beside the checks
+  const loadingServices = import('./wire.ts'); // slow, so it overlaps with the checks
   loadingServices.catch(() => undefined); // awaited below
   for (const problem of problems) say(formatProblem(problem));
   let services: Services | undefined;
-  onReloadSignal(() => services?.reloadCertificates()); // a change during the start is found by polling
+  onReloadSignal(() => services?.reloadCertificates()); // polling detects a change during startup
   let logger: FileLogger | undefined;
   let disks: DataDisks | undefined;
   try {
@@ -120,7 +123,10 @@ function tell(state: ServiceState, logger: FileLogger): void {
   });
 }
 
-/** Waits for a signal, or for an error that nobody caught, and stops the services. */
+/**
+ * Waits for a stop signal, the removal of this dnode or a fatal error, then stops the services.
+ * Resolves with the exit status.
+ */
 function untilStopped(
   services: Services,
   logger: FileLogger,

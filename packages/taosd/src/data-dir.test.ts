@@ -28,7 +28,7 @@ function choose(lines: readonly string[], files: readonly string[] = []): DataDi
   return dirs;
 }
 
-/** What a start and stop of the server does to the folders. */
+/** Applies the folder changes of one server start and stop. */
 function start(lines = ['a', 'b']): DataDirs {
   const disks = openDisks(choose(lines));
   disks.release();

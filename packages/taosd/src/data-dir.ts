@@ -17,7 +17,7 @@ export interface DataDirs {
   readonly primary: string;
   /** Folders for vnodes only. New ones may not exist yet. */
   readonly secondary: readonly string[];
-  /** One sentence for each secondary folder that cannot be used. */
+  /** An error message for each secondary folder that cannot be used. */
   readonly failures: readonly string[];
 }
 
@@ -28,7 +28,7 @@ export interface DataDirChoice extends ConfigFile {
 
 interface Candidate extends DataDirLine {
   readonly realPath: string;
-  /** Undefined: the folder cannot be read, and `failure` says why. */
+  /** Undefined if the folder cannot be read; `failure` has the reason. */
   readonly contents?: FolderContents;
   readonly failure?: string;
 }
@@ -54,7 +54,7 @@ export function chooseDataDirs(file: ConfigFile): DataDirChoice {
   return { ...file, config: { ...file.config, dataDir: primary.folder }, dirs };
 }
 
-/** The sentence for a secondary folder that is left out. */
+/** Returns the error message for a secondary folder that is skipped. */
 export function unusable(folder: string, why: string): string {
   return `dataDir ${folder} is not used, and its vnodes are missing on this dnode: ${why}`;
 }
@@ -90,7 +90,7 @@ function choosePrimary(candidates: readonly Candidate[]): Candidate {
   }
   if (holders[0] !== undefined) return holders[0];
   for (const { file, line, folder, failure, contents } of folders) {
-    // The checks at the start explain a sole folder's failure.
+    // If there is only one folder, the startup checks report its failure.
     if (failure !== undefined && folders.length > 1)
       throw new StartupError(
         `${file}:${line}: cannot tell whether dataDir ${folder} holds data: ${failure}`,
@@ -111,7 +111,7 @@ function lostPrimary(folder: string, owner: DnodeIdentity): StartupError {
   );
 }
 
-/** Throws if a secondary folder holds what may be another dnode's, whose vnodes the mnode would drop. */
+/** Throws if a secondary folder may hold another dnode's vnodes, which the mnode would drop. */
 function requireOwn(
   { folder, contents }: Candidate,
   primary: string,

@@ -1,4 +1,6 @@
-/** Takes the data folders into use: locks them, and for the server prepares and marks the secondary ones. */
+/**
+ * Opens the data folders: locks them and, for the server, prepares and marks the secondary ones.
+ */
 import fs from 'node:fs';
 import path from 'node:path';
 import type { DnodeIdentity, DnodeOptions } from '@tdnode/dnode';
@@ -11,7 +13,10 @@ import { reasonOf, StartupError } from './startup-error.ts';
 /** Locked folders. A secondary one that could not be locked is among the failures. */
 export interface DataDisks extends DataDirs, DataLock {}
 
-/** For the server, whose primary folder exists. Throws StartupError if another taosd uses one of the folders. */
+/**
+ * Opens the folders for the server; the primary one must exist. Throws StartupError if another
+ * taosd uses one of them.
+ */
 export function openDisks(dirs: DataDirs): DataDisks {
   const identity = dirs.secondary.length > 0 ? readIdentity(dirs.primary) : undefined;
   const disks = lockAll(dirs, (folder) => {
@@ -28,7 +33,7 @@ export function openDisks(dirs: DataDirs): DataDisks {
   return disks;
 }
 
-/** For the commands on a stopped dnode: leaves out the folders that the server has not used yet. */
+/** Locks the folders for an offline command, skipping those that the server has not used yet. */
 export function lockDisks(dirs: DataDirs): DataDisks {
   if (fs.statSync(dirs.primary, { throwIfNoEntry: false })?.isDirectory() !== true)
     throw new StartupError(`there is no data folder ${dirs.primary}`);

@@ -1,7 +1,10 @@
 /**
- * One taosd per dataDir. The lock is the kernel's own on a file that only the owner can open (`flock`): it belongs to one
- * process and ends with it, however it ends. Where there is no program `flock`, and to name the holder, `dnode/.running` has the
- * holder's pid and start time: it holds while that process lives.
+ * Ensures that only one taosd uses a data folder.
+ *
+ * The lock is a kernel `flock` on a file that only the owner can open, so it is released however
+ * the process ends. `dnode/.running` also records the holder's pid and start time. It identifies
+ * the holder in error messages and, if the `flock` program is missing, acts as the lock for as long
+ * as that process is alive.
  */
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -9,18 +12,18 @@ import path from 'node:path';
 import { reasonOf, StartupError } from './startup-error.ts';
 
 const OWNER_ONLY = 0o600;
-/** Exit status of `flock` for a lock that another process has. */
+/** Exit status of `flock` when another process holds the lock. */
 const REFUSED = 1;
 
 /** Another process holds the lock. */
 export class LockedError extends StartupError {}
 
-/** A held lock. */
+/** An acquired lock on a data folder. */
 export interface DataLock {
   release(): void;
 }
 
-/** Takes the lock of a folder that exists; throws a LockedError that names the holder. */
+/** Locks an existing data folder. Throws a LockedError that names the holder. */
 export function lockDataDir(dataDir: string): DataLock {
   const folder = path.join(dataDir, 'dnode');
   const file = path.join(folder, '.running');
@@ -38,7 +41,8 @@ export function lockDataDir(dataDir: string): DataLock {
       try {
         fs.rmSync(file, { force: true });
       } catch (error) {
-        // The disk has failed. The file names this process, so it holds nothing once the process has ended.
+        // The disk has failed. The file names this process, so it goes stale once the process
+        // exits.
         process.stderr.write(`taosd: ${file} was not removed: ${reasonOf(error)}\n`);
       }
       fs.closeSync(lock);
@@ -58,7 +62,7 @@ function readHolder(file: string): Holder | undefined {
       ? { pid: Number(pid), startTime }
       : undefined;
   } catch {
-    return undefined; // no file: nobody
+    return undefined; // no file, no holder
   }
 }
 
@@ -66,11 +70,13 @@ function isAlive({ pid, startTime }: Holder): boolean {
   return pid !== process.pid && startTime !== '' && startTimeOf(pid) === startTime;
 }
 
-/** Ticks since boot at which a process began; empty when there is none, or when it has ended and nobody asked how. */
+/**
+ * Returns a process's start time in ticks since boot, or '' if it does not exist or is a zombie.
+ */
 function startTimeOf(pid: number): string {
   try {
     const stat = fs.readFileSync(`/proc/${pid}/stat`, 'latin1');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' '); // from field 3, behind the name
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' '); // from field 3, after the command name
     return fields[0] === 'Z' ? '' : (fields[19] ?? '');
   } catch {
     return '';
@@ -78,8 +84,8 @@ function startTimeOf(pid: number): string {
 }
 
 /**
- * Whether the open file is locked now. The lock belongs to the open file, not to the program that sets it: it stays when that has
- * ended. Only a refusal of the kernel counts as one.
+ * Tries to lock the open file, and returns false only if the kernel refuses. The lock belongs to
+ * the open file description, so it outlives the `flock` child process.
  */
 function isLocked(descriptor: number): boolean {
   const { status } = spawnSync('flock', ['-x', '-n', '3'], {

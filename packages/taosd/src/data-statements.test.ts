@@ -34,7 +34,7 @@ async function restart(): Promise<void> {
   server = await Server.open(fs, clock);
 }
 
-/** Doubles the rows of `a` so many times, by copying it into itself. */
+/** Doubles the rows of `a` `times` times, by copying it into itself. */
 async function grow(times: number): Promise<void> {
   for (let i = 1; i <= times; i++)
     await sql(`insert into a select cast(ts as bigint) + ${2 ** i}, v, f, s from a`);

@@ -1,8 +1,10 @@
-/** Says at the start that everybody knows root's password, for as long as that is so. */
 import { DEFAULT_PASSWORD, ROOT_USER, type Logger } from '@tdnode/common';
 import type { MnodeService } from '@tdnode/contracts';
 
-/** Never rejects: where nobody can say yet whose password is right, the next start asks again. */
+/**
+ * Logs a warning if root still has the default password. Never rejects: if the mnode cannot be
+ * reached, the check is skipped until the next start.
+ */
 export async function warnOfDefaultPassword(
   mnode: Pick<MnodeService, 'authenticate'>,
   logger: Logger,

@@ -33,7 +33,7 @@ export function readContents(folder: string): FolderContents {
   };
 }
 
-/** Undefined: the dnode has not joined a cluster. */
+/** Returns undefined if the dnode has not joined a cluster. */
 export function readIdentity(primary: string): DnodeIdentity | undefined {
   return readFile(primary, IDENTITY, isIdentity);
 }
@@ -43,12 +43,15 @@ export function writeOwner(folder: string, { dnodeId, clusterId }: DnodeIdentity
   writeFile(folder, OWNER, { dnodeId, clusterId });
 }
 
-/** Absolute paths. */
+/** Returns the absolute paths of all secondary folders that were ever used. */
 export function readUsedFolders(primary: string): readonly string[] {
   return readFile(primary, DISKS, isFolderList)?.folders ?? [];
 }
 
-/** Adds to the list of used folders. Nothing leaves it: a line may be removed, and return while its disk is not mounted. */
+/**
+ * Adds to the list of used folders. Entries are never removed, because a `dataDir` line may be
+ * deleted and later restored while its disk is not mounted.
+ */
 export function addUsedFolders(primary: string, added: readonly string[]): void {
   const before = readUsedFolders(primary);
   const folders = [...new Set([...before, ...added.map((folder) => path.resolve(folder))])];

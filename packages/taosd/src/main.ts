@@ -1,4 +1,4 @@
-/** The program `taosd`: reads its command line and does one thing. Exit status 0: as asked; 1: not, and why is on stderr. */
+/** Entry point of `taosd`. Exits with 0 on success, or with 1 and the reason on stderr. */
 import { UsageError, helpText } from '@tdnode/cli';
 import { defaultConfig, dumpConfig, formatProblem, systemClock } from '@tdnode/common';
 import { parseArguments, program } from './arguments.ts';
@@ -12,7 +12,9 @@ import { versionLines } from './version.ts';
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 const complain = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** Runs the command in `words`, the command line behind the program's name; resolves with the exit status. */
+/**
+ * Runs the command in `args`, the arguments after the program name. Resolves with the exit status.
+ */
 export async function main(words: readonly string[]): Promise<number> {
   try {
     return await run(words);

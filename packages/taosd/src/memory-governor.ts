@@ -9,7 +9,7 @@ const PERIOD_MS = { near: 50, far: 500 } as const;
 /** The log reports an exceeded limit at most this often, ms. */
 const WARNING_MS = 600_000;
 
-/** What a governor works with. */
+/** The limits and dependencies of a `MemoryGovernor`. */
 export interface GovernorOptions {
   readonly caps: MemoryCaps;
   readonly engines: number;
@@ -20,7 +20,7 @@ export interface GovernorOptions {
   readonly resident: () => number;
 }
 
-/** Runs in the main thread. */
+/** Enforces the memory limit from the main thread. */
 export class MemoryGovernor {
   readonly ledger: MemoryLedger;
   readonly #options: GovernorOptions;
@@ -35,7 +35,7 @@ export class MemoryGovernor {
     this.#limits = this.ledger.limits = caps;
   }
 
-  /** Measures and adjusts from now on, without keeping the process alive. */
+  /** Starts periodic adjustment, without keeping the process alive. */
   start(): void {
     const isNear = this.adjust() > this.#options.caps.total / 2;
     setTimeout(() => this.start(), isNear ? PERIOD_MS.near : PERIOD_MS.far).unref();

@@ -23,7 +23,7 @@ test.each([
   },
 );
 
-test('settings beyond what there is are reduced, with a warning', () => {
+test('settings that exceed the available memory are reduced, with a warning', () => {
   const warnings = (memoryLimit: number, queryBufferSize: number) => {
     const config = defaultConfig({ memoryLimit, queryBufferSize });
     return reducedSettings(config, capsOf(config, host(1024)));
@@ -36,7 +36,7 @@ test('settings beyond what there is are reduced, with a warning', () => {
   ]);
 });
 
-test('a limit that no server fits into is refused, but a small cgroup is not', () => {
+test('a memoryLimit too small for a server is refused, but a small cgroup is not', () => {
   expect(() => capsOf(defaultConfig({ memoryLimit: 8 }), host(1024))).toThrow(
     'memoryLimit 8 must be 0 or at least 256',
   );

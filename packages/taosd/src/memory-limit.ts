@@ -7,15 +7,15 @@ import { StartupError } from './startup-error.ts';
 const MIB = 1024 ** 2;
 const GIB = 1024 ** 3;
 
-/** An idle server takes almost half of this. */
+/** An idle server uses almost half of this. */
 const MIN_LIMIT_MB = 256;
 
-/** One query never leaves the others without. */
+/** The share of query memory that one query may use, so that it cannot starve the others. */
 const SHARE_OF_ONE = 1 / 2;
 
 type Resources = Pick<ReturnType<typeof systemResources>, 'memoryLimitBytes'>;
 
-/** Throws StartupError for a `memoryLimit` that no server fits into. */
+/** Computes the memory caps. Throws StartupError if `memoryLimit` is too small for a server. */
 export function capsOf(
   { memoryLimit, queryBufferSize }: Config,
   resources: Resources = systemResources(),
@@ -26,7 +26,7 @@ export function capsOf(
   return memoryCaps(total, queryBufferSize >= 0 ? queryBufferSize * MIB : undefined);
 }
 
-/** A line for each parameter that asks for more than there is. */
+/** Returns a warning for each parameter that exceeds the available memory. */
 export function reducedSettings(config: Config, caps: MemoryCaps): string[] {
   const settings = [
     ['memoryLimit', caps.total, 'the memory of the cgroup or the host'],
@@ -40,7 +40,7 @@ export function reducedSettings(config: Config, caps: MemoryCaps): string[] {
     );
 }
 
-/** What all queries of this dnode share. */
+/** Creates the memory and temporary disk budget that all queries of this dnode share. */
 export function queryRoom(config: Config): QueryRoom {
   const { dataDir, tempDir, maxTmpDirGB, minimalTmpDirGB } = config;
   return QueryRoom.of(capsOf(config).queries, maxTmpDirGB * GIB, {

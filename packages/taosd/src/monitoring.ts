@@ -1,4 +1,4 @@
-/** What watches this dnode: the monitor, its place in the log database, the page of `/metrics`. */
+/** Wires up monitoring: the monitor, its writes to the log database, and `/metrics`. */
 import { performance } from 'node:perf_hooks';
 import {
   mayAccess,
@@ -22,20 +22,20 @@ import type { AllWork } from './door-threads/all-work.ts';
 import type { DoorThreads } from './door-threads/door-threads.ts';
 import type { MemoryGovernor } from './memory-governor.ts';
 
-/** A monitor that counts, and does not write yet. */
+/** Creates a monitor that collects counters. It writes nothing until `startMonitor`. */
 export function newMonitor(dataDirs: readonly string[], logger: Logger): Monitor {
   return new Monitor({ logger, clock: systemClock, counters: () => readHostCounters(dataDirs) });
 }
 
 /**
- * How often the main thread ends what it is at, ms: work that takes longer is seen. Hardly ever while it has nothing to do, since an idle
- * server should sleep.
+ * Interval of the timer that detects a blocked event loop; only work that takes longer is noticed.
+ * It is long while the thread is idle, so that an idle server sleeps.
  */
 const TICK_MS = { busy: 20, idle: 200 } as const;
-/** What part of its time it works, from which on it is busy. */
+/** Event loop utilization above which the thread counts as busy. */
 const BUSY_SHARE = 0.1;
 
-/** Has `note` hear of all that holds this thread for long, as long as the program runs. */
+/** Reports everything that blocks this thread for long to `onStall`, until the process exits. */
 export function watchThreads(note: (piece: HeldThread) => void): void {
   threadWatch.listen(note, timeOutside());
   let before = performance.eventLoopUtilization();
@@ -49,7 +49,10 @@ export function watchThreads(note: (piece: HeldThread) => void): void {
   tick();
 }
 
-/** Lets the monitor write, while `monitor` is 1 and this dnode belongs to a cluster. */
+/**
+ * Starts the monitor's writes, which happen while `monitor` is 1 and this dnode belongs to a
+ * cluster.
+ */
 export function startMonitor(
   monitor: Monitor,
   service: SqlService,
@@ -66,7 +69,7 @@ export function startMonitor(
   });
 }
 
-/** What must answer besides the dnode for this server to be ready. */
+/** Returns the components besides the dnode that must respond for the server to be ready. */
 export function partsBeside(monitor: Monitor, streams: StreamRunner | undefined): Part[] {
   return [
     { name: 'the monitor', ask: async () => monitor.demandAnswers() },
@@ -74,7 +77,7 @@ export function partsBeside(monitor: Monitor, streams: StreamRunner | undefined)
   ];
 }
 
-/** The items in databases that the user may know of; without a user, all. */
+/** Filters items to the databases that the user may access. Without a user, returns all. */
 async function visibleTo<Item extends { readonly db: string }>(
   user: string | undefined,
   items: readonly Item[],
@@ -85,7 +88,7 @@ async function visibleTo<Item extends { readonly db: string }>(
   return items.filter(({ db }) => mayAccess(rights, { db, right: 'any' }));
 }
 
-/** The page of `/metrics`. */
+/** Creates the source of `/metrics`, which combines the counters of all HTTP threads. */
 export function metricsSource(
   { version }: Config,
   { meter, held }: Monitor,
@@ -98,7 +101,7 @@ export function metricsSource(
     readonly memory: MemoryGovernor;
     readonly certificates: CertificateFiles;
     readonly progress: ReadonlyMap<number, StreamProgress>;
-    /** Doors beside the main thread. */
+    /** Undefined if the main thread serves REST alone. */
     readonly doors: DoorThreads | undefined;
   },
 ): MetricsSource {

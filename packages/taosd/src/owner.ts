@@ -1,9 +1,9 @@
-/** Whose files the server and the commands on a stopped one write, and who may read them. */
+/** Ownership and permissions of the files that the server and the offline commands write. */
 import { statSync } from 'node:fs';
 
 /**
- * Goes on as the user who owns the folder, where root asks: `taosd --repair` is typed by root, and a file of root's in the middle
- * of the service's would keep the service from starting.
+ * If running as root, switches to the folder's owner. Operators run `taosd --repair` as root, and a
+ * root-owned file among the service's files would keep it from starting.
  */
 export function becomeOwnerOf(folder: string): void {
   const owner = statSync(folder, { throwIfNoEntry: false });
@@ -13,10 +13,13 @@ export function becomeOwnerOf(folder: string): void {
   process.setuid?.(owner.uid);
 }
 
-/** No rights for the group to write, and none at all for others: 640 for files, 750 for folders. */
+/** No write access for the group and no access for others: 640 for files, 750 for folders. */
 const PRIVATE_MASK = 0o027;
 
-/** What this process makes from now on, rows, hashes of passwords and logs, is its user's and his group's to read. */
+/**
+ * Tightens the umask, so that only the owner and the group can read new data files, password hashes
+ * and logs.
+ */
 export function keepFromOthers(): void {
   process.umask(process.umask(PRIVATE_MASK) | PRIVATE_MASK);
 }

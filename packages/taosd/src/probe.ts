@@ -1,4 +1,4 @@
-/** `taosd --probe`: asks the running server of a configuration how it is, for containers and scripts. */
+/** `taosd --probe`: checks the health of the configured server, for containers and scripts. */
 import http from 'node:http';
 import https from 'node:https';
 import { connect } from 'node:net';
@@ -37,7 +37,9 @@ function statusOf(port: number, path: string, isTls: boolean): Promise<number | 
   });
 }
 
-/** Without the REST port, all that can be asked without credentials is whether the server listens. */
+/**
+ * Without the REST port, the only check that needs no credentials is whether the server listens.
+ */
 function accepts(port: number): Promise<undefined> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host: HOST, port, signal: AbortSignal.timeout(TIMEOUT_MS) });

@@ -1,4 +1,4 @@
-/** The protocols of other tools, as taos.cfg configures them. */
+/** Opens the listeners of third-party protocols that taos.cfg configures. */
 import type { Config } from '@tdnode/common';
 import type { Protocols } from '@tdnode/protocols';
 import { StartupError, reasonOf } from './startup-error.ts';

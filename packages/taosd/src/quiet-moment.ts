@@ -1,13 +1,15 @@
-/** Work that holds the main thread for long, and that nobody waits for, is done when nobody else is there. */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as wait } from 'node:timers/promises';
 
-/** For how long the thread has had next to nothing to do, ms. */
+/** How long the thread must have been idle. */
 const QUIET_MS = 500;
-/** Next to nothing, as a part of its time. */
+/** Event loop utilization up to which the thread counts as idle. */
 const SHARE = 0.05;
 
-/** Resolves in such a moment; keeps no program alive. */
+/**
+ * Resolves once the main thread has been idle for a while, so that deferrable blocking work delays
+ * no client. Does not keep the process alive.
+ */
 export async function quietMoment(): Promise<void> {
   let before;
   do {

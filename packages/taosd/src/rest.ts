@@ -12,7 +12,7 @@ import { quietMoment } from './quiet-moment.ts';
 import { restSettings, subscribeSettings } from './serving.ts';
 import { portError, reasonOf } from './startup-error.ts';
 
-/** What the port stands on. */
+/** The services that the REST port depends on. */
 export interface RestParts extends Omit<DoorThreadsOptions, 'metrics' | 'follow'> {
   readonly service: DataService;
   readonly audit: Audit;
@@ -22,13 +22,16 @@ export interface RestParts extends Omit<DoorThreadsOptions, 'metrics' | 'follow'
   readonly progress: ReadonlyMap<number, StreamProgress>;
 }
 
-/** Opens the port, unless `http` is 0; throws StartupError. The result closes it. */
+/**
+ * Opens the REST port, unless `http` is 0, and returns a handle that closes it. Throws
+ * StartupError.
+ */
 export async function startRest(
   parts: RestParts,
 ): Promise<{ readonly close: () => Promise<void> } | undefined> {
   const { config, monitor, service, protocols, console, isReady } = parts;
   if (config.http !== 1) return undefined;
-  const settings = restSettings(config, 1, parts.certificates.tls); // what is wrong with them is said before anything starts
+  const settings = restSettings(config, 1, parts.certificates.tls); // validates the settings before any worker starts
   const doors = await startDoors({
     ...parts,
     metrics: () => metrics,

@@ -1,6 +1,6 @@
 /**
- * Aim: the service manager hears the state, and a failure to tell it is not hidden. Method: a program `systemd-notify` of
- * the test's own on the PATH, which writes down what it was called with.
+ * Notification of systemd, tested with a fake `systemd-notify` on the PATH that records its
+ * arguments.
  */
 import fs from 'node:fs';
 import os from 'node:os';
@@ -27,19 +27,19 @@ const environment = (): NodeJS.ProcessEnv => ({
   CALLS: path.join(folder, 'calls'),
 });
 
-test('the state goes to the socket that systemd named, for this process', async () => {
+test('sends the state and this pid to the socket that systemd named', async () => {
   plant('echo "$@" "$NOTIFY_SOCKET" >> "$CALLS"');
   await tellServiceManager('READY=1', environment());
   const calls = fs.readFileSync(path.join(folder, 'calls'), 'utf8');
   expect(calls).toBe(`--pid=${process.pid} READY=1 /run/none\n`);
 });
 
-test('without a service manager nothing is called', async () => {
+test('does nothing without a service manager', async () => {
   plant('exit 1');
   await expect(tellServiceManager('READY=1', { PATH: folder })).resolves.toBeUndefined();
 });
 
-test('a state that could not be told rejects', async () => {
+test('rejects if the state cannot be sent', async () => {
   plant('exit 1');
   await expect(tellServiceManager('STOPPING=1', environment())).rejects.toThrow('systemd-notify');
 });

@@ -1,4 +1,4 @@
-/** How statements are taken and answered, as taos.cfg says: the same in every thread that serves clients. */
+/** Derives coordinator and REST settings from taos.cfg. They are the same in every HTTP thread. */
 import { systemClock, timeZone, type Config, type Logger } from '@tdnode/common';
 import type { DialectChoice, RestOptions } from '@tdnode/http';
 import type { TlsOptions } from '@tdnode/rpc';
@@ -8,7 +8,7 @@ import { restConnections } from './startup-checks.ts';
 import { restTls } from './rest-tls.ts';
 import { StartupError } from './startup-error.ts';
 
-/** REST listens on serverPort plus this. */
+/** The REST port is `serverPort` plus this offset. */
 const REST_OFFSET = 11;
 /** Open responses of `/rest/subscribe` on one dnode. */
 const MAX_STREAMS = 1000;
@@ -37,7 +37,10 @@ export function coordinatorSettings(
   };
 }
 
-/** The settings of a REST server that has one of `doors` equal parts of the clients. Throws StartupError. */
+/**
+ * Returns the REST settings of one of `httpThreads` threads, with an equal share of the limits.
+ * Throws StartupError.
+ */
 export function restSettings(
   config: Config,
   doors: number,

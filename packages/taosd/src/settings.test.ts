@@ -1,4 +1,4 @@
-/** What `alter local` and `alter dnode` do to a running server. */
+/** Runtime changes of settings by `alter local` and `alter dnode`. */
 import { defaultConfig, silentLogger, type DebugFlags, type FileLogger } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { Settings } from './settings.ts';
@@ -20,7 +20,7 @@ function logger(): FileLogger & { flags: DebugFlags[]; warnings: string[]; turns
   };
 }
 
-test('a debug flag reaches the log at once, whatever its case', () => {
+test('a debug flag takes effect at once, and its name is case-insensitive', () => {
   const log = logger();
   const settings = new Settings(defaultConfig(), log);
   settings.change('DEBUGFLAG', '135');
@@ -30,7 +30,7 @@ test('a debug flag reaches the log at once, whatever its case', () => {
   expect(settings.config.monDebugFlag).toBe(143);
 });
 
-test('what taos.cfg would not take changes nothing and is named in the log', () => {
+test('an invalid setting is logged and ignored', () => {
   const log = logger();
   const settings = new Settings(defaultConfig(), log);
   for (const [name, value] of [
@@ -44,7 +44,7 @@ test('what taos.cfg would not take changes nothing and is named in the log', () 
   expect(log.warnings[0]).toContain('blocks 2');
 });
 
-test('resetlog begins a new log file', () => {
+test('resetlog rotates the log file', () => {
   const log = logger();
   new Settings(defaultConfig(), log).change('resetLog', undefined);
   expect([log.turns, log.warnings]).toEqual([['turned'], []]);

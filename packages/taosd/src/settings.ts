@@ -1,16 +1,16 @@
-/**
- * The settings of a running server: what taos.cfg said, and what `alter local` and `alter dnode` changed since.
- * A change lives until the next start. Debug flags reach the log at once; `resetlog` begins a new log file.
- */
 import { debugFlags, parameterNames, parseConfig } from '@tdnode/common';
 import type { Config, FileLogger, HostDefaults, ParameterName } from '@tdnode/common';
 
 const byLowerName = new Map(parameterNames.map((name) => [name.toLowerCase(), name]));
 
-/** Names that SQL spells otherwise than taos.cfg does. */
+/** SQL spells this name differently from taos.cfg. */
 byLowerName.set('monitordebugflag', 'monDebugFlag');
 
-/** The current values, and who must hear of a change. */
+/**
+ * The settings of a running server: taos.cfg plus the changes made by `alter local` and
+ * `alter dnode`, which last until the next restart. Debug flags take effect at once, and `resetlog`
+ * rotates the log file.
+ */
 export class Settings {
   #config: Config;
   readonly #logger: FileLogger;
@@ -24,7 +24,7 @@ export class Settings {
     return this.#config;
   }
 
-  /** Changes one setting; a name or value that taos.cfg would not take is logged and changes nothing. */
+  /** Changes one setting. A name or value that taos.cfg would reject is logged and ignored. */
   change(name: string, value: string | undefined): void {
     if (name.toLowerCase() === 'resetlog') {
       this.#logger.turnOver();

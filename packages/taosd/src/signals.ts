@@ -1,12 +1,12 @@
 /**
- * What the server does on signals. TERM and INT stop it in good order, once; while it stops they are ignored. HUP reloads certificates.
- * USR1 makes its log verbose, USR2 begins a new log file, both as in 2.1.2. Left alone, USR1 would open the runtime's
- * debugger and USR2 would end the process.
+ * Signal handlers. TERM and INT start a graceful shutdown; repeats are ignored. HUP reloads
+ * certificates. As in TDengine 2.1.2, USR1 makes the log verbose and USR2 rotates it. Without
+ * handlers, USR1 would open Node's debugger and USR2 would end the process.
  */
 
 const stopSignals = ['SIGTERM', 'SIGINT'] as const;
 
-/** Calls back at the first of the signals. */
+/** Calls `stop` on the first SIGTERM or SIGINT. */
 export function onStopSignal(stop: (signal: NodeJS.Signals) => void): void {
   let isStopping = false;
   for (const signal of stopSignals) {
@@ -18,12 +18,12 @@ export function onStopSignal(stop: (signal: NodeJS.Signals) => void): void {
   }
 }
 
-/** Calls back at each HUP, which then no longer ends the process. */
+/** Calls `reload` on every SIGHUP, replacing the default of ending the process. */
 export function onReloadSignal(reload: () => void): void {
   process.on('SIGHUP', reload);
 }
 
-/** Calls back at USR1 and USR2. */
+/** Calls `verbose` on SIGUSR1 and `newFile` on SIGUSR2. */
 export function onLogSignals(react: {
   readonly verbose: () => void;
   readonly newFile: () => void;

@@ -1,4 +1,4 @@
-/** What must hold before anything starts; each failure is one sentence with the name in it. */
+/** Checks that run before any service starts. Each error names the parameter or path at fault. */
 import { lookup } from 'node:dns/promises';
 import fs from 'node:fs';
 import { networkInterfaces } from 'node:os';
@@ -7,13 +7,13 @@ import type { Config, Logger } from '@tdnode/common';
 import { openFilesMax, socketsWithin } from '@tdnode/rpc';
 import { StartupError, errnoOf, reasonOf } from './startup-error.ts';
 
-/** Enough to find out that a disk is full, not merely that a name fits. */
+/** Large enough to detect a full disk, on which an empty file could still be created. */
 const PROBE_BYTES = 64 * 1024;
 
-/** Some thousand clients, and the files of a dozen vnodes that are read at the same time. */
+/** Enough for a few thousand clients and concurrent reads from a dozen vnodes. */
 const OPEN_FILES_MIN = 8192;
 
-/** Makes the folder where it is missing and writes a probe into it. */
+/** Creates the folder if it is missing and verifies that it is writable. Throws StartupError. */
 export function checkFolder(parameter: string, folder: string): void {
   const probe = path.join(folder, `.probe-${process.pid}`);
   try {
@@ -21,14 +21,17 @@ export function checkFolder(parameter: string, folder: string): void {
     fs.writeFileSync(probe, Buffer.alloc(PROBE_BYTES));
     fs.unlinkSync(probe);
   } catch (error) {
-    if (fs.existsSync(probe)) fs.rmSync(probe, { force: true }); // a full disk leaves a part of it
+    if (fs.existsSync(probe)) fs.rmSync(probe, { force: true }); // a full disk leaves a partial file
     throw new StartupError(
       `the folder ${folder} (${parameter}) cannot be written: ${reasonOf(error)}`,
     );
   }
 }
 
-/** Step by step: the runtime's own recursion never ends below /proc. */
+/**
+ * Creates a folder and its parents one by one, because Node's recursive mkdir loops forever under
+ * /proc.
+ */
 export function makeFolder(folder: string): void {
   if (fs.existsSync(folder)) return;
   makeFolder(path.dirname(folder));
@@ -36,8 +39,8 @@ export function makeFolder(folder: string): void {
 }
 
 /**
- * The own name must resolve, or no other dnode finds this one. Returns a warning where it leads to an address that
- * this host does not have, or where nobody can say which it has.
+ * Throws StartupError if `fqdn` does not resolve, since other dnodes could not reach this one.
+ * Returns a warning if it resolves to another host, or if the local addresses cannot be listed.
  */
 export async function checkFqdn(
   fqdn: string,
@@ -55,7 +58,7 @@ export async function checkFqdn(
   return `fqdn ${fqdn} resolves to ${addresses.join(', ')}, which is not an address of this host: other dnodes will reach a different host; check fqdn in taos.cfg and the hosts file`;
 }
 
-/** Addresses of a name; a name server that is silent is another matter than a name that does not exist. */
+/** Resolves a name. The error distinguishes an unresponsive name server from an unknown name. */
 async function resolve(fqdn: string): Promise<string[]> {
   try {
     return (await lookup(fqdn, { all: true })).map(({ address }) => address);
@@ -75,15 +78,15 @@ function isLoopback(address: string): boolean {
   return address === '::1' || address.startsWith('127.');
 }
 
-/** What part of the open files REST clients may have: the rest is for files, dnodes and shells. */
+/** The share of the open file limit for REST clients. The rest is for files, dnodes and shells. */
 const REST_SHARE = 1 / 4;
 
-/** REST connections at a time, where `maxConnections` asks for more than the system gives. */
+/** Returns the limit on REST connections: `maxConnections`, capped by the open file limit. */
 export function restConnections({ maxConnections }: Config, openFiles = openFilesMax()): number {
   return socketsWithin(maxConnections, REST_SHARE, openFiles);
 }
 
-/** Limits of the operating system that will be felt under load. */
+/** Logs a warning if the open file limit is too low for a loaded server. */
 export function warnOfLimits(config: Config, logger: Logger, openFiles = openFilesMax()): void {
   if (openFiles >= OPEN_FILES_MIN) return;
   logger.warn(

@@ -1,12 +1,14 @@
-/** What a failed start says: one sentence, whatever was thrown. */
+/** Turns startup failures into one-line messages for the operator. */
 import { CorruptionError, TaosError } from '@tdnode/common';
 
-/** Why the server did not start: one sentence for the operator, on the terminal and in the log. */
+/** An expected startup failure. Its message is printed and logged without a stack trace. */
 export class StartupError extends Error {
   override readonly name = 'StartupError';
 }
 
-/** The sentence for anything thrown at the start; what is not expected keeps its stack. */
+/**
+ * Returns the message for any value thrown at startup. Unexpected errors keep their stack trace.
+ */
 export function startupSentence(error: unknown): string {
   if (error instanceof StartupError) return error.message;
   if (error instanceof CorruptionError) {
@@ -32,17 +34,17 @@ const reasons: Readonly<Record<string, string>> = {
   EIO: 'the disk reports an error',
 };
 
-/** Node's error code as words. */
+/** Describes a system error in plain words, followed by its code. */
 export function reasonOf(error: unknown): string {
   const code = errnoOf(error);
   const words = reasons[code];
-  // The number of the user is what `chown` takes on the host of a container, too.
+  // The numeric uid also works with `chown` on a container's host.
   if (code === 'EACCES') return `${words} (${code}) for user ${process.getuid?.()}`;
   if (words !== undefined) return `${words} (${code})`;
   return error instanceof Error ? error.message : String(error);
 }
 
-/** The sentence for a port that cannot be opened. */
+/** Creates the error for a port that cannot be opened. */
 export function portError(port: number, purpose: string, error: unknown): StartupError {
   const code = errnoOf(error);
   if (code === 'EADDRINUSE') {

@@ -1,4 +1,4 @@
-/** What stops a start: configuration, folders, names, and a second server on the same data. */
+/** Startup failures: configuration, folders, host names, and a second server on the same data. */
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => fs.rmSync(folder, { recursive: true }));
 
-test('-c takes a folder or a file; what is named must exist', () => {
+test('-c accepts a folder or a file, which must exist', () => {
   const file = path.join(folder, 'taos.cfg');
   fs.writeFileSync(file, 'serverPort 7030\n');
   expect(readConfigFile(folder, true).config.serverPort).toBe(7030);
@@ -27,16 +27,16 @@ test('-c takes a folder or a file; what is named must exist', () => {
   expect(readConfigFile(missing, false).config.serverPort).toBe(6030);
 });
 
-test('one server a data folder', async () => {
+test('only one server can lock a data folder', async () => {
   const lock = lockDataDir(folder);
   expect(() => lockDataDir(folder)).toThrow(`is using the data folder ${folder}`);
   lock.release();
   lockDataDir(folder).release();
-  // Who cannot open the file cannot lock it.
+  // Other users cannot open the file, so they cannot lock it.
   expect(fs.statSync(path.join(folder, 'dnode/.lock')).mode & 0o777).toBe(0o600);
 });
 
-test('the lock of a process that is gone, or of another with its number, does not hold', async () => {
+test('a lock is stale if its process has exited or its pid was reused', async () => {
   const gone = spawnSync(process.execPath, ['-e', '']).pid;
   fs.mkdirSync(path.join(folder, 'dnode'), { recursive: true });
   for (const holder of [`${gone} 12345`, `${process.ppid} 1`, 'nonsense', '']) {
@@ -45,7 +45,7 @@ test('the lock of a process that is gone, or of another with its number, does no
   }
 });
 
-test('the lock file of a living process holds without the program flock', async () => {
+test('without the flock program, the pid file of a live process holds the lock', async () => {
   const stat = fs.readFileSync(`/proc/${process.ppid}/stat`, 'latin1');
   const startTime = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
   fs.mkdirSync(path.join(folder, 'dnode'), { recursive: true });
@@ -53,7 +53,7 @@ test('the lock file of a living process holds without the program flock', async 
   expect(() => lockDataDir(folder)).toThrow(`process ${process.ppid}`);
 });
 
-test('a folder that cannot be written is named, with the parameter', () => {
+test('the error for an unwritable folder names it and its parameter', () => {
   checkFolder('dataDir', path.join(folder, 'new/deep'));
   expect(fs.readdirSync(path.join(folder, 'new/deep'))).toEqual([]);
   fs.writeFileSync(path.join(folder, 'file'), '');
@@ -62,7 +62,7 @@ test('a folder that cannot be written is named, with the parameter', () => {
   );
 });
 
-test('a folder below /proc is refused, not tried for ever', () => {
+test('a folder under /proc is refused instead of looping forever', () => {
   expect(() => checkFolder('dataDir', '/proc/tdnode/data')).toThrow('/proc/tdnode/data (dataDir)');
 });
 
@@ -71,16 +71,16 @@ test('an fqdn must resolve', async () => {
   await expect(checkFqdn('no-such-host.invalid')).rejects.toThrow('no-such-host.invalid');
 });
 
-test('where a host may not list its addresses, its name is not called wrong', async () => {
+test('an fqdn is not reported as wrong if the local addresses cannot be listed', async () => {
   const forbidden = (): never => {
     throw Object.assign(new Error('Unknown system error 97'), { code: 'ERR_SYSTEM_ERROR' });
   };
-  // An address of documentation: no host has it.
+  // An address reserved for documentation, which no host has.
   expect(await checkFqdn('192.0.2.1', forbidden)).toContain('cannot be listed (Unknown system');
   expect(await checkFqdn('192.0.2.1')).toContain('192.0.2.1, which is not an address of this host');
 });
 
-test('few open files are worth a warning, and leave room for more than clients', () => {
+test('a low open file limit logs a warning and caps REST connections', () => {
   const limits = (hard: string): string =>
     `Limit  Soft Limit  Hard Limit  Units\nMax open files            256                  ${hard}                 files\n`;
   expect(openFilesMax(limits('1024'))).toBe(1024);
@@ -95,7 +95,7 @@ test('few open files are worth a warning, and leave room for more than clients',
   expect(restConnections(config, 1_048_576)).toBe(5000);
 });
 
-test('sentences', () => {
+test('formats startup error messages', () => {
   const taken = Object.assign(new Error('x'), { code: 'EADDRINUSE' });
   expect(portError(6041, 'REST', taken).message).toContain('port 6041 (REST) is in use');
   const denied = Object.assign(new Error('x'), { code: 'EACCES' });

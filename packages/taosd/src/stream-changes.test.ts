@@ -140,7 +140,7 @@ test('tag values follow for idle tables too, and changes are followed after a re
     [1, 'ok', ...tags],
     [2, 'a long note', ...tags],
   ]);
-  // As after a restore, the table is taken up although it has a tag of its own.
+  // As after a restore, the existing table is adopted although it has an extra tag.
   const [[id, , , , , , , select]] = (await again.sql('show streams')) as [string[]];
   await again.sql(`kill stream ${id}`);
   await again.sql('alter stable s modify column note binary(20)');
@@ -268,7 +268,7 @@ test.each([
   await server.close();
 });
 
-test('queries with a long history to compute take turns with a new one', async () => {
+test('queries with a long history to compute do not starve a new one', async () => {
   const clock = new ManualClock();
   const { server } = await openServer(clock);
   const rows = Array.from({ length: 2000 }, (_, i) => `(now - ${(i + 1) * 60}s, 1)`);

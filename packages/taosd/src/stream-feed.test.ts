@@ -42,7 +42,7 @@ test.each([1, 2, 3, 4, 5, 6])(
   },
 );
 
-test('a subtable that could not be written catches up after a restart', async () => {
+test('a child table that could not be written catches up after a restart', async () => {
   const clock = new ManualClock();
   const opened = await openServer(clock);
   await opened.server.sql('create table r_b (ts timestamp, v int)');
@@ -66,7 +66,7 @@ test('a subtable that could not be written catches up after a restart', async ()
   await server.close();
 });
 
-test('a query that fell behind the retained WAL says so, and computes everything again', async () => {
+test('a query that fell behind the retained WAL reports it and recomputes everything', async () => {
   const clock = new ManualClock();
   const { server } = await openServer(clock, 'wal_retention_size 16');
   await server.sql('insert into a (ts, v) values (now, 1)');

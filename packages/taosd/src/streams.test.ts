@@ -1,6 +1,6 @@
 /**
- * Continuous queries on a whole server in memory, under a clock that the test moves: whatever the times of rows, runs,
- * restarts and changes, the table holds what the select would have answered.
+ * Continuous queries on an in-memory server with a manual clock. However rows, runs, restarts and
+ * changes interleave, the result table must equal the result of the select.
  */
 import { seededRandom, type Random } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
@@ -16,12 +16,12 @@ const SHAPES = [
   { width: '1s', step: 400, sliding: ' sliding(400a)' },
 ] as const;
 const CALLS = 'count(*), sum(v), avg(f), first(s), last(ts), spread(v)';
-/** Names of one's own for them. */
+/** User-defined names for the result columns. */
 const OWN =
   ' (at timestamp, n bigint, total bigint, mean double, word nchar(8), ts timestamp, width double)';
 
 test.each(Array.from({ length: 12 }, (_, seed) => seed + 1))(
-  'whatever happens, the table holds what the select answers: seed %i',
+  'the result table equals the result of the select under random events: seed %i',
   async (seed) => {
     const random = seededRandom(seed);
     const clock = new ManualClock();
@@ -55,7 +55,8 @@ test.each(Array.from({ length: 12 }, (_, seed) => seed + 1))(
     await server.pass(10_000);
     const rows = await server.sql('select * from w');
     const wanted = await server.sql(`select ${CALLS} from ${source}${where}${windows}`);
-    // The first window is the latest that holds the time of creation, or that of a row that was there before.
+    // The first window is the latest one that contains the creation time, or the window of an
+    // earlier row.
     const first = Number(rows[0]![0]);
     expect(rows.length).toBeGreaterThan(3);
     expect(rows).toEqual(wanted.filter(([ts]) => Number(ts) >= first));
@@ -66,7 +67,7 @@ test.each(Array.from({ length: 12 }, (_, seed) => seed + 1))(
   },
 );
 
-test('partitioned by tbname it writes a stable with the same tags, a table for each one, late rows and new tables too', async () => {
+test('partition by tbname writes a supertable with the same tags and one table per source table, including late rows and new tables', async () => {
   const clock = new ManualClock();
   const { server, fs } = await openServer(clock);
   const select = 'select sum(v), last(s) from m partition by tbname interval(1s)';
@@ -92,7 +93,7 @@ test('partitioned by tbname it writes a stable with the same tags, a table for e
   expect(await server.sql('describe w')).toHaveLength(4);
   const [[id]] = (await server.sql('show streams')) as [[string]];
   await server.sql(`kill stream ${id}`);
-  await server.sql(`create table w as ${select}`); // as a restored one is taken up
+  await server.sql(`create table w as ${select}`); // an existing result table is adopted, as after a restore
   await server.close();
   const again = await Server.open(fs, clock);
   await again.pass(0);
@@ -103,7 +104,7 @@ test('partitioned by tbname it writes a stable with the same tags, a table for e
   await again.close();
 });
 
-test('windows without rows are rows of NULLs where fill(null) asks for them, and times in where bound them', async () => {
+test('fill(null) stores NULL rows for empty windows, within the time range of where', async () => {
   const clock = new ManualClock();
   const { server, fs } = await openServer(clock);
   const now = clock.now();
@@ -111,7 +112,7 @@ test('windows without rows are rows of NULLs where fill(null) asks for them, and
     'create table w as select sum(v), first(s) from m where ts >= now and ts < now + 5s interval(1s) fill(null)',
   );
   await server.sql(`insert into a values (${now - 1}, 1, 1, 'x') (${now + 1500}, 2, 1, 'y')`);
-  await server.pass(0); // the runner learns of it
+  await server.pass(0); // the runner discovers the query
   await server.pass(3500);
   expect(await server.sql('select * from w')).toEqual([
     [now, null, null],
@@ -126,11 +127,11 @@ test('windows without rows are rows of NULLs where fill(null) asks for them, and
   expect((await again.sql('select * from w')).map(([ts]) => ts)).toEqual(
     [0, 1, 2, 3, 4].map((i) => now + i * 1000),
   );
-  expect(again.streams).toBe(0); // all its windows are computed: it ends, and its table stays
+  expect(again.streams).toBe(0); // all its windows are computed, so the query ends and its table stays
   await again.close();
 });
 
-test('history is computed from the first row on, in many runs, and the void in it is leapt over', async () => {
+test('history is computed from the first row in several runs, skipping gaps', async () => {
   const clock = new ManualClock();
   const { server } = await openServer(clock);
   const now = clock.now();
@@ -145,7 +146,7 @@ test('history is computed from the first row on, in many runs, and the void in i
   await server.close();
 });
 
-test('rows older than keep are not asked for', async () => {
+test('rows older than keep are not queried', async () => {
   const clock = new ManualClock();
   const { server } = await openServer(clock);
   const day = 86_400_000;
@@ -159,7 +160,7 @@ test('rows older than keep are not asked for', async () => {
   await server.close();
 });
 
-test('a source that is dropped stops a stream, one that is there again lets it go on; kill and drop end it', async () => {
+test('dropping the source pauses a stream and recreating it resumes it; kill and drop end it', async () => {
   const clock = new ManualClock();
   const { server } = await openServer(clock);
   await server.sql('create table s (ts timestamp, v int)');
@@ -184,7 +185,7 @@ test('a source that is dropped stops a stream, one that is there again lets it g
 });
 
 test.each([3_600_000, -3_600_000, 86_400_000 * 400])(
-  'a wall clock that is wrong by %i ms for some seconds stops no continuous query',
+  'a wall clock that is off by %i ms for a few seconds does not stop a continuous query',
   async (wrong) => {
     const clock = new ManualClock();
     const { server } = await openServer(clock);

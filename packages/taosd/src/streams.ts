@@ -1,4 +1,4 @@
-/** The continuous queries that the mnode's master gives to this dnode. */
+/** Runs the continuous queries that the mnode leader assigns to this dnode. */
 import { systemClock, type Config, type Logger } from '@tdnode/common';
 import type { StreamProgress } from '@tdnode/contracts';
 import type { Dnode } from '@tdnode/dnode';
@@ -6,17 +6,20 @@ import { StreamRunner } from '@tdnode/streams';
 import type { DataService, MergeThreads } from '@tdnode/taosc';
 import { queryMemoryBytes } from './memory-limit.ts';
 
-/** Who tells the mnode that a query has ended of itself. */
+/** The session that removes a finished query from the mnode. */
 const ROOT = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 } as const;
 
-/** Begins to run them; `config` says delays as they are when it begins, `isOn` whether they run at all. */
+/**
+ * Starts the runner. The delays in `config` are read once, while `isOn` can pause and resume it at
+ * runtime.
+ */
 export function startStreams(
   config: Config,
   dnode: Dnode,
   parts: {
     readonly logger: Logger;
     readonly isOn: () => boolean;
-    /** Where `show streams` looks. */
+    /** Read by `show streams`. */
     readonly progress: Map<number, StreamProgress>;
     readonly merges: MergeThreads;
     /** The coordinator, which writes the results. */

@@ -1,28 +1,29 @@
-/**
- * `taosd --take-over <dnode>`: the host of a master is gone for good, and nobody else may lead. Makes what this host has of
- * its vgroups, the metadata among them, the truth at the next start (docs/protocol/sync.md).
- *
- * For somebody at night: the command names the dead host, so that nothing is taken from one that lives; it says what is
- * here and what may be lost; and it changes nothing before the answer is `yes`.
- */
 import readline from 'node:readline/promises';
 import { nodeFileSystem } from '@tdnode/common';
 import { orderAll, prepareTakeOver, type TakeOver } from '@tdnode/dnode';
 import type { DataDirs } from './data-dir.ts';
 import { lockDisks } from './data-disks.ts';
 
-/** What is asked for. */
+/** The arguments of `--take-over`. */
 export interface TakeOverRequest {
   readonly dirs: DataDirs;
-  /** End points or host names of the dnodes that are gone, with commas between them. */
+  /** Comma-separated endpoints or host names of the lost dnodes. */
   readonly gone: string;
-  /** Ask nothing: a script has made sure. */
+  /** Skips the confirmation prompt (`--yes`). */
   readonly isConfirmed: boolean;
   readonly print: (line: string) => void;
   readonly complain: (line: string) => void;
 }
 
-/** See the head of this file; resolves with the exit status, 0: taosd may be started. */
+/**
+ * Runs `taosd --take-over <dnodes>`, for when a leader's host is permanently lost and no other
+ * replica can be elected. Makes the local replicas of its vgroups, including the mnode,
+ * authoritative at the next start (docs/protocol/sync.md).
+ *
+ * To prevent mistakes, the operator must name the lost hosts, sees what is here and what may be
+ * lost, and must confirm with `yes` before anything changes. Resolves with the exit status; 0 means
+ * that taosd may be started.
+ */
 export async function runTakeOver(request: TakeOverRequest): Promise<number> {
   const { print, complain } = request;
   const disks = lockDisks(request.dirs);
@@ -47,7 +48,7 @@ export async function runTakeOver(request: TakeOverRequest): Promise<number> {
   }
 }
 
-/** What there is and what it costs. */
+/** Lists the local replicas and describes the possible data loss. */
 function takeOverLines({ taken, incomplete, gone }: TakeOver): string[] {
   if (taken.length + incomplete.length === 0) return [];
   const row = (vgId: number | string, name: string, state: number | string): string =>

@@ -1,4 +1,4 @@
-/** A server without a taos.cfg: where its files go, and what it tells the person who started it. */
+/** Default folders and the welcome message for a server without a taos.cfg. */
 import fs from 'node:fs';
 import { homedir } from 'node:os';
 import path from 'node:path';
@@ -33,7 +33,7 @@ export function withUserFolders(config: Config): Config {
   return { ...config, logDir, dataDir: own('data'), fqdn: 'localhost', firstEp, secondEp: firstEp };
 }
 
-/** What is printed once the server is up. */
+/** Returns the lines that are printed once the server is up. */
 export function welcomeLines({ configDir, dataDir, logDir, serverPort }: Config): string[] {
   return [
     `${releaseName} is running with default settings (there is no ${path.join(configDir, 'taos.cfg')}).`,

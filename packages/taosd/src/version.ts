@@ -4,7 +4,7 @@ import type { Config } from '@tdnode/common';
 
 const COMPATIBLE_VERSION = '2.0.0.0';
 
-/** The lines of `-V`. */
+/** Returns the lines that `taosd -V` prints. */
 export function versionLines(config: Config): string[] {
   return [
     `community version: ${config.version} compatible_version: ${COMPATIBLE_VERSION}`,

@@ -1,4 +1,4 @@
-/** The only place that builds everything: from a configuration to running services. */
+/** The composition root: builds and starts all services from a configuration. */
 import {
   collectWhenTight,
   nodeFileSystem,
@@ -40,11 +40,11 @@ import { Settings } from './settings.ts';
 import { portError } from './startup-error.ts';
 import { startStreams } from './streams.ts';
 
-/** What runs; ends in the reverse order of its start. */
+/** The running services. They stop in the reverse order of their start. */
 export interface Services {
-  /** Resolves with a sentence when this dnode was dropped from its cluster and must not run any more. */
+  /** Resolves with a message when this dnode has been dropped from its cluster and must stop. */
   readonly dropped: Promise<string>;
-  /** Rejects when a part has ended that cannot be started anew: only a new process serves again. */
+  /** Rejects when a component fails that cannot be restarted within this process. */
   readonly lost: Promise<never>;
   /** Reads the certificate files now and logs the outcome. */
   reloadCertificates(): void;
@@ -52,7 +52,7 @@ export interface Services {
   stop(): Promise<void>;
 }
 
-/** Starts everything; throws a StartupError when a port or a folder says no. */
+/** Starts all services. Throws StartupError if a port or a folder cannot be opened. */
 export async function startServices(
   config: Config,
   secondaryDirs: readonly string[],
@@ -118,18 +118,21 @@ export async function startServices(
   }
 }
 
-/** The promises by which a dnode ends the server, with the callbacks that settle them. */
+/**
+ * Creates the promises through which the dnode stops the server, and the callbacks that settle
+ * them.
+ */
 function endNotices(): Pick<Services, 'dropped' | 'lost'> &
   Required<Pick<DnodeOptions, 'onDropped' | 'onLost'>> {
   let onDropped: (sentence: string) => void = () => {};
   const dropped = new Promise<string>((resolve) => (onDropped = resolve));
   let onLost: (error: Error) => void = () => {};
   const lost = new Promise<never>((_resolve, reject) => (onLost = reject));
-  lost.catch(() => undefined); // awaited by whoever runs the services
+  lost.catch(() => undefined); // handled by the caller of startServices
   return { dropped, lost, onDropped, onLost };
 }
 
-/** Sizes the threads for the memory limit, and begins to enforce it. */
+/** Sizes the threads for the memory limit and starts enforcing it. */
 function divideResources(
   config: Config,
   logger: Logger,
@@ -163,7 +166,7 @@ async function join({ serverPort }: Config, dnode: Dnode, sql: Coordinator): Pro
 
 type SetVariable = (name: string, value: string | undefined) => void;
 
-/** The coordinator over mnode and vnodes. */
+/** Creates the main thread's coordinator. */
 function coordinatorOf(
   { config, doors, dnode, monitor }: Pick<RestParts, 'config' | 'doors' | 'dnode' | 'monitor'>,
   own: Pick<CoordinatorOptions, 'work' | 'use' | 'setVariable' | 'audit' | 'merges'>,

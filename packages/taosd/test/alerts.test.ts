@@ -375,7 +375,7 @@ test('a new mnode leader continues the series and delivers what the old one coul
   await leader.stop('SIGKILL');
   chat.status = 200;
 
-  // A request that was under way at the kill may arrive twice.
+  // A request that was in flight at the kill may arrive twice.
   const later = (): Set<string> => new Set(chat.eventsOf('hot').slice(2));
   await until(() => expect(later()).toEqual(new Set(['firing d2', 'resolved d1'])));
   await until(async () =>

@@ -1,8 +1,10 @@
 /**
- * Two replicas and the arbitrator, which gives one of them its vote when the other is away: what a client sees while
- * hosts die, cables are pulled and the arbitrator comes and goes. Two hosts with taosd, one with tarbitrator; the mnode
- * has two members, so that it depends on the arbitrator as well. Aim: the replica that is in sync serves and no other,
- * nothing acknowledged is missing, nothing is there twice. How long writes and reads paused is printed and not judged.
+ * Two replicas and an arbitrator, which votes for one when the other is down, under host failures,
+ * link cuts and arbitrator outages. Two hosts run taosd and one runs tarbitrator; the mnode has two
+ * members, so it also depends on the arbitrator.
+ *
+ * Only an in-sync replica may serve, and no acknowledged row may be lost or duplicated. Pause
+ * durations are printed but not asserted.
  */
 import type { ChildProcess } from 'node:child_process';
 import path from 'node:path';
@@ -23,7 +25,10 @@ let lab: Lab | undefined;
 let arbitrator: ChildProcess | undefined;
 afterAll(() => lab?.dispose());
 
-/** The laboratory with its cluster, made by the first test that needs it; all up, all replicas in sync. */
+/**
+ * Returns the lab's cluster, created on first use, with all processes running and all replicas in
+ * sync.
+ */
 async function cluster(context: TestContext): Promise<readonly [LabHost, LabHost]> {
   skipUnless(context, hasLab, WHY);
   if (lab === undefined) {
@@ -59,7 +64,10 @@ async function killArbitrator(): Promise<void> {
   await ended;
 }
 
-/** Two databases: `d` answers when the master has a row, `safe` when both have it. */
+/**
+ * Creates two databases: `d` acknowledges when the leader has a row, `safe` when both replicas have
+ * it.
+ */
 async function createCluster(hosts: readonly LabHost[]): Promise<void> {
   const [first] = hosts;
   await found(hosts);
@@ -83,18 +91,18 @@ for (const [db, quorum] of [
   ['d', 1],
   ['safe', 2],
 ] as const) {
-  test(`kill -9 of the master, quorum ${quorum}`, async (context) => {
+  test(`kill -9 of the leader, quorum ${quorum}`, async (context) => {
     const hosts = await cluster(context);
     const [master, slave] = (await byRole(hosts, db)) as [LabHost, LabHost];
     const load = await Load.start(`${db}.killed`, [slave]);
     await killArbitrator();
-    launchArbitrator(); // it knows who is in sync
+    launchArbitrator(); // the arbitrator has the in-sync set
     for (const host of hosts) await untilArbitrator(host, 'ready');
     await master.stop('SIGKILL');
     if (quorum === 1) {
       await load.goesOn();
     } else {
-      // Nobody but it has the rows now: it answers reads, and refuses writes.
+      // The survivor has the only copy, so it serves reads and refuses writes.
       await until(async () => (await rowsOrNone(slave, `select * from ${db}.killed`)).length > 0);
       const refused = await slave.sql(`insert into ${db}.begin values (now, 1)`);
       expect(refused).toMatchObject({ status: 'error', code: NOT_SYNCED });
@@ -107,7 +115,7 @@ for (const [db, quorum] of [
   });
 }
 
-test("the master's cable is pulled and put back", async (context) => {
+test("the leader's link is cut and restored", async (context) => {
   const hosts = await cluster(context);
   const [master, slave] = (await byRole(hosts)) as [LabHost, LabHost];
   const load = await Load.start('d.unplugged', [slave]);
@@ -119,7 +127,7 @@ test("the master's cable is pulled and put back", async (context) => {
   await expectEqualLogs(hosts);
 });
 
-test('without the arbitrator both go on; then nobody takes over until it is back', async (context) => {
+test('both replicas serve without the arbitrator, but failover waits until it is back', async (context) => {
   const hosts = await cluster(context);
   const [master, slave] = (await byRole(hosts)) as [LabHost, LabHost];
   const load = await Load.start('d.alone', [slave]);
@@ -139,7 +147,7 @@ test('without the arbitrator both go on; then nobody takes over until it is back
   await expectEqualLogs(hosts);
 });
 
-test('who is not in sync does not become master, with the arbitrator there', async (context) => {
+test('an out-of-sync replica is not elected, even with the arbitrator available', async (context) => {
   const hosts = await cluster(context);
   const [master, slave] = (await byRole(hosts)) as [LabHost, LabHost];
   const load = await Load.start('d.behind', [master]);

@@ -33,7 +33,7 @@ async function dnodeWith(prefix: string, settings = {}): Promise<Taosd> {
   return dnode;
 }
 
-test('a listing has all its pages, and absent objects and ranges are told apart from errors', async () => {
+test('a listing includes all pages, and missing objects and ranges are distinguished from errors', async () => {
   const { signal } = new AbortController();
   const store = new S3Store({
     bucket: BUCKET,
@@ -60,7 +60,7 @@ test('a listing has all its pages, and absent objects and ranges are told apart 
   expect(await store.list('a/', signal)).toEqual([]);
 });
 
-test('a large file goes up in parts and comes back, while some requests fail', async () => {
+test('a large file round-trips as a multipart upload while some requests fail', async () => {
   const dnode = await dnodeWith('parts');
   await sql(dnode, 'create database d');
   await sql(dnode, 'create table d.t (ts timestamp, text binary(8000))');
@@ -101,7 +101,7 @@ test('an outage fails the backup and delays the archive, but stops no write and 
   expect(await contentsOf(other, 'd')).toEqual(await contentsOf(dnode, 'd'));
 });
 
-test('kill job ends a backup whose target does not answer', async () => {
+test('kill job ends a backup whose target does not respond', async () => {
   s3.fault = () => 'stall';
   const dnode = await dnodeWith('stall');
   await sql(dnode, 'create database d');

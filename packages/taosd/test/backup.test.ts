@@ -318,7 +318,7 @@ test('scheduled backups are pruned, and their age is a metric', async () => {
   expect(await metrics.text()).toMatch(/^tdnode_backup_age_seconds\{db="d"\} \d/m);
 });
 
-test('while the target is away, writes go on and the WAL stays bounded; then archiving resumes', async () => {
+test('while the target is down, writes continue and the WAL stays bounded; then archiving resumes', async () => {
   const target = newTarget();
   const { first } = await clusterWith(1, target, { ...ARCHIVING, backupWalMaxSize: 1 });
   await sql(first, 'create database d');

@@ -1,7 +1,7 @@
 /**
- * Vnodes that move by hand, with the replicas of a database, and away from what is dropped, while clients write; and
- * which dnodes take vnodes and mnodes at all. Aim: no statement fails, no row is lost or doubled, and a move comes to
- * its end whoever is killed on the way. Method: real processes on loopback.
+ * Vnode moves under write load, on real processes: manual moves, changes of the replica count and
+ * dropped dnodes, as well as dnode roles. No statement may fail, no row may be lost or duplicated,
+ * and a move must finish whichever dnode is killed during it.
  */
 import { pause, until } from '@tdnode/testkit';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -17,7 +17,7 @@ const ROWS = 20_000;
 const ROWS_PER_STATEMENT = 5000;
 const TABLES_PER_VNODE = 4;
 
-/** One vnode for each four tables. */
+/** One vnode per four tables. */
 const smallVnodes = {
   minTablesPerVnode: TABLES_PER_VNODE,
   tableIncStepPerVnode: TABLES_PER_VNODE,
@@ -38,7 +38,7 @@ async function clusterOf(
   }
 }
 
-/** Ids of dnodes that have an mnode which follows, the master first. */
+/** Returns the ids of the dnodes with an in-sync mnode, leader first. */
 async function mnodes(dnode: Taosd): Promise<number[]> {
   const rows = await sql(dnode, 'show mnodes');
   const inSync = rows.filter(([, , role]) => role === 'master' || role === 'slave');
@@ -54,7 +54,7 @@ async function counts(dnode: Taosd): Promise<Record<string, number>> {
 
 interface Vgroup {
   readonly vgId: number;
-  /** Dnode ids and roles, without empty places. */
+  /** Dnode ids and roles, without empty slots. */
   readonly replicas: readonly (readonly [dnodeId: number, role: string])[];
 }
 
@@ -67,7 +67,7 @@ async function vgroups(dnode: Taosd, db: string): Promise<Vgroup[]> {
   });
 }
 
-/** Tables `d.t0` … with rows, `count` of them; four to a vnode. */
+/** Creates `count` tables `t0`, `t1`, … with rows, four per vnode. */
 async function fill(dnode: Taosd, db: string, count: number, rows = 10): Promise<void> {
   await sql(dnode, `create table ${db}.s (ts timestamp, v int) tags (g int)`);
   const values = Array.from({ length: rows }, (_, i) => `(${BEGIN + i},${i})`);
@@ -78,10 +78,13 @@ async function fill(dnode: Taosd, db: string, count: number, rows = 10): Promise
     }
 }
 
-/** Times of a writer's rows, behind those of `fill`. */
+/** A writer's first timestamp, after the rows of `fill`. */
 const WRITER_BEGIN = BEGIN + 1_000_000;
 
-/** Writes rows `from`, `from` + 1, … to the tables in turn until `stop`; one that failed is sent again, to the next dnode. */
+/**
+ * Writes rows `from`, `from` + 1, … round-robin to the tables until `stop`. A failed row is retried
+ * on the next dnode.
+ */
 class Writer {
   readonly #dnodes: readonly Taosd[];
   readonly #db: string;
@@ -145,7 +148,7 @@ describe('balance 0', () => {
   });
   afterAll(() => cluster.dispose());
 
-  /** All rows are there once: those of `fill` and those of the writers. */
+  /** Checks that every row from `fill` and from the writers exists exactly once. */
   async function expectAllRows(dnode: Taosd): Promise<void> {
     const sum = (16 * ROWS * (ROWS - 1)) / 2;
     const filled = `select count(*), sum(v) from d.s where ts < ${WRITER_BEGIN}`;
@@ -158,7 +161,7 @@ describe('balance 0', () => {
     await sql(cluster.first, `alter dnode ${from} balance "vnode:${vgId}-dnode:${to}"`);
   }
 
-  /** Resolves when the move is not running, and over or accepted. */
+  /** Requests the move again, until it is either complete or accepted. */
   async function orderAgain(vgId: number, from: number, to: number): Promise<void> {
     await until(async () => {
       const text = `alter dnode ${from} balance "vnode:${vgId}-dnode:${to}"`;
@@ -174,7 +177,7 @@ describe('balance 0', () => {
     });
   }
 
-  test('a vnode moves by hand and nothing else by itself', async () => {
+  test('a vnode moves on request, and no other moves automatically', async () => {
     const { first, dnodes } = cluster;
     expect(await counts(first)).toEqual({ 1: 2, 2: 2, 3: 0 });
     const [vgroup] = (await vgroups(first, 'd')).filter(({ replicas }) => replicas[0]![0] === 1);
@@ -190,7 +193,7 @@ describe('balance 0', () => {
     await expectAllRows(dnodes[2]!);
   });
 
-  test('a move that cannot be is refused with its reason', async () => {
+  test('an impossible move is refused with the reason', async () => {
     const { first } = cluster;
     const [one] = await vgroups(first, 'd');
     const here = one!.replicas[0]![0];
@@ -217,7 +220,7 @@ describe('balance 0', () => {
     (['source', 'target', 'mnode'] as const).flatMap((victim) =>
       moments.map((afterMs) => ({ victim, afterMs })),
     ),
-  )('a move ends though the $victim is killed $afterMs ms after its begin', async (scene) => {
+  )('a move completes although the $victim is killed $afterMs ms after it starts', async (scene) => {
     const { dnodes, first } = cluster;
     const alive = async (): Promise<boolean> => (await mnodes(first)).length === 3;
     await until(() => alive().catch(() => false));
@@ -232,7 +235,8 @@ describe('balance 0', () => {
     await pause(scene.afterMs);
     await dnodes[id - 1]!.stop('SIGKILL');
     await dnodes[id - 1]!.start();
-    // A target that misses three reports, as on a busy machine, is given up: the move is ordered again.
+    // A target that misses three reports, as on a busy machine, is abandoned, so the move must be
+    // requested again.
     if (scene.victim === 'target') await orderAgain(vgroup!.vgId, source, target);
     await untilOn(vgroup!.vgId, target);
     await writer.goesOn();
@@ -250,7 +254,7 @@ describe('balance 1', () => {
   });
   afterAll(() => cluster.dispose());
 
-  test('vnodes move by themselves, so by hand they do not', async () => {
+  test('manual moves are refused while balancing is automatic', async () => {
     const { first } = cluster;
     const { code, desc } = await first.sql('alter dnode 1 balance "vnode:2-dnode:3"');
     expect([code, desc]).toEqual([823, 'Balance already enabled']);
@@ -271,7 +275,7 @@ describe('balance 1', () => {
         }),
       );
       await writer.goesOn();
-      // The vnodes that are moved to even the load out are counted twice for a moment.
+      // A vnode that is being rebalanced is briefly counted twice.
       await until(async () => {
         const all = Object.values(await counts(first)).reduce((a, b) => a + b);
         return all === 3 * replica;
@@ -293,7 +297,7 @@ describe('balance 1', () => {
     await sql(first, 'drop database e');
   });
 
-  test('a dnode that is dropped with three replicas leaves two, which serve', async () => {
+  test('dropping a dnode from a three-replica database leaves two replicas that serve', async () => {
     const { first, dnodes } = cluster;
     await sql(first, 'create database f replica 3 quorum 2');
     await fill(first, 'f', TABLES_PER_VNODE);
@@ -312,11 +316,11 @@ describe('balance 1', () => {
   });
 });
 
-describe('roles and absence', () => {
+describe('dnode roles and offline dnodes', () => {
   let cluster = new TestCluster();
   afterEach(() => cluster.dispose());
 
-  test('role 1 takes no vnodes, role 2 no mnode; show dnodes says so', async () => {
+  test('role 1 gets no vnodes and role 2 no mnode, as show dnodes reports', async () => {
     cluster = await clusterOf(smallVnodes, [{ role: 1 }, { role: 2 }, {}, { role: 2 }]);
     const { first } = cluster;
     await until(async () => (await mnodes(first)).length === 2);
@@ -334,13 +338,13 @@ describe('roles and absence', () => {
     expect(await sql(first, 'select count(*) from d.s')).toEqual([[11 * TABLES_PER_VNODE]]);
   });
 
-  test('where no dnode takes vnodes there is room for no replica', async () => {
+  test('no replica can be placed if no dnode accepts vnodes', async () => {
     cluster = await clusterOf({}, [{ role: 1 }]);
     const { code, desc } = await cluster.first.sql('create database d');
     expect([code, desc]).toEqual([898, 'Invalid database options']);
   });
 
-  test('a dnode away for longer than offlineThreshold is dropped, and may not come back', async () => {
+  test('a dnode that is offline longer than offlineThreshold is dropped and cannot rejoin', async () => {
     const settings = { ...smallVnodes, offlineThreshold: 5, numOfMnodes: 1 };
     cluster = await clusterOf(settings, [{}, {}, {}, {}]);
     const { first } = cluster;

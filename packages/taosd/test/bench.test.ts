@@ -1,4 +1,7 @@
-/** `npm run bench`: it fills a server, and the answers in both languages have as many rows as they should. `iot`, `analytics` and the fleets check every value. */
+/**
+ * `npm run bench` fills a server, and its SQL and InfluxQL queries return the expected row counts.
+ * `iot`, `analytics` and the fleets check every value.
+ */
 import { execFile } from 'node:child_process';
 import path from 'node:path';
 import { promisify } from 'node:util';
@@ -7,12 +10,12 @@ import { startTaosd } from './harness.ts';
 
 const PROGRAM = path.resolve(import.meta.dirname, '../../../scripts/bench/main.mjs');
 
-test('every schema is written and asked, by SQL and by InfluxQL', async () => {
+test('every schema is written, and queried with SQL and InfluxQL', async () => {
   const taosd = await startTaosd();
   try {
     const words = ['taos', 'influx'].map((kind) => `${kind}=${taosd.rest}`);
     const options = ['--turns', '1', '--scale', '0.01'];
-    // Throws what the program says when it fails.
+    // Rejects with the program's output if it fails.
     const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...words, ...options]);
     expect(stdout.match(/newest five minutes +[\d.]+ ms .* ms /gu)).toHaveLength(4);
     const [iot, analytics, ...fleets] = stdout.split(/^(?:iot|analytics|fleet-\w+): /mu).slice(1);

@@ -1,7 +1,8 @@
 /**
- * Clocks that are wrong for some seconds: ahead or behind, at a start or while taosd runs, on a host of its own or on one of three
- * replicas. Aim: no row goes, every replica answers the same, and rows of now are taken. Method: real processes whose `Date.now`
- * is off (wrong-clock.mjs); `keep` is short, so that retention would have work.
+ * Wall clocks that are ahead or behind for a few seconds, at startup or at runtime, on a single
+ * dnode or on one of three replicas. No row may be lost, all replicas must agree, and current rows
+ * must be accepted. The processes run with a shifted `Date.now` (wrong-clock.mjs) and a short
+ * `keep`, so that retention could remove rows.
  */
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -15,7 +16,7 @@ import { isAnswering, isFull, type Taosd } from './harness.ts';
 const here = path.dirname(fileURLToPath(import.meta.url));
 const DAY_MS = 86_400_000;
 const YEAR_MS = 365 * DAY_MS;
-/** How long the clock is wrong after the start: retention looks at once, and after a jump within a second. */
+/** How long the clock is wrong. Retention runs at startup, and within a second of a clock jump. */
 const WRONG_MS = 2000;
 const AGES_DAYS = [25, 15, 5, 0];
 
@@ -25,7 +26,7 @@ afterEach(async () => {
   cluster = new TestCluster();
 });
 
-/** Starts a dnode whose clock is wrong; the returned function sets it right, or wrong again. */
+/** Starts a dnode whose clock is wrong. The returned function switches the offset off or on. */
 function startWrong(dnode: Taosd, offMs: number): (isWrong: boolean) => void {
   const file = path.join(dnode.dir, 'clock-is-off');
   const set = (isWrong: boolean): void =>
@@ -37,7 +38,7 @@ function startWrong(dnode: Taosd, offMs: number): (isWrong: boolean) => void {
   return set;
 }
 
-/** Rows in several partitions, all younger than `keep`, in files after the next stop. */
+/** Writes rows into several partitions, all within `keep`. The next stop flushes them. */
 async function fill(dnode: Taosd, replica: number): Promise<void> {
   await sql(dnode, `create database k replica ${replica} keep 30 days 10`);
   await sql(dnode, 'create table k.t (ts timestamp, v int)');
@@ -52,7 +53,7 @@ test.each([
   { name: 'ahead by 40 days', offMs: 40 * DAY_MS },
   ...(isFull ? [{ name: 'ahead by a year', offMs: YEAR_MS }] : []),
   { name: 'behind by a year', offMs: -YEAR_MS },
-])('one server, $name, at the start and while it runs', async ({ offMs }) => {
+])('one server, $name, at startup and at runtime', async ({ offMs }) => {
   const dnode = await cluster.join();
   await fill(dnode, 1);
   await dnode.stop();
@@ -70,7 +71,7 @@ test.each([
   expect(await count(dnode)).toBe(AGES_DAYS.length + 1);
 });
 
-test('one of three replicas is ahead by 40 days: all go on answering the same', async () => {
+test('one of three replicas is 40 days ahead, and all return the same results', async () => {
   for (let i = 0; i < 3; i++) await cluster.join();
   const [first, , third] = cluster.dnodes as [Taosd, Taosd, Taosd];
   await fill(first, 3);

@@ -1,4 +1,4 @@
-/** Clusters of real processes on loopback: one host name, a port for each dnode. */
+/** Test clusters of real processes on loopback, with one host name and a port per dnode. */
 import { until } from '@tdnode/testkit';
 import { onTestFinished } from 'vitest';
 import {
@@ -10,7 +10,7 @@ import {
   type Taosd,
 } from './harness.ts';
 
-/** A cluster under test; `stop` everything by `dispose`. */
+/** A cluster under test. `dispose` stops all its dnodes. */
 export class TestCluster {
   readonly dnodes: Taosd[] = [];
   readonly #settings: Settings;
@@ -29,7 +29,10 @@ export class TestCluster {
     return first;
   }
 
-  /** A dnode with the cluster's settings and its own, not started yet; the first one is to found the cluster. */
+  /**
+   * Adds a dnode with the cluster's settings plus its own, without starting it. The first one
+   * founds the cluster.
+   */
   async add(settings: Settings = {}): Promise<Taosd> {
     const [first] = this.dnodes;
     const firstEp: Settings = first === undefined ? {} : { firstEp: endPoint(first) };
@@ -38,7 +41,7 @@ export class TestCluster {
     return dnode;
   }
 
-  /** A dnode that was created and has joined. */
+  /** Adds and starts a dnode, and waits until it has joined. */
   async join(settings: Settings = {}): Promise<Taosd> {
     const dnode = await this.add(settings);
     if (dnode === this.first) await dnode.startSomewhere();
@@ -56,7 +59,7 @@ export class TestCluster {
     return dnode;
   }
 
-  /** Resolves when `show dnodes` calls the dnode ready. */
+  /** Resolves once `show dnodes` reports the dnode as ready. */
   async untilReady(dnode: Taosd): Promise<void> {
     await until(async () => (await this.stateOf(dnode))?.status === 'ready');
   }
@@ -86,7 +89,7 @@ export class TestCluster {
   }
 }
 
-/** A cluster of `size` dnodes that ends with the running test. */
+/** Starts a cluster of `size` dnodes that is stopped when the current test finishes. */
 export async function clusterOf(size: number, settings: Settings = {}): Promise<TestCluster> {
   const cluster = new TestCluster(settings);
   onTestFinished(() => cluster.dispose());
@@ -106,7 +109,7 @@ export function endPoint({ port }: Server): string {
   return `localhost:${port}`;
 }
 
-/** Runs a statement that must succeed and gives its rows. */
+/** Runs a statement that must succeed and returns its rows. */
 export async function sql(
   dnode: Pick<Server, 'sql'>,
   text: string,
@@ -116,7 +119,7 @@ export async function sql(
   return answer.data ?? [];
 }
 
-/** Runs a statement that must fail, and gives its error text and detail. */
+/** Runs a statement that must fail and returns its error message and detail. */
 export async function refusal(dnode: Server, text: string): Promise<string> {
   const headers = { authorization: `Basic ${btoa('root:taosdata')}` };
   const response = await fetch(`${dnode.rest}/rest/sql`, { method: 'POST', headers, body: text });

@@ -1,4 +1,7 @@
-/** Three dnodes: what clients do on one of them is seen and ended from any other. One cluster for all cases. */
+/**
+ * Connections and queries on one of three dnodes can be listed and killed from any other. All cases
+ * share one cluster.
+ */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { SqlClient } from '@tdnode/client';
@@ -31,7 +34,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.dispose());
 
-/** A query that would take very long: every row twice, sorted by what has no index, again and again. */
+/** A query with a large result, which keeps running as long as its rows are not read. */
 const LONG = 'select w, v, ts from d.s order by ts asc';
 
 async function runningQueries(dnode: Taosd): Promise<readonly (readonly unknown[])[]> {
@@ -58,9 +61,9 @@ test('connections of all dnodes are listed by each, under the same ids', async (
   expect(await shells(second)).toEqual([]);
 });
 
-test('a query on one dnode is seen and killed from another', async () => {
+test('a query on one dnode is listed and killed from another', async () => {
   const client = new SqlClient({ endPoint: endPoint(third), user: 'root', password: 'taosdata' });
-  const answer = await client.execute(LONG); // its rows are drawn by nobody: it runs until it is killed
+  const answer = await client.execute(LONG); // its rows are never read, so it runs until it is killed
   if (answer.kind !== 'rows') throw new Error('no rows');
   let id = '';
   await until(async () => {
@@ -80,7 +83,7 @@ test('a query on one dnode is seen and killed from another', async () => {
   await client.close();
 });
 
-test('only super users see and end the work of others', async () => {
+test('only superusers can list and kill the work of other users', async () => {
   await sql(first, "create user u pass 'p'");
   const client = new SqlClient({ endPoint: endPoint(second), user: 'u', password: 'p' });
   for (const statement of ['show connections', 'show queries', 'kill connection 1'])
@@ -88,7 +91,7 @@ test('only super users see and end the work of others', async () => {
   await client.close();
 });
 
-test('a dnode without the master forgets a password that changed elsewhere', async () => {
+test('a dnode without the mnode leader stops accepting a password that was changed elsewhere', async () => {
   const login = async (dnode: Taosd, password: string): Promise<number> => {
     const client = new SqlClient({ endPoint: endPoint(dnode), user: 'v', password });
     const code = await client.connect().then(
@@ -105,12 +108,12 @@ test('a dnode without the master forgets a password that changed elsewhere', asy
   await until(async () => (await login(third, 'one')) === ErrorCode.RPC_AUTH_FAILURE);
   for (const dnode of cluster.dnodes) expect(await login(dnode, 'two')).toBe(0);
   await sql(third, 'drop user v');
-  // A refusal does not tell whether there is such a user.
+  // The error does not reveal whether the user exists.
   expect(await login(third, 'two')).toBe(ErrorCode.RPC_AUTH_FAILURE);
   await until(async () => (await login(second, 'two')) === ErrorCode.RPC_AUTH_FAILURE);
 });
 
-test('dnodes that create the same tables at once make each once', async () => {
+test('concurrent creation of the same tables on several dnodes creates each once', async () => {
   const names = Array.from({ length: 20 }, (_, i) => `same${i}`);
   const insert = (at: number): string =>
     `insert into ${names.map((name) => `d.${name} using d.s tags (7) values (${START_MS + at}, ${at}, 0)`).join(' ')}`;
@@ -128,7 +131,7 @@ test('dnodes that create the same tables at once make each once', async () => {
   }
 });
 
-test('alter dnode reaches another dnode, and says so when it cannot', async () => {
+test('alter dnode reaches another dnode, and reports when it cannot', async () => {
   await sql(second, 'alter dnode 3 debugFlag 135');
   await waitForLog(third, 'debugFlag is 135 until');
   await sql(second, 'alter local debugFlag 143');
@@ -140,7 +143,7 @@ test('alter dnode reaches another dnode, and says so when it cannot', async () =
   expect(answer).toMatchObject({ status: 'error', code: ErrorCode.RPC_NETWORK_UNAVAIL });
 });
 
-test('a database that was altered while a dnode was away is altered there when it comes back', async () => {
+test('an offline dnode applies a database change when it returns', async () => {
   const [[vgId] = []] = await sql(first, 'show e.vgroups');
   const blocksOf = (dnode: Taosd): unknown => {
     const file = path.join(dnode.dataDir, `vnode/vnode${Number(vgId)}/config.json`);

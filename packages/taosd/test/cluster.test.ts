@@ -1,6 +1,6 @@
 /**
- * A cluster of three real processes on loopback: who is let in and who is not, where vgroups go, and that any dnode
- * answers everything.
+ * A cluster of three real processes on loopback: admission of dnodes, placement of vgroups, and
+ * serving any statement from any dnode.
  */
 import { until } from '@tdnode/testkit';
 import { afterEach, expect, test } from 'vitest';
@@ -10,7 +10,10 @@ import { waitForLog } from './logs.ts';
 
 const DROPPED_STATUS = 78;
 
-/** Recorded on one dnode: they list dnodes, or ask for more replicas than one dnode has room for. */
+/**
+ * Statements recorded on a single dnode whose results differ here: they list dnodes or request more
+ * than one replica.
+ */
 const OF_ONE_DNODE = new Set([
   'show-0017',
   'show-0018',
@@ -33,7 +36,7 @@ async function clusterOf(
   return cluster;
 }
 
-test('a dnode that nobody created knocks, says why, and serves nothing; created, it joins', async () => {
+test('an unknown dnode logs why it cannot join and serves nothing; after create dnode it joins', async () => {
   const { first } = await clusterOf(1);
   const second = await cluster.add();
   second.launch();
@@ -47,7 +50,7 @@ test('a dnode that nobody created knocks, says why, and serves nothing; created,
   expect(await sql(second, 'show dnodes')).toEqual(await sql(first, 'show dnodes'));
 });
 
-test('vgroups spread over the dnodes, masters too; any dnode writes and reads everything', async () => {
+test('vgroups and leaders spread over the dnodes, and any dnode writes and reads everything', async () => {
   const settings = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 6 };
   const { dnodes, first } = await clusterOf(3, settings);
   await sql(first, 'create database d');
@@ -71,8 +74,8 @@ test('vgroups spread over the dnodes, masters too; any dnode writes and reads ev
   expect((await dnodes[2]!.sql('select * from d.s')).status).toBe('error');
 });
 
-test('a dnode that goes away is offline with its reason, and comes back', async () => {
-  // One mnode: of two, the one that is left has no majority and shows nothing.
+test('a stopped dnode is shown as offline with the reason, and rejoins', async () => {
+  // Use one mnode: with two, the survivor would have no majority and could show nothing.
   const { first } = await clusterOf(2, { numOfMnodes: 1 });
   const second = cluster.dnodes[1]!;
   await second.stop('SIGKILL');
@@ -83,7 +86,7 @@ test('a dnode that goes away is offline with its reason, and comes back', async 
   expect(await sql(second, 'show mnodes')).toEqual(await sql(first, 'show mnodes'));
 });
 
-test('settings that differ keep a dnode out, with the name of the first that does', async () => {
+test('a dnode with mismatched settings is refused, naming the first mismatch', async () => {
   await clusterOf(1);
   const second = await cluster.add({ statusInterval: 2 });
   await sql(cluster.first, `create dnode '${endPoint(second)}'`);
@@ -93,7 +96,7 @@ test('settings that differ keep a dnode out, with the name of the first that doe
   await waitForLog(cluster.first, `${endPoint(second)} is refused: statusInterval is 2`);
 });
 
-test('who does not know the secret is refused, and both sides say so', async () => {
+test('a dnode without the secret is refused, and both sides log it', async () => {
   await clusterOf(1);
   const stranger = await cluster.add({ clusterSecret: 'another' });
   await sql(cluster.first, `create dnode '${endPoint(stranger)}'`);
@@ -106,14 +109,14 @@ test('who does not know the secret is refused, and both sides say so', async () 
   });
 });
 
-test('a firstEp that does not resolve is said with its name', async () => {
+test('a firstEp that does not resolve is reported by name', async () => {
   await clusterOf(1);
   const lost = await cluster.add({ firstEp: 'nosuchhost.invalid:6030' });
   lost.launch();
   await waitForLog(lost, 'nosuchhost.invalid:6030 cannot be resolved');
 });
 
-test('a dropped dnode moves its vnodes away and ends with 78; with its old data it is not let in again', async () => {
+test('a dropped dnode hands off its vnodes, exits with 78, and cannot rejoin with its old data', async () => {
   const { first } = await clusterOf(2, { minTablesPerVnode: 4, tableIncStepPerVnode: 4 });
   const second = cluster.dnodes[1]!;
   await sql(first, 'create database d');
@@ -130,7 +133,7 @@ test('a dropped dnode moves its vnodes away and ends with 78; with its old data 
   expect(second.output).toContain('was dropped from this cluster');
 });
 
-test('the areas of the corpus on three dnodes, statements sent to them in turn', async () => {
+test('the corpus passes with statements sent round-robin to three dnodes', async () => {
   const { first, dnodes } = await clusterOf(3);
   const disputed = readDisputed();
   const failures: string[] = [];

@@ -1,13 +1,13 @@
 /**
- * The conformance corpus against a real taosd: every statement of every area, but for those whose recorded
- * answer is wrong (`conformance/disputed.json`); the same from files, and over many vnodes.
+ * The conformance corpus against a real taosd: every statement except those whose recorded result
+ * is wrong (`conformance/disputed.json`). It is repeated with data in files and over many vnodes.
  */
 import { expect, onTestFinished, test } from 'vitest';
 import { sql } from './cluster-harness.ts';
 import { readAreas, readDisputed, replay } from './corpus.ts';
 import { isFull, startTaosd, type Taosd } from './harness.ts';
 
-/** Their answers name or count vgroups, so they depend on the placement settings. */
+/** Their results name or count vgroups, so they depend on the placement settings. */
 const PLACEMENT_DEPENDENT = new Set([
   'show-0009',
   'show-0010',
@@ -25,14 +25,14 @@ async function server(settings: Record<string, number> = {}): Promise<Taosd> {
   return taosd;
 }
 
-/** What failed though it must pass. */
+/** Returns the unexpected failures. */
 function wrong(failed: Map<string, string>, excepted: ReadonlySet<string> = new Set()): string[] {
   return [...failed]
     .filter(([id]) => !disputed.has(id) && !excepted.has(id))
     .map(([id, why]) => `${id}: ${why}`);
 }
 
-test('every statement is answered as recorded', async () => {
+test('every statement returns the recorded result', async () => {
   const taosd = await server();
   const failures: string[] = [];
   const needless: string[] = [];
@@ -74,7 +74,7 @@ test.each([
         { name: 'with restarts', settings: {}, options: { persist: restart } },
       ]
     : []),
-])('the same answers $name', async ({ settings, options }) => {
+])('results are the same $name', async ({ settings, options }) => {
   const taosd = await server(settings);
   const failures: string[] = [];
   for (const area of defaultAreas) {

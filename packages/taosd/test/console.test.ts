@@ -1,6 +1,7 @@
 /**
- * The page that a browser gets. Aim: it shows vnodes moving while rows are written, runs, cancels, draws and imports, in both languages,
- * by keyboard alone, for whoever may, and whatever names and values say. Method: Chromium against one cluster of real processes.
+ * The web console, in Chromium against a cluster of real processes. It must show vnodes moving
+ * under load, and run, cancel, chart and import, in both languages and by keyboard alone. It must
+ * respect privileges and display any name or value safely.
  */
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -38,7 +39,7 @@ beforeAll(async () => {
     restfulRowLimit: 10_000_000,
   });
   const first = await cluster.join();
-  await cluster.join({ role: 1 }); // takes no vnodes, so that ten are shared by two
+  await cluster.join({ role: 1 }); // takes no vnodes, so that two dnodes share the ten
   await sql(first, 'create database d');
   await sql(first, 'create table d.s (ts timestamp, v double) tags (city binary(60))');
   for (let i = 0; i < TABLES; i++)
@@ -70,7 +71,7 @@ async function open(
   return page;
 }
 
-/** By keyboard: the first field has the focus. */
+/** Logs in by keyboard alone; the first field has the focus. */
 async function logIn(page: Page, user = 'root', password = 'taosdata'): Promise<void> {
   await page.locator('input[name=user]:focus').waitFor();
   await page.keyboard.type(user);
@@ -83,7 +84,9 @@ async function logIn(page: Page, user = 'root', password = 'taosdata'): Promise<
     .waitFor();
 }
 
-/** Writes row after row into all tables until `isOver`; resolves with the count of rows that were acknowledged. */
+/**
+ * Writes single rows into all tables until `isOver`. Resolves with the number of acknowledged rows.
+ */
 async function write(dnode: Taosd, isOver: () => boolean): Promise<number> {
   let turns = 0;
   for (; !isOver(); turns++) {
@@ -104,7 +107,7 @@ async function ask(page: Page, text: string): Promise<void> {
   await page.keyboard.press('Control+Enter');
 }
 
-test('ten vnodes and none become five and five on the page, and no row is lost meanwhile', async () => {
+test('the page shows ten vnodes rebalancing from 10:0 to 5:5, and no row is lost', async () => {
   const page = await open();
   await logIn(page);
   const counts = (): Promise<string> =>
@@ -128,7 +131,7 @@ test('ten vnodes and none become five and five on the page, and no row is lost m
   expect(await sql(cluster.first, 'select count(*) from d.s')).toEqual([[rows]]);
 });
 
-test('statements run, are drawn, and fail at their place', async () => {
+test('statements run, results are charted, and errors show their position', async () => {
   const page = await open({}, '/#query');
   await logIn(page);
   await ask(page, 'select avg(v), max(v) from d.s interval(1s) group by city');
@@ -162,7 +165,7 @@ test('the editor runs in the chosen dialect, which is remembered', async () => {
   expect(await page.getByLabel('SQL dialect').inputValue()).toBe('3');
 });
 
-test('a chart follows the time that is dragged out of it, and back', async () => {
+test('a chart zooms to a dragged time range, and back', async () => {
   await sql(cluster.first, 'create table d.curve (`at` timestamp, v int)');
   const rows = Array.from({ length: 600 }, (_, i) => `(${1_700_000_000_000 + i * 1000},${i})`);
   await sql(cluster.first, `insert into d.curve values ${rows.join('')}`);
@@ -186,7 +189,7 @@ test('a chart follows the time that is dragged out of it, and back', async () =>
   await until(async () => (await range.innerText()) === whole);
 });
 
-test('the newest value of a device is three clicks away, and what was asked stands in tabs', async () => {
+test('the latest value of a device is three clicks away, and queries stay open in tabs', async () => {
   const page = await open();
   await logIn(page);
   await page.getByRole('link', { name: 'Query' }).click();
@@ -205,7 +208,7 @@ test('the newest value of a device is three clicks away, and what was asked stan
 
 let longTable: Promise<void> | undefined;
 
-/** `d.long` with many rows; made once. */
+/** Creates the large table `d.long`, once. */
 function makeLongTable(): Promise<void> {
   const make = async (): Promise<void> => {
     await sql(cluster.first, 'create table d.long (ts timestamp, v int)');
@@ -220,12 +223,12 @@ function makeLongTable(): Promise<void> {
   return (longTable ??= make());
 }
 
-/** Runs far longer than the page takes to see it: who wants its end has to end it. */
+/** A query that runs far longer than the page needs to list it, so the test must kill it. */
 const ENDLESS = Array(30)
   .fill('select count(*) from (select spread(v * v) from d.long state_window(v))')
   .join(' union all ');
 
-test('a query of somebody else is ended from the health page', async () => {
+test("another client's query is killed from the health page", async () => {
   await makeLongTable();
   const page = await open();
   await logIn(page);
@@ -237,7 +240,7 @@ test('a query of somebody else is ended from the health page', async () => {
   await ended;
 });
 
-test('a long answer scrolls to its end, and ends at the server when it is cancelled', async () => {
+test('a long result scrolls to its end, and cancelling stops it on the server', async () => {
   const { first } = cluster;
   await makeLongTable();
   const page = await open();
@@ -256,7 +259,7 @@ test('a long answer scrolls to its end, and ends at the server when it is cancel
   await until(async () => (await sql(first, 'show queries')).length === 0);
 });
 
-test('a pasted table is looked at and written', async () => {
+test('a pasted table is previewed and imported', async () => {
   const page = await open({
     locale: 'zh-CN',
     viewport: { width: 390, height: 844 },
@@ -478,7 +481,7 @@ test('a skewed database is balanced by a job, and its backup is listed', async (
 });
 
 test('a waiting job is killed, and with dropGrace 0 a drop offers no undo', async (context) => {
-  // A backup target that never answers keeps the first job running and the second waiting.
+  // A backup target that never responds keeps the first job running and the second waiting.
   const silent = createServer().listen(0, '127.0.0.1');
   await once(silent, 'listening');
   const own = new TestCluster({
@@ -597,7 +600,7 @@ test('alert rules and what is firing are listed as text', async () => {
   expect(await page.locator('main img').count()).toBe(0);
 });
 
-test('no page has a serious fault for those who do not see or use a mouse', async () => {
+test('no page has a serious accessibility violation', async () => {
   const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
   const page = await open({ colorScheme: 'dark' });
   const found: string[] = [];
@@ -627,7 +630,7 @@ test('no page has a serious fault for those who do not see or use a mouse', asyn
   expect(found).toEqual([]);
 });
 
-test('who may only read sees no button that would fail; a new password ends the session', async () => {
+test('a read-only user sees no button that would fail; a password change ends the session', async () => {
   const { first } = cluster;
   await sql(first, "create user reader pass 'r'");
   await sql(first, 'alter user reader privilege read');
@@ -640,7 +643,7 @@ test('who may only read sees no button that would fail; a new password ends the 
   await page.getByText('The session has expired').waitFor();
 });
 
-test('the page outlives a restart of its server', async () => {
+test('the page survives a restart of its server', async () => {
   const page = await open();
   await logIn(page);
   await cluster.first.stop();

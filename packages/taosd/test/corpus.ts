@@ -1,6 +1,6 @@
 /**
- * Replays areas of the conformance corpus against a running server. Statements whose recorded answer is wrong
- * are listed with the reason in `conformance/disputed.json`.
+ * Replays areas of the conformance corpus against a running server. Statements whose recorded
+ * result is wrong are listed, with the reason, in `conformance/disputed.json`.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -44,7 +44,7 @@ export interface Area {
   readonly statements: readonly CorpusStatement[];
 }
 
-/** All areas, by name. */
+/** Reads all areas of the corpus, keyed by name. */
 export function readAreas(): Map<string, Area> {
   const areas = new Map<string, Area>();
   for (const file of readdirSync(path.join(folder, 'corpus')).sort()) {
@@ -55,13 +55,16 @@ export function readAreas(): Map<string, Area> {
   return areas;
 }
 
-/** Statement id → why its recorded answer is wrong. */
+/** Reads the disputed statements: a map from id to the reason why the recorded result is wrong. */
 export function readDisputed(): Map<string, string> {
   const text = readFileSync(path.join(folder, 'disputed.json'), 'utf8');
   return new Map(Object.entries(JSON.parse(text) as Record<string, string>));
 }
 
-/** How the reason begins where the real server refused what is a feature here: such a statement is not sent. */
+/**
+ * Prefix of the reason for a statement that TDengine rejects but TDnode supports. Such statements
+ * are not sent.
+ */
 const FEATURE = 'feature: ';
 
 export interface AreaResult {
@@ -76,11 +79,16 @@ const PERSIST_EVERY = 40;
 export interface ReplayOptions {
   /** Runs after every `PERSIST_EVERY` statements, so that results come from files. */
   readonly persist?: (taosd: Taosd) => Promise<void>;
-  /** Other dnodes of the cluster: statements go to `taosd` and to these in turn, and what `use` says to all. */
+  /**
+   * Other dnodes of the cluster. Statements go round-robin to `taosd` and these; `use` goes to all.
+   */
   readonly others?: readonly Taosd[];
 }
 
-/** Replays one area; known mistakes of the recorded server are sent but not counted. */
+/**
+ * Replays one area. Statements that hit a known bug of the recorded server are sent but not
+ * counted.
+ */
 export async function replay(
   taosd: Taosd,
   area: Area,

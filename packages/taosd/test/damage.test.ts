@@ -1,6 +1,7 @@
 /**
- * Damaged files, as an operator meets them: one vnode's file is changed on disk, the server starts and serves the
- * rest, `--check` names the place, `--repair` mends, and the server serves what is left. Real processes.
+ * Damaged files from an operator's view, on real processes: a file of one vnode is corrupted, the
+ * server starts and serves the rest, `--check` locates the damage, and after `--repair` the server
+ * serves what remains.
  */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
@@ -62,7 +63,7 @@ function flip(file: string, at: number): void {
 const count = async (taosd: Taosd, table: string) =>
   (await taosd.sql(`select count(*) from ${table}`)).data;
 
-test('a damaged block of a segment: its table answers a code, all else serves, a repair drops the block', async () => {
+test('a damaged segment block fails only its table, with an error code, and a repair drops the block', async () => {
   const taosd = await twoDatabases();
   const folder = await badFolder(taosd);
   expect(await taosd.stop()).toBe(0);
@@ -112,7 +113,7 @@ test('a corrupt config.json is rewritten from the metadata, without --repair', a
 });
 
 test.each(['manifest', 'meta'])(
-  'a damaged %s: the vnode is out of service, the others serve, a repair does what it can',
+  'a damaged %s takes only its vnode out of service, and a repair recovers what it can',
   async (part) => {
     const taosd = await twoDatabases();
     const folder = await badFolder(taosd);
@@ -145,7 +146,7 @@ test.each(['manifest', 'meta'])(
     expect(checked.output).toContain(`${file} `);
     const repaired = await run(taosd, '--repair');
     if (part === 'meta') {
-      // Nothing but the changes that were lost knows which table the rows belong to.
+      // Only the lost records identified the table that the rows belong to.
       expect(repaired).toMatchObject({
         code: 1,
         output: expect.stringContaining('cannot be repaired') as string,
@@ -162,7 +163,7 @@ test.each(['manifest', 'meta'])(
   },
 );
 
-/** The sentence with which a statement is refused; empty: it is not. */
+/** Returns the error message of a statement, or '' if it succeeds. */
 async function refusalOf(taosd: Taosd, statement: string): Promise<string> {
   const authorization = `Basic ${Buffer.from('root:taosdata').toString('base64')}`;
   const request = { method: 'POST', body: statement, headers: { authorization } };
@@ -170,7 +171,7 @@ async function refusalOf(taosd: Taosd, statement: string): Promise<string> {
   return answer.headers.get('x-taos-detail') ?? '';
 }
 
-test('a folder that is not there: its vgroup is refused by name, never begun again empty; put back, it serves', async () => {
+test('a missing vnode folder fails its vgroup by name, is never recreated empty, and serves once restored', async () => {
   const taosd = await twoDatabases();
   const folder = await badFolder(taosd);
   const vgId = path.basename(folder).slice('vnode'.length);
@@ -190,7 +191,7 @@ test('a folder that is not there: its vgroup is refused by name, never begun aga
   expect((await taosd.sql('insert into bad.t values (1600000002000, 3)')).status).toBe('succ');
 });
 
-/** Where the records of a log segment begin (docs/format/wal.md). */
+/** Returns the offsets of the records in a WAL segment (docs/format/wal.md). */
 function recordsOf(log: Buffer): number[] {
   const found: number[] = [];
   for (let at = 32; at + 32 <= log.length; at += 32 + Math.ceil(log.readUInt32LE(at) / 8) * 8)
@@ -198,7 +199,7 @@ function recordsOf(log: Buffer): number[] {
   return found;
 }
 
-test('a damaged record in the middle of a log: what came before it is back after a repair', async () => {
+test('a repair recovers the records before a damaged one in the middle of the WAL', async () => {
   const taosd = await newTaosd();
   started.push(taosd);
   await taosd.start();
@@ -237,7 +238,7 @@ test('a damaged record in the middle of a log: what came before it is back after
   expect((await taosd.sql('insert into bad.t values (1600000000003, 9)')).status).toBe('succ');
 });
 
-test('damaged metadata: the server says so in one sentence and does not start', async () => {
+test('with damaged metadata, the server prints a one-line error and does not start', async () => {
   const taosd = await twoDatabases();
   expect(await taosd.stop()).toBe(0);
   flip(path.join(taosd.dataDir, 'mnode/checkpoint'), 100);

@@ -204,7 +204,7 @@ test('a running copy is listed and can be killed', async () => {
   await sql(first, 'drop database u');
 });
 
-test('a replica that was away catches up with a delete and a rename, and a dump has both', async () => {
+test('a replica that was offline catches up with a delete and a rename, and a dump has both', async () => {
   await third.stop('SIGKILL');
   await until(async () => (await first.sql('select count(*) from d.m')).status === 'succ');
   expect(await sql(second, `delete from d.m where g in (1, 2) and ts > ${T}`)).toEqual([[20]]);

@@ -1,7 +1,7 @@
 /**
- * A disk that runs full under a real server: writes fail with a code, what was acknowledged stays readable, and when
- * space returns writes go on by themselves. The disk is a small tmpfs in a mount namespace of the server's own, so
- * nothing of the host is touched; where the kernel gives no such namespace the test is skipped and says so.
+ * A real server on a disk that fills up: writes fail with an error code, acknowledged rows stay
+ * readable, and writes resume when space is freed. The disk is a small tmpfs in a private mount
+ * namespace. The test is skipped if the kernel allows no such namespace.
  */
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -31,7 +31,7 @@ async function onSmallDisk(): Promise<{ taosd: Taosd; freeSpace: () => void }> {
   return { taosd, freeSpace: () => rmSync(inside) };
 }
 
-test('a full disk refuses writes with a code and heals by itself', async (context) => {
+test('a full disk fails writes with an error code, and they resume when space is freed', async (context) => {
   skipUnless(context, canMount, 'a disk of its own needs root or user namespaces');
   const { taosd, freeSpace } = await onSmallDisk();
   await taosd.sql('create database d keep 36500');
@@ -59,7 +59,7 @@ test('a full disk refuses writes with a code and heals by itself', async (contex
   expect(await taosd.finalLog()).not.toContain('internal error');
 });
 
-test('a disk that is full at the start is named', async (context) => {
+test('a disk that is full at startup is reported by name', async (context) => {
   skipUnless(context, canMount, 'a disk of its own needs root or user namespaces');
   const taosd = await newTaosd();
   started.push(taosd);

@@ -1,6 +1,6 @@
 /**
- * One dnode whose REST clients are served by three threads: they spread evenly, and no client notices which one is his. One that ends
- * takes its connections with it and nothing else.
+ * One dnode with three HTTP threads. Clients spread evenly and cannot tell which thread serves
+ * them. A worker that exits loses only its own connections.
  */
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { SqlClient } from '@tdnode/client';
@@ -14,7 +14,7 @@ const preloads = ['end-doors.mjs', 'slow-workers.mjs'].map(
 );
 const { NODE_OPTIONS = '' } = process.env;
 
-/** A client with one connection that stays open. */
+/** A client with one persistent connection. */
 class Client {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
   readonly #taosd: Taosd;
@@ -40,10 +40,10 @@ class Client {
     return answer.statusCode;
   }
 
-  /** Sends a statement and reads nothing of its answer but the head. */
+  /** Sends a statement and reads only the response headers. */
   async begin(text: string): Promise<void> {
     const answer = await this.#send('/rest/sql', text);
-    answer.on('error', () => undefined); // it is broken off
+    answer.on('error', () => undefined); // the response will be aborted
   }
 
   #send(path: string, body: string | undefined, auth = 'root:taosdata'): Promise<IncomingMessage> {
@@ -75,7 +75,7 @@ afterAll(async () => {
   await taosd.dispose();
 });
 
-/** REST connections by door, but for the one that asks. */
+/** Returns the number of REST connections per thread, as reported by `/metrics`. */
 async function connections(): Promise<number[]> {
   const page = await fetch(`${taosd.rest}/metrics`).then((answer) => answer.text());
   return Array.from(page.matchAll(/^tdnode_door_connections\{door="\d"\} (\d+)$/gm), (found) =>
@@ -83,7 +83,7 @@ async function connections(): Promise<number[]> {
   );
 }
 
-/** Two clients a door, once all doors serve. */
+/** Connects two clients per thread, once all threads serve. */
 async function spread(): Promise<Client[]> {
   let made: Client[] = [];
   await until(async () => {
@@ -96,14 +96,14 @@ async function spread(): Promise<Client[]> {
   return made;
 }
 
-test('clients spread evenly over the doors', async () => {
+test('clients spread evenly over the HTTP threads', async () => {
   const counts = await connections();
   expect(counts).toHaveLength(DOORS);
-  // The page itself is asked for by one or two connections of its own.
+  // The metrics request uses one or two connections of its own.
   expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
 });
 
-test('what one client says holds for the others: databases, tables, users', async () => {
+test("one client's changes to databases, tables and users are visible to the others", async () => {
   await clients[0]!.sql('create database doors');
   await clients[1]!.sql('use doors');
   await clients[2]!.sql('create table m (ts timestamp, v int) tags (place int)');
@@ -120,7 +120,7 @@ test('what one client says holds for the others: databases, tables, users', asyn
   expect(columns.map(({ head }) => head)).toEqual(clients.map(() => ['ts', 'v', 'w', 'place']));
 });
 
-test('rows come by line protocol through every door, and are counted together', async () => {
+test('every thread accepts line protocol, and the counters are summed', async () => {
   const sent = clients.map((client, i) =>
     client.ask('/write?db=points&precision=ms', `m,door=${i} v=${i} 1600000000000`),
   );
@@ -133,11 +133,11 @@ test('rows come by line protocol through every door, and are counted together', 
   });
 });
 
-test('a query is listed and killed from every door', async () => {
+test('a query is listed and killed from every thread', async () => {
   const begin = 1_600_000_000_000;
   const long = `select sum(v) from doors.m where ts >= ${begin} and ts < ${begin + 10_000_000} interval(10a) fill(value, 0)`;
   const reader = new Client(taosd);
-  await reader.begin(long); // nobody reads the answer: it runs until it is killed
+  await reader.begin(long); // the response is never read, so the query runs until it is killed
   const idBy = async (client: Client): Promise<unknown> => {
     const { data } = await client.sql('show queries');
     return data?.find((row) => row.at(-1) === long)?.[0];
@@ -149,12 +149,12 @@ test('a query is listed and killed from every door', async () => {
   reader.close();
 });
 
-test('doors that end cost their clients a connection, and are there again', async () => {
+test('workers that exit drop their connections and are restarted', async () => {
   process.kill(taosd.pid, 'SIGWINCH');
   await until(async () => Math.min(...(await connections()).slice(1)) === 0);
   for (const client of clients) client.close();
   clients = await spread();
-  // What `use` said before holds there, too.
+  // An earlier `use` also applies in the new workers.
   const counts = await Promise.all(clients.map((client) => client.sql('select sum(v) from m')));
   expect(counts.map(({ data }) => data)).toEqual(clients.map(() => [[15]]));
 });
@@ -201,6 +201,6 @@ test('a catalog change holds on every worker when its statement returns, however
   await shell.close();
 });
 
-test('a stop ends all doors in good order', async () => {
+test('a stop shuts down all workers cleanly', async () => {
   expect(await taosd.stop()).toBe(0);
 });

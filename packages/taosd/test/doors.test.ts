@@ -1,6 +1,6 @@
 /**
- * The protocols of other tools against one server, as their clients speak them (docs/protocol/influx.md, prometheus.md,
- * opentsdb.md): what is written by one is read by SQL and by the others.
+ * Third-party protocols against one server, as their clients use them (docs/protocol/influx.md,
+ * prometheus.md, opentsdb.md). Data written through one is read through SQL and the others.
  */
 import { randomBytes } from 'node:crypto';
 import { createSocket } from 'node:dgram';
@@ -17,7 +17,7 @@ import { reservePorts } from './ports.ts';
 
 const ROOT = `Basic ${btoa('root:taosdata')}`;
 
-/** Tables that a database may have. */
+/** The limit on tables per database. */
 const MAX_SERIES = 20;
 
 let taosd: Taosd;
@@ -53,7 +53,7 @@ async function rows(sql: string): Promise<unknown> {
 }
 
 describe('line protocol', () => {
-  test('makes the database, the stable and its tables; SQL reads them', async () => {
+  test('creates the database, the supertable and its tables, and SQL reads them', async () => {
     const lines =
       'cpu.load,Host=a\\ 1,in=eth0 user=1.5,state=2i,msg="it\'s" 1700000000000000000\ncpu.load free=t';
     expect((await send('/write?db=iot-data', lines)).status).toBe(204);
@@ -69,14 +69,14 @@ describe('line protocol', () => {
     ]);
   });
 
-  test('a database with capitals is found in the path too', async () => {
+  test('a database name with capitals also works in the path', async () => {
     expect((await send('/write?db=Plant', 'pump v=1.5 1')).status).toBe(204);
     expect((await taosd.sql('select v from pump', '/rest/sql/Plant')).data).toEqual([[1.5]]);
     await taosd.sql('create database works');
     expect((await taosd.sql('show stables', '/rest/sql/Works')).status).toBe('succ');
   });
 
-  test('what a field held before its database or stable was dropped refuses nothing', async () => {
+  test("a field's earlier type is forgotten when its database or supertable is dropped", async () => {
     const at = 1_700_000_000_000;
     const write = async (value: string): Promise<number> =>
       (await send('/write?db=anew&precision=ms', `pump v=${value} ${at}`)).status;
@@ -88,7 +88,7 @@ describe('line protocol', () => {
     expect(await rows('select v from anew.pump')).toEqual([[2]]);
   });
 
-  test('fields of one time that come apart are one row; a new field, a new tag and a longer text change the stable', async () => {
+  test('fields with one timestamp merge into one row; new fields, new tags and longer strings alter the supertable', async () => {
     const at = 1_700_000_000;
     for (const line of [
       `m,a=1 f=1 ${at}`,
@@ -102,7 +102,7 @@ describe('line protocol', () => {
     expect(await rows("select s, b from merged.m where b = '2'")).toEqual([['x'.repeat(100), '2']]);
   });
 
-  test('a refused line is named and costs its neighbours nothing', async () => {
+  test('a refused line is reported, and the other lines are stored', async () => {
     const answer = await send('/write?db=partly', 'a v=1 1\nb v=abc 2\na v="text" 3\na v=4 4');
     expect(answer.status).toBe(400);
     const { error, line } = JSON.parse(answer.text) as { error: string; line: number };
@@ -113,7 +113,7 @@ describe('line protocol', () => {
     expect(await rows('select v from partly.a')).toEqual([[1], [4]]);
   });
 
-  test('first writes of many clients at once store every point', async () => {
+  test('concurrent first writes of many clients store every point', async () => {
     const writes = Array.from({ length: 16 }, (_, i) =>
       send('/write?db=crowd', `m,host=h${i},t${i % 4}=x f${i % 3}=1,i=${i}i ${i + 1}`),
     );
@@ -124,7 +124,7 @@ describe('line protocol', () => {
     expect(await rows('select i from crowd.m')).toEqual([[5]]);
   });
 
-  test('a tag with ever new values makes no tables without end; known series go on', async () => {
+  test('a high-cardinality tag stops at the series limit, and known series still accept points', async () => {
     const lines = Array.from({ length: 25 }, (_, i) => `m,request=${i} v=${i}`);
     const answer = await send('/write?db=many', lines.join('\n'));
     expect([answer.status, (JSON.parse(answer.text) as { line: number }).line]).toEqual([400, 21]);
@@ -134,7 +134,7 @@ describe('line protocol', () => {
     expect((await send('/metrics', undefined)).text).toContain('\ntdnode_series_refused_total 5\n');
   });
 
-  test('more columns than a stable may have: others of the measurement are stored', async () => {
+  test('a point that exceeds the column limit is refused, and others of its measurement are stored', async () => {
     const wide = Array.from({ length: 1100 }, (_, i) => `f${i}=1`).join(',');
     const answer = await send(
       '/write?db=wide&precision=s',
@@ -144,13 +144,13 @@ describe('line protocol', () => {
     expect(await rows('select v from wide.m')).toEqual([[1], [3]]);
   });
 
-  test('a packed bomb is refused at the limit', async () => {
+  test('a decompression bomb is refused at the limit', async () => {
     const bomb = gzipSync(Buffer.alloc(64 * 1024 * 1024, 'm v=1\n'));
     const headers = { authorization: ROOT, 'content-encoding': 'gzip' };
     expect((await send('/write?db=bomb', bomb, headers)).status).toBe(413);
   });
 
-  test('who is not known gets nothing, and a browser no challenge', async () => {
+  test('an unauthenticated client is refused, and a browser gets no challenge', async () => {
     const none = await send('/write?db=x', 'm v=1', {});
     expect([none.status, none.headers.get('www-authenticate')]).toEqual([
       401,
@@ -190,7 +190,7 @@ describe('InfluxQL', () => {
     expect((await send('/write?db=q&precision=s', lines.join('\n'))).status).toBe(204);
   });
 
-  test("what Grafana's builder sends: a series a host, windows without points too", async () => {
+  test("queries of Grafana's builder return one series per host, including empty windows", async () => {
     const from = 1_700_000_000_000;
     const q = `SELECT mean("u") AS "a" FROM "cpu" WHERE ("host"::tag = 'h1') AND time >= ${from}ms and time <= ${from + 14_000}ms GROUP BY time(5s), "host"::tag fill(null) ORDER BY time ASC`;
     expect(await ask(q)).toEqual([
@@ -212,7 +212,7 @@ describe('InfluxQL', () => {
     ]);
   });
 
-  test('lists what there is', async () => {
+  test('show statements list the schema', async () => {
     expect(
       await ask(
         'SHOW MEASUREMENTS; SHOW TAG KEYS FROM "cpu"; SHOW FIELD KEYS FROM "cpu"; SHOW TAG VALUES FROM "cpu" WITH KEY = "host"',
@@ -249,7 +249,7 @@ describe('InfluxQL', () => {
     ]);
   });
 
-  test('points, the newest point of each series, rates; an error belongs to its statement', async () => {
+  test('raw points, the latest point per series and rates; an error fails only its statement', async () => {
     expect(await ask('select u, host from cpu order by time desc limit 2')).toMatchObject([
       {
         series: [
@@ -282,7 +282,7 @@ describe('InfluxQL', () => {
   });
 });
 
-test('Prometheus writes samples; unknown fields do no harm, a packed bomb is refused', async () => {
+test('Prometheus writes samples; unknown fields are ignored, and a decompression bomb is refused', async () => {
   const request = new PbfWriter();
   const message = (one: PbfWriter, tag: number, write: (inner: PbfWriter) => void): void =>
     one.writeMessage(tag, (_, inner) => write(inner), undefined);
@@ -342,7 +342,7 @@ test('OpenTSDB and collectd send JSON', async () => {
   ]);
 });
 
-test('OpenTelemetry sends JSON and protobuf; what is refused is no failure', async () => {
+test('OpenTelemetry sends JSON and protobuf, and refused points do not fail the request', async () => {
   const json = { authorization: ROOT, 'content-type': 'application/json' };
   const body = (dataPoints: object[]): string =>
     JSON.stringify({
@@ -366,7 +366,7 @@ test('OpenTelemetry sends JSON and protobuf; what is refused is no failure', asy
   ]);
 });
 
-test("TDengine 2.1's own paths for Telegraf and Grafana", async () => {
+test("TDengine 2.1's endpoints for Telegraf and Grafana", async () => {
   const metric = {
     name: 'Cpu',
     tags: { host: 'H' },
@@ -393,7 +393,7 @@ test("TDengine 2.1's own paths for Telegraf and Grafana", async () => {
   expect((await send('/grafana/heartbeat', undefined)).text).toContain('Grafana server');
 });
 
-test('ports without passwords take lines of OpenTSDB and packets of StatsD', async () => {
+test('unauthenticated ports accept OpenTSDB lines and StatsD packets', async () => {
   const ports = await reservePorts();
   const [telnet, statsd] = [ports.port + 1, ports.port + 2];
   const second = await startTaosd({ opentsdbTelnetPort: telnet, statsdPort: statsd });

@@ -14,7 +14,7 @@ import { isFull, type SqlAnswer, type Taosd } from './harness.ts';
 
 const FIRST = Number(process.env['TDNODE_SEED'] ?? 0);
 const END = FIRST + Number(process.env['TDNODE_CASES'] ?? (isFull ? 50_000 : 500));
-/** So many consecutive cases read the same rows. */
+/** The number of consecutive cases that share a data set. */
 const PER_DATA_SET = 500;
 const AT_ONCE = 4;
 const SHOWN_FAILURES = 20;
@@ -60,7 +60,7 @@ async function duckRows(duck: DuckDBConnection, { duck: text }: Case): Promise<R
   );
 }
 
-/** The rows, or the error as a text. */
+/** Returns the rows, or the error message. */
 async function tdnodeRows(
   dnode: Taosd,
   db: string,

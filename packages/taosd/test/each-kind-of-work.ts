@@ -1,4 +1,7 @@
-/** One of each kind of work that involves other dnodes, with its expected result: for clusters of mixed releases. */
+/**
+ * Exercises every kind of operation that involves other dnodes and checks the results. Used on
+ * clusters of mixed releases.
+ */
 import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';

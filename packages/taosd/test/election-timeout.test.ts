@@ -1,4 +1,7 @@
-/** Real processes with a long `electionTimeout`: a paused master keeps its vgroups, a dead one still loses them. */
+/**
+ * Real processes with a long `electionTimeout`: a paused leader keeps its vgroups, and a dead one
+ * still loses them.
+ */
 import { pause, until } from '@tdnode/testkit';
 import { expect, onTestFinished, test } from 'vitest';
 import { TestCluster, sql } from './cluster-harness.ts';

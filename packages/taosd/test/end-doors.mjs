@@ -1,4 +1,5 @@
-// Preloaded into a taosd under test (node --import): SIGWINCH ends its door threads, as running out of memory would.
+// Preloaded into a taosd under test (node --import): SIGWINCH terminates its HTTP workers, as
+// running out of memory would.
 import { isMainThread, Worker } from 'node:worker_threads';
 
 if (isMainThread) {

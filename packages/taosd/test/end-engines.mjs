@@ -4,7 +4,7 @@ import { isMainThread, Worker } from 'node:worker_threads';
 if (isMainThread) {
   const engines = new Set();
   const { postMessage } = Worker.prototype;
-  // What door threads are sent, which are to go on.
+  // Message kinds that identify HTTP workers, which must keep running.
   const others = ['parcels', 'connection', 'engine'];
   Worker.prototype.postMessage = function (...message) {
     if (!others.includes(message[0]?.kind)) engines.add(this);

@@ -1,6 +1,6 @@
 /**
- * Engine threads that end under load, on one dnode and on one of three: the dnode serves again by itself, every row that was
- * acknowledged is there, once, and the log names the cause.
+ * Engine threads that die under load, on a single dnode and on one of three. The dnode must recover
+ * by itself, keep every acknowledged row exactly once, and log the cause.
  */
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
@@ -24,7 +24,7 @@ afterAll(async () => {
   await Promise.all(running.map((taosd) => taosd.dispose()));
 });
 
-/** Writes single rows into a table of its own until it is told to stop; keeps what was acknowledged. */
+/** Writes single rows into its own table until stopped, and records the acknowledged ones. */
 class Writer {
   readonly acknowledged: number[] = [];
   readonly #done: Promise<void>;
@@ -52,7 +52,7 @@ class Writer {
   }
 }
 
-/** Lets writers work while the engines of `victim` end again and again; then looks at every row. */
+/** Repeatedly terminates the engines of `victim` under write load, then verifies every row. */
 async function endEnginesUnderLoad(victim: Taosd, client: Taosd, db: string): Promise<void> {
   const writers: Writer[] = [];
   for (let i = 0; i < WRITERS; i++) {
@@ -80,14 +80,14 @@ async function endEnginesUnderLoad(victim: Taosd, client: Taosd, db: string): Pr
   }
 }
 
-test('one dnode', async () => {
+test('a single dnode recovers', async () => {
   const taosd = await startTaosd();
   running.push(taosd);
   await sql(taosd, 'create database d keep 36500');
   await endEnginesUnderLoad(taosd, taosd, 'd');
 });
 
-test('the master of three', async () => {
+test('the leader of three replicas recovers', async () => {
   const first = await cluster.join();
   const second = await cluster.join();
   await cluster.join();

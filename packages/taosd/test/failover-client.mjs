@@ -1,9 +1,11 @@
 /**
- * A writer and a reader on a host of the laboratory: `failover-client.mjs STABLE HOST,HOST,… [FROM]`. The writer inserts
- * rows FROM, FROM + 1, … one by one and goes on to the next when a row is acknowledged; the reader counts rows. Both ask
- * the first host; when that cannot be reached both go on to the next in the list, and a statement that failed is sent again.
- * A read is stale when it misses what its own host had acknowledged: what others did may come a moment later.
- * On SIGTERM the row under way is finished, and what came of it is printed as JSON.
+ * A writer and a reader for a lab host: `failover-client.mjs SUPERTABLE HOST,HOST,… [FROM]`.
+ *
+ * The writer inserts rows FROM, FROM + 1, … one at a time, each after the previous one is
+ * acknowledged. The reader counts rows. Both start with the first host, move to the next when it is
+ * unreachable, and retry failed statements. A read is stale if it misses a row that the same host
+ * acknowledged; rows acknowledged by other hosts may lag. On SIGTERM, the pending row is finished
+ * and the results are printed as JSON.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 
@@ -17,12 +19,12 @@ const AGAIN_MS = 5;
 const READ_EVERY_MS = 20;
 const headers = { authorization: `Basic ${Buffer.from('root:taosdata').toString('base64')}` };
 
-/** Which host is asked. */
+/** Index of the host in use. */
 let host = 0;
-/** By host: rows below this had been acknowledged when it acknowledged one last. */
+/** Per host: the number of rows acknowledged as of that host's latest acknowledgement. */
 const acknowledged = hosts.map(() => from);
 
-/** One client, and what it has seen. */
+/** A retrying client, with its statistics. */
 class Client {
   #lastAnswer = performance.now();
   longestPauseMs = 0;
@@ -30,7 +32,7 @@ class Client {
   turned = 0;
   failures = {};
 
-  /** Sends one statement until it succeeds; `textOf` makes it anew for each attempt. */
+  /** Retries a statement until it succeeds. `textOf` builds it for each attempt. */
   async succeed(textOf) {
     for (;;) {
       const answer = await this.#send(textOf());

@@ -1,6 +1,6 @@
 /**
- * A load whose every acknowledged row is accounted for, and what a cluster says of its replicas: for tests in which hosts
- * die and cables are pulled.
+ * Helpers for tests that kill hosts and cut links: a load that accounts for every acknowledged row,
+ * and checks of the replicas' state.
  */
 import type { ChildProcess } from 'node:child_process';
 import path from 'node:path';
@@ -16,20 +16,20 @@ import { sql } from './cluster-harness.ts';
 import type { SqlAnswer } from './harness.ts';
 import type { LabHost } from './lab.ts';
 
-/** Rows that arrive before something happens, and again afterwards. */
+/** The number of rows to wait for before a fault, and again after it. */
 const WARM_ROWS = 100;
 const here = path.dirname(fileURLToPath(import.meta.url));
 const client = path.join(here, 'failover-client.mjs');
 
-/** Rows of an answer. */
+/** The rows of a query result. */
 export type Rows = NonNullable<SqlAnswer['data']>;
 
-/** The rows of a statement; none while the host or the cluster cannot answer. */
+/** Returns the rows of a statement, or none while the host or the cluster is unavailable. */
 export async function rowsOrNone(host: LabHost, text: string): Promise<Rows> {
   return (await host.sql(text)).data ?? [];
 }
 
-/** Starts the hosts and makes one cluster of them, with an mnode on each. */
+/** Starts the hosts and forms a cluster with an mnode on each. */
 export async function found(hosts: readonly LabHost[]): Promise<void> {
   const [first, ...others] = hosts as [LabHost, ...LabHost[]];
   for (const host of hosts) host.launch();
@@ -43,7 +43,7 @@ export async function isServing(host: LabHost): Promise<boolean> {
   return (await host.sql('select server_status()')).status === 'succ';
 }
 
-/** Whether column `role` of `size` rows says one master and else slaves. */
+/** Whether there are `size` rows and column `role` shows one leader and otherwise followers. */
 function areInSync(rows: Rows, role: number, size: number): boolean {
   const roles = rows.map((row) => row[role]);
   const masters = roles.filter((name) => name === 'master').length;
@@ -60,7 +60,10 @@ function replicasOf([row]: Rows): Rows {
   return pairs;
 }
 
-/** Resolves when all of `hosts`, which are the cluster, call all mnodes and the database's replicas in sync. */
+/**
+ * Resolves once every host reports all mnodes and all replicas of the database as in sync. `hosts`
+ * must be the whole cluster.
+ */
 export async function untilInSync(
   hosts: readonly LabHost[],
   db: string,
@@ -73,7 +76,7 @@ export async function untilInSync(
     });
 }
 
-/** The hosts by their part in the database's one vgroup: its master first. */
+/** Returns the hosts of the database's only vgroup, leader first. */
 export async function byRole(hosts: readonly LabHost[], db = 'd'): Promise<LabHost[]> {
   const replicas = replicasOf(await sql(hosts[0]!, `show ${db}.vgroups`));
   const dnodes = await sql(hosts[0]!, 'show dnodes');
@@ -100,7 +103,7 @@ interface LoadResult {
   readonly staleReads: number;
 }
 
-/** A writer and a reader of a super table of their own. */
+/** A writer and a reader on a dedicated supertable. */
 export class Load {
   readonly #stable: string;
   readonly #watcher: LabHost;
@@ -116,7 +119,7 @@ export class Load {
     this.#closed = new Promise((resolve) => this.#child.once('close', resolve));
   }
 
-  /** Starts a load on the first of `hosts`, which turns to the others when that is away. */
+  /** Starts a load on the first of `hosts`, which fails over to the others. */
   static async start(stable: string, hosts: readonly LabHost[]): Promise<Load> {
     await sql(hosts[0]!, `create table ${stable} (ts timestamp, v int) tags (g int)`);
     const load = new Load(stable, hosts);
@@ -124,7 +127,7 @@ export class Load {
     return load;
   }
 
-  /** Resolves when more rows have arrived than now. */
+  /** Resolves once another `WARM_ROWS` rows have been stored. */
   async goesOn(): Promise<void> {
     let before: number | undefined;
     await until(async () => {
@@ -136,7 +139,7 @@ export class Load {
     });
   }
 
-  /** Ends it and holds what is there, by each of `hosts`, against what was acknowledged. */
+  /** Stops the load and checks that each of `hosts` returns exactly the acknowledged rows. */
   async end(scenario: string, hosts: readonly LabHost[]): Promise<LoadResult> {
     this.#child.kill('SIGTERM');
     await this.#closed;
@@ -154,7 +157,7 @@ export class Load {
   }
 }
 
-/** The first numbers that differ between `sorted` and 0, 1, … end - 1. */
+/** Describes the first differences between `sorted` and 0, 1, … end - 1. */
 function missingOrDouble(sorted: Float64Array, end: number): string[] {
   const wrong: string[] = [];
   if (sorted.length !== end) wrong.push(`${sorted.length} rows of ${end}`);
@@ -171,7 +174,10 @@ function print(scenario: string, { writer, reader, end }: LoadResult): void {
   );
 }
 
-/** Holds the logs of the vgroup's replicas against each other: equal ends, equal records wherever two have them; then their contents. */
+/**
+ * Checks that the replicas' WALs end at the same version and agree on every record they share, then
+ * compares the replicas' contents.
+ */
 export async function expectEqualLogs(hosts: readonly LabHost[], db = 'd'): Promise<void> {
   const [row] = await sql(hosts[0]!, `show ${db}.vgroups`);
   const vgId = Number(row![0]);

@@ -1,8 +1,10 @@
 /**
- * What a client sees while hosts die, cables are pulled and daemons restart. Three hosts, replica 3, quorum 2, one
- * writer of single rows that tries again at once, one reader. Aim: nothing acknowledged is missing, nothing is there
- * twice, no read misses what was acknowledged before it, all replicas have the same log, whatever happened. How long
- * writes and reads paused is printed and not judged: it depends on the machine.
+ * A client's view of host failures, link cuts and restarts, with three hosts, replica 3, quorum 2,
+ * one retrying single-row writer and one reader.
+ *
+ * No acknowledged row may be lost or duplicated, no read may miss an earlier acknowledged write,
+ * and all replicas must end with the same WAL. Pause durations depend on the machine, so they are
+ * printed but not asserted.
  */
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test, type TestContext } from 'vitest';
@@ -18,7 +20,10 @@ const ROWS_PER_STATEMENT = 5000;
 let lab: Lab | undefined;
 afterAll(() => lab?.dispose());
 
-/** The laboratory with its cluster, made by the first test that needs it; all daemons up and all replicas in sync. */
+/**
+ * Returns the lab's cluster, created on first use, with all processes running and all replicas in
+ * sync.
+ */
 async function cluster(context: TestContext): Promise<readonly [LabHost, LabHost, LabHost]> {
   skipUnless(context, hasLab, WHY);
   if (lab === undefined) {
@@ -37,12 +42,12 @@ async function cluster(context: TestContext): Promise<readonly [LabHost, LabHost
 async function createCluster(hosts: readonly LabHost[]): Promise<void> {
   const [first] = hosts as [LabHost];
   await found(hosts);
-  // Little memory: what a replica misses for long is in files and no longer in the log.
+  // A small memtable, so that a long-absent replica needs a snapshot instead of the WAL.
   await sql(first, 'create database d replica 3 quorum 2 cache 1 blocks 3');
   await sql(first, 'create table d.begin (ts timestamp, v int)');
 }
 
-test('kill -9 of the master', async (context) => {
+test('kill -9 of the leader', async (context) => {
   const hosts = await cluster(context);
   const [master, ...slaves] = await byRole(hosts);
   const load = await Load.start('d.killed', slaves);
@@ -54,7 +59,7 @@ test('kill -9 of the master', async (context) => {
   await expectEqualLogs(hosts);
 });
 
-test("the master's cable is pulled and put back", async (context) => {
+test("the leader's link is cut and restored", async (context) => {
   const hosts = await cluster(context);
   const [master, ...slaves] = await byRole(hosts);
   const load = await Load.start('d.unplugged', slaves);
@@ -66,7 +71,7 @@ test("the master's cable is pulled and put back", async (context) => {
   await expectEqualLogs(hosts);
 });
 
-test('what the master sends vanishes, what others send arrives', async (context) => {
+test("a one-way partition drops the leader's outgoing packets", async (context) => {
   const hosts = await cluster(context);
   const [master, ...slaves] = await byRole(hosts);
   const load = await Load.start('d.mute', slaves);
@@ -104,7 +109,7 @@ test('rolling restart', async (context) => {
   await expectEqualLogs(hosts);
 });
 
-test('a slave that was away catches up while writes go on', async (context) => {
+test('a follower that was offline catches up while writes continue', async (context) => {
   const hosts = await cluster(context);
   const [master, slave] = (await byRole(hosts)) as [LabHost, LabHost];
   const load = await Load.start(
@@ -128,7 +133,7 @@ test('a slave that was away catches up while writes go on', async (context) => {
   await until(async () => expect(await rowsOrNone(slave, total)).toEqual([[ROWS_MISSED, sum]]));
 });
 
-test('replica 2 without an arbitrator: the master outlives its slave, the slave waits for its master', async (context) => {
+test('replica 2 without an arbitrator: the leader serves without its follower, but the follower waits for its leader', async (context) => {
   const hosts = await cluster(context);
   await sql(hosts[0], 'create database two replica 2 quorum 1');
   await sql(hosts[0], 'create table two.begin (ts timestamp, v int)');

@@ -54,7 +54,7 @@ async function vgroupIds(dnode: Taosd): Promise<number[]> {
   return (await sql(dnode, 'show d.vgroups')).map(([id]) => Number(id));
 }
 
-test('a group that was away gets flushed rows from a vgroup that has moved twice', async () => {
+test('a group that was offline gets flushed rows from a vgroup that has moved twice', async () => {
   const cluster = await clusterOf(0);
   const first = await cluster.join({ role: 1 });
   let holder = await cluster.join();
@@ -158,7 +158,7 @@ test('two consumers get every row in order while dnodes are killed, a vgroup spl
   expect(consumers.flatMap(({ gaps }) => gaps)).toEqual([]);
 });
 
-test('a stalled consumer costs bounded disk space, and is told of its gap', async () => {
+test('a stalled consumer costs bounded disk space, and gets an error for its gap', async () => {
   const { first } = await clusterOf(1, { feedMaxSize: 1 });
   await sql(first, 'create database d cache 4 blocks 3');
   await sql(first, 'create table d.t (ts timestamp, pad binary(10000))');

@@ -133,7 +133,7 @@ test('compaction leaves one small file per partition', async () => {
   expect(bytes / (2 * DEVICES * 33)).toBeLessThan(4);
 });
 
-test('a new replica gets the files, and restores the tables of a damaged shared block', async () => {
+test('a new replica gets a snapshot, and restores the tables of a damaged shared block', async () => {
   await cluster.join();
   await sql(first, 'alter database f replica 2');
   await until(async () => (await sql(first, 'show f.vgroups'))[0]!.includes('slave'));

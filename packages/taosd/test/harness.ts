@@ -1,6 +1,6 @@
 /**
- * Starts real taosd processes for end-to-end tests: on loopback, in folders of their own, on free ports,
- * stopped by process id. Runs the built program (`dist`).
+ * Starts real taosd processes from the build (`dist`) for end-to-end tests. Each has its own folder
+ * and free loopback ports, and is stopped by process id.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import {
@@ -40,11 +40,11 @@ export class PortTakenError extends Error {
   override readonly name = 'PortTakenError';
 }
 
-/** What a client sees of a server. */
+/** A client's view of a server. */
 export class Server {
-  /** serverPort. */
+  /** The server's `serverPort`. */
   port: number;
-  /** Its `cfg` holds taos.cfg. */
+  /** The server's folder; taos.cfg is in its `cfg` subfolder. */
   readonly dir: string;
 
   constructor(port: number, dir: string) {
@@ -56,7 +56,7 @@ export class Server {
     return `http://127.0.0.1:${this.port + 11}`;
   }
 
-  /** Sends one statement; resolves with the JSON answer, rejects when the connection fails. */
+  /** Sends one statement and resolves with the JSON response. Rejects if the connection fails. */
   async sql(text: string, url = '/rest/sql', signal?: AbortSignal): Promise<SqlAnswer> {
     const answer = await fetch(this.rest + url, {
       method: 'POST',
@@ -116,14 +116,19 @@ export class Taosd extends Server {
     return path.join(this.dir, 'second');
   }
 
-  /** Starts the process, behind the words of `wrapper` if any, and waits until it answers SQL. */
+  /**
+   * Starts the process, prefixed by the `wrapper` command if given, and waits until it serves SQL.
+   */
   async start(wrapper: readonly string[] = []): Promise<void> {
     this.launch(wrapper);
     await this.untilServing();
     this.#hasServed = true;
   }
 
-  /** As `start`, but a server that has never served moves to other ports if another program took its own. */
+  /**
+   * Like `start`, but a server that has never served moves to other ports if another program took
+   * its own.
+   */
   async startSomewhere(): Promise<void> {
     try {
       await this.start();
@@ -139,7 +144,7 @@ export class Taosd extends Server {
     }
   }
 
-  /** Starts the process. */
+  /** Starts the process without waiting for it. */
   launch(wrapper: readonly string[] = []): void {
     const words = [...wrapper, this.program, '-c', path.join(this.dir, 'cfg')];
     const child = spawn(words[0]!, words.slice(1), {
@@ -154,7 +159,7 @@ export class Taosd extends Server {
       stream.on('data', (chunk: Buffer) => (this.#output += chunk.toString()));
   }
 
-  /** Resolves when it answers SQL. */
+  /** Resolves once the server responds to SQL. Rejects if it exits first. */
   async untilServing(): Promise<void> {
     await until(async () => {
       const child = this.#child!;
@@ -207,7 +212,7 @@ export class Taosd extends Server {
     if (this.#output !== '') appendFileSync(path.join(this.logDir, 'output'), this.#output);
   }
 
-  /** Writes taos.cfg: the settings over what suits tests. */
+  /** Writes taos.cfg from the test defaults and the settings that override them. */
   #configure(): void {
     const all = {
       fqdn: 'localhost',
@@ -248,7 +253,7 @@ export async function startTaosd(settings: Settings = {}): Promise<Taosd> {
   return taosd;
 }
 
-/** Whether a GET succeeds; false too while nothing listens there. */
+/** Whether a GET succeeds. Returns false if the connection fails. */
 export function isAnswering(url: string): Promise<boolean> {
   return fetch(url).then(
     ({ ok }) => ok,
@@ -256,7 +261,7 @@ export function isAnswering(url: string): Promise<boolean> {
   );
 }
 
-/** Skips the running test where the machine does not allow it; the summary of the run prints why. */
+/** Skips the current test if this machine cannot run it. The run's summary prints the reason. */
 export function skipUnless({ task, skip }: TestContext, isPossible: boolean, why: string): void {
   if (isPossible) return;
   Object.assign(task.meta, { why });

@@ -1,6 +1,7 @@
 /**
- * The way onto a host: scripts/install.sh into a folder, the services it brings, scripts/taosd.sh where no service manager is,
- * scripts/cluster.sh, and the image's entrypoint. Real processes of the installed copy; nothing outside the test's folder changes.
+ * Installation and operation on a host: scripts/install.sh and its service units, scripts/taosd.sh,
+ * scripts/cluster.sh and the image's entrypoint. The tests run the installed copy and change
+ * nothing outside their folder.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -23,7 +24,7 @@ interface Ended {
   readonly output: string;
 }
 
-/** Runs a program to its end. */
+/** Runs a program to completion. */
 function run(program: string, words: readonly string[], env: NodeJS.ProcessEnv = {}): Ended {
   const { status, stdout, stderr } = spawnSync(program, words, {
     encoding: 'utf8',
@@ -66,7 +67,7 @@ afterAll(() => {
   rmSync(dir, { recursive: true, force: true });
 });
 
-test('what is installed runs without the checkout, and has no tools of development', () => {
+test('the installation runs without the checkout and contains no development tools', () => {
   expect(run(path.join(staged, 'usr/bin/taosd'), ['-V']).output).toContain('2.1.2.0');
   const modules = readdirSync(path.join(staged, 'usr/local/taos/node_modules'));
   expect(modules).toContain('koffi');
@@ -89,7 +90,7 @@ test('the configuration names the cluster and this host, and a second install ke
   expect(readFileSync(file, 'utf8')).toBe(`${text}# mine\n`);
 });
 
-test.for(['taosd', 'tarbitratord'])('%s.service is a unit that systemd takes', (name, context) => {
+test.for(['taosd', 'tarbitratord'])('%s.service is a valid systemd unit', (name, context) => {
   skipUnless(context, has('systemd-analyze'), 'systemd is not installed');
   const unit = readFileSync(script(`service/${name}.service`), 'utf8');
   expect(unit).toMatch(/^ExecStart=\/usr\/local\/taos\/bin\//m);
@@ -129,7 +130,7 @@ test('taosd.sh: start, start again, status, stop, status', () => {
   expect(call('status').status).toBe(3);
 });
 
-test('taosd.sh: a server that cannot start says why, and so does the script', () => {
+test('taosd.sh: reports why a server cannot start', () => {
   const home = configured('wrong', { fqdn: 'no.such.host.invalid' });
   const { status, output } = run(path.join(installed, 'taosd.sh'), ['start', '-c', home]);
   expect(status).toBe(1);
@@ -137,14 +138,14 @@ test('taosd.sh: a server that cannot start says why, and so does the script', ()
   expect(output).toContain('no.such.host.invalid');
 });
 
-test('the scripts have no findings', (context) => {
+test('the scripts pass shellcheck', (context) => {
   skipUnless(context, has('shellcheck'), 'shellcheck is not installed');
   const scripts = readdirSync(script('.')).filter((name) => name.endsWith('.sh'));
   const files = [...scripts.map((name) => script(name)), path.join(root, 'docker/entrypoint.sh')];
   expect(run('shellcheck', files)).toEqual({ status: 0, output: '' });
 });
 
-test('cluster.sh: two dnodes, one away and back, all down', async () => {
+test('cluster.sh: starts two dnodes, restarts one, and stops all', async () => {
   const folder = path.join(dir, 'cluster');
   const env = { FOLDER: folder, PORT: String(ports.port) };
   const call = (...words: string[]): Ended => run(script('cluster.sh'), words, env);
@@ -155,7 +156,7 @@ test('cluster.sh: two dnodes, one away and back, all down', async () => {
     expect(up.output.match(/\| ready +\|/g)?.length, up.output).toBe(2);
     expect(call('stop', '2').output).toContain('taosd stopped');
     expect(call('status').output).toMatch(/^2 .* stopped /m);
-    const again = call('up', '2').output; // starts who does not run, and joins nobody twice
+    const again = call('up', '2').output; // starts only the stopped dnode, and does not create it twice
     expect(again).toMatch(/already running.*taosd started/s);
     expect(again).not.toContain('error');
   } finally {

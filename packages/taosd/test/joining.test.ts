@@ -1,7 +1,8 @@
 /**
- * A cluster of which nobody has set a secret. Aim: the secret is there from the first start and gets to those who were created, and to
- * nobody else; a host that lost its disk, and a cluster of earlier days, come to one without an administrator who knows of secrets.
- * Method: real processes on loopback, and strangers who know all but the secret.
+ * A cluster without a configured secret, on real processes. A secret is generated at the first
+ * start and reaches only dnodes added by `create dnode`. A host that lost its disk and a cluster
+ * from an older release get one without manual key handling. Outsiders in these tests know
+ * everything but the secret.
  */
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -28,7 +29,7 @@ function secretOf(dnode: Taosd): { readonly secret: string; readonly stage: stri
   return JSON.parse(readFileSync(secretFile(dnode), 'utf8')) as { secret: string; stage: string };
 }
 
-/** Somebody on the network who signs with a secret of his choice. */
+/** Sends an RPC as an outsider that signs with the given secret. */
 async function takeOver(dnode: Taosd, secret: string): Promise<unknown> {
   const { rpc } = deriveClusterKeys(secret);
   const me = { endPoint: 'evil:6030', clusterId: '' };
@@ -53,7 +54,7 @@ async function takeOver(dnode: Taosd, secret: string): Promise<unknown> {
   return answer;
 }
 
-test('alone from the first start: the secret is random and readable by its owner only, the public one opens nothing', async () => {
+test('the first start generates a random secret that only its owner can read, and the public secret is refused', async () => {
   const first = await cluster.join();
   expect(secretOf(first).secret).toMatch(/^[\w-]{32}$/u);
   expect(statSync(secretFile(first)).mode & 0o777).toBe(0o600);
@@ -64,7 +65,7 @@ test('alone from the first start: the secret is random and readable by its owner
   expect(await first.finalLog()).not.toContain(secretOf(first).secret);
 });
 
-test('create dnode brings the secret to that name; both logs show the same fingerprint', async () => {
+test('create dnode delivers the secret to that endpoint, and both logs show the same fingerprint', async () => {
   const first = await cluster.join();
   const second = await cluster.add();
   second.launch();
@@ -95,7 +96,7 @@ test('a host that lost its disk waits until it is created again', async () => {
   expect((await cluster.stateOf(second))?.id).toBe(2);
 });
 
-test('knocking under the name of a member brings nothing', async () => {
+test('a join request under the name of a member gets nothing', async () => {
   const first = await cluster.join();
   const second = await cluster.join();
   const auth = new Authenticator(() => [], { clusterId: () => '', endPoint: '' }, systemClock);
@@ -107,13 +108,13 @@ test('knocking under the name of a member brings nothing', async () => {
   await client.close();
 });
 
-test('a cluster that ran on the public secret replaces it, and goes on', async () => {
+test('a cluster that used the public secret replaces it and keeps serving', async () => {
   const dnodes = [await cluster.join(), await cluster.join(), await cluster.join()];
   const [first] = dnodes;
   await sql(first!, 'create database d replica 3');
   await sql(first!, 'create table d.t (ts timestamp, v int)');
   for (const dnode of dnodes) await dnode.stop();
-  for (const dnode of dnodes) rmSync(secretFile(dnode)); // as dataDir was before
+  for (const dnode of dnodes) rmSync(secretFile(dnode)); // as in the data folder of an older release
   await Promise.all(dnodes.slice(0, 2).map((dnode) => dnode.start()));
   await until(async () => (await first!.sql('insert into d.t values (now, 1)')).status === 'succ');
   await waitForLog(dnodes.slice(0, 2), 'it is replaced when dnode 3');

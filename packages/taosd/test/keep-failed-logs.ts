@@ -12,7 +12,7 @@ function hasFailed(task: RunnerTask): boolean {
   return task.result?.state === 'fail' || (task.type === 'suite' && task.tasks.some(hasFailed));
 }
 
-/** For those who see only the output of a run. */
+/** Prints recent logs, for runs of which only the output is available. */
 function printLogsChangedSince(time: number): void {
   for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
     const file = path.join(folder, name);

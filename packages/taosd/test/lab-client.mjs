@@ -1,7 +1,10 @@
 /**
- * A client on a host of the laboratory, of the REST port of its own host. `sql` answers each line of stdin, a statement
- * as JSON, by a line of JSON. `write TABLE` inserts single rows, `read TABLE` counts them, one statement after the other until SIGTERM; then it prints what came
- * of it. Both try a statement again at once when it failed: a row is the same row then.
+ * A REST client for the taosd on the same lab host.
+ *
+ * `sql` reads one JSON-encoded statement per line from stdin and prints one JSON response per line.
+ * `write TABLE` inserts single rows and `read TABLE` counts them, sequentially until SIGTERM, and
+ * then they print their statistics. Both retry a failed statement at once; a retried insert writes
+ * the same row.
  */
 import { hostname } from 'node:os';
 import { createInterface } from 'node:readline';

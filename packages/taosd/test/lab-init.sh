@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The first process of a machine of a lab (lab-machine.ts): lays its files over this machine's, then becomes its systemd, or
-# does nothing but fetch the exit status of who has no parent. Says `up` when the machine has its files.
+# The init process of a lab machine (lab-machine.ts). Mounts the machine's overlay and prints `up`, then either
+# becomes its systemd or only reaps orphaned processes.
 #
 #   lab-init.sh <folder of the machine> <this checkout> systemd|nothing
 set -euo pipefail
@@ -8,16 +8,16 @@ folder=$1 checkout=$2 first=$3
 root=$folder/root
 
 mount -t overlay overlay -o "lowerdir=/,upperdir=$folder/changed,workdir=$folder/work" "$root"
-if [ ! -e "$root$checkout/package.json" ]; then # it lies on another disk
+if [ ! -e "$root$checkout/package.json" ]; then # the checkout is on another file system
   mkdir -p "$root$checkout"
   mount -t overlay overlay -o "lowerdir=$checkout,upperdir=$folder/checkout,workdir=$folder/checkout-work" "$root$checkout"
 fi
-# Nobody has installed anything there yet.
+# Start without an installation.
 rm -rf "$root"/{etc,var/lib,var/log,usr/local}/taos
 mkdir -p "$root$checkout/var"
 mount -t tmpfs tmpfs "$root$checkout/var"
 
-# Its own view of the kernel, where it may change nothing that this machine shares with it.
+# A private view of the kernel, in which it cannot change anything that it shares with this machine.
 mount -t proc proc "$root/proc"
 mount --bind "$root/proc/sys" "$root/proc/sys"
 mount -o remount,bind,ro "$root/proc/sys"

@@ -1,8 +1,10 @@
 /**
- * Hosts of a lab (scripts/netlab) that are machines of their own for whoever types there: beside name and address each has
- * its own files, laid over this machine's (what it writes to /etc, /usr, /var is seen by nobody else and goes with it), and its
- * own processes, which end with it. So a program may be installed on it as an administrator would. Its first process does
- * nothing (lab-init.sh), or is a real systemd.
+ * Lab hosts (scripts/netlab) that behave as separate machines, so that software can be installed on
+ * them as an administrator would.
+ *
+ * Besides a name and an address, each has its own processes and a private overlay over this
+ * machine's files, which are discarded with it. Its init process is either idle (lab-init.sh) or a
+ * real systemd.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -27,7 +29,7 @@ export function hasOverlays(): boolean {
   return status === 0;
 }
 
-/** Whether machines can have a systemd: it keeps its services in control groups. */
+/** Whether machines can run systemd, which needs cgroups. */
 export function hasSystemd(): boolean {
   const mount = ['mount', '-t', 'cgroup2', 'cgroup2', '/mnt'];
   return (
@@ -35,22 +37,22 @@ export function hasSystemd(): boolean {
   );
 }
 
-/** What to say where the tests of machines are skipped. */
+/** The reason printed when tests that need machines are skipped. */
 export const NEEDS_MACHINES =
   'machines of a lab need root, iproute2, overlay mounts, systemd and control groups';
 
-/** What a command on a machine did. */
+/** The result of a command on a machine. */
 export interface Ended {
   readonly status: number | null;
   /** Both streams, as a terminal would show them. */
   readonly output: string;
 }
 
-/** Ends when systemd has started everything. */
+/** A command that waits until systemd has finished booting. */
 const BOOTED =
   'until systemctl is-active --quiet multi-user.target 2>/dev/null; do sleep 0.1; done';
 
-/** Machines `hadoop1`, `hadoop2`, …; end them by `dispose`, whatever happens. */
+/** Machines `hadoop1`, `hadoop2`, …. The caller must always call `dispose`. */
 export class Machines {
   readonly #env: NodeJS.ProcessEnv;
   readonly #firstProcess: 'nothing' | 'systemd';
@@ -62,14 +64,14 @@ export class Machines {
     this.#firstProcess = firstProcess;
   }
 
-  /** Switches `size` machines on. */
+  /** Boots `size` machines. */
   async start(size: number): Promise<void> {
     this.#dir = mkdtempSync(path.join(tmpdir(), 'tdnode-machines-'));
     this.#netlab('up', String(size));
     for (let i = 1; i <= size; i++) await this.#boot(`hadoop${i}`);
   }
 
-  /** Runs a line of bash on a machine, in this checkout, whose `var` begins empty. */
+  /** Runs a bash command on a machine, in this checkout, whose `var` starts out empty. */
   run(host: string, line: string): Ended {
     const enter = ['--target', String(this.#init(host)), '--mount', '--uts', '--net', '--pid'];
     const words = [...enter, '--cgroup', '--root', '--wd', 'bash', '-c'];
@@ -83,7 +85,7 @@ export class Machines {
     return { status, output: stdout };
   }
 
-  /** Replaces lines of a file whose first word is that of one of `lines`, or adds them at the end. */
+  /** Appends `lines` to a file, removing existing lines that begin with the same word. */
   configure(host: string, file: string, lines: readonly string[]): void {
     const before = this.run(host, `cat ${file}`);
     if (before.status !== 0) throw new Error(before.output);
@@ -100,7 +102,7 @@ export class Machines {
       const exit = new Promise((resolve) => first.once('exit', resolve));
       for (const folder of ['/var/log/taos', `${root}/var`])
         copyLogs(`/proc/${this.#init(host)}/root${folder}`, host);
-      process.kill(this.#init(host), 'SIGKILL'); // and with it all others there
+      process.kill(this.#init(host), 'SIGKILL'); // which kills every process in its namespace
       await exit;
     });
     await Promise.all(ended);
@@ -130,14 +132,14 @@ export class Machines {
     }
   }
 
-  /** The number of a machine's first process, as this machine counts. */
+  /** Returns the pid of a machine's init process, as seen from this machine. */
   #init(host: string): number {
     const parent = this.#first.get(host)?.pid;
     if (parent === undefined) throw new Error(`there is no machine ${host}`);
     return Number(readFileSync(`/proc/${parent}/task/${parent}/children`, 'utf8'));
   }
 
-  /** Control groups outlive their processes. */
+  /** Removes the cgroups, which outlive their processes. */
   #removeGroups(): void {
     if (this.#firstProcess !== 'systemd') return;
     const lines = `mount -t cgroup2 cgroup2 /mnt

@@ -1,6 +1,7 @@
 /**
- * Real taosd processes on hosts of their own (scripts/netlab): separate names, addresses and cables on one machine.
- * The test cannot reach the hosts by network, so statements are sent by a small program on a host.
+ * Real taosd processes on separate lab hosts (scripts/netlab), each with its own name, address and
+ * link on this machine. The test cannot reach the hosts over the network, so a small client on each
+ * host sends the statements.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -20,10 +21,10 @@ const client = path.resolve(here, 'lab-client.mjs');
 /** Whether network namespaces can be made here. */
 export const hasLab = process.getuid?.() === 0 && spawnSync('ip', ['netns']).status === 0;
 
-/** Hosts `hadoop1`, `hadoop2`, …; end it by `dispose`, whatever happens. */
+/** Hosts `hadoop1`, `hadoop2`, …. The caller must always call `dispose`. */
 export class Lab {
   readonly hosts: LabHost[];
-  /** What the names of its namespaces begin with. */
+  /** The prefix of the lab's namespace names. */
   readonly name: string;
   readonly #env: NodeJS.ProcessEnv;
   readonly #dir = mkdtempSync(path.join(tmpdir(), 'tdnode-lab-'));
@@ -38,7 +39,7 @@ export class Lab {
     });
   }
 
-  /** One command of netlab. */
+  /** Runs a netlab command and returns its output. */
   run(...words: readonly string[]): string {
     const { status, stdout, stderr } = spawnSync(netlab, words, {
       env: this.#env,
@@ -58,17 +59,17 @@ export class Lab {
   }
 }
 
-/** What a load did until it was stopped. */
+/** The statistics of a finished load. */
 export interface LoadResult {
   readonly statements: number;
   readonly failures: readonly string[];
-  /** The longest time between two answers without an error, ms. */
+  /** The longest gap between two successful responses. */
   readonly longestPauseMs: number;
   /** Rows that were acknowledged. */
   readonly rows: number;
 }
 
-/** The program on a host that sends statements. */
+/** The pipes to the process on a host that sends statements. */
 interface Asker {
   readonly stdin: Writable;
   readonly answers: AsyncIterator<string>;
@@ -83,7 +84,7 @@ export class LabHost {
   readonly #clients: ChildProcess[] = [];
   #server: ChildProcess | undefined;
   #asker: Asker | undefined;
-  /** Ends when the last statement is answered. */
+  /** Settles when the last queued statement has its response. */
   #asked: Promise<unknown> = Promise.resolve();
   #output = '';
 
@@ -146,7 +147,7 @@ export class LabHost {
     return new Promise((resolve) => child.once('close', resolve));
   }
 
-  /** Ends taosd. */
+  /** Sends taosd a signal and waits for it to exit. */
   async stop(signal: NodeJS.Signals): Promise<void> {
     const child = this.#server;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
@@ -155,7 +156,10 @@ export class LabHost {
     await ended;
   }
 
-  /** Sends a statement from this host to its own taosd; an error where nothing answers. */
+  /**
+   * Sends a statement from this host to its own taosd. A connection failure is returned as an error
+   * response.
+   */
   async sql(text: string): Promise<SqlAnswer> {
     const turn = this.#asked.then(async () => {
       this.#asker ??= this.#newAsker();
@@ -174,7 +178,9 @@ export class LabHost {
     return { stdin, answers: createInterface({ input: stdout })[Symbol.asyncIterator]() };
   }
 
-  /** Begins to send statements from this host, one after the other; the returned function ends that. */
+  /**
+   * Starts sending statements sequentially from this host. The returned function stops the load.
+   */
   load(kind: 'write' | 'read', table: string): () => Promise<LoadResult> {
     const child = this.start(client, kind, table);
     let output = '';
@@ -187,7 +193,7 @@ export class LabHost {
     };
   }
 
-  /** Starts a program of Node's on this host; it ends with the laboratory. */
+  /** Starts a Node.js script on this host. It is killed when the lab is disposed. */
   start(script: string, ...words: readonly string[]): ChildProcess {
     const child = this.#spawn(process.execPath, script, ...words);
     this.#clients.push(child);
@@ -199,7 +205,7 @@ export class LabHost {
     await this.stop('SIGKILL');
   }
 
-  /** netlab's `exec` becomes the program it runs: signals reach it. */
+  /** `netlab exec` replaces itself with the program, so signals reach the program. */
   #spawn(...words: readonly string[]): ChildProcess {
     return spawn(netlab, ['exec', this.name, ...words], {
       env: this.#env,

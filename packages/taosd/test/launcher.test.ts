@@ -98,7 +98,7 @@ test('a running server needs none of its files', async () => {
     expect(status).toBe(204);
 });
 
-test('an ordinary user without a taos.cfg gets a server and is told where its data is', async (context) => {
+test('an ordinary user without a taos.cfg gets a server that prints where its data is', async (context) => {
   const isPossible = process.getuid?.() === 0 && !existsSync('/etc/taos/taos.cfg');
   skipUnless(context, isPossible, 'needs root, for a network namespace, and no /etc/taos/taos.cfg');
   const { folder, program } = copyOfPackage();

@@ -1,4 +1,4 @@
-/** Starting, stopping and refusing to start, as a user at a terminal meets them. Real processes. */
+/** Startup, shutdown and startup errors of real processes, as seen from a terminal. */
 import { spawn } from 'node:child_process';
 import { appendFileSync, chmodSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -20,7 +20,7 @@ function keep(taosd: Taosd): Taosd {
   return taosd;
 }
 
-/** Runs taosd to its end; it must end by itself. */
+/** Runs a taosd that must exit by itself. */
 function run(args: readonly string[]): Promise<{ code: number | null; output: string }> {
   const child = spawn(process.execPath, [program, ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -36,7 +36,7 @@ function run(args: readonly string[]): Promise<{ code: number | null; output: st
 const cfg = (taosd: Taosd): string => path.join(taosd.dir, 'cfg');
 
 test.each(['SIGTERM', 'SIGINT'] as const)(
-  '%s ends it with 0, and what was written is there',
+  '%s exits with 0 and keeps the written rows',
   async (signal) => {
     const taosd = keep(await startTaosd());
     await taosd.sql('create database d');
@@ -48,7 +48,7 @@ test.each(['SIGTERM', 'SIGINT'] as const)(
   },
 );
 
-test('a second taosd on the same data says so and ends', async () => {
+test('a second taosd on the same data reports it and exits', async () => {
   const taosd = keep(await startTaosd());
   const other = keep(await newTaosd({ dataDir: taosd.dataDir }));
   const { code, output } = await run(['-c', cfg(other)]);
@@ -64,7 +64,7 @@ test('kill -9 leaves no lock behind', async () => {
   expect((await taosd.sql('show dnodes')).status).toBe('succ');
 });
 
-test('a port that is taken is named', async () => {
+test('the error names a port that is in use', async () => {
   const taosd = keep(await newTaosd());
   const squatter = createServer().listen(taosd.port + 11, '0.0.0.0');
   await new Promise((resolve) => squatter.once('listening', resolve));
@@ -74,14 +74,14 @@ test('a port that is taken is named', async () => {
   expect(output).toContain(String(taosd.port + 11));
 });
 
-test('an fqdn that does not resolve is named', async () => {
+test('the error names an fqdn that does not resolve', async () => {
   const taosd = keep(await newTaosd({ fqdn: 'no-such-host.invalid' }));
   const { code, output } = await run(['-c', cfg(taosd)]);
   expect(code).not.toBe(0);
   expect(output).toContain('no-such-host.invalid');
 });
 
-test('a folder that cannot be made is named', async () => {
+test('the error names a folder that cannot be created', async () => {
   const taosd = keep(await newTaosd());
   const below = path.join(cfg(taosd), 'taos.cfg', 'data');
   const other = keep(await newTaosd({ dataDir: below }));
@@ -90,7 +90,7 @@ test('a folder that cannot be made is named', async () => {
   expect(output).toContain(below);
 });
 
-test('an unknown parameter is a warning, a wrong type refuses to start', async () => {
+test('an unknown parameter is a warning, and a wrong type prevents the start', async () => {
   const taosd = keep(await newTaosd());
   appendFileSync(path.join(cfg(taosd), 'taos.cfg'), 'maxVgroupPerDb 4\nblocks 2\n');
   await taosd.start();
@@ -103,7 +103,7 @@ test('an unknown parameter is a warning, a wrong type refuses to start', async (
   expect(output).toMatch(/taos\.cfg.*cache.*many/s);
 });
 
-test('-V and -C print and end with 0', async () => {
+test('-V and -C print their output and exit with 0', async () => {
   const taosd = keep(await newTaosd());
   const version = await run(['-V']);
   expect(version.code).toBe(0);
@@ -113,7 +113,7 @@ test('-V and -C print and end with 0', async () => {
   expect(dump.output).toMatch(new RegExp(`serverPort:\\s+${taosd.port}`));
 });
 
-test('-C shows what it warns of, and refuses a wrong type', async () => {
+test('-C prints warnings and refuses a wrong type', async () => {
   const taosd = keep(await newTaosd({ maxVgroupPerDb: 4, days: 100_000 }));
   const dump = await run(['-c', cfg(taosd), '-C']);
   expect(dump.code).toBe(0);
@@ -126,7 +126,7 @@ test('-C shows what it warns of, and refuses a wrong type', async () => {
   expect(wrong.output).toMatch(/error: .*cache many/u);
 });
 
-test('SIGUSR1 makes the log verbose, SIGUSR2 begins a new file; neither stops the server', async () => {
+test('SIGUSR1 makes the log verbose and SIGUSR2 rotates it; neither stops the server', async () => {
   const taosd = keep(await startTaosd());
   process.kill(taosd.pid, 'SIGUSR1');
   await waitForLog(taosd, 'debugFlag is 143');
@@ -138,7 +138,7 @@ test('SIGUSR1 makes the log verbose, SIGUSR2 begins a new file; neither stops th
   expect(taosd.output).not.toContain('Debugger');
 });
 
-test('no configuration file, no start', async () => {
+test('a missing configuration file prevents the start', async () => {
   const taosd = keep(await newTaosd());
   const empty = path.join(taosd.dir, 'none');
   mkdirSync(empty);

@@ -1,6 +1,6 @@
 /**
- * Copies that are lost are filled again by the others, without a statement: a whole dataDir, one vnode's folder, and a vnode
- * that is out of service for its damage. Method: real processes on loopback, three replicas.
+ * Lost replicas are rebuilt automatically from the others: a whole dataDir, one vnode's folder, or
+ * a damaged vnode. Runs three replicas as real processes on loopback.
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.dispose());
 
-/** Resolves when all three replicas are in sync, the copy of dnode 2 among them. */
+/** Resolves when all three replicas are in sync, including that of dnode 2. */
 async function untilFilled(): Promise<void> {
   await until(async () => {
     const [row = []] = await sql(cluster.first, 'show d.vgroups');
@@ -37,7 +37,7 @@ async function untilFilled(): Promise<void> {
 test.each([
   ['a dataDir', 1, '.'],
   ['the folder of a vnode', 2, 'vnode/vnode2'],
-])('%s that is lost is filled again under the same name', async (_, rows, lost) => {
+])('%s that is lost is rebuilt under the same name', async (_, rows, lost) => {
   await sql(cluster.first, `insert into d.t values (${1_600_000_000_000 + rows}, ${rows})`);
   await untilFilled();
   await second.stop('SIGKILL');
@@ -56,7 +56,7 @@ async function untilMnodesFollow(): Promise<void> {
   });
 }
 
-test('damaged copies, of a vnode and of the metadata, are filled again by the others', async () => {
+test('damaged replicas of a vnode and of the mnode are rebuilt from the others', async () => {
   await sql(cluster.first, 'insert into d.t values (1600000000003, 3)');
   await untilFilled();
   await untilMnodesFollow();
@@ -89,7 +89,7 @@ test('two dnodes of three that start with a corrupt config.json and checkpoint h
   await expectEqualReplicas(second, 'd');
 });
 
-test("another host takes a dead one's place under a name of its own, and is filled", async () => {
+test('a host with a new name replaces a dead one and receives its replicas', async () => {
   await third.stop('SIGKILL');
   const heir = await cluster.add();
   const rename = `alter dnode 3 endpoint '${endPoint(heir)}'`;
@@ -101,8 +101,7 @@ test("another host takes a dead one's place under a name of its own, and is fill
   expect(await sql(heir, 'select count(*) from d.t')).toEqual([[3]]);
 });
 
-/** Asked from there, the cluster is whole while its first dnode is not. */
-test('a first host that lost its disk asks secondEp, and joins its cluster again', async () => {
+test('a first host that lost its disk rejoins its cluster through secondEp', async () => {
   const { first } = cluster;
   await untilMnodesFollow();
   await first.stop('SIGKILL');

@@ -1,6 +1,6 @@
 /**
- * Aim: a host without replicas is lost, and everything else is not: statements name what is missing, a dump saves the rest,
- * the lost part can be given up. Method: two real processes, one of which is killed for good.
+ * Permanent loss of one of two hosts, with unreplicated data: errors name what is missing, a dump
+ * saves the rest, and the lost vgroups can be abandoned.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -47,7 +47,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** Names of the child tables that are left. */
+/** Returns the names of the surviving child tables. */
 async function living(): Promise<string[]> {
   const tables = await sql(first, 'show d.tables');
   return tables
@@ -55,7 +55,7 @@ async function living(): Promise<string[]> {
     .map(([name]) => String(name));
 }
 
-test('the killed host is offline at once, in show vgroups too', async () => {
+test('the killed host is shown as offline at once, also in show vgroups', async () => {
   await until(async () =>
     (await sql(first, 'show d.vgroups')).every(
       (row) => row[5] === (row[4] === 2 ? 'offline' : 'master'),
@@ -63,7 +63,7 @@ test('the killed host is offline at once, in show vgroups too', async () => {
   );
 });
 
-test('tables that are named are read from their own vgroups; a dump saves them and says what it lacks', async () => {
+test('surviving tables can be read by name, and a dump saves them and reports what is missing', async () => {
   const names = await living();
   const list = names.map((name) => `'${name}'`).join(',');
   expect(await sql(first, `select count(*) from d.s where tbname in (${list})`)).toEqual([
@@ -81,7 +81,7 @@ test('tables that are named are read from their own vgroups; a dump saves them a
   });
 });
 
-test('what is lost is given up by name, then the host leaves and everything is answered again', async () => {
+test('lost vgroups are abandoned by name, then the host is dropped and all queries succeed again', async () => {
   const names = await living();
   expect(await first.sql('drop dnode 2')).toMatchObject({ code: 820 });
   for (const vgId of gone) await sql(first, `drop vgroup ${vgId}`);

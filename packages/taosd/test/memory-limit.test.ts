@@ -89,7 +89,7 @@ test('writes and queries stay within the limit, and every row is there, also aft
   await expectWithinLimits();
 });
 
-test('the console is sent the parts', async () => {
+test('the console receives the memory use of each part', async () => {
   const { body } = await fetch(`${taosd.rest}/events`, { headers: { authorization } });
   let text = '';
   for await (const chunk of body!)
@@ -100,7 +100,7 @@ test('the console is sent the parts', async () => {
   expect(memory.total.limit).toBe(LIMIT_MIB * MIB);
 });
 
-test('a limit that no server fits into stops the start', async () => {
+test('a limit too small for a server prevents the start', async () => {
   const tiny = await newTaosd({ memoryLimit: 64 });
   try {
     await expect(tiny.start()).rejects.toThrow('memoryLimit 64 must be 0 or at least 256');

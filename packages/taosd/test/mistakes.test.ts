@@ -1,7 +1,7 @@
 /**
- * Everybody's first mistakes with a second host. Aim: the log of the dnode on which something is wrong says in one
- * sentence, with the names in it, what is wrong and what to do; where the cluster knows, so does its log.
- * Method: each mistake is made with real processes, on loopback or, for names, on hosts of their own.
+ * Common mistakes when adding a second host. The affected dnode must log one line that names the
+ * problem and the remedy, and so must the cluster if it can detect the problem. Runs real processes
+ * on loopback or, for host names, on lab hosts.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
@@ -29,7 +29,7 @@ afterEach(async () => {
   lab = undefined;
 });
 
-/** Keeps a port from whoever wants it. */
+/** Occupies a port. */
 function squat(port: number): Promise<Server> {
   return new Promise((resolve) => {
     const server = createServer().listen(port, () => resolve(server));
@@ -53,7 +53,7 @@ test('firstEp corrected after a start that founded a cluster', async () => {
   await waitForLog(dnode, 'firstEp hadoop1:6030 is ignored: it is not a dnode of cluster');
 });
 
-test('firstEp with the port of REST instead of serverPort', async () => {
+test('firstEp with the REST port instead of serverPort', async () => {
   const { port } = await cluster.join();
   const lost = await cluster.add({ firstEp: `localhost:${port + REST_OFFSET}` });
   lost.launch();
@@ -61,7 +61,7 @@ test('firstEp with the port of REST instead of serverPort', async () => {
   await waitForLog(lost, sentence);
 });
 
-test('an fqdn spelled otherwise than in create dnode', async () => {
+test('an fqdn spelled differently from the one in create dnode', async () => {
   await cluster.join();
   const lost = await cluster.add({ fqdn: '127.0.0.1' });
   await sql(cluster.first, `create dnode '${endPoint(lost)}'`);
@@ -96,7 +96,7 @@ test.each([
   await dnode.start();
 });
 
-test('the replication port is taken: said, and opened once it is free', async () => {
+test('a replication port that is in use is reported, and opened once it is free', async () => {
   const first = await cluster.join();
   const squatter = await squat(first.port + TRANSPORT_OFFSET);
   await cluster.join();
@@ -106,7 +106,7 @@ test('the replication port is taken: said, and opened once it is free', async ()
   await waitForLog(first, `replication server listening on port ${port}`);
 });
 
-test('a clock that is wrong is refused, and both sides are told by how much', async () => {
+test('a dnode with a skewed clock is refused, and both sides log the skew', async () => {
   const first = await cluster.join({ clusterSecret: 'of-this-test' });
   const late = 10 * 60_000;
   const clock = {

@@ -1,4 +1,4 @@
-/** A webhook on loopback that records what it accepts, and can be told to fail. */
+/** A webhook on loopback that records its requests and can be made to fail. */
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -14,7 +14,7 @@ export interface WebhookAlert {
   readonly fingerprint: string;
 }
 
-/** A request, with the status that it was answered with. */
+/** A request, with the status of its response. */
 export interface WebhookRequest {
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
@@ -54,7 +54,7 @@ export class MockWebhook {
       .filter(({ labels }) => labels['alertname'] === rule);
   }
 
-  /** The same as `firing d1`, by `tbname`. */
+  /** The accepted alerts of a rule as `<status> <tbname>`, such as `firing d1`. */
   eventsOf(rule: string): string[] {
     return this.alertsOf(rule).map(({ status, labels }) => `${status} ${labels['tbname']}`);
   }

@@ -1,10 +1,12 @@
 /**
- * Concurrent clients run a random mix of statements (`model/operations.ts`) against three dnodes that suffer faults
- * (`model/faults.ts`). In the end every dnode must answer what the model allows, every table must accept rows, and all replicas
- * must be equal. Consumer groups (`model/consumers.ts`) must have received the rows of the replicated databases. The same must hold after each database is dropped and restored from its backups.
+ * Concurrent clients run a random mix of statements (`model/operations.ts`) against three dnodes
+ * that suffer faults (`model/faults.ts`). In the end, every dnode must return results that the
+ * model allows, every table must accept rows, and all replicas must be equal. Consumer groups
+ * (`model/consumers.ts`) must have received the rows of the replicated databases. The same must
+ * hold after each database is dropped and restored from its backups.
  *
- * TDNODE_MODEL_SEED and TDNODE_MODEL_SECONDS choose the run. The seed fixes each client's sequence of choices, not their timing.
- * Odd seeds run with one mnode, even seeds with three.
+ * TDNODE_MODEL_SEED and TDNODE_MODEL_SECONDS choose the run. The seed fixes each client's sequence
+ * of choices, not their timing. Odd seeds run with one mnode, even seeds with three.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,12 +27,12 @@ const SEED = Number(process.env['TDNODE_MODEL_SEED'] ?? 2);
 const SECONDS = Number(process.env['TDNODE_MODEL_SECONDS'] ?? (isFull ? 60 : 15));
 const CLIENTS = 5;
 const MNODES = SEED % 2 === 1 ? 1 : 3;
-/** The next fault comes after so many acknowledged operations, or after `CALM_MS`. */
+/** The next fault comes after this many acknowledged operations, or after `CALM_MS`. */
 const CALM_OPERATIONS = 150;
 const CALM_MS = 10_000;
-/** On a slow machine the run goes on until so many operations were acknowledged. */
+/** On a slow machine, the run continues until this many operations were acknowledged. */
 const MIN_ACKNOWLEDGED = 300;
-/** An operation that was tried so often must have succeeded at least once. */
+/** An operation with this many attempts must have succeeded at least once. */
 const ENOUGH_ATTEMPTS = 50;
 
 /** The clients and the fault injector at work. */

@@ -1,6 +1,6 @@
 /**
- * What a running server says of itself: addresses for load balancers, the page of `/metrics`, the database `log`, slow queries.
- * One server with the shortest interval.
+ * Self-monitoring of one server with the shortest interval: health endpoints, `/metrics`, the `log`
+ * database and slow queries.
  */
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -25,12 +25,12 @@ async function get(path: string): Promise<{ status: number; text: string }> {
   return { status: answer.status, text: await answer.text() };
 }
 
-test('it is healthy and ready', async () => {
+test('the server reports healthy and ready', async () => {
   expect(await get('/-/healthy')).toEqual({ status: 200, text: 'healthy\n' });
   expect(await get('/-/ready')).toEqual({ status: 200, text: 'ready\n' });
 });
 
-test('the log database fills: a row an interval, with the figures of this host', async () => {
+test('the log database gets one row of host metrics per interval', async () => {
   await until(async () => expect((await taosd.sql('select count(*) from log.dn1')).rows).toBe(1));
   const [row] = await rows('select cpu_cores, mem_taosd, mem_total, disk_total from log.dn');
   for (const figure of row!) expect(figure).toBeGreaterThan(0);
@@ -43,14 +43,14 @@ test('the log database fills: a row an interval, with the figures of this host',
   ]);
 });
 
-test('errors are events', async () => {
+test('errors are recorded as events', async () => {
   await taosd.sql('create database if not exists m');
   await until(async () => expect((await taosd.sql('select count(*) from log.log')).rows).toBe(1));
   const [event] = await rows('select last(level), last(ipaddr) from log.log');
   expect(event![1]).toBe(`localhost:${taosd.port}`);
 });
 
-test('/metrics counts what was done, by kind and by vnode', async () => {
+test('/metrics counts operations by kind and by vnode', async () => {
   await rows('create database if not exists m');
   await rows('create table if not exists m.t (ts timestamp, v int)');
   await rows('insert into m.t values (now, 1) (now + 1s, 2)');

@@ -1,6 +1,6 @@
 /**
- * A database in nanoseconds from outside: literals in, the same digits out, over REST in its three forms and the shell,
- * from memory, after a kill, from files; dumped and restored.
+ * A nanosecond database keeps every digit, end to end: through the three REST formats and the
+ * shell, from memory, the WAL and files, and through dump and restore.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -98,7 +98,7 @@ async function restOf(form: string, sql: string): Promise<string> {
   return response.text();
 }
 
-test('answers from memory', askAll);
+test('queries read from memory', askAll);
 
 test('REST prints the integers, and nine digits with a zone', async () => {
   const sql = 'select ts, at from n.t1 where v = 1';
@@ -112,7 +112,7 @@ test('the shell prints nine digits', async () => {
   expect(out).toContain('2021-01-01 00:00:00.000000008');
 });
 
-test('answers from the log after a kill, and from files after a stop', async () => {
+test('queries read from the WAL after a kill, and from files after a stop', async () => {
   await taosd.stop('SIGKILL');
   await taosd.start();
   await askAll();
@@ -121,7 +121,7 @@ test('answers from the log after a kill, and from files after a stop', async () 
   await askAll();
 });
 
-test('a dump holds every digit', async () => {
+test('a dump keeps every digit', async () => {
   const at = ['-h', 'localhost', '-P', String(taosd.port)];
   const sums = 'select count(*), sum(v), first(ts), last(ts), last(at) from n.st';
   const before = await done(sums);
@@ -132,7 +132,7 @@ test('a dump holds every digit', async () => {
   await askAll();
 });
 
-test('times that are not kept are refused; continuous queries run; having compares nanoseconds', async () => {
+test('out-of-range times are refused, continuous queries run, and having compares nanoseconds', async () => {
   const codeOf = async (sql: string): Promise<number | undefined> => (await taosd.sql(sql)).code;
   expect(await codeOf("insert into n.t1 values ('2200-01-01 00:00:00', 1, null)")).toBe(1547);
   expect(await codeOf('insert into n.t1 values (9223372036854775807, 1, null)')).toBe(1547);
@@ -144,7 +144,7 @@ test('times that are not kept are refused; continuous queries run; having compar
   expect(await done(having)).toEqual([[`${DAY}000000008`, 't1']]);
 });
 
-test('delete takes the very rows', async () => {
+test('delete removes exactly the selected rows', async () => {
   await done('delete from n.t1 where ts >= 1609459200000000002 and ts < 1609459200000000008');
   expect(await done('select v from n.t1')).toEqual([[1], [3]]);
 });

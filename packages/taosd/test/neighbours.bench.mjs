@@ -1,14 +1,16 @@
 /**
- * What others notice of one statement: beside each of the statements below, on a database of its own, a probe asks for
- * `server_status()`, inserts a row and reads the last row, every 20 ms. Prints the probe's latencies, the server's memory, and up
- * to how many ms one piece of work held the main thread and an engine: that is the server's own, however busy the machine is.
+ * Measures how a heavy statement affects other clients. While each statement below runs, a probe on
+ * a separate database calls `server_status()`, inserts a row and reads the last row every 20 ms.
+ * Prints the probe's latencies, the server's memory, and the longest time that one task blocked the
+ * main thread or an engine, as measured by the server.
  *
- *   node packages/taosd/test/neighbours.bench.mjs [--tables 100] [--rows 20000] [--port 22000] [--only <expression>]
- *        [--limit 60] [--buffer <queryBufferSize, MB>] [--taosd <bin/taosd of another build>]
+ *   node packages/taosd/test/neighbours.bench.mjs [--tables 100] [--rows 20000] [--port 22000]
+ *        [--only <expression>] [--limit 60] [--buffer <queryBufferSize, MB>]
+ *        [--taosd <bin/taosd of another build>]
  *
- * A request of the probe counts from when it was due, so that a server that stands still is noticed by all that were due
- * meanwhile. A statement is given up after `limit` seconds: its client leaves. The statements' answers are read in a thread of
- * their own. Linux only: memory comes from /proc.
+ * Latency counts from when a request was due, which avoids coordinated omission. A statement's
+ * client disconnects after `limit` seconds. Results are read in a separate thread. Linux only,
+ * because memory is read from /proc.
  */
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -24,7 +26,7 @@ const FIRST_MS = 1_600_000_000_000;
 const AUTHORIZATION = `Basic ${Buffer.from('root:taosdata').toString('base64')}`;
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Sends a statement and reads all of its answer; tells how it ended. */
+/** Sends a statement, reads its whole response and resolves with the outcome. */
 function ask(agent, port, sql, limitMs = 600_000) {
   return new Promise((resolve) => {
     const headers = { authorization: AUTHORIZATION, 'content-length': Buffer.byteLength(sql) };
@@ -54,7 +56,7 @@ function ask(agent, port, sql, limitMs = 600_000) {
   });
 }
 
-/** The thread that asks the heavy statements. */
+/** The thread that sends the heavy statements. */
 function runClient() {
   const agent = new http.Agent({ keepAlive: false });
   parentPort.on('message', async ({ port, sqls, limitMs }) => {
@@ -65,7 +67,7 @@ function runClient() {
 
 const list = (count, item) => Array.from({ length: count }, (_, i) => item(i));
 
-/** What a client may ask: name, and the statements that it sends at once. */
+/** The heavy cases: a name, and the statements to send concurrently. */
 const cases = [
   ['a group a row', ['select count(*) from g.m group by tbname,a']],
   ['a group a row, 8 at once', list(8, () => 'select count(*) from g.m group by tbname,a')],
@@ -111,7 +113,7 @@ const cases = [
   ['drop 50,000 tables', ['drop table g.m']],
 ];
 
-/** Probes until it is told to stop. */
+/** Sends probe requests until stopped. */
 class Probe {
   #agent = new http.Agent({ keepAlive: true });
   #latencies = new Map();
@@ -132,7 +134,7 @@ class Probe {
   }
 
   async #send(port, kind, sql, due) {
-    // A server that stands still would have all connections of this process.
+    // Otherwise a stalled server would exhaust this process's connections.
     if (this.#waiting > 1500) return;
     this.#waiting++;
     const { isGood } = await ask(this.#agent, port, sql);
@@ -243,7 +245,7 @@ async function fill(port, tables, rows) {
   agent.destroy();
 }
 
-/** How many pieces of work held a thread, by thread and upper bound in seconds; those of shorter bounds are counted too. */
+/** Reads the cumulative histogram of blocking tasks, by thread and upper bound in seconds. */
 async function heldPieces(port) {
   const page = await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
   const line = /^tdnode_thread_held_seconds_bucket\{thread="(\w+)",le="([^"]+)"\} (\d+)$/gmu;
@@ -254,7 +256,7 @@ async function heldPieces(port) {
   }));
 }
 
-/** The bound in ms below which all pieces between two readings are. */
+/** Returns the bucket bound, in ms, of the longest task between two readings. */
 function longest(before, after) {
   return ['main', 'engine']
     .map((thread) => {

@@ -1,5 +1,5 @@
 /**
- * Statements that have much to do are answered, or refused with the reason, and give back what they held.
+ * Heavy statements either succeed or are refused with the reason, and release their resources.
  * `npm run bench:limits` checks how long they block the main thread.
  */
 import { existsSync, readdirSync } from 'node:fs';
@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 afterAll(() => taosd.dispose());
 
-/** What queries hold, of memory and of disk. */
+/** Returns the memory and disk space that queries hold. */
 async function taken(): Promise<readonly [memory: number, disk: number]> {
   const metrics = await taosd.metrics();
   return [metrics['tdnode_query_memory_bytes']!, metrics['tdnode_query_disk_bytes']!];
@@ -77,7 +77,7 @@ async function stall(sql: string): Promise<IncomingMessage> {
   return response;
 }
 
-test('all memory is one budget: what does not fit is refused, and it is free again', async () => {
+test('queries share one memory budget: one that does not fit is refused, and its memory is released', async () => {
   const responses: IncomingMessage[] = [];
   for (let i = 0; i < 4; i++) responses.push(await stall(GROUPS));
   expect(JSON.parse(await text(responses[3]!))).toMatchObject({ code: 1803 });
@@ -91,7 +91,7 @@ test('all memory is one budget: what does not fit is refused, and it is free aga
 test.each([
   ['groups', GROUPS, 0],
   ['a sort that has no room in memory', `select *, ${PADDING} from g.m order by b`, 1],
-])('%s: what a client that leaves had taken is free again', async (_name, sql, onDisk) => {
+])('%s: a client that disconnects releases its resources', async (_name, sql, onDisk) => {
   const response = await stall(sql);
   expect((await taken())[onDisk]).toBeGreaterThan(2 ** 20);
   response.destroy();
@@ -100,7 +100,7 @@ test.each([
   expect(existsSync(sorted) ? readdirSync(sorted) : []).toEqual([]);
 });
 
-test('a client that leaves before the first row frees everything too', async () => {
+test('a client that disconnects before the first row also releases everything', async () => {
   const leaving = new AbortController();
   const answer = taosd.sql(
     Array(200)

@@ -1,6 +1,6 @@
 /**
- * A cluster on hosts of their own: a host joins and vnodes move to it under load, replicas fail over, a host leaves and
- * is not let in again.
+ * A cluster on lab hosts: a host joins and receives vnodes under load, replicas fail over, and a
+ * dropped host cannot rejoin.
  */
 import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -47,7 +47,7 @@ function foldersOf({ dataDir }: LabHost): string[] {
 
 const TABLES = 40;
 const ROWS_PER_STATEMENT = 5000;
-/** Of each table: 200,000 in all, or two million. */
+/** Rows per table: 200,000 in total, or two million in the full run. */
 const ROWS = isFull ? 50_000 : 5000;
 
 /** A database with rows in ten vnodes. */
@@ -63,7 +63,7 @@ async function fillTenVnodes(host: LabHost): Promise<void> {
   }
 }
 
-/** What the load left: its own rows besides those of `fillTenVnodes`, all of them. */
+/** Checks that all rows of the load and of `fillTenVnodes` exist. */
 async function expectAllRows(host: LabHost, written: number): Promise<void> {
   const old = `select count(*), sum(v) from d.s where ts < ${BEGIN + ROWS}`;
   const sum = (TABLES * ROWS * (ROWS - 1)) / 2;
@@ -71,7 +71,7 @@ async function expectAllRows(host: LabHost, written: number): Promise<void> {
   expect(await sql(host, 'select count(*) from d.s')).toEqual([[TABLES * ROWS + written]]);
 }
 
-test('a host joins, 10:0 becomes 5:5 under load; it leaves and is not let in again but as a new one', async (context) => {
+test('a host joins and 10:0 becomes 5:5 under load; once dropped, it can only rejoin as a new dnode', async (context) => {
   skipUnless(context, hasLab, WHY);
   const settings = { minTablesPerVnode: 4, tableIncStepPerVnode: 4, maxVgroupsPerDb: 10 };
   lab = new Lab('move', 2, settings);
@@ -136,7 +136,7 @@ test('a host joins, 10:0 becomes 5:5 under load; it leaves and is not let in aga
 
 // failover.test.ts has each of these faults by itself.
 if (isFull)
-  test("replica 3, quorum 2: a master's host dies, then a cable is pulled; nothing acknowledged is lost", async (context) => {
+  test("replica 3, quorum 2: a leader's host dies, then a link is cut, and no acknowledged row is lost", async (context) => {
     skipUnless(context, hasLab, WHY);
     lab = new Lab('fail', 3);
     const [first, second, third] = lab.hosts as [LabHost, LabHost, LabHost];

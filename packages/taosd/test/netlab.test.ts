@@ -1,6 +1,6 @@
 /**
- * The network laboratory that cluster tests stand on: hosts are reached by name, a cut link is silent and heals.
- * Needs root and iproute2; elsewhere it is skipped and says so.
+ * The network lab that cluster tests use: hosts are reachable by name, and links can be cut and
+ * restored. Skipped without root and iproute2.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import path from 'node:path';
@@ -32,12 +32,12 @@ const listen = `require('net').createServer((s) => s.end('reached')).listen(9000
 const connect = `const s = require('net').connect({ host: 'hadoop2', port: 9000, timeout: 1000 });
 s.on('data', (d) => process.stdout.write(d)).on('error', () => {}).on('timeout', () => s.destroy())`;
 
-/** What a client on the first host hears from the second: `reached`, or nothing. */
+/** Returns what a client on the first host receives from the second: `reached`, or nothing. */
 function heard(): string {
   return lab('exec', 'hadoop1', process.execPath, '-e', connect);
 }
 
-test('hosts by name, a link that is cut and healed', async (context) => {
+test('hosts are reachable by name, and a cut link can be restored', async (context) => {
   skipUnless(context, hasTools, 'network namespaces need root and iproute2');
   expect(lab('up', '2')).toBe('hadoop1 192.168.169.131\nhadoop2 192.168.169.132\n');
   expect(lab('exec', 'hadoop2', 'hostname').trim()).toBe('hadoop2');

@@ -24,7 +24,7 @@ function offline(dnode: Taosd, words: readonly string[], input = ''): SpawnSyncR
   });
 }
 
-/** Whether the dnode accepts a password or token of root; undefined while it gives no answer. */
+/** Whether the dnode accepts a password or token of root; undefined while it does not respond. */
 async function accepts(dnode: Taosd, password: string): Promise<boolean | undefined> {
   const authorization = `Basic ${Buffer.from(`root:${password}`).toString('base64')}`;
   try {

@@ -1,6 +1,7 @@
 /**
- * A master that stands still (SIGSTOP, a suspended virtual machine) for as long as the others need to go on without it, and wakes while
- * clients still write to it. Aim: what it acknowledges after that is there for good, at quorum 1 too. Real processes on loopback.
+ * A leader is paused (SIGSTOP, like a suspended virtual machine) until the others replace it, and
+ * resumes while clients still write to it. Every write that it acknowledges afterwards must
+ * survive, even at quorum 1.
  */
 import { pause, until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -9,10 +10,13 @@ import { TestCluster, sql } from './cluster-harness.ts';
 import type { Taosd } from './harness.ts';
 
 const ROUNDS = 3;
-/** Writes that come to a master as it wakes, for longer than it takes until the others reach it again. */
+/**
+ * Writes sent to the leader as it resumes. They span more time than the others need to reconnect to
+ * it.
+ */
 const WRITES = 20;
 const WRITE_EVERY_MS = 25;
-/** The others have given up their connections to it by then. */
+/** Long enough for the others to drop their connections to the leader. */
 const PAUSE_MS = 3000;
 const BEGIN = Date.UTC(2026, 0, 1);
 
@@ -31,7 +35,7 @@ async function master(): Promise<Taosd | undefined> {
   return cluster.dnodes[Number(vgroup[vgroup.indexOf('master') - 1]) - 1];
 }
 
-test('what a master acknowledges after a pause is there', async () => {
+test('writes that a leader acknowledges after a pause survive', async () => {
   const acknowledged: number[] = [];
   let next = 0;
   const insert = async (dnode: Taosd): Promise<boolean> => {

@@ -114,7 +114,7 @@ describe('points into an existing schema', () => {
     ]);
   });
 
-  test('a line named like a normal table spares its neighbours', async () => {
+  test('a line named like a normal table does not affect the other lines', async () => {
     await sql('create table d.lone (ts timestamp, v double)');
     expect(await write('lone v=1', 'neighbour v=2')).toEqual([reason(1, 'normal table')]);
     expect(await sql('select v from d.neighbour')).toEqual([[2]]);
@@ -147,7 +147,7 @@ describe('schema growth', () => {
     [`m,a=1 ${many(1023, (i) => `f${i}=1`).join()}`, 'at most 1023 fields and tags'],
     [`m,${many(129, (i) => `t${i}=1`).join()} v=1`, 'at most 128 tags'],
     [`${long(193)} v=1`, 'longer than 192 bytes'],
-  ])('%.30s… is refused, changes nothing and spares its neighbours', async (line, text) => {
+  ])('%.30s… is refused, changes nothing and does not affect the other lines', async (line, text) => {
     await sql('drop table if exists d.m');
     for (const time of [T, T + 1])
       expect(await write(`m,a=0 v=1 ${time}`, line, `m,a=2 v=3 ${time}`)).toEqual([

@@ -1,27 +1,27 @@
 /**
- * Ports for servers under test. A block of 16 holds all that one taosd listens on (serverPort, + 10 and + 11, each
- * perhaps late); its last port is kept open by the test itself while the block is in use, so that no other test
- * process on this machine takes it. Blocks lie below the ephemeral ports.
+ * Reserves ports for servers under test. A block of 16 covers all ports of one taosd (`serverPort`,
+ * +10 and +11, which it may open late). The test itself listens on the last port while the block is
+ * in use, so that no other test process takes it. All blocks lie below the ephemeral range.
  */
 import { createServer, type Server } from 'node:net';
 
 const FIRST_PORT = 10_000;
 const BLOCKS = 1400;
 const BLOCK_SIZE = 16;
-/** Offset of the port that says "taken". */
+/** Offset of the port that marks a block as reserved. */
 const GUARD = BLOCK_SIZE - 1;
-/** What taosd listens on, from serverPort on. */
+/** The ports that taosd listens on, relative to `serverPort`. */
 const OFFSETS = [0, 10, 11];
 const ATTEMPTS = 100;
 
-/** A block that is nobody else's until `release`. */
+/** A block of ports that is reserved until `release`. */
 export interface PortBlock {
-  /** serverPort. */
+  /** The first port, for use as `serverPort`. */
   readonly port: number;
   release(): void;
 }
 
-/** Takes a block at random of which all ports are free now. */
+/** Reserves a random block whose ports are all free. */
 export async function reservePorts(): Promise<PortBlock> {
   for (let i = 0; i < ATTEMPTS; i++) {
     const port = FIRST_PORT + BLOCK_SIZE * Math.floor(Math.random() * BLOCKS);
@@ -41,7 +41,7 @@ async function isFree(port: number): Promise<boolean> {
   return true;
 }
 
-/** On all addresses, as taosd does; undefined: somebody has it. */
+/** Listens on all addresses, as taosd does. Resolves with undefined if the port is in use. */
 function listen(port: number): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer().unref();

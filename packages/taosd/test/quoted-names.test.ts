@@ -1,6 +1,6 @@
 /**
- * Names in backquotes from outside: any text names databases, stables, tables, columns, tags and aliases, byte for byte;
- * what `show create` prints makes the same; they survive a restart, a dump and a restore.
+ * Backquoted names, end to end: any string can name a database, supertable, table, column, tag or
+ * alias. Names round-trip byte for byte through `show create`, a restart, a dump and a restore.
  */
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -59,19 +59,19 @@ async function asked(dnode: Taosd): Promise<void> {
   }
 }
 
-test('every clause takes them, before and after a restart', async () => {
+test('every clause accepts quoted names, before and after a restart', async () => {
   await asked(from);
   await from.stop();
   await from.start();
   await asked(from);
 });
 
-test('heads are names without their quotes', async () => {
+test('column names in results have no quotes', async () => {
   const { head } = await from.sql('select `Temp C`, `select` as `As Is` from `iot-data`.`T1`');
   expect(head).toEqual(['Temp C', 'As Is']);
 });
 
-test('what show create says makes the same again', async () => {
+test('the output of show create recreates the same objects', async () => {
   for (const table of ['`Wetter.Köln`', '`values`']) {
     const [[name, create]] = (await sql(from, `show create table \`iot-data\`.${table}`)) as [
       [string, string],
@@ -88,7 +88,7 @@ test('what show create says makes the same again', async () => {
   expect(create).toBe('CREATE TABLE `../../T 1` USING `Wetter.Köln` TAGS ("Süd",1)');
 });
 
-test('names that nobody could see are refused, and so is what is too long', async () => {
+test('invisible and overlong names are refused', async () => {
   const refusals: readonly [statement: string, desc: RegExp][] = [
     ['create table `iot-data`.`a\nb` (ts timestamp, a int)', /invalid name/],
     ['create table `iot-data`.`` (ts timestamp, a int)', /invalid name/],

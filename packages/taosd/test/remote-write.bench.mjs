@@ -1,8 +1,12 @@
-// Samples a second by Prometheus' remote write: node remote-write.bench.mjs URL [server's pid] [million samples]
+// Measures samples per second over Prometheus remote write:
 //
-// 10,000 series of 500 metrics with 12 labels, 2,000 samples a request, as Prometheus sends them; 4 connections. The URL is that of a server that
-// runs, user and password in it: http://root:taosdata@localhost:6041/prometheus/v1/remote_write/bench, or http://localhost:8428/api/v1/write
-// of VictoriaMetrics. The first round makes the series; the others count.
+//   node remote-write.bench.mjs URL [server's pid] [million samples]
+//
+// Sends 10,000 series of 500 metrics with 12 labels, 2,000 samples per request, over 4 connections.
+// The URL is that of a running server, with credentials:
+// http://root:taosdata@localhost:6041/prometheus/v1/remote_write/bench, or
+// http://localhost:8428/api/v1/write for VictoriaMetrics. The first round creates the series and is
+// not measured.
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { PbfWriter } from 'pbf';
@@ -43,7 +47,7 @@ const series = Array.from({ length: SERIES }, (_, i) => {
   return labels.finish();
 });
 
-/** A request, head and all, with one sample of each of some series. */
+/** Builds a complete HTTP request with one sample for each of a range of series. */
 function request(round, from) {
   const body = new PbfWriter();
   const time = begin + round * 15_000;
@@ -64,7 +68,7 @@ function request(round, from) {
   return Buffer.concat([Buffer.from(head), packed]);
 }
 
-/** Sends requests, one after the other on each connection; throws at the first that is refused. */
+/** Sends requests sequentially on each connection. Throws at the first that is refused. */
 async function send(requests) {
   let next = 0;
   const worker = async () => {
@@ -81,7 +85,7 @@ async function send(requests) {
   await Promise.all(Array.from({ length: CONNECTIONS }, worker));
 }
 
-/** CPU seconds of the server; 0 where no pid was given. */
+/** Returns the server's CPU seconds, or 0 without a pid. */
 function cpu() {
   if (pid === undefined || pid === '0') return 0;
   const [, fields] = readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ');

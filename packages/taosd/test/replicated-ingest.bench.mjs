@@ -1,15 +1,18 @@
 /**
- * What replication costs a client: the same rows over REST into one taosd with one replica, and into three taosd on the
- * same cores with three replicas, quorum 1 and 2. Prints rates, ratios to one taosd, CPU per million rows, and the memory of the largest dnode.
+ * Measures the cost of replication: the same rows over REST into one taosd with one replica, and
+ * into three on the same cores with three replicas at quorum 1 and 2. Prints rates, ratios to the
+ * single taosd, CPU per million rows and the memory of the largest dnode.
  *
- *   node packages/taosd/test/replicated-ingest.bench.mjs [--rows 1,100,1000] [--warm 8] [--seconds 2] [--rounds 3]
- *        [--connections 32] [--vgroups 6] [--port 21000] [--only one,q1,q2] [--taosd <bin/taosd.mjs of another build>]
+ *   node packages/taosd/test/replicated-ingest.bench.mjs [--rows 1,100,1000] [--warm 8]
+ *        [--seconds 2] [--rounds 3] [--connections 32] [--vgroups 6] [--port 21000]
+ *        [--only one,q1,q2] [--taosd <bin/taosd.mjs of another build>]
  *
- * Requests are one insert of rows of one child table; a connection has one request on its way. Connections are spread
- * over the dnodes. Three targets take turns in each round, and each round's order is the reverse of the one before; the
- * ratio is the median of the rounds' own ratios, so that a slow minute of the machine counts for all three alike. At
- * the end every stored row is counted. Nine threads compile their own code: before `warm` seconds are over figures are
- * those of V8's compiler. Linux only: CPU comes from /proc.
+ * Each request inserts rows into one child table. Connections are spread over the dnodes, and each
+ * has one request in flight. Every round runs the three targets, in the reverse order of the
+ * previous round, and the reported ratio is the median of the per-round ratios, so that machine
+ * noise affects all three alike. All stored rows are counted at the end. The first `warm` seconds
+ * are not measured, because nine threads are still JIT-compiling. Linux only, because CPU time is
+ * read from /proc.
  */
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -39,7 +42,7 @@ const seconds = Number(options.seconds);
 const TABLES = 192;
 const FIRST_MS = 1_600_000_000_000;
 const AUTHORIZATION = `Basic ${Buffer.from('root:taosdata').toString('base64')}`;
-const CLOCK_TICKS = 100; // of /proc/<pid>/stat, a second
+const CLOCK_TICKS = 100; // clock ticks per second in /proc/<pid>/stat
 
 const folder = mkdtempSync(path.join(tmpdir(), 'replicated-ingest-'));
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -100,7 +103,7 @@ async function until(isTrue) {
   throw new Error(`not true after 20 s: ${isTrue}`);
 }
 
-/** Starts `count` dnodes as one cluster, with its tables in a database for each of `quorums`. */
+/** Starts a cluster of `count` dnodes, with one database of tables for each of `quorums`. */
 async function startCluster(count, firstPort, quorums) {
   const dnodes = [];
   for (let i = 0; i < count; i++) {
@@ -123,7 +126,7 @@ async function startCluster(count, firstPort, quorums) {
   return dnodes;
 }
 
-/** One insert of a connection, as the bytes of a request whose times are written anew for each sending. */
+/** A prebuilt insert request whose timestamps are overwritten for each send. */
 class InsertRequest {
   constructor(db, table, rows) {
     const row = (i) => `(${FIRST_MS},${10 + (i % 7) / 8},${210 + (i % 20)},0.${200 + (i % 97)})`;
@@ -146,7 +149,10 @@ class InsertRequest {
   }
 }
 
-/** Sends inserts over one keep-alive connection until `end`; resolves with how many were answered well. */
+/**
+ * Sends inserts over one keep-alive connection until `end`. Resolves with the number that
+ * succeeded.
+ */
 function connection({ port, db, index, rows, end, from }) {
   const own = Array.from({ length: TABLES / connections }, (_, i) => index + i * connections);
   const requests = own.map((table) => new InsertRequest(db, table, rows));
@@ -175,14 +181,14 @@ function connection({ port, db, index, rows, end, from }) {
   });
 }
 
-/** What clients do to one target. */
+/** One measured configuration and its client load. */
 class Target {
   constructor(name, dnodes, db) {
     this.name = name;
     this.dnodes = dnodes;
     this.db = db;
     this.stored = 0;
-    /** First times that were not used yet, in ms from FIRST_MS: no time comes twice. */
+    /** The first unused timestamp, in ms from FIRST_MS. No timestamp is used twice. */
     this.unused = 0;
   }
 
@@ -209,7 +215,7 @@ class Target {
     return this.dnodes.reduce((sum, dnode) => sum + dnode.cpu, 0);
   }
 
-  /** What each dnode says is stored must be what was acknowledged. */
+  /** Checks that each dnode stores exactly the acknowledged rows. */
   async check() {
     for (const dnode of this.dnodes) {
       const [[count]] = await dnode.sql(`select count(*) from ${this.db}.meters`);

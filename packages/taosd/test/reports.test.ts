@@ -1,6 +1,6 @@
 /**
- * What users of TDengine, InfluxDB and QuestDB reported, statement by statement, and the answers that are right: a server a
- * time zone, a database a report.
+ * Regression cases from bug reports against TDengine, InfluxDB and QuestDB, with their correct
+ * results. There is one server per time zone and one database per report.
  */
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
@@ -12,7 +12,7 @@ interface Answer {
   readonly data?: readonly (readonly unknown[])[];
   /** Rows may come in any order. */
   readonly any?: boolean;
-  /** The code of a refusal. */
+  /** The expected error code. */
   readonly error?: number;
 }
 
@@ -21,9 +21,12 @@ interface Report {
   /** Where it was reported. */
   readonly source: string;
   readonly timezone?: string;
-  /** Of `create database`. */
+  /** Options for `create database`. */
   readonly options?: string;
-  /** Statements in order; those without an answer only prepare. `path`: `sqlutc` for times with their zone. */
+  /**
+   * Statements in order; those without an expected result are setup. `path` is `sqlutc` for times
+   * with a zone.
+   */
   readonly steps: readonly (readonly [sql: string, answer?: Answer, path?: string])[];
 }
 
@@ -47,7 +50,7 @@ async function serverIn(timezone: string): Promise<Server> {
   return started;
 }
 
-/** What an answer must be, and what came, as texts to compare. */
+/** Formats the expected and the actual result as strings for comparison. */
 function compared(wanted: Answer, got: Awaited<ReturnType<Taosd['sql']>>): [string[], string[]] {
   if (wanted.error !== undefined) return [[`error ${wanted.error}`], [`${got.status} ${got.code}`]];
   const texts = ({ head, data = [] }: Pick<Answer, 'head' | 'data'>): string[] => {

@@ -116,7 +116,7 @@ test('what would change a value is refused before anything changes', async () =>
   expect(await run('show b.stables')).toHaveLength(2);
 });
 
-test('infinities, both zeros, any bytes, nanoseconds and the option future come back', async () => {
+test('infinities, both zeros, arbitrary bytes, nanoseconds and the option future are restored', async () => {
   await run(
     "create database c precision 'ns' future 400",
     'create table c.t (ts timestamp, d double, f float, b binary(4), at timestamp)',

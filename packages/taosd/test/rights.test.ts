@@ -1,4 +1,7 @@
-/** What a user may not do, he may do through no door: one server, one user who may read `a` and write `w`, and nothing of `b`. */
+/**
+ * Privileges apply on every endpoint. One server has one user, who may read `a`, write `w`, and not
+ * access `b`.
+ */
 import { SqlClient } from '@tdnode/client';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
@@ -44,7 +47,7 @@ interface Connector {
   readonly ask: (action: string, args: object) => Promise<{ readonly code: number }>;
 }
 
-/** A connection as today's connectors make it. */
+/** Opens a WebSocket connection as current connectors do. */
 async function connector(): Promise<Connector> {
   const socket = new WebSocket(`${taosd.rest.replace('http', 'ws')}/ws`);
   await new Promise((resolve) => socket.once('open', resolve));
@@ -88,7 +91,7 @@ test.each([
   expect(await asGuest(sql)).toMatchObject({ code: 771 });
 });
 
-test('what is granted works, and lists name nothing else', async () => {
+test('granted operations work, and listings show nothing else', async () => {
   for (const sql of [
     'select * from a.c',
     'insert into w.c values (now, 1) w.new using w.s tags (2) values (now, 2)',
@@ -110,7 +113,7 @@ test('what is granted works, and lists name nothing else', async () => {
   ]);
 });
 
-test('protocols of other tools ask the same rights', async () => {
+test('third-party protocols require the same privileges', async () => {
   const status = async (path: string, body?: string): Promise<number> =>
     (
       await fetch(taosd.rest + path, {
@@ -137,7 +140,7 @@ test('protocols of other tools ask the same rights', async () => {
   expect(await answer.text()).toContain('may not read database b');
 });
 
-test('a token opens every door in every way that clients know, and none once it is dropped', async () => {
+test('a token works on every endpoint and in every supported form, until it is dropped', async () => {
   const { data } = await taosd.sql('create token ci from user guest ttl 30 days');
   const token = String(data![0]![0]);
   const status = async (
@@ -173,7 +176,7 @@ test('a token opens every door in every way that clients know, and none once it 
   socket.terminate();
 });
 
-test('so do WebSockets and the shell', async () => {
+test('WebSockets and the shell accept a token too', async () => {
   const { socket, ask } = await connector();
   expect((await ask('conn', { user: 'guest', password: 'secret' })).code).toBe(0);
   expect((await ask('query', { sql: 'select * from b.c' })).code).toBe(771);
@@ -183,7 +186,7 @@ test('so do WebSockets and the shell', async () => {
   await shell.close();
 });
 
-test('/metrics names no database that the user may not know of', async () => {
+test('/metrics names no database that the user may not access', async () => {
   const headers = { authorization: GUEST, 'x-forwarded-for': '10.0.0.9' };
   const seen = async (more: Record<string, string>): Promise<string[]> => {
     const page = await (await fetch(`${taosd.rest}/metrics`, { headers: more })).text();

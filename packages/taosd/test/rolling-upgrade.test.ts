@@ -1,4 +1,7 @@
-/** A cluster of the last release becomes one of this build, one dnode at a time and under load, as the manual says. */
+/**
+ * Upgrades a cluster from the last release to this build, one dnode at a time and under load,
+ * following the manual.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -18,7 +21,7 @@ import { SteadyConsumer } from './steady-consumer.ts';
 const LAST_RELEASE = { commit: 'ca3587d0', level: Level.base };
 const TABLES = 12;
 
-/** Has another dnode lead the mnodes. A dnode that stops hands that role over. */
+/** Moves the mnode leadership away from `dnode`, which hands it over when it stops. */
 async function relieve(dnode: Taosd): Promise<void> {
   await until(async () => {
     const leader = (await dnode.sql('show mnodes')).data?.find((row) => row[2] === 'master');
@@ -52,7 +55,7 @@ function createTables(dnodes: readonly Taosd[], load: MeterLoad): () => Promise<
 }
 
 test(
-  'three dnodes are upgraded under load, one goes back, and no acknowledged row is lost',
+  'three dnodes are upgraded under load, one is rolled back, and no acknowledged row is lost',
   { timeout: 900_000 },
   async () => {
     const old = await buildRelease(LAST_RELEASE.commit);

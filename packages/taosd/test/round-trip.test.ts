@@ -1,6 +1,7 @@
 /**
- * Random schemas and awkward values go in by every way, with schema changes between, and come back by every way out. A value is equal
- * or refused, never changed. `TDNODE_ROUND_TRIP_SEEDS=first,count` chooses the seeds.
+ * Random schemas and edge-case values go through every write path, with schema changes in between,
+ * and come back through every read path. A value must be returned unchanged or refused.
+ * `TDNODE_ROUND_TRIP_SEEDS=first,count` chooses the seeds.
  */
 import { SqlClient } from '@tdnode/client';
 import { SqlType, isStringType, sqlTypes, ticksPerSecond } from '@tdnode/common';

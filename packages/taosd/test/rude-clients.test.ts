@@ -1,6 +1,7 @@
 /**
- * Clients that misbehave, all at once, at a real server: none of them is noticed by one that behaves, and none makes
- * the server hold what it does not read. `npm run bench:limits` checks the resident memory.
+ * Many misbehaving clients at once against a real server. They must not affect a well-behaved
+ * client, or make the server buffer results that they do not read. `npm run bench:limits` checks
+ * the resident memory.
  */
 import net from 'node:net';
 import { gzipSync } from 'node:zlib';
@@ -53,7 +54,7 @@ function head(length: number, more = ''): string {
   return `POST /rest/sql HTTP/1.1\r\nHost: h\r\nAuthorization: ${auth}\r\nContent-Length: ${length}\r\n${more}\r\n`;
 }
 
-/** The well-behaved client: what it writes and counts must come out right. */
+/** The well-behaved client, whose writes and counts must be correct. */
 async function behave(rounds: number, table: string): Promise<void> {
   await taosd.sql(`create table d.${table} (ts timestamp, v int)`);
   for (let i = 0; i < rounds; i++) {
@@ -65,7 +66,7 @@ async function behave(rounds: number, table: string): Promise<void> {
   }
 }
 
-test('the query of a client that does not read its result waits for it', async () => {
+test('a query pauses while its client does not read the result', async () => {
   const select = 'select * from d.t';
   const running = async (): Promise<unknown> => (await taosd.sql('show queries')).rows;
   await Promise.all(Array.from({ length: CLIENTS }, () => send(head(select.length), select)));
@@ -76,7 +77,7 @@ test('the query of a client that does not read its result waits for it', async (
   expect(await running()).toBe(CLIENTS);
 });
 
-test('half requests, broken gzip, lies about length and noise disturb nobody', async () => {
+test('partial requests, broken gzip, wrong lengths and garbage do not affect other clients', async () => {
   const packed = gzipSync(`insert into d.t values (now, 1, 1, '${'y'.repeat(50)}')`);
   const gzip = 'Content-Encoding: gzip\r\n';
   for (let i = 0; i < CLIENTS; i++) {
@@ -90,7 +91,7 @@ test('half requests, broken gzip, lies about length and noise disturb nobody', a
   expect((await taosd.sql('select count(*) from d.t')).data).toEqual([[ROWS]]);
 });
 
-test('clients that leave in the middle of a query leave nothing running', async () => {
+test('clients that disconnect during a query leave nothing running', async () => {
   const select = 'select * from d.t order by ts desc';
   for (let i = 0; i < CLIENTS; i++) {
     const socket = await send(head(select.length), select);
@@ -102,7 +103,7 @@ test('clients that leave in the middle of a query leave nothing running', async 
   await until(async () => expect((await taosd.sql('show queries')).rows).toBe(0));
 });
 
-test('with 256 open files it serves who asks, whoever holds connections open', async () => {
+test('with 256 open files, idle connections do not lock out new requests', async () => {
   const small = await newTaosd();
   try {
     await small.start(['sh', '-c', 'ulimit -n 256; exec "$0" "$@"']);

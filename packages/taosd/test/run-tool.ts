@@ -1,19 +1,19 @@
-/** Runs a tool's program (`dist`) and collects what it says. */
+/** Runs a built command-line tool (`dist`) and collects its output. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const packages = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
 
-/** What a tool did. */
+/** The exit status and output of a tool. */
 export interface ToolResult {
-  /** null: ended by a signal. */
+  /** Null if a signal ended the tool. */
   readonly status: number | null;
   readonly out: string;
   readonly err: string;
 }
 
-/** A tool under way. */
+/** A tool's process and its pending result. */
 export interface RunningTool {
   readonly child: ChildProcess;
   readonly result: Promise<ToolResult>;
@@ -36,7 +36,7 @@ export function startTool(name: string, words: readonly string[], cwd: string): 
   return { child, result };
 }
 
-/** Runs it to its end, which must be good. */
+/** Runs a tool to completion. Throws unless it exits with 0. */
 export async function runTool(
   name: string,
   words: readonly string[],

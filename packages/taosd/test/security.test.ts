@@ -1,7 +1,7 @@
 /**
- * Who is let in. Aim: no port of a dnode or an arbitrator does anything for who proves nothing; who has another secret
- * or belongs to another cluster is refused, and both sides say so in a sentence; with TLS no word between dnodes
- * is in the clear, and who does not speak it is refused.
+ * Authentication on every port of a dnode and an arbitrator. Unauthenticated clients get nothing. A
+ * peer with another secret or from another cluster is refused, and both sides log why. With TLS,
+ * all traffic between dnodes is encrypted and plaintext peers are refused.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,10 @@ const here = path.dirname(fileURLToPath(import.meta.url));
 const arbitratorProgram = path.resolve(here, '../../tarbitrator/bin/tarbitrator.mjs');
 const TRANSPORT_OFFSET = 10;
 
-/** Sends bytes to a port and resolves with the first line of the answer; '' when it is closed without one. */
+/**
+ * Sends bytes to a port and resolves with the first line of the response, or '' if the connection
+ * closes without one.
+ */
 function firstLine(port: number, text: string): Promise<string> {
   return new Promise((resolve, reject) => {
     let answer = '';
@@ -37,7 +40,7 @@ function upgrade(port: number, headers = ''): Promise<string> {
   return firstLine(port, `GET /sync?from=2&to=1 HTTP/1.1\r\n${fixed}${headers}\r\n`);
 }
 
-/** What a forger would send who knows everything but the secret. */
+/** Returns the headers of a forger that knows everything but the secret. */
 function forged(from: string, to: string): Record<string, string> {
   return {
     'x-td-protocol': '1',
@@ -52,7 +55,7 @@ function forged(from: string, to: string): Record<string, string> {
   };
 }
 
-describe('every port wants a proof', () => {
+describe('every port requires authentication', () => {
   let cluster = new TestCluster();
   beforeAll(async () => {
     cluster = new TestCluster();
@@ -76,7 +79,7 @@ describe('every port wants a proof', () => {
     'image.purge/36',
   ];
 
-  test.each(calls)('serverPort refuses %s without and with a false signature', async (call) => {
+  test.each(calls)('serverPort refuses %s with a missing or wrong signature', async (call) => {
     const url = `http://127.0.0.1:${cluster.first.port}/rpc/${call}`;
     const protocol = await speaks(cluster.first);
     for (const headers of [
@@ -88,7 +91,7 @@ describe('every port wants a proof', () => {
     }
   });
 
-  test('serverPort asks the shell for a password', async () => {
+  test('serverPort requires a password from the shell', async () => {
     for (const name of ['sql', 'sql/hello']) {
       const url = `http://127.0.0.1:${cluster.first.port}/rpc/${name}`;
       const answer = await fetch(url, { method: 'POST', body: 'anything' });
@@ -96,7 +99,7 @@ describe('every port wants a proof', () => {
     }
   });
 
-  test('the replication port refuses strangers', async () => {
+  test('the replication port refuses unauthenticated peers', async () => {
     const { port } = cluster.first;
     expect(await upgrade(port + TRANSPORT_OFFSET)).toBe('HTTP/1.1 403 Forbidden');
     const headers = Object.entries(forged('localhost:1', `localhost:${port + TRANSPORT_OFFSET}`));
@@ -105,7 +108,7 @@ describe('every port wants a proof', () => {
     await waitForLog(cluster.first, 'a replication connection from');
   });
 
-  test('REST wants a user and a password', async () => {
+  test('REST requires a user and a password', async () => {
     for (const authorization of [undefined, `Basic ${btoa('root:wrong')}`]) {
       const headers = authorization === undefined ? {} : { authorization };
       const url = `${cluster.first.rest}/rest/sql`;
@@ -114,7 +117,7 @@ describe('every port wants a proof', () => {
     }
   });
 
-  test('an arbitrator refuses strangers', async () => {
+  test('an arbitrator refuses unauthenticated peers', async () => {
     const dir = mkdtempSync(path.join(tmpdir(), 'tdnode-arb-'));
     const ports = await reservePorts();
     writeFileSync(path.join(dir, 'taos.cfg'), 'fqdn localhost\nclusterSecret s\n');
@@ -140,7 +143,7 @@ describe('every port wants a proof', () => {
   });
 });
 
-/** The number of the protocol that a dnode speaks, as it says to who speaks another. */
+/** Returns a dnode's protocol version, which it reports to a client that sends another. */
 async function speaks({ port }: Taosd): Promise<string> {
   const headers = { 'x-td-protocol': 'none' };
   const url = `http://127.0.0.1:${port}/rpc/dnode.ping`;
@@ -148,7 +151,7 @@ async function speaks({ port }: Taosd): Promise<string> {
   return /this one (\d+)/.exec(answer)![1]!;
 }
 
-describe('who is not of this cluster', () => {
+describe('dnodes of another cluster', () => {
   let cluster = new TestCluster();
   let other = new TestCluster();
   afterEach(async () => {
@@ -156,7 +159,7 @@ describe('who is not of this cluster', () => {
     await other.dispose();
   });
 
-  test('a dnode that founded a cluster of its own: show dnodes and both logs say so, and what to do', async () => {
+  test('a dnode that founded its own cluster is reported, with the remedy, by show dnodes and both logs', async () => {
     cluster = new TestCluster();
     await cluster.join();
     other = new TestCluster();
@@ -171,7 +174,7 @@ describe('who is not of this cluster', () => {
     expect(await sql(stranger, 'show dnodes')).toHaveLength(1);
   });
 
-  test('data of another cluster is not let in', async () => {
+  test('a dnode with data of another cluster is not admitted', async () => {
     other = new TestCluster();
     await other.join();
     const stranger = await other.join();
@@ -201,7 +204,7 @@ describe('TLS', () => {
   afterEach(() => cluster.dispose());
   afterAll(() => rmSync(dir, { recursive: true }));
 
-  /** A certificate of its own for localhost; `tlsCa` is the certificate itself. */
+  /** Creates a self-signed certificate for localhost, which is also its own `tlsCa`. */
   function certificate(name: string): Record<string, string> {
     const [key, cert] = [path.join(dir, `${name}.key`), path.join(dir, `${name}.pem`)];
     const kind = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1'];
@@ -212,7 +215,7 @@ describe('TLS', () => {
     return { tlsKey: key, tlsCert: cert, tlsCa: cert };
   }
 
-  test('three dnodes over TLS write, read and replicate; nobody without it gets in, and the log says why', async (context) => {
+  test('three dnodes write, read and replicate over TLS; plaintext peers are refused and logged', async (context) => {
     skipUnless(context, hasOpenssl, 'certificates are made by openssl');
     cluster = new TestCluster(certificate('a'));
     for (let i = 0; i < 3; i++) await cluster.join();
@@ -245,7 +248,7 @@ describe('TLS', () => {
     await expectEqualReplicas(first, 'd');
   });
 
-  test('half of the settings, and files that are not there, are a sentence at the start', async (context) => {
+  test('incomplete settings and missing files fail the start with a one-line error', async (context) => {
     skipUnless(context, hasOpenssl, 'certificates are made by openssl');
     const { tlsCert, tlsKey } = certificate('c');
     const { tlsKey: otherKey } = certificate('d');
@@ -266,7 +269,7 @@ describe('TLS', () => {
   });
 });
 
-test('the port guard of these tests keeps a block for one process', async () => {
+test('the test port guard reserves a block for one process', async () => {
   const block = await reservePorts();
   const server = createServer();
   const failed = new Promise((resolve) => server.once('error', resolve));

@@ -1,6 +1,6 @@
 /**
- * A cluster of hosts as administrators have them: taosd installed by scripts/install.sh and run by the systemd of each host. What a
- * test does to a host is what happens to hosts: `systemctl stop`, an empty disk, a clock that is wrong.
+ * A production-like cluster: taosd is installed by scripts/install.sh and run by each host's
+ * systemd. Tests inject host-level events such as `systemctl stop`, an empty disk or a wrong clock.
  */
 import { until } from '@tdnode/testkit';
 import { expect } from 'vitest';
@@ -20,7 +20,7 @@ export class ServiceHosts {
     this.#machines = new Machines(name, 'systemd');
   }
 
-  /** Switches hosts on, installs taosd on each and makes one cluster of them. */
+  /** Boots the hosts, installs taosd on each and forms a cluster. */
   async start(size: number, settings: Readonly<Record<string, string | number>>): Promise<void> {
     await this.#machines.start(size);
     this.#names = Array.from({ length: size }, (_, i) => `hadoop${i + 1}`);
@@ -43,27 +43,27 @@ export class ServiceHosts {
     this.#machines.configure(host, '/etc/taos/taos.cfg', lines);
   }
 
-  /** What a line of bash prints, which must succeed. */
+  /** Runs a bash command that must succeed and returns its output. */
   run(host: string, line: string): string {
     const { status, output } = this.#machines.run(host, line);
     expect(status, `${host}: ${line}\n${output}`).toBe(0);
     return output;
   }
 
-  /** Asks the taosd of a host. */
+  /** Sends a statement to a host's taosd and returns the response. */
   ask(host: string, text: string): SqlAnswer {
     const line = JSON.stringify(text).replaceAll("'", `'\\''`);
     return JSON.parse(this.run(host, `echo '${line}' | ${CLIENT} sql`)) as SqlAnswer;
   }
 
-  /** Rows of a statement that must succeed. */
+  /** Runs a statement that must succeed and returns its rows. */
   sql(host: string, text: string): readonly (readonly unknown[])[] {
     const answer = this.ask(host, text);
     expect(answer.status, `${text}: ${answer.desc}`).toBe('succ');
     return answer.data ?? [];
   }
 
-  /** Until a host answers so; errors in between are not it. */
+  /** Repeats a statement until its rows satisfy `isExpected`. Errors are retried. */
   async untilRows(
     host: string,
     text: string,
@@ -76,7 +76,7 @@ export class ServiceHosts {
     });
   }
 
-  /** Until all dnodes are online, as the given host sees it. */
+  /** Waits until `host` reports all dnodes as ready. */
   untilReady(host = 'hadoop1'): Promise<void> {
     const { length } = this.#names;
     return this.untilRows(
@@ -86,7 +86,10 @@ export class ServiceHosts {
     );
   }
 
-  /** Inserts row after row into the tables `<table>0` to `<table>19`, by the host's taosd; the returned function ends that. */
+  /**
+   * Starts inserting single rows into `<table>0` to `<table>19` through the host's taosd. The
+   * returned function stops the writer.
+   */
   write(host: string, table: string): () => Promise<LoadResult> {
     const out = `/tmp/writer-${table}`;
     const pid = this.run(host, `setsid ${CLIENT} write ${table} >${out} 2>&1 & echo $!`).trim();
@@ -97,7 +100,7 @@ export class ServiceHosts {
     };
   }
 
-  /** The disk is lost: another one is in its place, empty. */
+  /** Simulates a replaced disk: kills taosd and empties its data folder. */
   wipe(host: string): void {
     this.run(
       host,

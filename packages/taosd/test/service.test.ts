@@ -1,7 +1,7 @@
 /**
- * The service on hosts that follow docs/operations/install.md, under a real systemd. Aim: what the manual says to type starts, stops,
- * upgrades and removes taosd, and a name service that is late delays it only. Method: machines of a lab whose first process is
- * systemd; the tests follow each other on them, as a host's life does.
+ * The systemd service, on lab machines set up as in docs/operations/install.md. The documented
+ * commands must start, stop, upgrade and remove taosd, and a slow name service may only delay it.
+ * The tests run in order on the same machines.
  */
 import { until } from '@tdnode/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -21,7 +21,7 @@ afterAll(async () => {
   if (canRun) await machines.dispose();
 });
 
-/** What a line prints, which must succeed. */
+/** Runs a command that must succeed and returns its output. */
 function run(line: string): string {
   const { status, output } = machines.run('hadoop1', line);
   if (status !== 0) throw new Error(`${line}: status ${status}\n${output}\n${journal()}`);
@@ -79,7 +79,7 @@ onHost('a name service that comes late delays the start only', async () => {
 
 onHost('an upgrade keeps what the administrator changed of the service', () => {
   run('taos -h hadoop1 -s "create database kept;"');
-  run('systemctl cat taosd >/etc/systemd/system/tarbitratord.service'); // a unit of one's own
+  run('systemctl cat taosd >/etc/systemd/system/tarbitratord.service'); // a unit written by the administrator
   run('systemctl disable taosd');
   expect(run('scripts/install.sh -y')).toContain('kept /etc/systemd/system/tarbitratord.service');
   run('systemctl restart taosd');

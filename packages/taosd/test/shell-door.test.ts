@@ -1,4 +1,7 @@
-/** A shell at serverPort of a real taosd: what `SqlClient` promises. One server for all cases. */
+/**
+ * `SqlClient`, the shell's transport, against the serverPort of a real taosd. All cases share one
+ * server.
+ */
 import { SqlClient, type SqlClientOptions } from '@tdnode/client';
 import { ErrorCode, SqlType, type Batch } from '@tdnode/common';
 import type { SqlAnswer } from '@tdnode/contracts';
@@ -44,7 +47,7 @@ async function firstColumn(client: SqlClient, sql: string): Promise<number[]> {
   return numbers;
 }
 
-test('a connection has a database of its own, apart from the one of REST', async () => {
+test('a connection has its own current database, independent of REST', async () => {
   const client = shell();
   expect(await client.connect()).toMatchObject({ version: '2.1.2.0', timezone: 'UTC' });
   await client.execute('create database one');
@@ -62,7 +65,7 @@ test('a connection has a database of its own, apart from the one of REST', async
   expect(client.db).toBe('one');
 });
 
-test('columns come with their types, errors with place and detail', async () => {
+test('columns have their types, and errors their position and detail', async () => {
   const client = shell();
   await client.execute("create database three precision 'us'");
   await client.execute('use three');
@@ -99,7 +102,7 @@ test('literals are read in the zone of the request', async () => {
   expect((await batchesOf(there)).map(({ rows }) => rows)).toEqual([1]);
 });
 
-test('a large answer comes in batches; a connection is listed, and what it gives up is not', async () => {
+test('a large result arrives in batches; the connection is listed, and an abandoned query is not', async () => {
   const client = shell({ program: 'taosdump' });
   await client.connect();
   await client.execute('create database five');

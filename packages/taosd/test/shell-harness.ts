@@ -1,6 +1,7 @@
 /**
- * The program `taos` under test: run to its end with pipes, or at a terminal that `script` (bsdutils, on every Debian)
- * makes for it. Homes are of the test's own, so that nobody's history is touched.
+ * Runs the `taos` shell for tests, either to completion with pipes or on a pseudo-terminal from
+ * `script` (bsdutils, on every Debian). Each user gets a temporary home folder, so that no real
+ * history file is touched.
  */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -16,14 +17,14 @@ const program = path.resolve(
   '../../taos/bin/taos.mjs',
 );
 
-/** What a run left behind. */
+/** The output and exit status of a run. */
 export interface Run {
   readonly out: string;
   readonly err: string;
   readonly status: number | null;
 }
 
-/** A user of shells: a home folder, and whom it talks to. */
+/** A shell user, with a home folder and the configuration of one server. */
 export class ShellUser {
   readonly home = mkdtempSync(path.join(tmpdir(), 'tdnode-home-'));
   readonly #config: string;
@@ -68,7 +69,7 @@ export class ShellUser {
   }
 }
 
-/** A person at a terminal. */
+/** An interactive shell session on a pseudo-terminal. */
 export class Terminal {
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #ended: Promise<number | null>;
@@ -83,19 +84,25 @@ export class Terminal {
     child.once('close', () => (this.#hasEnded = true));
   }
 
-  /** Types keys. Tab is to come alone: readline takes it for a pasted one otherwise. */
+  /** Types keys. Send Tab on its own, or readline treats it as pasted text. */
   type(keys: string): void {
     this.#child.stdin.write(keys);
   }
 
-  /** Types a line and Enter, waits for `answer` and the next prompt; returns what stood between. */
+  /**
+   * Types a line and Enter, waits for `answer` and the next prompt, and returns the output in
+   * between.
+   */
   async enter(line: string, answer = 'Query OK'): Promise<string> {
     this.type(`${line}\r`);
     const before = await this.readTo(answer);
     return before + answer + (await this.readTo('taos> '));
   }
 
-  /** Waits until `text` appears behind what was waited for last; returns what stood before it, plain. */
+  /**
+   * Waits until `text` appears in the unread output, and returns what precedes it, without escape
+   * sequences.
+   */
   async readTo(text: string): Promise<string> {
     const unread = (): string => this.#out.slice(this.#read);
     const expectShown = (): void =>
@@ -120,7 +127,7 @@ export class Terminal {
   }
 }
 
-/** Without the sequences that move the cursor and switch modes. */
+/** Removes escape sequences and normalizes line endings. */
 function plain(text: string): string {
   // eslint-disable-next-line no-control-regex
   return text.replaceAll(/\x1b\[[?\d;]*[a-zA-Z]/g, '').replaceAll('\r\n', '\n');

@@ -1,4 +1,7 @@
-/** `taos` as people and scripts use it, on a real server: recorded output, terminals, pipes, files, exit statuses. */
+/**
+ * Interactive and scripted use of `taos` on a real server: recorded output, terminals, pipes, files
+ * and exit statuses.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -20,7 +23,7 @@ Copyright (c) 2020 by TAOS Data, Inc. All rights reserved.
 
 `;
 
-/** Some seconds of work: nearly a million windows. */
+/** A query of nearly a million windows, which takes several seconds. */
 const LONG =
   'select count(*) from t where ts >= 1600000000000 and ts < 1600009990000 interval(10a) fill(value, 0) limit 999999';
 
@@ -35,7 +38,7 @@ afterAll(async () => {
   await taosd.dispose();
 });
 
-/** `base.t` with one row; made by who needs it, for the record begins on an empty server. */
+/** Creates `base.t` with one row, on demand, because the recording starts on an empty server. */
 async function makeBase(): Promise<void> {
   const statements = [
     'create database if not exists base',
@@ -59,7 +62,10 @@ function recordedBlocks(): Block[] {
   });
 }
 
-/** The same statements in one run of `-f`: what stands behind each echo, or else the next line of standard error. */
+/**
+ * Replays the statements in one run of `-f`. Each one's output is what follows its echo, or else
+ * the next line of stderr.
+ */
 async function replayed(blocks: readonly Block[]): Promise<Block[]> {
   const script = path.join(user.home, 'recorded.sql');
   writeFileSync(script, blocks.map(({ statement }) => `${statement};\n`).join(''));
@@ -78,7 +84,7 @@ async function replayed(blocks: readonly Block[]): Promise<Block[]> {
   });
 }
 
-/** Statements whose rows tell of the server itself: heads and widths are compared. */
+/** Statements whose rows describe the server itself. Only column names and widths are compared. */
 const OWN_ROWS = /^show (?:connections|users|scores|variables|modules|tables|mnodes|dnodes)/;
 
 function comparable({ statement, output }: Block): string {
@@ -90,7 +96,10 @@ function comparable({ statement, output }: Block): string {
   return [head, rule, row.replaceAll(/[^|]/g, ' ')].join('\n');
 }
 
-/** Where the record is not what to do: `use` has its sentence, and rows line up with wide heads. */
+/**
+ * Intentional differences from the recording: `use` prints its own message, and rows line up with
+ * wide column names.
+ */
 const OTHERWISE: Readonly<Record<string, string>> = {
   'use shell': 'Database changed.',
   'select server_version(), client_version(), database(), server_status()': `server_version() | client_version() |           database()           | server_status() |
@@ -121,7 +130,7 @@ test('every recorded statement prints what was recorded', async () => {
 });
 
 describe('scripts', () => {
-  test('-s shows banner, echo and answer; errors go to standard error', async () => {
+  test('-s prints the banner, the statement and its result; errors go to stderr', async () => {
     const good = await user.run(['-s', 'show mnodes']);
     expect(good.out.startsWith(`${BANNER}taos> show mnodes\n   id   |`)).toBe(true);
     expect(good.out).toMatch(/\nQuery OK, 1 row\(s\) in set \(\d+\.\d{6}s\)\n\n$/);
@@ -132,7 +141,7 @@ describe('scripts', () => {
     expect(bad.status).toBe(0);
   });
 
-  test('--strict ends with the first failure and says so by its status', async () => {
+  test('--strict stops at the first failure, with a non-zero status', async () => {
     const { out, status } = await user.run([
       '--strict',
       '-s',
@@ -142,7 +151,7 @@ describe('scripts', () => {
     expect(status).toBe(1);
   });
 
-  test('a pipe gets answers only, whole ones', async () => {
+  test('a pipe gets only results, untruncated', async () => {
     const input = `create database if not exists piped;
 use piped;
 create table if not exists t
@@ -157,7 +166,7 @@ select v from t`;
     expect(out).toContain('         149 |\nQuery OK, 150 row(s) in set');
   });
 
-  test('nobody there, a wrong password, a wrong option: status 1', async () => {
+  test('an unreachable server, a wrong password or a wrong option exits with 1', async () => {
     const nobody = await user.run(['-P', '1', '-s', 'show dnodes']);
     expect(nobody.err).toContain('DB error: Unable to establish connection');
     expect(nobody.err).toContain('localhost:1 does not answer (ECONNREFUSED)');
@@ -167,7 +176,7 @@ select v from t`;
     expect([nobody.status, stranger.status, typo.status]).toEqual([1, 1, 1]);
   });
 
-  test('-n startup tells a probe whether taosd serves', async () => {
+  test('-n startup reports whether taosd serves', async () => {
     const up = await user.run(['-n', 'startup']);
     expect([up.status, up.out]).toEqual([
       0,
@@ -189,14 +198,14 @@ select v from t`;
     expect(raw.out).toContain('\n 1600000000000  |\n');
   });
 
-  test('secondEp is asked when firstEp does not answer', async () => {
+  test('secondEp is used when firstEp does not respond', async () => {
     const config = path.join(user.home, 'taos.cfg');
     writeFileSync(config, `firstEp localhost:1\nsecondEp ${endPoint(taosd)}\n`);
     const { out } = await user.run(['-c', config, '-s', 'show mnodes']);
     expect(out).toContain('Query OK, 1 row(s)');
   });
 
-  test('rows leave into a file and come back, wide characters and quotes too', async () => {
+  test('rows round-trip through a file, including wide characters and quotes', async () => {
     const file = path.join(user.home, 'rows.csv');
     const { out, err } = await user.run([
       '-s',
@@ -235,7 +244,7 @@ insert into b file '${file}'; select * from a; select * from b`,
     expect(checked.out).toContain('total 1 tables, 0 cannot be read');
   });
 
-  test('a reader that leaves ends the shell quietly', async () => {
+  test('the shell exits quietly when its output pipe closes', async () => {
     await makeBase();
     const config = path.join(taosd.dir, 'cfg');
     const taos = path.resolve(path.dirname(recorded), '../../packages/taos/bin/taos.mjs');
@@ -252,7 +261,7 @@ insert into b file '${file}'; select * from a; select * from b`,
 });
 
 describe('at a terminal', () => {
-  test('statements over lines, errors with their place, wide characters, history', async () => {
+  test('multi-line statements, error positions, wide characters and history', async () => {
     const terminal = user.open();
     const banner = await terminal.readTo('taos> ');
     expect(banner).toContain(BANNER);
@@ -281,7 +290,7 @@ Query OK`,
     expect(history).toContain('create table t (ts timestamp, name nchar(20));\n');
     const later = user.open(['-d', 'typed']);
     await later.readTo('taos> ');
-    later.type('create t\x1b[A\r'); // the newest that begins like this
+    later.type('create t\x1b[A\r'); // the latest history entry with this prefix
     await later.readTo('Table already exists');
     await later.readTo('taos> ');
     later.type('latin\x12\r');
@@ -313,7 +322,7 @@ Query OK`,
     await terminal.enter(' > 0;');
   });
 
-  test('Ctrl-C ends a statement here and on the server, and what is typed', async () => {
+  test('Ctrl-C cancels a statement, also on the server, and clears the input', async () => {
     await makeBase();
     const terminal = user.open(['-d', 'base']);
     await terminal.readTo('taos> ');
@@ -345,7 +354,7 @@ Query OK`,
     expect(both).toContain('offline reason');
   });
 
-  test('a password that is asked for is not shown', async () => {
+  test('the password prompt does not echo', async () => {
     const terminal = user.open(['-p']);
     await terminal.readTo('Enter password: ');
     terminal.type('taosdata\r');
@@ -354,7 +363,7 @@ Query OK`,
   });
 });
 
-test('where its dnode goes away, a shell goes on with another', async () => {
+test('the shell fails over to another dnode', async () => {
   const cluster = new TestCluster({ numOfMnodes: 1 });
   try {
     await cluster.join();

@@ -1,7 +1,7 @@
 /**
- * Kills a taosd under load with SIGKILL at random moments, again and again on the same data, at walLevel 1:
- * every acknowledged row is there afterwards, exactly once, and nothing that was never sent. Commits and
- * compaction run meanwhile (the database's memory is as small as it gets).
+ * Repeatedly kills a loaded taosd with SIGKILL at random moments, on the same data and at walLevel
+ * 1. Afterwards every acknowledged row must exist exactly once, and no row that was never sent. The
+ * memtable has its minimum size, so flushes and compactions run meanwhile.
  */
 import { seededRandom } from '@tdnode/common';
 import { pause } from '@tdnode/testkit';
@@ -18,9 +18,12 @@ afterAll(() => taosd.dispose());
 
 interface Writer {
   readonly table: string;
-  /** Times sent so far lie in [FIRST_TS, nextTs). */
+  /** All timestamps sent so far are in [FIRST_TS, nextTs). */
   nextTs: number;
-  /** Times acknowledged lie below, but for statements that were under way at a kill. */
+  /**
+   * The first timestamp of each acknowledged statement. Statements in flight at a kill are not
+   * listed.
+   */
   readonly acknowledged: number[];
 }
 
@@ -50,7 +53,7 @@ async function storedSince(writer: Writer, from: number): Promise<number[]> {
   });
 }
 
-test(`${ROUNDS} kills lose no acknowledged row and double none`, async () => {
+test(`${ROUNDS} kills neither lose nor duplicate an acknowledged row`, async () => {
   const seed = Number(process.env['TDNODE_SEED'] ?? 20260101);
   const random = seededRandom(seed);
   await taosd.sql('create database crash keep 36500 cache 1 blocks 3');

@@ -1,6 +1,7 @@
 /**
- * Aim: with `slaveQuery 1` whoever writes and reads through one dnode reads what he wrote, whichever replica answers.
- * Method: three dnodes, replica 3, a client at each, all at once: a write, then reads that each replica gets its share of.
+ * With `slaveQuery 1`, a client of one dnode reads its own writes, whichever replica serves the
+ * read. Three dnodes with replica 3 each have a concurrent client, whose reads after a write are
+ * spread over all replicas.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { expectEqualReplicas } from './check-replicas.ts';

@@ -1,4 +1,7 @@
-/** One cluster from end to end, on loopback and without privileges: the tools write, a leader dies, and every way out has all rows. */
+/**
+ * One cluster end to end, on loopback and without privileges: the tools write, a leader dies, and
+ * every read path returns all rows.
+ */
 import { until } from '@tdnode/testkit';
 import { afterAll, expect, test } from 'vitest';
 import { TestCluster, sql } from './cluster-harness.ts';
@@ -18,7 +21,7 @@ test('three replicas lose their leader, and REST, taos and taosdump still return
   await sql(first, 'alter database d quorum 2');
   await until(async () => (await followers('show d.vgroups')) === 2);
   await sql(first, 'create table d.marker (ts timestamp, v int)');
-  await sql(first, 'insert into d.marker values (now, 1)'); // on two replicas, with all before it
+  await sql(first, 'insert into d.marker values (now, 1)'); // once acknowledged, this and all earlier rows are on two replicas
 
   const [vgroup] = await sql(first, 'show d.vgroups');
   const leader = dnodes[Number(vgroup![vgroup!.indexOf('master') - 1]) - 1]!;

@@ -1,4 +1,7 @@
-/** A consumer that outlives faults: it reconnects to any dnode, and commits what it has handed over. */
+/**
+ * A consumer that survives faults: it reconnects to any dnode, and commits the rows that it has
+ * delivered.
+ */
 import { ErrorCode } from '@tdnode/common';
 import { pause } from '@tdnode/testkit';
 import type { Taosd } from './harness.ts';
@@ -6,7 +9,7 @@ import { TmqClient, TmqError, type TmqRow } from './tmq-client.ts';
 
 /** It runs from its construction until `stop`. */
 export class SteadyConsumer {
-  /** The errors that said that rows were missed. */
+  /** Errors that reported missed rows. */
   readonly gaps: string[] = [];
   /** The last error of any other kind. */
   lastError = '';

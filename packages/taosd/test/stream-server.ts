@@ -102,7 +102,7 @@ export class Server {
     });
   }
 
-  /** Rows of a statement's answer. */
+  /** Runs a statement and returns its rows. */
   async sql(text: string): Promise<unknown[][]> {
     const result = await this.coordinator.execute(Buffer.from(text), {
       user: 'root',
@@ -128,7 +128,7 @@ export class Server {
     if (refusals.length > 0) throw new Error(refusals[0]!.reason);
   }
 
-  /** Moves the clock on, and lets everything run that is due then. */
+  /** Advances the clock and runs everything that becomes due. */
   async pass(ms: number): Promise<void> {
     this.#clock.advance(ms);
     for (let i = 0; i < 4; i++) {
@@ -158,7 +158,7 @@ export function rowsOf(batch: Batch): unknown[][] {
   );
 }
 
-/** A new server with the supertable `d.m` and its subtables `a` and `b`. */
+/** Opens a new server with the supertable `d.m` and its child tables `a` and `b`. */
 export async function openServer(
   clock: ManualClock,
   options = '',

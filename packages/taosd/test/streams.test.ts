@@ -1,6 +1,6 @@
 /**
- * Continuous queries of real servers: over stops and kills no window is lost, none is there twice, and each holds what
- * the select answers; in a cluster another dnode goes on with them.
+ * Continuous queries on real servers. Across stops and kills, every window is stored exactly once
+ * and equals the result of the select. In a cluster, another dnode takes them over.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,10 @@ import { TestCluster, endPoint, sql } from './cluster-harness.ts';
 import { startTaosd, type SqlAnswer, type Taosd } from './harness.ts';
 import { runTool } from './run-tool.ts';
 
-/** Late rows have most of a window's length: a busy machine may take that long between `now` and the row. */
+/**
+ * Allows rows to be late by most of a window, since a busy machine may take that long between `now`
+ * and the write.
+ */
 const SETTINGS = {
   streamCompDelayRatio: 0.9,
   maxFirstStreamCompDelay: 1000,
@@ -32,7 +35,7 @@ function timesOf(rows: Rows): number[] {
   return rows.map(([ts]) => Date.parse(`${String(ts).replace(' ', 'T')}Z`));
 }
 
-/** Writes a row each few ms through whoever answers, until it is stopped. */
+/** Writes a row every few ms through any dnode that responds, until stopped. */
 function startWriter(taosds: readonly Taosd[]): { stop: () => Promise<void> } {
   let isStopped = false;
   const write = async (): Promise<void> => {
@@ -58,7 +61,10 @@ async function createTables(taosd: Taosd, options = ''): Promise<void> {
   for (let t = 0; t < 3; t++) await sql(taosd, `create table d.t${t} using d.m tags (${t})`);
 }
 
-/** Expects one row a window from the first to the last, in step, each as the select has it. */
+/**
+ * Expects exactly one row per window from the first to the last, each equal to the result of the
+ * select.
+ */
 async function expectWhole(taosd: Taosd, stepMs: number, calls: string): Promise<void> {
   // A row that came too late for its window is added by a later run.
   await until(async () => {
@@ -74,7 +80,7 @@ async function expectWhole(taosd: Taosd, stepMs: number, calls: string): Promise
   });
 }
 
-test('restarts and kills: every window once, with the rows that it has', async () => {
+test('across restarts and kills, every window is stored once and is complete', async () => {
   const taosd = await startTaosd(SETTINGS);
   disposable = taosd;
   await createTables(taosd);
@@ -101,7 +107,7 @@ test('restarts and kills: every window once, with the rows that it has', async (
   expect(await sql(taosd, 'show streams')).toEqual([]);
 });
 
-test('in nanoseconds; dumped and restored it goes on behind its last row', async () => {
+test('a nanosecond query resumes after its last row when dumped and restored', async () => {
   const taosd = await startTaosd(SETTINGS);
   const folder = mkdtempSync(path.join(tmpdir(), 'streams-'));
   disposable = {
@@ -137,7 +143,7 @@ test('in nanoseconds; dumped and restored it goes on behind its last row', async
   await expectWhole(taosd, 500, 'count(*), sum(v), last(v)');
 });
 
-test('the dnode that runs it is killed: another goes on, without a gap', async () => {
+test('another dnode takes over without a gap when the running one is killed', async () => {
   const cluster = new TestCluster({ ...SETTINGS, numOfMnodes: 3 });
   disposable = cluster;
   for (let i = 0; i < 3; i++) await cluster.join();
@@ -165,7 +171,7 @@ test('the dnode that runs it is killed: another goes on, without a gap', async (
   expect(times.at(-1)).toBeGreaterThan(killedAt);
   const [moved] = await sql(other, 'show streams');
   expect(moved![3]).not.toBe(endPoint(runner));
-  // A write that was under way at the kill may have come in later than its window waited.
+  // A write that was in flight at the kill may have arrived after its window was computed.
   const wanted = new Map(
     (await sql(other, 'select count(*) from d.m interval(1s)')).map(([ts, n]) => [ts, n]),
   );

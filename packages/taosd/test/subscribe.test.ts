@@ -158,7 +158,7 @@ test('a revoke, a new password, a dropped token and a dropped topic are the last
   expect(await unaffected.rows(1)).toHaveLength(1);
 });
 
-test('streams are limited, leave room for statements, and free their place', async () => {
+test('streams are limited, leave connections for statements, and release their slot', async () => {
   await create('d6');
   const isAdmitted = async (): Promise<boolean> => {
     try {

@@ -1,6 +1,7 @@
 /**
- * Statements that kill or hang the recorded server (`conformance/must-survive.jsonl`): any sound answer or
- * error will do, and the server lives on. Each runs on the tables that its area makes.
+ * Statements that crash or hang the recorded server (`conformance/must-survive.jsonl`). Any
+ * well-formed result or error passes, provided that the server stays up. Each runs on the tables of
+ * its area.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -23,7 +24,7 @@ afterAll(() => taosd.dispose());
 const areas = readAreas();
 
 for (const name of new Set(lines.map((line) => line.area))) {
-  test(`${name}: the server answers, and lives on`, async () => {
+  test(`${name}: the server responds and stays up`, async () => {
     const area = areas.get(name)!;
     const isDrop = area.statements.map(({ sql }) => /^\s*drop database (?!if)/i.test(sql ?? ''));
     const end = isDrop.lastIndexOf(true);

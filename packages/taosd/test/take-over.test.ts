@@ -1,6 +1,6 @@
 /**
- * Two hosts, no arbitrator, and the master's is gone for good: `taosd --take-over` on the other one. Real processes on
- * hosts of their own.
+ * Two lab hosts without an arbitrator. The leader's host is permanently lost, and
+ * `taosd --take-over` runs on the other.
  */
 import path from 'node:path';
 import { until } from '@tdnode/testkit';
@@ -22,12 +22,12 @@ function takeOver(host: LabHost, gone: string): Promise<ToolResult> {
   return startTool('taosd', words, host.dataDir).result;
 }
 
-test('the slave takes over by order; the old master is filled anew when it is back', async (context) => {
+test('the follower takes over on command, and the old leader is resynchronized when it returns', async (context) => {
   skipUnless(context, hasLab, WHY);
   lab = new Lab('gone', 2);
   const [first, second] = lab.hosts as [LabHost, LabHost];
   await found(lab.hosts);
-  // Masters are spread: one of the two is on the host that dies.
+  // Leaders are spread, so one of the two databases is led by the host that dies.
   for (const db of ['d', 'e']) {
     await sql(first, `create database ${db} replica 2`);
     await sql(first, `create table ${db}.t (ts timestamp, v int)`);

@@ -1,4 +1,4 @@
-/** taosdemo against one dnode and against three, of which one goes away. */
+/** taosdemo against one dnode, and against three of which one is killed. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -43,7 +43,7 @@ describe('one dnode', () => {
     );
   });
 
-  test('the same seed gives the same rows, by either way in and any number of threads', async () => {
+  test('the same seed gives the same rows, with either transport and any number of threads', async () => {
     const sums = async (): Promise<unknown> =>
       sql(
         dnode,
@@ -81,7 +81,7 @@ describe('one dnode', () => {
       'select count(*), count(col0), count(col8), count(col9) from types.meters',
     );
     expect(new Set(row).size).toBe(1); // no value is NULL
-    expect(Number(row?.[0])).toBeGreaterThan(50); // unordered rows fall on others
+    expect(Number(row?.[0])).toBeGreaterThan(50); // out-of-order rows overwrite others
     expect(Number(row?.[0])).toBeLessThan(100);
     const { out } = await demo(dnode, '-d', 'plain', '-N', '-t', '3', '-n', '10', '-x');
     expect(out).toMatch(/^Querying plain\.d0$/m);
@@ -95,7 +95,7 @@ describe('one dnode', () => {
     expect(out).toMatch(/25 tables in 3 vgroups: vgId \d+: 10, vgId \d+: 10, vgId \d+: 5$/m);
   });
 
-  test('a file of 2.1.2: two stables, samples, tags, tables made by rows', async () => {
+  test('a 2.1.2 file with two supertables, samples, tags and automatic table creation', async () => {
     writeFileSync(path.join(folder, 'sample.csv'), "1,one\n2,'it\\'s'\n3,北京\n");
     writeFileSync(path.join(folder, 'tags.csv'), '1,north\n2,south\n');
     const stable = {
@@ -182,7 +182,7 @@ describe('one dnode', () => {
     expect(readFileSync(path.join(folder, 'r-1'), 'utf8')).toBe('24\n24\n24\n');
   });
 
-  test('what cannot be done is said in one sentence, with status 1', async () => {
+  test('an impossible request exits with 1 and a one-line error', async () => {
     writeFileSync(
       path.join(folder, 'bad.json'),
       '{"filetype":"insert","databases":[{"dbinfo":{"name":7}}]}',

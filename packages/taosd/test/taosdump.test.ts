@@ -1,6 +1,7 @@
 /**
- * taosdump: out of one server, into another one that is empty, equal by checksums of all rows and by select; types at
- * their extremes; a dump while rows are written; dumps and restores that are killed. The full run dumps a million rows.
+ * taosdump from one server into an empty one, compared by checksums of all rows and by select.
+ * Covers extreme values of all types, a dump under write load, and killed dumps and restores. The
+ * full run dumps a million rows.
  */
 import {
   existsSync,
@@ -44,7 +45,7 @@ async function fill(db: string, tables: number, rows: number): Promise<void> {
   await runTool('taosdemo', [...at(from), ...words], folder);
 }
 
-/** Files that are whole. */
+/** Returns the completed files of a dump. */
 function filesIn(name: string): string[] {
   const file = path.join(folder, name, 'progress.jsonl');
   if (!existsSync(file)) return [];
@@ -52,7 +53,7 @@ function filesIn(name: string): string[] {
   return lines.map((line) => (JSON.parse(line) as { file: string }).file);
 }
 
-test('meters, out and in, are equal', async () => {
+test('meters are equal after a dump and a restore', async () => {
   await fill('meters_db', TABLES, ROWS_PER_TABLE);
   const { out } = await dump(...at(from), '-o', 'whole', 'meters_db');
   expect(out).toContain(`# total row count:          ${TABLES * ROWS_PER_TABLE}`);
@@ -126,7 +127,7 @@ end', 'x', 0, 1, 1, 1, 9007199254740993)`,
   expect(await sql(to, tags)).toEqual(await sql(from, tags));
   const options = async (dnode: Taosd): Promise<unknown> => {
     const rows = await sql(dnode, 'show databases');
-    return rows.find(([name]) => name === 'odd')?.filter((_, i) => i !== 1 && i !== 3); // when, vgroups
+    return rows.find(([name]) => name === 'odd')?.filter((_, i) => i !== 1 && i !== 3); // creation time, vgroups
   };
   expect(await options(to)).toEqual(await options(from));
 });
@@ -154,7 +155,7 @@ test('tables and times may be chosen', async () => {
   expect(csv.split('\r\n')).toHaveLength(102);
 });
 
-test('each table is of one moment while rows are written', async () => {
+test('each table is a consistent snapshot while rows are written', async () => {
   await sql(from, 'create database busy');
   await sql(from, 'create table busy.t (ts timestamp, n int)');
   let isOver = false;
@@ -182,7 +183,7 @@ test('each table is of one moment while rows are written', async () => {
   expect(count).toBeGreaterThanOrEqual(before);
 });
 
-test('a dump that is killed goes on, and so does a restore', async () => {
+test('a killed dump or restore resumes', async () => {
   await fill('killed', 40, 5000);
   const out = [...at(from), '-o', 'killed', '-t', '2', '-T', '2', 'killed'];
   await killWhen(out, () => filesIn('killed').length >= 4);
@@ -209,7 +210,7 @@ test('a dump that is killed goes on, and so does a restore', async () => {
   expect(existsSync(state)).toBe(false);
 });
 
-/** Runs the tool until something is true, and kills it then; it may have ended by itself. */
+/** Runs the tool and kills it once `isTrue` holds, unless it has already exited. */
 async function killWhen(words: readonly string[], isTrue: () => boolean): Promise<void> {
   const { child, result } = start(...words);
   await until(() => isTrue() || child.exitCode !== null);
@@ -217,7 +218,7 @@ async function killWhen(words: readonly string[], isTrue: () => boolean): Promis
   await result;
 }
 
-test('users come along with their passwords and rights, in a dump of all databases', async () => {
+test('a dump of all databases includes users, with their passwords and privileges', async () => {
   await sql(from, 'create database if not exists owned');
   await sql(from, "create user guest pass 'secret'");
   await sql(from, 'grant read on owned.* to guest');
@@ -233,7 +234,7 @@ test('users come along with their passwords and rights, in a dump of all databas
   expect(await answer.json()).toMatchObject({ data: [expect.arrayContaining(['owned'])] });
   const some = await dump(...at(from), '-o', 'one-db', '-s', 'owned');
   expect(some.out).toContain('users are only in a dump of all databases (-A): guest');
-  // Who lost root's password has a user that may read.
+  // A read-only user can still take a dump if root's password is lost.
   const reader = ['-uguest', '-psecret', '-o', 'reader'];
   const { out } = await dump(...at(from), ...reader, '-A', '-s');
   expect(out).toContain(
@@ -244,7 +245,7 @@ test('users come along with their passwords and rights, in a dump of all databas
   );
 });
 
-test('damage is found', async () => {
+test('a damaged dump is detected', async () => {
   await fill('hurt', 2, 1000);
   await dump(...at(from), '-o', 'hurt', 'hurt');
   await dump('-i', 'hurt', '--check');

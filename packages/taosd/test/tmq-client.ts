@@ -21,7 +21,7 @@ export interface TmqBlock {
 export interface TmqRow {
   readonly topic: string;
   readonly vgId: number;
-  /** That of its message. */
+  /** The offset of the row's message. */
   readonly offset: number;
   readonly table: string | undefined;
   readonly columns: readonly string[];
@@ -184,7 +184,7 @@ function checked(json: Buffer): Members {
   return response;
 }
 
-/** Decodes what follows the head of a response to `fetch_raw` or `fetch_raw_data`. */
+/** Decodes the payload after the header of a response to `fetch_raw` or `fetch_raw_data`. */
 export function readMessageData(data: Buffer): TmqBlock[] {
   let at = 24;
   const varint = (): number => {

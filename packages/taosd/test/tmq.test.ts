@@ -263,7 +263,7 @@ describe('offsets', () => {
     expect(await readValues(client, 1)).toEqual([2]);
   });
 
-  test('a message comes again until it is fetched and acknowledged', async () => {
+  test('a message is redelivered until it is fetched and acknowledged', async () => {
     await createTopic('again');
     await write('again', [1, 2], (v) => `t${v}`);
     const client = await subscribe('again');

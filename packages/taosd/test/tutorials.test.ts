@@ -1,7 +1,7 @@
 /**
- * The tutorials under docs/tutorials, typed line by line on machines of a lab. Aim: what a page says to type works, and what it
- * says is printed is printed. Method: the markdown is the only source of commands and answers (`parseTutorial` of testkit says
- * which blocks count and what is not compared); a section is a test.
+ * Runs the tutorials under docs/tutorials line by line on lab machines, and compares the documented
+ * output. The Markdown is the only source of commands and expected output; testkit's
+ * `parseTutorial` defines which blocks count and what is ignored. Each section is a test.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -15,10 +15,10 @@ import { hasLab } from './lab.ts';
 const docs = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../docs/tutorials');
 const canRun = hasLab && hasOverlays() && hasSystemd();
 
-/** Types what a page says. */
+/** Runs the commands of a page. */
 class Reader {
   readonly #machines: Machines;
-  /** The last `use …;` typed in the shell: it holds in later blocks too. */
+  /** The last `use …;` sent to the shell, which also applies to later blocks. */
   #use = '';
 
   constructor(machines: Machines) {
@@ -39,7 +39,7 @@ class Reader {
     else check();
   }
 
-  /** What each command prints. */
+  /** Runs the commands and returns the output of each. */
   #typeAll(commands: readonly Command[]): string[][] {
     const outputs: string[][] = [];
     for (let i = 0; i < commands.length;) {
@@ -59,7 +59,7 @@ class Reader {
     return outputs;
   }
 
-  /** One start of the shell for statements that follow each other. */
+  /** Runs consecutive statements in one shell session. */
   #ask(host: string, shell: string, inputs: readonly string[]): string[][] {
     const before = this.#use === '' ? [] : [this.#use];
     const lines = [...before, ...inputs].map((input) => `${input}\n`).join('');
@@ -70,7 +70,7 @@ class Reader {
   }
 }
 
-/** Both texts, for the reader of the failure. */
+/** Formats the expected and the actual output for a failure message. */
 function unlike(step: Step & { kind: 'console' }, outputs: readonly string[][]): string {
   const texts = step.commands.map(({ host, input, expected }, i) =>
     [`${host}: ${input}`, '--- the page says', ...expected, '--- it printed', ...outputs[i]!].join(

@@ -1,6 +1,7 @@
 /**
- * What a day brings to a cluster of two hosts without an arbitrator: each is stopped while somebody writes, then the second one
- * loses its disk and comes back, then the first. Aim: what lives on the host that is left goes on without a failed statement, and every acknowledged row is there.
+ * Two hosts without an arbitrator: each is stopped under write load, then the second and the first
+ * lose their disk in turn and return. Data on the remaining host must stay available without a
+ * failed statement, and no acknowledged row may be lost.
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { skipUnless } from './harness.ts';
@@ -13,7 +14,7 @@ const hosts = new ServiceHosts('two');
 
 beforeAll(async () => {
   if (!canRun) return;
-  // Without adjustMaster masterships stay where a stop has brought them.
+  // Without `adjustMaster`, leaders stay where a stop has moved them.
   await hosts.start(2, { maxVgroupsPerDb: 1, adjustMaster: 0 });
   for (const db of ['a', 'b']) makeTables(db, 2);
 });
@@ -21,7 +22,7 @@ afterAll(async () => {
   if (canRun) await hosts.dispose();
 });
 
-/** What the writers of `hosts.write` fill. */
+/** Creates the tables that `hosts.write` fills. */
 function makeTables(db: string, replica: number): void {
   hosts.sql('hadoop1', `create database ${db} replica ${replica}`);
   hosts.sql('hadoop1', `create table ${db}.meters (ts timestamp, v int) tags (n int)`);
@@ -35,7 +36,7 @@ const onHosts = (name: string, story: () => Promise<void>): void =>
     await story();
   });
 
-/** Whether both copies of a database's only vgroup are in sync. */
+/** Waits until both replicas of a database's only vgroup are in sync. */
 const inSync = (host: string, db: string): Promise<void> =>
   hosts.untilRows(host, `show ${db}.vgroups`, ([vgroup]) => vgroup?.[3] === 2);
 
@@ -69,10 +70,10 @@ for (const { stopped, other, db } of [
     written.set(db, rows);
   });
 
-/** What `ledByFirst` has made. */
+/** The database that `ledByFirst` created. */
 let led = '';
 
-/** A new database whose vgroup has its first replica, which leads where it can, on hadoop1. */
+/** Creates a database whose first replica, the preferred leader, is on hadoop1. */
 function ledByFirst(): string {
   for (const db of ['c', 'd', 'e', 'f']) {
     makeTables(db, 2);
@@ -127,7 +128,7 @@ onHosts('hadoop1 loses its disk: hadoop2 takes over, and fills it when it is bac
   );
   hosts.sql('hadoop2', `insert into ${led}.t0 values (now, 1)`);
 
-  hosts.configure('hadoop1', ['secondEp hadoop2:6030']); // or it would not know whom to join
+  hosts.configure('hadoop1', ['secondEp hadoop2:6030']); // otherwise it would not know which cluster to join
   hosts.run('hadoop1', 'systemctl start taosd');
   await hosts.untilReady('hadoop2');
   await inSync('hadoop2', led);

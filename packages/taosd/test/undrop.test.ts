@@ -173,7 +173,7 @@ test('drops become final after dropGrace', async () => {
   await until(async () => (await dropped('d', brief)).length + closedVnodes(brief).length === 0);
 });
 
-test('a full disk makes drops final, and the log says so', async () => {
+test('a full disk makes drops final, which is logged', async () => {
   const full = await startTaosd(SMALL_VGROUPS);
   onTestFinished(() => full.dispose());
   for (const db of ['d', 'e']) await fill(full, db);
@@ -188,7 +188,7 @@ test('a full disk makes drops final, and the log says so', async () => {
   await waitForLog(full, 'purged e, which');
 });
 
-test('a replicated database comes back after a failover, with one dnode away', async () => {
+test('a replicated database comes back after a failover, with one dnode offline', async () => {
   const cluster = new TestCluster({ ...SMALL_VGROUPS, numOfMnodes: 3 });
   onTestFinished(() => cluster.dispose());
   for (let i = 0; i < 3; i++) await cluster.join();

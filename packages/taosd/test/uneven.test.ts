@@ -1,8 +1,8 @@
 /**
- * Why data is spread unevenly, as users ask it: 1200 tables of which 1000 are in one vnode, and six vnodes on one
- * dnode where another has two. Aim: tables and vnodes go where the settings say, and what the cluster shows of it
- * (`show vgroups`, `show scores`, `show variables`) is its state. Method: values are computed anew from the settings,
- * from other statements, or from this machine.
+ * Uneven data distribution, as users report it: 1,000 of 1,200 tables in one vnode, or six vnodes
+ * on one dnode and two on another. Tables and vnodes must be placed as the settings specify, and
+ * `show vgroups`, `show scores` and `show variables` must reflect the real state. Expected values
+ * are computed independently from the settings, other statements or this machine.
  */
 import { statfs } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
@@ -35,7 +35,9 @@ async function clusterOf(size: number, settings: Settings = {}): Promise<TestClu
   return cluster;
 }
 
-/** Creates tables `[from, to)` of `d.s`, one statement a batch, sent to the dnodes in turn. */
+/**
+ * Creates tables `[from, to)` of `d.s`, one statement per batch, sent round-robin to the dnodes.
+ */
 async function createTables(dnodes: readonly Taosd[], from: number, to: number): Promise<void> {
   for (let begin = from; begin < to; begin += BATCH) {
     const count = Math.min(BATCH, to - begin);
@@ -56,8 +58,8 @@ async function fill(dnode: Taosd): Promise<number[]> {
 }
 
 /**
- * What the text says of `count` tables: vgroups fill to `min` one after the other, up to `max` vgroups; then all of them
- * to the next multiple of `step`, one after the other, and so on.
+ * The documented placement of `count` tables: up to `max` vgroups fill to `min` one after the
+ * other, then each in turn to the next multiple of `step`, and so on.
  */
 function filled(count: number, { min, step, max }: Record<'min' | 'step' | 'max', number>) {
   const vgroups: number[] = [];
@@ -165,7 +167,7 @@ function points(percent: number): number {
   return percent < 90 ? 10 : 50;
 }
 
-/** Memory and disk of this machine as points; cpu comes and goes. */
+/** Returns this machine's points for memory and disk. CPU is left out because it fluctuates. */
 async function lastingPoints({ dataDir }: Taosd): Promise<number> {
   const { blocks, bavail } = await statfs(dataDir);
   const { availableBytes, totalBytes } = systemResources().memory();
@@ -220,7 +222,7 @@ test.each([
   },
 );
 
-test('scores follow the cluster: mnodes that come, a dnode that goes', async () => {
+test('scores follow the cluster as mnodes are added and a dnode leaves', async () => {
   const { first } = await clusterOf(3, {
     maxVgroupsPerDb: 6,
     minTablesPerVnode: 4,
@@ -240,7 +242,7 @@ test('scores follow the cluster: mnodes that come, a dnode that goes', async () 
   ]);
 });
 
-test('show variables prints what taos.cfg says, on every dnode', async () => {
+test('show variables prints the values of taos.cfg on every dnode', async () => {
   const settings: Settings = {
     maxVgroupsPerDb: 5,
     minTablesPerVnode: 30,
@@ -269,7 +271,7 @@ test('show variables prints what taos.cfg says, on every dnode', async () => {
   }
 });
 
-/** A client that asks and never reads: its query runs until somebody ends it. */
+/** Sends a query and never reads its result, so that it runs until it is killed. */
 function askAndSleep({ port }: Taosd, text: string): Socket {
   const user = Buffer.from('root:taosdata').toString('base64');
   const head = `POST /rest/sql HTTP/1.1\r\nhost: localhost\r\nauthorization: Basic ${user}\r\n`;
@@ -278,7 +280,7 @@ function askAndSleep({ port }: Taosd, text: string): Socket {
   return socket;
 }
 
-test('show connections and show queries print who does what, on any dnode', async () => {
+test('show connections and show queries list every client and query, on any dnode', async () => {
   const { first, dnodes } = await clusterOf(2);
   const other = dnodes[1]!;
   await sql(first, 'create database d');
@@ -302,14 +304,14 @@ test('show connections and show queries print who does what, on any dnode', asyn
   expect([mine[1], mine[4]]).toEqual(['root', address]);
   expect(millis(mine[6])).toBeGreaterThanOrEqual(millis(mine[5]));
   const closed = new Promise((resolve) => sleeper.once('close', resolve));
-  sleeper.on('error', () => undefined); // a cut answer
+  sleeper.on('error', () => undefined); // a truncated result
   await sql(other, `kill query ${String(id)}`);
   sleeper.resume();
   await closed;
   await until(async () => (await sql(other, 'show queries')).length === 0);
 });
 
-/** Of a time as REST prints it, in UTC. */
+/** Parses a time as REST prints it, in UTC. */
 function millis(text: unknown): number {
   return Date.parse(`${String(text)}Z`);
 }

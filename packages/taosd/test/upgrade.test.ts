@@ -45,7 +45,7 @@ interface Fixture {
   readonly ports: readonly number[];
   /** The rows of each query, as JSON text. */
   readonly answers: Readonly<Record<string, string>>;
-  /** Of the scenario `features`: when it was written, and tokens of each round. */
+  /** For the scenario `features`: when it was written, and the tokens of each round. */
   readonly time: number;
   readonly resumeTokens: readonly string[];
   readonly accessTokens: readonly string[];
@@ -114,7 +114,7 @@ async function rowsOf(dnode: Taosd, query: string): Promise<string> {
   return rows!;
 }
 
-/** Each dnode answers its share of the queries. */
+/** Spreads the queries over the dnodes and checks their results. */
 async function expectAnswers(dnodes: readonly Taosd[], answers: Fixture['answers']): Promise<void> {
   const queries = Object.keys(answers);
   expect(queries.length).toBeGreaterThan(90);
@@ -196,7 +196,9 @@ describe.each(releases)('release %s', (release) => {
   });
 });
 
-/** Starts a dnode whose clock says `time`, before dropped tables and retained WAL have expired. */
+/**
+ * Starts a dnode whose clock is set to `time`, before dropped tables and retained WAL have expired.
+ */
 function startAt(dnode: Taosd, time: number): Promise<void> {
   const preload = new URL('wrong-clock.mjs', import.meta.url).href;
   const variables = [`CLOCK_OFF_MS=${time - Date.now()}`, `CLOCK_OFF_WHILE=${dnode.dir}`];

@@ -1,11 +1,11 @@
-/** A client of TDengine 3's WebSocket protocol that knows no more than its page says (docs/protocol/websocket.md). */
+/** A client of TDengine 3's WebSocket protocol, written only from docs/protocol/websocket.md. */
 import { on, once } from 'node:events';
 import { expect } from 'vitest';
 import { WebSocket } from 'ws';
 
 export type Answer = Readonly<Record<string, unknown>>;
 
-/** One connection; questions are asked one after the other. */
+/** One connection. Requests must not overlap. */
 export class SocketClient {
   readonly #socket: WebSocket;
   readonly #answers: AsyncIterator<unknown>;
@@ -28,7 +28,10 @@ export class SocketClient {
     return (answer.value as [Buffer])[0];
   }
 
-  /** Sends a text; the answer has the same id, which has more digits than a number holds. */
+  /**
+   * Sends a JSON request and checks that the response echoes its id, which exceeds the precision of
+   * a double.
+   */
   async ask(action: string, args: object): Promise<Answer> {
     const id = '"req_id":18446744073709551615';
     const rest = JSON.stringify({ ...args, action }).slice(1);
@@ -38,13 +41,13 @@ export class SocketClient {
     return JSON.parse(text) as Answer;
   }
 
-  /** Sends a text whose response is binary. */
+  /** Sends a JSON request whose response is binary. */
   askForBytes(action: string, args: object): Promise<Buffer> {
     this.#socket.send(JSON.stringify({ action, args }));
     return this.#next();
   }
 
-  /** Sends `{ u64 request id, u64 id, u64 action }` and what follows. */
+  /** Sends a binary request: `{ u64 request id, u64 id, u64 action }`, followed by `rest`. */
   async send(action: number, id: number, rest: Uint8Array): Promise<Buffer> {
     const head = Buffer.alloc(24);
     head.writeBigUInt64LE(5n, 0);
@@ -54,7 +57,7 @@ export class SocketClient {
     return this.#next();
   }
 
-  /** The next block of a result, as it came. */
+  /** Fetches the next block of a result, undecoded. */
   fetch(id: number): Promise<Buffer> {
     return this.send(7, id, Buffer.from([1, 0]));
   }
@@ -64,14 +67,14 @@ export class SocketClient {
   }
 }
 
-/** Values bound to one `?`: type, width (0: texts), and the values. */
+/** The values bound to one `?`, with their type and width (0 for strings). */
 export type Bound = readonly [
   type: number,
   width: 0 | 4 | 8,
   values: readonly (number | string | Uint8Array | null)[],
 ];
 
-/** The message that binds values of several tables, behind its first 24 bytes. */
+/** Builds a message that binds values for several tables, without the 24-byte header. */
 export function bindMessage(
   tables: readonly { name: string; tags: readonly Bound[]; columns: readonly Bound[] }[],
 ): Buffer {

@@ -1,4 +1,4 @@
-/** TDengine 3's connectors, as docs/protocol/websocket.md describes their messages, byte by byte. */
+/** The messages of TDengine 3's connectors, byte for byte as in docs/protocol/websocket.md. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { taosd } from './shared-server.ts';
 import { SocketClient, bindMessage } from './websocket-client.ts';
@@ -46,7 +46,8 @@ test('login, a statement and its rows, names from information_schema', async () 
     3,
     block.length,
   ]);
-  // After 28 bytes of head, 5 and 4 a column: times, numbers, texts, each behind its NULLs.
+  // After a 28-byte header and 5 + 4 bytes per column come times, numbers and strings, each after
+  // its NULL information.
   const data = block.subarray(28 + 3 * 9);
   expect([data[0], data.readBigInt64LE(1)]).toEqual([0, 1_700_000_000_123n]);
   expect([data[17], data.readInt32LE(18)]).toEqual([0b0100_0000, 7]);
@@ -59,7 +60,7 @@ test('login, a statement and its rows, names from information_schema', async () 
   expect((await client.fetch(id))[50]).toBe(1);
 });
 
-/** Opens and prepares a statement; its id and what preparing answered. */
+/** Opens and prepares a statement. Returns its id and the response. */
 async function prepare(sql: string): Promise<{ id: number; answer: Record<string, unknown> }> {
   const { stmt_id: id } = await client.ask('stmt2_init', { single_stb_insert: true });
   const answer = await client.ask('stmt2_prepare', { stmt_id: id, sql, get_fields: true });
@@ -70,7 +71,7 @@ async function execute(id: number): Promise<Record<string, unknown>> {
   return client.ask('stmt2_exec', { stmt_id: id });
 }
 
-test('values bound to an insert become rows of tables that are made for them', async () => {
+test('values bound to an insert become rows of automatically created tables', async () => {
   const { id, answer } = await prepare(
     'insert into ? using meters tags (?, 5) values (?, ?, ?, ?)',
   );
@@ -117,7 +118,7 @@ test('values bound to an insert become rows of tables that are made for them', a
     ['m1', 1.5, 2, 'é', "it's", 5],
     ['m2', 4, 5, 'x', null, 5],
   ]);
-  // Tables that are gone in the meantime are made once more.
+  // Tables that were dropped meanwhile are created again.
   await taosd.sql('drop table ws3.m1');
   await client.send(9, id, bound);
   expect(await execute(id)).toMatchObject({ code: 0, affected: 3 });
@@ -126,7 +127,7 @@ test('values bound to an insert become rows of tables that are made for them', a
   expect(await execute(id)).toMatchObject({ code: 512 });
 });
 
-test('what does not fit its column is refused by name, and a statement may be bound again', async () => {
+test('a value that does not fit its column is refused by name, and the statement can be bound again', async () => {
   const { id } = await prepare('insert into meters (tbname, ts, s, n) values (?, ?, ?, ?)');
   const one = (text: string, type = 10): Buffer =>
     bindMessage([
@@ -166,12 +167,12 @@ test('a query with bound values', async () => {
   expect([block.readInt32LE(8), block.readInt32LE(28 + 9 + 1)]).toEqual([1, 7]);
 });
 
-test('the older statements, whose values come as blocks', async () => {
+test('the older statement API binds values as raw blocks', async () => {
   const { stmt_id: id } = await client.ask('init', {});
   const sql = 'insert into ? values (?, ?, ?)';
   expect(await client.ask('prepare', { stmt_id: id, sql })).toMatchObject({ is_insert: true });
   expect(await client.ask('set_table_name', { stmt_id: id, name: 't' })).toMatchObject({ code: 0 });
-  // What a fetch gives can be bound again, with the time moved on.
+  // A fetched block, here with shifted timestamps, can be bound again.
   const result = await client.ask('query', { sql: 'select ts + 10a, a, s from t' });
   const block = (await client.fetch(result['id'] as number)).subarray(55);
   expect(JSON.parse((await client.send(2, id as number, block)).toString())).toMatchObject({

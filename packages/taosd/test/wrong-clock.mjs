@@ -1,6 +1,7 @@
 /**
- * Loaded before a taosd (`node --import`), in each of its threads: its wall clock is wrong by CLOCK_OFF_MS for as long as the file
- * CLOCK_OFF_WHILE is there, as that of a board without a battery is until the time server has answered.
+ * Preloaded into every thread of a taosd (`node --import`): shifts the wall clock by CLOCK_OFF_MS
+ * while the file CLOCK_OFF_WHILE exists. This simulates a board without a clock battery before its
+ * first NTP sync.
  */
 import { existsSync } from 'node:fs';
 

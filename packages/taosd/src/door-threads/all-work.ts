@@ -1,10 +1,12 @@
-/** What the clients of a dnode do, through whichever thread they came: `show queries` lists it, `kill query` ends it. */
 import type { DnodeOperations, DnodeWork, WorkTarget } from '@tdnode/contracts';
 import type { RunningWork } from '@tdnode/taosc';
 
-/** See the head of this file. */
+/**
+ * Combines the connections and queries of all threads of a dnode, for `show queries` and
+ * `kill query`.
+ */
 export class AllWork {
-  /** Of the main thread's clients. */
+  /** The work of the main thread's clients. */
   readonly own: RunningWork;
   readonly #doors = new Set<DnodeOperations>();
 
@@ -12,13 +14,13 @@ export class AllWork {
     this.own = own;
   }
 
-  /** Another door serves; the result says that it does no more. */
+  /** Registers an HTTP worker. The returned function unregisters it. */
   add(door: DnodeOperations): () => void {
     this.#doors.add(door);
     return () => void this.#doors.delete(door);
   }
 
-  /** The operations of the whole dnode. */
+  /** Returns operations that cover all threads of the dnode. */
   operations(setVariable: (name: string, value: string | undefined) => void): DnodeOperations {
     return {
       work: () => this.list(),
@@ -27,7 +29,7 @@ export class AllWork {
     };
   }
 
-  /** Everything that runs now. */
+  /** Lists the current connections and queries of all threads. */
   async list(): Promise<DnodeWork> {
     const others = await Promise.all(this.#ask((door) => door.work()));
     const there = [this.own.list(), ...others.filter((one) => one !== undefined)];
@@ -43,7 +45,10 @@ export class AllWork {
     return killed.includes(true);
   }
 
-  /** A door that ends while it is asked has no clients left: it is undefined. */
+  /**
+   * Calls every worker. A worker that exits during the call has no clients left and yields
+   * undefined.
+   */
   #ask<T>(ask: (door: DnodeOperations) => Promise<T>): Promise<T | undefined>[] {
     return Array.from(this.#doors, (door) => ask(door).catch(() => undefined));
   }

@@ -18,7 +18,7 @@ function local<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
 
 /** What a worker has counted since its last report. */
 export interface DoorReport extends ProtocolCounts {
-  /** As `StatementMeter.take` gives it. */
+  /** In the layout that `StatementMeter.take` returns. */
   readonly statements: readonly number[];
   readonly refusedLogins: number;
 }
@@ -30,26 +30,26 @@ export const mainCalls = service('main', {
   /** Something blocked the worker's thread. */
   heldThread: local(cloned<HeldThread>(), nothing),
   log: local(cloned<LogEntry>(), nothing),
-  /** A client chose a database. Resolves when all other threads know it. */
+  /** Reports that a client selected a database. Resolves once all other threads have applied it. */
   use: local(cloned<UseChoice>(), nothing),
   /** Rejects with the reason why this dnode is not ready. */
   ready: local(nothing, nothing),
-  /** The page of `/metrics` for a user, or for this host. */
+  /** Renders `/metrics` for a user, or for a local client without one. */
   metrics: local(cloned<{ readonly user: string | undefined }>(), cloned<MetricsPage>()),
-  /** What the console of a user shows, line by line. */
+  /** Streams the console's event lines for a user. */
   follow: stream({ request: cloned<{ readonly user: string }>(), isIdempotent: false }),
 });
 
 /** What the main thread calls in a worker. */
 export const workerCalls = service('worker', {
-  /** A client of another thread chose a database. */
+  /** A client of another thread selected a database. */
   use: local(cloned<UseChoice>(), nothing),
   /** The catalog has changed. Resolves when the worker's caches are invalidated. */
   news: local(changeNews, nothing),
-  /** Resolves when all that was counted has been reported. */
+  /** Resolves once all pending counts have been reported. */
   reportNow: local(nothing, nothing),
-  /** Resolves when the worker serves. */
+  /** Resolves once the worker can serve requests. */
   open: local(nothing, nothing),
-  /** Resolves when its last client has left, or was cut off. */
+  /** Resolves once the worker's last connection has closed or been cut off. */
   close: local(nothing, nothing),
 });

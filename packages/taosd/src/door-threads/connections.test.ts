@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ConnectionCounts } from './connections.ts';
 import { doorCount } from './door-count.ts';
 
-test('new clients spread evenly over the doors that serve, the main thread last', () => {
+test('new connections spread evenly over the open threads, with the main thread last', () => {
   const counts = new ConnectionCounts(3);
   const other = new ConnectionCounts(3, counts.cells);
   const enter = (open: readonly number[]): number => {
@@ -12,7 +12,7 @@ test('new clients spread evenly over the doors that serve, the main thread last'
     return door;
   };
   expect(Array.from({ length: 6 }, () => enter([0, 1, 2]))).toEqual([2, 1, 0, 2, 1, 0]);
-  other.leave(1); // seen by the thread that lost it, known to all
+  other.leave(1); // a decrement in one thread is visible to all
   expect(enter([0, 1, 2])).toBe(1);
   counts.forget(2);
   expect([enter([0, 1, 2]), enter([0, 1])]).toEqual([2, 1]);

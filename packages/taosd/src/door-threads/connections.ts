@@ -1,27 +1,30 @@
 /**
- * How many clients each door has, counted where all threads see it: who takes a connection adds it, who loses one strikes it.
- * A new client goes to the door that has fewest.
+ * The number of open connections per HTTP thread, in shared memory. Thread 0 is the main thread.
+ *
+ * The main thread increments a count when it assigns a connection, and the serving thread
+ * decrements it on close.
  */
-
-/** See the head of this file. Door 0 is the main thread. */
 export class ConnectionCounts {
   readonly cells: SharedArrayBuffer;
   readonly #counts: Int32Array;
 
-  /** `cells`: of the same counts in another thread. */
+  /** Pass another instance's `cells` to share its counts across threads. */
   constructor(doors: number, cells = new SharedArrayBuffer(doors * Int32Array.BYTES_PER_ELEMENT)) {
     this.cells = cells;
     this.#counts = new Int32Array(cells);
   }
 
-  /** The one of `open` that has fewest; of equals the last, since the main thread has other work. */
+  /**
+   * Returns the thread in `open` with the fewest connections. Ties go to the last one, because the
+   * main thread has other work.
+   */
   fewest(open: readonly number[]): number {
     let found = open[0]!;
     for (const door of open) if (this.of(door) <= this.of(found)) found = door;
     return found;
   }
 
-  /** Clients of a door. */
+  /** Returns the thread's number of open connections. */
   of(door: number): number {
     return Atomics.load(this.#counts, door);
   }
@@ -34,7 +37,7 @@ export class ConnectionCounts {
     Atomics.sub(this.#counts, door, 1);
   }
 
-  /** The thread of a door has ended, and all its connections with it. */
+  /** Resets the count of a thread that has exited, which closes all its connections. */
   forget(door: number): void {
     Atomics.store(this.#counts, door, 0);
   }

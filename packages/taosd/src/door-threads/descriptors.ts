@@ -1,16 +1,20 @@
 /**
- * A second descriptor of a connection, for another thread. Node gives no socket away: it closes the descriptor together with its own
- * object. So the system is asked for a copy, which the other thread owns alone (docs/decisions/0007-door-threads.md).
+ * Duplicates a connection's file descriptor for another thread. Node cannot transfer a socket, and
+ * closes the descriptor with the socket object, so the other thread gets a duplicate that it alone
+ * owns (docs/decisions/0007-door-threads.md).
  */
 import type { Socket } from 'node:net';
 
-/** F_DUPFD_CLOEXEC of Linux: a copy that programs which are started do not inherit. */
+/** The Linux `fcntl` command that duplicates a descriptor with close-on-exec set. */
 const COPY = 1030;
 
-/** Copies a connection's descriptor; undefined: the system has none left, or the connection is gone. */
+/**
+ * Duplicates a socket's descriptor. Returns undefined if descriptors are exhausted or the socket is
+ * closed.
+ */
 export type CopyDescriptor = (socket: Socket) => number | undefined;
 
-/** Loads the library that asks the system. */
+/** Loads the FFI library and returns a function that duplicates descriptors with `fcntl`. */
 export async function descriptorCopier(): Promise<CopyDescriptor> {
   const { default: koffi } = await import('koffi');
   const fcntl = koffi.load(null).func('int fcntl(int fd, int command, ...)') as (

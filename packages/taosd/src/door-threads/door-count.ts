@@ -1,12 +1,14 @@
-/** How many threads serve REST clients (`httpWorkers`). */
 import type { Config, Logger } from '@tdnode/common';
 
-/** Fewer cores have enough to do with one door. */
+/** With fewer cores, a single HTTP thread is the default. */
 const CORES_MIN = 4;
-/** More doors than this ask more of the main thread than it can pass on. */
+/** More threads would send more requests than the main thread can forward. */
 const DOORS_MAX = 8;
 
-/** The number that taos.cfg names; 0: one below four cores, else one for two cores. */
+/**
+ * Returns the number of threads that serve REST, including the main thread. If `httpWorkers` is 0,
+ * this is one below four cores and otherwise one per two cores, up to eight.
+ */
 export function doorCount(
   { httpWorkers, http }: Pick<Config, 'httpWorkers' | 'http'>,
   cores: number,

@@ -1,4 +1,7 @@
-/** Entry of a door thread: a REST server without a port, over a coordinator whose metadata and vnodes the main thread passes on. */
+/**
+ * Entry point of an HTTP worker: a REST server without a listener of its own, and a coordinator
+ * that reaches the mnode and the vnodes through the main thread.
+ */
 import { Socket } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
 import { MnodeClient } from '@tdnode/client';
@@ -28,9 +31,9 @@ import { ConnectionCounts } from './connections.ts';
 import type { DoorData, ToDoor } from './door-threads.ts';
 import { nearVnodes } from './near-vnodes.ts';
 
-/** How often the main thread is told what was counted. */
+/** Interval between reports of counters to the main thread. */
 const REPORT_MS = 250;
-/** Bytes or characters of a statement that go to the log. */
+/** How much of a statement is logged, in bytes or characters. */
 const QUOTED = 1024;
 
 const port = parentPort;
@@ -43,12 +46,12 @@ const channel = new ThreadCalls({
   soon: (task) => void setImmediate(task),
 });
 
-/** The main thread responds for as long as this one runs. */
+/** Calls do not fail for lack of a peer, because the main thread outlives this one. */
 const main = clientOf(mainCalls, channel);
 
 const logger = threadLogger(`http-${index}`, (entry) => void main.log(entry));
 
-/** The beginning of a statement, for the log. */
+/** Truncates a statement for the log. */
 function beginningOf<T extends string | Uint8Array>(sql: T): T {
   return sql.slice(0, QUOTED) as T;
 }
@@ -61,7 +64,7 @@ const mnode = new MnodeClient({
   mnodes: () => [''],
   clock,
   random: systemRandom,
-  searchMs: 0, // the main thread looks for the master
+  searchMs: 0, // the main thread locates the leader
 });
 const engines = new VisitedEngines(index, nodeScheduler, capsOf(config).writes);
 const vnodes = nearVnodes(channel, engines, solitude);
@@ -91,7 +94,7 @@ const sql = new Coordinator({
 });
 const protocols = new Protocols(sql, clock, logger);
 
-/** The lines that the main thread has for a user's console. */
+/** Streams a user's console events from the main thread. */
 async function* follow(user: string, signal: AbortSignal): AsyncGenerator<string> {
   const lines = main.follow({ user });
   signal.addEventListener('abort', () => lines.cancel());
@@ -121,7 +124,7 @@ function receive(message: ToDoor): void {
 
 const connections = new ConnectionCounts(doors, cells);
 
-/** Serves a connection that the main thread has accepted; it has counted it. */
+/** Serves a connection that the main thread has already accepted and counted. */
 function take(descriptor: number): void {
   const how = { fd: descriptor, readable: true, writable: true, allowHalfOpen: true };
   const socket = new Socket(how);
@@ -133,7 +136,7 @@ function take(descriptor: number): void {
 const countsNow = () => ({ ...protocols.counts, refusedLogins: audit.refusedLogins });
 let reported = countsNow();
 
-/** Tells the main thread what was counted since the last time, if anything. */
+/** Sends the main thread the counter increments since the last report, if there are any. */
 function reportCounts(): void {
   const now = countsNow();
   const news = {
@@ -152,7 +155,7 @@ setInterval(reportCounts, REPORT_MS).unref();
 serve(channel, operationCalls, {
   work: () => work.list(),
   kill: (target) => work.kill(target),
-  setVariable: () => {}, // the main thread has the settings
+  setVariable: () => {}, // the main thread owns the settings
 });
 serve(channel, workerCalls, {
   use: (choice) => use.learn(choice),

@@ -1,10 +1,3 @@
-/**
- * The doors of a dnode beside its main thread (`httpWorkers`): each reads requests, parses, merges and writes answers in a thread of
- * its own, with a coordinator of its own. The main thread accepts connections and gives each to the door with the fewest; it keeps
- * what a dnode has once, and passes on what doors ask of the metadata and the vnodes, as bytes.
- *
- * A door that ends takes its connections with it, and a new one takes its place.
- */
 import type { Socket } from 'node:net';
 import { Worker, type MessagePort } from 'node:worker_threads';
 import { relayLogEntry, sentenceOf, threadEntry, type Config } from '@tdnode/common';
@@ -28,10 +21,10 @@ import { mainCalls, workerCalls } from './calls.ts';
 import { ConnectionCounts } from './connections.ts';
 import { descriptorCopier, type CopyDescriptor } from './descriptors.ts';
 
-/** What doors stand on. */
+/** The services and settings that HTTP workers depend on. */
 export interface DoorThreadsOptions {
   readonly config: Config;
-  /** Doors, the main thread's counted. */
+  /** The number of HTTP threads, including the main thread. */
   readonly doors: number;
   readonly certificates: CertificateFiles;
   readonly dnode: Dnode;
@@ -43,34 +36,36 @@ export interface DoorThreadsOptions {
   readonly setVariable: (name: string, value: string | undefined) => void;
   readonly isReady: ReadyProbe;
   readonly metrics: () => MetricsSource;
-  /** The lines of a user's console. */
+  /** Streams a user's console events. */
   readonly follow: (user: string, signal: AbortSignal) => AsyncIterable<string>;
 }
 
-/** What a door is told at its start. */
+/** The `workerData` of an HTTP worker. */
 export interface DoorData {
   readonly config: Config;
   readonly index: number;
   readonly doors: number;
-  /** As the main thread has validated it; the files may be in the middle of a renewal. */
+  /**
+   * The certificate as validated by the main thread. The files may be in the middle of a renewal.
+   */
   readonly pem: TlsPem | undefined;
   readonly room: RoomShare;
-  /** Of the `MemoryLedger`. */
+  /** The buffer of the `MemoryLedger`. */
   readonly ledger: SharedArrayBuffer;
   readonly connections: SharedArrayBuffer;
-  /** See `EngineVisits`. */
+  /** One byte, which is 1 while this dnode is the only one in its cluster. */
   readonly solitude: SharedArrayBuffer;
-  /** See `sharedLevel`. */
+  /** The feature level, read through `sharedLevel`. */
   readonly featureLevel: SharedArrayBuffer;
 }
 
-/** Main thread → door. */
+/** A message from the main thread to a worker. */
 export type ToDoor =
   | { readonly kind: 'parcels'; readonly parcels: readonly Parcel[] }
   | { readonly kind: 'certificate'; readonly pem: TlsPem }
-  /** A descriptor that is the door's from now on. */
+  /** Transfers ownership of a connection's descriptor to the worker. */
   | { readonly kind: 'connection'; readonly descriptor: number }
-  /** A way to an engine, one of so many. */
+  /** A direct channel to engine thread `engine` of `engines`. */
   | {
       readonly kind: 'engine';
       readonly engine: number;
@@ -81,16 +76,19 @@ export type ToDoor =
 interface Door {
   readonly worker: Worker;
   readonly calls: Service<typeof workerCalls>;
-  /** Whether it takes connections. */
+  /** Whether the worker accepts connections. */
   isOpen: boolean;
 }
 
-/** A door that has ended is not started anew at once: it may end again. */
+/** Delay before a worker is restarted, to avoid a tight crash loop. */
 const RESTART_MS = 1000;
-/** How long a door may take to end. */
+/** How long a worker may take to drain at shutdown. */
 const CLOSE_MS = 15_000;
 
-/** Starts them, where there is to be more than the main thread, and the system lets connections be passed on. */
+/**
+ * Starts the workers. Returns undefined if only one HTTP thread is configured, or if the platform
+ * cannot hand connections to another thread.
+ */
 export async function startDoors(options: DoorThreadsOptions): Promise<DoorThreads | undefined> {
   if (options.doors < 2) return undefined;
   try {
@@ -104,17 +102,24 @@ export async function startDoors(options: DoorThreadsOptions): Promise<DoorThrea
   }
 }
 
-/** See the head of this file. */
+/**
+ * The pool of HTTP workers (`httpWorkers`). Each worker has its own coordinator, and reads
+ * requests, parses them, merges results and writes responses in its own thread.
+ *
+ * The main thread accepts connections and assigns each to the thread that has the fewest. It also
+ * owns the dnode-wide state and forwards the workers' mnode and vnode calls as bytes. A worker that
+ * exits loses its connections and is replaced.
+ */
 export class DoorThreads {
   readonly #options: DoorThreadsOptions;
   readonly #copy: CopyDescriptor;
   readonly #connections: ConnectionCounts;
-  /** By number, from 1 on. */
+  /** Keyed by thread index, starting at 1. */
   readonly #doors = new Map<number, Door>();
   #counts = { points: 0, refusedPoints: 0, refusedSeries: 0, unstoredItems: 0, refusedLogins: 0 };
   #isClosing = false;
 
-  /** Starts the threads; connections go to each as soon as it serves. */
+  /** Starts the threads. Each receives connections as soon as it is ready. */
   constructor(options: DoorThreadsOptions, copy: CopyDescriptor) {
     this.#options = options;
     this.#copy = copy;
@@ -128,24 +133,27 @@ export class DoorThreads {
     for (let index = 1; index < options.doors; index++) this.#start(index);
   }
 
-  /** What came by these doors, and who was not let in, since the start. */
+  /** The workers' protocol counters and refused logins since startup. */
   get counts(): ProtocolCounts & { readonly refusedLogins: number } {
     return this.#counts;
   }
 
-  /** Resolves when what the doors have counted is in `counts`, and in the monitor. */
+  /** Resolves once the workers' pending counts are included in `counts` and in the monitor. */
   async reported(): Promise<void> {
     const doors = Array.from(this.#doors.values()).filter(({ isOpen }) => isOpen);
-    // A door that ends meanwhile has nothing more to say.
+    // A worker that exits meanwhile has nothing left to report.
     await Promise.all(doors.map(({ calls }) => calls.reportNow().catch(() => undefined)));
   }
 
-  /** Open connections of each door. */
+  /** The number of open connections per thread. */
   get connections(): readonly number[] {
     return Array.from({ length: this.#options.doors }, (_, door) => this.#connections.of(door));
   }
 
-  /** Gives a new connection to the door that has fewest; false: that is the main thread's. */
+  /**
+   * Assigns a new connection to the least loaded thread. Returns false if the main thread must
+   * serve it.
+   */
   passOn(socket: Socket): boolean {
     const connections = this.#connections;
     const open = Array.from(this.#doors.keys()).filter((index) => this.#doors.get(index)!.isOpen);
@@ -160,11 +168,11 @@ export class DoorThreads {
     connections.enter(index);
     const message: ToDoor = { kind: 'connection', descriptor };
     worker!.postMessage(message);
-    socket.destroy(); // closes this thread's descriptor; the connection goes on by the other one
+    socket.destroy(); // closes only this thread's descriptor; the duplicate keeps the connection open
     return true;
   }
 
-  /** Lets the doors answer what they are at, and ends them. */
+  /** Lets the workers finish their current requests, then terminates them. */
   async close(): Promise<void> {
     this.#isClosing = true;
     await Promise.all(
@@ -229,7 +237,7 @@ export class DoorThreads {
     for (const choice of this.#options.use.choices()) void applied(door, door.calls.use(choice));
     door.calls.open().then(
       () => (door.isOpen = true),
-      () => undefined, // it has ended, and says so there
+      () => undefined, // the exit handler reports the failure
     );
   }
 
@@ -244,7 +252,7 @@ export class DoorThreads {
     }, RESTART_MS).unref();
   }
 
-  /** Answers what the door asks; returns the way to stop that. */
+  /** Serves a worker's calls. The returned function stops forwarding mnode changes to it. */
   #serve(index: number, door: Door, channel: ThreadCalls): () => void {
     const { dnode, monitor, work, use, setVariable, isReady, metrics, follow } = this.#options;
     serveVnodes(channel, dnode.vnodes);
@@ -283,7 +291,10 @@ export class DoorThreads {
     };
   }
 
-  /** Tells all doors but the one where it was made; resolves when those know it that have clients. */
+  /**
+   * Sends a database selection to all workers except its origin. Resolves once those that have
+   * clients have applied it.
+   */
   async #tellChoice(choice: UseChoice, maker: number | undefined): Promise<void> {
     const others = [...this.#doors].filter(([index]) => index !== maker);
     await Promise.all(others.map(([, door]) => applied(door, door.calls.use(choice))));
@@ -299,7 +310,7 @@ function applied({ isOpen }: Door, change: Promise<void>): Promise<void> {
   return isOpen ? settled : Promise.resolve();
 }
 
-/** Lines as a stream of bytes, which ends when its reader goes. */
+/** Converts lines to a byte stream that stops when its reader cancels. */
 function linesOf(lines: (signal: AbortSignal) => AsyncIterable<string>): ResponseStream {
   const controller = new AbortController();
   return {

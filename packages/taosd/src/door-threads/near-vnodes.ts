@@ -1,11 +1,12 @@
-/** How an HTTP worker reaches vnodes. */
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { remoteVnodes, type CallClient, type VnodeService } from '@tdnode/contracts';
 import type { VisitedEngines } from '@tdnode/vnode';
 
 /**
- * While the dnode is alone in its cluster (`solitude` is 1), every vnode is here, and frequent calls go straight to the engines.
- * All others go through the main thread, which knows where vnodes are and which replica leads.
+ * Creates the vnode client of an HTTP worker. While the dnode is the only one in its cluster
+ * (`soleDnodeFlag` is 1), every vnode is local and frequent calls go straight to the engine
+ * threads. All other calls go through the main thread, which knows where vnodes are and which
+ * replica leads.
  */
 export function nearVnodes(
   main: CallClient,
@@ -14,7 +15,9 @@ export function nearVnodes(
 ): VnodeService {
   const routed = remoteVnodes(main);
   const isAlone = new Uint8Array(solitude);
-  /** Vgroups that no engine here has; the main thread says why. */
+  /**
+   * Vgroups that no local engine has. Their calls go to the main thread, which reports the cause.
+   */
   const missing = new Set<VgId>();
   const isNear = (vgId: VgId): boolean =>
     Atomics.load(isAlone, 0) === 1 && !missing.has(vgId) && engines.reaches(vgId);

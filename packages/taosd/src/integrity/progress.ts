@@ -1,10 +1,12 @@
-/** The file being read, on a terminal only, one line that is written over. */
 import type { WriteStream } from 'node:tty';
 
-/** Files between two changes of the line: enough to see that it moves. */
+/** The line is redrawn once per this many files. */
 const EVERY = 16;
 
-/** See the head of this file. */
+/**
+ * A progress line that shows the file being checked. Prints nothing unless the stream is a
+ * terminal.
+ */
 export class Progress {
   readonly #stream: WriteStream;
   #files = 0;

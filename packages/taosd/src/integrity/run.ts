@@ -1,6 +1,7 @@
 /**
- * `taosd --check` and `taosd --repair`: the files in all data folders of a stopped dnode. Checking changes nothing;
- * what it finds is a table on stdout. Exit status 0: all files serve; 1: some do not.
+ * `taosd --check` and `taosd --repair`, over all data folders of a stopped dnode. A check changes
+ * nothing and prints its findings as a table. The exit status is 0 if all files are usable, and 1
+ * otherwise.
  */
 import {
   nodeFileSystem,
@@ -16,13 +17,16 @@ import { StartupError } from '../startup-error.ts';
 import { Progress } from './progress.ts';
 import { findingLines, reportLines, summaryLine } from './table.ts';
 
-/** Where lines go. */
+/** Line writers for stdout and stderr. */
 export interface Terminal {
   readonly print: (line: string) => void;
   readonly complain: (line: string) => void;
 }
 
-/** Runs one of the two; resolves with the exit status. Throws a StartupError while a taosd runs on the folder. */
+/**
+ * Runs the check or the repair and resolves with the exit status. Throws StartupError if a taosd is
+ * using the folders.
+ */
 export async function runIntegrity(
   kind: 'check' | 'repair',
   dirs: DataDirs,
@@ -46,7 +50,7 @@ function check(dirs: DataDirs, { print }: Terminal): number {
   return dirs.failures.length > 0 || findings.some(({ state }) => state === 'damaged') ? 1 : 0;
 }
 
-/** Leaves out outdated copies of a vnode, which the next start sets aside. */
+/** Skips outdated copies of a vnode, which the next start sets aside. */
 function checkAll(
   fs: FileSystem,
   { primary, secondary }: DataDirs,
@@ -74,7 +78,7 @@ function duplicateFinding(folders: readonly string[]): FileFinding {
 }
 
 function repair(dirs: DataDirs, { print }: Terminal): number {
-  // A repaired mnode must not give out ids that the vnodes on the absent disk have.
+  // A repaired mnode must not reuse ids that belong to vnodes on the missing disk.
   if (dirs.failures.length > 0)
     throw new StartupError(
       'nothing was repaired: --repair needs every dataDir; bring the missing disk back, or remove its line',
@@ -89,7 +93,7 @@ function repair(dirs: DataDirs, { print }: Terminal): number {
   return isWhole ? 0 : 1;
 }
 
-/** Repairs what is damaged; `say` is told of every part that was looked at. */
+/** Repairs the mnode and every damaged vnode, and calls `onReport` for each. */
 function repairAll(
   fs: FileSystem,
   { primary, secondary }: DataDirs,

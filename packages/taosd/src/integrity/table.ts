@@ -1,7 +1,7 @@
-/** What `--check` and `--repair` print, as lines. */
+/** Formats the output of `--check` and `--repair`. */
 import type { FileFinding, RepairReport } from '@tdnode/common';
 
-/** A table of findings: what, file (below `dataDir`), state. */
+/** Formats findings as a table of component, file (relative to `dataDir`) and state. */
 export function findingLines(findings: readonly FileFinding[], dataDir: string): string[] {
   const rows = findings.map(
     (finding) => [finding.part, nameOf(finding.file, dataDir), stateText(finding)] as const,
@@ -13,7 +13,7 @@ export function findingLines(findings: readonly FileFinding[], dataDir: string):
   );
 }
 
-/** One line for all of it. */
+/** Formats the totals of all findings as one line. */
 export function summaryLine(findings: readonly FileFinding[]): string {
   const files = (state: FileFinding['state']): number =>
     new Set(findings.filter((finding) => finding.state === state).map(({ file }) => file)).size;
@@ -25,7 +25,7 @@ export function summaryLine(findings: readonly FileFinding[]): string {
   return `${all} files, ${damaged} damaged${tornText}: taosd --repair keeps what can be read`;
 }
 
-/** What was done to one part; nothing when nothing was. */
+/** Formats the repair report of one component. Empty if nothing was done. */
 export function reportLines(name: string, report: RepairReport): string[] {
   const lines: string[] = [];
   for (const text of report.done) lines.push(`${name}: ${text}`);

@@ -1,4 +1,7 @@
-/** Carries out a pending password reset with ordinary statements, which the mnode master commits to its replicated log. */
+/**
+ * Carries out a pending password reset with ordinary statements, which the mnode leader commits to
+ * its Raft log.
+ */
 import { ROOT_USER, sentenceOf, vectorValue, type FileSystem, type Logger } from '@tdnode/common';
 import type { AdminResult, MnodeService, Session } from '@tdnode/contracts';
 import { writeHash, type PasswordHash } from '@tdnode/mnode';
@@ -28,8 +31,8 @@ export class PasswordReset {
   }
 
   /**
-   * Resolves after the first attempt, so that a dnode that reaches the mnode master never accepts the old password over REST.
-   * A failure is logged and retried in the background.
+   * Resolves after the first attempt, so that a dnode that reaches the mnode leader never accepts
+   * the old password over REST. A failure is logged and retried in the background.
    */
   async submit(mnode: Mnode): Promise<void> {
     if (this.#hash === undefined) return;

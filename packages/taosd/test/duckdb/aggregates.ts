@@ -1,4 +1,7 @@
-/** Random groups and aggregates. For DuckDB they are a subquery, whose columns stand for TDnode's keys and calls. */
+/**
+ * Generates random groupings and aggregates. For DuckDB they become a subquery whose columns
+ * correspond to TDnode's keys and calls.
+ */
 import { anyValue, condition, expression, plainSite, type Site } from './expressions.ts';
 import {
   clause,
@@ -22,9 +25,9 @@ export interface Groups extends Shape {
   readonly groupBy: readonly Value[];
   /** TDnode's window and fill clauses. */
   readonly window: string;
-  /** With fill: the condition on the time that it requires. */
+  /** The time condition that `fill` requires, if there is a fill clause. */
   readonly range: Sql | undefined;
-  /** What the select list must have. */
+  /** Values that the select list must include. */
   readonly required: readonly Value[];
 }
 
@@ -81,7 +84,10 @@ function groupCall(site: Site, time: Value | undefined): Value {
   return dice.chance(0.2) ? filtered(site, call) : call;
 }
 
-/** `isWhole`: one group, without keys and windows. `isValue`: of a subquery in an expression. `mayFill`: the select can have `fill`. */
+/**
+ * Generates the grouping of a select. `isWhole`: a single group, without keys or windows.
+ * `isValue`: the select is a subquery in an expression. `mayFill`: the select may have `fill`.
+ */
 export function groupsOf(
   maker: Maker,
   from: Relation,

@@ -11,7 +11,7 @@ function isClose(a: Row[number] | undefined, b: Row[number] | undefined): boolea
     : a === b;
 }
 
-/** What is wrong with `actual`; undefined if nothing is. */
+/** Describes how `actual` differs from `expected`, or returns undefined if they match. */
 export function difference(
   { columns, orderedBy }: Pick<Query, 'columns' | 'orderedBy'>,
   actual: readonly Row[],

@@ -15,7 +15,7 @@ interface Column {
 
 const column = (name: string, declared: string, type: Type): Column => ({ name, declared, type });
 
-/** All tables have these after `ts`. */
+/** The columns that every table has after `ts`. */
 export const COLUMNS = [
   column('i', 'int', 'int'),
   column('k', 'tinyint', 'int'),
@@ -33,7 +33,7 @@ export interface Table {
   readonly name: string;
   readonly kind: 'supertable' | 'child' | 'normal';
   readonly size: number;
-  /** The tables of a supertable have rows at the same times. */
+  /** Whether the child tables have rows at the same timestamps. */
   readonly sharesTimes: boolean;
 }
 

@@ -2,11 +2,11 @@
 import { duckType, literalText } from './data.ts';
 import { isExact, list, sql, typed, type Maker, type Sql, type Type, type Value } from './sql.ts';
 
-/** Where an expression stands. At least one of the columns is exact. */
+/** The context in which an expression is generated. At least one of the columns is exact. */
 export interface Site {
   readonly maker: Maker;
   readonly columns: readonly Value[];
-  /** The levels of subqueries that it may have, and the columns that those may use. */
+  /** The remaining subquery depth, and the columns that subqueries may reference. */
   readonly depth: number;
   readonly visible: readonly Value[];
 }

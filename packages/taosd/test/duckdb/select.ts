@@ -1,4 +1,4 @@
-/** One random select. Its result is determined: a limit follows an order that leaves no choice. */
+/** Generates one random select with a deterministic result: a limit only follows a total order. */
 import { groupsOf, type Groups } from './aggregates.ts';
 import {
   anyColumn,
@@ -35,7 +35,7 @@ interface Body {
   readonly where: readonly Sql[];
   readonly groups: Groups | undefined;
   readonly partitionBy: readonly Value[];
-  /** The rows after the aggregate, and the place of expressions over them. */
+  /** The rows after aggregation, and the context for expressions over them. */
   readonly rows: Shape;
   readonly site: Site;
   readonly isCorrelated: boolean;
@@ -55,7 +55,7 @@ interface SortKey {
 /** The clauses that choose and order the result rows. */
 interface Arrangement {
   readonly distinct: boolean;
-  /** `distinct on` takes so many of the first sort keys. */
+  /** The number of leading sort keys that `distinct on` uses. */
   readonly distinctOn: number;
   readonly orderBy: readonly SortKey[];
   readonly isTotal: boolean;

@@ -13,7 +13,7 @@ import {
   type Value,
 } from './sql.ts';
 
-/** The most pairs of rows in a join. */
+/** The maximum number of row pairs in a join. */
 const MAX_PAIRS = 3000;
 /** Mostly tables with some rows. */
 const COMMON = ['sa', 'sa', 'sa', 'sb', 'sb', 'sa0', 'sa3', 'sb2', 'na', 'nb'];

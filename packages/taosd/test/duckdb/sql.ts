@@ -1,4 +1,7 @@
-/** What generated queries are made of: pieces of SQL with one text for TDnode and one for DuckDB, and the seeded choices. */
+/**
+ * Building blocks of generated queries: SQL fragments with one text for TDnode and one for DuckDB,
+ * and seeded random choices.
+ */
 import { seededRandom, type Random } from '@tdnode/common';
 
 export interface Sql {
@@ -25,20 +28,20 @@ export interface Value extends Sql {
   readonly isTag?: boolean;
 }
 
-/** What is known of some rows. */
+/** The known properties of a set of rows. */
 export interface Shape {
   readonly columns: readonly Value[];
   /** No two rows have the same values in these. */
   readonly key: readonly Value[] | undefined;
-  /** The column that time windows go by, if it is never NULL. */
+  /** The column that time windows use, if it is never NULL. */
   readonly time: Value | undefined;
-  /** An estimate of their number, which keeps joins small. */
+  /** The estimated row count, used to keep joins small. */
   readonly size: number;
 }
 
 /** A `from` clause. DuckDB knows each column by a name that is unique in the query, so its rows can be wrapped in `select *`. */
 export interface Relation extends Shape, Sql {
-  /** Of a supertable: the clause for DuckDB that has one row per table. */
+  /** For a supertable: a DuckDB clause that yields one row per child table. */
   readonly tables?: string;
 }
 
@@ -48,9 +51,9 @@ export interface Query extends Shape, Sql {
   readonly orderedBy: readonly number[];
 }
 
-/** What a query has to be like. */
+/** Constraints on a query to be generated. */
 export interface Wanted {
-  /** The levels of subqueries that it may have. */
+  /** The maximum subquery depth. */
   readonly depth: number;
   readonly types?: readonly Type[];
   /** Columns of the enclosing select, which it may use. */
@@ -115,7 +118,7 @@ export class Dice {
     return items[this.between(0, items.length - 1)]!;
   }
 
-  /** The result of one of the makers. */
+  /** Calls one of the functions at random. */
   either<T>(...makers: readonly (() => T)[]): T {
     return this.pick(makers)();
   }
@@ -128,11 +131,11 @@ export class Dice {
 /** The state of generating one case. */
 export interface Maker {
   readonly dice: Dice;
-  /** Queries in dialect 2 avoid most of what it reads differently. */
+  /** Queries in dialect 2 avoid most constructs that it interprets differently. */
   readonly dialect: 2 | 3;
   /** The common table expressions so far. */
   readonly named: Map<string, Query>;
-  /** A name that the case has not used. */
+  /** Returns a name that this case has not used yet. */
   readonly name: (prefix: string) => string;
   readonly query: (wanted: Wanted) => Query;
 }

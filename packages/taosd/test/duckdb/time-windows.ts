@@ -3,7 +3,7 @@ import { BEGIN_MS, timeText } from './data.ts';
 import { condition, expression, type Site } from './expressions.ts';
 import { clause, list, sql, type Dice, type Sql, type Value } from './sql.ts';
 
-/** In ms. */
+/** A sliding window; all values are in ms. */
 export interface Interval {
   readonly width: number;
   readonly step: number;
@@ -68,7 +68,7 @@ export function rowWindow(
         `(select *, unnest(${ids}) as ${id} from (select *, row_number() ${over()} - 1 as ${id}_row from ${rows}))`,
     };
   }
-  // Each closing row ends a stretch, whose window begins at its first opening row.
+  // Each closing row ends a run of rows, whose window begins at the first opening row.
   const [opens, closes] = [condition(site, 0), condition(site, 0)];
   const stretch = `count(case when ${closes.duck} then 1 end) ${over([], ' rows between unbounded preceding and 1 preceding')}`;
   const isOpen = `bool_or(${opens.duck}) ${over([sql`${id}`])}`;

@@ -30,7 +30,10 @@ export function copyTree(from: string, to: string): void {
   execFileSync('cp', ['-a', `${from}/.`, to]);
 }
 
-/** What matters of node:<n>-bookworm-slim: its users, node and npm in /usr/local/bin, and no git. */
+/**
+ * Recreates the relevant parts of node:<n>-bookworm-slim: its users, node and npm in
+ * /usr/local/bin, and no git.
+ */
 function baseImage(base: string, folder: string): Image {
   const layer = path.join(folder, 'layer');
   const put = (file: string, text: string): void => writeFileSync(path.join(layer, file), text);

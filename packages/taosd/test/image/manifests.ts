@@ -7,7 +7,7 @@ import type { ContainerSpec } from './containers.ts';
 
 const read = (name: string): string => readFileSync(path.join(checkout, 'docker', name), 'utf8');
 
-/** A container with the commands that tell its state. */
+/** A container with its probe commands. */
 export interface Deployed extends ContainerSpec {
   /** Undefined: the image's health check. */
   readonly checks: readonly (readonly string[])[] | undefined;

@@ -5,7 +5,7 @@ import type { SqlAnswer, Taosd } from '../harness.ts';
 import type { Dice } from './dice.ts';
 import type { Model } from './model.ts';
 
-/** Longer than the server looks for a leader. */
+/** Longer than the server's search for a leader. */
 const TIMEOUT_MS = 20_000;
 /** While a dnode is stopped, clients give up early; else they would all wait for it and nothing would happen in its absence. */
 const FAULT_TIMEOUT_MS = 1000;
@@ -43,7 +43,7 @@ export class Client {
     return (await this.query(text)) !== undefined;
   }
 
-  /** The rows of the answer; undefined if the statement failed. */
+  /** Returns the result rows, or undefined if the statement failed. */
   async query(text: string, via?: Taosd): Promise<SqlAnswer['data']> {
     const { dnodes, stopped } = this.#world;
     const dnode = via ?? this.dice.pick(dnodes.filter((one) => !stopped.has(one))) ?? dnodes[0]!;

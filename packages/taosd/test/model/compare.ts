@@ -15,8 +15,9 @@ import {
 type Rows = readonly (readonly unknown[])[];
 
 /**
- * Resolves once the cluster's answers agree with the model. A read may be stale, may fail during a fault, and may see another client's
- * DDL before the model does, so only a lasting difference is an error. The client must have no statement under way.
+ * Resolves once the cluster's results agree with the model. A read may be stale, may fail during a
+ * fault, and may see another client's DDL before the model does, so only a lasting difference is an
+ * error. The client must have no statement in flight.
  */
 export async function expectModel(client: Client, st: Supertable, via?: Taosd): Promise<void> {
   let last: readonly string[] = ['no complete answer'];

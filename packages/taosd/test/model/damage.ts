@@ -5,7 +5,10 @@ import type { VnodeConfig } from '@tdnode/contracts';
 import type { Taosd } from '../harness.ts';
 import type { Dice } from './dice.ts';
 
-/** Segments, manifests and table metadata of the vnodes of `db`, and the mnode's checkpoint, as far as the dnode has them. */
+/**
+ * Returns those of the dnode's files that other dnodes can restore: segments, manifests and table
+ * metadata of the vnodes of `db`, and the mnode's checkpoint.
+ */
 export function repairableFiles({ dataDir }: Taosd, db: string): string[] {
   const vnodes = filesIn(path.join(dataDir, 'vnode'), /^vnode\d+$/).filter((folder) =>
     filesIn(folder, /^config\.json$/).some(

@@ -1,4 +1,4 @@
-/** What happens to the dnodes during the model test. To cover a new fault, add an entry to `FAULTS`. */
+/** The faults that the model test injects. To cover a new fault, add an entry to `FAULTS`. */
 import { pause, until } from '@tdnode/testkit';
 import { expect } from 'vitest';
 import type { Taosd } from '../harness.ts';
@@ -66,7 +66,10 @@ async function killOnlyWriter(world: World, dice: Dice): Promise<void> {
   await start(world, dice, dnodes);
 }
 
-/** Damages a file that other dnodes have a copy of. It is always the last dnode, so those copies stay sound. */
+/**
+ * Damages a file that other dnodes have a copy of. It always picks the last dnode, so those copies
+ * stay intact.
+ */
 async function damageFile(world: World, dice: Dice): Promise<void> {
   const dnode = world.dnodes.at(-1)!;
   await stop(world, dnode, 'SIGTERM'); // flushes the memtables

@@ -1,8 +1,9 @@
 /**
- * What the cluster may contain, given the statements that were sent and their answers.
+ * Models what the cluster may contain, given the statements that were sent and their responses.
  *
- * A failed statement may have taken effect, or may do so at any later time. To keep that manageable, names are never reused and
- * every value has one writer: a table belongs to one client, and whoever drops something shared first marks it unusable.
+ * A failed statement may have taken effect, or may do so at any later time. To keep that
+ * manageable, names are never reused and every value has one writer: a table belongs to one client,
+ * and a client marks a shared object unusable before dropping it.
  */
 
 /** A value with one writer. It holds the last acknowledged write, or any write whose outcome is unknown. */
@@ -19,7 +20,7 @@ export class Register<T> {
     return [this.#acknowledged, ...this.#unknown];
   }
 
-  /** Notes a write; `isCertain` is false if it failed or may be lost. */
+  /** Records a write; `isCertain` is false if it failed or may be lost. */
   write(value: T, isCertain: boolean): void {
     if (isCertain) this.#acknowledged = value;
     else this.#unknown = [...this.#unknown, value];
@@ -30,7 +31,7 @@ export class Register<T> {
 export class Entity {
   readonly name: string;
   readonly exists = new Register(false);
-  /** Whether its creation was acknowledged and nobody has begun to drop it. */
+  /** Whether its creation was acknowledged and no client has started to drop it. */
   isUsable = false;
 
   constructor(name: string) {
@@ -67,7 +68,10 @@ export class Field extends Entity {
     this.#id = id;
   }
 
-  /** What write number `id` puts into this field. It differs between fields, so a value in the wrong place is noticed. */
+  /**
+   * Returns the value that write `id` stores in this field. It differs between fields, so a
+   * misplaced value is noticed.
+   */
   valueAt(id: number): Value {
     const value = (id % 100_000) * 10_000 + (this.#id % 10_000);
     return this.type.endsWith(')') ? `s${value}` : value;
@@ -179,12 +183,12 @@ export class Model {
   }
 }
 
-/** What the names of a client's tables begin with. */
+/** Returns the name prefix of a client's tables. */
 export function tablePrefix(client: number): string {
   return `c${client}t`;
 }
 
-/** Those that statements may use. */
+/** Returns the entities that statements may use. */
 export function usable<T extends Entity>(entities: readonly T[]): T[] {
   return entities.filter(({ isUsable }) => isUsable);
 }

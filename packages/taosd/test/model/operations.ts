@@ -1,4 +1,7 @@
-/** What the clients of the model test do. To cover a new statement, add an entry to `OPERATIONS`. */
+/**
+ * The operations that clients of the model test run. To cover a new statement, add an entry to
+ * `OPERATIONS`.
+ */
 import { pause } from '@tdnode/testkit';
 import type { Client } from './client.ts';
 import { expectModel } from './compare.ts';
@@ -63,7 +66,7 @@ export const OPERATIONS: readonly Operation[] = [
   { name: 'read', weight: 30, run: read },
 ];
 
-/** Creates a supertable; whether that was acknowledged. */
+/** Creates a supertable and resolves with whether that was acknowledged. */
 export async function createSupertable(client: Client, db: Database): Promise<boolean> {
   const st = new Supertable(db, client.model.nextId());
   db.supertables.push(st);

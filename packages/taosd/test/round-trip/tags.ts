@@ -1,4 +1,7 @@
-/** Every way of giving a JSON or VARBINARY tag to a child table of the supertable `s (ts, value) tags (t)`, and of reading it back. */
+/**
+ * Every way to write and read back a JSON or VARBINARY tag of a child table of
+ * `s (ts, value) tags (t)`.
+ */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { SqlType, f64Vector, stringText, varbinaryText, vectorValue } from '@tdnode/common';
@@ -105,7 +108,7 @@ export async function readTags(
   return tags;
 }
 
-/** The supertable under a name. */
+/** Returns the statement that creates the supertable under `name`. */
 export function creationOf({ db, declared }: TagBench, name: string): string {
   return `create table ${db}.${name} (ts timestamp, value double) tags (t ${declared})`;
 }

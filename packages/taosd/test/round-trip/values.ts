@@ -9,7 +9,7 @@ export type Value = bigint | number | string | null;
 export interface Column {
   readonly name: string;
   readonly type: SqlType;
-  /** Of strings. */
+  /** The maximum length, for string types. */
   readonly length: number;
 }
 
@@ -110,7 +110,7 @@ export function anyValue({ type }: Column): fc.Arbitrary<Value> {
   return fc.option(given, { freq: 6 });
 }
 
-/** Whether every way in must accept the value, if it can spell it. */
+/** Whether every write path that can express the value must accept it. */
 export function fits(value: Value, { type, length }: Column): boolean {
   const { range } = sqlTypes[type];
   if (typeof value === 'bigint') return value >= range![0] && value <= range![1];
@@ -126,14 +126,14 @@ export function bytesOf(value: string, type: SqlType): Buffer {
   return type === SqlType.VARBINARY ? Buffer.from(value.slice(2), 'hex') : Buffer.from(value);
 }
 
-/** The one change that storing may make. */
+/** Returns the value as stored, after the only permitted change: rounding to FLOAT. */
 export function stored(value: Value, type: SqlType): Value {
   if (typeof value !== 'number') return value;
   // JSON has no negative zero, to which FLOAT rounds tiny negative numbers.
   return (type === SqlType.FLOAT ? Math.fround(value) : value) + 0;
 }
 
-/** A column as DDL has it. */
+/** Returns the column's definition in DDL. */
 export function definitionOf({ name, type, length }: Column): string {
   return `\`${name}\` ${typeName(type)}${isStringType(type) ? `(${length})` : ''}`;
 }

@@ -1,4 +1,7 @@
-/** Every way of writing rows to the supertable `s`. Each writes the series whose tag `way` is its name, and returns how many rows it acknowledged. */
+/**
+ * Every write path into the supertable `s`. Each writes the series whose tag `way` is its name, and
+ * returns how many rows it acknowledged.
+ */
 import { isUtf8 } from 'node:buffer';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -31,7 +34,10 @@ export interface Bench {
   readonly columns: readonly Column[];
 }
 
-/** A way in. One that sends only samples has the column `value`, and timestamps of whole milliseconds since 1970. */
+/**
+ * A write path. One that sends only samples uses the column `value`, and timestamps in whole
+ * milliseconds since 1970.
+ */
 export interface WayIn {
   readonly sendsSamples?: boolean;
   readonly canSpell?: (value: Value, column: Column) => boolean;

@@ -1,4 +1,7 @@
-/** Every way of getting the rows of the supertable `s` back: queries, exports that are imported again, and a dump that is restored. */
+/**
+ * Every read path out of the supertable `s`: queries, exports that are imported again, and a dump
+ * that is restored.
+ */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { SqlType, sqlTypes, ticksPerSecond, vectorValue, varbinaryText } from '@tdnode/common';
@@ -10,7 +13,7 @@ import type { Bench } from './ways-in.ts';
 /** Each row as its tag `way`, its timestamp, and the values of the current columns. */
 export type Table = Value[][];
 
-/** A way out. JSON has no infinity, and returns null for it. */
+/** A read path. JSON has no infinity, and returns null for it. */
 export interface WayOut {
   readonly isJson?: boolean;
   readonly read: (bench: Bench) => Promise<Table>;
