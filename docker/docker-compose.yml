@@ -3,7 +3,7 @@
 # hadoop2 and hadoop3 join by themselves (docker/entrypoint.sh sends `create dnode`). Then:
 #   docker compose -f docker/docker-compose.yml exec hadoop1 taos -h hadoop1 -s 'show dnodes'
 #   curl -u root:taosdata -d 'show dnodes' http://localhost:6041/rest/sql
-# Host names are the fqdn that the dnodes know each other by; the data is in volumes, so containers may be made anew.
+# The host names are the dnodes' fqdn. The data is in volumes, so containers can be recreated.
 
 x-dnode: &dnode
   image: tdnode

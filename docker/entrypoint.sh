@@ -2,7 +2,7 @@
 # The container's first process: environment -> taos.cfg, join the cluster, run the program.
 #
 #   TAOS_<UPPER_SNAKE>=value       parameter upperSnake of taos.cfg: TAOS_FIRST_EP, TAOS_FQDN, TAOS_SERVER_PORT, TAOS_DATA_DIR, …
-#                                  (the file's own lines are kept above; the environment's come last and rule)
+#                                  (appended to the file's own lines, so the environment takes precedence)
 #   TDNODE_ROOT_PASSWORD           password of root for `create dnode` (default taosdata)
 #   TDNODE_JOIN=0                  do not send `create dnode`: the operator does
 #   TAOS_CFG_DIR                   folder of taos.cfg (default /etc/taos)
@@ -10,7 +10,7 @@
 # Arguments: a program with its options (default taosd), or `probe healthy|ready` for health checks. A link to this file that is
 # named taos, taosdemo or taosdump runs that tool with the container's settings.
 #
-# The dnode's identity is in its data folder, not in the container: a container made anew on the same volume is the same dnode.
+# The dnode's identity is in its data folder, so a container that is recreated on the same volume is the same dnode.
 set -euo pipefail
 # The programs are beside this file once it is installed; they must be found before the links to this file.
 PATH=$(dirname "$(readlink -f "$0")"):$PATH
@@ -40,7 +40,7 @@ port=${port:-6030}
 if [ -z "$(setting firstEp)" ]; then echo "firstEp $fqdn:$port" >>"$config"; fi
 first=$(setting firstEp)
 
-# Sends `create dnode` to the cluster until it says yes (or that it knows us already), then ends. taosd waits meanwhile.
+# Repeats `create dnode` until the cluster accepts it or already knows this dnode. taosd waits meanwhile.
 join() {
   local answer
   for _ in $(seq 300); do

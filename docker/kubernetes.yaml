@@ -30,7 +30,7 @@ spec:
     - { name: rpc, port: 6030 }
     - { name: rest, port: 6041 }
 ---
-# Three replicas keep their majority with one dnode away.
+# Three replicas keep their majority with one dnode down.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

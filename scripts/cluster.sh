@@ -20,7 +20,7 @@ host=localhost
 
 port_of() { echo $((port + 100 * ($1 - 1))); }
 numbers() { find "$folder" -maxdepth 1 -name 'dnode*' 2>/dev/null | sed 's/.*dnode//' | sort -n; }
-# Runs statements on dnode $1 until it can; `taos` tells errors by its output.
+# Runs statements on dnode $1. `taos` reports errors in its output, not its exit status.
 say() {
   "$here/node_modules/.bin/taos" -h $host -P "$(port_of "$1")" -uroot "-p$password" -s "$2"
 }
@@ -50,7 +50,7 @@ table() {
 }
 start() { "$here/scripts/taosd.sh" start -c "$folder/dnode$1"; }
 stop() { "$here/scripts/taosd.sh" stop -c "$folder/dnode$1"; }
-# The answer to `show dnodes` once all have reported, or as it is after ten seconds.
+# Prints `show dnodes` once all dnodes have reported, or after ten seconds.
 dnodes() {
   local shown
   for _ in $(seq 20); do

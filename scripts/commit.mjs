@@ -22,7 +22,7 @@ function commitFromFiles(root) {
 
 /** The abbreviated commit, with `-dirty` if tracked files differ from it; `unknown` outside a repository. */
 export function commitOf(root) {
-  // An explicit --git-dir, or git would answer for a repository that merely contains this folder.
+  // Without --git-dir, git would use a repository that merely contains this folder.
   const git = (...words) =>
     spawnSync('git', ['--git-dir=.git', ...words], { cwd: root, encoding: 'utf8' });
   const head = git('rev-parse', 'HEAD');

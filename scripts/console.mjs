@@ -1,6 +1,6 @@
-// Part of `npm run build`: the browser's page from packages/console, as a module of compressed files that taosd serves.
-//
-// Everything that the page needs is in these files. Their names follow their content, so that browsers may keep them for ever.
+// Part of `npm run build`: bundles packages/console into a module of compressed files that taosd
+// serves. The files are self-contained, and their names include a content hash so that browsers can
+// cache them indefinitely.
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib';
 import { build } from 'esbuild';
 import { Keyword } from '../packages/sql/dist/lexer/keyword.js';
 
-/** Name, usage and first sentence of every function, from the manual that is made of the functions' own tables. */
+/** Extracts the name, usage and first sentence of every function from the generated manual. */
 function functionsOf(manual) {
   const section = /^## (?<name>[\w ]+)\n\n`(?<usage>[^`\n]+)`\n\n(?<help>.+)$/gmu;
   return Array.from(manual.matchAll(section), ({ groups: { name, usage, help } }) => [
@@ -18,7 +18,7 @@ function functionsOf(manual) {
   ]);
 }
 
-/** What the page has in common with the server. */
+/** An esbuild plugin that resolves the modules shared by the page and the server. */
 function sharedModules(root) {
   return {
     name: 'modules shared with the server',
@@ -26,7 +26,8 @@ function sharedModules(root) {
       page.onResolve({ filter: /^console:placement$/ }, () => ({
         path: path.join(root, 'packages/mnode/dist/allocate/placement.js'),
       }));
-      // The page uses pure modules of `common`. Its others, and the libraries that they import, are dropped as unused.
+      // The page uses only pure modules of `common`. The others, and the libraries that they
+      // import, are dropped as unused.
       const common = path.join(root, 'packages/common/dist');
       page.onResolve({ filter: /./ }, ({ path: name, resolveDir }) => {
         if (!resolveDir.startsWith(common)) return undefined;
@@ -52,7 +53,7 @@ function named(name, content) {
   return `/console/${name.replace('.', `-${hash}.`)}`;
 }
 
-/** Builds the page; returns the source files that it is made of. */
+/** Builds the page and returns its source files. */
 export async function buildConsole(root) {
   const folder = path.join(root, 'packages/console');
   const { outputFiles, metafile } = await build({

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Writes the reference pages that come from tables in code: `node scripts/gen-docs.mjs` after a build.
-// A unit test fails when a page and its table differ.
+// Generates the reference pages from tables in the code: run `node scripts/gen-docs.mjs` after a
+// build. A unit test fails if a page is out of date.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -56,7 +56,7 @@ mkdir -p "$fresh/bin"
 install -m 755 scripts/taosd.sh scripts/remove.sh docker/entrypoint.sh "$fresh/bin/"
 for program in $programs; do
   entry=packages/$program/bin/$program
-  # The runtime that was tried above, whatever PATH the service manager has; the folder may be moved or mounted elsewhere.
+  # Pin the runtime that was checked above, whatever the service manager's PATH; the folder may be moved or mounted elsewhere.
   start="exec $node" name=$entry.mjs
   [ ! -x "$fresh/$entry" ] || start="NODE=$node exec" name=$entry
   # shellcheck disable=SC2016 # expands when the program runs
@@ -90,7 +90,7 @@ else
 fi
 
 # --- user and service -----------------------------------------------------------------------------------------------
-# Units that lay in /etc, where they would rule over those installed here, exactly as they were shipped.
+# Checksums of the unmodified units that older releases put in /etc, where they would override the new ones.
 SHIPPED_IN_ETC='badb16f7b9d9ff2f 82ae9893d6005f2e'
 install_units() {
   local unit own enabled=()
@@ -108,13 +108,13 @@ install_units() {
   mkdir -p $units
   install -m 644 scripts/service/taosd.service scripts/service/tarbitratord.service $units/
   systemctl daemon-reload
-  # Anew, since the links may lead to where the units were. Who has disabled a service finds it so.
+  # Re-enable, since the links may point to the units' old location. A disabled service stays disabled.
   [ ${#enabled[@]} = 0 ] || systemctl reenable --quiet "${enabled[@]}"
 }
 if [ -z "$destdir" ]; then
   getent passwd taos >/dev/null || useradd --system --home-dir /var/lib/taos --shell /usr/sbin/nologin taos
   chown taos:taos /var/lib/taos /var/log/taos
-  # Rows, hashes of passwords and statements are for the service and its group only; taos.cfg is for every user's shell.
+  # Only the service and its group may read rows, password hashes and statements. Every user's shell reads taos.cfg.
   chmod 750 /var/lib/taos /var/log/taos
   # What a root-run server or an earlier build left there must be readable by the service's user.
   find /var/lib/taos /var/log/taos ! -user taos -exec chown -h taos:taos {} +

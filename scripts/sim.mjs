@@ -1,12 +1,15 @@
 /**
- * Simulated clusters, many seeds: node scripts/sim.mjs <fromSeed> <count> [trace | plant]      (after npm run build)
+ * Runs the cluster simulator over many seeds, after `npm run build`:
  *
- * Says how far it is, and which seeds failed; then what kinds of groups there were and what happened in them. Ends with
- * status 1 when a seed failed. `trace`: with all that the cores of a failed seed were told and said; `plant`: the name
- * of a planted bug.
+ *   node scripts/sim.mjs <fromSeed> <count> [trace | <plant>]
  *
- * A long run in pieces: SIM_NOTES=<file> node --max-semi-space-size=32 scripts/sim.mjs next 5000
- * goes on after the last seed that the file has for this commit, adds a line to it, and says the sum of all its lines.
+ * Prints progress, failed seeds, and statistics of the simulated groups. Exits with 1 if a seed
+ * failed. `trace` prints all inputs and outputs of the cores for a failed seed; `<plant>` names a
+ * planted bug. A long run can be split into batches:
+ *
+ *   SIM_NOTES=<file> node --max-semi-space-size=32 scripts/sim.mjs next 5000
+ *
+ * This continues after the file's last seed for this commit, appends a line and prints the totals.
  */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
@@ -17,7 +20,7 @@ const commit = execFileSync('git', ['describe', '--always', '--dirty'], {
   encoding: 'utf8',
 }).trim();
 
-/** Pieces that were run on this commit: { commit, from, count, seconds, failed }. */
+/** Returns the batches recorded for this commit, as `{ commit, from, count, seconds, failed }`. */
 function pieces() {
   if (notes === undefined || !existsSync(notes)) return [];
   const lines = readFileSync(notes, 'utf8').split('\n').filter(Boolean);
@@ -31,9 +34,9 @@ const isTraced = process.argv[4] === 'trace';
 const plant = isTraced ? undefined : process.argv[4];
 const run = plant === undefined ? runSeed : await plantedSimulation(plant);
 const PROGRESS_MS = 60_000;
-// Clients are refused all the time; one seed alone shows where.
+// Stack traces are costly because client errors are frequent, so only a single seed gets them.
 Error.stackTraceLimit = count > 1 ? 0 : 40;
-/** Fail-overs from here on are counted together. */
+/** Runs with at least this many failovers share one bucket. */
 const FAIL_OVERS_MAX = 6;
 
 const failed = [];
@@ -65,7 +68,7 @@ function note(report) {
     counts.set(values[key], (counts.get(values[key]) ?? 0) + 1);
 }
 
-/** `list 60%, vnode 20%, …` */
+/** Formats counts as percentages: `list 60%, vnode 20%, …`. */
 function shares(counts) {
   const all = [...counts.values()].reduce((a, b) => a + b, 0);
   const sorted = [...counts].sort(([a], [b]) => (String(a) < String(b) ? -1 : 1));

@@ -9,7 +9,7 @@
 # status exits with 0 if taosd is running, otherwise with 3.
 set -euo pipefail
 START_LIMIT_S=60
-STOP_LIMIT_S=65 # taosd cuts its own stop off after 60
+STOP_LIMIT_S=65 # taosd limits its own shutdown to 60 s
 usage() { sed -n '2,/^set/s/^# \{0,1\}//p' "$0"; }
 action=${1:-}
 [ $# -eq 0 ] || shift
@@ -23,7 +23,7 @@ while [ $# -gt 0 ]; do
 done
 file=$config
 [ ! -d "$config" ] || file=$config/taos.cfg
-# The last line that sets a parameter, whatever the case of its name; else the second word.
+# Prints the last value of parameter $1 (case-insensitive), or the default $2.
 setting() {
   local value=''
   [ ! -e "$file" ] || value=$(awk -v name="$1" 'tolower($1) == tolower(name) { value = $2 } END { print value }' "$file")
@@ -34,7 +34,7 @@ port=$(setting serverPort 6030)
 fqdn=$(setting fqdn "$(hostname -f 2>/dev/null || hostname)")
 pid_file=$log_dir/taosd.pid
 output=$log_dir/taosd.out
-taosd=$(dirname "$(readlink -f "$0")")/taosd                                            # installed beside us
+taosd=$(dirname "$(readlink -f "$0")")/taosd                                            # installed beside this script
 [ -x "$taosd" ] || taosd=$(dirname "$(readlink -f "$0")")/../node_modules/.bin/taosd    # a checkout
 
 # Whether this server is the one that systemd's service runs.
@@ -47,7 +47,7 @@ service_process() {
   local pid
   by_systemd && pid=$(systemctl show --property MainPID --value taosd.service) && [ "$pid" != 0 ] && echo "$pid"
 }
-# The process that start left, if it still is a taosd: numbers of processes are used again.
+# The pid that `start` recorded, if it is still a taosd: pids are reused.
 running() {
   local pid
   pid=$(cat "$pid_file" 2>/dev/null) || return 1
@@ -69,7 +69,7 @@ start() {
     echo "another server already answers on $fqdn:$port: stop it, or set another serverPort in $file" >&2
     return 1
   fi
-  if by_systemd; then # by hand its files would belong to another user than the service's
+  if by_systemd; then # started directly, its files would not belong to the service's user
     systemctl start taosd.service || return 1
     echo "taosd started (process $(service_process), $fqdn:$port) by systemd"
     return 0
@@ -93,7 +93,7 @@ start() {
 }
 stop() {
   local pid i
-  if by_systemd && ! systemctl is-active taosd.service | grep -qx 'inactive\|failed'; then # it runs, or is tried again and again
+  if by_systemd && ! systemctl is-active taosd.service | grep -qx 'inactive\|failed'; then # running, or in a restart loop
     systemctl stop taosd.service || return 1
     echo 'taosd stopped by systemd'
     return 0
@@ -101,7 +101,7 @@ stop() {
   if ! pid=$(running); then rm -f "$pid_file"; not_running; return 0; fi
   kill -TERM "$pid"
   for ((i = 0; i < STOP_LIMIT_S * 10; i++)); do
-    # Not `kill -0`: that also finds a process that has ended, as long as nobody fetched its exit status.
+    # Not `kill -0`, which also succeeds for a zombie.
     if ! running >/dev/null; then rm -f "$pid_file"; echo 'taosd stopped'; return 0; fi
     sleep 0.1
   done
@@ -118,7 +118,7 @@ status() {
   if answers ready; then
     state=ready
   elif answers healthy; then
-    state='waiting for its cluster' # a new dnode until somebody says `create dnode`
+    state='waiting for its cluster' # a new dnode waits for `create dnode`
   else
     state='not answering yet'
   fi

@@ -42,7 +42,7 @@ const steps = [
   ['tests', 'node_modules/.bin/vitest', ['run', ...projects, ...reporters]],
 ];
 
-/** Prints what the report says; returns its counts. */
+/** Prints the slowest files and the skipped tests from the report, and returns its counts. */
 function summarize() {
   const { testResults, ...counts } = JSON.parse(readFileSync(report, 'utf8'));
   const seconds = ({ startTime, endTime }) => (endTime - startTime) / 1000;

@@ -11,10 +11,13 @@ export const says = 'asof join and lag over a million rows, beside DuckDB';
 const ROWS = 1_000_000;
 const DEVICES = 100;
 const ROWS_A_STATEMENT = 5000;
-/** Runs before those that count, in which V8 compiles and the caches fill. */
+/** Unmeasured runs, in which V8 compiles and the caches fill. */
 const WARM_UP_TURNS = 3;
 
-/** One `{ times, values }` per device: about a row a second on a clock of its own, with whole values, so that sums are exact. */
+/**
+ * Returns one `{ times, values }` per device: about one row per second on an independent clock,
+ * with integer values so that sums are exact.
+ */
 function generate(devices, rows, seed) {
   return Array.from({ length: devices }, (_, device) => {
     const column = (valueAt) => Float64Array.from({ length: rows }, (__, row) => valueAt(row));

@@ -26,7 +26,7 @@ export class Consumer {
     return consumer;
   }
 
-  /** Polls until it has had so many rows. `onTimes` gets the first column of each block. */
+  /** Polls until it has received `rows` rows. `onTimes` gets the first column of each block. */
   async take(rows, onTimes) {
     for (let taken = 0; taken < rows;) {
       const polled = await this.#ask('poll', { blocking_time: 1000, message_id: this.#messageId });

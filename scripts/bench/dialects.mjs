@@ -1,11 +1,11 @@
-// How servers are written to and asked: TDengine's REST, which TDnode speaks, and InfluxDB 1's, which TDnode, InfluxDB and (for writes)
-// VictoriaMetrics speak.
+// Adapters for writing to and querying servers: TDengine's REST API, and the InfluxDB 1 API, which
+// TDnode, InfluxDB and (for writes) VictoriaMetrics support.
 import { questions, timeOf } from './workloads.mjs';
 
-/** The login of a new server. */
+/** The default credentials of a new server. */
 export const DEFAULT_LOGIN = 'root:taosdata';
 
-/** The values of a row by column; those that it does not have are left out. */
+/** Returns `[name, value, type]` for each column in which a row has a value. */
 function valuesOf({ columns }, device, row) {
   return Object.entries(columns).flatMap(([name, { text, type }], i) => {
     const value = text(device, row, i);
@@ -25,7 +25,7 @@ const taos = (db) => ({
       `create table ${db}.b (ts timestamp, ${list.join(', ')}) tags (device binary(16))`,
     ];
   },
-  /** `parts`: `[device, from, to]`, rows of devices that go in one request. */
+  /** Builds one insert request. Each of `parts` is a row range `[device, from, to]`. */
   write(workload, parts) {
     const names = Object.keys(workload.columns);
     const tables = parts.map(([device, from, to]) => {
@@ -38,7 +38,7 @@ const taos = (db) => ({
     return { path: '/rest/sql', body: `insert into ${tables.join(' ')}` };
   },
   ask: (sql) => ({ path: `/rest/sql/${db}`, body: sql }),
-  /** Rows of an answer. Throws what the server said. */
+  /** Returns the row count of a response. Throws the server's error. */
   rowsOf(text) {
     const answer = JSON.parse(text);
     if (answer.status !== 'succ') throw new Error(answer.desc);
@@ -81,8 +81,13 @@ const influx = (db) => ({
   },
 });
 
-/** VictoriaMetrics takes lines and has another language of questions: it is only written to. */
+/**
+ * VictoriaMetrics accepts line protocol but has another query language, so only writes are
+ * measured.
+ */
 const victoria = (db) => ({ ...influx(db), questions: {}, setUp: () => [] });
 
-/** By the word before `=` on the command line; each for a database. */
+/**
+ * Adapter factories, keyed by the word before `=` on the command line. Each takes a database name.
+ */
 export const dialects = { taos, influx, victoria };

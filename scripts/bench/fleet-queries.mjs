@@ -35,7 +35,10 @@ function windows(fleet, devices, { from, size }, fields) {
   });
 }
 
-/** `at(fleet, turn)` returns one case. Queries without `duckdb` take another device or site at each turn. */
+/**
+ * `at(fleet, turn)` returns one case. Queries without `duckdb` use another device or site in each
+ * run.
+ */
 export const fleetQueries = {
   "one device's history": {
     at(fleet, turn) {

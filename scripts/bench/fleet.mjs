@@ -5,7 +5,7 @@ import { Fleet, shapes } from './fleet-data.mjs';
 import { fleetQueries } from './fleet-queries.mjs';
 import { concurrently, writeCell } from './writes.mjs';
 
-/** A query gets no more turns once it has taken this long on all engines together. */
+/** A query is not repeated once it has taken this long on all engines together. */
 const QUERY_BUDGET_MS = 30_000;
 
 /** Creates the tables, and measures writing the rows. The flush counts, on servers that have that statement. */

@@ -70,7 +70,10 @@ function longSessions(duration, periods) {
   };
 }
 
-/** What the suite chooses at random: a fleet, and the start of a period, which is not that of a window. */
+/**
+ * The parameters that the suite chooses at random: a fleet, and a period start that is not aligned
+ * to a window.
+ */
 export const PLACES = FLEETS.map((fleet, i) => ({
   fleet,
   from: START + (1 + 5 * i) * HOUR + 3 * MINUTE + 21_000,

@@ -13,7 +13,7 @@ export async function run(servers, { scale, turns, print, tell }) {
   }
   for (const [name, query] of Object.entries(iotQueries)) {
     tell(`iot: ${name}`);
-    // Queries over the whole fleet are the same at every place.
+    // Queries over the whole fleet are the same for all parameters.
     const results = new Map();
     for (const place of PLACES)
       if (!results.has(query.sql(place)))

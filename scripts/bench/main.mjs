@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // npm run bench -- taos=http://localhost:6041 [influx=http://localhost:8086 …]
 //
-// Writes and asks the same of each server in turn, and prints a table: docs/performance.md.
+// Runs the same writes and queries against each server and prints a table (docs/performance.md).
 import { parseArgs } from 'node:util';
 import { median } from './checked-query.mjs';
 import { Server } from './server.mjs';
@@ -55,10 +55,10 @@ if (values.help === true || positionals.length === 0) {
 
 const WIDTH = 22;
 
-/** Progress, in one line that the next one replaces. */
+/** Shows progress on one line that is overwritten. */
 const tell = (text) => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`);
 
-/** Writes rows; returns how fast, and what it cost. */
+/** Writes a workload's rows and returns a cell with the rate and the CPU cost. */
 function load(server, workload, requestsOf) {
   const all = [...requestsOf(workload)];
   const requests = all.map((parts) => server.dialect.write(workload, parts));
@@ -66,7 +66,7 @@ function load(server, workload, requestsOf) {
   return writeCell(server, rows, () => concurrently(requests, (request) => server.send(request)));
 }
 
-/** Asks one question again and again; returns how long it takes. */
+/** Runs one query repeatedly and returns a cell with its median time and CPU cost. */
 async function ask(server, workload, name) {
   const question = server.dialect.questions[name];
   if (question === undefined) return undefined;
@@ -85,7 +85,7 @@ async function ask(server, workload, name) {
   return { value: 1 / median(took), text: `${median(took).toFixed(1)} ms${cost}` };
 }
 
-/** A line of the table; with two servers, how many times faster the first one is. */
+/** Prints a table row. With two servers, it ends with the speedup of the first. */
 function print(name, cells) {
   const [first, second] = cells;
   const ratio =
@@ -95,7 +95,7 @@ function print(name, cells) {
   console.log(`  ${name.padEnd(36)}${texts.join('')}${ratio}`);
 }
 
-/** Runs one of `suites` on the servers that can, and prints its cells in their columns. */
+/** Runs one of `suites` on the servers that support it, and prints its cells in their columns. */
 async function runSuite(name, servers) {
   const { needs, runsOn, load: loadSuite } = suites[name];
   const able = [];

@@ -1,19 +1,19 @@
-// A server that is measured: its connections, and what its process costs.
+// A server under measurement: its connections and its CPU use.
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { Pool } from 'undici';
 import { DEFAULT_LOGIN, dialects } from './dialects.mjs';
 
 const MS_A_TICK = 10;
 
-/** CPU time of a process, ms; undefined where there is none. */
+/** Returns the CPU time of a process in ms, or undefined without a pid. */
 function cpuOf(pid) {
   if (pid === undefined) return undefined;
-  // Behind the name, which may have blanks: state, then numbers; user and system time are the 12th and 13th.
+  // After the command name, which may contain spaces, user and system time are fields 12 and 13.
   const numbers = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1).split(' ');
   return (Number(numbers[11]) + Number(numbers[12])) * MS_A_TICK;
 }
 
-/** The process that listens on a port of this machine, by Linux' own tables. */
+/** Finds the local process that listens on a port, through /proc. */
 function findProcess(port) {
   const wanted = `:${port.toString(16).toUpperCase().padStart(4, '0')} `;
   const sockets = ['tcp', 'tcp6'].flatMap((table) =>
@@ -29,14 +29,17 @@ function findProcess(port) {
         sockets.includes(readlinkSync(`/proc/${pid}/fd/${fd}`)),
       );
     } catch {
-      return false; // it ended, or belongs to somebody else
+      return false; // the process exited, or belongs to another user
     }
   });
 }
 
-/** A server's address, login and dialect, and its database for the benchmark. */
+/** A server's address, credentials and protocol adapter, and its benchmark database. */
 export class Server {
-  /** `word`: `taos=http://localhost:6041`, with a login before the host if it is not that of a new server. */
+  /**
+   * `word` is an argument such as `taos=http://localhost:6041`, with credentials before the host
+   * unless they are the default.
+   */
   constructor(word, { db, connections }) {
     const at = word.indexOf('=');
     const kind = word.slice(0, at);
@@ -58,7 +61,7 @@ export class Server {
     return cpuOf(this.pid);
   }
 
-  /** Sends one request; returns the rows of its answer. */
+  /** Sends one request and returns the row count of its response. */
   async send(request) {
     return this.dialect.rowsOf(await this.#post(request));
   }
@@ -105,7 +108,10 @@ export class Server {
     await this.rows(`flush database ${this.db}`);
   }
 
-  /** Whether it has SQL dialect 3, in which a literal `\t` is one character. TDengine 2 and TDnode 0.1 do not. */
+  /**
+   * Whether the server has SQL dialect 3, in which a literal `\t` is one character. TDengine 2 and
+   * TDnode 0.1 do not.
+   */
   async hasDialect3() {
     if (this.kind !== 'taos') return false;
     const answer = await this.#request({

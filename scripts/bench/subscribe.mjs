@@ -21,7 +21,7 @@ const { values } = parseArgs({
   },
 });
 
-/** The steady load: one row for each of so many devices, every `STEADY_MS`. */
+/** The steady load: one row for each of this many devices, every `STEADY_MS`. */
 const STEADY_DEVICES = 100;
 const STEADY_MS = 10;
 const WARM_UP_SECONDS = 5;

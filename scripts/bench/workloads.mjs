@@ -1,11 +1,11 @@
-// What the benchmark writes and asks: schemas that differ in what costs, and the questions that dashboards ask of all of them.
-//
-// Every value is a function of device, row and column, so that each run and each server gets the same rows without keeping them.
+// The benchmark's data and queries: schemas with different costs, and the dashboard queries that
+// run on all of them. Every value is a function of device, row and column, so all runs and servers
+// get the same rows without storing them.
 
 /** The first row's time, ms. */
 export const START = Date.UTC(2026, 0, 1);
 
-/** A number that looks random and is always the same for the same place. */
+/** Returns a deterministic pseudo-random number in [0, 1). */
 export function noise(device, row, column) {
   let hash =
     Math.imul(device + 1, 0x9e3779b1) ^ Math.imul(row + 1, 0x85ebca6b) ^ (column * 0x27d4eb2f);
@@ -13,7 +13,7 @@ export function noise(device, row, column) {
   return ((hash ^ (hash >>> 13)) >>> 0) / 2 ** 32;
 }
 
-/** Slow waves with some noise, as sensors have them. */
+/** A slow wave with some noise, like a sensor's readings. */
 const wave = (low, high) => (device, row, column) =>
   low +
   (high - low) *
@@ -41,7 +41,10 @@ const sparse = (column) => ({
 const columns = (count, column, name = 'c') =>
   Object.fromEntries(Array.from({ length: count }, (_, i) => [`${name}${i}`, column]));
 
-/** `rows` a device, one every `stepMs`. The first column is a number that every row has: questions are about it. */
+/**
+ * Each device has `rows` rows, one every `stepMs`. The queries read the first column, a number that
+ * every row has.
+ */
 export const workloads = {
   meters: {
     says: 'three numbers a row',
@@ -80,10 +83,13 @@ export const workloads = {
 
 const HOUR = 3_600_000;
 const ROWS_A_REQUEST = 1000;
-/** Rows of each device that come together with those of all others, and rows that come alone. */
+/**
+ * Rows per device that are written together with one of every other device, and rows that are
+ * written singly.
+ */
 const [SCRAPED, SINGLE] = [500, 50];
 
-/** A workload with a share of its rows: 1 is what is measured, less is to try things out. */
+/** Scales a workload's row counts. Measurements use 1; smaller values are for trial runs. */
 export function scaled(workload, share) {
   const [rows, scraped, single] = [workload.rows, SCRAPED, SINGLE].map((count) =>
     Math.ceil(count * share),
@@ -91,10 +97,10 @@ export function scaled(workload, share) {
   return { ...workload, rows, scraped, single };
 }
 
-/** Rows of a device when all is written. */
+/** The number of rows per device after all writes. */
 const lastRow = ({ rows, scraped, single }) => rows + scraped + single;
 
-/** How rows are written: the requests, each as parts `[device, from, to]`. */
+/** The write patterns. Each yields requests as lists of row ranges `[device, from, to]`. */
 export const loads = {
   *'1000 rows a request'({ devices, rows }) {
     for (let from = 0; from < rows; from += ROWS_A_REQUEST)
@@ -114,13 +120,14 @@ export const loads = {
 /** Time of a row, ms. */
 export const timeOf = ({ stepMs }, row) => START + row * stepMs;
 
-/** Minutes of the first hour that have rows; other hours are whole. */
+/** The number of one-minute windows with rows in a queried hour: 60, unless the data is shorter. */
 const windowsOfHour = (workload) =>
   Math.min(60, Math.ceil((lastRow(workload) * workload.stepMs) / 60_000));
 
 /**
- * The questions, about random devices and hours. `expect`: rows of a right answer; 0: it depends on the values.
- * `place` is `{ device, from, to, end }`: a device, an hour within the rows, and the time behind the last row.
+ * The queries, over random devices and hours. `expect` returns the correct row count, or 0 if it
+ * depends on the values. Each takes `{ device, from, to, end }`: a device, an hour within the data,
+ * and the time after the last row.
  */
 export const questions = {
   'one device, an hour by the minute': {
@@ -167,7 +174,7 @@ export const questions = {
   },
 };
 
-/** A place for a question: the `turn`-th is the same in every run. */
+/** Returns the parameters for the `turn`-th run of a query, deterministically. */
 export function placeOf(workload, turn) {
   const { devices, rows, stepMs } = workload;
   const hours = Math.max(1, Math.floor((rows * stepMs) / HOUR) - 1);

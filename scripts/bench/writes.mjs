@@ -1,6 +1,6 @@
 // Sending and timing writes.
 
-/** Requests that are under way at once while rows are written. */
+/** The number of concurrent write requests. */
 export const WRITERS = 4;
 
 /** Runs `work` on each item of an iterable, `WRITERS` at a time. */
@@ -12,7 +12,10 @@ export async function concurrently(items, work) {
   await Promise.all(Array.from({ length: WRITERS }, worker));
 }
 
-/** Times `write`, which stores so many rows; returns a cell with the rate and the CPU seconds per million rows. */
+/**
+ * Times `write`, which stores `rows` rows. Returns a cell with the rate and the CPU seconds per
+ * million rows.
+ */
 export async function writeCell(server, rows, write) {
   const [cpuMs, from] = [server.cpuMs, performance.now()];
   await write();
