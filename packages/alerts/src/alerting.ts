@@ -5,7 +5,7 @@ import { Evaluator, type EvaluatorOptions } from './evaluator.ts';
 import { HttpPoster } from './notify/http-poster.ts';
 import { TargetSender, type SenderOptions } from './notify/target-sender.ts';
 
-/** What alerting is made of. */
+/** The configuration and dependencies of `Alerting`. */
 export interface AlertingOptions {
   readonly config: Config;
   /** The local mnode's store; undefined while that is not the leader. */
@@ -15,7 +15,7 @@ export interface AlertingOptions {
   readonly logger: Logger;
 }
 
-/** The work of one leadership. */
+/** The state that lasts for one period as mnode leader. */
 interface Leadership {
   readonly store: AlertStore;
   readonly evaluator: Evaluator;

@@ -53,7 +53,7 @@ function firing(id: number, values = '{}'): AlertTransition {
   return { labels, series, event: { labels, values, startsAt: 2, endsAt: undefined } };
 }
 
-test('four queries run at once, and one that takes too long fails and makes room', async () => {
+test('four queries run at once, and one that times out fails and frees its slot', async () => {
   const opened = await open('a', 'b', 'c', 'd', 'e');
   let started = 0;
   const evaluator = evaluatorOf(opened, (signal) => {

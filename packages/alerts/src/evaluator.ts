@@ -8,7 +8,7 @@ import { activeSeries } from './core/active-series.ts';
 import { evaluationTime, slotOf } from './core/schedule.ts';
 import { transitionsOf } from './core/transitions.ts';
 
-/** What evaluations need besides the store. */
+/** The limits and dependencies of an `Evaluator`. */
 export interface EvaluatorOptions {
   readonly coordinator: Pick<Coordinator, 'queryAlert'>;
   readonly clock: Clock;
@@ -24,20 +24,20 @@ interface Running {
   readonly stop: Stop;
   readonly rule: AlertRule;
   readonly at: number;
-  /** Monotonic; infinite once the query has answered. */
+  /** In monotonic time; infinite once the query has returned its result. */
   deadline: number;
 }
 
 const CONCURRENT_EVALUATIONS = 4;
 
-/** Driven by `tick`. */
+/** Evaluates the rules that are due at each `tick`. */
 export class Evaluator {
   readonly #store: AlertStore;
   readonly #options: EvaluatorOptions;
   /** By `alertKey`: the slot of the last evaluation that began. */
   readonly #slots = new Map<string, number>();
   readonly #running = new Map<string, Running>();
-  /** Logged once, though it is tried again at every tick. */
+  /** The last logged cause of a delay, so that retries at every tick do not repeat it. */
   #lastDelay = '';
   #isStopped = false;
 
@@ -95,7 +95,7 @@ export class Evaluator {
     }
   }
 
-  /** Never rejects. A query that was ended keeps its place among the concurrent ones until it has returned. */
+  /** Never rejects. An aborted query keeps its concurrency slot until it has returned. */
   async #run(rule: AlertRule, now: number): Promise<void> {
     const { clock, queryTimeoutMs } = this.#options;
     const key = alertKey(rule);
@@ -107,12 +107,12 @@ export class Evaluator {
     try {
       await this.#evaluate(running);
     } catch (error) {
-      // Whoever aborted it has dealt with the reason.
+      // If it was aborted, the caller of `abort` has already handled the cause.
       if (!running.stop.aborted && !this.#store.signal.aborted)
         this.#noteFailure(running, sentenceOf(error));
     } finally {
       this.#running.delete(key);
-      setImmediate(() => this.tick()); // for the rules that wait for a place
+      setImmediate(() => this.tick()); // starts rules that wait for a free slot
     }
   }
 

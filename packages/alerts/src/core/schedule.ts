@@ -20,7 +20,7 @@ export function evaluationTime(slot: number, now: number): number {
   return now - slot <= TOLERANCE_MS ? slot : now;
 }
 
-/** The delay after so many consecutive failures, from 1. */
+/** Returns the delay after `failures` consecutive failures, counted from 1. */
 export function retryDelayMs(failures: number): number {
   return Math.min(LAST_RETRY_MS, FIRST_RETRY_MS * 2 ** (failures - 1));
 }

@@ -1,4 +1,4 @@
-/** Requests to targets that do not answer. */
+/** Requests to targets that do not respond. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -6,7 +6,7 @@ import { alertmanagerBody, webhookBody } from '../core/bodies.ts';
 import { retryDelayMs } from '../core/schedule.ts';
 import type { Post, PostFailure } from './http-poster.ts';
 
-/** What deliveries need besides the store. */
+/** The settings and dependencies of a `TargetSender`. */
 export interface SenderOptions {
   readonly targets: readonly AlertTarget[];
   readonly post: Post;
@@ -18,17 +18,20 @@ export interface SenderOptions {
   readonly resendIntervalMs: number;
 }
 
-/** A firing alert is valid for so many resend intervals, as in Prometheus, but at least long enough for a failover. */
+/**
+ * A firing alert is valid for this many resend intervals, as in Prometheus, but at least long
+ * enough for a failover.
+ */
 const VALID_INTERVALS = 4;
 const VALID_MIN_MS = 60_000;
 
-/** Another dnode's taos.cfg had it, or this one's before a restart. */
+/** The target exists only in another dnode's taos.cfg, or was removed from this one's. */
 const NOT_CONFIGURED: PostFailure = {
   reason: 'taos.cfg of the mnode leader has no such alertTarget',
   isTransient: true,
 };
 
-/** Driven by `tick`; one for each target and mnode leadership. */
+/** Sends what is due at each `tick`. There is one per target for each period as mnode leader. */
 export class TargetSender {
   readonly #name: string;
   readonly #target: AlertTarget | undefined;
@@ -39,7 +42,7 @@ export class TargetSender {
   /** Monotonic times. */
   #retryAt = -Infinity;
   #resendAt: number;
-  /** Logged once, though it is tried again every second. */
+  /** The last logged cause of a delay, so that retries every second do not repeat it. */
   #lastDelay = '';
   #isBusy = false;
   #isStopped = false;
@@ -52,7 +55,7 @@ export class TargetSender {
     this.#resendAt = this.#target?.kind === 'alertmanager' ? -Infinity : Infinity;
   }
 
-  /** Sends what is due, unless an earlier call is still at it. Never rejects. */
+  /** Sends what is due, unless an earlier call is still running. Never rejects. */
   async tick(): Promise<void> {
     if (this.#isBusy) return;
     this.#isBusy = true;
@@ -127,7 +130,10 @@ export class TargetSender {
     return messages;
   }
 
-  /** One request, made only when what it says is committed. Rejects if this sender has stopped or its leadership has ended. */
+  /**
+   * Sends one request, after the state that it reports is committed. Rejects if this sender has
+   * stopped or its leadership has ended.
+   */
   async #send(message: AlertMessage): Promise<PostFailure | undefined> {
     const { post, logger } = this.#options;
     const target = this.#target;
