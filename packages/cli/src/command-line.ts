@@ -11,7 +11,7 @@ export function helpText(program: Program): string {
   return commandOf(program, []).helpInformation();
 }
 
-/** Parses the arguments after the program's name; throws UsageError. */
+/** Parses the arguments after the program name. Throws UsageError. */
 export function parseCommandLine<Options extends OptionSpecs>(
   program: Program<Options>,
   words: readonly string[],

@@ -14,7 +14,10 @@ export interface OptionSpec {
   /** The value is an integer between these limits, inclusive. */
   readonly range?: readonly [least: number, most: number];
   readonly choices?: readonly string[];
-  /** Names the option that a value is meant for, where the value decides. */
+  /**
+   * Returns the name of the option that a value belongs to, for flags whose meaning depends on the
+   * value.
+   */
   readonly standsFor?: (value: string) => string;
 }
 
