@@ -9,7 +9,7 @@ export type TimeUnit = 's' | 'ms' | 'us' | 'ns' | 'excel';
 /** The decimal mark. */
 export type Decimal = '.' | ',';
 
-/** What is left out is detected. Column names refer to the file. */
+/** Omitted options are detected. Column names refer to the file. */
 export interface ImportOptions {
   readonly encoding?: string;
   readonly separator?: string;

@@ -1,4 +1,4 @@
-/** Files as people have them, imported into a stand-in for the server that records the statements. */
+/** Real-world CSV files, imported into a fake server that records the statements. */
 import { ErrorCode, TaosError, timeZone } from '@tdnode/common';
 import { describe, expect, test } from 'vitest';
 import { parseImportOptions } from '../options.ts';

@@ -6,7 +6,7 @@ import { BatchWriter } from './batch-writer.ts';
 import { RowConverter, literalOf } from './row-converter.ts';
 import { Tally, type RefusedRow } from './tally.ts';
 
-/** What became of a file. Unless the import stopped, read = written + repeated + refused. */
+/** The outcome of an import. Unless it stopped early, read = written + repeated + refused. */
 export interface ImportSummary {
   readonly read: number;
   readonly written: number;

@@ -3,7 +3,7 @@
  * million rows, and after those the count stays exact while each table's rows are in ascending or descending order.
  */
 
-/** What is remembered of one table. */
+/** The range of timestamps seen for one table. */
 export interface SeenTimes {
   readonly id: number;
   minMs: number;
@@ -29,7 +29,7 @@ export class RepeatFinder {
     return { id: ++this.#tables, minMs: Infinity, minNanos: 0, maxMs: -Infinity, maxNanos: 0 };
   }
 
-  /** Notes a row; returns whether it repeats an earlier one. */
+  /** Records a row and returns whether it repeats an earlier one. */
   isRepeat(table: SeenTimes, ms: number, nanos: number): boolean {
     const afterMax = ms - table.maxMs || nanos - table.maxNanos;
     const beforeMin = table.minMs - ms || table.minNanos - nanos;

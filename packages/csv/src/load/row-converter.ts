@@ -169,7 +169,7 @@ function canonical(literal: string): string {
   return /^[+-]?\d+$/.test(literal) ? String(BigInt(literal)) : literal;
 }
 
-/** A copy that does not keep alive the large piece of the file from which the text was cut. */
+/** Returns a copy that does not keep alive the large chunk from which the string was sliced. */
 function detached(text: string): string {
   return JSON.parse(JSON.stringify(text)) as string;
 }

@@ -1,4 +1,4 @@
-/** Counts what becomes of the rows of a file. */
+/** Counts the outcomes of a file's rows. */
 import { ImportError } from '../import-error.ts';
 
 /** A row that was not imported. */

@@ -17,7 +17,7 @@ type Slot = TableColumn & Pick<Binding, 'role'>;
 const MAX_LISTED = 8;
 const TBNAME: Slot = { name: 'tbname', type: 'binary(192)', role: 'tbname' };
 
-/** What a match is based on. */
+/** The inputs of column matching, besides the file's columns. */
 export interface MatchContext {
   readonly schema: TableSchema;
   /** The statement's column list. */
@@ -27,7 +27,10 @@ export interface MatchContext {
   readonly notes: string[];
 }
 
-/** Throws ImportError if a column of the file has no place, or the match is ambiguous. */
+/**
+ * Binds file columns to table columns. Throws ImportError if a file column has no counterpart, or
+ * the match is ambiguous.
+ */
 export function matchColumns(all: readonly FileColumn[], context: MatchContext): Binding[] {
   const { schema, listed, options, notes } = context;
   const isSupertable = schema.tags.length > 0;

@@ -9,7 +9,7 @@ import { isTimeName } from '../values/field-kind.ts';
 /** One column of a file. */
 export interface FileColumn {
   readonly index: number;
-  /** As the header has it; empty without one. */
+  /** The column's text in the header; empty without a header. */
   readonly heading: string;
   /** Unique and usable in SQL; `c0`, `c1`, … without a header. */
   readonly name: string;
@@ -89,7 +89,7 @@ export function looseName(name: string): string {
   return sqlName(name).replaceAll('_', '');
 }
 
-/** The columns that the option `ignore` leaves. */
+/** Returns the columns that the option `ignore` does not exclude. */
 export function usedColumns(
   columns: readonly FileColumn[],
   { ignore = [] }: ImportOptions,

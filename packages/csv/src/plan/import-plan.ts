@@ -1,4 +1,7 @@
-/** Prepares an import without writing: reads the table's schema, analyzes the file, and decides what goes where. */
+/**
+ * Prepares an import without writing: reads the table's schema, analyzes the file, and maps its
+ * columns.
+ */
 import { hasInvalidBytes, type Precision, type TimeZone } from '@tdnode/common';
 import { ImportError } from '../import-error.ts';
 import type { ImportOptions } from '../options.ts';
@@ -26,7 +29,7 @@ export interface ImportTarget extends TableName {
   readonly using?: { readonly sql: string; readonly supertable: TableName } | undefined;
 }
 
-/** How far an import is. */
+/** The progress of an import. */
 export interface ImportProgress {
   /** `scan` is the first of the two passes that a new table needs. */
   readonly phase: 'scan' | 'write';

@@ -119,7 +119,7 @@ function guessType(
   return isTag ? string : 'double';
 }
 
-/** Widens guessed strings to a power of two, if the row or the tags still fit then. */
+/** Widens guessed string types to a power of two, if the row or the tags still fit. */
 function withRoomToGrow(
   bindings: readonly Binding[],
   given: ReadonlyMap<FileColumn, string>,

@@ -1,4 +1,4 @@
-/** What the importer needs from a server, and how it reads a table's schema. */
+/** The importer's interface to a server, and reading of table schemas. */
 import { ErrorCode, type Precision } from '@tdnode/common';
 
 /** A connection. Errors have TDengine's `code` and may have a `detail`. */
@@ -28,7 +28,7 @@ export interface TableSchema {
   readonly tags: readonly TableColumn[];
 }
 
-/** A name as SQL reads it exactly. */
+/** Quotes a name with backticks, so that SQL reads it verbatim. */
 export function quoteName(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
 }

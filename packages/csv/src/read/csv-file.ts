@@ -8,7 +8,7 @@ import { findLayout, isComment, isEmptyRecord, type Layout } from './layout.ts';
 import type { Dialect } from './quote-styles.ts';
 import { RecordReader, type CsvRecord } from './record-reader.ts';
 
-/** Characters on which detection is based. */
+/** The number of characters that detection examines. */
 const SAMPLE_LENGTH = 1 << 18;
 
 /** The error for a file that is not in the expected encoding. */

@@ -11,7 +11,7 @@ export interface Layout {
   /** The number of fields in a complete row. */
   readonly fields: number;
   readonly header: CsvRecord | undefined;
-  /** The column that tells data from other lines; normally the timestamp. */
+  /** The column that distinguishes data from other lines; normally the timestamp. */
   readonly keyColumn: number;
   /** Earlier records are not data. */
   readonly firstDataLine: number;
@@ -44,7 +44,8 @@ export function findLayout(
   if (options.header === true && (options.skip !== undefined || before.length === 0))
     header = records[0];
   else if (options.header !== false) header = findHeader(before, keyColumn, filled, fields);
-  // After the header, whatever has a value is a row, even a bad one; without a header, whatever has one where the time is.
+  // After a header, any record with a value is a row, even an invalid one. Without a header, the
+  // value must be in the time column.
   const isData = (record: CsvRecord): boolean => {
     if (options.header === false) return true;
     if (record.line <= (header?.line ?? 0)) return false;

@@ -28,7 +28,10 @@ export const RFC_4180: Dialect = {
 /** Replaces the rest of a line whose quoting is broken. A lone surrogate, which no decoded text contains. */
 export const BROKEN_QUOTES = '\udc00';
 
-/** A quote that is not closed within this many characters never is: a value has at most 16 KiB. */
+/**
+ * A quote that is still open after this many characters counts as unclosed, since a value has at
+ * most 16 KiB.
+ */
 const MAX_QUOTED = 1 << 17;
 const RFC_QUOTED = /"[^"]*(?:""[^"]*)*"(?!")/y;
 const ESCAPED_QUOTED: Readonly<Record<string, RegExp>> = {
@@ -59,7 +62,7 @@ export class QuoteNormalizer {
     return this.#pending.length;
   }
 
-  /** Returns the converted text as far as it is certain. The last piece must end with a line break. */
+  /** Returns the text that can be converted so far. The last piece must end with a line break. */
   push(piece: string, isLast: boolean): string {
     const { newline } = this.#dialect;
     const all = this.#pending + piece;

@@ -1,4 +1,4 @@
-/** Splits decoded text into records with Papa Parse, and tells NULL from text by whether a field was quoted. */
+/** Splits decoded text into records with Papa Parse. Quoting distinguishes a string from NULL. */
 import Papa from 'papaparse';
 import { ImportError } from '../import-error.ts';
 import { unescapeFormula } from '../write/field.ts';
@@ -74,7 +74,10 @@ export class RecordReader {
     return this.#records;
   }
 
-  /** The library does not say which fields were quoted, so they are followed through the text by their lengths. */
+  /**
+   * The library does not report which fields were quoted, so their positions in the text are
+   * reconstructed from their lengths.
+   */
   #take(values: string[], end: number): void {
     const { separator, newline } = this.#dialect;
     const text = this.#text;
@@ -108,7 +111,7 @@ export class RecordReader {
   }
 }
 
-/** How often a character occurs. */
+/** Counts the occurrences of a character. */
 export function occurrences(text: string, character: string): number {
   let count = 0;
   for (let at = text.indexOf(character); at >= 0; at = text.indexOf(character, at + 1)) count++;

@@ -183,7 +183,7 @@ export class ColumnProfile {
   }
 }
 
-/** The length of a text in UTF-8. */
+/** Returns the length of a string in UTF-8 bytes. */
 export function utf8Length(text: string): number {
   let bytes = text.length;
   if (!/\P{ASCII}/u.test(text)) return bytes;

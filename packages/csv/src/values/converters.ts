@@ -177,7 +177,7 @@ export class TimeConverter implements Converter {
     return NULL;
   }
 
-  /** The literal returned last, as people read it. */
+  /** Formats the most recently returned literal for display. */
   describe(literal: string): string {
     const date = new Date(this.ms);
     if (literal.startsWith("'") || Number.isNaN(date.getTime())) return literal.replaceAll("'", '');

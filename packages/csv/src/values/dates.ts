@@ -43,12 +43,12 @@ export function needsOrder(text: string): boolean {
   return NUMERIC.test(text);
 }
 
-/** Parses a time of day without a date; undefined if the text is none. */
+/** Parses a time of day without a date; undefined if the text is not one. */
 export function parseTimeOfDay(text: string): DateTime | undefined {
   return text.includes(':') ? withClock(0, text) : undefined;
 }
 
-/** Parses a date with an optional time and zone; undefined if the text is none. */
+/** Parses a date with an optional time and zone; undefined if the text is not one. */
 export function parseDate(text: string, order: DateOrder): DateTime | undefined {
   const iso = ISO.exec(text);
   if (iso !== null) {

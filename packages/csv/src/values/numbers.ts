@@ -1,14 +1,17 @@
 /** Numbers as people and spreadsheets write them: with a decimal point or comma, and with digit groups. */
 import type { Decimal } from '../options.ts';
 
-/** What SQL reads as it is. */
+/** A number that SQL accepts unchanged. */
 export const SQL_NUMBER = /^[+-]?(?:\d+(?:\.\d+)?|\.\d+)(?:[eE][+-]?\d+)?$/;
 const GROUPED = /^[+-]?[1-9]\d{0,2}([, '’\u00a0\u202f])\d{3}(?:\1\d{3})*(?:\.\d+)?$/;
 /** Digits, signs and marks as Chinese and Japanese input methods type them. */
 const FULL_WIDTH = /[\uff0b-\uff0e\uff10-\uff19]/g;
 const MISSING = /^(?:|null|nan|-nan|n\/a|na|#n\/a|none|\\n|-{1,3}|–|—)$/i;
 
-/** Whether a text says that there is no value; this applies to all columns but strings. */
+/**
+ * Whether a field is a placeholder for a missing value, such as `n/a`. Does not apply to string
+ * columns.
+ */
 export function isMissing(text: string): boolean {
   return text.length <= 4 && MISSING.test(text);
 }
@@ -19,7 +22,10 @@ export function infinityLiteral(text: string): string | undefined {
   return sign === undefined ? undefined : `'${sign}Infinity'`;
 }
 
-/** The SQL literal of a number written with the given decimal mark; undefined if it is none. */
+/**
+ * Returns the SQL literal of a number written with the given decimal mark; undefined if the text is
+ * not a number.
+ */
 export function numberLiteral(text: string, decimal: Decimal): string | undefined {
   const ascii = text.replace(/^−/, '-').replaceAll(FULL_WIDTH, (wide) => wide.normalize('NFKC'));
   const pointed = decimal === ',' ? swapMarks(ascii) : ascii;
