@@ -5,7 +5,7 @@ import { readBindMessage } from './bind-message.ts';
 import { rawBlockOf } from './raw-block.ts';
 import { readRawBlock } from './raw-block-reader.ts';
 
-/** One table `t` with an INT and a text: 5, NULL and `ab`, NULL. */
+/** One table `t` with an INT column (5, NULL) and a string column (`ab`, NULL). */
 const message = Buffer.from(
   `ffffffff
    00000000 01000000 00000000 02000000 1c000000 00000000 20000000
@@ -17,7 +17,7 @@ const message = Buffer.from(
 );
 message.writeUInt32LE(message.length - 4, 4);
 
-test('a message that binds values to one table', () => {
+test('decodes a message that binds values to one table', () => {
   const [table, ...others] = readBindMessage(message);
   expect(others).toEqual([]);
   expect(table).toMatchObject({ name: 't', tags: [] });
@@ -27,7 +27,7 @@ test('a message that binds values to one table', () => {
   expect([Buffer.from(texts!.data).toString(), [...texts!.ends!]]).toEqual(['ab', [2, 2]]);
 });
 
-test('a block that was sent can be read', () => {
+test('an encoded block can be decoded', () => {
   const batch: Batch = {
     rows: 2,
     columns: [
@@ -50,7 +50,7 @@ test('a block that was sent can be read', () => {
   expect([Buffer.from(texts!.data).toString(), [...texts!.ends!]]).toEqual(['é', [2, 2]]);
 });
 
-test('any bytes at all are values or refused', () => {
+test('arbitrary bytes are either decoded or refused', () => {
   const change = fc.tuple(fc.nat(message.length - 1), fc.nat(255));
   for (const read of [readBindMessage, readRawBlock])
     fc.assert(

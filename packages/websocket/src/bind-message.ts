@@ -1,13 +1,16 @@
 /**
- * What a connector binds to a prepared statement (binary action 9), little endian, offsets from the beginning of `block`:
+ * Decodes the values that a connector binds to a prepared statement (binary action 9). Integers are
+ * little endian. Offsets count from the start of `block`, and 0 means that the section is absent.
  *
  *   message := i32 column (-1: all)  block
- *   block   := u32 bytes  u32 tables  u32 tags  u32 columns  u32 names at  u32 tags at  u32 columns at      0: there are none
- *   names   := tables × u16 length, tables × text with a zero behind it
- *   tags    := tables × u32 length, tables × tags × values          columns: the same
- *   values  := u32 bytes  u32 type  u32 rows  rows × u8 is NULL  u8 has lengths  [rows × u32 length]  u32 length  data
+ *   block   := u32 bytes  u32 tables  u32 tags  u32 columns
+ *              u32 names offset  u32 tags offset  u32 columns offset
+ *   names   := tables × u16 length, tables × zero-terminated string
+ *   tags    := tables × u32 length, tables × tags × values      (columns: the same)
+ *   values  := u32 bytes  u32 type  u32 rows  rows × u8 is NULL
+ *              u8 has lengths  [rows × u32 length]  u32 length  data
  *
- * Pure. Nothing is trusted: what does not fit is refused with 512.
+ * The input is untrusted: a malformed message throws TaosError 512.
  */
 import { invalidOperation, isStringType, typeWidth } from '@tdnode/common';
 import { boundType, type BoundColumn, type BoundTable } from './prepared/bound-column.ts';
@@ -15,7 +18,7 @@ import { boundType, type BoundColumn, type BoundTable } from './prepared/bound-c
 const HEAD_BYTES = 28;
 const ALL_COLUMNS = -1;
 
-/** Reads what follows the head of the message. */
+/** Decodes the body of a bind message, which follows its header. */
 export function readBindMessage(body: Uint8Array): BoundTable[] {
   try {
     const column = new DataView(body.buffer, body.byteOffset, body.length).getInt32(0, true);
@@ -99,7 +102,7 @@ function readColumn(block: Uint8Array, view: DataView, at: number): BoundColumn 
   return { type, rows, nulls, data, ends };
 }
 
-/** Where all values are NULL, connectors may send none. */
+/** Checks the size of fixed-width data. Connectors may omit it if all values are NULL. */
 function fixed(data: Uint8Array, bytes: number, nulls: Uint8Array): Uint8Array {
   if (data.length === bytes) return data;
   if (data.length === 0 && nulls.every((one) => one === 1)) return new Uint8Array(bytes);

@@ -3,7 +3,7 @@ import { loginAs } from '@tdnode/common';
 import type { WebSocketPeer } from '@tdnode/http';
 import { textOf, type Members } from './messages.ts';
 
-/** A login that was accepted. */
+/** The credentials of an accepted login. */
 export interface Credentials {
   readonly user: string;
   /** A password or a token. */

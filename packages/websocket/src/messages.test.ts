@@ -1,9 +1,9 @@
-/** Whatever a client sends is a message or none. */
+/** Arbitrary client input is either parsed or rejected. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readBinary, readText } from './messages.ts';
 
-test('a text is a message only if it is an object with an action', () => {
+test('a text frame is a request only if it is an object with an action', () => {
   expect(readText('{"action":"query","args":{"req_id":18446744073709551615}}')).toMatchObject({
     action: 'query',
     requestId: '18446744073709551615',
@@ -12,7 +12,7 @@ test('a text is a message only if it is an object with an action', () => {
     expect(readText(text)).toBeUndefined();
 });
 
-test('bytes are a message if they have a whole header', () => {
+test('a binary frame is a request only if it has a complete header', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60, size: 'max' }), (bytes) => {
       expect(readBinary(bytes)?.body.length).toBe(

@@ -1,7 +1,10 @@
-/** Messages of TDengine 3's WebSocket protocol: JSON texts, and bytes whose head is two numbers and an action. Pure. */
+/**
+ * Parses and encodes the messages of TDengine 3's WebSocket protocol: JSON text frames, and binary
+ * frames whose header has two ids and an action.
+ */
 import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
 
-/** The version that connectors are told; they refuse servers below 3.3.2.0. */
+/** The version reported to connectors, which refuse servers below 3.3.2.0. */
 export const SERVER_VERSION = '3.3.8.0';
 /** taosAdapter's code for its own errors. */
 export const ADAPTER_ERROR = 0xffff;
@@ -12,31 +15,37 @@ export const BinaryAction = { setTags: 1, bind: 2, query: 6, fetch: 7, bind2: 9 
 /** The members of a JSON object: an action's arguments, or its response. */
 export type Members = Readonly<Record<string, unknown>>;
 
-/** An argument that should be a string; anything else counts as empty. */
+/** Returns a string argument, or '' if the value is not a string. */
 export function textOf(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 
-/** A JSON message. Request ids are 64 bits wide: their digits are kept as they came. */
+/** A JSON request. Request ids have 64 bits, so they are kept as decimal strings. */
 export interface TextMessage {
   readonly action: string;
   readonly requestId: string;
   readonly args: Readonly<Record<string, unknown>>;
 }
 
-/** A binary message: `{ u64 request id, u64 result id, u64 action, u16 1 }`, then what the action wants. */
+/**
+ * A binary request: `{ u64 request id, u64 result id, u64 action, u16 1 }`, followed by the
+ * action's payload.
+ */
 export interface BinaryMessage {
   readonly action: number;
   readonly requestId: string;
   readonly resultId: number;
   readonly body: Uint8Array;
-  /** Of messages that carry a block, which has its version within: the block. */
+  /**
+   * The payload including the header's last two bytes, for actions that carry a raw block, whose
+   * own version field starts there.
+   */
   readonly block: Uint8Array;
 }
 
 const HEAD_BYTES = 26;
 
-/** Reads a text; undefined where it is no message. */
+/** Parses a text frame. Returns undefined if it is not a valid request. */
 export function readText(text: string): TextMessage | undefined {
   try {
     const { action, args } = JSON.parse(text) as { action?: unknown; args?: unknown };
@@ -45,11 +54,11 @@ export function readText(text: string): TextMessage | undefined {
     const isObject = typeof args === 'object' && args !== null;
     return { action, requestId, args: isObject ? (args as Record<string, unknown>) : {} };
   } catch {
-    return undefined; // no JSON: the caller says so
+    return undefined; // invalid JSON, which the caller reports
   }
 }
 
-/** Reads bytes; undefined where they are no message. */
+/** Parses a binary frame. Returns undefined if it is shorter than the header. */
 export function readBinary(bytes: Uint8Array): BinaryMessage | undefined {
   if (bytes.length < HEAD_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -62,13 +71,13 @@ export function readBinary(bytes: Uint8Array): BinaryMessage | undefined {
   };
 }
 
-/** The statement of a query: its length in 32 bits, then UTF-8. */
+/** Extracts the SQL of a binary query: a u32 length, then UTF-8. */
 export function statementOf(body: Uint8Array): Uint8Array {
   const length = new DataView(body.buffer, body.byteOffset, body.length).getUint32(0, true);
   return body.subarray(4, 4 + length);
 }
 
-/** A JSON answer. */
+/** Encodes a JSON response, which reports success unless `more` has a `code`. */
 export function textAnswer(
   action: string,
   requestId: string,
@@ -80,7 +89,7 @@ export function textAnswer(
   return `{${code}"req_id":${requestId},${rest}`;
 }
 
-/** The answer to a fetch: a block, or that there is no more, or an error. */
+/** Encodes the response to a binary fetch: a block, the end of the result, or an error. */
 export function fetchAnswer(
   { requestId, resultId }: BinaryMessage,
   elapsedMs: number,
@@ -123,7 +132,7 @@ export interface Failure extends Members {
   readonly message: string;
 }
 
-/** The code of an error, and its text with the detail. */
+/** Converts an error to its code and its message, including the detail. */
 export function failureOf(error: unknown): Failure {
   const code = error instanceof TaosError ? error.code : ErrorCode.TSC_APP_ERROR;
   if (!(error instanceof TaosError)) return { code, message: sentenceOf(error) };

@@ -52,7 +52,7 @@ export class OpenResults {
   free(id: number): void {
     const result = this.#results.get(id);
     this.#results.delete(id);
-    void result?.batches.return?.().catch(() => undefined); // nobody waits for these rows any more
+    void result?.batches.return?.().catch(() => undefined); // the result has no reader left
   }
 
   /** Closes all results. */

@@ -1,6 +1,7 @@
 /**
- * Prepared statements of one connection (docs/protocol/websocket.md): `stmt2_*`, which Java, Node, Python and Rust speak, and the
- * older `init`, `prepare`, …, which Go speaks. Both bind values to the `?` of a statement, and run it with them.
+ * Prepared statements (docs/protocol/websocket.md), in both APIs: `stmt2_*` for Java, Node, Python
+ * and Rust, and the older `init`, `prepare`, … for Go. Both bind values to a statement's `?`
+ * placeholders and execute it.
  */
 import {
   ErrorCode,
@@ -26,26 +27,29 @@ import { BinaryAction, type BinaryMessage, type Members } from './messages.ts';
 import { widthOf } from './raw-block.ts';
 import { readRawBlock } from './raw-block-reader.ts';
 
-/** What statements need of their connection. */
+/** The parts of a connection that its prepared statements use. */
 export interface StatementHost {
   readonly data: DataService;
   readonly login: () => InsertLogin;
   /** The dialect of the connection's statements. */
   readonly dialect: () => Promise<SqlDialect>;
-  /** Runs a statement; the members of its answer, with the result's `id`. */
+  /** Runs a statement and returns the members of its response, including the result's `id`. */
   readonly query: (sql: string) => Promise<Members>;
-  /** Gives a result up. */
+  /** Frees an open result. */
   readonly free: (id: number) => void;
 }
 
-/** Statements that a connection may have open, and bytes that it may bind before it runs one. */
+/**
+ * The limits on open statements per connection, and on bytes bound to a statement before it
+ * executes.
+ */
 const MAX_STATEMENTS = 1000;
 const MAX_BOUND_BYTES = 64 * 1024 * 1024;
 
-/** What a `?` stands for, as connectors number it. */
+/** The protocol's codes for the kinds of placeholder. */
 const bindTypes = { column: 1, tag: 2, table: 4 } as const;
 const precisions: readonly Precision[] = ['ms', 'us', 'ns'];
-/** Bytes of a table's name with its database, as TDengine tells them. */
+/** The size of a database-qualified table name, as TDengine reports it. */
 const TABLE_NAME_BYTES = 271;
 
 interface Statement {
@@ -53,10 +57,10 @@ interface Statement {
   inserter: PreparedInserter | undefined;
   bound: BoundTable[];
   boundBytes: number;
-  /** What the older protocol sets one by one. */
+  /** The table name and tags, which the older API sets in separate requests. */
   table: string | undefined;
   tags: readonly BoundColumn[];
-  /** What a query answered, until its result is asked for. */
+  /** The response of an executed query, kept until the client requests the result. */
   result: Members | undefined;
 }
 
@@ -70,12 +74,12 @@ export class PreparedStatements {
     this.#host = host;
   }
 
-  /** Whether an action is one of these. */
+  /** Whether this class handles the action. */
   static knows(action: string): boolean {
     return actions.has(action);
   }
 
-  /** Does what a text asks for; undefined where there is no answer. */
+  /** Handles a JSON request. Returns undefined if the action has no response. */
   async act(action: string, args: Members): Promise<Members | undefined> {
     if (action === 'init' || action === 'stmt2_init') return { stmt_id: this.#open() };
     const id = Number(args['stmt_id']);
@@ -118,7 +122,7 @@ export class PreparedStatements {
     }
   }
 
-  /** Takes the values of a binary message. */
+  /** Binds the values of a binary request. */
   bind({ action, resultId: id, body, block }: BinaryMessage): Members {
     const statement = this.#get(id);
     statement.boundBytes += body.length;
@@ -174,7 +178,7 @@ export class PreparedStatements {
       statement.inserter = undefined;
       return { is_insert: false, fields: null, fields_count: placeholdersOf(sql).length };
     }
-    // Without a `?` there is nothing to bind: it runs as it is.
+    // Without placeholders, the statement runs as plain SQL.
     if (placeholdersOf(sql).length === 0) {
       statement.inserter = undefined;
       return { is_insert: true, fields: [], fields_count: 0 };

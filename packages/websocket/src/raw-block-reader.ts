@@ -1,10 +1,13 @@
-/** Blocks as `raw-block.ts` describes them, from connectors that bind values by them (Go). Pure; nothing is trusted. */
+/**
+ * Decodes the raw blocks (see `raw-block.ts`) in which the Go connector binds values. The input is
+ * untrusted.
+ */
 import { SqlType, invalidOperation, isStringType, typeWidth } from '@tdnode/common';
 import { boundType, type BoundColumn } from './prepared/bound-column.ts';
 
 const HEAD_BYTES = 28;
 
-/** The columns of a block; throws 512 where it is none. */
+/** Decodes the columns of a block. Throws TaosError 512 if it is malformed. */
 export function readRawBlock(block: Uint8Array): BoundColumn[] {
   try {
     const view = new DataView(block.buffer, block.byteOffset, block.length);
@@ -59,12 +62,12 @@ function texts(type: SqlType, rows: number, offsets: DataView, data: Uint8Array)
   return { type, rows, nulls, data: Buffer.concat(parts, end), ends };
 }
 
-/** NCHAR comes as UTF-32. */
+/** Converts an NCHAR value from UTF-32 to UTF-8. */
 function utf8(bytes: Uint8Array): Uint8Array {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let text = '';
   for (let at = 0; at + 4 <= bytes.length; at += 4)
-    text += String.fromCodePoint(view.getUint32(at, true)); // RangeError beyond Unicode
+    text += String.fromCodePoint(view.getUint32(at, true)); // throws RangeError beyond Unicode
   return Buffer.from(text);
 }
 

@@ -44,7 +44,7 @@ test('a range of rows has its own bitmap, and the same bytes from doubles as fro
   ).toEqual(expected);
 });
 
-test('a stored time of nanoseconds is written as ticks', () => {
+test('a stored nanosecond timestamp is written as ticks', () => {
   const ticks = 1_700_000_000_000_000_001n;
   const vector = f64Vector(Float64Array.of(storedNanoseconds(ticks)));
   expect(roundTrip(SqlType.TIMESTAMP, vector, { from: 0, to: 1 }).data.readBigInt64LE()).toBe(

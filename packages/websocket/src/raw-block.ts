@@ -1,12 +1,13 @@
 /**
- * Rows as TDengine 3's connectors read them over WebSocket, little endian:
+ * Encodes rows as the raw blocks that TDengine 3's connectors read over WebSocket, little endian:
  *
  *   i32 1   i32 length   i32 rows   i32 columns   u32 0x80000000   u64 0
  *   columns × { i8 type, i32 bytes }   columns × i32 length of the data
- *   a column of fixed width: bits (high bit first, 1 = NULL), values;   of texts: i32 offsets (-1 = NULL), { u16 length, bytes }
+ *   fixed-width column: bitmap (high bit first, 1 = NULL), values
+ *   string column:      i32 offsets (-1 = NULL), { u16 length, bytes }
  *   u8 0
  *
- * NCHAR is UTF-32, JSON is UTF-8 text; times are ticks of the result's precision. Pure.
+ * NCHAR is UTF-32 and JSON is UTF-8. Timestamps are ticks of the result's precision.
  */
 import { SqlType, isStringType, typeWidth, type Batch, type Precision } from '@tdnode/common';
 import type { ResultColumn } from '@tdnode/contracts';
@@ -17,7 +18,7 @@ const HEAD_BYTES = 28;
 const FLAGS = 0x80000000;
 const PRECISION_CODES: Readonly<Record<Precision, number>> = { ms: 0, us: 1, ns: 2 };
 
-/** A batch, or some of its rows, as a block. */
+/** Encodes a batch, or a range of its rows, as a block. */
 export function rawBlockOf(
   batch: Batch,
   heads: readonly ResultColumn[],
@@ -95,7 +96,10 @@ export function sizesOf(block: Uint8Array): { readonly rows: number; readonly le
   return { rows: view.getInt32(8, true), lengths };
 }
 
-/** Bytes of a value as connectors step over it: texts with their length, NCHAR in UTF-32. */
+/**
+ * Returns a column's width as the protocol reports it: strings include their length prefix, and
+ * NCHAR is UTF-32.
+ */
 export function widthOf({ type, bytes }: ResultColumn): number {
   if (type === SqlType.NCHAR) return bytes * 4 + 2;
   return isStringType(type) ? bytes + 2 : typeWidth(type);

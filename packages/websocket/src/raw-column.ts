@@ -28,11 +28,11 @@ export interface RowRange {
 }
 
 const VALUE_BYTES_MAX = 0xffff;
-/** Longer texts are copied faster through a view than byte by byte. */
+/** Longer strings are copied faster through a view than byte by byte. */
 const SHORT_TEXT_BYTES = 64;
 const REPLACEMENT_CHARACTER = 0xfffd;
 
-/** The size of what precedes a column's values: offsets for texts, otherwise a bitmap. */
+/** The size of a column's NULL information: offsets for strings, otherwise a bitmap. */
 export function nullBytes(vector: Vector, { from, to }: RowRange): number {
   return vector.kind === 'str' ? (to - from) * 4 : (to - from + 7) >> 3;
 }

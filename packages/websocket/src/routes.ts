@@ -5,7 +5,10 @@ import type { DataService } from '@tdnode/taosc';
 import { TaosSession } from './session.ts';
 import { TmqSession } from './tmq/tmq-session.ts';
 
-/** taosAdapter began with one path for each group of actions. Here each of these takes all but those of subscriptions. */
+/**
+ * taosAdapter originally had one path per group of actions. Here each path accepts every action
+ * except subscriptions.
+ */
 const PATHS = ['/ws', '/rest/ws', '/rest/stmt', '/rest/schemaless'];
 
 /** The routes over one coordinator. */

@@ -30,7 +30,7 @@ import { fieldsOf, sizesOf } from './raw-block.ts';
 import { RequestQueue } from './request-queue.ts';
 import { pointsOfInsert } from './schemaless.ts';
 
-/** What a session works with. */
+/** The dependencies of a session. */
 export interface SocketServices {
   readonly data: DataService;
   readonly clock: Clock;
@@ -46,7 +46,7 @@ interface Login extends Credentials {
   readonly dialect: SqlDialect | undefined;
 }
 
-/** Answers the messages of one connection in their order. */
+/** Handles the requests of one connection in order. */
 export class TaosSession implements WebSocketListener {
   readonly #peer: WebSocketPeer;
   readonly #services: SocketServices;
@@ -99,7 +99,7 @@ export class TaosSession implements WebSocketListener {
     }
   }
 
-  /** Does what a text asks for; returns the members of its answer, undefined where there is none. */
+  /** Handles a JSON request. Returns the members of its response, or undefined if it has none. */
   async #act({ action, args }: TextMessage, begun: number): Promise<Members | undefined> {
     switch (action) {
       case 'version':
@@ -266,7 +266,7 @@ export class TaosSession implements WebSocketListener {
   }
 }
 
-/** What answers to binary messages call their actions. */
+/** The action names that responses to binary requests report. */
 const binaryNames: Readonly<Record<number, string>> = {
   [BinaryAction.setTags]: 'set_tags',
   [BinaryAction.bind]: 'bind',

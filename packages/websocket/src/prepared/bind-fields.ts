@@ -1,19 +1,27 @@
-/** Which columns and tags the `?` of a prepared INSERT are: what connectors ask when they prepare it. Pure. */
+/**
+ * Maps the placeholders of a prepared INSERT to columns and tags, which connectors request when
+ * they prepare it.
+ */
 import { invalidOperation, type Column, type Schema } from '@tdnode/common';
 import type { PreparedInsert } from '@tdnode/sql';
 
-/** The `?` of a statement by kind, each kind in the statement's order. */
+/** The placeholders of a statement by kind, each kind in statement order. */
 export interface BindFields {
-  /** Where the table's name is bound: before all others, or as the column `tbname`. */
+  /**
+   * The kind of each placeholder. The table name is bound either first or as the column `tbname`.
+   */
   readonly order: readonly ('table' | 'tag' | 'column')[];
   readonly tags: readonly Column[];
   readonly columns: readonly Column[];
 }
 
-/** The name of a child table, as a column of its stable. */
+/** The pseudo-column of a supertable that holds the child table's name. */
 export const TABLE_NAME = 'tbname';
 
-/** Matches the statement with the stable, or the table, that it writes to; throws 512 where they do not fit. */
+/**
+ * Matches the statement against the schema of its table or supertable. Throws TaosError 512 on a
+ * mismatch.
+ */
 export function bindFieldsOf(insert: PreparedInsert, schema: Schema): BindFields {
   const order: ('table' | 'tag' | 'column')[] = insert.table === undefined ? ['table'] : [];
   const tags: Column[] = [];

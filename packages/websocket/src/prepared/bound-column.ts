@@ -1,4 +1,4 @@
-/** The values that a client has bound to one `?`, a value a row, as the bytes that it sent. Pure. */
+/** Converts the raw values that a client has bound to placeholders into vectors and literals. */
 import {
   SqlType,
   f64Vector,
@@ -14,28 +14,30 @@ import {
 } from '@tdnode/common';
 import type { Literal } from '@tdnode/sql';
 
-/** Values as sent, little endian. */
+/** The values bound to one placeholder, one per row, as the client sent them (little endian). */
 export interface BoundColumn {
   readonly type: SqlType;
   readonly rows: number;
-  /** One byte a row; 1: NULL. */
+  /** One byte per row; 1 means NULL. */
   readonly nulls: Uint8Array;
-  /** Fixed width: a value a row, NULLs too. Strings: UTF-8. */
+  /**
+   * For fixed-width types, one value per row, including NULL rows. For strings, concatenated UTF-8.
+   */
   readonly data: Uint8Array;
-  /** Of strings: the bytes of each are `[ends[row - 1], ends[row])`. */
+  /** For strings: row `row` occupies the bytes `[ends[row - 1], ends[row])`. */
   readonly ends?: Uint32Array;
 }
 
-/** What one `exec` writes into one table, or, of a query, its parameters. */
+/** The values that one `exec` writes into one table, or the parameters of a query. */
 export interface BoundTable {
-  /** undefined: the statement names it. */
+  /** Undefined if the statement itself names the table. */
   readonly name: string | undefined;
   /** One row each. */
   readonly tags: readonly BoundColumn[];
   readonly columns: readonly BoundColumn[];
 }
 
-/** The type of that number; throws 512 for one that is not supported. */
+/** Validates a type code. Throws TaosError 512 if the type is not supported. */
 export function boundType(type: number): SqlType {
   if (isSqlType(type)) return type;
   throw invalidOperation(
@@ -44,7 +46,7 @@ export function boundType(type: number): SqlType {
   );
 }
 
-/** Reads the numbers of a column: exact up to 2⁵³, the others by `bigValueAt`. */
+/** Reads a value as a number, which is exact up to 2⁵³. Use `bigValueAt` beyond that. */
 function numberAt(view: DataView, type: SqlType, row: number): number {
   switch (type) {
     case SqlType.BOOL:
@@ -77,19 +79,21 @@ function numberAt(view: DataView, type: SqlType, row: number): number {
   }
 }
 
-/** A 64-bit value that a double would round. */
+/** Reads a 64-bit value exactly. */
 function bigValueAt(view: DataView, type: SqlType, row: number): bigint {
   return type === SqlType.UBIGINT
     ? view.getBigUint64(row * 8, true)
     : view.getBigInt64(row * 8, true);
 }
 
-/** A view of the column's values. */
 function viewOf({ data }: BoundColumn): DataView {
   return new DataView(data.buffer, data.byteOffset, data.byteLength);
 }
 
-/** The values as the coordinator takes them; throws 512 for a 64-bit value that stands for NULL there. */
+/**
+ * Converts a bound column to a vector. Throws TaosError 512 for a 64-bit value that vectors reserve
+ * for NULL.
+ */
 export function vectorOf(column: BoundColumn): Vector {
   const { type, rows, nulls, data, ends } = column;
   if (isStringType(type)) {
@@ -123,14 +127,16 @@ function wideVector({ type, rows, nulls, data }: BoundColumn): Vector {
   return { kind: 'i64', data: values, unsigned, nullCount: -1 };
 }
 
-/** The first value, as that of a tag. */
+/** Returns the first value, for use as a tag. Throws TaosError 512 if there is none. */
 export function tagValueOf(column: BoundColumn): ReturnType<typeof vectorValue> {
   if (column.rows === 0)
     throw invalidOperation('invalid parameters', 'a tag is bound without a value');
   return vectorValue(vectorOf(column), 0);
 }
 
-/** One value as it would stand in a statement; throws 512 where it can stand in none. */
+/**
+ * Returns one value as an SQL literal. Throws TaosError 512 for NaN and infinity, which have none.
+ */
 export function literalAt(column: BoundColumn, row: number): Pick<Literal, 'form' | 'text'> {
   const { type, nulls, data, ends } = column;
   if (nulls[row] === 1) return { form: 'null', text: 'null' };

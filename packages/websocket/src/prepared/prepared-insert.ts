@@ -1,4 +1,4 @@
-/** A prepared INSERT: what its `?` stand for, and its bound values as a typed write. They never become SQL text. */
+/** Executes a prepared INSERT as a typed write. Bound values never become SQL text. */
 import { ErrorCode, TaosError, invalidOperation, type Precision } from '@tdnode/common';
 import type { RowSet } from '@tdnode/contracts';
 import { boundTableName, type PreparedInsert } from '@tdnode/sql';
@@ -6,7 +6,7 @@ import type { DataService, TagInput } from '@tdnode/taosc';
 import { TABLE_NAME, bindFieldsOf, type BindFields } from './bind-fields.ts';
 import { tagValueOf, vectorOf, type BoundTable } from './bound-column.ts';
 
-/** Who prepared the statement, and the database in use then. */
+/** The user and the current database at the time the statement was prepared. */
 export interface InsertLogin {
   readonly user: string;
   readonly db: string | undefined;
@@ -31,7 +31,9 @@ export class PreparedInserter {
     this.#data = data;
   }
 
-  /** What the `?` stand for; throws if only the name of a table that is bound later could tell. */
+  /**
+   * Describes the placeholders. Throws if the schema depends on a table name that is not bound yet.
+   */
   async fields(): Promise<{ readonly fields: BindFields; readonly precision: Precision }> {
     const { table, using } = this.#insert;
     const model = using?.stable ?? table;
@@ -48,7 +50,7 @@ export class PreparedInserter {
     return { fields: bindFieldsOf(this.#insert, meta.schema), precision: options.precision };
   }
 
-  /** Writes what was bound; returns the number of rows. Throws TaosError. */
+  /** Writes the bound values and returns the number of rows. Throws TaosError. */
   async write(bound: readonly BoundTable[]): Promise<number> {
     const names = (this.#names ??= await this.#boundNames());
     try {
@@ -93,7 +95,8 @@ export class PreparedInserter {
         `column ${uneven + 1} has ${columns[uneven]!.rows} values, the first one ${rows}`,
       );
     const boundTags = tags.map(tagValueOf);
-    // Constants keep their places. If too few tags are bound, that matters only when the table is created.
+    // Constants keep their positions. If too few tags are bound, that matters only when the table
+    // is created.
     const allTags =
       using?.tags
         .map((constant) => constant ?? boundTags.shift())

@@ -3,7 +3,7 @@ import type { FeedMessage } from '@tdnode/taosc';
 import type { Failure } from '../messages.ts';
 import { messageData } from './message-data.ts';
 
-/** What every binary response repeats. */
+/** The header fields of every binary response. */
 export interface ResponseHead {
   /** Decimal digits. */
   readonly requestId: string;
@@ -34,7 +34,10 @@ export function fetchRawResponse(head: ResponseHead, message: FeedMessage): Uint
   return bytes;
 }
 
-/** For `fetch_raw_data`: the head of `fetchRawDataFailure` with code 0 and no text, `u16 type, u32 length`, the data. */
+/**
+ * For `fetch_raw_data`: the header of `fetchRawDataFailure` with code 0 and no text,
+ * `u16 type, u32 length`, the data.
+ */
 export function fetchRawDataResponse(head: ResponseHead, message: FeedMessage): Uint8Array {
   const bytes = messageData(message, 56);
   const view = writeLongHead(bytes, head, 0, new Uint8Array(0));

@@ -9,7 +9,10 @@ import { ADAPTER_ERROR } from '../messages.ts';
 import type { Partition } from './arguments.ts';
 import { PolledMessage } from './polled-message.ts';
 
-/** Its methods throw TaosError. Calls must not overlap, except `abandon`. */
+/**
+ * Tracks which polled message the client has fetched. Methods throw TaosError. Calls must not
+ * overlap, except `abandon`.
+ */
 export class Delivery {
   readonly #consumer: Consumer;
   readonly #withTableNames: boolean;

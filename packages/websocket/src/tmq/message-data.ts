@@ -33,7 +33,10 @@ export function blockRanges(rows: number, tables: StrVector | undefined): RowRan
   return ranges;
 }
 
-/** Encodes a message after `reserved` zero bytes, which are for the head of the response. Throws TaosError if a value is too long. */
+/**
+ * Encodes a message after `reserved` zero bytes, which are for the response header. Throws
+ * TaosError if a value is too long.
+ */
 export function messageData(message: FeedMessage, reserved: number): Uint8Array {
   const { batch, columns, tables } = message;
   const schema = schemaOf(columns);

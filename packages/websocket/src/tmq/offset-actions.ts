@@ -6,7 +6,7 @@ import type { Delivery } from './delivery.ts';
 /** Returns the members of its response; throws TaosError. */
 export type OffsetAction = (delivery: Delivery, args: Members) => Members | Promise<Members>;
 
-/** How TDengine says that a group has no offset in a vgroup. */
+/** TDengine's value for a group that has no offset in a vgroup. */
 const NO_OFFSET = -2_147_467_247;
 
 /** The actions by name. */

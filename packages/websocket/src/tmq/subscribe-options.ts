@@ -4,7 +4,7 @@ import type { ConsumerOptions } from '@tdnode/taosc';
 import { textOf, type Members } from '../messages.ts';
 import { invalidArgument, isObject } from './arguments.ts';
 
-/** What a `subscribe` asks for. */
+/** The parsed options of a `subscribe` request. */
 export interface SubscribeOptions {
   /** Its topics are sorted and distinct, so that equal subscriptions compare equal. */
   readonly consumer: ConsumerOptions;

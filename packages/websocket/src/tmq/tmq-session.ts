@@ -146,7 +146,10 @@ export class TmqSession implements WebSocketListener {
     return { version: SERVER_VERSION };
   }
 
-  /** A negative `blocking_time` asks for no limit. The wait ends early if it would hold up another request. */
+  /**
+   * A negative `blocking_time` means no limit. The wait ends early if it would block another
+   * request.
+   */
   async #poll(args: Members): Promise<PolledMessage | undefined> {
     const { clock } = this.#services;
     const askedMs = optionalIntegerOf(args, 'blocking_time') ?? 0;
