@@ -8,7 +8,7 @@ function insertJob(line: string): InsertJob {
   return command.job;
 }
 
-test('without options it makes 10,000 meters of 10,000 rows', () => {
+test('the default job has 10,000 meters with 10,000 rows each', () => {
   const job = insertJob('');
   const [database] = job.databases;
   expect(database).toMatchObject({
@@ -35,7 +35,7 @@ test('without options it makes 10,000 meters of 10,000 rows', () => {
   expect(job).toMatchObject({ threads: 10, rowsPerRequest: 30_000, asksFirst: true });
 });
 
-test('-b names columns, -l counts them, INT fills up', () => {
+test('-b gives the column types and -l their number, padded with INT', () => {
   const columns = (line: string) =>
     insertJob(line).databases[0]!.tables[0]!.columns.map(
       ({ name, type, width }) => `${name} ${type} ${width}`,
@@ -45,7 +45,7 @@ test('-b names columns, -l counts them, INT fills up', () => {
   expect(columns('-b float,float,bool -l 2')).toHaveLength(2);
 });
 
-test('a number is the port and anything else the password, whichever p it is', () => {
+test('with -p or -P, a number is the port and anything else the password', () => {
   expect(insertJob('-P 6030 -p secret').connection).toMatchObject({
     port: 6030,
     password: 'secret',
@@ -62,7 +62,7 @@ test('the ignored options of 2.1.2 are not read as -p or -q with a value', () =>
   expect(insertJob('-pp -gg -qt 5 -g -q 1')).toEqual(insertJob(''));
 });
 
-test('values may stand in the option’s word', () => {
+test('a value may be attached to its option', () => {
   expect(insertJob('-T4 -t10 -n5 -y')).toMatchObject({ threads: 4, asksFirst: false });
 });
 
@@ -82,7 +82,7 @@ test.each([
   expect(() => insertJob(line)).toThrow(sentence);
 });
 
-test('a file may be named, with what goes before it', () => {
+test('-f names a job file, and other options override it', () => {
   expect(parseArguments(['-f', 'a.json', '-y', '--seed', '7'])).toEqual({
     kind: 'file',
     file: 'a.json',

@@ -5,11 +5,13 @@ import { JobError } from './job-error.ts';
 import { DEFAULT_TABLES, meterTags, plainColumns, plainTags } from './default-job.ts';
 import { program } from './options.ts';
 
-/** What the command line asks for. */
+/** The action that the command line selects. */
 export type Command =
   | { readonly kind: 'help' }
   | { readonly kind: 'version' }
-  /** A JSON file says what to do; `force` holds what the command line says as well. */
+  /**
+   * A JSON file describes the job; `overrides` holds the command-line options that take precedence.
+   */
   | {
       readonly kind: 'file';
       readonly file: string;
@@ -18,14 +20,17 @@ export type Command =
     }
   | { readonly kind: 'job'; readonly job: Job };
 
-/** What the command line may say beside `-f`. */
+/** Options that can be combined with `-f`, and override the file. */
 export interface Forced {
   readonly answersYes: boolean;
   readonly seed: number | undefined;
   readonly watchesVgroups: boolean;
 }
 
-/** The most that there is: rows of 2017 pass the server's default of ten years in 2027. */
+/**
+ * The maximum. The default rows date from 2017, so the server's default of ten years would expire
+ * them in 2027.
+ */
 const KEEP_DAYS = 36_500;
 
 type Given = GivenOptions<typeof program.options>;
@@ -104,7 +109,7 @@ function tablesOf(given: Given): TableJob {
   };
 }
 
-/** Meters, unless `-b` or `-l` asks for other columns. */
+/** The meter schema, unless `-b` or `-l` specifies columns. */
 function columnsOf(given: Given): Pick<TableJob, 'columns' | 'tags'> {
   const width = given.get('width');
   const types = given.get('types');
@@ -116,14 +121,14 @@ function columnsOf(given: Given): Pick<TableJob, 'columns' | 'tags'> {
   return { columns: plainColumns(named, count, width), tags: plainTags(width) };
 }
 
-/** A column's type; `from` says who named it. */
+/** Parses a column type. `from` names the option or key for the error message. */
 export function columnType(word: string, from: string): ColumnType {
   const type = COLUMN_TYPES.find((one) => one === word.trim().toUpperCase());
   if (type !== undefined) return type;
   throw new JobError(`${from}: ${word.trim()} is not one of ${COLUMN_TYPES.join(', ')}`);
 }
 
-/** How rows travel; `from` says who named it. */
+/** Parses a transport name. `from` names the option or key for the error message. */
 export function interfaceOf(word: string, from: string): 'taosc' | 'rest' {
   const name = word.toLowerCase();
   if (name === 'taosc' || name === 'rest') return name;

@@ -1,27 +1,27 @@
 /**
- * What an insert run does unless told: the meters. A stable `meters (ts, current, voltage, phase)` with tags `groupid`
- * and `location`, child tables `d0`, `d1`, … As soon as `-b` or `-l` says columns, they are `col0`, `col1`, …, and the
- * tags `t0 int, t1 binary`, as 2.1.2 names them.
+ * The defaults of an insert run: a supertable `meters (ts, current, voltage, phase)` with tags
+ * `groupid` and `location`, and child tables `d0`, `d1`, … With `-b` or `-l`, the columns are
+ * `col0`, `col1`, … and the tags `t0 int, t1 binary`, as in 2.1.2.
  */
 import type { ColumnSpec, ColumnType, TableJob } from './job.ts';
 
-/** 2017-07-14 02:40:00.000 UTC, where 2.1.2 begins. */
+/** 2017-07-14 02:40:00.000 UTC, the first timestamp in 2.1.2. */
 export const FIRST_MS = 1_500_000_000_000;
-/** Bytes of one statement at most: the server's `maxSQLLength`. */
+/** The statement size limit: the server's `maxSQLLength`. */
 export const MAX_SQL_BYTES = 1_048_576;
-/** Rows of one statement at most. */
+/** Maximum rows per statement. */
 export const MAX_ROWS_PER_REQUEST = 32_766;
-/** A table has at most so many columns, its time among them. */
+/** Maximum columns per table, including the timestamp. */
 export const MAX_COLUMNS = 1023;
 
-/** The columns of a meter. */
+/** The data columns of the `meters` supertable. */
 export const METER_COLUMNS: readonly ColumnSpec[] = [
   { name: 'current', type: 'FLOAT', width: 0, meaning: 'current' },
   { name: 'voltage', type: 'INT', width: 0, meaning: 'voltage' },
   { name: 'phase', type: 'FLOAT', width: 0, meaning: 'phase' },
 ];
 
-/** The tags of a meter. */
+/** The tags of the `meters` supertable. */
 export function meterTags(width: number): readonly ColumnSpec[] {
   return [
     { name: 'groupid', type: 'INT', width: 0, meaning: 'groupid' },
@@ -29,7 +29,7 @@ export function meterTags(width: number): readonly ColumnSpec[] {
   ];
 }
 
-/** `col0`, `col1`, … of the given types; INT where `count` asks for more, cut where it asks for fewer. */
+/** Returns `count` columns `col0`, `col1`, … of the given types, padded with INT. */
 export function plainColumns(
   types: readonly ColumnType[],
   count: number,
@@ -42,7 +42,7 @@ export function plainColumns(
   }));
 }
 
-/** Tags of a stable of plain columns. */
+/** The tags that go with `plainColumns`. */
 export function plainTags(width: number): readonly ColumnSpec[] {
   return [
     { name: 't0', type: 'INT', width: 0, meaning: 'number' },
@@ -50,7 +50,7 @@ export function plainTags(width: number): readonly ColumnSpec[] {
   ];
 }
 
-/** A job for one stable; callers replace what is told. */
+/** The default job for one supertable; callers override the fields that the user sets. */
 export const DEFAULT_TABLES: TableJob = {
   stable: 'meters',
   isNormal: false,

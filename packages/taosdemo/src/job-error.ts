@@ -1,4 +1,4 @@
-/** What the user asked for wrongly: an option, a value in a file. One sentence, no stack. */
+/** An invalid option or job file, reported as one line without a stack trace. */
 export class JobError extends Error {
   override readonly name = 'JobError';
 }

@@ -1,4 +1,7 @@
-/** What a run is to do, as the command line or a JSON file says it. Plain data; nothing here is checked again later. */
+/**
+ * The description of a run, from the command line or a JSON file. It is plain data that has already
+ * been validated.
+ */
 
 /** Types that `-b` and `columns` take, upper case. */
 export const COLUMN_TYPES = [
@@ -13,78 +16,80 @@ export const COLUMN_TYPES = [
   'NCHAR',
   'TIMESTAMP',
 ] as const;
-/** See COLUMN_TYPES. */
+/** A column type that taosdemo can generate. */
 export type ColumnType = (typeof COLUMN_TYPES)[number];
 
-/** Values that look like a meter's instead of like dice. */
+/** Selects a generator of realistic meter values instead of uniformly random ones. */
 export type Meaning = 'current' | 'voltage' | 'phase' | 'groupid' | 'location' | 'number';
 
-/** A column or tag to be made and filled. */
+/** A column or tag to create and fill. */
 export interface ColumnSpec {
   readonly name: string;
   readonly type: ColumnType;
-  /** Declared length of BINARY and NCHAR; of no meaning for others. */
+  /** Declared length of BINARY and NCHAR; ignored for other types. */
   readonly width: number;
   readonly meaning?: Meaning;
 }
 
-/** Where and as whom. */
+/** The server address and credentials. */
 export interface Connection {
   readonly host: string;
   /** serverPort. */
   readonly port: number;
   readonly user: string;
   readonly password: string;
-  /** taos.cfg, or its folder; undefined: none was named. */
+  /** The path of taos.cfg or its folder, if one was given. */
   readonly configDir: string | undefined;
 }
 
-/** How rows reach the cluster: `taosc` is serverPort, `rest` is `/rest/sql` on serverPort + 11. */
+/**
+ * The client transport: `taosc` is RPC on serverPort, and `rest` is `/rest/sql` on serverPort + 11.
+ */
 export type Interface = 'taosc' | 'rest';
 
-/** A stable with its child tables, or a family of normal tables (`isNormal`). */
+/** A supertable with its child tables, or a set of normal tables (`isNormal`). */
 export interface TableJob {
   readonly stable: string;
   readonly isNormal: boolean;
   readonly prefix: string;
   readonly childCount: number;
   readonly childTablesExist: boolean;
-  /** Made by the first insert, `insert into … using … tags …`. */
+  /** Child tables are created by their first insert: `insert into … using … tags …`. */
   readonly autoCreate: boolean;
-  /** Tables in one `create table`. */
+  /** Tables per `create table` statement. */
   readonly createBatch: number;
-  /** Of existing tables: which are written, in the order of their names; -1: all. */
+  /** With `childOffset`, selects which existing tables are written, in name order; -1 means all. */
   readonly childLimit: number;
   readonly childOffset: number;
   readonly insertRows: number;
-  /** Rows of a table before the next one's turn; 0: a table is filled before the next. */
+  /** Rows written to a table before moving to the next; 0 fills each table completely. */
   readonly interlaceRows: number;
   readonly intervalMs: number;
-  /** Between rows, in ticks of the database's precision. */
+  /** Interval between rows, in ticks of the database's precision. */
   readonly timestampStep: number;
-  /** ms since 1970. */
+  /** Unix time of the first row. */
   readonly startMs: number;
-  /** 0 to 50, percent. */
+  /** Percentage of out-of-order rows, 0 to 50. */
   readonly disorderRatio: number;
-  /** Ticks that an unordered row lies back at most. */
+  /** Maximum ticks by which an out-of-order row is shifted back. */
   readonly disorderRange: number;
   readonly maxSqlBytes: number;
   readonly columns: readonly ColumnSpec[];
   readonly tags: readonly ColumnSpec[];
-  /** Rows as text, one a line without its time; undefined: random rows. */
+  /** A CSV file of rows without timestamps; undefined for random rows. */
   readonly sampleFile: string | undefined;
-  /** Tags as text, a line a child table; undefined: made up. */
+  /** A CSV file with one line of tags per child table; undefined for generated tags. */
   readonly tagsFile: string | undefined;
   /** Import options for both files. */
   readonly csvOptions?: Readonly<Record<string, string>> | undefined;
   readonly via: Interface;
 }
 
-/** A database to be filled. */
+/** A database to create and fill. */
 export interface DatabaseJob {
   readonly name: string;
   readonly drop: boolean;
-  /** Words behind `create database … `, as they are said: `replica 1 days 10`. */
+  /** The options of `create database`, in order, such as `replica 1 days 10`. */
   readonly options: readonly (readonly [string, string | number])[];
   readonly precision: 'ms' | 'us' | 'ns';
   readonly tables: readonly TableJob[];
@@ -101,16 +106,16 @@ export interface InsertJob {
   readonly seed: number;
   readonly databases: readonly DatabaseJob[];
   readonly asksFirst: boolean;
-  /** Print `show vgroups` while tables are made. */
+  /** Print `show vgroups` while tables are created. */
   readonly watchesVgroups: boolean;
-  /** After the rows: aggregates over them (`-x`). */
+  /** Run aggregate queries after inserting (`-x`). */
   readonly thenAsks: boolean;
 }
 
 /** One statement of a query run. */
 export interface QueryStatement {
   readonly sql: string;
-  /** Rows are appended to this file and a dash and the thread's number; undefined: they are counted only. */
+  /** Rows are appended to the file `<result>-<thread>`; if undefined, they are only counted. */
   readonly result: string | undefined;
 }
 
@@ -142,13 +147,13 @@ export interface QueryJob {
 
 /** The statements of one section of a subscribe file, and how they are consumed. */
 export interface SubscriptionSet {
-  /** For each statement. */
+  /** Workers per statement. */
   readonly workers: number;
   readonly intervalMs: number;
   /** Stored progress is ignored. */
   readonly restarts: boolean;
   readonly keepsProgress: boolean;
-  /** Consumes after which a worker subscribes again, and after which it ends; Infinity: never. */
+  /** Consumes after which a worker resubscribes, and after which it ends; Infinity means never. */
   readonly resubscribeAfter: number;
   readonly endAfter: number;
   readonly statements: readonly QueryStatement[];
@@ -165,7 +170,7 @@ export interface SubscribeJob {
   readonly eachTable: (SubscriptionSet & { readonly stable: string }) | undefined;
 }
 
-/** `-s`: statements of a file, one after the other. */
+/** `-s`: runs the statements of a file in order. */
 export interface ScriptJob {
   readonly kind: 'script';
   readonly connection: Connection;
@@ -174,5 +179,5 @@ export interface ScriptJob {
   readonly database: string | undefined;
 }
 
-/** All that taosdemo does. */
+/** Any kind of run. */
 export type Job = InsertJob | QueryJob | SubscribeJob | ScriptJob;

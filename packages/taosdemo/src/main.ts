@@ -1,4 +1,7 @@
-/** The program `taosdemo`. Exit status 0: all was done; 1: not, and why is on stderr; 130: stopped by Ctrl-C. */
+/**
+ * The program `taosdemo`. Its exit status is 0 on success, 1 on failure (with the reason on
+ * stderr), and 130 after Ctrl-C.
+ */
 import { appendFileSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
 import { UsageError, helpText } from '@tdnode/cli';
@@ -21,7 +24,7 @@ import { runSubscribeJob } from './subscribe/subscribe-job.ts';
 const VERSION = `version: 2.1.2.0, ${releaseName}`;
 const INTERRUPTED = 130;
 
-/** Runs the program with the words behind its name; resolves with the exit status. */
+/** Runs the program with its command-line arguments and resolves with the exit status. */
 export async function main(words: readonly string[]): Promise<number> {
   try {
     const command = parseArguments(words);
@@ -73,7 +76,7 @@ function dispatch(job: Job, run: Run): Promise<void> {
   }
 }
 
-/** Waits for the Enter key, where there is somebody to press it. */
+/** Waits for the Enter key if standard input is a terminal. */
 async function confirm(): Promise<void> {
   if (!process.stdin.isTTY) return;
   const keys = createInterface({ input: process.stdin, output: process.stdout });
@@ -82,7 +85,7 @@ async function confirm(): Promise<void> {
   keys.close();
 }
 
-/** The first signal lets what runs end, the second ends the program. */
+/** The first signal requests a graceful stop; the second exits immediately. */
 function stopOnSignal(terminal: Terminal): { isAsked: boolean } {
   const stop = { isAsked: false };
   const ask = (): void => {
@@ -97,7 +100,7 @@ function stopOnSignal(terminal: Terminal): { isAsked: boolean } {
   return stop;
 }
 
-/** Appends lines to the result file. */
+/** Returns a function that appends lines to the result file. */
 function resultFile(file: string): (line: string) => void {
   return (line) => {
     try {

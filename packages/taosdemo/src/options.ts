@@ -5,7 +5,7 @@ import { DEFAULT_TABLES, MAX_COLUMNS, MAX_ROWS_PER_REQUEST } from './default-job
 
 const ANY = Number.MAX_SAFE_INTEGER;
 
-/** `-p` and `-P` changed places between versions of TDengine's taosdemo, so the value decides. */
+/** `-p` and `-P` were swapped between versions of TDengine's taosdemo, so the value decides. */
 const portOrPassword = (value: string): string => (/^\d+$/.test(value) ? 'port' : 'password');
 
 /** The command line, for the parser and for `--help`. */

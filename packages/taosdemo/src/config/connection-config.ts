@@ -1,4 +1,4 @@
-/** Where a JSON file connects to; equal in all kinds of files. */
+/** The connection settings, which are common to all job files. */
 import type { Connection } from '../job.ts';
 import type { JsonReader } from './json-reader.ts';
 

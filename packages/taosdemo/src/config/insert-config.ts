@@ -1,4 +1,4 @@
-/** `filetype: insert`: a JSON file of 2.1.2 becomes a job. */
+/** Parses a 2.1.2 JSON file with `filetype: insert` into a job. */
 import { parseTimestamp, type TimeZone } from '@tdnode/common';
 import { columnType, interfaceOf } from '../arguments.ts';
 import {
@@ -12,22 +12,22 @@ import { JobError } from '../job-error.ts';
 import { connectionOf } from './connection-config.ts';
 import type { JsonReader } from './json-reader.ts';
 
-/** What the file does not know. */
+/** Values from the environment that parsing needs. */
 export interface ConfigContext {
-  /** ms since 1970, for `now`. */
+  /** Unix time of `now`. */
   readonly nowMs: number;
-  /** Of times without one. */
+  /** The zone of timestamps that specify none. */
   readonly zone: TimeZone;
 }
 
-/** What stands for all tables where a table does not say it. */
+/** File-level defaults that a supertable may override. */
 interface Shared {
   readonly interlaceRows: number;
   readonly intervalMs: number;
   readonly maxSqlBytes: number;
 }
 
-/** Options of `create database` that `dbinfo` may hold; the order is that of the statement. */
+/** The `create database` options allowed in `dbinfo`, in statement order. */
 const DATABASE_OPTIONS =
   'replica quorum days keep cache blocks minRows maxRows comp walLevel fsync cacheLast precision update'.split(
     ' ',
@@ -82,13 +82,13 @@ function databaseConfig(json: JsonReader, shared: Shared, context: ConfigContext
     precision,
     tables: json.objects('super_tables').map((one) => {
       const table = tableConfig(one, shared, context);
-      // What is dropped does not exist, whatever the file says.
+      // Child tables cannot exist in a database that is dropped first, whatever the file says.
       return drop ? { ...table, childTablesExist: false } : table;
     }),
   };
 }
 
-/** Files of 2.1.2 ask for more than any server takes; they get the most. */
+/** Files from 2.1.2 often ask for more than a server accepts, so the value is capped. */
 function sqlBytesOf(json: JsonReader, otherwise: number): number {
   return Math.min(MAX_SQL_BYTES, json.count('max_sql_len', otherwise, { least: 1024 }));
 }
@@ -106,7 +106,7 @@ function tableConfig(json: JsonReader, shared: Shared, context: ConfigContext): 
     prefix: json.text('childtable_prefix'),
     childCount: json.count('childtable_count', undefined, { least: 1 }),
     childTablesExist: json.isYes('child_table_exists', false),
-    // Files of 2.1.2 have "123" there, which is not yes.
+    // Sample files of 2.1.2 have "123" here, which means no.
     autoCreate: /^yes$/i.test(json.text('auto_create_table', 'no')),
     createBatch: json.count('batch_create_tbl_num', DEFAULT_TABLES.createBatch, { least: 1 }),
     childLimit: json.count('childtable_limit', -1, { least: -1 }),
@@ -130,14 +130,14 @@ function tableConfig(json: JsonReader, shared: Shared, context: ConfigContext): 
   };
 }
 
-/** Keys of older files that 2.1.2 reads past as well. */
+/** Accepts obsolete keys that 2.1.2 also ignores. */
 function ignoreOldKeys(json: JsonReader): void {
   for (const key of ['multi_thread_write_one_tbl', 'number_of_tbl_in_one_sql', 'rows_per_tbl']) {
     json.has(key);
   }
 }
 
-/** `[{ "type": "INT", "count": 2 }, …]`: as many columns as they say, numbered through. */
+/** Expands `[{ "type": "INT", "count": 2 }, …]` into consecutively numbered columns. */
 function columnsConfig(json: JsonReader, key: string, prefix: string): readonly ColumnSpec[] {
   const columns: ColumnSpec[] = [];
   for (const one of json.objects(key)) {
@@ -158,7 +158,7 @@ function startOf(json: JsonReader, { nowMs, zone }: ConfigContext): number {
   if (value === 'now') return nowMs;
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   const ms = parseTimestamp(String(value), 'ms', zone);
-  if (ms >= 0) return ms; // NaN: no time at all
+  if (ms >= 0) return ms; // false for NaN, an unparsable time
   throw new JobError(
     `${json.place('start_timestamp')} is ${JSON.stringify(value)}, it must be "now", ms since 1970 or a time from ` +
       'then on such as "2020-10-01 00:00:00.000"',

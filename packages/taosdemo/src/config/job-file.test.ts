@@ -1,4 +1,4 @@
-/** Files of 2.1.2's shape, and each way in which they can be wrong. */
+/** Job files in 2.1.2's format, and each kind of error in them. */
 import { expect, test } from 'vitest';
 import { timeZone } from '@tdnode/common';
 import type { InsertJob, QueryJob } from '../job.ts';
@@ -103,7 +103,7 @@ test('an insert file becomes a job', () => {
   expect(table.tags.map(({ name }) => name)).toEqual(['t0', 't1']);
 });
 
-test('what files of 2.1.2 ask too much of is taken as far as it goes', () => {
+test('excessive limits in 2.1.2 files are capped', () => {
   const [database] = insertFile.databases;
   const [table] = database!.super_tables;
   const odd = { max_sql_len: 10_240_000_000, auto_create_table: '123', disorder_range: 0 };
@@ -172,13 +172,13 @@ test.each<[string, Edit, string]>([
   expect(() => read(file)).toThrow(sentence);
 });
 
-test('keys that mean nothing are named', () => {
+test('unknown keys are reported', () => {
   const file = structuredClone(insertFile);
   Object.assign(file.databases[0]!.super_tables[0]!, { rows: 10 });
   expect(read(file).unknownKeys).toEqual(['a.json: databases[0].super_tables[0].rows']);
 });
 
-test('what is no JSON is refused', () => {
+test('invalid JSON is rejected', () => {
   expect(() => jobFile('{"filetype": ', 'a.json', { force, context })).toThrow(
     /^a\.json is not JSON: /,
   );

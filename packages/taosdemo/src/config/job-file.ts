@@ -1,4 +1,4 @@
-/** A JSON file becomes a job, by its `filetype`. */
+/** Parses a JSON job file according to its `filetype`. */
 import type { Forced } from '../arguments.ts';
 import type { Job } from '../job.ts';
 import { JobError } from '../job-error.ts';
@@ -7,13 +7,13 @@ import { JsonReader } from './json-reader.ts';
 import { queryConfig } from './query-config.ts';
 import { subscribeConfig } from './subscribe-config.ts';
 
-/** A file's job, and the keys in it that mean nothing. */
+/** A file's job, and its unrecognized keys. */
 export interface JobFile {
   readonly job: Job;
   readonly unknownKeys: readonly string[];
 }
 
-/** Reads the text of `file`; what the command line says as well goes before it. */
+/** Parses the text of `file`. Command-line overrides take precedence. */
 export function jobFile(
   text: string,
   file: string,

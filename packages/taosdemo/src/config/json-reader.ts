@@ -1,10 +1,6 @@
-/**
- * Checked access to a JSON file: each value is taken once, by key, with what it must be; what is wrong is said in one
- * sentence with the file, the path of keys and the value. Keys that nobody asked for are collected.
- */
 import { JobError } from '../job-error.ts';
 
-/** Bounds of a whole number. */
+/** Inclusive bounds of an integer. */
 export interface NumberRange {
   readonly least?: number;
   readonly most?: number;
@@ -12,7 +8,10 @@ export interface NumberRange {
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** See the head of this file. */
+/**
+ * Validating access to a JSON file. An error names the file, the key path and the value. Keys that
+ * were never read are reported by `unknownKeys`.
+ */
 export class JsonReader {
   readonly #at: string;
   readonly #object: Json;
@@ -24,7 +23,7 @@ export class JsonReader {
     this.#object = object;
   }
 
-  /** Reads a file's text; `file` is for sentences. */
+  /** Parses a file's text. `file` is used in error messages. */
   static of(text: string, file: string): JsonReader {
     let value: unknown;
     try {
@@ -36,18 +35,18 @@ export class JsonReader {
     return new JsonReader(file, value);
   }
 
-  /** Where a key stands, for sentences: `insert.json: databases[0].dbinfo.name`. */
+  /** Returns a key's location for error messages: `insert.json: databases[0].dbinfo.name`. */
   place(key: string): string {
     return `${this.#at}${this.#at.includes(': ') ? '.' : ': '}${key}`;
   }
 
-  /** Whether the key is there. */
+  /** Whether the key is present and not null. Marks it as read. */
   has(key: string): boolean {
     this.#asked.add(key);
     return this.#object[key] !== undefined && this.#object[key] !== null;
   }
 
-  /** A text; without `otherwise` it must be there. */
+  /** Reads a string, which is required unless there is a `fallback`. */
   text(key: string, otherwise?: string): string {
     if (!this.has(key)) return this.#missing(key, otherwise);
     const value = this.#object[key];
@@ -55,7 +54,10 @@ export class JsonReader {
     throw this.#wrong(key, 'a quoted string');
   }
 
-  /** A whole number; without `otherwise` it must be there. Texts of digits are taken too. */
+  /**
+   * Reads an integer, which is required unless there is a `fallback`. A string of digits is
+   * accepted too.
+   */
   count(key: string, otherwise: number | undefined, { least = 0, most }: NumberRange = {}): number {
     if (!this.has(key)) return this.#missing(key, otherwise);
     const value = this.#object[key];
@@ -66,7 +68,7 @@ export class JsonReader {
     throw this.#wrong(key, `an integer ${range}`);
   }
 
-  /** `yes` or `no`. */
+  /** Reads `yes` or `no`. */
   isYes(key: string, otherwise: boolean): boolean {
     if (!this.has(key)) return otherwise;
     const value = this.#object[key];
@@ -74,7 +76,7 @@ export class JsonReader {
     throw this.#wrong(key, '"yes" or "no"');
   }
 
-  /** One of the words, any case; gives it as `words` has it. */
+  /** Reads one of `words`, ignoring case, and returns it as spelled in `words`. */
   oneOf<W extends string>(key: string, words: readonly W[], otherwise: W): W {
     if (!this.has(key)) return otherwise;
     const value = String(this.#object[key]).toLowerCase();
@@ -83,7 +85,7 @@ export class JsonReader {
     throw this.#wrong(key, `one of ${words.join(', ')}`);
   }
 
-  /** Text or number as it stands; undefined where it is not there. */
+  /** Reads a string or a number; undefined if absent. */
   word(key: string): string | number | undefined {
     if (!this.has(key)) return undefined;
     const value = this.#object[key];
@@ -91,7 +93,7 @@ export class JsonReader {
     throw this.#wrong(key, 'a string or a number');
   }
 
-  /** An object; undefined where it is not there. */
+  /** Reads an object; undefined if absent. */
   object(key: string): JsonReader | undefined {
     if (!this.has(key)) return undefined;
     const value = this.#object[key];
@@ -99,7 +101,7 @@ export class JsonReader {
     return this.#child(key, value);
   }
 
-  /** Objects in a list; empty where it is not there. */
+  /** Reads an array of objects; empty if absent. */
   objects(key: string): readonly JsonReader[] {
     if (!this.has(key)) return [];
     const value = this.#object[key];
@@ -117,7 +119,7 @@ export class JsonReader {
     );
   }
 
-  /** Places of keys that nobody asked for, here and below. */
+  /** Returns the locations of keys that were never read, in this object and its children. */
   unknownKeys(): readonly string[] {
     const here = Object.keys(this.#object).filter((key) => !this.#asked.has(key));
     return [

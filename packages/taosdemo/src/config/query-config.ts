@@ -1,4 +1,4 @@
-/** `filetype: query`: a JSON file of 2.1.2 becomes a job. */
+/** Parses a 2.1.2 JSON file with `filetype: query` into a job. */
 import { interfaceOf } from '../arguments.ts';
 import type { QueryJob, QueryStatement } from '../job.ts';
 import { JobError } from '../job-error.ts';
@@ -30,12 +30,12 @@ export function queryConfig(json: JsonReader): QueryJob {
   };
 }
 
-/** Seconds between the rounds of a thread, as 2.1.2 counts them. */
+/** Returns the pause between a thread's rounds in ms. As in 2.1.2, the file gives seconds. */
 function intervalOf(json: JsonReader): number {
   return json.count('query_interval', 0) * 1000;
 }
 
-/** The list `sqls` of a section. */
+/** Reads a section's `sqls` list. */
 export function statementsOf(json: JsonReader): readonly QueryStatement[] {
   return json.objects('sqls').map((one) => {
     const sql = one.text('sql').trim();

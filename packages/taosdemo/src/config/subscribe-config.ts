@@ -1,4 +1,4 @@
-/** `filetype: subscribe`: a JSON file of TDengine 2.1 becomes a job. */
+/** Parses a TDengine 2.1 JSON file with `filetype: subscribe` into a job. */
 import type { SubscribeJob, SubscriptionSet } from '../job.ts';
 import { JobError } from '../job-error.ts';
 import { connectionOf } from './connection-config.ts';

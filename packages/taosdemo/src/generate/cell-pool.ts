@@ -1,10 +1,10 @@
 /**
- * Values of one column as the bytes that stand in a statement, made once and used in turn: what a row costs is a copy
- * of a few bytes. 2.1.2's taosdemo does the like with a million prepared numbers. Each column's pool has a prime length
- * of its own, so that rows repeat only after the product of the lengths.
+ * Pre-rendered SQL literals for one column, used cyclically, so that generating a value is a short
+ * byte copy. 2.1.2's taosdemo similarly precomputes a million numbers. Columns get pools of
+ * different prime lengths, so rows repeat only after the product of the lengths.
  */
 export class CellPool {
-  /** All cells, one after the other; cell i is `[offsets[i], offsets[i + 1])`. */
+  /** All cells, concatenated; cell i is `[offsets[i], offsets[i + 1])`. */
   readonly bytes: Uint8Array;
   readonly offsets: Uint32Array;
   readonly count: number;
@@ -15,7 +15,7 @@ export class CellPool {
     this.count = offsets.length - 1;
   }
 
-  /** Cells of `texts`, at least one. */
+  /** Builds a pool from at least one literal. */
   static of(texts: readonly string[]): CellPool {
     const encoded = texts.map((text) => Buffer.from(text));
     const offsets = new Uint32Array(texts.length + 1);
@@ -32,7 +32,9 @@ export class CellPool {
     return most;
   }
 
-  /** Copies cell `index` to `at`; returns the byte behind it. The caller has made room. */
+  /**
+   * Copies cell `index` to `at` and returns the end position. The caller ensures there is space.
+   */
   copy(index: number, into: Uint8Array, at: number): number {
     const { bytes, offsets } = this;
     const end = offsets[index + 1]!;

@@ -1,10 +1,10 @@
-/** Decimal digits straight into bytes: no string a number. */
+/** Writes decimal digits directly into a buffer, without a string per number. */
 
 const ZERO = 48;
 const CHUNK = 10_000_000;
 const CHUNK_DIGITS = 7;
 
-/** Writes a whole number in [0, 2⁵³) at `at`; returns the byte behind it. */
+/** Writes an integer in [0, 2⁵³) at `at` and returns the end position. */
 export function writeDecimal(into: Uint8Array, at: number, value: number): number {
   if (value < CHUNK) return writeSmall(into, at, value | 0);
   const high = Math.floor(value / CHUNK);
@@ -12,7 +12,7 @@ export function writeDecimal(into: Uint8Array, at: number, value: number): numbe
   return writePadded(into, end, value - high * CHUNK, CHUNK_DIGITS);
 }
 
-/** Writes `digits` digits of a whole number below 10⁹, zeros in front. */
+/** Writes an integer below 10⁹, zero-padded to `digits` digits. */
 export function writePadded(into: Uint8Array, at: number, value: number, digits: number): number {
   let rest = value | 0;
   for (let i = at + digits - 1; i >= at; i--) {

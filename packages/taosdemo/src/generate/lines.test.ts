@@ -12,7 +12,7 @@ const read = (data: string | Uint8Array, options = {}) =>
     columns,
   );
 
-test('strings get quotes where they have none', () => {
+test('unquoted strings are quoted', () => {
   expect(read(`1,it's 北京\n2,'a,b'\r\n\n3,"x\\"y"\n4,\nNULL, z \n`)).toEqual([
     "1,'it\\'s 北京'",
     "2,'a,b'",

@@ -15,7 +15,7 @@ export interface CsvInput {
   readonly onNote: (note: string) => void;
 }
 
-/** One string per row; throws JobError. */
+/** Returns one comma-separated value list per row. Throws JobError. */
 export function cellLines(
   { file, bytes, options, precision, onNote }: CsvInput,
   columns: readonly ColumnSpec[],

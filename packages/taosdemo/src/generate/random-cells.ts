@@ -1,23 +1,23 @@
-/** Random values of a column's type, as statements spell them; the same seed gives the same cells. */
+/** Random SQL literals for each column type, deterministic per seed. */
 import type { Random } from '@tdnode/common';
 import type { ColumnSpec } from '../job.ts';
 import { CellPool } from './cell-pool.ts';
 
-/** Lengths of pools, for columns in turn. */
+/** Pool lengths, assigned to columns in rotation. */
 const PRIMES = [10_007, 10_009, 10_037, 10_039, 10_061, 10_067, 10_069, 10_079, 10_091, 10_093];
-/** Wide strings have fewer cells, so that no pool is larger. */
+/** Pools of wide strings get fewer cells to stay within this size. */
 const MAX_POOL_BYTES = 4 << 20;
 const SMALLEST_POOL = 61;
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ1234567890';
-/** 2.1.2's two places. */
+/** The two locations that 2.1.2 uses. */
 const PLACES = ['beijing', 'shanghai'];
 const GROUPS = 10;
 
-/** What 2.1.2 draws its numbers below. */
+/** 2.1.2's exclusive upper bound for random integers. */
 const NUMBER_LIMIT = 65_535;
 
-/** The pool of the `index`-th column. */
+/** Builds the pool of the `index`-th column. */
 export function randomCells(column: ColumnSpec, index: number, random: Random): CellPool {
   const width = column.type === 'BINARY' || column.type === 'NCHAR' ? column.width : 8;
   const prime = PRIMES[index % PRIMES.length]!;
@@ -25,7 +25,7 @@ export function randomCells(column: ColumnSpec, index: number, random: Random): 
   return CellPool.of(Array.from({ length: count }, () => randomCell(column, random)));
 }
 
-/** One value, as it stands in a statement. */
+/** Returns one random SQL literal for a column. */
 export function randomCell({ type, width, meaning }: ColumnSpec, random: Random): string {
   const below = (limit: number): number => Math.floor(random.next() * limit);
   switch (meaning) {
@@ -63,7 +63,7 @@ export function randomCell({ type, width, meaning }: ColumnSpec, random: Random)
   }
 }
 
-/** The tag of the `child`-th table, as it stands in a statement. */
+/** Returns the SQL literal of a tag for the `child`-th table. */
 export function tagCell(tag: ColumnSpec, child: number, random: Random): string {
   switch (tag.meaning) {
     case 'groupid':

@@ -1,33 +1,32 @@
-/**
- * The rows of a table job: which cells and which time the n-th row of the m-th table has. A function of the seed: runs
- * with the same options write the same rows, whatever the order of their requests.
- */
 import { seededRandom } from '@tdnode/common';
 import type { TableJob } from '../job.ts';
 import type { CellPool } from './cell-pool.ts';
 import { randomCells } from './random-cells.ts';
 
-/** Ticks of a precision in a millisecond. */
+/** Ticks per millisecond, by precision. */
 const TICKS_PER_MS = { ms: 1, us: 1000, ns: 1_000_000 } as const;
 
-/** See the head of this file. */
+/**
+ * Defines the values and timestamp of the n-th row of the m-th table. It is a pure function of the
+ * seed, so runs with the same options write the same rows regardless of request order.
+ */
 export interface RowSource {
-  /** One a column, or one for whole rows of a sample. */
+  /** One pool per column, or a single pool of whole rows from a sample file. */
   readonly pools: readonly CellPool[];
-  /** Of the first row, ms since 1970. */
+  /** Unix time of the first row. */
   readonly startMs: number;
   readonly ticksPerMs: number;
   readonly step: number;
-  /** 0 to 50 percent of rows lie back up to `disorderRange` ticks. */
+  /** Percentage of rows (0 to 50) that are shifted back by up to `disorderRange` ticks. */
   readonly disorderRatio: number;
   readonly disorderRange: number;
-  /** Where table `table` begins in pool `pool`. */
+  /** The index in pool `pool` at which table `table` starts. */
   offset(table: number, pool: number): number;
-  /** How many ticks row `row` of `table` lies behind its place; 0 for most. */
+  /** Ticks by which a row is shifted back; 0 for rows that are in order. */
   lag(table: number, row: number): number;
 }
 
-/** Rows of a job; `sample` holds the lines of its sample file. */
+/** Builds the row source of a job. `sample` holds the rows of its sample file. */
 export function rowSource(
   job: TableJob,
   precision: 'ms' | 'us' | 'ns',
@@ -54,7 +53,7 @@ export function rowSource(
   };
 }
 
-/** 31 bits of three numbers (the finisher of murmur3). */
+/** Hashes three numbers to 31 bits, with the murmur3 finalizer. */
 function mixed(a: number, b: number, c: number): number {
   let h = Math.imul(a ^ Math.imul(b, 0x9e3779b1) ^ Math.imul(c, 0x85ebca77), 0xc2b2ae3d);
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);

@@ -1,4 +1,7 @@
-/** Statements are split and compared with an obvious version: every row once, in its order, within the limit. */
+/**
+ * Generated statements against a naive reference: every row appears once, in order, within the size
+ * limit.
+ */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DEFAULT_TABLES } from '../default-job.ts';
@@ -11,7 +14,7 @@ function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString();
 }
 
-test('numbers are written as String writes them', () => {
+test('numbers are formatted as String formats them', () => {
   const into = new Uint8Array(20);
   fc.assert(
     fc.property(fc.maxSafeNat(), (value) => {
@@ -32,7 +35,7 @@ test('a statement of meters', () => {
   );
 });
 
-test('however rows are split into statements, they are the same rows', () => {
+test('the rows do not depend on how they are split into statements', () => {
   const source = rowSource(
     { ...DEFAULT_TABLES, disorderRatio: 20, disorderRange: 7, timestampStep: 10 },
     'us',
@@ -63,14 +66,14 @@ test('however rows are split into statements, they are the same rows', () => {
   }
 });
 
-test('what has no room is not begun', () => {
+test('a row that does not fit is not started', () => {
   const source = rowSource(DEFAULT_TABLES, 'ms', { seed: 1, sample: undefined });
   const statement = new InsertStatement(source, 60);
   expect(statement.add(Buffer.from('test.a_table_with_a_long_name values '), 0, 0, 1)).toBe(0);
   expect(statement.rows).toBe(0);
 });
 
-test('lines of a sample are taken in turn, nanoseconds stay exact', () => {
+test('sample rows are used in rotation, and nanoseconds stay exact', () => {
   const sample = CellPool.of(["1,'a'", "2,'b'"]);
   const source = rowSource({ ...DEFAULT_TABLES, timestampStep: 999_999 }, 'ns', {
     seed: 1,
@@ -83,7 +86,7 @@ test('lines of a sample are taken in turn, nanoseconds stay exact', () => {
   );
 });
 
-test('another seed gives other rows, the same seed the same', () => {
+test('the rows depend only on the seed', () => {
   const text = (seed: number): string => {
     const statement = new InsertStatement(
       rowSource(DEFAULT_TABLES, 'ms', { seed, sample: undefined }),

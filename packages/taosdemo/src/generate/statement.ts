@@ -1,8 +1,3 @@
-/**
- * `insert into db.d0 values (…)(…) db.d1 values (…)` in a buffer that is used again for each request.
- *
- * Invariant: `length` never passes the limit; a row or table head that has no room is not begun.
- */
 import type { CellPool } from './cell-pool.ts';
 import { writeDecimal, writePadded } from './decimal.ts';
 import type { RowSource } from './row-source.ts';
@@ -10,12 +5,16 @@ import type { RowSource } from './row-source.ts';
 const OPEN = 40;
 const CLOSE = 41;
 const COMMA = 44;
-/** Digits of a time in ns, and the brackets. */
+/** The digits of a nanosecond timestamp, plus punctuation. */
 const ROW_FRAME_BYTES = 22;
 
 const INSERT = Buffer.from('insert into ');
 
-/** See the head of this file. */
+/**
+ * Builds `insert into db.d0 values (…)(…) db.d1 values (…)` in a buffer that is reused for each
+ * request. The statement never exceeds `maxBytes`: a row or table clause that might not fit is not
+ * started.
+ */
 export class InsertStatement {
   readonly #bytes: Uint8Array;
   readonly #source: RowSource;
@@ -40,12 +39,12 @@ export class InsertStatement {
     return this.#rows;
   }
 
-  /** The statement's text so far; holds until the next change. */
+  /** The statement so far; valid until the next change. */
   get text(): Uint8Array {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** An empty statement. */
+  /** Starts a new statement. */
   reset(): void {
     this.#bytes.set(INSERT);
     this.#length = INSERT.length;
@@ -53,8 +52,8 @@ export class InsertStatement {
   }
 
   /**
-   * Adds up to `count` rows of a table from its row `first` on, behind `head` (`db.d0 values `); returns how many had
-   * room.
+   * Appends `head` (`db.d0 values `) and up to `count` rows of a table, starting at row `first`.
+   * Returns how many fit.
    */
   add(head: Uint8Array, table: number, first: number, count: number): number {
     if (this.#length + head.length + this.#rowBytesMost > this.#bytes.length) return 0;
@@ -99,7 +98,10 @@ export class InsertStatement {
     return pool.copy(index, this.#bytes, at);
   }
 
-  /** The start and so many ticks; whole ms and the rest apart, so that ns stay exact. */
+  /**
+   * Writes the start time plus `ticks`. Milliseconds and the remainder are written separately to
+   * keep nanoseconds exact.
+   */
   #writeTime(at: number, ticks: number): number {
     const { startMs, ticksPerMs } = this.#source;
     if (ticksPerMs === 1) return writeDecimal(this.#bytes, at, startMs + ticks);

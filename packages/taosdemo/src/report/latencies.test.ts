@@ -1,4 +1,4 @@
-/** Percentiles are held against sorted lists: within the 2 % of a bucket. */
+/** Percentiles are compared with sorted lists, within the 2 % width of a bucket. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Latencies } from './latencies.ts';
@@ -17,7 +17,7 @@ test('percentiles are within two percent', () => {
   );
 });
 
-test('of none everything is nought', () => {
+test('an empty histogram reports zeros', () => {
   const latencies = new Latencies();
   expect([latencies.meanMs, latencies.percentile(0.5), latencies.mostMs]).toEqual([0, 0, 0]);
 });

@@ -1,14 +1,12 @@
-/**
- * Latencies of requests in buckets that grow by 2 %: percentiles to that exactness in a fixed 8 KiB, however many
- * requests there were. Least, most, sum and count are exact.
- */
-
 const GROWTH = Math.log(1.02);
-/** 0.001 ms and below share the first bucket; the last is above 600 s. */
+/** The first bucket holds everything up to this; the last bucket starts above 600 s. */
 const LEAST_MS = 0.001;
 const BUCKETS = 1024;
 
-/** See the head of this file. */
+/**
+ * A latency histogram in a fixed 8 KiB. Buckets grow by 2 %, which bounds the error of percentiles.
+ * Minimum, maximum, sum and count are exact.
+ */
 export class Latencies {
   readonly #buckets = new Float64Array(BUCKETS);
   count = 0;
@@ -16,7 +14,7 @@ export class Latencies {
   leastMs = Number.POSITIVE_INFINITY;
   mostMs = 0;
 
-  /** One more request. */
+  /** Records one request. */
   add(ms: number): void {
     const index = Math.ceil(Math.log(Math.max(ms, LEAST_MS) / LEAST_MS) / GROWTH);
     this.#buckets[Math.min(index, BUCKETS - 1)]!++;
@@ -26,12 +24,12 @@ export class Latencies {
     this.mostMs = Math.max(this.mostMs, ms);
   }
 
-  /** The mean; 0 of none. */
+  /** 0 if empty. */
   get meanMs(): number {
     return this.count === 0 ? 0 : this.sumMs / this.count;
   }
 
-  /** The latency that `share` (0 to 1) of the requests did not pass; 0 of none. */
+  /** Returns the latency at quantile `share` (0 to 1); 0 if empty. */
   percentile(share: number): number {
     const rank = Math.max(1, Math.ceil(this.count * share));
     let seen = 0;

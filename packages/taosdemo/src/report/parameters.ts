@@ -1,9 +1,8 @@
-/** What a run is about to do, line by line as 2.1.2 lists it before it starts. */
 import type { ColumnSpec, DatabaseJob, InsertJob, TableJob } from '../job.ts';
 
 const COLUMNS_SHOWN = 20;
 
-/** The list. */
+/** Returns the parameter listing that 2.1.2 prints before a run. */
 export function parameterLines(job: InsertJob): readonly string[] {
   const { connection } = job;
   return [

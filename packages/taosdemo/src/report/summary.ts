@@ -1,7 +1,9 @@
-/** What an insert run did: 2.1.2's lines, and percentiles. */
 import type { InsertTotals } from '../run/insert.ts';
 
-/** Lines for a database's stable (`into`: `test.meters`). */
+/**
+ * Returns the summary of an insert run: 2.1.2's lines, plus percentiles. `into` names the
+ * supertable, such as `test.meters`.
+ */
 export function summaryLines(
   totals: InsertTotals,
   {

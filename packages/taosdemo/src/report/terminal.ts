@@ -1,29 +1,31 @@
-/** Where a run speaks: lines on stdout, failures on stderr, and a progress bar where somebody watches. */
+/** The output of a run: lines on stdout, failures on stderr, and a progress bar on a terminal. */
 import { Presets, SingleBar } from 'cli-progress';
 
-/** What the parts of a run print through. */
+/** The interface through which a run prints. */
 export interface Terminal {
-  /** A line to stdout and to the result file. */
+  /** Prints a line to stdout and the result file. */
   line(text: string): void;
-  /** A line to stderr. */
+  /** Prints a line to stderr. */
   warn(text: string): void;
-  /** A bar from 0 to `total`; on a pipe, a plain line now and then. */
+  /**
+   * Starts a progress bar from 0 to `total`; on a pipe, prints a plain line periodically instead.
+   */
   progress(what: string, total: number, unit: string): Progress;
 }
 
-/** Something that grows. */
+/** A running progress indicator. */
 export interface Progress {
-  /** `note`: what else is worth a look, such as the latency. */
+  /** `note` is extra status to show, such as the latency. */
   update(done: number, note: string): void;
   stop(): void;
 }
 
-/** Plain lines are this far apart. */
+/** Interval between plain progress lines. */
 const LINE_MS = 5_000;
-/** The bar is drawn at most so often. */
+/** Maximum redraw rate of the bar. */
 const FRAMES_PER_SECOND = 8;
 
-/** A terminal of this process; `also` gets each line too. */
+/** Returns a Terminal on this process's streams. `onLine` also receives each line. */
 export function processTerminal(also: (text: string) => void): Terminal {
   return {
     line(text) {
@@ -87,11 +89,11 @@ class Lines implements Progress {
   }
 
   stop(): void {
-    // What was reached is said by the summary.
+    // The summary reports the final count.
   }
 }
 
-/** How fast something grows since the last look, at most twice a second. */
+/** Measures the rate of progress over intervals of at least 500 ms. */
 class Pace {
   #at = performance.now();
   #done = 0;

@@ -1,8 +1,10 @@
-/** `-x`: aggregates over what was stored, timed, as 2.1.2 asks them: over one table, over the stable, by tag. */
 import type { TableFamily } from './create.ts';
 import type { Run } from './run.ts';
 
-/** Asks and prints. */
+/**
+ * `-x`: runs and times 2.1.2's aggregate queries, over the first normal table, or over the
+ * supertable with and without a tag filter.
+ */
 export async function askAggregates(
   family: TableFamily,
   { doors, terminal, stop }: Run,
@@ -24,7 +26,7 @@ export async function askAggregates(
     terminal.line('|           select |         rows |  QLatency(ms) |');
     for (const one of asked) {
       if (stop.isAsked) return;
-      // All rows of a large stable are of no use here: the first 100,000 show how fast they come.
+      // The first 100,000 rows are enough to measure the read rate.
       const limit = one === '*' ? ' limit 100000' : '';
       const started = performance.now();
       const { rows } = await door.rows(`select ${one} from ${from}${condition}${limit}`, {

@@ -1,4 +1,4 @@
-/** Databases, stables and tables as statements, and the making of them. */
+/** DDL for databases, supertables and tables, and parallel table creation. */
 import { seededRandom } from '@tdnode/common';
 import { tagCell } from '../generate/random-cells.ts';
 import type { ColumnSpec, DatabaseJob, TableJob } from '../job.ts';
@@ -6,13 +6,13 @@ import type { Progress } from '../report/terminal.ts';
 import type { Door } from './door.ts';
 import { runWorkers, shareOf, type Stop } from './workers.ts';
 
-/** `create database …`. */
+/** Returns the `create database` statement of a job. */
 export function createDatabaseSql({ name, options }: DatabaseJob): string {
   const words = options.map(([option, value]) => `${option} ${value}`);
   return ['create database if not exists', name, ...words].join(' ');
 }
 
-/** `create table … tags …`. */
+/** Returns the `create table … tags …` statement of a supertable. */
 export function createStableSql(db: string, { stable, columns, tags }: TableJob): string {
   return `create table if not exists ${db}.${stable} (ts timestamp, ${declared(columns)}) tags (${declared(tags)})`;
 }
@@ -26,14 +26,14 @@ function declared(columns: readonly ColumnSpec[]): string {
     .join(', ');
 }
 
-/** Which tables a job writes, and how they are made. */
+/** The tables that a job writes: their names, tags and DDL clauses. */
 export class TableFamily {
   readonly db: string;
   readonly job: TableJob;
   readonly #seed: number;
   readonly #tagLines: readonly string[] | undefined;
 
-  /** `tagLines`: of the tags file. */
+  /** `tagLines` are the rows of the tags file. */
   constructor(
     db: string,
     job: TableJob,
@@ -45,23 +45,23 @@ export class TableFamily {
     this.#tagLines = tagLines;
   }
 
-  /** The same tables with other columns. */
+  /** Returns a copy with another schema. */
   withColumns(columns: readonly ColumnSpec[], tags: readonly ColumnSpec[]): TableFamily {
     const job = { ...this.job, columns, tags };
     return new TableFamily(this.db, job, { seed: this.#seed, tagLines: this.#tagLines });
   }
 
-  /** `db.d7`. */
+  /** Returns a table's qualified name, such as `db.d7`. */
   name(child: number): string {
     return `${this.db}.${this.job.prefix}${child}`;
   }
 
-  /** `using db.meters tags (…)`; the same for the same seed. */
+  /** Returns `using db.meters tags (…)`, deterministic per seed. */
   using(child: number): string {
     return `using ${this.db}.${this.job.stable} tags (${this.#tags(child)})`;
   }
 
-  /** One table of a `create table` statement. */
+  /** Returns one table's clause of a `create table` statement. */
   clause(child: number): string {
     const { isNormal, columns } = this.job;
     return isNormal
@@ -76,7 +76,7 @@ export class TableFamily {
   }
 }
 
-/** Makes all tables of a family; resolves with their number. */
+/** Creates all tables of a family and resolves with their number. */
 export async function createTables(
   family: TableFamily,
   {
@@ -107,7 +107,10 @@ export async function createTables(
   return done;
 }
 
-/** One statement for tables from `from` on, up to `to` or the statement's limit; and where the next one begins. */
+/**
+ * Builds one statement for the tables from `from` up to `to` or the size limit. Returns it with the
+ * index of the next table.
+ */
 function createSql(family: TableFamily, from: number, to: number): readonly [string, number] {
   const clauses: string[] = [];
   let length = 'create table'.length;

@@ -1,11 +1,16 @@
-/** How statements reach the cluster: by serverPort (`taosc`) or by REST. Every statement may be sent twice. */
 import type { AnswerRows } from '@tdnode/client';
 
-/** A way in. */
+/**
+ * Sends statements to the cluster, over RPC (`taosc`) or REST. A statement may be retried on
+ * another dnode, so it can run twice.
+ */
 export interface Door {
-  /** Runs a change; gives the rows it affected. `turn` chooses the dnode. */
+  /**
+   * Runs a statement and returns the number of affected rows. `dnodeIndex` selects the dnode to try
+   * first.
+   */
   change(sql: string | Uint8Array, turn: number): Promise<number>;
-  /** Runs a query and draws its rows; `db` is that of bare names. */
+  /** Runs a query and returns all its rows. `db` is the database of unqualified names. */
   rows(sql: string, options: { readonly turn: number; readonly db?: string }): Promise<AnswerRows>;
   close(): Promise<void>;
 }

@@ -1,4 +1,3 @@
-/** An insert run from its first statement to its summary: databases, stables, tables, rows. */
 import { CellPool } from '../generate/cell-pool.ts';
 import { columnType } from '../arguments.ts';
 import { cellLines, type CsvInput } from '../generate/lines.ts';
@@ -15,7 +14,10 @@ import { insertRows, type InsertTotals, type TableList } from './insert.ts';
 import type { Run } from './run.ts';
 import { vgroupLine, watchVgroups } from './vgroup-watch.ts';
 
-/** Does all of it. */
+/**
+ * Runs an insert job: creates the databases, supertables and tables, writes the rows, and prints
+ * the summary.
+ */
 export async function runInsertJob(job: InsertJob, run: Run): Promise<void> {
   const families: TableFamily[][] = [];
   for (const database of job.databases) {
@@ -77,7 +79,10 @@ async function createAll(job: InsertJob, run: Run, families: TableFamily[][]): P
   );
 }
 
-/** Makes the family's stable. One that was there before has the columns that count. */
+/**
+ * Creates the family's supertable. If it already exists with another schema, returns a family with
+ * that schema.
+ */
 async function withStable(
   family: TableFamily,
   { door, terminal }: { readonly door: Door; readonly terminal: Terminal },
@@ -152,7 +157,7 @@ async function insertInto(
   if (job.watchesVgroups) terminal.line(await vgroupLine(family.db, doors.door('taosc')));
 }
 
-/** The tables made by this run, or those that were there before, by name. */
+/** Returns the tables to write: those that this run creates, or the existing child tables. */
 async function tableList(family: TableFamily, door: Door): Promise<TableList> {
   const { childTablesExist, childCount, childLimit, childOffset, stable } = family.job;
   if (!childTablesExist) return { count: childCount, name: (index) => family.name(index) };

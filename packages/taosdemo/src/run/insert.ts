@@ -1,6 +1,6 @@
 /**
- * Rows of a table job: each worker fills its share of the tables, one after the other, or some rows of each in turn
- * (`interlaceRows`). While a request is under way, another worker writes the next one.
+ * Writes the rows of a table job. Each worker fills its share of the tables, either one by one or
+ * interleaved (`interlaceRows`). While one worker's request is in flight, another builds its next.
  */
 import { InsertStatement } from '../generate/statement.ts';
 import type { RowSource } from '../generate/row-source.ts';
@@ -9,14 +9,14 @@ import type { TableFamily } from './create.ts';
 import type { Door } from './door.ts';
 import { pause, runWorkers, shareOf, type Stop } from './workers.ts';
 
-/** What was done so far; grows while it runs. */
+/** Running totals, updated after each request. */
 export interface InsertTotals {
   rows: number;
   affected: number;
   readonly latencies: Latencies;
 }
 
-/** What an insert run stands on. */
+/** The inputs of `insertRows`. */
 export interface InsertRun {
   readonly family: TableFamily;
   readonly source: RowSource;
@@ -24,20 +24,20 @@ export interface InsertRun {
   readonly threads: number;
   readonly rowsPerRequest: number;
   readonly stop: Stop;
-  /** Tables to be written, by their number behind the prefix; names where they are not `prefix` and a number. */
+  /** The tables to write, by index. */
   readonly tables: TableList;
   readonly totals: InsertTotals;
   readonly onProgress: () => void;
 }
 
-/** The tables that rows go to. */
+/** An indexed list of table names. */
 export interface TableList {
   readonly count: number;
   /** `db.name`. */
   name(index: number): string;
 }
 
-/** Writes all rows. */
+/** Writes all rows with up to `threads` concurrent workers. */
 export async function insertRows(run: InsertRun): Promise<void> {
   const workers = Math.min(run.threads, run.tables.count);
   await runWorkers(workers, run.stop, async (worker, goesOn) => {
@@ -61,7 +61,7 @@ class Writer {
     this.#statement = new InsertStatement(run.source, run.family.job.maxSqlBytes);
   }
 
-  /** One table after the other, a request never holds two. */
+  /** Fills one table after another. A request never spans two tables. */
   async fill(from: number, to: number): Promise<void> {
     const { rowsPerRequest, family } = this.#run;
     const { insertRows: rows } = family.job;
@@ -73,7 +73,10 @@ class Writer {
     }
   }
 
-  /** Some rows of each table in turn, as many tables a request as it holds. */
+  /**
+   * Writes `interlaceRows` rows of each table in rotation, packing as many tables into a request as
+   * fit.
+   */
   async interlace(from: number, to: number): Promise<void> {
     const { rowsPerRequest, family } = this.#run;
     const { insertRows: rows, interlaceRows } = family.job;
@@ -86,7 +89,7 @@ class Writer {
     if (this.#statement.rows > 0) await this.#send();
   }
 
-  /** `count` rows of a table, in further requests where one has no room. */
+  /** Adds `count` rows of a table, sending the statement whenever it is full. */
   async #addWhole(table: number, first: number, count: number): Promise<void> {
     for (let row = first; row < first + count;) {
       const room = this.#run.rowsPerRequest - this.#statement.rows;

@@ -1,4 +1,4 @@
-/** The way into the cluster that a job names: all dnodes behind one host and port. */
+/** Connects to the cluster that a job names, and discovers all its dnodes. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { ClusterClient, answerRows, type AnswerRows } from '@tdnode/client';
@@ -12,19 +12,22 @@ import { RestDoor } from './rest-door.ts';
 import { RpcDoor } from './rpc-door.ts';
 import { pause } from './workers.ts';
 
-/** Both ways in; the second is made when it is first asked for. */
+/** The RPC and REST transports to one cluster. */
 export interface Doors {
-  /** serverPorts of the dnodes that take part. */
+  /** The serverPort addresses of the reachable dnodes. */
   readonly endPoints: readonly string[];
   door(via: Interface): Door;
-  /** The rows of a query batch by batch, for results that may not fit in memory. `dnode` chooses which is asked first. */
+  /**
+   * Streams a query's rows in batches, for results that may not fit in memory. `dnode` selects the
+   * dnode to try first.
+   */
   batches(sql: string, db: string, dnode: number): AsyncIterable<AnswerRows>;
   close(): Promise<void>;
 }
 
 const DEFAULT_CONFIG = '/etc/taos';
 
-/** Connects, and learns the dnodes. */
+/** Connects and discovers the dnodes, warning about those that are unreachable. */
 export async function openDoors(connection: Connection, terminal: Terminal): Promise<Doors> {
   const { host, port, user, password } = connection;
   const client = new ClusterClient({
@@ -60,7 +63,7 @@ export async function openDoors(connection: Connection, terminal: Terminal): Pro
   };
 }
 
-/** TLS as taos.cfg has it; without one, none. */
+/** Returns the TLS settings of taos.cfg, or undefined if there is no such file. */
 function tlsOf({ configDir }: Connection) {
   const place = configDir ?? DEFAULT_CONFIG;
   const isFile = statSync(place, { throwIfNoEntry: false })?.isFile() === true;

@@ -1,4 +1,4 @@
-/** A query run: statements again and again, by so many workers, with their rate and latencies. */
+/** A query run: workers repeat statements, and the rate and latencies are reported. */
 import { createWriteStream, type WriteStream } from 'node:fs';
 import type { AnswerRows } from '@tdnode/client';
 import { JobError } from '../job-error.ts';
@@ -8,7 +8,7 @@ import type { Door } from './door.ts';
 import type { Run } from './run.ts';
 import { pause, runWorkers, shareOf } from './workers.ts';
 
-/** What stands for a child table's name. */
+/** Replaced by each child table's name. */
 export const TABLE_PLACEHOLDER = 'xxxx';
 
 interface Asking {
@@ -19,7 +19,7 @@ interface Asking {
   readonly results: ResultFiles;
 }
 
-/** Does all of it. */
+/** Runs a query job and prints its summary, also after a failure. */
 export async function runQueryJob(job: QueryJob, run: Run): Promise<void> {
   if (job.specified === undefined && job.eachTable === undefined) {
     throw new JobError('the file has neither specified_table_query nor super_table_query');
@@ -37,7 +37,7 @@ export async function runQueryJob(job: QueryJob, run: Run): Promise<void> {
   }
 }
 
-/** Each statement by so many workers of its own. */
+/** Runs each statement on `concurrent` workers of its own. */
 async function askSpecified(
   { statements, concurrent, intervalMs }: NonNullable<QueryJob['specified']>,
   asking: Asking,
@@ -53,7 +53,10 @@ async function askSpecified(
   });
 }
 
-/** All statements for each child table of a stable, the tables shared out among the workers. */
+/**
+ * Runs all statements for each child table of a supertable, with the tables divided among the
+ * workers.
+ */
 async function askEachTable(
   { stable, statements, threads, intervalMs }: NonNullable<QueryJob['eachTable']>,
   asking: Asking,
@@ -108,12 +111,12 @@ function report({ latencies, run }: Asking, seconds: number): void {
   );
 }
 
-/** One row as result files have it. */
+/** Formats one row for a result file. */
 export function resultLine(row: AnswerRows['rows'][number]): string {
   return `${row.map((value) => String(value ?? 'NULL')).join('\t')}\n`;
 }
 
-/** Rows of answers, tab-separated, a file a worker. */
+/** Appends result rows, tab-separated, to one file per worker. */
 class ResultFiles {
   readonly #files = new Map<string, WriteStream>();
   #failure: Error | undefined;

@@ -1,17 +1,16 @@
-/** Statements by `/rest/sql` of all dnodes, serverPort + 11. A dnode that does not answer is passed over. */
 import { Agent, request } from 'node:http';
 import type { AnswerRows, AnswerValue } from '@tdnode/client';
 import { ErrorCode, TaosError, type SqlType } from '@tdnode/common';
 import type { Connection } from '../job.ts';
 import type { Door } from './door.ts';
 
-/** REST's distance from serverPort. */
+/** Offset of the REST port from serverPort. */
 const REST_OFFSET = 11;
 const ROUNDS = 20;
 const PAUSE_MS = 250;
 const IDLE_SOCKETS = 1000;
 
-/** What `/rest/sql` answers. */
+/** The response of `/rest/sql`. */
 interface RestAnswer {
   readonly status: 'succ' | 'error';
   readonly code?: number;
@@ -20,13 +19,13 @@ interface RestAnswer {
   readonly data?: readonly (readonly AnswerValue[])[];
 }
 
-/** See the head of this file. */
+/** Sends statements to `/rest/sql`, failing over to the next dnode if one does not respond. */
 export class RestDoor implements Door {
   readonly #endPoints: readonly string[];
   readonly #authorization: string;
   readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: IDLE_SOCKETS });
 
-  /** `endPoints` are serverPorts. */
+  /** `endPoints` have the dnodes' serverPorts. */
   constructor(endPoints: readonly string[], { user, password }: Connection) {
     this.#endPoints = endPoints;
     this.#authorization = `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`;
@@ -51,7 +50,7 @@ export class RestDoor implements Door {
     return Promise.resolve();
   }
 
-  /** Asks one dnode after the other until one answers. */
+  /** Tries the dnodes in rotation until one responds, for up to `ROUNDS` rounds. */
   async #ask(sql: string | Uint8Array, turn: number, path: string): Promise<RestAnswer> {
     let failure: unknown;
     for (let round = 0; round < ROUNDS; round++) {
@@ -97,13 +96,13 @@ export class RestDoor implements Door {
   }
 }
 
-/** The REST port of the dnode with this serverPort. */
+/** Returns the REST address of the dnode with this end point. */
 export function restAddress(endPoint: string): { readonly host: string; readonly port: number } {
   const colon = endPoint.lastIndexOf(':');
   return { host: endPoint.slice(0, colon), port: Number(endPoint.slice(colon + 1)) + REST_OFFSET };
 }
 
-/** The answer; throws what the server refused. */
+/** Parses a response; throws TaosError if it is an error. */
 function checked(body: Buffer): RestAnswer {
   const answer = JSON.parse(body.toString('utf8')) as RestAnswer;
   if (answer.status === 'succ') return answer;

@@ -1,8 +1,7 @@
-/** Statements over serverPort of all dnodes. */
 import { answerRows, type AnswerRows, type ClusterClient } from '@tdnode/client';
 import type { Door } from './door.ts';
 
-/** See the head of this file. */
+/** Sends statements over RPC to the dnodes' serverPorts. */
 export class RpcDoor implements Door {
   readonly #client: ClusterClient;
 

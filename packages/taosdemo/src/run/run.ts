@@ -1,9 +1,8 @@
-/** What the parts of a run share. */
 import type { Terminal } from '../report/terminal.ts';
 import type { Doors } from './open-doors.ts';
 import type { Stop } from './workers.ts';
 
-/** What runs one job. */
+/** The state shared by all parts of a running job. */
 export interface Run {
   readonly doors: Doors;
   readonly terminal: Terminal;

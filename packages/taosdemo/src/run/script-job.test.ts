@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { statementsOf } from './script-job.ts';
 
-test('statements of a file, with their lines', () => {
+test('splits a script into statements with their line numbers', () => {
   const text = '-- a note\nselect 1;\n\nselect\n  2\n;\n# another\nselect 3';
   expect(statementsOf(text)).toEqual([
     { text: 'select 1', line: 2 },

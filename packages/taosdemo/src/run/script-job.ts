@@ -1,11 +1,10 @@
-/** `-s file`: the statements of a file, one after the other, each with its time. */
 import { TaosError, hasInvalidBytes } from '@tdnode/common';
 import type { ScriptJob } from '../job.ts';
 import { JobError } from '../job-error.ts';
 import { encodingError, readText } from '../read-file.ts';
 import type { Run } from './run.ts';
 
-/** Does all of it; throws at the first statement that fails. */
+/** `-s file`: runs and times the statements of a file in order. Throws at the first that fails. */
 export async function runScriptJob(
   { file, database, encoding }: ScriptJob,
   run: Run,
@@ -34,7 +33,10 @@ export async function runScriptJob(
   }
 }
 
-/** Statements end with a semicolon at the end of a line; lines that begin with # or -- are notes. */
+/**
+ * Splits a script. A statement ends with a semicolon at the end of a line; lines starting with # or
+ * -- between statements are comments.
+ */
 export function statementsOf(text: string): { readonly text: string; readonly line: number }[] {
   const statements: { text: string; line: number }[] = [];
   let open: { text: string; line: number } | undefined;

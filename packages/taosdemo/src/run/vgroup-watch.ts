@@ -1,4 +1,4 @@
-/** `show vgroups` again and again while tables are made: which vgroup they go to, and when the next one begins. */
+/** Polls `show vgroups` while tables are created, to show how they are placed. */
 import type { Terminal } from '../report/terminal.ts';
 import type { Door } from './door.ts';
 
@@ -22,7 +22,7 @@ export async function watchVgroups<T>(
   };
   const timer = setInterval(() => {
     looking ??= look()
-      .catch(() => undefined) // the next look says it again
+      .catch(() => undefined) // the next poll retries
       .finally(() => (looking = undefined));
   }, EVERY_MS);
   try {
@@ -34,7 +34,7 @@ export async function watchVgroups<T>(
   }
 }
 
-/** `1200 tables: vgId 2: 1000, vgId 3: 200`. */
+/** Returns a line such as `1200 tables in 2 vgroups: vgId 2: 1000, vgId 3: 200`. */
 export async function vgroupLine(db: string, door: Door): Promise<string> {
   const { columns, rows } = await door.rows('show vgroups', { turn: 0, db });
   const idAt = columns.findIndex(({ name }) => name.toLowerCase() === 'vgid');

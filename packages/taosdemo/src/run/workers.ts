@@ -1,11 +1,13 @@
-/** So many requests under way at a time: what 2.1.2 has threads for. */
+/** Concurrent async workers, which take the place of 2.1.2's threads. */
 
-/** Raised by Ctrl-C: what runs ends, nothing new begins. */
+/** Set by Ctrl-C: requests in flight finish, and no new ones start. */
 export interface Stop {
   readonly isAsked: boolean;
 }
 
-/** Runs `work` for workers 0 … count − 1 side by side; the first failure stops the others and is thrown. */
+/**
+ * Runs `work` concurrently for workers 0 … count − 1. A failure stops the others and is rethrown.
+ */
 export async function runWorkers(
   count: number,
   stop: Stop,
@@ -26,13 +28,13 @@ export async function runWorkers(
   if (failed !== undefined) throw failed.reason;
 }
 
-/** The share of `total` things that worker `worker` of `count` has: `[from, to)`. */
+/** Returns the range `[from, to)` of `total` items that belongs to worker `worker` of `count`. */
 export function shareOf(total: number, worker: number, count: number): readonly [number, number] {
   const at = (index: number): number => Math.floor((total * index) / count);
   return [at(worker), at(worker + 1)];
 }
 
-/** Resolves after so many ms. */
+/** Resolves after `ms`. */
 export function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -7,7 +7,7 @@ import type { Connection } from '../job.ts';
 import { restAddress } from '../run/rest-door.ts';
 import { parseMessage, type FeedMessage } from './feed-message.ts';
 
-/** What is read, and from where. */
+/** The query, start position and dnodes of a subscription. */
 export interface FeedRequest {
   /** The serverPorts of the dnodes, in the order in which they are tried. */
   readonly endPoints: readonly string[];
@@ -22,7 +22,7 @@ export interface FeedRequest {
 
 type Delivery = Exclude<FeedMessage, { readonly type: 'failure' }>;
 
-/** How often each dnode is tried in a row. */
+/** Consecutive attempts per dnode before giving up. */
 const ROUNDS = 20;
 const PAUSE_MS = 250;
 /** The server sends something every 5 s. */

@@ -15,7 +15,7 @@ interface Assignment {
 
 /** How soon a waiting worker notices Ctrl-C or a failure. */
 const CHECK_MS = 100;
-/** The least time in which a resumed subscription catches up before its first consume ends. */
+/** The minimum time that a resumed subscription gets to catch up before its first consume ends. */
 const CATCH_UP_MS = 1000;
 
 /** Runs until all workers have reached `endAfterConsume`, or until Ctrl-C. */
@@ -51,7 +51,7 @@ function specifiedAssignments({ specified: set }: SubscribeJob): Assignment[] {
   });
 }
 
-/** Each statement has workers of its own, which share the subtables. */
+/** Each statement has its own workers, which divide the child tables among them. */
 async function tableAssignments(job: SubscribeJob, run: Run): Promise<Assignment[]> {
   const { eachTable: set, database } = job;
   if (set === undefined || set.statements.length === 0) return [];

@@ -27,7 +27,7 @@ export interface Worker {
   readonly number: number;
   /** False after Ctrl-C, or the failure of another worker. */
   readonly goesOn: () => boolean;
-  /** Is told the number of rows that were delivered. */
+  /** Called with the number of rows delivered. */
   readonly onRows: (rows: number) => void;
 }
 
@@ -64,7 +64,7 @@ export class Subscription {
     const { sql } = this.#plan;
     const messages = feedMessages({ ...job, endPoints, sql, token, signal: this.#closing.signal });
     try {
-      // The feed starts first, so a row that is written meanwhile may come twice but is not missed.
+      // The feed starts first, so a row written meanwhile may be delivered twice but is not missed.
       const start = await messages.next();
       if (start.done === true || !(this.#isResumed || (await this.#deliverStored()))) return;
       this.#token = start.value.token;
@@ -74,7 +74,7 @@ export class Subscription {
     this.#following = this.#follow(messages);
   }
 
-  /** Throws why the subscription has ended, if it has. */
+  /** Throws the error that ended the subscription, if any. */
   check(): void {
     if (this.#failure !== undefined) throw this.#failure;
   }
