@@ -1,10 +1,13 @@
-// What the benchmarks here ask with: SQL, planned and run over a scan as a dnode does it, in one thread.
+// Shared by the benchmarks: plans SQL and runs it over a scan as a dnode does, in one thread.
 import { planSelect, runFragment, runPlan } from '@tdnode/query';
 import { parseStatement } from '@tdnode/sql';
 
 const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1000;
 
-/** A function that runs a select over `scan` and returns how many rows it gives. `table`: what a name stands for; `now`: ms. */
+/**
+ * Returns a function that runs a select over `scan` and returns its row count. `table` resolves
+ * names; `now` is in ms.
+ */
 export function asker(scan, { table, now }) {
   const environment = {
     table: (_, name) => table(name),
@@ -31,7 +34,7 @@ export function asker(scan, { table, now }) {
   };
 }
 
-/** Asks each query `rounds` times, or `only` one, and prints what it cost. */
+/** Runs each query, or `only` one, `rounds` times and prints its CPU time. */
 export async function measure(run, queries, { only, rounds }) {
   for (const [name, sql] of Object.entries(queries)) {
     if (only !== 'all' && name !== only) continue;

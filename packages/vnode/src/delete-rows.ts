@@ -1,9 +1,12 @@
-/** Deletes of rows, as a change says them, brought to the store. */
+/** Applies `deleteRows` changes to a vnode's store. */
 import type { Change } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
 import type { Meta } from './meta/meta.ts';
 
-/** Carries out the deletes among the changes of one record; a table that is not here has nothing to delete. */
+/**
+ * Applies the deletes among the changes of one record. A table that this vnode does not have is
+ * ignored.
+ */
 export function deleteRows(
   { meta, store }: { readonly meta: Meta; readonly store: Store },
   version: number,
@@ -14,7 +17,10 @@ export function deleteRows(
   }
 }
 
-/** The tables of a vnode that a delete is about. */
+/**
+ * Returns the tids that a delete covers in this vnode: one table, or all child tables of a
+ * supertable.
+ */
 export function tidsOfDelete(
   meta: Meta,
   { uid, isStable }: Pick<Extract<Change, { kind: 'deleteRows' }>, 'uid' | 'isStable'>,

@@ -16,7 +16,7 @@ async function poll(client: EngineClient, version: number): Promise<FlushProgres
   return (await client.vnodes.flush({ vgId: VG, dnodeId: 1, version, compacts: true })).kind;
 }
 
-/** One row per table; returns the version. */
+/** Writes one row per table and returns the version. */
 async function fill(client: EngineClient, now: number): Promise<number> {
   await client.vnodes.write(VG, 'change', createMeters(UIDS));
   const tables = UIDS.map((uid) => ({ uid, rows: [[now, uid] as const] }));

@@ -1,13 +1,22 @@
-/** A replica's part of `flush database` and `compact`. The coordinator repeats its request until the response says done. */
+/**
+ * A replica's part of `flush database` and `compact`. The coordinator polls until the response is
+ * `done`.
+ */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { FlushProgress, FlushRequest } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
 import type { Vnode } from './vnode.ts';
 
-/** The flushed version at which a store was last asked to compact. A reopened store has lost the request, and is asked again. */
+/**
+ * The flushed version at which a store was last asked to compact. A reopened store has lost the
+ * request and gets it again.
+ */
 const compactedAt = new WeakMap<Store, number>();
 
-/** Starts what the request still needs, in the background. Throws what the disk throws, and why a compaction failed. */
+/**
+ * Starts the remaining work of a request in the background and reports progress. Throws I/O errors
+ * and compaction failures.
+ */
 export function advanceFlush(
   vnode: Vnode,
   { version, compacts }: Pick<FlushRequest, 'version' | 'compacts'>,

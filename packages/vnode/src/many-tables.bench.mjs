@@ -1,5 +1,4 @@
-// What queries over very many small tables cost in one engine thread. Run on dist:
-//
+// The cost of queries over very many small tables in one engine thread. Runs on the built code:
 //   node packages/vnode/src/many-tables.bench.mjs [tables] [query] [rounds]
 import { silentLogger, systemClock } from '@tdnode/common';
 import { MemoryFileSystem } from '@tdnode/testkit';

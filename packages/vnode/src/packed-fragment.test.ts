@@ -1,4 +1,4 @@
-/** Aim: what comes out of the other thread is what went in. */
+/** Packing and unpacking a fragment must round-trip through a structured clone. */
 import { expect, test } from 'vitest';
 import { packFragment, unpackFragment } from './packed-fragment.ts';
 
@@ -17,7 +17,7 @@ function fragment(from: number): object {
   };
 }
 
-test('fragments of one shape travel light and arrive whole', () => {
+test('fragments with a shape are packed and round-trip', () => {
   for (const from of [1, 2, 3]) {
     const sent = packFragment(fragment(from));
     expect(Object.keys(sent)).toEqual(['common', 'tables', 'filter', 'from', 'to']);
@@ -25,7 +25,7 @@ test('fragments of one shape travel light and arrive whole', () => {
   }
 });
 
-test('others stay as they are', () => {
+test('other fragments pass through unchanged', () => {
   const other = { kind: 'tags' };
   expect(packFragment(other)).toBe(other);
   expect(unpackFragment(other)).toBe(other);

@@ -1,6 +1,7 @@
 /**
- * Fragments on their way between threads. What those of one shape have in common travels as one string, which the engine has read
- * before: as a tree of objects it costs both threads more than many a short query does.
+ * Packs fragments for sending between threads. The part that all fragments of one shape share is
+ * sent as one string, which the engine deserializes once and caches. Cloning it as an object tree
+ * would cost more than many short queries do.
  */
 import { deserialize, serialize } from 'node:v8';
 import type { Member } from '@tdnode/codec';
@@ -9,16 +10,22 @@ import type { Fragment, RunnableFragment, TimeRange } from '@tdnode/contracts';
 /** The fragments of cached plans. */
 type ShapedFragment = Member<Fragment, 'rows' | 'aggregate'>;
 
-/** The parts in which fragments of one shape differ. */
+/**
+ * A fragment as its serialized shared part, plus the fields that differ between fragments of one
+ * shape.
+ */
 export interface PackedFragment extends Pick<Fragment, 'tables' | 'filter'>, TimeRange {
-  /** One of the fragments as V8 serializes it, a character per byte. */
+  /** One fragment of this shape as V8 serializes it, one character per byte. */
   readonly common: string;
 }
 
-/** By shape. */
+/** Serialized fragments, by shape. */
 const written = new WeakMap<object, string>();
 
-/** What is sent in place of a fragment to a thread that unpacks it. */
+/**
+ * Returns the form of a fragment to send to another thread. Only fragments of cached plans are
+ * packed.
+ */
 export function packFragment(fragment: RunnableFragment): RunnableFragment | PackedFragment {
   if (fragment.kind !== 'rows' && fragment.kind !== 'aggregate') return fragment;
   const { shape, tables, filter, scan } = fragment;
@@ -31,11 +38,11 @@ export function packFragment(fragment: RunnableFragment): RunnableFragment | Pac
   return { common, tables, filter, from: scan.from, to: scan.to };
 }
 
-/** Strings that are remembered; beyond, all are forgotten. */
+/** Capacity of the cache of deserialized fragments, which is cleared when it is full. */
 const MOST_READ = 1024;
 const read = new Map<string, ShapedFragment>();
 
-/** The fragment that was packed, or `fragment` itself. */
+/** The inverse of `packFragment`. */
 export function unpackFragment(fragment: RunnableFragment | PackedFragment): RunnableFragment {
   if (!('common' in fragment)) return fragment;
   const { common, tables, filter, from, to } = fragment;

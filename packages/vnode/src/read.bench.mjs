@@ -1,9 +1,7 @@
-// What queries cost in one engine thread, over real files or memory: fragment over the store, and merge.
-// Run on dist:
-//
-//   node packages/vnode/src/read.bench.mjs files  [query] [rounds]     10 M rows in 100 tables, committed
+// The cost of queries in one engine thread, over real files or memory: the fragment over the store,
+// plus the merge. Runs on the built code:
+//   node packages/vnode/src/read.bench.mjs files  [query] [rounds]     10 M rows in 100 tables, flushed
 //   node packages/vnode/src/read.bench.mjs memory [query] [rounds]      1 M rows, submitted 1000 at a time
-//
 // The files are kept between runs in the system's temporary folder.
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -59,7 +57,7 @@ function random() {
   return seed / 0x7fffffff;
 }
 
-/** Walks like sensors': one state a table. */
+/** A sensor-like random walk for each table. */
 const walks = Array.from({ length: TABLES }, () => ({ current: 10, voltage: 220, phase: 0.3 }));
 
 function makeGroup(table, from) {
@@ -106,7 +104,7 @@ function openStore(dir) {
   });
 }
 
-/** Groups of the tables in turn, as loads come in. */
+/** Appends one group per table in rotation, as a real load would. */
 function fill(store, rowsEach) {
   let version = 0;
   for (let from = 0; from < rowsEach; from += GROUP) {

@@ -1,6 +1,6 @@
 /**
- * Opening a vnode on a disk that refuses any one operation: it is tried again later in the same process, so nothing may
- * stay open, and nothing may be lost.
+ * Opens a vnode on a disk that fails any single operation. The open is retried in the same process,
+ * so no file may stay open and no data may be lost.
  */
 import { silentLogger, type FileSystem } from '@tdnode/common';
 import {
@@ -19,9 +19,9 @@ import { Vnode } from './vnode.ts';
 
 const NOW = 1_600_000_000_000;
 const ROWS = 12;
-/** The beginning of a record. */
+/** The first bytes of a record. */
 const TORN = [64, 0, 0, 0, 0, 0, 0, 0];
-/** Opening takes fewer operations of each kind. */
+/** Upper bound on the operations of each kind that opening takes. */
 const OPERATIONS_MAX = 30;
 
 function open(fs: FileSystem): Vnode {
@@ -31,7 +31,10 @@ function open(fs: FileSystem): Vnode {
   return Vnode.open(services, '/v', metersConfig({ walLevel: 1 }));
 }
 
-/** A vnode with files and a log, whose power failed in a write: it knows a table that its log does not, and its log is torn. */
+/**
+ * Returns a disk after a power failure during a write: the vnode has segments, a torn WAL, and a
+ * table in its meta log that the WAL lacks.
+ */
 function usedDisk(): MemoryFileSystem {
   const disk = new MemoryFileSystem();
   disk.makeFolder('/v');

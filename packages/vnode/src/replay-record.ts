@@ -1,4 +1,4 @@
-/** Applies a record of a vnode's WAL, for a running vnode and for a seed alike. */
+/** Applies WAL records to a running vnode or to a seed. */
 import { readSubmit, type SubmitGroup } from '@tdnode/common';
 import { decodeChanges } from '@tdnode/contracts';
 import type { Store } from '@tdnode/tsdb';
@@ -9,7 +9,7 @@ import type { Meta } from './meta/meta.ts';
 import { RecordType, unknownRecord } from './record-type.ts';
 import { tidsOfGroup } from './submit-check.ts';
 
-/** What records change. */
+/** The state that WAL records modify. */
 export interface ReplayTarget {
   readonly meta: Meta;
   readonly metaStore: MetaStore;

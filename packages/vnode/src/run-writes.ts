@@ -1,11 +1,14 @@
 /**
- * The write path of a vnode: what came since the last time, checked, logged with one write, applied,
- * answered.
+ * The write path of a vnode: validates a batch of writes, appends it to the WAL with one write,
+ * applies it and acknowledges it.
  *
- * Order: a write is checked before it is logged, so that everything in the log can be applied; versions
- * follow the order of arrival; a submit is checked against the changes that came before it, so a run of
- * submits and a run of changes are batches of their own; one sync (walLevel 2, fsync 0) for all of them comes
- * before the first answer, otherwise one follows within `fsync` ms. With others, an answer may come later.
+ * - A write is validated before it is logged, so every WAL record can be applied.
+ * - Versions follow arrival order.
+ * - A submit is validated against the changes before it, so consecutive submits and consecutive
+ *   changes form separate batches.
+ * - With `walLevel 2` and `fsync 0`, one sync for all writes precedes the first acknowledgement.
+ *   Otherwise a sync follows within `fsync` ms.
+ * - With other replicas, the acknowledgement may come later.
  */
 import { requireRepresentable } from '@tdnode/codec';
 import {
@@ -31,7 +34,10 @@ interface CheckedSubmit {
   readonly tids: readonly Uint32Array[];
 }
 
-/** Carries out all writes, in order. Never throws for what can be answered: errors stand in the writes. */
+/**
+ * Executes the writes in order. Failures are stored in each write's `error` instead of being
+ * thrown.
+ */
 export function runWrites(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   const refusal = vnode.writeRefusal();
   if (refusal !== undefined) {
@@ -52,7 +58,10 @@ export function runWrites(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   if (vnode.appliedVersion > before) keepPromise(vnode);
 }
 
-/** Brings the batch to the disk as far as the database's options promise; then its writes are answered, or wait. */
+/**
+ * Makes the batch as durable as the database's options require. Its writes are then acknowledged,
+ * or wait for a quorum.
+ */
 function keepPromise(vnode: Vnode): void {
   try {
     vnode.replica.persist();
@@ -76,7 +85,7 @@ function runSubmits(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   }
 }
 
-/** One by one: a change may need the one before it. */
+/** Runs changes one at a time, since a change may depend on the previous one. */
 function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   for (const write of writes) {
     const payload = payloadOf(write);
@@ -94,7 +103,8 @@ function runChanges(vnode: Vnode, writes: readonly VnodeWrite[]): void {
     if (gone.length > 0) vnode.dropTables(write.version, gone);
     deleteRows(vnode, write.version, changes);
     vnode.appliedVersion = write.version;
-    // The mnode forgets what is answered, and only the vnode has tag values.
+    // These must be final before the response: the mnode forgets acknowledged changes, and only the
+    // vnode has tag values.
     if (changes.some(({ kind }) => kind === 'sequence' || kind === 'setTag')) {
       vnode.waiting.holdUntilFinal(write);
       vnode.replica.requestFinal(write.version);
@@ -110,7 +120,7 @@ function runDigests(vnode: Vnode, writes: readonly VnodeWrite[]): void {
   }
 }
 
-/** Logs writes as one batch; false, with the error in each of them, when the disk refuses. */
+/** Appends writes to the WAL as one batch. On failure, sets the error of each and returns false. */
 function logAll(vnode: Vnode, writes: readonly VnodeWrite[], type: number): boolean {
   const { replica } = vnode;
   try {

@@ -1,6 +1,6 @@
 /**
- * What a submit must be before it is logged, in this order: of tables that this vnode has; of columns
- * that they have; of times that the database keeps.
+ * Validates a submit before it is logged, in this order: its tables exist in this vnode, they have
+ * its columns, and its timestamps are within the database's range.
  */
 import {
   ErrorCode,
@@ -19,7 +19,10 @@ import {
 } from '@tdnode/common';
 import { unknownTable, type Meta, type MetaSchema } from './meta/meta.ts';
 
-/** The tids of a group's tables; throws when one is unknown, or the rows don't fit the schema. */
+/**
+ * Returns the tids of a group's tables. Throws if one is unknown or not writable, or the rows do
+ * not fit the schema.
+ */
 export function checkGroup(meta: Meta, group: SubmitGroup): Uint32Array {
   const schema = meta.schema(group.schemaUid);
   if (schema === undefined) throw unknownTable(group.schemaUid);
@@ -35,7 +38,10 @@ export function checkGroup(meta: Meta, group: SubmitGroup): Uint32Array {
   return tids;
 }
 
-/** Rows written under an older schema are welcome as long as their columns still exist as they were. */
+/**
+ * Accepts rows written under an older schema as long as their columns still exist with the same
+ * types.
+ */
 function checkColumns(schema: MetaSchema, group: SubmitGroup): void {
   for (const { colId, type } of group.columns) {
     if (schema.typeOf[colId] === type) continue;
@@ -45,7 +51,7 @@ function checkColumns(schema: MetaSchema, group: SubmitGroup): void {
   }
 }
 
-/** The tid of each segment's table; 0 where it is unknown or not of the group's schema. */
+/** Returns the tid of each segment's table, or 0 if the table is unknown or has another schema. */
 export function tidsOfGroup(meta: Meta, group: SubmitGroup): Uint32Array {
   const { tables } = meta;
   const { uids } = group;
@@ -53,14 +59,14 @@ export function tidsOfGroup(meta: Meta, group: SubmitGroup): Uint32Array {
   const tids = new Uint32Array(uids.length);
   let tid = 0;
   for (let i = 0; i < uids.length; i++) {
-    // Tables mostly come in the order of their creation, which saves the hash lookup and its cache misses.
+    // Tables usually arrive in creation order, which saves the hash lookup and its cache misses.
     tid = tables.has(tid + 1) && tables.uid(tid + 1) === uids[i] ? tid + 1 : tables.find(uids[i]!);
     tids[i] = tid !== 0 && tables.schema(tid) === number ? tid : 0;
   }
   return tids;
 }
 
-/** Times that may be written now, both ends included. */
+/** The inclusive range of timestamps that may be written. */
 export interface TimeBounds {
   readonly from: number;
   readonly to: number;
@@ -68,8 +74,8 @@ export interface TimeBounds {
 }
 
 /**
- * Times that may be written: not older than `keep`, not further ahead than `days` or `future`, where it is some time between
- * `earliestMs` and `latestMs` now.
+ * Returns the writable range, given that the current time is between `earliestMs` and `latestMs`:
+ * no older than `keep`, and no further ahead than `days` or `future`.
  */
 export function timeBounds(options: DbOptions, earliestMs: number, latestMs: number): TimeBounds {
   const { keep, precision } = options;
@@ -84,7 +90,7 @@ export function timeBounds(options: DbOptions, earliestMs: number, latestMs: num
 
 const LAST_NANOSECOND = storedNanoseconds(NS_TIME_MAX);
 
-/** Throws when a row's time is outside. */
+/** Throws if a row's timestamp is outside `bounds`. */
 export function checkTimes(group: SubmitGroup, bounds: TimeBounds): void {
   if (group.tsMin >= bounds.from && group.tsMax <= bounds.to) return;
   const textOf = (time: number): string =>

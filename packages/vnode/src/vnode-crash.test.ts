@@ -1,6 +1,6 @@
 /**
- * Power cuts: a vnode at walLevel 2, fsync 0 on a disk that is switched off before its n-th operation, for every
- * n. What was acknowledged is there afterwards, exactly once; what was not is there whole or not at all.
+ * Power failures: a vnode at walLevel 2, fsync 0 loses power before its n-th disk operation, for
+ * every n. Acknowledged writes must survive exactly once, and others completely or not at all.
  */
 import {
   seededRandom,
@@ -37,7 +37,7 @@ function open(fs: FileSystem, options: Partial<DbOptions> = { walLevel: 2, fsync
   return Vnode.open(services, '/v', metersConfig({ ...options, days: 1 }));
 }
 
-/** What was sent and what was answered. */
+/** The writes that were sent, and those that were acknowledged. */
 class Ledger {
   readonly acknowledged = new Map<number, [number, number][]>();
   readonly sent = new Map<number, [number, number][]>();
@@ -46,7 +46,10 @@ class Ledger {
   readonly dropped = new Set<number>();
 }
 
-/** Writes, flushes and commits of which the disk sees every kind of operation. Throws when it is switched off. */
+/**
+ * Runs writes, drops and flushes that exercise every kind of disk operation. Throws when the power
+ * fails.
+ */
 function run(vnode: Vnode, ledger: Ledger, random: Random): void {
   let value = 0;
   for (let round = 0; round < 14; round++) {
@@ -82,7 +85,7 @@ function newDisk(): MemoryFileSystem {
   return fs;
 }
 
-/** Acknowledged rows are there, none that was not sent is, none twice. */
+/** Checks that all acknowledged rows are present, and that none is duplicated or was never sent. */
 function checkRows(vnode: Vnode, ledger: Ledger, where: string): void {
   for (const uid of ledger.tables) {
     if (ledger.dropped.has(uid)) continue;
@@ -98,14 +101,14 @@ function checkRows(vnode: Vnode, ledger: Ledger, where: string): void {
   }
 }
 
-/** Under update 0 the first row of a time stays. */
+/** With `update 0`, the first row of a timestamp wins. */
 function firstOfEachTime(rows: readonly [number, number][]): string[] {
   const first = new Map<number, string>();
   for (const row of rows) if (!first.has(row[0])) first.set(row[0], String(row));
   return [...first.values()];
 }
 
-test('switched off before any operation, nothing acknowledged is lost', () => {
+test('a power failure at any operation loses no acknowledged write', () => {
   const whole = new FaultyFileSystem(newDisk());
   run(open(whole), new Ledger(), seededRandom(1));
   const total = whole.operations;
@@ -124,7 +127,7 @@ test('switched off before any operation, nothing acknowledged is lost', () => {
       const after = memory.crash({ data: fate, names: fate, random: seededRandom(stop) });
       let vnode = open(after);
       checkRows(vnode, ledger, `stopped after ${stop} of ${total} operations, ${fate}`);
-      // It goes on, and all is still there from files.
+      // The vnode accepts more writes, and has all rows after a flush and a reopen.
       write(vnode, 'change', createMeters([70]));
       write(vnode, 'submit', submitMeters([{ uid: 70, rows: [[NOW, 1]] }]));
       vnode.flush();
@@ -138,7 +141,7 @@ test('switched off before any operation, nothing acknowledged is lost', () => {
   }
 });
 
-test('any one operation fails with EIO: the vnode refuses or goes on, and loses nothing acknowledged', () => {
+test('an EIO in any single operation loses no acknowledged write', () => {
   const operations = [
     'create',
     'write',
@@ -158,7 +161,7 @@ test('any one operation fails with EIO: the vnode refuses or goes on, and loses 
         run(open(fs), ledger, seededRandom(2));
         break;
       } catch {
-        // As after a restart: what the page cache had is still there.
+        // Reopen as after a process restart, with the page cache intact.
       }
       const vnode = open(memory);
       checkRows(vnode, ledger, `${operation} number ${after + 1} failed`);
@@ -167,7 +170,7 @@ test('any one operation fails with EIO: the vnode refuses or goes on, and loses 
   }
 });
 
-test('a power cut in the middle of a commit leaves no table of which the log knows nothing: others get the log', () => {
+test('a power failure during a flush leaves no table that is missing from the WAL, which other replicas copy', () => {
   const disk = newDisk();
   const before = open(disk, { walLevel: 1 });
   write(before, 'change', createMeters([7]));
@@ -180,7 +183,7 @@ test('a power cut in the middle of a commit leaves no table of which the log kno
   after.close();
 });
 
-test('a commit that a power cut undid says nothing about what is logged under its version later', () => {
+test('a flush lost in a power failure does not affect a later write with the same version', () => {
   const disk = newDisk();
   const before = open(disk, { walLevel: 1 });
   write(before, 'change', createMeters([7]));
@@ -191,7 +194,7 @@ test('a commit that a power cut undid says nothing about what is logged under it
   const faulty = new FaultyFileSystem(after);
   const vnode = open(faulty, { walLevel: 1 });
   write(vnode, 'submit', submitMeters([{ uid: 7, rows: [[NOW, 2]] }]));
-  // Files hold that row, and the log still does when the process is killed.
+  // The row is flushed, and is still in the WAL when the process is killed.
   faulty.fail({ operation: 'create', code: 'EIO', pathPart: '/wal/', times: Infinity });
   expect(() => vnode.flush()).toThrow('EIO');
   write(vnode, 'submit', submitMeters([{ uid: 7, rows: [[NOW + 1, 3]] }]));

@@ -1,4 +1,6 @@
-/** A vnode against a plain sorted array of rows, under random writes, changes, commits and restarts. */
+/**
+ * Compares a vnode with a sorted array of rows, under random writes, changes, flushes and restarts.
+ */
 import { seededRandom, silentLogger, type Random } from '@tdnode/common';
 import { encodeChanges } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
@@ -44,7 +46,7 @@ function expectSame(vnode: Vnode, model: Model, where: string): void {
   expect(vnode.meta.tables.size, where).toBe(model.size);
 }
 
-test.each([0, 1])('answers as a sorted array does, update %i', (update) => {
+test.each([0, 1])('returns the same rows as a sorted array, update %i', (update) => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = seededRandom(seed * 2 + update);
     const fs = new MemoryFileSystem();

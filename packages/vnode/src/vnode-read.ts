@@ -1,4 +1,7 @@
-/** How query fragments read a vnode: `Scan` over its tables and its store. */
+/**
+ * The read path of a vnode: the streaming calls, and the `Scan` through which query fragments read
+ * its tables and store.
+ */
 import { SqlType, type TagValue } from '@tdnode/common';
 import type {
   BlockCursor,
@@ -18,7 +21,7 @@ import { outdatedPlacement } from './meta/table-marks.ts';
 import { unpackFragment } from './packed-fragment.ts';
 import type { Vnode } from './vnode.ts';
 
-/** The frames of a streamed call; undefined where other work may run. */
+/** Yields the frames of a streaming call, and undefined where other work may run. */
 export function* readVnode(
   vnode: Vnode,
   read: EngineRead,
@@ -48,7 +51,10 @@ function framesOf(
   }
 }
 
-/** A query names the last split that it knows of, and reads the tables that the vgroup had then. */
+/**
+ * Runs a query over the tables that the vgroup had as of `lastSplit`, the last split that the query
+ * knows.
+ */
 function* readRows(
   vnode: Vnode,
   { fragment, lastSplit = 0 }: PackedQuery,
@@ -85,7 +91,7 @@ class VnodeTable implements ScanTable {
   }
 }
 
-/** The rows of a vnode as they are now; tables dropped while a scan runs read as empty. */
+/** A `Scan` of a vnode's current rows. Tables dropped during a scan read as empty. */
 export class VnodeScan implements Scan {
   readonly #vnode: Vnode;
   readonly #lastSplit: number;
@@ -97,7 +103,7 @@ export class VnodeScan implements Scan {
       }
     | undefined;
 
-  /** `lastSplit`: tables that moved in the splits up to this one are left out. */
+  /** Tables moved by the splits up to `lastSplit` are skipped. */
   constructor(vnode: Vnode, lastSplit = 0) {
     this.#vnode = vnode;
     this.#lastSplit = lastSplit;
@@ -146,7 +152,7 @@ export class VnodeScan implements Scan {
     return schema && store.batches(tids, { ...spec, types: this.#typesOf(schema, spec.colIds) });
   }
 
-  /** The same columns are asked for of table after table. */
+  /** Caches the last result, since a scan requests the same columns for every table. */
   #typesOf(schema: MetaSchema, colIds: readonly number[]): readonly SqlType[] {
     const last = this.#lastTypes;
     if (last?.typeOf === schema.typeOf && last.colIds === colIds) return last.types;
@@ -165,7 +171,7 @@ export class VnodeScan implements Scan {
   }
 }
 
-/** Type of a column; one that is not there (any more) reads as NULL of a number. */
+/** Returns the type of a column. A missing or dropped column reads as a NULL double. */
 function typeOf(schema: MetaSchema, colId: number): SqlType {
   const type = schema.typeOf[colId];
   return type === undefined || type === 0 ? SqlType.DOUBLE : (type as SqlType);

@@ -1,22 +1,29 @@
-/** A write on its way through a vnode. */
 import type { WriteKind } from '@tdnode/contracts';
 
-/** One write in a vnode's mailbox; `version` or `error` is set when it is done. */
+/**
+ * One write and its state as it passes through a vnode. `version` or `error` is set when it is
+ * done.
+ */
 export interface VnodeWrite {
   readonly kind: WriteKind;
-  /** The buffer the payload lies in, with `RECORD_HEADER_BYTES` of room before it and padding to 8 behind it. */
+  /**
+   * The buffer that holds the payload, preceded by `RECORD_HEADER_BYTES` for the header and padded
+   * to 8 bytes.
+   */
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Where the room begins. */
+  /** Offset of the header. */
   readonly at: number;
   /** Bytes of the payload. */
   readonly length: number;
   version: number;
   error: unknown;
-  /** Logged, and its answer depends on other replicas; or not yet logged, for lack of memory. */
+  /**
+   * Whether it is logged and waits for other replicas, or is not logged yet and waits for memory.
+   */
   isWaiting: boolean;
-  /** Whether the answer of its flush has left: then its own is to follow. */
+  /** Whether the response to its batch has been sent. If so, its result needs a late response. */
   isPosted: boolean;
-  /** Where it came from: its flush, and its place there. */
+  /** The batch that it came in. `index` is its position there. */
   flush: number;
   index: number;
 }

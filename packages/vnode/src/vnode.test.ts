@@ -66,7 +66,7 @@ function codeOf(run: () => unknown): number {
   return 0;
 }
 
-test('rows written are read, from memory, after a restart, and from files', () => {
+test('written rows are readable from memory, after a restart, and from files', () => {
   const fs = newDisk();
   let vnode = open(fs);
   expect(write(vnode, 'change', createMeters([7, 8]))).toBe(1);
@@ -111,7 +111,7 @@ test('rows written are read, from memory, after a restart, and from files', () =
   assertNothingOpen(fs);
 });
 
-test('what cannot be stored is refused before it is logged', () => {
+test('invalid writes are rejected before they are logged', () => {
   const vnode = open(newDisk(), { keep: [30, 30, 30] });
   write(vnode, 'change', createMeters([7]));
   expect(codeOf(() => submit(vnode, { uid: 99, rows: [[NOW, 1]] }))).toBe(
@@ -146,7 +146,7 @@ test('what cannot be stored is refused before it is logged', () => {
   expect(vnode.replica.lastVersion).toBe(2);
 });
 
-test('rows of an older schema are taken while their columns exist, of a lost column refused', () => {
+test('rows of an older schema are accepted unless one of their columns was dropped', () => {
   const vnode = open(newDisk());
   write(vnode, 'change', createMeters([7]));
   const added = { name: 'phase', type: metersSchema.columns[1]!.type, bytes: 8, colId: 4 };
@@ -171,7 +171,7 @@ test('rows of an older schema are taken while their columns exist, of a lost col
   );
 });
 
-test('a batch of changes and submits is carried out in order', () => {
+test('a batch of changes and submits is executed in order', () => {
   const vnode = open(newDisk());
   const writes = [
     asWrite('submit', submitMeters([{ uid: 7, rows: [[NOW, 1]] }])),
@@ -196,7 +196,7 @@ test('a batch of changes and submits is carried out in order', () => {
   expect(vnode.meta.tables.find(7)).toBe(2);
 });
 
-test('tags are changed, tables and stables dropped, also over a restart', () => {
+test('tag changes and drops of tables and supertables take effect and survive a restart', () => {
   const fs = newDisk();
   let vnode = open(fs);
   write(vnode, 'change', createMeters([7, 8, 9]));
@@ -229,7 +229,7 @@ test('tags are changed, tables and stables dropped, also over a restart', () => 
   expect(vnode.meta.schema(METERS)).toBeUndefined();
 });
 
-test('an older schema that comes again changes nothing', () => {
+test('a repeated older schema changes nothing', () => {
   const vnode = open(newDisk());
   const put = (version: number): Change => ({
     kind: 'putSchema',
@@ -244,7 +244,7 @@ test('an older schema that comes again changes nothing', () => {
   expect(vnode.meta.schema(METERS)!.schema.version).toBe(3);
 });
 
-test('no space: the batch is refused, what was acknowledged stays, and writing goes on when space returns', () => {
+test('on a full disk, writes fail without losing acknowledged rows, and resume when space returns', () => {
   const memory = newDisk();
   const fs = new FaultyFileSystem(memory);
   const vnode = open(fs);
@@ -265,7 +265,7 @@ test('no space: the batch is refused, what was acknowledged stays, and writing g
   ]);
 });
 
-test('a failed sync at walLevel 2: not acknowledged, refused from then on, reads go on', () => {
+test('after a failed sync at walLevel 2, writes fail and reads continue', () => {
   const memory = newDisk();
   const fs = new FaultyFileSystem(memory);
   const vnode = open(fs, { walLevel: 2, fsync: 0 });
@@ -281,7 +281,7 @@ test('a failed sync at walLevel 2: not acknowledged, refused from then on, reads
   expect(rowsOf(vnode, 7)[0]).toEqual([NOW, 1]);
 });
 
-test('many changes without any row are saved, and the log is cut', () => {
+test('many changes without rows trigger a flush, and the WAL is truncated', () => {
   const fs = newDisk();
   let vnode = open(fs);
   for (let i = 0; i < 20; i++) {
@@ -298,7 +298,7 @@ test('many changes without any row are saved, and the log is cut', () => {
   expect(vnode.appliedVersion).toBe(20);
 });
 
-test('no space for files: writes go on, the commit is made when space returns', () => {
+test('without space for segments, writes continue and the flush completes when space returns', () => {
   const memory = newDisk();
   const fs = new FaultyFileSystem(memory);
   const vnode = open(fs, { cache: 1, blocks: 1 });

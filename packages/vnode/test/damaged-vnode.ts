@@ -1,4 +1,7 @@
-/** For tests of damaged files: a vnode with everything on disk, and what it holds after each version. */
+/**
+ * Fixture for tests of damaged files: a vnode with everything on disk, and its contents after each
+ * version.
+ */
 import { silentLogger, type FileSystem } from '@tdnode/common';
 import { encodeChanges } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -16,17 +19,17 @@ export const FOLDER = '/data/vnode/vnode2';
 export const ALONE = { owner: 1, config: { voters: [1], learners: [], arbitrator: false } };
 export const CONFIG = metersConfig({ walLevel: 2, fsync: 0, days: 1 });
 
-/** Rows of each table as JSON; a table that is not known has none. */
+/** The rows of each table as JSON. An unknown table has none. */
 export type Contents = Record<number, string>;
 
-/** A disk with a vnode: two commits, and after them changes and rows in the log. */
+/** A disk with a vnode that has had two flushes, followed by changes and rows in the WAL. */
 export interface Example {
   readonly fs: MemoryFileSystem;
-  /** What the vnode holds after version i. */
+  /** The vnode's contents after each version. */
   readonly after: readonly Contents[];
-  /** All versions up to this one are in files. */
+  /** All versions up to this one are flushed. */
   readonly committedVersion: number;
-  /** The log's segments that the commits let go, by path. */
+  /** The WAL segments that the flushes removed, by path. */
   readonly oldLog: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -35,7 +38,7 @@ export function openExample(fs: FileSystem): Vnode {
   return Vnode.open({ ...services, replication: unreachable(1) }, FOLDER, CONFIG);
 }
 
-/** All that the vnode holds; throws what reading throws. */
+/** Reads all rows of the vnode. Read errors propagate. */
 export function contentsOf(vnode: Vnode): Contents {
   return Object.fromEntries([7, 8, 9, 10].map((uid) => [uid, JSON.stringify(rowsOf(vnode, uid))]));
 }
@@ -80,7 +83,7 @@ export function makeExample(): Example {
   write('change', createMeters([9]));
   for (const uid of [7, 9]) rows(uid, 1, 200 + uid);
   remove(7, 2, 70);
-  rows(7, 2, 71); // at two deleted times anew
+  rows(7, 2, 71); // rewrites two deleted timestamps
   remove(8, 1, 80);
   flush();
   const { committedVersion } = vnode.store;
@@ -93,18 +96,18 @@ export function makeExample(): Example {
   return { fs: copy, after, committedVersion, oldLog };
 }
 
-/** A copy of a disk. */
+/** Copies a disk, including unsynced data. */
 export function copyOf(fs: MemoryFileSystem): MemoryFileSystem {
   return fs.crash({ data: 'keep', names: 'keep' });
 }
 
-/** One way to damage a file: a bit of byte `at` flipped, or all from `at` on cut off. */
+/** One way to damage a file: flip a bit of byte `at`, or truncate it there. */
 export interface Harm {
   readonly kind: 'flip' | 'cut';
   readonly at: number;
 }
 
-/** Flips and cuts throughout a file of `bytes` bytes, `stride` apart. */
+/** Returns bit flips and truncations throughout a file of `bytes` bytes, `stride` apart. */
 export function harms(bytes: number, stride: number): Harm[] {
   const found: Harm[] = [];
   for (let at = 0; at < bytes; at += stride) found.push({ kind: 'flip', at }, { kind: 'cut', at });

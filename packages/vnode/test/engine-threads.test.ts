@@ -1,4 +1,4 @@
-/** Engines in real threads on the real disk; they run the built code. */
+/** Engines in real threads on the real disk. They run the built code. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -12,7 +12,7 @@ import type { EngineClient, startEngineThreads as start } from '../src/index.ts'
 const built = new URL('../dist/index.js', import.meta.url).href;
 const { startEngineThreads } = (await import(built)) as { startEngineThreads: typeof start };
 
-test('two engines keep four vnodes over a restart', async () => {
+test('two engines keep four vnodes across a restart', async () => {
   const dataDir = mkdtempSync(path.join(tmpdir(), 'tdnode-engines-'));
   const options = { dataDir, engines: 2, keepDropped: false, logger: silentLogger, dnodeId: 1 };
   try {
@@ -54,7 +54,7 @@ test('two engines keep four vnodes over a restart', async () => {
   }
 });
 
-/** The threads that are spoken to from now on. */
+/** Collects the workers to which messages are posted from now on. */
 function watchThreads(): { readonly threads: Set<Worker>; readonly unwatch: () => void } {
   const threads = new Set<Worker>();
   const { postMessage } = Worker.prototype;
@@ -65,7 +65,10 @@ function watchThreads(): { readonly threads: Set<Worker>; readonly unwatch: () =
   return { threads, unwatch: () => (Worker.prototype.postMessage = postMessage) };
 }
 
-/** Resolves when the engine answers: after its second short life it comes back a second later. */
+/**
+ * Resolves when the engine responds. After its second crash it is restarted with a one-second
+ * backoff.
+ */
 async function answers(client: EngineClient): Promise<void> {
   await until(() =>
     client.ping(0).then(
@@ -75,7 +78,7 @@ async function answers(client: EngineClient): Promise<void> {
   );
 }
 
-test('an engine that ends under load serves again by itself, with every acknowledged row', async () => {
+test('an engine that exits under load restarts with every acknowledged row', async () => {
   const dataDir = mkdtempSync(path.join(tmpdir(), 'tdnode-engines-'));
   const { threads, unwatch } = watchThreads();
   const errors: string[] = [];
@@ -107,7 +110,7 @@ test('an engine that ends under load serves again by itself, with every acknowle
       const rounds = Array.from({ length: 200 }, (_, i) => writeOne(from + round * 1000 + i));
       await rounds[0];
       const later = Array.from({ length: 200 }, (_, i) => writeOne(from + round * 1000 + 500 + i));
-      await new Promise((resolve) => setImmediate(resolve)); // they are on their way
+      await new Promise((resolve) => setImmediate(resolve)); // let them be sent
       await Promise.all([...threads].map((thread) => thread.terminate()));
       threads.clear();
       await Promise.all([...rounds, ...later]);

@@ -1,7 +1,3 @@
-/**
- * Several dnodes' engines in one thread, joined by a network in memory, with a clock that moves only when the test
- * says so. A killed dnode's engine is never called again; its disk stays, and a new engine may start on it.
- */
 import {
   MemoryLedger,
   decodeBatch,
@@ -27,7 +23,7 @@ const VOTES = '/votes';
 
 interface Life {
   isOver: boolean;
-  /** Its process stands still: what comes waits. */
+  /** While paused, its tasks and messages stay queued. */
   isPaused?: boolean;
 }
 
@@ -41,20 +37,20 @@ interface Later {
 export interface TestNode {
   readonly id: number;
   fs: MemoryFileSystem;
-  /** The disk as its process sees it, to be made to fail. */
+  /** The disk as the process sees it, with fault injection. */
   faults: FaultyFileSystem;
   client: EngineClient;
   life: Life;
 }
 
-/** The test's arbitrator, and the disk that outlives it. */
+/** The test's arbitrator, and its disk, which survives restarts. */
 interface ArbitratorHost {
   readonly fs: MemoryFileSystem;
   readonly arbitrator: Arbitrator;
   readonly life: Life;
 }
 
-/** The first value column of all child tables of the supertable `stableUid`, by default `meters`. */
+/** Yields the first value column of all child tables of a supertable, by default `meters`. */
 function* readAll(fragment: { readonly stableUid?: number }, scan: Scan): RunningFragment {
   for (const table of scan.childTables(fragment.stableUid ?? METERS)) {
     const spec = { colIds: [2], from: -Infinity, to: Infinity, descending: false };
@@ -68,7 +64,10 @@ function* readAll(fragment: { readonly stableUid?: number }, scan: Scan): Runnin
   }
 }
 
-/** See the head of this file. */
+/**
+ * Runs the engines of several dnodes in one thread, with an in-memory network and a manual clock. A
+ * killed dnode's engine is never called again; its disk remains, and a new engine may start on it.
+ */
 export class TestCluster {
   readonly clock = new ManualClock();
   readonly nodes = new Map<number, TestNode>();
@@ -77,13 +76,13 @@ export class TestCluster {
   #later: Later[] = [];
   readonly #logger: Logger;
   readonly #segmentBytes: number | undefined;
-  /** Decides which frames get lost; left out: none. */
+  /** Decides which frames are lost. By default none are. */
   loses: () => boolean = () => false;
-  /** Whether dnodes that start are told of an arbitrator. */
+  /** Whether dnodes started from now on are configured with an arbitrator. */
   hasArbitrator = false;
-  /** Of dnodes that start, bytes per second. */
+  /** Scrub rate of dnodes started from now on, in bytes per second. */
   scrubRate = 0;
-  /** The memory of the dnodes that start, by id; others have no limit. */
+  /** Memory ledgers for dnodes started from now on, by id. Others have no limit. */
   readonly ledgers = new Map<number, MemoryLedger>();
   #arbitrator: ArbitratorHost | undefined;
 
@@ -92,7 +91,7 @@ export class TestCluster {
     this.#segmentBytes = segmentBytes;
   }
 
-  /** Starts a dnode, on the disk it had or a new one. */
+  /** Starts a dnode on its previous disk, or on a new one. */
   async start(id: number, knowsItself = true): Promise<TestNode> {
     const known = this.nodes.get(id);
     const fs = known?.fs ?? new MemoryFileSystem();
@@ -126,7 +125,7 @@ export class TestCluster {
     return node;
   }
 
-  /** Starts the arbitrator, on the disk it had or a new one. */
+  /** Starts the arbitrator on its previous disk, or on a new one. */
   startArbitrator(): void {
     const fs = this.#arbitrator?.fs ?? new MemoryFileSystem();
     fs.makeFolder(VOTES);
@@ -152,7 +151,7 @@ export class TestCluster {
     later(ARBITRATOR_TICK_MS, tick);
   }
 
-  /** The process dies; its connections break. */
+  /** Kills a process and breaks its connections. */
   kill(id: number): void {
     const life = id === ARBITRATOR ? this.#arbitrator!.life : this.node(id).life;
     life.isOver = true;
@@ -160,24 +159,27 @@ export class TestCluster {
     if (this.#arbitrator?.life.isOver === false) this.#arbitrator.arbitrator.peerLost(id);
   }
 
-  /** The process stands still, and then goes on with what came first; its connections stay. */
+  /**
+   * Pauses or resumes a process. Its connections stay open, and on resuming it handles queued
+   * messages before timers.
+   */
   pause(id: number, isPaused: boolean): void {
     this.node(id).life.isPaused = isPaused;
   }
 
-  /** The power fails: what was not synced is gone, or not. */
+  /** Simulates a power failure, in which unsynced data is randomly kept or lost. */
   cutPower(id: number, random: Random): void {
     this.kill(id);
     const node = this.node(id);
     node.fs = node.fs.crash({ data: 'random', names: 'random', random });
   }
 
-  /** No frame goes between two dnodes any more, in silence. */
+  /** Silently drops all frames between two dnodes. */
   cut(a: number, b: number): void {
     this.#cut.add(`${a}-${b}`).add(`${b}-${a}`);
   }
 
-  /** All cables are in place. */
+  /** Removes all partitions. */
   heal(): void {
     this.#cut.clear();
   }
@@ -186,7 +188,7 @@ export class TestCluster {
     return this.nodes.get(id)!;
   }
 
-  /** Runs everything that can run without time passing. */
+  /** Runs all tasks that can run without advancing the clock. */
   async settle(): Promise<void> {
     for (let idle = 0; idle < 5;) {
       const tasks = this.#soon;
@@ -199,7 +201,7 @@ export class TestCluster {
     }
   }
 
-  /** Time passes. */
+  /** Advances the clock in steps, running timers and tasks. */
   async advance(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += STEP_MS) {
       this.clock.advance(STEP_MS);
@@ -212,7 +214,7 @@ export class TestCluster {
     }
   }
 
-  /** Waits for something asked of a dnode, letting time pass. */
+  /** Awaits a request to a dnode, advancing the clock until it settles. */
   async wait<T>(asked: Promise<T>, limitMs = 15_000): Promise<T> {
     let isDone = false;
     const answered = Promise.allSettled([asked]);
@@ -224,7 +226,7 @@ export class TestCluster {
     return asked;
   }
 
-  /** Lets time pass until a dnode says that it is master, and knows that it may commit. */
+  /** Advances the clock until a dnode is leader and has a commit index. */
   async master(vgId: VgId, limitMs = 10_000): Promise<TestNode> {
     for (let passed = 0; passed < limitMs; passed += 100) {
       for (const node of this.nodes.values()) {
@@ -237,7 +239,7 @@ export class TestCluster {
     throw new Error(`no master within ${limitMs} ms`);
   }
 
-  /** All `current` values that a dnode shows. */
+  /** Returns all `current` values that a query on a dnode sees. */
   async values(node: TestNode, vgId: VgId, atLeast?: number): Promise<number[]> {
     const values: number[] = [];
     const read = async (): Promise<void> => {

@@ -1,6 +1,7 @@
 /**
- * Read views for `check database`. Applying a `digest` record only pins the vnode's state; the scan runs later, when a
- * coordinator asks for it, while writes go on. A view that nobody asks for, as after a WAL replay, expires.
+ * Read views for `check database`. Applying a `digest` record only pins the vnode's state; the scan
+ * runs later, when a coordinator requests it, while writes continue. A view that is never
+ * requested, as after a WAL replay, expires.
  */
 import type { Clock, Schema } from '@tdnode/common';
 import type { Store, StoreView } from '@tdnode/tsdb';
@@ -9,7 +10,7 @@ import type { TableView } from '../meta/table-map.ts';
 
 /** How long a view waits for its request. */
 const LIFETIME_MS = 60_000;
-/** Views that may wait at a time; each pins memtables and segment files. */
+/** Maximum number of pending views; each pins memtables and segment files. */
 const MAX_VIEWS = 4;
 
 /** A supertable, or the schema of a normal table. */
@@ -21,7 +22,7 @@ export interface SchemaView {
 
 /** Schemas, tables and rows as of one version. Its owner must close `store`. */
 export interface ReadView {
-  /** By the schema numbers that `tables` uses. */
+  /** Keyed by the schema numbers that `tables` uses. */
   readonly schemas: ReadonlyMap<number, SchemaView>;
   readonly tables: TableView;
   readonly store: StoreView;
@@ -37,7 +38,9 @@ export class ReadViews {
     this.#clock = clock;
   }
 
-  /** Keeps the present state of a vnode as that of `version`. */
+  /**
+   * Pins the vnode's current state as the view of `version`, evicting the oldest view if needed.
+   */
   open(version: number, meta: Meta, store: Store): void {
     for (const oldest of this.#views.keys())
       if (this.#views.size >= MAX_VIEWS) this.take(oldest)?.store.close();
@@ -48,7 +51,7 @@ export class ReadViews {
     this.#views.set(version, { view, expiresAt: this.#clock.monotonic() + LIFETIME_MS });
   }
 
-  /** Hands the view of a version over to the caller. */
+  /** Removes the view of a version and passes its ownership to the caller. */
   take(version: number): ReadView | undefined {
     const view = this.#views.get(version)?.view;
     this.#views.delete(version);
@@ -62,7 +65,7 @@ export class ReadViews {
       if (expiresAt <= now) this.take(version)?.store.close();
   }
 
-  /** Closes all views; to be called before the store closes. */
+  /** Closes all views. Must be called before the store closes. */
   clear(): void {
     this.expire(Infinity);
   }

@@ -1,4 +1,7 @@
-/** Digests of real vnodes in one thread: equal for equal contents whatever was flushed, and different otherwise. */
+/**
+ * Digests of real vnodes in one thread: equal for equal contents regardless of flushes, and
+ * different otherwise.
+ */
 import { decode } from '@tdnode/codec';
 import {
   ErrorCode,
@@ -65,7 +68,10 @@ async function openVgroup(replica: 1 | 3, options: Partial<DbOptions> = {}) {
   };
 }
 
-/** Rows in several partitions, often with equal timestamps; deletes; tag values. */
+/**
+ * Returns a row (in one of several partitions, often with a duplicate timestamp), a delete or a tag
+ * change.
+ */
 function randomWrite(random: Random): Write {
   const below = (limit: number): number => Math.floor(random.next() * limit);
   const uid = 7 + below(2);
@@ -78,7 +84,7 @@ function randomWrite(random: Random): Write {
 }
 
 test.each([0, 1, 2] as const)(
-  'update %i: replicas agree at a version although writes and flushes go on',
+  'update %i: replicas agree at a version while writes and flushes continue',
   async (update) => {
     const { cluster, leader, write, mark, digest } = await openVgroup(3, { update });
     const random = seededRandom(update + 1);
@@ -150,7 +156,7 @@ test('a damaged segment file is an error', async () => {
   await expect(digest(await mark())).rejects.toMatchObject({ code: ErrorCode.TDB_FILE_CORRUPTED });
 });
 
-test('views that nobody asks for are limited in number and expire', async () => {
+test('unrequested views are limited in number and expire', async () => {
   const { cluster, mark, digest } = await openVgroup(1);
   const versions: number[] = [];
   for (let i = 0; i < 5; i++) versions.push(await mark());

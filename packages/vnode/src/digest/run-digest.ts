@@ -12,16 +12,19 @@ import { findTag } from '../meta/tag-codec.ts';
 import type { ReadView, ReadViews, SchemaView } from './read-views.ts';
 import { ValueHash } from './value-hash.ts';
 
-/** Values hashed between two chances to interrupt the fragment. */
+/** Values hashed between two yield points. */
 const STEP_VALUES = 16_384;
-/** What opening a table or hashing a schema costs, in values. */
+/** Cost of opening a table or hashing a schema, in values. */
 const TABLE_COST = 128;
 /** How often an empty batch tells the coordinator that the scan is alive. */
 const PROGRESS_MS = 1000;
 
 const encoder = new TextEncoder();
 
-/** Answers a request. Throws CorruptionError for a damaged file, and VND_NOT_SYNCED if there is no view of that version. */
+/**
+ * Serves a digest request. Throws CorruptionError for a damaged file, and VND_NOT_SYNCED if there
+ * is no view of that version.
+ */
 export function* runDigest(
   views: ReadViews,
   { version }: Pick<DigestRequest, 'version'>,
@@ -58,9 +61,9 @@ class DigestScan {
   readonly #schemaHash = new ValueHash();
   readonly #tableHash = new ValueHash();
   readonly #rowHash = new ValueHash();
-  /** The schema or table at hand. */
+  /** Hash of the current schema or table. */
   readonly #member = new ValueHash();
-  /** One per column of the table at hand, so that block boundaries do not matter. */
+  /** One per column of the current table, so that block boundaries do not matter. */
   readonly #columns: ValueHash[] = [];
   #rows = 0;
 

@@ -29,7 +29,6 @@ export class ValueHash {
     return (BigInt(this.#state[0]! >>> 0) << 32n) | BigInt(this.#state[1]! >>> 0);
   }
 
-  /** Starts over. */
   reset(): void {
     this.#state.fill(0);
   }
@@ -75,7 +74,7 @@ export class ValueHash {
     this.#mix(other.#state[0]!, other.#state[1]!);
   }
 
-  /** Adds another hash as the member of a set: the order of these calls does not matter. */
+  /** Adds another hash as a set member: the order of these calls does not matter. */
   addMember(member: ValueHash): void {
     member.#mix(0, 0);
     this.#state[0]! += member.#state[0]!;

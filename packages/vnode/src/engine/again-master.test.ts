@@ -1,4 +1,7 @@
-/** A master that is deposed, gets its successor's files, and becomes master again, answers writes as any other. */
+/**
+ * A deposed leader that installs its successor's snapshot and is re-elected must acknowledge writes
+ * normally.
+ */
 import type { VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
@@ -8,7 +11,7 @@ import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts'
 const two = 2 as VgId;
 const IDS = [1, 2, 3] as const;
 
-test('writes are answered after mastership, files of the successor, and mastership again', async () => {
+test('a leader that was deposed, received a snapshot and leads again acknowledges writes', async () => {
   const cluster = new TestCluster();
   const replicas = IDS.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const config: VnodeConfig = { ...metersConfig({ replica: 3, quorum: 1 }), replicas };
@@ -22,7 +25,8 @@ test('writes are answered after mastership, files of the successor, and mastersh
   await cluster.wait(first.client.vnodes.write(two, 'change', createMeters([7])));
   await cluster.advance(500);
   for (const id of IDS) if (id !== first.id) cluster.cut(first.id, id);
-  // Acknowledged alone, while nobody can know that the cable was pulled: higher versions than the successor's files.
+  // The old leader acknowledges these alone before it notices the partition, at versions above the
+  // successor's snapshot.
   for (let value = 100; value < 130; value++) await write(first, value);
   await cluster.advance(4000);
   let second: TestNode | undefined;

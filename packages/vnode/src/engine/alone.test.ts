@@ -1,6 +1,6 @@
 /**
- * A vnode whose vgroup has no other replica: what it costs while nothing happens, and what becomes of it when its log
- * cannot be brought to the disk. Nobody else has what it holds.
+ * A vnode without other replicas: its cost while idle, and its recovery when the WAL cannot be
+ * synced and it has the only copy.
  */
 import { seededRandom, type DbOptions, type VgId } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -25,7 +25,7 @@ class Alone {
     return alone;
   }
 
-  /** Inserts a row; whether it was acknowledged. */
+  /** Inserts a row and returns whether it was acknowledged. */
   async insert(): Promise<boolean> {
     const value = this.#next++;
     const rows = [[this.cluster.clock.now() - 1e6 + value, value]] as const;
@@ -48,7 +48,7 @@ class Alone {
   }
 }
 
-test('while nothing happens, nothing is written and nobody is called', async () => {
+test('an idle vnode writes nothing and sends no frames', async () => {
   const { cluster, node } = await Alone.start({});
   await cluster.advance(5000);
   const { operations } = node.faults;
@@ -62,7 +62,7 @@ test.each([
   ['before the answers', { walLevel: 2, fsync: 0 }],
   ['behind the answers', { walLevel: 1, fsync: 3000 }],
 ] as const)(
-  'a failed sync of the log, %s: reads go on, and writes when all is in files',
+  'after a failed WAL sync %s, reads continue, and writes resume once everything is flushed',
   async (_, options) => {
     const alone = await Alone.start(options);
     const { cluster, node } = alone;
@@ -84,7 +84,7 @@ test.each([
   },
 );
 
-test('a vnode that the disk does not let open is tried again', async () => {
+test('a vnode that fails to open with an I/O error is retried', async () => {
   const alone = await Alone.start({ walLevel: 2, fsync: 0 });
   const { cluster, node } = alone;
   await alone.insert();
@@ -101,7 +101,7 @@ test('a vnode that the disk does not let open is tried again', async () => {
   expect(node.fs.openPaths.filter((path) => path.endsWith('.log'))).toHaveLength(2);
 });
 
-test('at walLevel 1 a power cut costs what was acknowledged within fsync, and no more', async () => {
+test('at walLevel 1 a power failure loses only writes acknowledged within the fsync interval', async () => {
   const alone = await Alone.start({ walLevel: 1, fsync: 2000 });
   for (let i = 0; i < 10; i++) await alone.insert();
   const safe = [...alone.kept];

@@ -1,4 +1,6 @@
-/** Aim: every thread gets the answers to what it asked, and the main thread all else. */
+/**
+ * Every thread must get the responses to its own requests, and the main thread all other messages.
+ */
 import { expect, test } from 'vitest';
 import { AnswerRouter } from './answer-router.ts';
 import { ASKERS, type FromEngine } from './protocol.ts';
@@ -21,7 +23,7 @@ const turn = (...flushes: number[]): FromEngine => ({
   answers: flushes.map(answer),
 });
 
-test('the answers of one turn go to whoever wrote', () => {
+test('write responses go to the thread that sent the writes', () => {
   const { router, got } = routed();
   router.post(turn(ASKERS, ASKERS + 1, 2 * ASKERS + 1, ASKERS + 2), []);
   expect(got.main).toMatchObject([turn(ASKERS)]);
@@ -29,7 +31,7 @@ test('the answers of one turn go to whoever wrote', () => {
   expect(got.second).toMatchObject([turn(ASKERS + 2)]);
 });
 
-test('rows and replies go to their asker, what nobody asked for to the main thread', () => {
+test('rows and replies go to their requester, and other messages to the main thread', () => {
   const { router, got, leave } = routed();
   const rows = { kind: 'rows', stream: ASKERS + 1, batches: [], isLast: true } as const;
   const reply = { kind: 'reply', call: 3 * ASKERS + 2 } as const;
@@ -38,6 +40,6 @@ test('rows and replies go to their asker, what nobody asked for to the main thre
   for (const message of [rows, reply, news as FromEngine]) router.post(message, []);
   expect(got).toEqual({ main: [news], first: [rows], second: [reply] });
   leave();
-  router.post(rows, []); // its asker has gone
+  router.post(rows, []); // its requester has exited
   expect([got.main.length, got.first.length]).toEqual([1, 1]);
 });

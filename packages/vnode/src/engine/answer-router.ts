@@ -1,13 +1,12 @@
-/**
- * Whose an engine's answers are. The main thread starts an engine and hears all that it says; other threads have a way of their own
- * to it and get the answers to what they asked, which its number tells (`ASKERS`). Pure.
- */
 import type { PostFromEngine } from './port.ts';
 import { ASKERS, type FlushAnswer, type FromEngine, type LateAnswer } from './protocol.ts';
 
 type Turn = Extract<FromEngine, { kind: 'turn' }>;
 
-/** See the head of this file. */
+/**
+ * Routes an engine's responses to the thread that sent the request, which the request id encodes
+ * (see `MAX_REQUESTERS`). All other messages go to the main thread.
+ */
 export class AnswerRouter {
   readonly #main: PostFromEngine;
   readonly #others = new Map<number, PostFromEngine>();
@@ -16,7 +15,9 @@ export class AnswerRouter {
     this.#main = main;
   }
 
-  /** Another thread asks by itself from now on; the result ends that. */
+  /**
+   * Registers a thread that has its own port to the engine. Returns a function that unregisters it.
+   */
   add(asker: number, post: PostFromEngine): () => void {
     this.#others.set(asker, post);
     return () => {
@@ -32,14 +33,17 @@ export class AnswerRouter {
     else this.#main(message, transfer);
   };
 
-  /** An answer whose asker has gone goes nowhere. */
+  /** Drops the response if its thread has exited. */
   #answer(number: number, message: FromEngine, transfer: readonly ArrayBuffer[]): void {
     const asker = number % ASKERS;
     if (asker === 0) this.#main(message, transfer);
     else this.#others.get(asker)?.(message, transfer);
   }
 
-  /** Frames and roles are the main thread's; each asker gets the answers to its own writes. */
+  /**
+   * Splits a `turn` message: frames and role changes go to the main thread, and write responses to
+   * the thread that sent the writes.
+   */
   #divide(turn: Turn, transfer: readonly ArrayBuffer[]): void {
     const { late = [], sent = [], roles = [] } = turn;
     const parts = new Map<number, { answers: FlushAnswer[]; late: LateAnswer[] }>();

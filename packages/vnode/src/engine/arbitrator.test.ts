@@ -1,6 +1,6 @@
 /**
- * Two replicas and the arbitrator: when it takes part, whom it helps, and what is handed over before a planned end. Three
- * engines in one thread, a clock and a network of the test's own.
+ * Two replicas and an arbitrator: when it takes part, which replica it votes for, and handovers
+ * before a planned shutdown. The engines run in one thread with a simulated clock and network.
  */
 import { ErrorCode, replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
@@ -10,7 +10,7 @@ import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
 
 const two = 2 as VgId;
-/** Long enough for elections that can be won, and for a strike. */
+/** Long enough for any winnable election, and for a removal from the in-sync set. */
 const LONG_MS = 5000;
 
 function config(ids: readonly number[], changed: Partial<DbOptions>): VnodeConfig {
@@ -54,7 +54,7 @@ async function roleOf(cluster: TestCluster, node: TestNode): Promise<string | un
   return (await cluster.wait(node.client.vnodes.stats({ vgId: two }))).replication?.role;
 }
 
-test('quorum 1: whoever is left leads and takes writes, which the other gets when it is back', async () => {
+test('quorum 1: the surviving replica leads and accepts writes, and the other catches up on its return', async () => {
   const { cluster, master, other } = await withArbitrator(1);
   await write(cluster, master, 1);
   await cluster.advance(300);
@@ -69,7 +69,7 @@ test('quorum 1: whoever is left leads and takes writes, which the other gets whe
   expect(await cluster.values(back, two, version)).toEqual([1, 2]);
 });
 
-test('quorum 2: whoever is left answers reads and refuses writes with a code', async () => {
+test('quorum 2: the surviving replica serves reads and rejects writes with an error code', async () => {
   const { cluster, master, other } = await withArbitrator(2);
   await write(cluster, master, 1);
   cluster.kill(master.id);
@@ -82,7 +82,7 @@ test('quorum 2: whoever is left answers reads and refuses writes with a code', a
   expect(await cluster.values(other, two)).toEqual([1, 3]);
 });
 
-test('a replica that missed writes does not lead when it is alone with the arbitrator', async () => {
+test("a replica that missed writes is not elected by the arbitrator's vote", async () => {
   const { cluster, master, other } = await withArbitrator(1);
   cluster.kill(other.id);
   await cluster.advance(1000);
@@ -97,7 +97,7 @@ test('a replica that missed writes does not lead when it is alone with the arbit
   expect(await roleOf(cluster, behind)).toBe('slave');
 });
 
-test('a master that is cut off stops, the other leads: never both', async () => {
+test('a partitioned leader steps down and the other takes over, never in the same term', async () => {
   const { cluster, master, other } = await withArbitrator(1);
   cluster.cut(master.id, other.id);
   cluster.cut(master.id, ARBITRATOR);
@@ -120,7 +120,7 @@ test('a master that is cut off stops, the other leads: never both', async () => 
   expect(await cluster.values(master, two, version)).toEqual([2]);
 });
 
-test('without the arbitrator nobody takes over; when it is back, with its votes, one does', async () => {
+test('there is no failover while the arbitrator is down, but there is once it restarts with its state', async () => {
   const { cluster, master, other } = await withArbitrator(1);
   cluster.kill(ARBITRATOR);
   await cluster.advance(LONG_MS);
@@ -134,11 +134,11 @@ test('without the arbitrator nobody takes over; when it is back, with its votes,
   expect(await cluster.values(other, two)).toEqual([1]);
 });
 
-test('a group gets the arbitrator when its dnodes are told of one, and loses it when they are not any more', async () => {
+test("a group adds and removes the arbitrator when its dnodes' configuration changes", async () => {
   const cluster = new TestCluster();
   await group(cluster, 1);
   for (const hasArbitrator of [true, false]) {
-    // For good: whoever takes no part any more is not asked, and is not there.
+    // Removing the arbitrator must work while it is down.
     if (hasArbitrator) cluster.startArbitrator();
     else cluster.kill(ARBITRATOR);
     cluster.hasArbitrator = hasArbitrator;
@@ -158,7 +158,7 @@ test('a group gets the arbitrator when its dnodes are told of one, and loses it 
   }
 });
 
-test('a replica moves: a third one comes, another goes, and the arbitrator knows the two that stay', async () => {
+test('after a replica is replaced, the arbitrator serves the new pair', async () => {
   const { cluster, master, other } = await withArbitrator(1);
   await write(cluster, master, 1);
   const third = await cluster.start(3);
@@ -182,7 +182,7 @@ for (const ids of [
   [1, 2],
   [1, 2, 3],
 ])
-  test(`${ids.length} replicas: who stops hands over, and nobody waits for an election`, async () => {
+  test(`${ids.length} replicas: a stopping leader transfers leadership without an election timeout`, async () => {
     const cluster = new TestCluster();
     cluster.hasArbitrator = true;
     cluster.startArbitrator();
@@ -199,7 +199,7 @@ for (const ids of [
     expect(await cluster.values(next, two)).toEqual([1, 2]);
   });
 
-test('a handover to nobody is over at once, one that nobody takes after a second', async () => {
+test("a follower's handover ends at once, and one to an unreachable target after a second", async () => {
   const { cluster, master, other } = await withArbitrator(1);
   await cluster.wait(other.client.handOver(), 0);
   cluster.cut(master.id, other.id);

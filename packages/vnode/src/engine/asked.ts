@@ -1,4 +1,3 @@
-/** What one thread has asked an engine and has no whole answer to yet: calls, and the rows of queries. */
 import { ErrorCode, InFlightMap, TaosError, nameOfWork } from '@tdnode/common';
 import type { EngineMethod, EngineRead, EngineRequest, EngineResponse } from './engine-calls.ts';
 import { FragmentReader } from './fragment-reader.ts';
@@ -16,28 +15,30 @@ interface PendingCall {
   readonly reject: (error: unknown) => void;
 }
 
-/** See the head of this file. */
+/** The calls and streams that one thread has sent to an engine and that have not completed. */
 export class Asked {
   readonly #calls = new InFlightMap<PendingCall>();
   readonly #streams = new InFlightMap<FragmentReader>();
   #lastId: number;
 
-  /** `asker`: the number of this thread, by which the engine tells whose a question is. */
+  /**
+   * `requester` identifies this thread and is encoded in every request id (see `MAX_REQUESTERS`).
+   */
   constructor(asker: number) {
     this.#lastId = asker;
   }
 
-  /** Calls that have no answer. */
+  /** Number of pending calls. */
   get calls(): number {
     return this.#calls.size;
   }
 
-  /** Queries whose last rows have not come. */
+  /** Number of open streams. */
   get streams(): number {
     return this.#streams.size;
   }
 
-  /** A call to be sent, and its response. */
+  /** Registers a call. Returns the message to send and the promise of its response. */
   call<K extends EngineMethod>(
     method: K,
     request: EngineRequest<K>,
@@ -48,7 +49,10 @@ export class Asked {
     return { question, answer: answer as Promise<EngineResponse<K>> };
   }
 
-  /** A stream to be opened through `port`, and its reader. It is named after the statement that this thread is working on. */
+  /**
+   * Registers a stream. Returns the message that opens it and its reader, which sends credit
+   * through `port`. The stream is named after the statement that this thread is executing.
+   */
   read(
     port: EnginePort,
     read: EngineRead,
@@ -59,7 +63,7 @@ export class Asked {
     return { question: { kind: 'read', stream, name: nameOfWork(), ...read }, reader };
   }
 
-  /** Rows, or the answer to a call. */
+  /** Delivers batches to their stream, or a reply to its call. */
   receive(message: Extract<FromEngine, { kind: 'rows' | 'reply' }>): void {
     if (message.kind === 'rows') {
       this.#streams.get(message.stream)?.receive(message);
@@ -71,7 +75,7 @@ export class Asked {
     else pending?.reject(fromWire(error));
   }
 
-  /** The engine has ended: nothing more comes. */
+  /** Fails all pending requests after the engine has exited. */
   fail(ofCalls: Error, ofQueries: Error): void {
     const calls = this.#calls.values();
     this.#calls.clear();
@@ -80,7 +84,10 @@ export class Asked {
   }
 }
 
-/** What a query gets whose engine ended: nobody may try it again elsewhere, since it may be the cause. */
+/**
+ * The error for a query whose engine exited. It must not be retried on another replica, because the
+ * query may have caused the exit.
+ */
 export function endedUnder(what: string, cause: Error): TaosError {
   return new TaosError(ErrorCode.VND_MSG_NOT_PROCESSED, undefined, {
     detail: `${what}, while running this query`,

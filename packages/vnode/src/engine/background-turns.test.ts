@@ -4,7 +4,7 @@ import { BackgroundTurns } from './background-turns.ts';
 
 const STEPS = 3;
 
-/** Has one flush, and then `rewritesLeft` rewrites. */
+/** Returns a vnode with one flush to do, followed by `rewritesLeft` rewrites. */
 function newVnode(rewritesLeft: number) {
   const state = { hasWork: true, isFlushing: true, isRewriting: false };
   return { ...state, steps: 0, rewritesLeft, rewritesDone: 0 };
@@ -21,7 +21,7 @@ function step(vnode: ReturnType<typeof newVnode>, mayRewrite: boolean): void {
   Object.assign(vnode, { steps: 0, isFlushing: false, isRewriting: false });
 }
 
-test('two flushes and two rewrites run at once, and endless rewrites starve nobody', () => {
+test('at most two flushes and two rewrites run at once, and endless rewrites starve no vnode', () => {
   const vnodes = [Infinity, Infinity, Infinity, 2, 2, 2, 0, 2].map((count) => newVnode(count));
   const turns = new BackgroundTurns<(typeof vnodes)[number]>();
   for (let round = 0; round < 60; round++) {
@@ -34,7 +34,7 @@ test('two flushes and two rewrites run at once, and endless rewrites starve nobo
   expect(vnodes.slice(3).map(({ rewritesDone }) => rewritesDone)).toEqual([2, 2, 2, 0, 2]);
 });
 
-test('a vnode that was closed gives up its place and gets no more time', () => {
+test('a closed vnode leaves the queue and gets no more time', () => {
   const vnodes = [1, 1, 1].map((count) => newVnode(count));
   const turns = new BackgroundTurns<(typeof vnodes)[number]>();
   turns.run(vnodes, step);

@@ -1,30 +1,32 @@
-/**
- * Which vnodes of an engine get time for background work. A running flush or compaction holds megabytes of buffers, and one thread
- * gains nothing from running many, so only a few run at once and the others queue in the order of their arrival.
- */
-
-/** Two of each kind, so that one long job does not hold up all short ones. */
+/** Concurrent jobs of each kind. Two, so that one long job does not block all short ones. */
 const FLUSHES = 2;
 const REWRITES = 2;
 
-/** A vnode, as far as its background work is concerned. */
+/** The part of a vnode that the background scheduler looks at. */
 export interface BackgroundWorker {
   readonly hasWork: boolean;
   readonly isFlushing: boolean;
-  /** Whether a compaction, or another job that is not a flush, has begun. */
+  /** Whether a rewrite (a compaction, or any other job that is not a flush) is in progress. */
   readonly isRewriting: boolean;
 }
 
-/** Gives a vnode one time slice, in which it may begin a rewrite only if `mayRewrite`. */
+/** Gives a vnode one time slice, in which it may start a rewrite only if `mayRewrite` is set. */
 export type RunSlice<Vnode> = (vnode: Vnode, mayRewrite: boolean) => void;
 
-/** The queues of one engine. */
+/**
+ * Decides which vnodes of an engine get time for background work. A running flush or compaction
+ * holds megabytes of buffers, and one thread gains nothing from running many, so only a few run at
+ * once and the others wait in FIFO order.
+ */
 export class BackgroundTurns<Vnode extends BackgroundWorker> {
   readonly #flushes = new Set<Vnode>();
-  /** Vnodes that have not been allowed to look for a rewrite. */
+  /** Vnodes that wait for permission to start a rewrite. */
   readonly #rewrites = new Set<Vnode>();
 
-  /** Gives a slice to each of the open `vnodes` whose turn it is. */
+  /**
+   * Gives a time slice to each of the open `vnodes` that has work and is not queued behind other
+   * flushes.
+   */
   run(vnodes: readonly Vnode[], runSlice: RunSlice<Vnode>): void {
     const flushing = this.#firstFlushes(vnodes);
     let rewrites = countRewrites(vnodes);
@@ -53,7 +55,7 @@ export class BackgroundTurns<Vnode extends BackgroundWorker> {
     for (const vnode of this.#rewrites) {
       if (rewrites >= REWRITES) return;
       this.#rewrites.delete(vnode);
-      // One that flushes queues again afterwards.
+      // A flushing vnode is queued again after its flush.
       if (vnode.isFlushing || !vnodes.includes(vnode)) continue;
       runSlice(vnode, true);
       rewrites += Number(vnode.isRewriting);
@@ -61,7 +63,10 @@ export class BackgroundTurns<Vnode extends BackgroundWorker> {
   }
 }
 
-/** A rewrite that is stuck, behind a flush that waits for other replicas, takes no place. */
+/**
+ * Counts running rewrites. One that is stalled behind a flush that waits for other replicas does
+ * not count.
+ */
 function countRewrites(vnodes: readonly BackgroundWorker[]): number {
   let count = 0;
   for (const { hasWork, isRewriting } of vnodes) if (hasWork && isRewriting) count++;

@@ -1,6 +1,7 @@
 /**
- * A new replica gets there while rows come in: what is logged during the copy is kept for it. Was it away for too long, it
- * gets the files that it has not. All is scaled by 64: log segments of 1 MiB, files over a wire of 1 MB/s.
+ * A new replica catches up during writes, because the WAL is retained while its snapshot is copied.
+ * After a long absence it receives only the files that it lacks. Sizes are scaled down by 64: 1 MiB
+ * WAL segments and a 1 MB/s link.
  */
 import { replicaIdOf, seededRandom, type DbOptions, type VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
@@ -20,7 +21,7 @@ function config(ids: readonly number[]): VnodeConfig {
   return { ...metersConfig(options), replicas };
 }
 
-/** Files from one dnode to another go at the speed of a wire; everything else at once. */
+/** A link between two dnodes that throttles bulk frames and delivers all others at once. */
 class Wire {
   bulkBytes = 0;
   readonly offers = new Set<number>();
@@ -50,7 +51,7 @@ class Wire {
   }
 }
 
-test('a replica that is added while rows come in is a voter after one copy; later it gets new files only', async () => {
+test('a replica added during writes becomes a voter after one snapshot, and later receives only new files', async () => {
   const cluster = new TestCluster(undefined, SEGMENT_BYTES);
   const source = await cluster.start(1);
   await cluster.wait(source.client.create(config([1])));
@@ -68,7 +69,7 @@ test('a replica that is added while rows come in is a voter after one copy; late
   await cluster.wait(source.client.flush(two));
   const { fileBytes } = await cluster.wait(source.client.vnodes.stats({ vgId: two }));
 
-  // Other partitions from here on: the files of the first one stay as they are.
+  // Write to other partitions from here on, so that the files of the first one do not change.
   at = cluster.clock.now() - 15 * DAY_MS;
   const target = await cluster.start(2);
   const id = replicaIdOf(1, 2);
@@ -82,7 +83,7 @@ test('a replica that is added while rows come in is a voter after one copy; late
     return replication!.members.voters.includes(id);
   };
   const begin = cluster.clock.monotonic();
-  // Several segments of the log are written, put into files, and would be dropped during the copy.
+  // Several WAL segments are written and flushed during the copy, and would normally be removed.
   while (!(await isThere()) && cluster.clock.monotonic() - begin < 60_000) {
     await insert(1500);
     for (let i = 0; i < 5; i++) {

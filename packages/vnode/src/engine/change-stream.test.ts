@@ -24,7 +24,7 @@ async function group(ids: number[]) {
 }
 
 test.each([[[1]], [[1, 2, 3]]])(
-  'what replicas %j have answered survives a power cut of all',
+  'changes acknowledged by replicas %j survive a power failure of all of them',
   async (ids) => {
     const cluster = await group(ids);
     await cluster.wait(cluster.node(1).client.vnodes.write(two, 'change', numbered(0, 4, 7)));
@@ -41,7 +41,7 @@ test.each([[[1]], [[1, 2, 3]]])(
   },
 );
 
-test('a gap, a repetition and values without tags are refused, and nothing of them is logged', async () => {
+test('a gap, a duplicate and values without tags are rejected and not logged', async () => {
   const cluster = await group([1]);
   const { client } = cluster.node(1);
   const write = (payload: Uint8Array) => cluster.wait(client.vnodes.write(two, 'change', payload));
@@ -57,7 +57,7 @@ test('a gap, a repetition and values without tags are refused, and nothing of th
 });
 
 test.each([1, Infinity])(
-  'a record that release 0.1.0 failed on opens, with the tids of that time (checkpoint after %d bytes)',
+  'a record that release 0.1.0 failed on loads with the same tids (checkpoint after %d bytes)',
   (changesBytesMin) => {
     const fs = new MemoryFileSystem();
     fs.makeFolder('/meta');

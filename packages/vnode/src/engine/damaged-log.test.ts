@@ -1,7 +1,7 @@
 /**
- * Aim: a record that the disk damages while its replica runs costs neither rows nor the vgroup. Method: engines in one
- * thread, a clock and a network of the test's own; a byte of a log segment is flipped, in a record that memory no longer
- * keeps for followers.
+ * A WAL record that is corrupted while its replica runs must cost neither rows nor the vgroup. The
+ * tests flip a byte in a record that is no longer cached for followers. The engines run in one
+ * thread with a simulated clock and network.
  */
 import { ErrorCode, replicaIdOf, silentLogger, type VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
@@ -12,7 +12,7 @@ import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts'
 const two = 2 as VgId;
 const WAL = '/data/vnode/vnode2/wal';
 const ROWS = 10_000;
-/** So many writes are more than a replica keeps in memory for its followers. */
+/** Enough writes to exceed what a replica caches for its followers. */
 const WRITES = 20;
 
 function config(ids: readonly number[]): VnodeConfig {
@@ -20,7 +20,7 @@ function config(ids: readonly number[]): VnodeConfig {
   return { ...metersConfig({ replica: ids.length as 3 }), replicas };
 }
 
-/** The newest segment of a dnode's log. */
+/** The newest segment of a dnode's WAL. */
 function segmentOf({ fs }: TestNode): string {
   return `${WAL}/${fs.list(WAL).findLast((name) => name.endsWith('.log'))}`;
 }
@@ -64,14 +64,14 @@ class Group {
     }
   }
 
-  /** How many rows a dnode shows; a slave says up to which version of its master. */
+  /** Counts the rows that a dnode returns. A follower is read at the leader's current version. */
   async rows(node: TestNode, master: TestNode): Promise<number> {
     const { version } = await this.cluster.wait(master.client.vnodes.stats({ vgId: two }));
     const values = await this.cluster.values(node, two, node === master ? undefined : version);
     return new Set(values).size;
   }
 
-  /** One replica misses writes, and the master's log is damaged where they begin. */
+  /** Makes one replica miss writes, and corrupts the first of them in the leader's WAL. */
   async damageBehind(master: TestNode, away: number): Promise<string> {
     this.cluster.kill(away);
     const path = segmentOf(master);
@@ -83,7 +83,7 @@ class Group {
   }
 }
 
-test('a master that cannot read a record back hands over to the slave that has it', async () => {
+test('a leader that cannot read a record transfers leadership to a follower that has it', async () => {
   const { group, master } = await Group.begin([1, 2, 3]);
   const { cluster } = group;
   const [away, heir] = [1, 2, 3].filter((id) => id !== master.id) as [number, number];
@@ -97,7 +97,7 @@ test('a master that cannot read a record back hands over to the slave that has i
   for (const id of [1, 2, 3])
     expect(await group.rows(cluster.node(id), successor)).toBe(group.written);
   expect(group.errors).toEqual([expect.stringContaining(`vgId:2, ${path}: version 3: `)]);
-  // It put what it had into files, and is sound again.
+  // The old leader has flushed and dropped the corrupt WAL.
   const { replication, logRecords } = await cluster.wait(master.client.vnodes.stats({ vgId: two }));
   expect(replication).toMatchObject({ role: 'slave', replicaId: master.id });
   expect(logRecords).toBeLessThan(WRITES);
@@ -107,7 +107,7 @@ test('a master that cannot read a record back hands over to the slave that has i
   expect(await group.rows(again, successor)).toBe(group.written);
 });
 
-test('where only the master has the record, memory goes into files and these to the others', async () => {
+test('if only the leader has the record, it flushes and sends a snapshot', async () => {
   const { group, master } = await Group.begin([1, 2]);
   const { cluster } = group;
   await group.damageBehind(master, 2);
@@ -120,7 +120,7 @@ test('where only the master has the record, memory goes into files and these to 
   expect(group.errors).toHaveLength(1);
 });
 
-test('a master with damage in what nobody else has and nobody agreed upon names the versions and leaves', async () => {
+test('a leader with a corrupt, unreplicated record reports the versions and stops', async () => {
   const { group, master } = await Group.begin([1, 2, 3]);
   const { cluster } = group;
   await group.write(master, 1);
@@ -129,7 +129,7 @@ test('a master with damage in what nobody else has and nobody agreed upon names 
   for (const id of others) cluster.cut(master.id, id);
   const path = segmentOf(master);
   const { length } = master.fs.readFile(path);
-  // Answered before the master can know that it is alone.
+  // Acknowledged before the leader notices the partition.
   await group.write(master, WRITES);
   flip(master, path, length + 1000);
   cluster.heal();
@@ -143,7 +143,7 @@ test('a master with damage in what nobody else has and nobody agreed upon names 
   expect(await group.rows(successor, successor)).toBe(ROWS);
 });
 
-test('a slave that meets damage goes out of service, and is filled anew under another life', async () => {
+test('a follower with a corrupt WAL is quarantined and rebuilt as a new incarnation', async () => {
   const { group, master } = await Group.begin([1, 2, 3]);
   const { cluster } = group;
   const [id] = [1, 2, 3].filter((one) => one !== master.id) as [number];
@@ -160,13 +160,13 @@ test('a slave that meets damage goes out of service, and is filled anew under an
     code: ErrorCode.TDB_FILE_CORRUPTED,
     detail: expect.stringContaining(`${path}: version `) as string,
   });
-  // A start does not take it for a torn end: the vgroup counts on what was there.
+  // A restart must not treat the damage as a torn tail, since the vgroup relies on those records.
   cluster.kill(id);
   const { client } = await cluster.start(id);
   await expect(cluster.wait(client.vnodes.stats({ vgId: two }))).rejects.toMatchObject({
     code: ErrorCode.TDB_FILE_CORRUPTED,
   });
-  // As the mnode does with a copy that reports damage.
+  // Rebuild the replica as the mnode would.
   const replicaId = replicaIdOf(1, id);
   await cluster.wait(master.client.changeMembers(two, { kind: 'remove', replicaId: id }));
   await cluster.wait(client.drop(two));
@@ -176,7 +176,7 @@ test('a slave that meets damage goes out of service, and is filled anew under an
   expect(await group.rows(cluster.node(id), master)).toBe(group.written);
 });
 
-test('damage that every replica has is found at the start: nobody serves, and all name the version', async () => {
+test('corruption on every replica is detected at startup: none serves, and all report the version', async () => {
   const { group } = await Group.begin([1, 2, 3]);
   const { cluster } = group;
   const master = await cluster.master(two);

@@ -1,25 +1,21 @@
-/**
- * Back-pressure: rows for a vnode that has no room wait here, unlogged, until a flush has made some. They are refused after a long
- * wait, or at once if waiting cannot help.
- *
- * The rows of a vnode keep their order. Changes of tables never wait and may overtake them, which their senders cannot tell from
- * a slow connection: nothing that waits has been acknowledged.
- */
 import { ErrorCode, TaosError, type Clock, type MemoryLedger, type VgId } from '@tdnode/common';
 import type { Vnode } from '../vnode.ts';
 import type { VnodeWrite } from '../vnode-write.ts';
 import type { EngineMemory } from './engine-memory.ts';
 
-/** Shorter than the 30 s after which another dnode gives up a forwarded write without knowing its fate. */
+/**
+ * Longest wait for memory. Shorter than the 30 s after which another dnode abandons a forwarded
+ * write with an unknown outcome.
+ */
 export const MAX_DELAY_MS = 20_000;
 
-/** What the engine provides. */
+/** The parts of the engine that `DelayedWrites` uses. */
 export interface DelayedWritesHost {
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly ledger: MemoryLedger;
   readonly memory: EngineMemory<Vnode>;
   find(vgId: VgId): Vnode | undefined;
-  /** Carries writes out, or sets their errors. */
+  /** Executes the writes, or sets their errors. */
   run(vgId: VgId, writes: readonly VnodeWrite[]): void;
 }
 
@@ -29,7 +25,14 @@ interface Delayed {
   readonly deadline: number;
 }
 
-/** The waiting rows of one engine, by vnode. */
+/**
+ * Back-pressure for one engine. Rows for a vnode without free memory wait here, before the WAL,
+ * until a flush has freed some. They are rejected after `MAX_DELAY_MS`, or at once if waiting
+ * cannot help.
+ *
+ * The rows of a vnode keep their order. Table changes never wait and may overtake them. A client
+ * cannot tell that from a slow connection, because no waiting write has been acknowledged.
+ */
 export class DelayedWrites {
   readonly #host: DelayedWritesHost;
   readonly #queues = new Map<VgId, Delayed[]>();
@@ -40,7 +43,7 @@ export class DelayedWrites {
     this.#host = host;
   }
 
-  /** Payload bytes that wait. */
+  /** Payload bytes of the waiting writes. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -49,7 +52,7 @@ export class DelayedWrites {
     return this.#queues.size === 0;
   }
 
-  /** Runs the writes that may run now, and keeps or refuses the others. */
+  /** Runs the writes that may run now, and queues or rejects the others. */
   submit(vgId: VgId, writes: readonly VnodeWrite[]): void {
     const host = this.#host;
     const vnode = host.find(vgId);
@@ -67,7 +70,10 @@ export class DelayedWrites {
     }
   }
 
-  /** Runs the writes that have room by now and refuses those that waited too long; returns whether there were any. */
+  /**
+   * Runs the writes for which memory has become available and rejects overdue ones. Returns whether
+   * any write left its queue.
+   */
   resume(): boolean {
     const before = this.#bytes;
     for (const [vgId, queue] of this.#queues) {
@@ -79,24 +85,29 @@ export class DelayedWrites {
     return this.#bytes < before;
   }
 
-  /** Refuses all that waits for a vnode. */
+  /** Rejects all waiting writes of a vnode. */
   reject(vgId: VgId, error: TaosError): void {
     this.#refuse(vgId, Infinity, error);
   }
 
-  /** Refuses all that waits. */
   rejectAll(error: TaosError): void {
     for (const vgId of this.#queues.keys()) this.reject(vgId, error);
   }
 
-  /** Writes whose answer was postponed and is known now. Those that wait for other replicas come from their vnodes later. */
+  /**
+   * Removes and returns the writes that were answered `LATER` and have a result. Those that still
+   * wait for a quorum are reported by their vnode instead.
+   */
   takeSettled(): readonly VnodeWrite[] {
     const settled = this.#settled;
     if (settled.length > 0) this.#settled = [];
     return settled;
   }
 
-  /** A vnode that takes no writes says so itself. While flushes fail, the WAL takes rows up to twice `cache` × `blocks`. */
+  /**
+   * A vnode that does not accept writes rejects them itself, so they need not wait. While flushes
+   * fail, rows are accepted up to twice `cache` × `blocks`.
+   */
   #mayRun(vnode: Vnode): boolean {
     const { memory } = this.#host;
     if (memory.hasRoom(vnode) || vnode.writeRefusal() !== undefined) return true;
@@ -142,7 +153,7 @@ export class DelayedWrites {
     });
   }
 
-  /** Takes the first `count` writes out of a queue, and has `settle` treat them as if they had just come. */
+  /** Dequeues the first `count` writes and passes them to `settle` as if they had just arrived. */
   #release(vgId: VgId, count: number, settle: (writes: readonly VnodeWrite[]) => void): void {
     const queue = this.#queues.get(vgId) ?? [];
     const writes = queue.splice(0, count).map(({ write }) => write);

@@ -1,4 +1,7 @@
-/** What an engine serves: the calls of vnodes and images, and a few that stay within a dnode. Requests are cloned, not encoded. */
+/**
+ * The calls that an engine serves: those of vnodes and images, and a few that are local to a dnode.
+ * Requests are cloned, not encoded.
+ */
 import type { VgId } from '@tdnode/common';
 import {
   implement,
@@ -19,7 +22,7 @@ type StreamMethod = {
   [K in keyof VnodeMethods]: ReturnType<VnodeMethods[K]> extends ResponseStream ? K : never;
 }[keyof VnodeMethods];
 
-/** The calls with one response. */
+/** The calls that have a single response. */
 export interface EngineCalls extends Omit<VnodeMethods, StreamMethod>, ImageService {
   create(request: { readonly config: VnodeConfig; readonly life: number }): Promise<void>;
   alter(config: VnodeConfig): Promise<void>;
@@ -35,7 +38,10 @@ export type EngineMethod = keyof EngineCalls;
 export type EngineRequest<K extends EngineMethod> = Parameters<EngineCalls[K]>[0];
 export type EngineResponse<K extends EngineMethod> = Awaited<ReturnType<EngineCalls[K]>>;
 
-/** A handler that returns no promise is answered before the engine takes its next message. */
+/**
+ * The implementations of `EngineCalls`. If a handler returns synchronously, its reply is sent
+ * before the engine processes the next message.
+ */
 export type EngineHandlers<Methods extends EngineMethod = EngineMethod> = {
   readonly [K in Methods]: (
     request: EngineRequest<K>,
@@ -55,13 +61,13 @@ export type EngineRead = {
   };
 }[StreamMethod];
 
-/** The way to one engine. */
+/** Sends calls and reads to one engine. */
 export interface EngineChannel {
   call<K extends EngineMethod>(method: K, request: EngineRequest<K>): Promise<EngineResponse<K>>;
   read(read: EngineRead): ResponseStream;
 }
 
-/** The calls of vnodes, each sent to the engine that has its vgroup. */
+/** Implements the vnode calls by sending each to the engine that owns its vgroup. */
 export function vnodeMethods(
   channelOf: (vgId: VgId) => EngineChannel,
 ): Omit<VnodeService, 'write'> {

@@ -1,9 +1,3 @@
-/**
- * The main thread's hold of its engines: `VnodeService` for the vnodes of this dnode. A vnode lives in the
- * engine `vgId % engines`. Writes and frames of other dnodes are gathered for the rest of the event loop's turn, and
- * while the engine is at work, and leave as one message per engine; everything else leaves at once, after what came
- * before it.
- */
 import type { MessagePort } from 'node:worker_threads';
 import {
   relayLogEntry,
@@ -28,20 +22,30 @@ import type { Outbox } from './outbox.ts';
 import type { Scheduler, StartEngine } from './port.ts';
 import type { FromEngine, OpenedVnode, ReplicaFrame, RoleChange } from './protocol.ts';
 
-/** What a client stands on. */
+/** Dependencies and settings of an `EngineClient`. */
 export interface EngineClientServices {
   readonly scheduler: Scheduler;
-  /** Where the engines' log lines go. */
+  /** Receives the engines' log lines. */
   readonly logger: Logger;
-  /** Of the lines about engines that ended; left out: the system's. */
+  /** Measures engine uptime and restarts. Default: the system clock. */
   readonly clock?: Clock;
   /** See `Outbox`. */
   readonly queueBytes?: number | undefined;
-  /** An engine ended and cannot be started anew: its vnodes are out of service until the program is. */
+  /**
+   * Called when an engine has exited and cannot be restarted. Its vnodes are unavailable until the
+   * process restarts.
+   */
   readonly onLost?: (error: Error) => void;
 }
 
-/** See the head of this file. */
+/**
+ * The main thread's client of its engines, and the `VnodeService` for this dnode's vnodes. A vnode
+ * belongs to engine `vgId % engines`.
+ *
+ * Writes and inbound replication frames are batched until the end of the event loop iteration, or
+ * for as long as the engine is busy, and sent as one message per engine. Any other message is sent
+ * at once, after the pending batch.
+ */
 export class EngineClient {
   /** The vnodes of this dnode. */
   readonly vnodes: VnodeService = {
@@ -52,7 +56,7 @@ export class EngineClient {
       return written;
     },
   };
-  /** Their images. */
+  /** The image calls for those vnodes. */
   readonly images: ImageService = implement(
     imageCalls,
     (_, method) => (request) => this.#engine(request.vgId).call(method, request),
@@ -102,8 +106,8 @@ export class EngineClient {
   }
 
   /**
-   * Has `opened` hear of each engine whose vnodes are open, now and in its later lives: only then another thread may be given a way to
-   * it. Returns the way to stop that.
+   * Calls `opened` for each engine whose vnodes are open, now and after every restart. Only then
+   * may another thread be attached to it. Returns a function that unsubscribes.
    */
   onOpen(opened: (engine: number) => void): () => void {
     this.#onOpen.add(opened);
@@ -113,54 +117,61 @@ export class EngineClient {
     return () => void this.#onOpen.delete(opened);
   }
 
-  /** Gives another thread, of that number (`ASKERS`), a way of its own to an engine: the other end of `port` is its. */
+  /**
+   * Gives another thread a direct connection to an engine. That thread, numbered `requester` (see
+   * `MAX_REQUESTERS`), holds the other end of `port`.
+   */
   admit(engine: number, asker: number, port: MessagePort): void {
     this.#engines[engine]!.admit(asker, port);
   }
 
-  /** The vnodes found on disk at the start, and which of them do not serve. */
+  /** The vnodes found on disk at startup, including those that failed to open. */
   get opened(): readonly OpenedVnode[] {
     return this.#opened;
   }
 
-  /** `life`: 0 is one of the first members, a later one joins a vgroup that is there (`replicas` names all then). */
+  /**
+   * Creates a vnode. Incarnation 0 is an initial member of the vgroup; a later one joins an
+   * existing vgroup, and `config.replicas` then lists all members.
+   */
   async create(config: VnodeConfig, life = 0): Promise<void> {
     await this.#engine(config.vgId).call('create', { config, life });
   }
 
   /**
-   * Changes the members of a vgroup, or hands its mastership over, where its master is here; else RedirectError.
-   * Resolves when the change is committed (a transfer: under way). What is in force already is no error.
+   * Changes a vgroup's membership or transfers its leadership. Throws RedirectError unless the
+   * leader is on this dnode. Resolves when the change is committed, or the transfer has started. A
+   * change that is already in effect succeeds.
    */
   async changeMembers(vgId: VgId, change: MemberChange): Promise<void> {
     await this.#engine(vgId).call('changeMembers', { vgId, change });
   }
 
-  /** Says which dnode this is; until then vnodes with replicas stay closed. */
+  /** Sets the dnode id. Vnodes stay closed until it is known. */
   identify(dnodeId: number): void {
     for (const engine of this.#engines) engine.identify(dnodeId);
   }
 
   /**
-   * Where frames for other dnodes go: to the transport, which copies them before it returns. What it does not take is
-   * lost, and sent again.
+   * Sets the transport for outbound frames. `send` must copy a frame before it returns. It may drop
+   * frames; replication resends them.
    */
   onSend(send: (frame: ReplicaFrame) => void): void {
     this.#send = send;
   }
 
-  /** Told when the role or the term of a replica here changes. */
+  /** Sets the callback for changes of a local replica's role or term. */
   onRole(changed: (change: RoleChange) => void): void {
     this.#roleChanged = changed;
   }
 
-  /** A frame of another dnode's replica; copied before this returns. */
+  /** Queues a frame from another dnode's replica. `bytes` is copied. */
   receiveFrame(vgId: VgId, bytes: Uint8Array): void {
     this.#engine(vgId).outbox.addFrame(vgId, bytes);
     this.#flushSoon();
   }
 
-  /** The connection to a dnode broke: elections need not wait for silence. */
+  /** Reports a broken connection to a dnode, so that elections need not wait for the timeout. */
   peerLost(dnodeId: number): void {
     for (const engine of this.#engines) engine.post({ kind: 'peerLost', peer: dnodeId });
   }
@@ -173,17 +184,23 @@ export class EngineClient {
     await this.#engine(vgId).call('drop', { vgId });
   }
 
-  /** Flushes what is final and blocks the engine meanwhile, as a stop does. For tests; statements use `vnodes.flush`. */
+  /**
+   * Flushes all final writes synchronously, blocking the engine as a shutdown does. For tests;
+   * statements use `vnodes.flush`.
+   */
   async flush(vgId: VgId): Promise<void> {
     await this.#engine(vgId).call('flushNow', { vgId });
   }
 
-  /** Before a planned end: hands masterships to other replicas; resolves when that is done, or came to nothing. */
+  /**
+   * Transfers leadership to other replicas before a planned shutdown. Resolves when that is done or
+   * has timed out.
+   */
   async handOver(): Promise<void> {
     await Promise.all(this.#callAll('handOver'));
   }
 
-  /** Puts everything into files, closes it, and ends the engines. Throws the first thing that failed. */
+  /** Flushes and closes all vnodes and terminates the engines. Throws the first error. */
   async close(): Promise<void> {
     const results = await Promise.allSettled(this.#callAll('close'));
     for (const engine of this.#engines) await engine.terminate();
@@ -191,12 +208,12 @@ export class EngineClient {
     if (failed !== undefined) throw failed.reason;
   }
 
-  /** How many engines there are. */
+  /** Number of engines. */
   get size(): number {
     return this.#engines.length;
   }
 
-  /** Resolves when the engine of that number has answered, in its turn. */
+  /** Resolves when the engine has worked through its earlier messages and replied. */
   async ping(engine: number): Promise<void> {
     await this.#engines[engine]!.call('ping', undefined);
   }
@@ -216,7 +233,7 @@ export class EngineClient {
     for (const { outbox } of this.#engines) outbox.flushIfAnswered();
   }
 
-  /** Calls the engines that are there. */
+  /** Calls every engine that is running. */
   #callAll(method: 'handOver' | 'close'): Promise<void>[] {
     const there = this.#engines.filter((engine) => engine.isThere);
     return there.map((engine) => engine.call(method, undefined));
@@ -244,7 +261,7 @@ export class EngineClient {
     if (++this.#enginesReady === this.#engines.length) this.#onReady?.();
   }
 
-  /** Frames first: others wait for them, and the engine for their buffers. */
+  /** Sends frames first: other replicas are waiting for them, and the engine for their buffers. */
   #takeTurn(outbox: Outbox, turn: Extract<FromEngine, { kind: 'turn' }>): void {
     const { answers, sent = [], late = [], roles = [] } = turn;
     for (const { peer, lane, run } of sent) {

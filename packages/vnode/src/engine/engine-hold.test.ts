@@ -1,4 +1,7 @@
-/** What becomes of calls, queries and writes when an engine ends, against engines that only take messages. */
+/**
+ * The fate of calls, queries and writes when an engine exits, tested with fake engines that only
+ * record messages.
+ */
 import { ErrorCode, silentLogger, type VgId } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -10,7 +13,7 @@ import type { FromEngine, ToEngine } from './protocol.ts';
 const vgId = 2 as VgId;
 const payload = Uint8Array.of(1, 2, 3);
 
-/** One life of an engine. */
+/** One incarnation of a fake engine. */
 interface Life {
   readonly dnodeId: number | undefined;
   readonly sent: ToEngine[];
@@ -38,7 +41,7 @@ interface NewHold {
   readonly lives: Life[];
   readonly lost: Error[];
   readonly clock: ManualClock;
-  /** Pauses that began, ms, and how each ends. */
+  /** The backoff timers that were set, each with a function that fires it. */
   readonly pauses: { readonly ms: number; readonly end: () => void }[];
 }
 
@@ -65,7 +68,7 @@ const OUT_OF_MEMORY = new Error('out of memory');
 
 const iterate = (stream) => stream[Symbol.asyncIterator]();
 
-test('what an engine was busy with fails when it ends, the rest goes to the next one', async () => {
+test('requests in progress fail when an engine exits, and unsent ones go to the restarted engine', async () => {
   const { hold, lives, lost } = newHold();
   lives[0]!.say({ kind: 'ready', vnodes: [] });
   hold.identify(7);
@@ -89,7 +92,7 @@ test('what an engine was busy with fails when it ends, the rest goes to the next
   expect(lost).toEqual([]);
 });
 
-test('an engine that ends before its vnodes are open is lost, and everything is refused at once', async () => {
+test('an engine that exits before its vnodes are open is not restarted, and requests fail at once', async () => {
   const { hold, lives, lost } = newHold();
   lives[0]!.end(OUT_OF_MEMORY);
   expect(lives).toHaveLength(1);
@@ -102,7 +105,7 @@ test('an engine that ends before its vnodes are open is lost, and everything is 
   await expect(query.next()).rejects.toMatchObject(refusal);
 });
 
-test('one that keeps ending soon is started after growing pauses, in which everything is refused', async () => {
+test('an engine that keeps crashing is restarted with a growing backoff, during which requests fail', async () => {
   const { hold, lives, clock, pauses, lost } = newHold();
   const endLast = (): void => {
     lives.at(-1)!.say({ kind: 'ready', vnodes: [] });
@@ -129,7 +132,7 @@ test('one that keeps ending soon is started after growing pauses, in which every
   expect([lives.length, pauses.length, lost]).toEqual([11, 8, []]);
 });
 
-test('a client is ready when each engine is, though one of them was started twice meanwhile', async () => {
+test('a client is ready when every engine is, even if one restarted in the meantime', async () => {
   const [one, other] = [newEngine(), newEngine()];
   const starting = EngineClient.start([one.start, other.start], {
     scheduler: nodeScheduler,

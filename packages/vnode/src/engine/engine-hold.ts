@@ -1,11 +1,3 @@
-/**
- * One engine as the main thread holds it: the way to it, what waits for its answers, and its next life.
- *
- * An engine that ends by itself (out of memory, a bug) is started anew at once and opens its vnodes from disk, as after a
- * restart of the program: what was acknowledged is in their logs. Whatever it was busy with is answered with an error;
- * what had not left for it yet, and what comes meanwhile, waits for the new one. One that keeps ending soon is started after
- * a growing pause, in which everything is refused: opening vnodes over and over would take the CPU from all others.
- */
 import type { MessagePort } from 'node:worker_threads';
 import { ErrorCode, type Clock, type Logger } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
@@ -23,10 +15,13 @@ import type { EnginePort, Scheduler, StartEngine } from './port.ts';
 import type { FromEngine, ToEngine } from './protocol.ts';
 import { RestartPause } from './restart-pause.ts';
 
-/** What an engine says besides its answers to calls and queries; `ready` only in its first life: its vnodes are known then. */
+/**
+ * An engine's messages other than responses to calls and queries. `ready` is passed on only for the
+ * first start, after which the vnodes are known.
+ */
 export type EngineNews = Exclude<FromEngine, { kind: 'rows' | 'reply' }>;
 
-/** What a hold tells, and where. */
+/** Dependencies and callbacks of an `EngineSupervisor`. */
 export interface EngineHoldServices {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -34,13 +29,24 @@ export interface EngineHoldServices {
   /** See `Outbox`. */
   readonly queueBytes?: number | undefined;
   readonly receive: (message: EngineNews, outbox: Outbox) => void;
-  /** Told in each life of the engine when its vnodes are open. */
+  /** Called after every start of the engine, once its vnodes are open. */
   readonly onOpen?: (index: number) => void;
-  /** The engine ended before it had opened its vnodes: starting it again would bring nothing. */
+  /**
+   * Called if the engine exits before it has opened its vnodes. A restart would fail the same way.
+   */
   readonly onLost: (error: Error) => void;
 }
 
-/** See the head of this file. */
+/**
+ * Supervises one engine from the main thread: owns its port and pending requests, and restarts it.
+ *
+ * An engine that exits unexpectedly (out of memory, a bug) is restarted at once and opens its
+ * vnodes from disk, as after a process restart; acknowledged writes are in their WALs. Requests in
+ * progress fail. Unsent and new requests go to the new engine.
+ *
+ * An engine that keeps crashing is restarted with a growing backoff, during which all requests are
+ * rejected. Otherwise reopening its vnodes would starve the other threads of CPU.
+ */
 export class EngineHold implements EngineChannel {
   readonly #index: number;
   readonly #start: StartEngine;
@@ -50,13 +56,13 @@ export class EngineHold implements EngineChannel {
   #port: EnginePort;
   #dnodeId: number | undefined;
   #startedAt = 0;
-  /** Whether the vnodes of this life are open. */
+  /** Whether the current thread has opened its vnodes. */
   #isOpen = false;
   #lives = 0;
   #isEnding = false;
   readonly #pause = new RestartPause();
   #cancelStart: (() => void) | undefined;
-  /** Why there is no engine, for a while or for good. */
+  /** Set while there is no engine, during a backoff or permanently. */
   #absence: Error | undefined;
 
   constructor(index: number, start: StartEngine, services: EngineHoldServices) {
@@ -67,28 +73,28 @@ export class EngineHold implements EngineChannel {
     this.outbox = new Outbox(this.#port, 0, services.queueBytes);
   }
 
-  /** Whether there is an engine to ask; without one its vnodes are closed. */
+  /** False during a backoff and after a permanent failure. */
   get isThere(): boolean {
     return this.#absence === undefined;
   }
 
-  /** Whether the vnodes of this life are open. */
+  /** Whether the engine is running and has opened its vnodes. */
   get isOpen(): boolean {
     return this.isThere && this.#isOpen;
   }
 
-  /** Says which dnode this is, to this life of the engine and to later ones. */
+  /** Sends the dnode id to the engine, and remembers it for restarts. */
   identify(dnodeId: number): void {
     this.#dnodeId = dnodeId;
     this.#port.post({ kind: 'identify', dnodeId }, []);
   }
 
-  /** Lets another thread ask this life of the engine by itself. */
+  /** Gives another thread a direct connection to the engine, valid until the engine exits. */
   admit(asker: number, port: MessagePort): void {
     this.#port.post({ kind: 'visitor', asker, port }, [port]);
   }
 
-  /** Sends what is neither a write nor a frame, after those that came before it. */
+  /** Sends a control message, after the pending writes and frames. */
   post(message: Exclude<ToEngine, { kind: 'work' }>): void {
     this.outbox.flush();
     this.#port.post(message, []);
@@ -108,7 +114,7 @@ export class EngineHold implements EngineChannel {
     return reader;
   }
 
-  /** Ends the engine, which has been closed before. */
+  /** Terminates the engine, which must have been closed. */
   async terminate(): Promise<void> {
     this.#isEnding = true;
     this.#cancelStart?.();
@@ -149,7 +155,7 @@ export class EngineHold implements EngineChannel {
     logger.warn('VND', `engine ${this.#index} recovered, ${vnodes} vnodes after ${tookMs} ms`);
   }
 
-  /** The engine ended by itself. */
+  /** Handles an unexpected exit of the engine. */
   #ended(cause: Error): void {
     if (this.#isEnding) return;
     const { clock, logger, onLost } = this.#services;
@@ -173,7 +179,9 @@ export class EngineHold implements EngineChannel {
     this.outbox.startAnew(this.#port, unanswered);
   }
 
-  /** Everything is refused for that long; Infinity: for good. */
+  /**
+   * Rejects all requests for `pauseMs` and then restarts the engine, or never if it is Infinity.
+   */
   #goWithout(unanswered: NetworkError, pauseMs: number): void {
     this.#absence = new NetworkError(
       ErrorCode.VND_APP_ERROR,
@@ -188,7 +196,7 @@ export class EngineHold implements EngineChannel {
   }
 }
 
-/** What becomes of an engine that ended, for its line in the log. */
+/** Describes the restart decision, for the log. */
 function intention(pauseMs: number): string {
   if (pauseMs === Infinity) return 'its vnodes were not open yet';
   return pauseMs === 0 ? 'restarting it' : `restarting it in ${pauseMs / 1000} s`;

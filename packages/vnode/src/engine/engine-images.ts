@@ -1,4 +1,3 @@
-/** An engine's part of `ImageService`: it reads images of its vnodes, builds seeds, and reopens dropped vnodes. */
 import { ErrorCode, TaosError, type DbOptions, type VgId } from '@tdnode/common';
 import type { FinishedSeed, ImageService, SeedEnd, VnodeConfig } from '@tdnode/contracts';
 import { LOG_COPY_BYTES, copyLog, pinImage, type ImageSource } from '../image/read-image.ts';
@@ -10,12 +9,15 @@ import type { Scheduler } from './port.ts';
 import type { VnodeDisks } from './vnode-disks.ts';
 import { installSeed, seedFolder, type VnodePlace } from './vnode-folder.ts';
 
-/** How often a waiting operation looks at its vnode, ms. */
+/** How often a waiting operation polls its vnode. */
 const POLL_MS = 2;
-/** A seed that gets no call for this long is removed, ms: its mnode leader is gone. */
+/**
+ * A seed that gets no call for this long is removed, since the mnode leader that started it must be
+ * gone.
+ */
 const SEED_IDLE_MS = 600_000;
 
-/** What the engine provides. */
+/** The parts of the engine that `EngineImages` uses. */
 export interface ImageHost {
   readonly disks: VnodeDisks;
   readonly scheduler: Scheduler;
@@ -26,7 +28,7 @@ export interface ImageHost {
   get(vgId: VgId): Vnode;
   /** Opens a vnode whose folder is in place; throws if that fails. */
   open(config: VnodeConfig): void;
-  /** Sends and schedules what an operation has begun on a vnode. */
+  /** Sends the frames and schedules the work that an operation has started on a vnode. */
   touch(vnode: Vnode): void;
 }
 
@@ -36,7 +38,10 @@ interface SeedEntry {
   usedAt: number;
 }
 
-/** The seeds of one engine, and the operations on them and on its vnodes. */
+/**
+ * An engine's part of `ImageService`: reads images of its vnodes, builds seeds (new vnodes made
+ * from images), and reopens dropped vnodes.
+ */
 export class EngineImages {
   readonly #host: ImageHost;
   readonly #seeds = new Map<VgId, SeedEntry>();
@@ -73,7 +78,7 @@ export class EngineImages {
     };
   }
 
-  /** Removes the seeds that were not used since `now` (monotonic ms) less their idle time. */
+  /** Removes the seeds that have been idle for `SEED_IDLE_MS` at `now` (monotonic ms). */
   expire(now: number): void {
     for (const [vgId, { usedAt }] of this.#seeds)
       if (now - usedAt >= SEED_IDLE_MS) this.#discard(vgId);

@@ -1,35 +1,37 @@
-/**
- * One engine's part in the dnode's memory limit: it publishes what it holds, sizes its page cache, starts flushes when the memtables of all engines
- * grow too large, and says which vnodes have no room for more rows.
- */
 import type { Clock, EngineLimits, EngineUse, MemoryLedger } from '@tdnode/common';
 import type { PageCache } from '@tdnode/tsdb';
 
-/** Flushes begin when the memtables that still take writes hold this share of the limit. The rest lets writes go on meanwhile. */
+/**
+ * Flushes start when the active memtables reach this share of the limit. The rest absorbs writes
+ * during the flush.
+ */
 const FLUSH_SHARE = 2 / 3;
-/** Beyond the limit, vnodes may still fill this share of it in equal parts: a quiet database does not wait for a busy one. */
+/**
+ * Share of the limit that vnodes may still fill, in equal parts, when the limit is exceeded, so
+ * that a quiet database does not wait for a busy one.
+ */
 const RESERVED_SHARE = 1 / 4;
 /** Followers cannot delay writes. At this multiple of the limit they stop accepting records. */
 const FOLLOWER_FACTOR = 5 / 4;
-/** How long flushes may wait for other replicas before a further one is started, ms. */
+/** How long flushes may wait for other replicas before another one is started. */
 const STALLED_MS = 100;
 
-/** A vnode, as far as its memory is concerned. */
+/** The part of a vnode that memory management looks at. */
 export interface MemoryUser {
-  /** Bytes of the memtable that takes writes, and of the one that is being flushed. */
+  /** Bytes of the active memtable, and of the frozen one that is being flushed. */
   readonly activeBytes: number;
   readonly frozenBytes: number;
   /** Whether a flush could begin now. */
   readonly canFlush: boolean;
-  /** Whether a flush has begun and waits for nothing but CPU and disk. */
+  /** Whether a flush is in progress and waits only for CPU and disk. */
   readonly isFlushing: boolean;
-  /** Why the flush under way has failed; undefined: it has not. */
+  /** Why the current flush has failed, if it has. */
   readonly flushError: string | undefined;
-  /** Whether it has reached `cache` × `blocks`. */
+  /** Whether the memtables have reached `cache` × `blocks`. */
   readonly isFull: boolean;
 }
 
-/** What the engine provides. */
+/** The parts of the engine that `EngineMemory` uses. */
 export interface EngineMemoryHost<Vnode extends MemoryUser> {
   readonly ledger: MemoryLedger;
   /** The engine's row in the ledger. */
@@ -37,13 +39,17 @@ export interface EngineMemoryHost<Vnode extends MemoryUser> {
   readonly clock: Pick<Clock, 'monotonic'>;
   readonly cache: Pick<PageCache, 'limitBytes' | 'usedBytes'>;
   vnodes(): Iterable<Vnode>;
-  /** Bytes of the writes that wait. */
+  /** Bytes of the delayed writes. */
   waitingBytes(): number;
   /** Begins a flush, or at least makes `canFlush` false. */
   flush(vnode: Vnode): void;
 }
 
-/** Its answers are as of the last `balance`. */
+/**
+ * One engine's part in the dnode's memory limit. It publishes the engine's usage, sizes its page
+ * cache, starts flushes when the memtables of all engines grow too large, and decides which vnodes
+ * may accept rows. Its figures are as of the last `balance`.
+ */
 export class EngineMemory<Vnode extends MemoryUser> {
   readonly #host: EngineMemoryHost<Vnode>;
   #limits: EngineLimits;
@@ -84,7 +90,10 @@ export class EngineMemory<Vnode extends MemoryUser> {
     return this.#largest !== undefined && this.#dnode.memtables > this.#limits.memtables / 2;
   }
 
-  /** Whether a follower has to stop accepting records. One whose flush waits for its leader may need further records for that. */
+  /**
+   * Whether a follower must stop accepting records. One whose flush waits for the leader is exempt,
+   * because it may need more records to finish.
+   */
   isSwamped(vnode: Vnode): boolean {
     const isFarOver = this.#dnode.memtables > this.#limits.memtables * FOLLOWER_FACTOR;
     const needsNoLeader = vnode.isFlushing || vnode.canFlush || vnode.flushError !== undefined;
@@ -97,23 +106,23 @@ export class EngineMemory<Vnode extends MemoryUser> {
     return this.isOverLimit || vnode.isFull || vnode.activeBytes > vnode.frozenBytes / 4;
   }
 
-  /** Whether the dnode has room for one more write that has to wait. */
+  /** Whether the dnode's budget allows another delayed write. */
   get mayQueue(): boolean {
     return this.#dnode.writes < this.#limits.writes;
   }
 
-  /** Whether the vnode holds more than its part of what is reserved. */
+  /** Whether the vnode exceeds its part of the reserved share. */
   #isLarge({ activeBytes, frozenBytes }: Vnode): boolean {
     const reserved = (this.#limits.memtables * RESERVED_SHARE) / Math.max(1, this.#dnode.vnodes);
     return activeBytes + frozenBytes > reserved;
   }
 
-  /** Whether the vnode may take rows now. */
+  /** Whether the vnode may accept rows now. */
   hasRoom(vnode: Vnode): boolean {
     return !vnode.isFull && !(this.isOverLimit && this.#isLarge(vnode));
   }
 
-  /** Why a vnode has no room. */
+  /** Describes which limit a vnode has reached, for error messages. */
   shortage(vnode: Vnode): string {
     return vnode.isFull
       ? `the vnode's memtables hold ${vnode.activeBytes + vnode.frozenBytes} bytes (cache × blocks)`
@@ -144,7 +153,10 @@ export class EngineMemory<Vnode extends MemoryUser> {
     this.#dnode = ledger.sum();
   }
 
-  /** The dnode's largest memtable goes first. Once writes wait, no engine stands idle while another one flushes. */
+  /**
+   * The dnode's largest memtable is flushed first. Once writes are delayed, every engine with a
+   * large memtable flushes in parallel.
+   */
   #shouldFlush(vnode: Vnode): boolean {
     const { memtables, flushing, largest } = this.#dnode;
     const isDue = memtables - flushing > this.#limits.memtables * FLUSH_SHARE;

@@ -1,4 +1,7 @@
-/** Entry of an engine thread: an `Engine` on the real disk, clock and event loop, behind a MessagePort. */
+/**
+ * Entry point of an engine thread: runs an `Engine` on the real disk, clock and event loop, behind
+ * a MessagePort.
+ */
 import {
   parentPort,
   receiveMessageOnPort,
@@ -26,10 +29,10 @@ import type { FromEngine, ToEngine } from './protocol.ts';
 import type { ThreadData } from './start-threads.ts';
 import { droppedVnodes } from './vnode-folder.ts';
 
-/** Messages taken in one drain; more would make the first of them wait. */
+/** Maximum messages per drain. More would delay the response to the first. */
 const DRAIN_MESSAGES_MAX = 256;
 
-/** How often it is seen whether dropped vnodes have to go. */
+/** How often expired vnodes are purged from vnode_bak/. */
 const DROPPED_LOOK_MS = 60_000;
 
 const port = parentPort;
@@ -50,7 +53,9 @@ const logger = threadLogger(`engine-${index}`, (entry) => post({ kind: 'log', ..
 
 threadWatch.listen((held) => post({ kind: 'held', held }, []), timeOutside());
 
-/** Does a task of the engine under the eyes of the thread's watch. */
+/**
+ * Runs a task under the thread's watchdog, which reports it as `work` if it blocks for too long.
+ */
 function watched(work: string, task: () => void): void {
   threadWatch.at(work, systemClock.monotonic());
   task();
@@ -86,7 +91,7 @@ const engine = new Engine({
   ...(dnodeId === undefined ? {} : { dnodeId }),
 });
 
-/** Takes what waits at a port, with the message that has come by it. */
+/** Passes `first` and the messages queued behind it on the port to the engine. */
 function drain(from: MessagePort, first: ToEngine): void {
   const messages = [first];
   while (messages.length < DRAIN_MESSAGES_MAX) {
@@ -98,7 +103,7 @@ function drain(from: MessagePort, first: ToEngine): void {
   watched('(writes and calls)', () => engine.drain(messages));
 }
 
-/** Lets another thread ask by a port of its own, until that closes. */
+/** Serves another thread on its own port, until that port closes. */
 function admit({ asker, port: own }: Extract<ToEngine, { kind: 'visitor' }>): void {
   const leave = answers.add(asker, (message, transfer) =>
     own.postMessage(message, transfer as ArrayBuffer[]),

@@ -1,7 +1,8 @@
 /**
- * How many writes an engine thread takes: connections that each wait for their answer before the next write.
+ * Write throughput of one engine thread, with connections that each wait for a response before
+ * their next write. After `npm run build`:
  *
- *   node packages/vnode/src/engine/engine.bench.mjs [connections] [rows a write] [seconds]      (after npm run build)
+ *   node packages/vnode/src/engine/engine.bench.mjs [connections] [rows per write] [seconds]
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -27,7 +27,7 @@ const clock = new ManualClock();
 const NOW = clock.now();
 const two = 2 as VgId;
 
-/** A fragment of this test: `count` one-row batches, or the rows of all children. */
+/** A test fragment: yields `count` one-row batches, or else the rows of all child tables. */
 interface TestFragment {
   readonly count?: number;
   readonly fail?: boolean;
@@ -100,7 +100,7 @@ const row = (uid: number, at: number, value: number): Uint8Array =>
 
 const iterate = (stream) => stream[Symbol.asyncIterator]();
 
-test('writes of one turn are one log write, answered in order, and there after a restart', async () => {
+test('writes of one batch take one WAL write, are acknowledged in order and survive a restart', async () => {
   const memory = newDisk();
   const fs = new FaultyFileSystem(memory);
   let client = await start(fs);
@@ -136,7 +136,7 @@ test('writes of one turn are one log write, answered in order, and there after a
   await client.close();
 });
 
-test('one bad write in a turn fails alone', async () => {
+test('an invalid write does not fail the rest of its batch', async () => {
   const client = await start(newDisk());
   await client.create(metersConfig());
   await client.vnodes.write(two, 'change', createMeters([7]));
@@ -154,7 +154,7 @@ test('one bad write in a turn fails alone', async () => {
   await client.close();
 });
 
-test('a reader that stops taking holds its fragment back, one that leaves ends it', async () => {
+test('a stalled reader pauses its fragment, and a cancelled one ends it', async () => {
   const client = await start(newDisk());
   await client.create(metersConfig());
   stepsTaken = 0;
@@ -196,7 +196,7 @@ test('dropping a vnode ends its queries and removes or keeps its folder', async 
   }
 });
 
-test('a corrupt vnode is quarantined, the others serve', async () => {
+test('a corrupt vnode is quarantined while the others serve', async () => {
   const fs = newDisk();
   let client = await start(fs);
   const three = 3 as VgId;
@@ -223,7 +223,7 @@ test('a corrupt vnode is quarantined, the others serve', async () => {
   assertNothingOpen(copy);
 });
 
-test('a folder that was never finished, or is half removed, is cleared away', async () => {
+test('incomplete and half-removed folders are cleaned up at startup', async () => {
   const fs = newDisk();
   fs.makeFolder('/data/vnode/vnode5/wal');
   fs.makeFolder('/data/vnode/vnode6.dropped/wal');
@@ -234,7 +234,7 @@ test('a folder that was never finished, or is half removed, is cleared away', as
 });
 
 test.each(['lost', 'damaged'])(
-  'a vnode whose configuration is %s is quarantined, and kept',
+  'a vnode whose configuration is %s is quarantined, not removed',
   async (how) => {
     const fs = newDisk();
     let client = await start(fs);
@@ -256,7 +256,7 @@ test.each(['lost', 'damaged'])(
   },
 );
 
-test('a commit runs between drains while writes go on', async () => {
+test('a flush runs between drains while writes continue', async () => {
   const fs = newDisk();
   const client = await startLocalEngine({
     place: { fs, dataDir: '/data', keepDropped: false },

@@ -1,13 +1,3 @@
-/**
- * One engine: the vnodes of one thread, their mailbox, and the work between two drains of it.
- *
- * A drain takes all messages that wait: runs of writes are carried out vnode by vnode with one log write each,
- * then frames of other replicas; everything else happens in its place among them. At its end everything that it brought
- * forth leaves as one message, answers and frames. Between drains, queries and background work
- * (commit, compaction, retention) run in slices of at most 5 and 1 ms, so that no write waits for them longer.
- *
- * A vnode that cannot be opened is out of service, the others serve: `vnode-slots.ts`.
- */
 import {
   CorruptionError,
   ErrorCode,
@@ -54,50 +44,69 @@ import { VnodeDisks, type DiskServices } from './vnode-disks.ts';
 import { createVnodeFolder, setVnodeAside, writeConfig } from './vnode-folder.ts';
 import { VnodeSlots } from './vnode-slots.ts';
 
-/** Longest time that queries run between two drains, ms. */
+/** Longest time that queries run between two drains. */
 const SLICE_MS = 5;
-/** The same of background work: shorter, since few writers wait for their acknowledgements at a time. */
+/**
+ * Time slice of background work. Shorter, since few writers wait for their acknowledgements at a
+ * time.
+ */
 const BACKGROUND_MS = 1;
-/** The same of a flush that writes are waiting for, or soon will be, and of a compaction that is falling behind. */
+/**
+ * Time slice of a flush that writes are waiting for, or soon will be, and of a compaction that is
+ * falling behind.
+ */
 const URGENT_MS = 5;
-/** How often memory is looked at while it is short, ms: other engines fill and free it too. */
+/** How often memory is checked while it is short, since other engines also fill and free it. */
 const MEMORY_TICK_MS = 20;
-/** How often a vnode is asked whether something is due, ms. */
+/** How often vnodes are ticked for periodic work. */
 const TICK_MS = 1000;
 
-/** What an engine stands on. */
+/** Dependencies and settings of an `Engine`. */
 export interface EngineServices extends DiskServices {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly post: PostFromEngine;
-  /** Package query's `runFragment`. */
+  /** `runFragment` of package query. */
   readonly runFragment: RunFragment;
-  /** This engine holds the vnodes whose vgId leaves `index` when divided by `count`. */
+  /** This engine owns the vnodes with `vgId % count === index`. */
   readonly index: number;
   readonly count: number;
-  /** Which dnode this is; left out: not known yet, and no vnode opens before. */
+  /** If omitted, no vnode opens until an `identify` message arrives. */
   readonly dnodeId?: number;
   /** Whether taos.cfg names an arbitrator. */
   readonly hasArbitrator?: boolean;
-  /** `electionTimeout` of taos.cfg; left out: its default. */
+  /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
   /** See `VnodeServices`. */
   readonly othersAgree?: () => boolean;
   readonly confirmations?: () => number;
   readonly featureLevel?: () => number;
-  /** Bytes of one log segment; left out: the log's own default. */
+  /** Bytes per WAL segment. Default: the WAL's own. */
   readonly segmentBytes?: number;
   /** Bytes per second that the scrub of these vnodes may read; omitted or 0: no scrub. */
   readonly scrubRate?: number;
-  /** The memory of all engines; left out: only `cache` × `blocks` limits it. */
+  /**
+   * Memory accounting shared by all engines. If omitted, only `cache` × `blocks` limits memtables.
+   */
   readonly ledger?: MemoryLedger;
   /** See `VnodeServices.archiveBytes`. */
   readonly archiveBytes?: number;
-  /** Of elections; left out: the system's. */
+  /** Randomizes election timeouts. Default: the system's generator. */
   readonly random?: Random;
 }
 
-/** See the head of this file. */
+/**
+ * Runs the vnodes of one thread, alternating between draining its message queue and other work.
+ *
+ * A drain processes all queued messages. Consecutive `work` messages are merged: their writes are
+ * executed with one WAL write per vnode, followed by their replication frames. Other messages keep
+ * their position in that order. The resulting write responses and frames are sent as one message.
+ *
+ * Between drains, queries and background work (flush, compaction, retention) run in short time
+ * slices, which bounds the latency that they add to writes.
+ *
+ * A vnode that cannot be opened is quarantined and does not affect the others (see `VnodeSlots`).
+ */
 export class Engine {
   readonly #services: EngineServices;
   readonly #disks: VnodeDisks;
@@ -111,7 +120,7 @@ export class Engine {
   readonly #delayed: DelayedWrites;
   readonly #images: EngineImages;
   readonly #handlers: EngineHandlers;
-  /** Batches that have been carried out and not answered. */
+  /** Executed batches whose responses have not been sent. */
   #done: WriteBatch[] = [];
   #isScheduled = false;
   #isClosed = false;
@@ -219,7 +228,7 @@ export class Engine {
     });
   }
 
-  /** Opens the vnodes on disk and says so. */
+  /** Opens the vnodes on disk and posts `ready`. */
   start(): void {
     const { index, count, post } = this.#services;
     const opened: OpenedVnode[] = [];
@@ -243,7 +252,10 @@ export class Engine {
     this.#schedule();
   }
 
-  /** The WALs may hold more than the limit allows, if it was higher before the restart. */
+  /**
+   * Flushes synchronously if WAL replay has exceeded the memory limit, which may have been higher
+   * before the restart.
+   */
   #relieveAfterReplay(): void {
     this.#memory.balance();
     if (!this.#memory.isOverLimit) return;
@@ -252,7 +264,7 @@ export class Engine {
     this.#memory.balance();
   }
 
-  /** Takes the messages that wait. */
+  /** Processes the queued messages. */
   drain(messages: readonly ToEngine[]): void {
     let batch = new WriteBatch();
     let frames: Uint8Array<ArrayBuffer>[] = [];
@@ -293,10 +305,13 @@ export class Engine {
   }
 
   /**
-   * Opens a vnode anew whose replica has ended: its disk failed, or it met a bug. One that the vgroup went on without is
-   * moved to vnode_bak/, whatever `vnodeBak` says: it may have rows that nobody else has.
-   * One that met damaged files stays where it is, out of service. Of both the mnode
-   * makes a new copy as soon as the other replicas can go on without it.
+   * Reopens a vnode whose replica has stopped after a disk failure or a bug. Two cases are
+   * quarantined instead:
+   * - A superseded replica is moved to vnode_bak/ regardless of `vnodeBak`, since it may have the
+   *   only copy of some rows.
+   * - A replica with corrupt files stays in place.
+   *
+   * The mnode rebuilds either as soon as the other replicas can continue without it.
    */
   #reopen(vnode: Vnode): void {
     if (!vnode.mayReopen) return;
@@ -316,7 +331,7 @@ export class Engine {
     else this.#slots.open(config);
   }
 
-  /** Which dnode this is: vnodes can open now. */
+  /** Sets the dnode id and opens the vnodes that were waiting for it. */
   #identify(dnodeId: number): void {
     this.#replication.identify(dnodeId);
     this.#slots.openClosed();
@@ -350,12 +365,11 @@ export class Engine {
     this.#tickOne(this.#slots.get(vgId));
   }
 
-  /** Lets a vnode do what is due. */
   #tickOne(vnode: Vnode): void {
     this.#tolerate(vnode, () => vnode.tick());
   }
 
-  /** Logs what fails in a vnode's upkeep. That fails no write, and is tried again. */
+  /** Runs maintenance work and logs its errors. They fail no write, and the work is retried. */
   #tolerate(vnode: Vnode, upkeep: () => void): void {
     try {
       upkeep();
@@ -367,13 +381,13 @@ export class Engine {
     }
   }
 
-  /** Starts a flush ahead of its time. */
+  /** Starts a flush before the vnode's own threshold is reached. */
   #flushEarly(vnode: Vnode): void {
     this.#replication.touch(vnode);
     this.#tolerate(vnode, () => vnode.flushUpTo(vnode.appliedVersion));
   }
 
-  /** Starts the flushes that the memory limit asks for, and runs the writes that have room again. */
+  /** Starts the flushes that the memory limit requires, and resumes delayed writes. */
   #manageMemory(): void {
     if (this.#isClosed) return;
     const hasFlushed = this.#memory.balance();
@@ -397,7 +411,7 @@ export class Engine {
       case 'identify':
         this.#identify(message.dnodeId);
         return;
-      case 'visitor': // whoever runs the engine lets it in
+      case 'visitor': // handled by the thread's entry point
         return;
       case 'left':
         this.#replication.cancelReadsOf(message.asker);
@@ -475,7 +489,7 @@ export class Engine {
     }
   }
 
-  /** A vnode that may say what is so now. */
+  /** Returns the vnode if it is the leader; otherwise throws a redirect. */
   #master(vgId: VgId): Vnode {
     const vnode = this.#slots.get(vgId);
     this.#replication.wake(vnode);
@@ -496,7 +510,7 @@ export class Engine {
     if (this.#slots.restoreConfig(config)) return this.#replication.arm();
     const vnode = this.#slots.get(config.vgId);
     this.#replication.touch(vnode);
-    vnode.setConfig(config); // first: a longer `keep` holds even where the disk is too full for the file
+    vnode.setConfig(config); // first, so that a longer `keep` applies even if the disk is full
     writeConfig(this.#disks.of(config.vgId), config);
   }
 
@@ -515,7 +529,10 @@ export class Engine {
     }
   }
 
-  /** Puts everything into files and closes it; goes on with the others when one fails, then throws. */
+  /**
+   * Flushes and closes all vnodes. Continues after a failure, and throws the first error at the
+   * end.
+   */
   #close(): void {
     this.#isClosed = true;
     this.#cancelTimer?.();
@@ -530,7 +547,7 @@ export class Engine {
       vnode.waiting.reject(new TaosError(ErrorCode.VND_IS_CLOSING));
       try {
         vnode.flush();
-        // What no majority has synced stays in the log.
+        // Writes that are not final cannot be flushed and remain in the WAL.
         if (!vnode.replica.isAlone && vnode.replica.failure === undefined) vnode.sync();
       } catch (error) {
         failure ??= error;
@@ -546,7 +563,7 @@ export class Engine {
     if (failure !== undefined) throw failure;
   }
 
-  /** Has `#work` called when messages that wait were taken. */
+  /** Schedules `#work` to run after the queued messages. */
   #schedule(): void {
     if (this.#isScheduled || this.#isClosed) return;
     this.#isScheduled = true;
@@ -556,7 +573,9 @@ export class Engine {
     });
   }
 
-  /** One slice of queries and background work; comes again while there is more. */
+  /**
+   * Runs one time slice of queries and background work, and reschedules itself while there is more.
+   */
   #work(): void {
     const { clock } = this.#services;
     this.#runner.pump(clock.monotonic() + SLICE_MS);
@@ -574,7 +593,7 @@ export class Engine {
     if (this.#runner.isRunnable || vnodes.some(({ hasWork }) => hasWork)) this.#schedule();
   }
 
-  /** Arms the timer for the next thing that is due. */
+  /** Arms the timers for the next memory check and the next tick. */
   #arm(): void {
     if (this.#isClosed) return;
     const { clock, scheduler } = this.#services;

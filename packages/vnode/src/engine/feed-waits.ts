@@ -1,19 +1,18 @@
-/** Reads of the change feed that wait for records to be written, or to be synced by a majority. A waiting read starts that sync. */
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { OLDEST_OFFSET, type FeedRequest } from '@tdnode/contracts';
 import type { Vnode } from '../vnode.ts';
 import type { PendingRead } from './pending-read.ts';
 import type { Scheduler } from './port.ts';
 
-/** How long a majority may take to sync, ms. */
+/** How long a majority may take to sync. */
 const SYNC_WAIT_MS = 10_000;
 
-/** What the engine provides. */
+/** The parts of the engine that `FeedWaits` uses. */
 export interface FeedWaitHost {
   readonly scheduler: Scheduler;
   find(vgId: VgId): Vnode | undefined;
   requestFinal(vnode: Vnode, version: number): void;
-  /** Sends what is pending, and then calls `settle`. */
+  /** Sends pending messages and calls `settle`. */
   endTurn(): void;
 }
 
@@ -21,14 +20,17 @@ interface Wait {
   readonly read: PendingRead;
   /** The read starts when this version is final. */
   readonly version: number;
-  /** Whether it starts at its deadline, too. */
+  /** Whether the read also starts at its deadline, and then may return nothing. */
   readonly mayBeEmpty: boolean;
   readonly cancelTimer: () => void;
   hasRequested: boolean;
   isLate: boolean;
 }
 
-/** The waiting reads of one engine. */
+/**
+ * The change feed reads of one engine that wait for records to be written, or synced by a majority.
+ * A waiting read triggers that sync.
+ */
 export class FeedWaits {
   readonly #host: FeedWaitHost;
   readonly #waits = new Set<Wait>();
@@ -37,7 +39,10 @@ export class FeedWaits {
     this.#host = host;
   }
 
-  /** Takes a read of a leader. A read of rows needs one record; the others need all that are logged now. */
+  /**
+   * Queues a read on a leader. A read of rows waits for one record; other reads wait for all
+   * records that are in the WAL now.
+   */
   add(read: PendingRead, { selection, from, waitMs }: FeedRequest, vnode: Vnode): void {
     const { lastVersion } = vnode.replica;
     const mayBeEmpty = selection.kind === 'rows' || selection.kind === 'database';
@@ -58,12 +63,12 @@ export class FeedWaits {
     this.#waits.add(wait);
   }
 
-  /** Forgets the reads whose readers are gone. */
+  /** Removes the reads whose readers are gone. */
   cancel(isGone: (read: PendingRead) => boolean): void {
     for (const wait of this.#waits) if (isGone(wait.read)) this.#remove(wait);
   }
 
-  /** To be called after writes, before logs are persisted. */
+  /** Must be called after writes and before the WALs are persisted. */
   requestSyncs(): void {
     for (const wait of this.#waits) {
       const vnode = wait.hasRequested ? undefined : this.#host.find(wait.read.vgId);
@@ -73,7 +78,7 @@ export class FeedWaits {
     }
   }
 
-  /** Starts the reads that can start, and refuses those that cannot any more. */
+  /** Starts the reads that are ready, and rejects those that timed out or lost their leader. */
   settle(): void {
     const host = this.#host;
     for (const wait of this.#waits) {
@@ -89,7 +94,7 @@ export class FeedWaits {
     }
   }
 
-  /** The engine stops. */
+  /** Rejects all waiting reads at shutdown. */
   close(): void {
     for (const wait of this.#waits) {
       this.#remove(wait);

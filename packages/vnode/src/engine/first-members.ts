@@ -1,11 +1,12 @@
-/** With whom a new vnode begins. Pure. */
 import { replicaIdOf } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
 import type { FirstState } from '@tdnode/sync';
 
 /**
- * Who a new vnode on dnode `self` is, and the members of its vgroup as it first has them. The first members have life 0;
- * one of a later life joins them, and has no vote until their log says so: with the config it learns their ids, too.
+ * Returns the replica id and initial membership of a new vnode on dnode `self`. The initial members
+ * of a vgroup have incarnation 0. A later incarnation joins an existing group: it is not a voter
+ * until a configuration entry in the Raft log makes it one, and learns the other replicas' ids from
+ * that entry.
  */
 export function firstMembers({ replicas }: VnodeConfig, life: number, self: number): FirstState {
   const owner = replicaIdOf(life, self);

@@ -1,11 +1,13 @@
-/** The reader's end of a fragment: batches as they come, credit back as they are taken. */
 import type { ResponseStream } from '@tdnode/contracts';
 import type { EnginePort } from './port.ts';
 import { STREAM_CREDIT, fromWire, type FromEngine } from './protocol.ts';
 
 const END = { done: true, value: undefined } as const;
 
-/** See the head of this file. It is read by one, who asks for a batch when he has the one before. */
+/**
+ * The receiving end of a fragment's stream. Buffers batches as they arrive and returns credit as
+ * they are consumed. Supports a single consumer with one outstanding `next` call.
+ */
 export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array> {
   readonly #id: number;
   readonly #port: EnginePort;
@@ -22,7 +24,7 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
     this.#onEnd = onEnd;
   }
 
-  /** Takes what the engine sent. */
+  /** Buffers a message from the engine. */
   receive({ batches, isLast, error }: Extract<FromEngine, { kind: 'rows' }>): void {
     this.#batches.push(...batches);
     if (error !== undefined) this.#error = fromWire(error);
@@ -30,7 +32,7 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
     this.#goOn();
   }
 
-  /** The engine is gone. */
+  /** Ends the stream with an error because the engine has exited. */
   fail(error: Error): void {
     this.#error ??= error;
     this.#end();
@@ -70,14 +72,16 @@ export class FragmentReader implements ResponseStream, AsyncIterator<Uint8Array>
     return Promise.resolve(END);
   }
 
-  /** Wakes the reader, who may wait. */
   #goOn(): void {
     const wake = this.#wake;
     this.#wake = undefined;
     wake?.();
   }
 
-  /** Half the credit at a time: fewer messages, and the engine never runs dry while the reader keeps up. */
+  /**
+   * Returns credit in halves of the window: that saves messages, and the engine never stalls while
+   * the reader keeps up.
+   */
   #giveCredit(): void {
     if (this.#isEnded || ++this.#taken < STREAM_CREDIT / 2) return;
     this.#port.post({ kind: 'credit', stream: this.#id, count: this.#taken }, []);

@@ -1,10 +1,13 @@
-/** In what order fragments get their slices: a small query does not wait for all large ones, and these go on. */
+/**
+ * Scheduling of fragments: small queries do not wait for large ones, and large ones are not
+ * starved.
+ */
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { FragmentRunner, type RunningFragment } from './fragment-runner.ts';
 import type { FromEngine } from './protocol.ts';
 
-/** A slice of these takes a millisecond. */
+/** A runner with fake fragments whose slices take one millisecond each. */
 class World {
   readonly clock = new ManualClock();
   readonly ended: number[] = [];
@@ -30,7 +33,7 @@ class World {
   }
 }
 
-test('a small query beside a hundred large ones', () => {
+test('a small query finishes quickly among a hundred large ones', () => {
   const world = new World();
   for (let id = 1; id <= 100; id++) world.start(id, 1000);
   world.pump(5000);
@@ -39,7 +42,7 @@ test('a small query beside a hundred large ones', () => {
   expect(world.ended).toEqual([101]);
 });
 
-test('small queries without end do not stop the large ones', () => {
+test('a stream of small queries does not starve a large one', () => {
   const world = new World();
   world.start(1, 1000);
   world.pump(100);
@@ -49,7 +52,7 @@ test('small queries without end do not stop the large ones', () => {
   expect(world.slices.get(1)! - before).toBeGreaterThanOrEqual(20);
 });
 
-test('who waits for its reader has no turn until that has taken something', () => {
+test('a fragment without credit does not run until its reader grants more', () => {
   const world = new World();
   const full = function* (): RunningFragment {
     for (;;) yield new Uint8Array(8);

@@ -1,16 +1,11 @@
-/**
- * The fragments that run in an engine: generators, pumped in turn, a slice each, as long as their readers have
- * given credit. Every other slice is for those that have had few: however many large queries run, a small one is soon done. A
- * fragment that waits for credit holds its cursors open and costs nothing else.
- */
 import { InFlightMap, threadWatch, type Clock } from '@tdnode/common';
 import { ASKERS, STREAM_CREDIT, toWire, type WireError } from './protocol.ts';
 import type { PostFromEngine } from './port.ts';
 
-/** A fragment under way: yields encoded batches, or undefined where it may be interrupted. */
+/** A running fragment. Yields encoded batches, or undefined where it may be interrupted. */
 export type RunningFragment = Generator<Uint8Array | undefined>;
 
-/** Slices after which a fragment is a long one. */
+/** Time slices after which a fragment counts as long-running. */
 const FEW_SLICES = 16;
 
 interface Stream {
@@ -18,18 +13,23 @@ interface Stream {
   readonly fragment: RunningFragment;
   /** The vnode it reads. */
   readonly vgId: number;
-  /** The statement that it is part of. */
+  /** The statement that it belongs to. */
   readonly name: string;
   credit: number;
   slices: number;
 }
 
-/** See the head of this file. */
+/**
+ * Runs an engine's fragments round-robin, one time slice each, while their readers have granted
+ * credit. Every other slice goes to fragments that have had few slices, so a small query finishes
+ * quickly however many large ones run. A fragment that waits for credit keeps its cursors open and
+ * costs nothing else.
+ */
 export class FragmentRunner {
   readonly #post: PostFromEngine;
   readonly #clock: Clock;
   readonly #streams = new InFlightMap<Stream>();
-  /** Those of them that can go on, first come, first served: new ones, and long ones. */
+  /** FIFO queues of the runnable streams: new ones, and long-running ones. */
   readonly #ready: { readonly few: Stream[]; readonly many: Stream[] } = { few: [], many: [] };
   #isTurnOfLong = false;
 
@@ -38,7 +38,7 @@ export class FragmentRunner {
     this.#clock = clock;
   }
 
-  /** Whether some fragment could go on now. */
+  /** Whether any fragment can make progress. */
   get isRunnable(): boolean {
     return this.#ready.few.length > 0 || this.#ready.many.length > 0;
   }
@@ -50,7 +50,7 @@ export class FragmentRunner {
     this.#queueOf(stream).push(stream);
   }
 
-  /** The reader of a stream has taken batches. */
+  /** Grants credit for the `count` batches that a stream's reader has consumed. */
   addCredit(id: number, count: number): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
@@ -59,7 +59,7 @@ export class FragmentRunner {
     if (!queue.includes(stream)) queue.push(stream);
   }
 
-  /** The reader is gone. */
+  /** Stops a fragment and releases its resources. */
   cancel(id: number): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
@@ -67,7 +67,7 @@ export class FragmentRunner {
     stream.fragment.return(undefined);
   }
 
-  /** A thread is gone that has asked (`ASKERS`). */
+  /** Cancels the streams of a thread that has exited. */
   cancelAllOf(asker: number): void {
     for (const { id } of this.#streams.values()) if (id % ASKERS === asker) this.cancel(id);
   }
@@ -83,7 +83,7 @@ export class FragmentRunner {
     return slices < FEW_SLICES ? this.#ready.few : this.#ready.many;
   }
 
-  /** Ends the fragments on one vnode with an error: it is being dropped or closed. */
+  /** Fails all fragments on a vnode that is being dropped or closed. */
   abort(vgId: number, error: WireError): void {
     for (const stream of this.#streams.values()) {
       if (stream.vgId !== vgId) continue;
@@ -92,7 +92,7 @@ export class FragmentRunner {
     }
   }
 
-  /** Runs fragments in turn until `deadline` (monotonic ms), one at least for one of its slices. */
+  /** Runs fragments until `deadline` (monotonic ms). At least one gets a time slice. */
   pump(deadline: number): void {
     if (!this.isRunnable) return;
     do {
@@ -104,7 +104,7 @@ export class FragmentRunner {
     threadWatch.at('(background work)', this.#clock.monotonic());
   }
 
-  /** Takes the fragment whose turn it is out of its queue. */
+  /** Dequeues the next fragment, alternating between the two queues. */
   #next(): Stream | undefined {
     const { few, many } = this.#ready;
     this.#isTurnOfLong = !this.#isTurnOfLong;
@@ -112,7 +112,9 @@ export class FragmentRunner {
     return queue.shift();
   }
 
-  /** Runs one fragment up to the end of its slice, the deadline, its credit, or itself. */
+  /**
+   * Runs one fragment until it yields control, reaches the deadline, runs out of credit or ends.
+   */
   #step(stream: Stream, deadline: number): void {
     const batches: Uint8Array[] = [];
     let isLast = false;
@@ -151,7 +153,7 @@ export class FragmentRunner {
   }
 }
 
-/** The batch in a buffer of its own, which may be given away. */
+/** Returns the batch in a buffer of its own, which can be transferred. */
 function owned(batch: Uint8Array): Uint8Array {
   return batch.byteLength === batch.buffer.byteLength ? batch : batch.slice();
 }

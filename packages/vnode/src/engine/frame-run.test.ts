@@ -1,4 +1,4 @@
-/** Frames go into runs and come out in order, each at a multiple of 8; buffers come back and are used again. */
+/** Frames are read from a run in order and 8-byte aligned, and returned buffers are reused. */
 import type { VgId } from '@tdnode/common';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -20,7 +20,7 @@ const frames = fc.array(fc.tuple(fc.integer({ min: 2, max: 9 }), fc.uint8Array()
   maxLength: 40,
 });
 
-test('a run gives back what was added, part by part or whole, whatever its buffer held before', () => {
+test("a run returns the frames that were added, regardless of its buffer's earlier content", () => {
   fc.assert(
     fc.property(frames, fc.nat(64), (all, size) => {
       const run = new FrameRun(new Uint8Array(size * 8).fill(255).buffer);
@@ -34,13 +34,13 @@ test('a run gives back what was added, part by part or whole, whatever its buffe
   );
 });
 
-test('a run of one frame holds no byte more', () => {
+test('a single-frame run has an exactly sized buffer', () => {
   const run = singleRun(5 as VgId, [Uint8Array.of(1, 2), Uint8Array.of(3)]);
   expect([run.length, run.buffer.byteLength]).toEqual([16, 16]);
   expect(framesOf(run)).toEqual([[5, [1, 2, 3]]]);
 });
 
-test('live frames of a turn make one run for each peer; a long turn makes several, in order', () => {
+test('live frames form one run per peer, split in order when it grows large', () => {
   const outgoing = new OutgoingFrames();
   const frame = (fill: number): Uint8Array => new Uint8Array(100_000).fill(fill);
   for (let i = 0; i < 4; i++)
@@ -58,7 +58,7 @@ test('live frames of a turn make one run for each peer; a long turn makes severa
   expect(sent.length).toBe(5);
 });
 
-test('a run is in a hurry when one of its frames is', () => {
+test('a run is lazy only if all its frames are', () => {
   const outgoing = new OutgoingFrames();
   const lanes = (): string[] => outgoing.take().map(({ lane }) => lane);
   for (let i = 0; i < 2; i++) outgoing.add(7 as VgId, 2, [Uint8Array.of(i)], 'lazy');
@@ -69,7 +69,7 @@ test('a run is in a hurry when one of its frames is', () => {
   expect(lanes()).toEqual(['live', 'lazy']);
 });
 
-test('buffers that come back are used for later turns, but for large ones', () => {
+test('returned buffers are reused, except large ones', () => {
   const outgoing = new OutgoingFrames();
   const bufferOf = (bytes: number): ArrayBuffer => {
     outgoing.add(7 as VgId, 2, [new Uint8Array(bytes)], 'live');

@@ -1,32 +1,33 @@
 /**
- * Frames of replicas on their way between threads, one behind the other in one buffer: `u32` vgId, `u32` length, bytes,
- * zeros up to a multiple of 8. So a frame begins at a multiple of 8, and a turn of many frames is one transfer.
+ * A run packs replication frames into one buffer, so that many frames pass between threads in one
+ * transfer. Each frame is `u32` vgId, `u32` length, the bytes, and zero padding to a multiple of 8,
+ * which keeps frames aligned.
  */
 import { assert, type VgId } from '@tdnode/common';
 
 const HEAD_BYTES = 8;
 
-/** The buffer that a run begins with. */
+/** Initial size of a run's buffer. */
 const FIRST_BYTES = 4096;
 
-/** A run that is being written; grows as it needs to. */
+/** Builds a run in a buffer that grows as needed. */
 export class FrameRun {
   #bytes: Uint8Array<ArrayBuffer>;
   #view: DataView;
   #end = 0;
 
-  /** Writes into `buffer`, whose content is of no use any more. */
+  /** Reuses `buffer`, overwriting its content. */
   constructor(buffer: ArrayBuffer = new ArrayBuffer(FIRST_BYTES)) {
     this.#bytes = new Uint8Array(buffer);
     this.#view = new DataView(buffer);
   }
 
-  /** Bytes so far. */
+  /** Bytes written. */
   get length(): number {
     return this.#end;
   }
 
-  /** Copies one frame, its parts one after the other. */
+  /** Appends one frame, the concatenation of `parts`. */
   add(vgId: VgId, parts: readonly Uint8Array[]): void {
     let length = 0;
     for (const part of parts) length += part.length;
@@ -43,7 +44,7 @@ export class FrameRun {
     this.#bytes.fill(0, at, this.#end);
   }
 
-  /** The run; nobody may add to it any more. Its buffer may be larger. */
+  /** Returns the run as a view of a possibly larger buffer. No frame may be added afterwards. */
   take(): Uint8Array<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#end);
   }
@@ -56,7 +57,10 @@ export class FrameRun {
   }
 }
 
-/** A run of one frame in a buffer of its own size, which may be kept as long as the frame. */
+/**
+ * Builds a run of one frame in an exactly sized buffer, so that retaining the frame wastes no
+ * memory.
+ */
 export function singleRun(vgId: VgId, parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   let length = 0;
   for (const part of parts) length += part.length;
@@ -65,7 +69,7 @@ export function singleRun(vgId: VgId, parts: readonly Uint8Array[]): Uint8Array<
   return run.take();
 }
 
-/** Calls `visit` with each frame, a view into the run. */
+/** Calls `visit` with each frame, as a view into the run. */
 export function visitFrames(
   run: Uint8Array<ArrayBuffer>,
   visit: (vgId: VgId, bytes: Uint8Array<ArrayBuffer>) => void,

@@ -1,4 +1,4 @@
-/** What a disk without space must not do to a vnode. */
+/** A vnode's behaviour on a full or failing disk. */
 import { decodeBatch, encodeBatch, silentLogger, type VgId } from '@tdnode/common';
 import type { Scan } from '@tdnode/query';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -42,7 +42,7 @@ async function values(engine: EngineClient): Promise<number[]> {
   return found;
 }
 
-test('a replica whose state cannot be saved leaves the vnode as it was', async () => {
+test('a failure to save the replica state leaves the vnode unchanged', async () => {
   const memory = new MemoryFileSystem();
   memory.makeFolder('/data');
   const fs = new FaultyFileSystem(memory);
@@ -67,7 +67,7 @@ test('a replica whose state cannot be saved leaves the vnode as it was', async (
   expect(await values(await start(new FaultyFileSystem(memory)))).toEqual([1, 2]);
 });
 
-test('a dropped vnode is kept in vnode_bak, but not by a disk that is short of space', async () => {
+test('a dropped vnode is kept in vnode_bak unless the disk is short of space', async () => {
   for (const free of [1000, 999]) {
     const memory = new MemoryFileSystem();
     memory.makeFolder('/data');
@@ -80,7 +80,7 @@ test('a dropped vnode is kept in vnode_bak, but not by a disk that is short of s
   }
 });
 
-test('a dropped vnode goes though its disk does not sync any more', async () => {
+test('a vnode can be dropped although its WAL cannot be synced', async () => {
   const memory = new MemoryFileSystem();
   memory.makeFolder('/data');
   const fs = new FaultyFileSystem(memory);

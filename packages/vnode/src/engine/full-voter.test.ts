@@ -1,4 +1,7 @@
-/** A full disk is no reason to be without a master: it takes no rows, but terms and votes. */
+/**
+ * A replica with a full disk accepts no rows, but must still persist terms and votes, so that a
+ * leader can be elected.
+ */
 import type { VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
@@ -8,7 +11,7 @@ import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts'
 const two = 2 as VgId;
 const IDS = [1, 2, 3] as const;
 
-test('of three one is dead and one has a full disk: the third leads, and answers reads', async () => {
+test('with one replica dead and one out of space, the third is elected and serves reads', async () => {
   const cluster = new TestCluster();
   const replicas = IDS.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const config: VnodeConfig = { ...metersConfig({ replica: 3, quorum: 2 }), replicas };

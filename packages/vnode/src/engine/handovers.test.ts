@@ -1,4 +1,4 @@
-/** When a stop may go on, with replicas that are whatever the test says. */
+/** When a planned shutdown may proceed, tested with fake replicas. */
 import { silentLogger } from '@tdnode/common';
 import { NOBODY, type PeerView, type Refusal, type Role } from '@tdnode/sync';
 import { ManualClock } from '@tdnode/testkit';
@@ -54,7 +54,7 @@ function peer(id: number, role: Role, matched: number): PeerView {
   return { id, role, matched, progress: 'stream', inFlightBytes: 0 };
 }
 
-test('a master goes when its successor is known and all that it acknowledged is agreed upon', () => {
+test('a leader stops once its successor is known and all acknowledged writes are committed', () => {
   const replica = new Stopping().begin();
   expect(replica.transferring).toBe(2);
   Object.assign(replica, { role: 'slave', master: NOBODY, owedVersion: 0 });
@@ -66,14 +66,14 @@ test('a master goes when its successor is known and all that it acknowledged is 
   expect(replica.messages).toEqual([]);
 });
 
-test('of those that have all that is agreed upon the first placed leads, of others whoever has most', () => {
+test('the transfer target is the first up-to-date follower in placement order, or else the most advanced', () => {
   expect(new Stopping().begin([3, 1, 2]).transferring).toBe(3);
   const behind = new Stopping();
   behind.commit = 11;
   expect(behind.begin([3, 1, 2]).transferring).toBe(2);
 });
 
-test('it waits for one that catches up, asks again when a handover came to nothing, and says for whom', () => {
+test('a shutdown waits for a lagging replica, logs it, and retries a failed transfer', () => {
   const replica = new Stopping();
   replica.peers = [peer(2, 'syncing', 4), peer(3, 'offline', 9)];
   replica.begin().pass(1000).pass(4000);
@@ -89,7 +89,7 @@ test('it waits for one that catches up, asks again when a handover came to nothi
   expect(replica.isOver).toBe(false);
 });
 
-test('it gives up after a while, and names what only this replica has', () => {
+test('a shutdown times out and logs the versions that only this replica has', () => {
   const replica = new Stopping();
   replica.peers = [peer(2, 'offline', 9)];
   expect(replica.begin().pass(14_900).isOver).toBe(false);
@@ -97,7 +97,7 @@ test('it gives up after a while, and names what only this replica has', () => {
   expect(replica.messages.at(-1)).toContain('it may have the only copy of versions 10 to 10');
 });
 
-test('nobody is waited for where nobody answers and nothing is owed, nor by a slave', () => {
+test('a follower does not wait, nor does a leader with no reachable peer and no uncommitted writes', () => {
   const last = new Stopping();
   Object.assign(last, { peers: [peer(2, 'offline', 9)], owedVersion: 0 });
   expect(last.begin().isOver).toBe(true);
@@ -106,7 +106,7 @@ test('nobody is waited for where nobody answers and nothing is owed, nor by a sl
   expect(slave.begin().isOver).toBe(true);
 });
 
-test('a replica whose disk fails while it hands over is gone, and the stop goes on', () => {
+test('a disk failure during a transfer does not block the shutdown', () => {
   const replica = new Stopping();
   replica.transfer = () => {
     replica.failure = new Error('EIO');

@@ -1,22 +1,15 @@
-/**
- * A planned stop: the replicas of an engine leave their vgroups, and take nothing along that only they have.
- *
- * With `quorum 1` a master acknowledges what it alone holds yet. So it hands over to a slave that has everything, and
- * leaves when the vgroup has agreed upon all that was acknowledged here. While another replica answers that is not in
- * sync yet (it was started a moment ago), the stop waits for it, says so, and gives up after `LEAVE_MS`. Where nobody
- * answers and nothing is owed there is nobody to wait for: a whole cluster stops at once.
- *
- * Of several that could lead the one that was placed first does, as in 2.1.2: people read `show vgroups` so.
- */
 import { dnodeOf, type Clock, type Logger } from '@tdnode/common';
 import { NOBODY, holders, type PeerView, type Replica, type ReplicaId } from '@tdnode/sync';
 
-/** How long a stop waits for other replicas, ms: a restarted host is back in sync by then. */
+/** How long a shutdown waits for other replicas. A restarted host is back in sync by then. */
 const LEAVE_MS = 15_000;
-/** After this long the log says for whom a stop waits; a successor that is silent for so long did not take over, ms. */
+/**
+ * After this long, a shutdown logs which replicas it is waiting for, and assumes that a silent
+ * successor did not take over.
+ */
 const PATIENCE_MS = 1000;
 
-/** A replica as far as its stop needs it. */
+/** The part of a replica that a planned shutdown uses. */
 export type LeavingReplica = Pick<
   Replica,
   | 'role'
@@ -33,15 +26,18 @@ export type LeavingReplica = Pick<
   | 'transfer'
 >;
 
-/** A replica on its way out. */
+/** A replica that is shutting down. */
 interface Leaving {
   readonly vgId: number;
   readonly replica: LeavingReplica;
-  /** Dnodes of the replicas as they were placed; left out: it does not matter who leads. */
+  /** The replicas' dnodes in placement order. If omitted, no successor is preferred. */
   readonly placed?: readonly number[];
-  /** The commit when the stop began. Once that is final, closing flushes it, and the next start has little to replay. */
+  /**
+   * The commit index when the shutdown began. Once it is final, closing flushes it, and the next
+   * start has little to replay.
+   */
   readonly toFlush: number;
-  /** When it was master last, monotonic ms. */
+  /** When the replica was last seen as leader, monotonic ms. */
   ledAt: number;
   isReported: boolean;
 }
@@ -52,13 +48,25 @@ interface Stop {
   readonly done: () => void;
 }
 
-/** What the stop stands on. */
+/** Dependencies of `Handovers`. */
 export interface HandoverServices {
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** See the head of this file. */
+/**
+ * Planned shutdown: takes an engine's replicas out of service without losing writes that only they
+ * have.
+ *
+ * With `quorum 1`, a leader acknowledges writes before they are replicated. It therefore transfers
+ * leadership to an up-to-date follower, and stops once all writes that it acknowledged are
+ * committed. If a reachable replica is not in sync yet, as after a restart, the shutdown waits for
+ * it, logs that, and gives up after `HANDOVER_TIMEOUT_MS`. If no replica is reachable and no
+ * acknowledged write is uncommitted, it does not wait, so a whole cluster stops at once.
+ *
+ * Among eligible followers, the first in placement order is chosen, as in TDengine 2.1.2, because
+ * users expect that in `show vgroups`.
+ */
 export class Handovers {
   readonly #services: HandoverServices;
   #stops: Stop[] = [];
@@ -67,7 +75,7 @@ export class Handovers {
     this.#services = services;
   }
 
-  /** Has each replica leave; `done` is called by `settle`. */
+  /** Starts the handover of each replica. A later `settle` calls `done`. */
   begin(replicas: Iterable<Pick<Leaving, 'vgId' | 'replica' | 'placed'>>, done: () => void): void {
     const leaving = Array.from(replicas, (one) => ({
       ...one,
@@ -79,12 +87,12 @@ export class Handovers {
     this.#stops.push({ leaving, beganAt: this.#services.clock.monotonic(), done });
   }
 
-  /** To be called at the end of each turn, and when time has passed. */
+  /** Advances the handovers. Call it after each engine iteration and on timer ticks. */
   settle(): void {
     if (this.#stops.length === 0) return;
     const now = this.#services.clock.monotonic();
     const ended = this.#stops.filter(({ leaving, beganAt }) => {
-      // All are asked, each time: they leave side by side.
+      // Every replica is advanced on each call, so the handovers run concurrently.
       const staying = leaving.filter(
         (one) => !mayLeave(one, now) || (now - beganAt < PATIENCE_MS && awaitsFinal(one)),
       );
@@ -127,7 +135,7 @@ function awaitsFinal({ replica, toFlush }: Leaving): boolean {
   );
 }
 
-/** Whether a replica may go now; a master is made to hand over. */
+/** Returns whether a replica may stop now. On a leader, it starts the leadership transfer. */
 function mayLeave(leaving: Leaving, now: number): boolean {
   const { replica } = leaving;
   if (replica.failure !== undefined) return true;
@@ -147,7 +155,7 @@ function mayLeave(leaving: Leaving, now: number): boolean {
   return false;
 }
 
-/** A disk that fails now ends this replica, not the stop of the others. */
+/** Starts a transfer. A disk failure here stops only this replica, not the other handovers. */
 function handOver(replica: LeavingReplica, heir: ReplicaId): void {
   try {
     replica.transfer(heir);
@@ -156,7 +164,10 @@ function handOver(replica: LeavingReplica, heir: ReplicaId): void {
   }
 }
 
-/** The first placed of those that have all that is agreed upon; where none has it, whoever has most. */
+/**
+ * Picks the first follower in placement order that has all committed entries, or else the one with
+ * the longest log.
+ */
 function heirAmong(
   slaves: readonly PeerView[],
   { replica, placed = [] }: Leaving,
@@ -170,7 +181,7 @@ function heirAmong(
   return heir?.id;
 }
 
-/** The other replicas, with what each lacks. */
+/** Describes the other replicas and their lag, for the log. */
 function waitedFor(replica: LeavingReplica): string {
   const members = holders(replica.config.config);
   const others = replica.peers.filter(({ id }) => members.includes(id));

@@ -1,6 +1,7 @@
 /**
- * Aim: no replica's id ever forgets a vote or an entry. Method: copies are removed, lost and made anew while a member that
- * has not heard of it comes back and campaigns; engines in one thread, a clock and a network of the test's own.
+ * A replica id must never forget a vote or an entry. Replicas are removed and recreated while a
+ * member that missed this returns and campaigns. The engines run in one thread with a simulated
+ * clock and network.
  */
 import { replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
@@ -26,7 +27,7 @@ async function roleOf(cluster: TestCluster, id: number): Promise<string | undefi
   return stats.replication?.role;
 }
 
-test('an empty copy gives no vote to a member that was away while the earlier copy left', async () => {
+test("a recreated, empty replica does not vote for a member that missed its predecessor's removal", async () => {
   const cluster = new TestCluster();
   for (const id of [1, 2, 3]) {
     const node = await cluster.start(id);
@@ -47,7 +48,7 @@ test('an empty copy gives no vote to a member that was away while the earlier co
   cluster.kill(master.id);
   await cluster.start(away);
   await cluster.advance(6000);
-  // Nobody who is there has the second write: nobody may lead.
+  // No running replica has the second write, so none may lead.
   expect(await roleOf(cluster, away)).toBe('unsynced');
   expect(await roleOf(cluster, again)).toBe('unsynced');
   const back = await cluster.start(master.id);

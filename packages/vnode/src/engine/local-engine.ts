@@ -1,14 +1,16 @@
-/** An engine in the caller's own thread, for unit tests and tools: same messages, no threads, no copies. */
 import type { EngineServices } from './engine.ts';
 import { Engine } from './engine.ts';
 import { EngineClient } from './engine-client.ts';
 import type { EnginePort } from './port.ts';
 import type { FromEngine, ToEngine } from './protocol.ts';
 
-/** What a local engine stands on: as a threaded one, without the thread's parts. */
+/** Dependencies of a local engine: `EngineServices` without the thread-specific ones. */
 export type LocalEngineServices = Omit<EngineServices, 'post' | 'index' | 'count'>;
 
-/** Starts one engine for all vnodes of the place and returns its client. */
+/**
+ * Starts one engine for all vnodes in the caller's thread and returns its client. For unit tests
+ * and tools: it uses the same messages, without threads or copies.
+ */
 export function startLocalEngine(services: LocalEngineServices): Promise<EngineClient> {
   const { scheduler, logger } = services;
   return EngineClient.start([() => localPort(services)], { scheduler, logger });

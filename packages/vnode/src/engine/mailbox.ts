@@ -1,4 +1,3 @@
-/** Takes the chunks of one drain apart: which writes are for which vnode, and which answer is whose. */
 import type { VgId } from '@tdnode/common';
 import { recordBytes } from '@tdnode/wal';
 import { RecordType } from '../record-type.ts';
@@ -7,12 +6,15 @@ import { LATER, toWire, type FlushAnswer, type ToEngine, type WireError } from '
 
 type WorkMessage = Extract<ToEngine, { kind: 'work' }>;
 
-/** The writes that came together, by vnode and by flush. */
+/**
+ * The writes of consecutive `work` messages, indexed by vnode for execution and by batch for the
+ * responses.
+ */
 export class WriteBatch {
   readonly byVnode = new Map<VgId, VnodeWrite[]>();
   readonly #flushes: { readonly flush: number; readonly writes: VnodeWrite[] }[] = [];
 
-  /** Whether it has no message, not even one without writes. */
+  /** Whether no message was added. A message without writes counts, since it needs a response. */
   get isEmpty(): boolean {
     return this.#flushes.length === 0;
   }
@@ -34,7 +36,7 @@ export class WriteBatch {
     this.#flushes.push({ flush: message.flush, writes: all });
   }
 
-  /** The answer to every flush, as things stand now; what waits is answered late. */
+  /** Builds the response to each batch. A write that is still waiting gets `LATER`. */
   answers(): FlushAnswer[] {
     return this.#flushes.map(({ flush, writes }) => {
       const errors: [number, WireError][] = [];

@@ -42,7 +42,7 @@ async function dnode(options: Partial<DbOptions> = {}) {
     const stats = Promise.all([two, three, four].map((vgId) => node.client.vnodes.stats({ vgId })));
     return (await cluster.wait(stats)).map(({ commits }) => commits);
   };
-  /** Exceeds the limit in vnode 2, whose flush cannot begin. */
+  /** Exceeds the limit in vnode 2, whose flush cannot start. */
   const stall = async (): Promise<void> => {
     node.faults.fail({ operation: 'sync', code: 'ENOSPC', pathPart: 'vnode2/meta/', times: 1e6 });
     while (ledger.sum().memtables <= LIMIT) await cluster.wait(write(two));
@@ -61,7 +61,7 @@ test('the largest memtable is flushed first, and no other', async () => {
   expect(ledger.count('delayedWrites')).toBe(0);
 });
 
-test('an engine leaves the flush to one with a larger memtable, and takes its turn though it is idle', async () => {
+test('only the engine with the largest memtable flushes, even if it is idle', async () => {
   const { cluster, ledger, write, flushes } = await dnode();
   await cluster.wait(write(two, 10_000));
   ledger.publish(1, { ...idle, memtables: 600 * KIB, largest: 300 * KIB });
@@ -92,7 +92,7 @@ test('writes wait for a flush and keep their order; changes, queries and quiet v
   expect(ledger.sum().writes).toBe(0);
 });
 
-test('a write is refused after 20 s, or at once when too many wait, and is not stored', async () => {
+test('a write is rejected after 20 s, or at once when too many wait, and is not stored', async () => {
   const { cluster, ledger, node, write, stall } = await dnode();
   await stall();
   const before = (await cluster.values(node, two)).length;
@@ -112,7 +112,7 @@ test('a write is refused after 20 s, or at once when too many wait, and is not s
   expect((await cluster.values(node, two)).length).toBe(before);
 });
 
-test('dropping a vnode answers the writes that wait for it', async () => {
+test('dropping a vnode fails its delayed writes', async () => {
   const { cluster, node, write, stall } = await dnode();
   await stall();
   const waiting = write(two).catch((error: unknown) => error);
@@ -125,7 +125,7 @@ test('dropping a vnode answers the writes that wait for it', async () => {
 test.each([
   ['memoryLimit', {}],
   ['cache × blocks', { cache: 0.1, blocks: 3 }],
-])('at %s, a failing flush refuses writes at once and names the cause', async (bound, options) => {
+])('at %s, a failing flush rejects writes at once and names the cause', async (bound, options) => {
   const { cluster, node, write } = await dnode(options);
   node.faults.fail({ operation: 'create', code: 'ENOSPC', pathPart: '/tsdb/', times: 1e6 });
   const fill = async (): Promise<void> => {

@@ -1,9 +1,11 @@
-/** A MessagePort as the way to an engine, for threads that have not started it. */
 import type { MessagePort } from 'node:worker_threads';
 import type { EnginePort } from './port.ts';
 import type { FromEngine } from './protocol.ts';
 
-/** See the head of this file. It closes when the engine ends. */
+/**
+ * Wraps a MessagePort as an `EnginePort`, for a thread that did not start the engine. The port
+ * closes when the engine exits.
+ */
 export function engineAt(port: MessagePort): EnginePort {
   return {
     post: (message, transfer) => port.postMessage(message, transfer as ArrayBuffer[]),

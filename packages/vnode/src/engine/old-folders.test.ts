@@ -1,7 +1,8 @@
 /**
- * Aim: folders that an earlier version left open as they are. Method: `testdata/first-formats` has the data folders of
- * three dnodes that were killed: vgroup 2 on dnode 1 alone, without a state file; 3 on all of them; 4 on 1 and 2. Each
- * has five rows in files and five in the log, the last two in a table that only the log knows.
+ * Data folders of an earlier release must open unchanged. `testdata/first-formats` has those of
+ * three killed dnodes: vgroup 2 only on dnode 1, without a state file; vgroup 3 on all; vgroup 4 on
+ * dnodes 1 and 2. Each vgroup has five flushed rows and five in the WAL, the last two in a table
+ * that exists only in the WAL.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { replicaIdOf, type VgId } from '@tdnode/common';
@@ -38,7 +39,7 @@ async function oldCluster(): Promise<TestCluster> {
   return cluster;
 }
 
-test.each([2, 3, 4])('vgroup %i: every row is there, and new ones stay', async (id) => {
+test.each([2, 3, 4])('vgroup %i: all rows are readable, and new ones survive a restart', async (id) => {
   const vgId = id as VgId;
   const cluster = await oldCluster();
   const master = await cluster.master(vgId);
@@ -53,7 +54,7 @@ test.each([2, 3, 4])('vgroup %i: every row is there, and new ones stay', async (
   expect(values.toSorted((a, b) => a - b)).toEqual([...ROWS, 10]);
 });
 
-test('others join a vnode that never had any', async () => {
+test('a replica can be added to a vnode that has no state file', async () => {
   const vgId = 2 as VgId;
   const cluster = await oldCluster();
   const { client } = cluster.node(1);

@@ -1,11 +1,14 @@
-/** Aim: who wants ways to the engines is told of each when its vnodes are open, once a life. Method: an engine that the test plays. */
+/**
+ * `onOpen` must report each engine once per start, when its vnodes are open. Tested with a fake
+ * engine.
+ */
 import { silentLogger } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { EngineClient } from './engine-client.ts';
 import type { EnginePort } from './port.ts';
 import type { FromEngine } from './protocol.ts';
 
-test('an engine that is opening its vnodes anew is told of when it has', async () => {
+test('a restarting engine is reported only once its vnodes are open', async () => {
   let say: (message: FromEngine) => void = () => {};
   let end: (error: Error) => void = () => {};
   const port: EnginePort = {

@@ -1,4 +1,4 @@
-/** What an outbox sends, and when, against a port that only collects. */
+/** What an outbox sends and when, tested with a port that only records messages. */
 import { ErrorCode, type VgId } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { Outbox } from './outbox.ts';
@@ -25,7 +25,7 @@ function newOutbox(): { readonly outbox: Outbox; readonly sent: Work[] } {
 const answer = (outbox: Outbox, { flush }: Work, versions: number[]): void =>
   outbox.settle({ flush, versions, errors: [] });
 
-test('while the engine is at work writes gather, and leave together with its answer', async () => {
+test('writes accumulate while the engine is busy, and are sent together when it responds', async () => {
   const { outbox, sent } = newOutbox();
   const first = outbox.add(two, 'submit', payload);
   outbox.flushIfAnswered();
@@ -40,7 +40,7 @@ test('while the engine is at work writes gather, and leave together with its ans
   expect(outbox.isEmpty).toBe(true);
 });
 
-test('a flush before a query does not wait for the answer', () => {
+test('send does not wait for the response to the previous batch', () => {
   const { outbox, sent } = newOutbox();
   for (let i = 0; i < 2; i++) {
     void outbox.add(two, 'submit', payload);
@@ -49,7 +49,7 @@ test('a flush before a query does not wait for the answer', () => {
   expect(sent.length).toBe(2);
 });
 
-test('when the engine is gone, what was sent and what waits are refused', async () => {
+test('when the engine exits, sent and unsent writes fail with different errors', async () => {
   const { outbox } = newOutbox();
   const sent = outbox.add(two, 'submit', payload);
   outbox.flushIfAnswered();
@@ -60,7 +60,7 @@ test('when the engine is gone, what was sent and what waits are refused', async 
   await expect(waiting).rejects.toBe(absence);
 });
 
-test('writes that wait for a blocked engine have a limit, and are taken again when it answers', async () => {
+test('writes for a blocked engine are rejected beyond a limit, and accepted again once it responds', async () => {
   const { outbox, sent } = newOutbox();
   const taken = outbox.add(two, 'submit', new Uint8Array(1025));
   await expect(outbox.add(two, 'submit', payload)).rejects.toMatchObject({

@@ -1,9 +1,3 @@
-/**
- * Writes and other dnodes' frames on their way to one engine, gathered until the event loop has read what waits and the
- * engine has answered what it got before: one chunk of writes per vnode, one message per engine. A busy engine so gets
- * few large messages; waking a thread costs more than a small write. A chunk, and the run of a frame with records, is
- * exactly as large as it needs to be: the memory table keeps it.
- */
 import { ErrorCode, InFlightMap, TaosError, type VgId } from '@tdnode/common';
 import type { WriteKind, WriteResult } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
@@ -17,7 +11,7 @@ interface Waiting {
   readonly reject: (error: unknown) => void;
 }
 
-/** The writes of one flush. */
+/** The writes of one batch that has been sent. */
 interface SentWrites {
   readonly waiting: readonly Waiting[];
   readonly bytes: number;
@@ -31,15 +25,23 @@ function tooMuchWaits(bytes: number): TaosError {
   });
 }
 
-/** Staging buffers grow from this size. Any vnode may reuse one, and an outbox keeps this many bytes of them. */
+/**
+ * Initial size of a staging buffer. Any vnode may reuse one, and an outbox keeps up to
+ * `SPARE_BYTES` of them.
+ */
 const STAGING_BYTES = 4 * 1024;
 const SPARE_BYTES = 4 * 1024 * 1024;
-/** Payloads that are fewer bytes together are copied into the message: that costs less than to hand memory over. */
+/**
+ * A batch with fewer payload bytes is copied into the message, which is cheaper than transferring
+ * its buffers.
+ */
 const MOVED_BYTES = 4 * 1024;
-/** Frames up to this size have no records that would be kept, and share a buffer. */
+/**
+ * Frames up to this size carry no records that the memtable would retain, so they share a buffer.
+ */
 const SMALL_FRAME_BYTES = 128;
 
-/** The writes for one vnode since the last flush. */
+/** The unsent writes for one vnode. */
 class Staging {
   bytes = new Uint8Array(STAGING_BYTES);
   view = new DataView(this.bytes.buffer);
@@ -63,7 +65,7 @@ class Staging {
     this.view = new DataView(grown.buffer);
   }
 
-  /** The writes as a buffer of their own; the staging is empty then. */
+  /** Returns the writes in a new, exactly sized buffer, and empties this one. */
   take(): { readonly chunk: ArrayBuffer; readonly waiting: Waiting[] } {
     const chunk = this.bytes.buffer.slice(0, this.end);
     const { waiting } = this;
@@ -73,7 +75,15 @@ class Staging {
   }
 }
 
-/** See the head of this file. */
+/**
+ * Batches the writes and inbound replication frames for one engine: one chunk of writes per vnode,
+ * in one message.
+ *
+ * A batch is sent at the end of the event loop iteration or, if the engine is busy, when it
+ * responds to the previous one. A busy engine thus gets few large messages; waking a thread costs
+ * more than a small write. Chunks and frames with records are sized exactly, because the memtable
+ * retains their buffers.
+ */
 export class Outbox {
   #port: EnginePort;
   readonly #stagings = new Map<VgId, Staging>();
@@ -84,18 +94,18 @@ export class Outbox {
   #frames: Uint8Array<ArrayBuffer>[] = [];
   #spent: ArrayBuffer[] = [];
   readonly #flushes = new InFlightMap<SentWrites>();
-  /** Writes of answered flushes that wait for other replicas, by flush and place in it. */
+  /** Writes that were answered `LATER`, by batch id and index in the batch. */
   readonly #late = new InFlightMap<Map<number, Waiting>>();
   #flush: number;
-  /** Of writes that have not left, and of those whose flush is not answered. */
+  /** Payload bytes of unsent writes, and of sent ones whose batch has no response yet. */
   #stagedBytes = 0;
   #sentBytes = 0;
-  /** Why there is no engine, for a while or for good. */
+  /** Set while there is no engine, during a backoff or permanently. */
   #failure: Error | undefined;
 
   /**
-   * `asker`: the number of this thread, see `ASKERS`. `queueBytes`: how much may wait for the engine. More means that it is
-   * blocked, and memory must not fill up with what it cannot take.
+   * `requester` identifies this thread (see `MAX_REQUESTERS`). `queueBytes` limits the bytes queued
+   * for the engine: beyond it writes are rejected, so that a blocked engine cannot exhaust memory.
    */
   constructor(port: EnginePort, asker = 0, queueBytes = Infinity) {
     this.#queueBytes = queueBytes;
@@ -103,12 +113,12 @@ export class Outbox {
     this.#flush = asker;
   }
 
-  /** Whether nothing waits to be sent. */
+  /** Whether there is nothing to send. */
   get isEmpty(): boolean {
     return this.#stagings.size === 0 && this.#small === undefined && this.#frames.length === 0;
   }
 
-  /** Copies one write; it leaves with the next flush. */
+  /** Copies one write into the next batch. */
   add(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     const waitingBytes = this.#stagedBytes + this.#sentBytes;
     if (this.#failure !== undefined || waitingBytes > this.#queueBytes)
@@ -126,7 +136,7 @@ export class Outbox {
     return spare ?? new Staging();
   }
 
-  /** Empties a vnode's staging buffer and keeps it for reuse, if there is room. */
+  /** Empties a vnode's staging buffer and keeps it for reuse, within `SPARE_BYTES`. */
   #take(vgId: VgId): ReturnType<Staging['take']> {
     const staging = this.#stagings.get(vgId)!;
     this.#stagings.delete(vgId);
@@ -137,9 +147,11 @@ export class Outbox {
     return staging.take();
   }
 
-  /** Copies one frame of another dnode's replica; it leaves with the next flush, in order with those of its vgroup. */
+  /**
+   * Copies a frame from another dnode into the next batch. The frames of a vgroup keep their order.
+   */
   addFrame(vgId: VgId, bytes: Uint8Array): void {
-    if (this.#failure !== undefined) return; // lost, as frames may be
+    if (this.#failure !== undefined) return; // replication tolerates lost frames
     if (bytes.length <= SMALL_FRAME_BYTES) {
       this.#small ??= new FrameRun();
       this.#small.add(vgId, [bytes]);
@@ -149,17 +161,20 @@ export class Outbox {
     this.#frames.push(singleRun(vgId, [bytes]));
   }
 
-  /** The buffer of a run that has been sent: it goes back to the engine with the next flush. */
+  /** Returns the buffer of a transmitted run to the engine with the next batch. */
   giveBack(buffer: ArrayBuffer): void {
     this.#spent.push(buffer);
   }
 
-  /** Sends all that waits, unless the engine is at work: then it leaves when the engine answers. */
+  /**
+   * Sends the batch unless an earlier one is in flight. In that case it is sent when the engine
+   * responds.
+   */
   flushIfAnswered(): void {
     if (this.#flushes.size === 0) this.flush();
   }
 
-  /** Sends all that waits as one message, now. */
+  /** Sends the batch now. */
   flush(): void {
     if (this.isEmpty) return;
     const vgIds = [...this.#stagings.keys()];
@@ -195,7 +210,7 @@ export class Outbox {
     this.#small = undefined;
   }
 
-  /** Settles the writes of one flush, once the engine has its next ones. */
+  /** Settles the writes of one batch. The next batch is sent first, to keep the engine busy. */
   settle({ flush, versions, errors }: FlushAnswer): void {
     const { waiting, bytes } = this.#flushes.take(flush) ?? NOTHING_SENT;
     this.#sentBytes -= bytes;
@@ -214,7 +229,7 @@ export class Outbox {
     late.set(index, waiting);
   }
 
-  /** Settles one write that waited for other replicas. */
+  /** Settles one write that was answered `LATER`. */
   settleLate({ flush, index, version, error }: LateAnswer): void {
     const late = this.#late.get(flush);
     const waiting = late?.get(index);
@@ -224,7 +239,10 @@ export class Outbox {
     else waiting?.reject(fromWire(error));
   }
 
-  /** Another engine has taken the place of the last one: what left for that gets the error, the rest leaves for this. */
+  /**
+   * Switches to a restarted engine. Writes sent to the old one fail with `error`; unsent ones go to
+   * the new one.
+   */
   startAnew(port: EnginePort, error: Error): void {
     this.#port = port;
     this.#failure = undefined;
@@ -233,8 +251,9 @@ export class Outbox {
   }
 
   /**
-   * There is no engine, until `startAnew`: what left for it gets `unanswered`; what waits, and comes, is refused with
-   * `absence`, since it surely was not done.
+   * Marks the engine as unavailable until `reconnect`. Sent writes, whose outcome is unknown, fail
+   * with `inFlightError`. Unsent and future writes, which certainly were not executed, fail with
+   * `unavailableError`.
    */
   fail(unanswered: Error, absence: Error): void {
     this.#failure = absence;

@@ -1,17 +1,13 @@
-/**
- * Frames that replicas of one engine want sent, gathered over a turn: live frames as one run for each peer, whose buffers
- * come back and are used again, since the memory of other threads costs garbage collections; bulk frames each by itself.
- */
 import type { VgId } from '@tdnode/common';
 import type { SendLane } from '@tdnode/sync';
 import { FrameRun, singleRun } from './frame-run.ts';
 import type { SentRun } from './protocol.ts';
 
-/** Buffers that are kept for later turns. */
+/** Maximum number of buffers kept for reuse. */
 const KEPT_BUFFERS = 8;
-/** Larger ones are not kept. */
+/** Larger buffers are not kept. */
 const KEPT_BYTES = 1024 * 1024;
-/** A run that has so many bytes is followed by another one. */
+/** A run is sealed when it reaches this size. */
 const RUN_BYTES = 256 * 1024;
 
 interface OpenRun {
@@ -19,7 +15,11 @@ interface OpenRun {
   isLazy: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * Collects the frames that an engine's replicas send during one iteration. Live frames share one
+ * run per peer, and its buffer is returned and reused, because buffers that move between threads
+ * trigger garbage collections. Each bulk frame gets its own run.
+ */
 export class OutgoingFrames {
   readonly #open = new Map<number, OpenRun>();
   #runs: SentRun[] = [];
@@ -43,7 +43,7 @@ export class OutgoingFrames {
     if (open.run.length >= RUN_BYTES) this.#seal(peer, open);
   }
 
-  /** Everything so far, in order for each peer and lane; empty afterwards. */
+  /** Removes and returns all runs, in order per peer and lane. */
   take(): readonly SentRun[] {
     for (const [peer, open] of this.#open) this.#seal(peer, open);
     const runs = this.#runs;
@@ -51,7 +51,7 @@ export class OutgoingFrames {
     return runs;
   }
 
-  /** Buffers of runs that have been sent. */
+  /** Keeps the buffers of transmitted runs for reuse. */
   giveBack(buffers: readonly ArrayBuffer[]): void {
     for (const buffer of buffers) {
       const isOfUse = buffer.byteLength <= KEPT_BYTES && this.#spare.length < KEPT_BUFFERS;

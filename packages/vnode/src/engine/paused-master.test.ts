@@ -1,6 +1,6 @@
 /**
- * A master whose process stood still (SIGSTOP, a virtual machine that was suspended or moved) finds what came meanwhile
- * before any timer tells it that time has passed. It must not answer from what was true before.
+ * A leader whose process was paused (SIGSTOP, a suspended or migrated VM) handles its queued
+ * messages before any timer reveals that time has passed. It must not respond from stale state.
  */
 import type { VgId } from '@tdnode/common';
 import { RedirectError, type VnodeConfig } from '@tdnode/contracts';
@@ -11,7 +11,7 @@ import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts'
 const two = 2 as VgId;
 const IDS = [1, 2, 3] as const;
 
-test('a master that was paused acknowledges no write and answers no read of the past', async () => {
+test('a leader that was paused acknowledges no write and serves no stale read', async () => {
   const cluster = new TestCluster();
   const replicas = IDS.map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const config: VnodeConfig = { ...metersConfig({ replica: 3, quorum: 1 }), replicas };

@@ -1,6 +1,7 @@
 /**
- * Planned stops, one dnode after another, of vgroups with `quorum 1`, where a master acknowledges what it alone holds
- * yet: whoever goes leaves nothing behind that only it has, even when the others were started a moment ago.
+ * Rolling shutdowns of vgroups with `quorum 1`, whose leader acknowledges unreplicated writes. A
+ * stopping dnode must not take the only copy of a write with it, even if the others have just
+ * started.
  */
 import { seededRandom, silentLogger, type Logger, type VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
@@ -23,7 +24,7 @@ class Writer {
     this.#begin = cluster.clock.now() - 1e6;
   }
 
-  /** One row to one dnode, without waiting for its answer. */
+  /** Sends one row to a dnode and records it if it is acknowledged. */
   send(node: TestNode): Promise<unknown> {
     const value = this.#value++;
     const row = submitMeters([{ uid: 7, rows: [[this.#begin + value, value]] }]);
@@ -33,7 +34,7 @@ class Writer {
     );
   }
 
-  /** All that was acknowledged is there. */
+  /** Checks that all acknowledged rows are readable. */
   async check(): Promise<void> {
     const master = await this.#cluster.master(two);
     const values = new Set(await this.#cluster.values(master, two));
@@ -52,7 +53,7 @@ async function group(logger: Logger = silentLogger): Promise<TestCluster> {
   return cluster;
 }
 
-/** Rows go to every dnode that is there, every 10 ms. */
+/** Writes a row to every running dnode every 10 ms. */
 async function load(cluster: TestCluster, writer: Writer, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
     for (const node of cluster.nodes.values()) if (!node.life.isOver) void writer.send(node);
@@ -60,7 +61,9 @@ async function load(cluster: TestCluster, writer: Writer, isOver: () => boolean)
   }
 }
 
-/** Stops a dnode in good order under load; resolves to what its handover took, virtual ms. */
+/**
+ * Shuts a dnode down gracefully under load. Returns the duration of its handover in simulated ms.
+ */
 async function stop(cluster: TestCluster, id: number, writer: Writer): Promise<number> {
   const { client } = cluster.node(id);
   const begin = cluster.clock.monotonic();
@@ -78,7 +81,7 @@ function after(cluster: TestCluster, ms: number): () => boolean {
   return () => cluster.clock.monotonic() >= end;
 }
 
-test('a rolling restart loses nothing, and nobody waits', async () => {
+test('a rolling restart loses no writes, and every handover is fast', async () => {
   const cluster = await group();
   const writer = new Writer(cluster);
   for (const id of [1, 2, 3, 1, 2, 3]) {
@@ -91,7 +94,7 @@ test('a rolling restart loses nothing, and nobody waits', async () => {
   expect(writer.acknowledged.length).toBeGreaterThan(100);
 });
 
-test('dnodes that are stopped before the last one has started lose nothing either', async () => {
+test('overlapping shutdowns and starts lose no writes', async () => {
   const cluster = await group();
   const writer = new Writer(cluster);
   const random = seededRandom(5);
@@ -100,7 +103,7 @@ test('dnodes that are stopped before the last one has started lose nothing eithe
     await load(cluster, writer, after(cluster, random.next() * 500));
   };
   for (let round = 0; round < 20; round++) {
-    // Whoever is master is at another place of this order each time.
+    // Rotate the order, so that the leader's position in it varies.
     const [a, b, c] = [round, round + 1, round + 2].map((i) => IDS[i % 3]!) as [
       number,
       number,

@@ -1,33 +1,39 @@
-/** The two ends between the main thread and an engine, and the seam to the event loop. */
+/**
+ * Interfaces between the main thread, an engine and the event loop, so that tests can replace
+ * threads and timers.
+ */
 import type { MessagePort } from 'node:worker_threads';
 import type { FromEngine, ToEngine } from './protocol.ts';
 
-/** What the main thread holds of an engine. */
+/** A client's connection to an engine. */
 export interface EnginePort {
   post(message: ToEngine, transfer: readonly (ArrayBuffer | MessagePort)[]): void;
-  /** Calls `receive` with every message of the engine. */
+  /** Calls `receive` with every message from the engine. */
   listen(receive: (message: FromEngine) => void): void;
-  /** Calls `gone` once when the engine has ended by itself, and touches nothing any more. */
+  /**
+   * Calls `callback` once after the engine has exited unexpectedly and can no longer touch any
+   * file.
+   */
   onGone(gone: (error: Error) => void): void;
-  /** Ends the engine; it must have been closed before. */
+  /** Terminates the engine, which must have been closed. */
   terminate(): Promise<void>;
 }
 
-/** Starts an engine, also in the place of one that has ended; `dnodeId`: which dnode this is, where that is known by now. */
+/** Starts or restarts an engine. `dnodeId` is undefined if it is not known yet. */
 export type StartEngine = (dnodeId: number | undefined) => EnginePort;
 
-/** What an engine holds of the main thread. */
+/** Sends a message from an engine to its client. */
 export type PostFromEngine = (message: FromEngine, transfer: readonly ArrayBuffer[]) => void;
 
-/** The seam to the event loop. */
+/** Abstraction of the event loop. */
 export interface Scheduler {
-  /** Runs `task` after the I/O events that are waiting now. */
+  /** Runs `task` after the pending I/O events. */
   soon(task: () => void): void;
-  /** Runs `task` after `ms`; the result cancels it. */
+  /** Runs `task` after `ms`. Returns a function that cancels it. */
   later(ms: number, task: () => void): () => void;
 }
 
-/** Node's event loop. */
+/** The `Scheduler` on Node's event loop. Its timers do not keep the process alive. */
 export const nodeScheduler: Scheduler = {
   soon: (task) => void setImmediate(task),
   later: (ms, task) => {

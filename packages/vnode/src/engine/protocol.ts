@@ -1,10 +1,10 @@
 /**
- * What the main thread and an engine say to each other. Control messages are plain objects; rows and results
- * are ArrayBuffers that change their owner.
+ * The messages between client threads and an engine. Control messages are plain objects; rows and
+ * results are transferred ArrayBuffers.
  *
- * A chunk of writes holds the writes of one vnode, as its log will have them: a room of 32 bytes, the payload,
- * padding to 8. Until the log fills the room it says how long the payload is (u32 at 0) and what it is
- * (u8 at 8: the record's type).
+ * A chunk holds the writes of one vnode in WAL layout: a 32-byte header, the payload, and padding
+ * to 8 bytes. Until the WAL fills in the header, it holds only the payload length (u32 at 0) and
+ * the record type (u8 at 8).
  */
 import type { MessagePort } from 'node:worker_threads';
 import {
@@ -19,7 +19,10 @@ import { RedirectError } from '@tdnode/contracts';
 import type { Role, SendLane } from '@tdnode/sync';
 import type { EngineMethod, EngineRead, EngineRequest } from './engine-calls.ts';
 
-/** A frame of a replica on its way to another dnode. Who wants to keep its bytes copies them. */
+/**
+ * A replication frame for another dnode. Its buffer is reused, so a receiver that keeps the bytes
+ * must copy them.
+ */
 export interface ReplicaFrame {
   readonly vgId: VgId;
   readonly peer: number;
@@ -34,7 +37,7 @@ export interface SentRun {
   readonly run: Uint8Array<ArrayBuffer>;
 }
 
-/** The role or the term of a vnode's replica changed. */
+/** Reports a change of a replica's role or term. */
 export interface RoleChange {
   readonly vgId: VgId;
   readonly role: Role;
@@ -42,12 +45,12 @@ export interface RoleChange {
 }
 
 /**
- * Threads that may ask an engine. The number of a flush, a call or a stream leaves that of its asker when it is divided by this; the
- * main thread, which starts the engines, is 0.
+ * Maximum number of threads that send requests to an engine. The id of a batch, call or stream,
+ * modulo this value, is the number of the requesting thread. The main thread is 0.
  */
 export const ASKERS = 64;
 
-/** Opens a stream. `name`: the statement that it is part of, or its beginning. */
+/** Opens a stream. `name` is the statement that it belongs to, possibly truncated. */
 export type ReadMessage = EngineRead & {
   readonly kind: 'read';
   readonly stream: number;
@@ -63,42 +66,43 @@ export interface CallMessage<K extends EngineMethod = EngineMethod> {
 }
 
 /**
- * Main thread → engine. Here and in answers, lists that small writes never fill are left out when they are empty: what a message
- * costs both threads grows with its names and lists, not with its bytes.
+ * Messages to an engine. In both directions, lists that small writes never use are omitted when
+ * empty, because the cost of cloning a message depends on its number of keys and lists, not on its
+ * bytes.
  */
 export type ToEngine =
-  /** All that came since the last one; answered by a `turn` that names the flush. */
+  /** A batch of writes and frames. The response is a `turn` with the same batch id. */
   | {
       readonly kind: 'work';
       readonly flush: number;
       readonly vgIds: readonly VgId[];
-      /** Writes, a chunk for each of `vgIds`. */
+      /** One chunk of writes for each of `vgIds`. */
       readonly chunks: readonly ArrayBuffer[];
-      /** Frames of other dnodes' replicas, as runs. */
+      /** Runs of frames from other dnodes. */
       readonly frames?: readonly Uint8Array<ArrayBuffer>[];
-      /** Buffers of runs of this engine that have been sent. */
+      /** Buffers of this engine's transmitted runs, returned for reuse. */
       readonly spent?: readonly ArrayBuffer[];
     }
   | ReadMessage
   | { readonly kind: 'peerLost'; readonly peer: number }
-  /** Another thread asks by itself from now on. */
+  /** Attaches another thread, which sends its requests through `port`. */
   | { readonly kind: 'visitor'; readonly asker: number; readonly port: MessagePort }
-  /** Another thread has gone: nobody reads what it asked for. */
+  /** An attached thread has exited, so its streams are cancelled. */
   | { readonly kind: 'left'; readonly asker: number }
-  /** Which dnode this is; before, vnodes do not open. */
+  /** Sets the dnode id. Vnodes do not open before that. */
   | { readonly kind: 'identify'; readonly dnodeId: number }
   | { readonly kind: 'credit'; readonly stream: number; readonly count: number }
   | { readonly kind: 'cancel'; readonly stream: number }
   | CallMessage;
 
-/** Engine → main thread. */
+/** Messages from an engine. */
 export type FromEngine =
-  /** Everything that one drain of the mailbox, or time, brought forth. */
+  /** The output of one engine iteration: a drain of the message queue, or a timer tick. */
   | {
       readonly kind: 'turn';
-      /** Each flush that was taken. */
+      /** One for each batch that was processed. */
       readonly answers: readonly FlushAnswer[];
-      /** Answers that were still due: of the write `index` of each flush. */
+      /** Results of writes that were answered `LATER`. */
       readonly late?: readonly LateAnswer[];
       readonly sent?: readonly SentRun[];
       readonly roles?: readonly RoleChange[];
@@ -116,17 +120,17 @@ export type FromEngine =
       readonly value?: unknown;
       readonly error?: WireError;
     }
-  /** Something held the engine longer than its slice. */
+  /** A task blocked the engine for longer than its time slice. */
   | { readonly kind: 'held'; readonly held: HeldThread }
   | { readonly kind: 'ready'; readonly vnodes: readonly OpenedVnode[] }
   | ({ readonly kind: 'log' } & LogEntry);
 
-/** In place of a version: the answer comes later, in a `late`. */
+/** Stands in for a write's version when the result follows in a `LateResponse`. */
 export const LATER = -1;
 
 /**
- * Versions of the writes of one flush, in order of chunks and writes; 0 where `errors` has the index, LATER where the
- * answer waits for other replicas.
+ * The versions of a batch's writes, in order of chunks and writes. A version is 0 if `errors` has
+ * its index, and `LATER` if the write waits for a quorum or for memory.
  */
 export interface FlushAnswer {
   readonly flush: number;
@@ -134,7 +138,7 @@ export interface FlushAnswer {
   readonly errors: readonly [number, WireError][];
 }
 
-/** The answer to one write that had to wait. */
+/** The result of one write that was answered `LATER`. */
 export interface LateAnswer {
   readonly flush: number;
   readonly index: number;
@@ -145,26 +149,31 @@ export interface LateAnswer {
 /** A vnode that an engine found on disk. */
 export interface OpenedVnode {
   readonly vgId: VgId;
-  /** Why it does not serve; undefined: it does. */
+  /** Why it failed to open, if it did. */
   readonly error: WireError | undefined;
-  /** Both of its configuration; undefined: that cannot be read. */
+  /** This and `optionsHash` are undefined if the vnode's configuration cannot be read. */
   readonly db: string | undefined;
   readonly optionsHash: number | undefined;
 }
 
-/** An error on its way between threads. */
+/** An error in a form that can be posted between threads. */
 export interface WireError {
   readonly code: number;
   readonly text: string;
   readonly detail: string | undefined;
-  /** Of a redirect: who should be asked. */
+  /** For a redirect, the endpoints to try instead. */
   readonly where?: readonly string[];
 }
 
-/** Batches an engine sends of one stream before the reader asks for more. */
+/**
+ * Flow control window: the batches of one stream that an engine sends before it needs more credit.
+ */
 export const STREAM_CREDIT = 8;
 
-/** An error as it travels; what is not a TaosError is a bug or damage, and says so. */
+/**
+ * Serializes an error. A CorruptionError becomes TDB_FILE_CORRUPTED, and any other error that is
+ * not a TaosError becomes VND_APP_ERROR.
+ */
 export function toWire(error: unknown): WireError {
   if (error instanceof TaosError) {
     const { code, message: text, detail } = error;
@@ -183,7 +192,7 @@ export function toWire(error: unknown): WireError {
   return { code, text: message, detail };
 }
 
-/** The error again. */
+/** The inverse of `toWire`. */
 export function fromWire(wire: WireError): TaosError {
   if (wire.where !== undefined) return new RedirectError(wire.where, wire.detail);
   return new TaosError(

@@ -1,7 +1,10 @@
 /**
- * Random schedules over three replicas at walLevel 2, fsync 0: writes, deletes, commits, kills, power cuts, cut cables,
- * lost frames. When the faults have stopped all replicas show the same rows, each once, and their logs are one; at quorum
- * 2 everything that was acknowledged is among them, but for what deletes may have met, and what they surely met is not. `VNODE_SEEDS=200 VNODE_FIRST_SEED=1` runs more of them.
+ * Random schedules over three replicas at walLevel 2, fsync 0, with writes, deletes, flushes,
+ * kills, power failures, partitions and lost frames. After the faults stop, all replicas must
+ * return the same rows, each once, and have matching WALs. At quorum 2, every acknowledged row must
+ * be present unless a delete may have covered it, and absent if one certainly did.
+ *
+ * `VNODE_SEEDS=200 VNODE_FIRST_SEED=1` runs more seeds.
  */
 import { env } from 'node:process';
 import { crc32 } from 'node:zlib';
@@ -17,13 +20,13 @@ const IDS = [1, 2, 3];
 const ROUNDS = 60;
 const BEGIN = 1_600_000_000_000 - 1e6;
 
-/** What clients know. */
+/** The history as clients observed it. */
 interface Ledger {
   readonly sent: Set<number>;
   readonly acknowledged: Set<number>;
-  /** Acknowledged before a delete of theirs was sent, which was acknowledged too. */
+  /** Values that were acknowledged before an acknowledged delete of them was sent. */
   readonly gone: Set<number>;
-  /** What deletes were sent for: it may be there or not. */
+  /** Values for which a delete was sent. They may or may not be present. */
   readonly risked: Set<number>;
   value: number;
 }
@@ -38,13 +41,14 @@ async function begin(quorum: number): Promise<TestCluster> {
   return cluster;
 }
 
-/** A burst of writes at one dnode, master or not; their answers come or do not. */
+/** Sends a burst of writes to one dnode, leader or not, without waiting for responses. */
 function write(node: TestNode, ledger: Ledger, random: Random): void {
   const count = 1 + Math.floor(random.next() * 5);
   for (let i = 0; i < count; i++) {
     const value = ledger.value++;
     ledger.sent.add(value);
-    // Value and time belong together: a second copy would show as nothing, a lost one as missing.
+    // The timestamp follows from the value, so a duplicate has no effect and a lost row shows as
+    // missing.
     const rows = [[BEGIN + value, value]] as const;
     node.client.vnodes.write(two, 'submit', submitMeters([{ uid: 7, rows }])).then(
       () => ledger.acknowledged.add(value),
@@ -53,7 +57,10 @@ function write(node: TestNode, ledger: Ledger, random: Random): void {
   }
 }
 
-/** A delete of a stretch of what was written so far; a value is written once only, and does not come back. */
+/**
+ * Deletes a range of the values written so far. Each value is written only once, so it cannot
+ * return.
+ */
 function remove(node: TestNode, ledger: Ledger, random: Random): void {
   const from = Math.floor(random.next() * ledger.value);
   const to = from + Math.floor(random.next() * 6);
@@ -132,7 +139,7 @@ const first = Number(env['VNODE_FIRST_SEED'] ?? 1);
 const seeds = Number(env['VNODE_SEEDS'] ?? 20);
 
 for (const quorum of [1, 2]) {
-  test(`quorum ${quorum}, ${seeds} seeds from ${first}: nothing is lost that was promised, all become equal`, async () => {
+  test(`quorum ${quorum}, ${seeds} seeds from ${first}: replicas converge and keep their durability guarantee`, async () => {
     let acknowledged = 0;
     let gone = 0;
     for (let seed = first; seed < first + seeds; seed++) {

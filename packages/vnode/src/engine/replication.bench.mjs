@@ -1,8 +1,9 @@
 /**
- * What replication costs: three engines (a thread each) in one process, joined without a network, beside one engine
- * with one replica. Ratios are of the same cores, as the three share them.
+ * The cost of replication: three engine threads in one process, connected without a network,
+ * compared with a single replica. All three share the same cores, which the ratios include. After
+ * `npm run build`:
  *
- *   node packages/vnode/src/engine/replication.bench.mjs [connections] [rows a write] [seconds]      (after npm run build)
+ *   node packages/vnode/src/engine/replication.bench.mjs [connections] [rows per write] [seconds]
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

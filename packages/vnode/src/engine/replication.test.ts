@@ -1,4 +1,4 @@
-/** Vnodes with replicas: three engines in one thread, a clock and a network of the test's own. */
+/** Replicated vnodes: three engines in one thread, with a simulated clock and network. */
 import { crc32 } from 'node:zlib';
 import { ErrorCode, dnodeOf, replicaIdOf, type DbOptions, type VgId } from '@tdnode/common';
 import { RedirectError, encodeChanges, type VnodeConfig } from '@tdnode/contracts';
@@ -39,14 +39,14 @@ function write(cluster: TestCluster, node: TestNode, value: number): Promise<{ v
 const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from }, (_, i) => from + i);
 
-/** The one master, asked to make the table. */
+/** Creates the table on the leader and returns the leader. */
 async function withTable(cluster: TestCluster): Promise<TestNode> {
   const master = await cluster.master(two);
   await cluster.wait(master.client.vnodes.write(two, 'change', createMeters([7])));
   return master;
 }
 
-/** Everything in a replica's log but what it notes of its own disk. */
+/** Summarizes each WAL record of a replica, without replica-local fields. */
 async function logOf(cluster: TestCluster, { fs }: TestNode): Promise<string[]> {
   await cluster.advance(500);
   const records: string[] = [];
@@ -57,7 +57,7 @@ async function logOf(cluster: TestCluster, { fs }: TestNode): Promise<string[]> 
 }
 
 for (const quorum of [1, 2] as const) {
-  test(`quorum ${quorum}: a killed master's successor has every acknowledged write, and it comes back as a slave`, async () => {
+  test(`quorum ${quorum}: a killed leader's successor has every acknowledged write, and the old leader rejoins as a follower`, async () => {
     const cluster = await group([1, 2, 3], { quorum });
     const first = await withTable(cluster);
     for (const value of range(0, 20)) await write(cluster, first, value);
@@ -81,7 +81,7 @@ for (const quorum of [1, 2] as const) {
   });
 }
 
-test('the log of a slave, too, is on the disk `fsync` ms after its master answered', async () => {
+test('followers also sync their WAL within `fsync` ms of the acknowledgement', async () => {
   const cluster = await group([1, 2, 3], { walLevel: 1, fsync: 1000 });
   const master = await withTable(cluster);
   for (const value of range(0, 20)) await write(cluster, master, value);
@@ -95,7 +95,7 @@ test('the log of a slave, too, is on the disk `fsync` ms after its master answer
   }
 });
 
-test('the first replica of a new vgroup is its master, and nobody waits for an election', async () => {
+test('the first replica of a new vgroup leads without waiting for an election timeout', async () => {
   for (const ids of [
     [1, 2, 3],
     [3, 1, 2],
@@ -110,7 +110,7 @@ test('the first replica of a new vgroup is its master, and nobody waits for an e
   }
 });
 
-test('writes of a master that was cut off are undone when it is back: quorum 1 answered them, quorum 2 did not', async () => {
+test("a partitioned leader's writes are rolled back: acknowledged at quorum 1, rejected at quorum 2", async () => {
   for (const quorum of [1, 2] as const) {
     const cluster = await group([1, 2, 3], { quorum });
     const first = await withTable(cluster);
@@ -140,7 +140,7 @@ test('writes of a master that was cut off are undone when it is back: quorum 1 a
   }
 });
 
-test('a delete of a master that was cut off is undone when it is back, with its rows in files', async () => {
+test("a partitioned leader's delete of flushed rows is rolled back", async () => {
   const cluster = await group([1, 2, 3], { quorum: 1 });
   const first = await withTable(cluster);
   for (const value of range(0, 10)) await write(cluster, first, value);
@@ -152,7 +152,7 @@ test('a delete of a master that was cut off is undone when it is back, with its 
   for (const id of [1, 2, 3]) if (id !== first.id) cluster.cut(first.id, id);
   await cluster.wait(first.client.vnodes.write(two, 'change', removal(0, times + 1e6)));
   expect(await cluster.values(first, two)).toEqual([]);
-  void first.client.flush(two).catch(() => undefined); // must not reach files
+  void first.client.flush(two).catch(() => undefined); // must not flush the delete
   await cluster.advance(4000);
   const others = [1, 2, 3].filter((id) => id !== first.id).map((id) => cluster.node(id));
   const stats = await Promise.all(
@@ -164,7 +164,7 @@ test('a delete of a master that was cut off is undone when it is back, with its 
   await cluster.advance(2000);
   for (const id of [1, 2, 3])
     expect(await cluster.values(cluster.node(id), two, 1)).toEqual(range(0, 11));
-  // One that is agreed upon hides rows in files everywhere, and after a restart too.
+  // A committed delete hides flushed rows on every replica, also after a restart.
   await cluster.wait(second.client.vnodes.write(two, 'change', removal(0, times + 1e6)));
   await cluster.advance(500);
   cluster.kill(first.id);
@@ -173,7 +173,7 @@ test('a delete of a master that was cut off is undone when it is back, with its 
   for (const id of [1, 2, 3]) expect(await cluster.values(cluster.node(id), two, 1)).toEqual([]);
 });
 
-test('a slave redirects writes and reads to its master, and answers reads that name a version it has', async () => {
+test('a follower redirects writes and reads to the leader, except reads of a version that it has', async () => {
   const cluster = await group([1, 2, 3], { quorum: 2 });
   const master = await withTable(cluster);
   const { version } = await write(cluster, master, 5);
@@ -190,7 +190,7 @@ test('a slave redirects writes and reads to its master, and answers reads that n
   expect(await waiting).toEqual([5, 6]);
 });
 
-test('a slave that was away for longer than the log goes back gets files', async () => {
+test("a follower that is behind the start of the leader's WAL gets a snapshot", async () => {
   const cluster = await group([1, 2, 3], { quorum: 2 });
   const master = await withTable(cluster);
   await write(cluster, master, 0);
@@ -198,7 +198,8 @@ test('a slave that was away for longer than the log goes back gets files', async
   cluster.kill(away);
   await cluster.advance(2000);
   for (const value of range(1, 50)) await write(cluster, master, value);
-  // Segments that are in files go, as nobody who is online needs them: so often that one is closed.
+  // Write and flush enough to close a WAL segment, which is removed since no online replica needs
+  // it.
   const big = submitMeters([
     { uid: 7, rows: range(0, 200_000).map((i) => [cluster.clock.now() - 5e6 + i, 1000] as const) },
   ]);
@@ -211,7 +212,7 @@ test('a slave that was away for longer than the log goes back gets files', async
   expect(Number(firstName.slice(0, -4))).toBeGreaterThan(3);
   const back = await cluster.start(away);
   await cluster.advance(5000);
-  // Its log begins where the files end: it never got what lies before.
+  // Its WAL starts where the snapshot ends, so it never received the earlier records.
   const backFirst = back.fs.list('/data/vnode/vnode2/wal')[0]!;
   expect(Number(backFirst.slice(0, -4))).toBeGreaterThan(3);
   const expected = await cluster.values(master, two);
@@ -229,7 +230,7 @@ test('a slave that was away for longer than the log goes back gets files', async
   );
 });
 
-test('one replica becomes three and one again, another one, while writes go on', async () => {
+test('a vgroup grows from one replica to three and shrinks to a different one while writes continue', async () => {
   const cluster = await group([1]);
   const source = cluster.node(1);
   await cluster.wait(source.client.vnodes.write(two, 'change', createMeters([7])));
@@ -275,7 +276,7 @@ test('one replica becomes three and one again, another one, while writes go on',
   expect(await cluster.values(last, two)).toEqual(range(0, value));
 });
 
-test('an engine that does not know its dnode keeps its vnodes closed until it is told', async () => {
+test('an engine keeps its vnodes closed until it learns its dnode id', async () => {
   const cluster = await group([1, 2, 3], { quorum: 2 });
   const master = await withTable(cluster);
   await write(cluster, master, 1);

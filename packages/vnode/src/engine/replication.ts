@@ -1,10 +1,3 @@
-/**
- * The replicas of one engine: their frames in and out, their time, and what waits for other replicas: answers to
- * writes, reads on a slave that is a little behind, changes of members.
- *
- * A turn ends with `endTurn`: then logs are brought to the disk as asked, acknowledged, and everything that the turn
- * brought forth, answers to writes among it, leaves as one message.
- */
 import {
   ErrorCode,
   TaosError,
@@ -26,15 +19,15 @@ import type { PendingRead } from './pending-read.ts';
 import type { PostFromEngine, Scheduler } from './port.ts';
 import { ASKERS, toWire, type FlushAnswer, type LateAnswer, type RoleChange } from './protocol.ts';
 
-/** How long a read waits for a slave that is behind, ms. */
+/** How long a read waits for a lagging follower. */
 const READ_WAIT_MS = 100;
-/** How long a change of members may take before its caller is told to look again, ms. */
+/** How long a membership change may take before its caller gets a redirect and has to retry. */
 const CHANGE_WAIT_MS = 10_000;
 
-/** Votes, heartbeats and acknowledgements are shorter. */
+/** Upper bound on the size of votes, heartbeats and acknowledgements. */
 const CONTROL_FRAME_BYTES = 1024;
 
-/** What the engine gives. */
+/** The parts of the engine that `EngineReplication` uses. */
 export interface ReplicationHost {
   readonly clock: Clock;
   readonly random: Random;
@@ -43,21 +36,21 @@ export interface ReplicationHost {
   readonly post: PostFromEngine;
   /** Whether taos.cfg names an arbitrator. */
   readonly hasArbitrator: boolean;
-  /** `electionTimeout` of taos.cfg; left out: its default. */
+  /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
   vnodes(): Iterable<Vnode>;
   find(vgId: VgId): Vnode | undefined;
-  /** Ends what reads the vnode: its memory is being made anew. */
+  /** Aborts the reads of a vnode whose in-memory state is being rebuilt. */
   abortReads(vgId: VgId): void;
-  /** Answers to the writes that came in this turn. */
+  /** Removes and returns the responses to this iteration's write batches. */
   takeAnswers(): readonly FlushAnswer[];
-  /** Writes that waited for memory and have their answers now. */
+  /** Removes and returns the writes that waited for memory and have a result. */
   takeDelayed(): readonly VnodeWrite[];
   /** Whether memory is so short that a follower must not accept more records for now. */
   isSwamped(vnode: Vnode): boolean;
-  /** Opens a vnode anew whose replica has ended. */
+  /** Reopens a vnode whose replica has stopped. */
   reopen(vnode: Vnode): void;
-  /** Something happened to a vnode: what is due may be done. */
+  /** Called for each vnode that was active in an iteration, so that it can start due work. */
   touched(vnode: Vnode): void;
 }
 
@@ -69,7 +62,11 @@ interface WaitingChange {
   readonly deadline: number;
 }
 
-/** See the head of this file. */
+/**
+ * Drives the replicas of one engine: delivers and collects their frames, ticks them, and tracks the
+ * requests that wait for other replicas (writes, reads on a lagging follower, and membership
+ * changes).
+ */
 export class EngineReplication {
   readonly #host: ReplicationHost;
   #dnodeId: number | undefined;
@@ -96,12 +93,12 @@ export class EngineReplication {
     });
   }
 
-  /** Whether it is known which dnode this is. */
+  /** Whether the dnode id is known. */
   get isIdentified(): boolean {
     return this.#dnodeId !== undefined;
   }
 
-  /** Throws where that is not known yet. */
+  /** Throws if the id is not known yet. */
   get dnodeId(): number {
     if (this.#dnodeId !== undefined) return this.#dnodeId;
     throw new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
@@ -109,12 +106,11 @@ export class EngineReplication {
     });
   }
 
-  /** Which dnode this is. */
   identify(dnodeId: number): void {
     this.#dnodeId = dnodeId;
   }
 
-  /** What vnodes stand on. Throws where it is not known yet which dnode this is. */
+  /** The replication dependencies of a vnode. Throws if the dnode id is not known yet. */
   get services(): ReplicationServices {
     return {
       dnodeId: this.dnodeId,
@@ -128,35 +124,39 @@ export class EngineReplication {
     };
   }
 
-  /** Takes runs of frames of other dnodes; those for vnodes that are not here, or have no room, are dropped. */
+  /**
+   * Delivers runs of frames from other dnodes. Drops frames for vnodes that are not open here, and
+   * large frames for overloaded ones.
+   */
   receive(runs: readonly Uint8Array<ArrayBuffer>[]): void {
     for (const run of runs) {
       visitFrames(run, (vgId, bytes) => {
         const vnode = this.#host.find(vgId);
         if (vnode === undefined) return;
-        if (bytes.length > CONTROL_FRAME_BYTES && this.#host.isSwamped(vnode)) return; // the leader sends it again
+        if (bytes.length > CONTROL_FRAME_BYTES && this.#host.isSwamped(vnode)) return; // the leader resends it
         this.#guard(vnode, (replica) => replica.receive(bytes));
       });
     }
   }
 
-  /** Buffers of frames that have been sent. */
+  /** Keeps the buffers of transmitted runs for reuse. */
   giveBack(buffers: readonly ArrayBuffer[]): void {
     this.#outgoing.giveBack(buffers);
   }
 
-  /** The connection to a dnode broke. */
+  /** Notifies all replicas of a broken connection to a dnode. */
   peerLost(peer: number): void {
     for (const vnode of this.#host.vnodes())
       if (!vnode.replica.isAlone) this.#guard(vnode, (replica) => replica.peerLost(peer));
   }
 
-  /** A read: begun, kept for a moment, or sent elsewhere (thrown). */
+  /** Starts a read, queues it until the replica is ready, or throws a redirect. */
   read(query: PendingRead, vnode: Vnode, feed?: FeedRequest): void {
     this.wake(vnode);
     const readiness = vnode.readiness(query.atLeast);
     if (readiness === 'no') throw vnode.redirect();
-    // A follower is asked for the feed only when the leader's WAL is corrupt, and answers with what it has.
+    // A follower gets feed reads only when the leader's WAL is corrupt, and returns the records
+    // that it has.
     if (feed !== undefined && vnode.replica.role === 'master')
       return this.#feeds.add(query, feed, vnode);
     if (readiness === 'ready') {
@@ -168,18 +168,21 @@ export class EngineReplication {
     scheduler.later(READ_WAIT_MS, () => this.endTurn());
   }
 
-  /** To be called before a vnode says what is so now: after a pause of this process it may not be master any more. */
+  /**
+   * Must be called before a vnode serves current state: after a pause of this process it may have
+   * lost leadership.
+   */
   wake(vnode: Vnode): void {
     this.#guard(vnode, (replica) => replica.wake());
   }
 
-  /** The reader of a stream that has not begun is gone. */
+  /** Cancels a stream that has not started. */
   cancelRead(stream: number): void {
     this.#reads = this.#reads.filter(({ query }) => query.stream !== stream);
     this.#feeds.cancel((query) => query.stream === stream);
   }
 
-  /** A thread is gone that has asked (`ASKERS`). */
+  /** Cancels the waiting streams of a thread that has exited. */
   cancelReadsOf(asker: number): void {
     const isGone = ({ stream }: PendingRead): boolean =>
       stream !== undefined && stream % ASKERS === asker;
@@ -187,7 +190,10 @@ export class EngineReplication {
     this.#feeds.cancel(isGone);
   }
 
-  /** Changes the members, or hands the mastership over; answered when it is committed, or under way. */
+  /**
+   * Changes the membership or transfers leadership. Resolves when the change is committed, or the
+   * transfer has started.
+   */
   change(vnode: Vnode, change: MemberChange): Promise<void> {
     const { replica } = vnode;
     const { vgId } = vnode.config;
@@ -210,7 +216,10 @@ export class EngineReplication {
     );
   }
 
-  /** Has the replicas of this engine leave their vgroups; answered when the others can go on without them. */
+  /**
+   * Starts the handover of all replicas for a planned shutdown. Resolves when their vgroups can
+   * continue without them, or on timeout.
+   */
   handOver(): Promise<void> {
     const leaving: { vgId: VgId; replica: Replica; placed: number[] }[] = [];
     for (const vnode of this.#host.vnodes()) {
@@ -223,12 +232,15 @@ export class EngineReplication {
     return new Promise((resolve) => this.#handovers.begin(leaving, resolve));
   }
 
-  /** A vnode took writes, or other options. */
+  /** Marks a vnode that received writes or new options, so that `endIteration` persists it. */
   touch(vnode: Vnode): void {
     if (!vnode.replica.isAlone) this.#touched.add(vnode);
   }
 
-  /** Vnodes whose logs are synced at about the same time share a turn. */
+  /**
+   * Defers the work, so that vnodes whose WAL syncs complete at about the same time share an
+   * iteration.
+   */
   #persistSoon(vgId: VgId): void {
     const vnode = this.#host.find(vgId);
     if (vnode === undefined) return;
@@ -236,7 +248,10 @@ export class EngineReplication {
     this.#host.scheduler.soon(() => this.endTurn());
   }
 
-  /** See the head of this file. */
+  /**
+   * Ends an engine iteration: persists the WALs of the touched vnodes, settles waiting requests,
+   * and sends the output.
+   */
   endTurn(): void {
     if (!this.#isClosed) {
       this.#feeds.requestSyncs();
@@ -253,7 +268,7 @@ export class EngineReplication {
     this.flush();
   }
 
-  /** Everything that the turn brought forth leaves. */
+  /** Sends the pending write responses, frames and role changes as one message. */
   flush(): void {
     const { post } = this.#host;
     const answers = this.#host.takeAnswers();
@@ -276,7 +291,10 @@ export class EngineReplication {
     return late;
   }
 
-  /** Has time pass for replicas as long as there are any that need it; `changed`: which may do so now. */
+  /**
+   * Arms the tick timer if one of the `changed` vnodes needs ticks. It is rearmed for as long as
+   * any replica does.
+   */
   arm(changed: Iterable<Vnode> = this.#host.vnodes()): void {
     if (this.#cancelTimer !== undefined || this.#isClosed) return;
     for (const { replica } of changed) {
@@ -304,7 +322,10 @@ export class EngineReplication {
     this.arm();
   }
 
-  /** A replica that ends takes its clients' writes with it; the next tick opens it anew. */
+  /**
+   * Runs `work` on a replica. If the replica fails, its pending writes are rejected and the next
+   * tick reopens it.
+   */
   #guard(vnode: Vnode, work: (replica: Replica) => void): void {
     const { replica } = vnode;
     if (replica.failure !== undefined) return;
@@ -358,7 +379,7 @@ function lateAnswer({ flush, index, version, error }: VnodeWrite): LateAnswer {
   return { flush, index, version, error: error === undefined ? undefined : toWire(error) };
 }
 
-/** Whether the members (or the master) are what the change asks for. */
+/** Whether the membership already reflects the change. */
 function isInForce(replica: Replica, { kind, replicaId }: MemberChange): boolean {
   const { config } = replica.config;
   const voters = holders(config);
@@ -371,7 +392,7 @@ function isInForce(replica: Replica, { kind, replicaId }: MemberChange): boolean
     case 'remove':
       return !voters.includes(replicaId) && !learners.includes(replicaId);
     case 'transfer':
-      // Under way is enough: who is master then, the new master says.
+      // Starting the transfer is enough; the new leader announces itself.
       return true;
   }
 }

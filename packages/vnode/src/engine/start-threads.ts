@@ -1,4 +1,3 @@
-/** Starts the engine threads of a dnode. They run the built code: a worker cannot load TypeScript. */
 import { Worker } from 'node:worker_threads';
 import { threadEntry } from '@tdnode/common';
 import type { Logger, MemoryLedger, SharedPool, PoolPlace } from '@tdnode/common';
@@ -6,46 +5,55 @@ import { EngineClient } from './engine-client.ts';
 import { nodeScheduler, type EnginePort, type StartEngine } from './port.ts';
 import type { FromEngine } from './protocol.ts';
 
-/** How the engines of a dnode are started. */
+/** Settings for `startEngineThreads`. */
 export interface EngineThreadsOptions {
   readonly dataDir: string;
   /** See `DiskServices`. */
   readonly secondaryDirs?: readonly string[];
-  /** Threads; one per core. */
+  /** Number of threads; one per core. */
   readonly engines: number;
   /** Whether a dropped vnode is kept in vnode_bak/ (`vnodeBak`). */
   readonly keepDropped: boolean;
-  /** Free space below which nothing that was removed is kept (`minimalDataDirGB`). */
+  /** Free space below which removed files are deleted instead of kept (`minimalDataDirGB`). */
   readonly reserveBytes?: number;
-  /** How long a drop can be undone; omitted: 0. */
+  /** How long a drop can be undone. Default: 0. */
   readonly dropGraceMs?: number;
   /** See `VnodeServices.archiveBytes`. */
   readonly archiveBytes?: number;
   /** Bytes per second that the scrub may read, over all engines; omitted or 0: no scrub. */
   readonly scrubRate?: number;
   /**
-   * Its first byte is 1 while the cluster hears this dnode: it hears nobody whose clock is off by minutes. Its second
-   * counts confirmations (`VnodeServices.confirmations`). Left out: there is no cluster.
+   * Cluster state that the main thread shares with the engines:
+   * - Byte 0 is 1 while the cluster accepts this dnode's status reports, which it does not if the
+   *   dnode's clock is off by minutes (`VnodeServices.othersAgree`).
+   * - Byte 1 counts, modulo 256, the mnode's confirmations of the vnodes' options
+   *   (`VnodeServices.confirmations`).
+   *
+   * If omitted, there is no cluster: the engines get a single zero byte, and the missing byte 1
+   * means that they wait for no confirmations.
    */
   readonly heard?: SharedArrayBuffer;
-  /** See `sharedLevel`. Omitted: there is no cluster. */
+  /** See `sharedLevel`. Omitted if there is no cluster. */
   readonly featureLevel?: SharedArrayBuffer;
   readonly logger: Logger;
-  /** Which dnode this is; left out: not known yet (`EngineClient.identify`). */
+  /** If omitted, the id is set later by `EngineClient.identify`. */
   readonly dnodeId?: number;
   /** Whether taos.cfg names an arbitrator. */
   readonly hasArbitrator?: boolean;
-  /** `electionTimeout` of taos.cfg; left out: its default. */
+  /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
   /** See `EngineClientServices`. */
   readonly onLost?: (error: Error) => void;
-  /** The memory that queries share; left out: each fragment has its own budget alone. */
+  /** The memory that queries share. If omitted, only each fragment's own budget applies. */
   readonly queryPool?: SharedPool;
-  /** The engines' share of the memory limit, with a row for each; left out: only `cache` × `blocks` limits memtables. */
+  /**
+   * The engines' share of the memory limit, with a row for each. If omitted, only `cache` ×
+   * `blocks` limits memtables.
+   */
   readonly ledger?: MemoryLedger;
 }
 
-/** What a thread is told at its start. */
+/** The `workerData` of an engine thread. */
 export interface ThreadData {
   readonly dataDir: string;
   readonly secondaryDirs: readonly string[];
@@ -67,7 +75,10 @@ export interface ThreadData {
   readonly ledger: SharedArrayBuffer | undefined;
 }
 
-/** Starts the threads; resolves when all vnodes on disk are open (or known not to be). */
+/**
+ * Starts the engine threads of a dnode. Resolves when every vnode on disk has opened or failed to.
+ * The threads run the built code, because a worker cannot load TypeScript.
+ */
 export function startEngineThreads(options: EngineThreadsOptions): Promise<EngineClient> {
   const { dataDir, keepDropped, engines: count, logger, onLost, queryPool } = options;
   const { hasArbitrator = false, secondaryDirs = [] } = options;
@@ -107,14 +118,16 @@ export function startEngineThreads(options: EngineThreadsOptions): Promise<Engin
 }
 
 /**
- * An engine's short-lived memory: what one drain makes dies with it. V8's default of 48 costs 4 MiB more an idle
- * engine and 20 to 30 MiB under load, and saves no CPU (I1 to I3 of the benchmark, A/B).
+ * Size of an engine's young generation; the objects of a drain die with it. V8's default of 48
+ * costs 4 MiB more per idle engine and 20 to 30 MiB more under load, and saved no CPU in the
+ * ingestion benchmarks.
  */
 const YOUNG_GENERATION_MIB = 4;
 
-/** `ended` is called when the thread is no more. */
+/** Starts an engine thread. `ended` is called when it has exited. */
 function threadPort(data: ThreadData, ended: () => void): EnginePort {
-  // No flags of the parent's: a test runner's would have the thread load sources instead of the built code.
+  // Do not inherit flags: a test runner's would make the thread load sources instead of the built
+  // code.
   const worker = new Worker(threadEntry(new URL('./engine-thread.js', import.meta.url)), {
     workerData: data,
     execArgv: [],
@@ -128,7 +141,7 @@ function threadPort(data: ThreadData, ended: () => void): EnginePort {
     onGone: (gone) => {
       let cause: Error | undefined;
       worker.on('error', (error: Error) => (cause = error));
-      // Only now nothing of it writes any more.
+      // Wait for 'exit', since only then has the thread stopped writing files.
       worker.on('exit', (code) => {
         if (!isEnding) gone(cause ?? new Error(`exit code ${code}`));
       });

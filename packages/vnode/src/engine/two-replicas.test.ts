@@ -1,6 +1,7 @@
 /**
- * Two replicas and no arbitrator: the master outlives its slave, a planned end hands over, and an operator may make the
- * slave's copy the truth. Two engines in one thread, a clock and a network of the test's own.
+ * Two replicas without an arbitrator: the leader survives the loss of its follower, a planned
+ * shutdown transfers leadership, and an operator can force the follower to take over. The engines
+ * run in one thread with a simulated clock and network.
  */
 import { ErrorCode, seededRandom, type VgId } from '@tdnode/common';
 import { orderTakeOver } from '@tdnode/sync';
@@ -9,14 +10,14 @@ import { TestCluster, type TestNode } from '../../test/test-cluster.ts';
 import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts';
 
 const two = 2 as VgId;
-/** Long enough for an only voter that waits for its standby. */
+/** Long enough for a single voter that waits for its standby. */
 const START_MS = 5000;
 
 class Pair {
   readonly cluster = new TestCluster();
   #rows = 0;
 
-  /** Both dnodes up, with one table; dnode 1 is master. */
+  /** Starts both dnodes and creates one table. Dnode 1 is the leader. */
   static async begin(quorum: 1 | 2 = 1): Promise<Pair> {
     const pair = new Pair();
     const replicas = [1, 2].map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
@@ -47,7 +48,7 @@ class Pair {
       ?.role;
   }
 
-  /** What a dnode shows; a slave says up to which version of its master. */
+  /** Returns the values that a dnode sees. A follower is read at the leader's current version. */
   async values(id: number, master = id): Promise<number[]> {
     const { version } = await this.cluster.wait(
       this.node(master).client.vnodes.stats({ vgId: two }),
@@ -56,7 +57,7 @@ class Pair {
   }
 }
 
-test('the master goes on without its slave, the slave waits for its master', async () => {
+test('the leader continues without its follower, but the follower waits for its leader', async () => {
   const pair = await Pair.begin();
   const { cluster } = pair;
   await pair.write(1, 1);
@@ -72,7 +73,7 @@ test('the master goes on without its slave, the slave waits for its master', asy
   await expect(pair.write(2, 3)).rejects.toMatchObject({ code: ErrorCode.RPC_REDIRECT });
 });
 
-test('a planned end hands over; then the other one goes on alone', async () => {
+test('a planned shutdown transfers leadership, and the other replica continues alone', async () => {
   const pair = await Pair.begin();
   const { cluster } = pair;
   await pair.write(1, 1);
@@ -85,7 +86,7 @@ test('a planned end hands over; then the other one goes on alone', async () => {
   expect(await pair.values(2)).toEqual([1, 2, 3]);
 });
 
-test('what a power cut takes from the only voter its slave gives back', async () => {
+test('the only voter recovers from its follower the writes that it lost in a power failure', async () => {
   for (let seed = 1; seed <= 10; seed++) {
     const pair = await Pair.begin();
     const { cluster } = pair;
@@ -101,7 +102,7 @@ test('what a power cut takes from the only voter its slave gives back', async ()
   }
 });
 
-test('an operator makes the copy of the slave the truth; the old one is set aside when it is back', async () => {
+test("after a forced takeover, the old leader's copy is moved to vnode_bak on its return", async () => {
   const pair = await Pair.begin();
   const { cluster } = pair;
   await pair.write(1, 1);

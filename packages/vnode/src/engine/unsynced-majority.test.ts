@@ -1,4 +1,7 @@
-/** At `walLevel` 1 a majority may hold a row in page caches only. No replica flushes it before a majority has synced it. */
+/**
+ * At `walLevel 1`, a majority may have a row only in their page caches. No replica may flush it
+ * before a majority has synced it.
+ */
 import type { VgId } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { TestCluster } from '../../test/test-cluster.ts';
@@ -6,7 +9,7 @@ import { createMeters, metersConfig, submitMeters } from '../fixtures/meters.ts'
 
 const two = 2 as VgId;
 
-test('a row that a power cut takes from the majority is in no files, and its master rolls it back', async () => {
+test('a row that the majority loses in a power failure is never flushed, and the old leader rolls it back', async () => {
   const cluster = new TestCluster();
   const replicas = [1, 2, 3].map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const options = { replica: 3, walLevel: 1, fsync: 3000 } as const;
@@ -23,13 +26,13 @@ test('a row that a power cut takes from the majority is in no files, and its mas
   await write(first.id, 1);
   await cluster.advance(10_000);
 
-  // Only one other has the row, and not on its disk.
+  // Only one follower gets the row, and does not sync it.
   const [other, late] = [1, 2, 3].filter((id) => id !== first.id) as [number, number];
   cluster.cut(first.id, late);
   cluster.cut(other, late);
   await write(first.id, 2);
   await cluster.advance(50);
-  cluster.cut(first.id, other); // it never hears that it is to sync
+  cluster.cut(first.id, other); // so that it never gets the request to sync
   await cluster.wait(first.client.flush(two));
   cluster.kill(first.id);
   cluster.cutPower(other, { next: () => 0 });

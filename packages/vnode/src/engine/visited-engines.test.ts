@@ -1,4 +1,7 @@
-/** Aim: a thread that has not started the engines writes to them and hears their end. Method: a port whose other end the test is. */
+/**
+ * A thread that did not start the engines writes to them and notices their exit. The test plays the
+ * engine's end of the port.
+ */
 import { ErrorCode, type VgId } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
@@ -28,7 +31,7 @@ function visit(): {
   return { engines, sent, say: (message) => say(message), end: (error) => end(error) };
 }
 
-test('rows are written under the number of this thread', async () => {
+test('batch ids carry the number of the writing thread', async () => {
   const { engines, sent, say } = visit();
   expect([engines.reaches(vgId), engines.reaches(2 as VgId)]).toEqual([true, false]);
   const written = engines.submit(vgId, Uint8Array.of(1, 2, 3));
@@ -40,14 +43,15 @@ test('rows are written under the number of this thread', async () => {
   expect(await written).toEqual({ version: 7 });
 });
 
-test('an engine that ends fails what it was asked, and is not reached any more', async () => {
+test("an engine's exit fails its pending requests and makes it unreachable", async () => {
   const { engines, end } = visit();
   const written = engines.submit(vgId, Uint8Array.of(1));
   const tids = engines.vnodes.tids({ vgId, uids: Float64Array.of(1) });
   const rows = engines.vnodes.query({ vgId, fragment: {} })[Symbol.asyncIterator]().next();
   end(new Error('out of memory'));
   for (const answer of [written, tids]) await expect(answer).rejects.toThrow(NetworkError);
-  // The statement may be the cause: nobody tries it again elsewhere, and the coordinator remembers it.
+  // The statement may be the cause, so it is not retried elsewhere and the coordinator remembers
+  // it.
   await expect(rows).rejects.toMatchObject({ code: ErrorCode.VND_MSG_NOT_PROCESSED });
   expect(engines.reaches(vgId)).toBe(false);
 });

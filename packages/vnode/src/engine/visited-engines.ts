@@ -1,7 +1,3 @@
-/**
- * The engines of this dnode as a thread asks them that has not started them: for rows and queries of vnodes that are here, by a way
- * of its own to each engine. It knows nothing of their lives: while an engine is away, the thread that starts it has to be asked.
- */
 import { ErrorCode, type VgId } from '@tdnode/common';
 import { NetworkError, type WriteResult } from '@tdnode/contracts';
 import { Asked, endedUnder } from './asked.ts';
@@ -15,9 +11,13 @@ interface Visited extends EngineChannel {
   readonly asked: Asked;
 }
 
-/** See the head of this file. */
+/**
+ * Gives a thread other than the main one, such as an HTTP worker, direct access to this dnode's
+ * engines for writes and queries. It does not supervise them: while an engine is down, requests
+ * must go through the main thread.
+ */
 export class VisitedEngines {
-  /** For vnodes whose engine it `reaches`. */
+  /** Only for vnodes for which `reaches` is true. */
   readonly vnodes = vnodeMethods((vgId) => this.#of(vgId));
   readonly #asker: number;
   readonly #scheduler: Scheduler;
@@ -25,14 +25,17 @@ export class VisitedEngines {
   readonly #queueBytes: number | undefined;
   #isFlushing = false;
 
-  /** `asker`: this thread's number, above 0 and below `ASKERS`. `queueBytes`: see `Outbox`. */
+  /**
+   * `requester` is this thread's number, above 0 and below `MAX_REQUESTERS`. For `queueBytes`, see
+   * `Outbox`.
+   */
   constructor(asker: number, scheduler: Scheduler = nodeScheduler, queueBytes?: number) {
     this.#queueBytes = queueBytes;
     this.#asker = asker;
     this.#scheduler = scheduler;
   }
 
-  /** There is a way to an engine, one of `count`: of its first life, or of a new one. */
+  /** Sets the connection to one of `count` engines, after its start or restart. */
   connect(engine: number, count: number, port: EnginePort): void {
     this.#engines.length = count;
     const outbox = new Outbox(port, this.#asker, this.#queueBytes);
@@ -48,12 +51,12 @@ export class VisitedEngines {
     });
   }
 
-  /** Whether a vnode's engine can be asked now. */
+  /** Whether the vnode's engine is connected. */
   reaches(vgId: VgId): boolean {
     return this.#engines[vgId % this.#engines.length] !== undefined;
   }
 
-  /** Writes rows, as `VnodeService.write`. */
+  /** Writes rows, like `VnodeService.write`. */
   submit(vgId: VgId, payload: Uint8Array): Promise<WriteResult> {
     const written = this.#of(vgId).outbox.add(vgId, 'submit', payload);
     if (!this.#isFlushing) {
@@ -73,7 +76,7 @@ export class VisitedEngines {
   }
 }
 
-/** Each request leaves after the writes that came before it. */
+/** Builds a channel that sends each request after the writes that preceded it. */
 function channelTo(port: EnginePort, outbox: Outbox, asked: Asked): Visited {
   const post = (message: ToEngine): void => {
     outbox.flush();

@@ -10,11 +10,11 @@ import { vnodeFolder, vnodeIds } from './vnode-folder.ts';
 export interface VnodeCopies {
   readonly vgId: VgId;
   readonly folders: readonly string[];
-  /** Undefined: none of several is known to be the newest. */
+  /** The newest copy, or undefined if that cannot be determined. */
   readonly current: string | undefined;
 }
 
-/** The vnodes in `dataDirs`, ascending. Changes nothing. */
+/** Lists the vnodes in `dataDirs` by ascending vgId, without modifying anything. */
 export function findVnodes(fs: FileSystem, dataDirs: readonly string[]): VnodeCopies[] {
   const vgIds = new Set(dataDirs.flatMap((dataDir) => vnodeIds({ fs, dataDir })));
   return [...vgIds]
@@ -34,13 +34,13 @@ export function newestCopy(fs: FileSystem, folders: readonly string[]): string |
   );
 }
 
-/** False if either replica id is missing or corrupt. */
+/** Compares the replicas' incarnations. False if either replica id is missing or corrupt. */
 export function isNewerCopy(fs: FileSystem, folder: string, other: string): boolean {
   const [id, otherId] = [replicaIdIn(fs, folder), replicaIdIn(fs, other)];
   return id !== undefined && otherId !== undefined && isLaterLife(lifeOf(id), lifeOf(otherId));
 }
 
-/** The error for copies of which none is the newest. */
+/** The error for several copies of which none is known to be the newest. */
 export function ambiguousCopies([first, ...others]: readonly string[]): CorruptionError {
   const what = `the same vnode is also in ${others.join(' and ')}, and no copy is known to be newer; stop taosd and move all but one out of dataDir`;
   // A folder has no offset to name.

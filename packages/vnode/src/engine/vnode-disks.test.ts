@@ -49,7 +49,7 @@ test('a seed counts as a vnode from the moment it is placed', () => {
   expect([disks.forSeed(TWO).dataDir, create(3)]).toEqual(['/b', '/a']);
 });
 
-test('a disk without room gets vnodes only if no disk has room', () => {
+test('a disk that is short of space gets vnodes only if all are', () => {
   free['/a'] = 50;
   expect([2, 3].map(create)).toEqual(['/b', '/b']);
   free['/b'] = 60;

@@ -1,7 +1,3 @@
-/**
- * The disks of a dnode, as one engine sees them: which one holds a vnode, and which one gets a new vnode. A vnode stays on its
- * disk, also in vnode_bak/. The folders are the only record of where it is.
- */
 import { ErrorCode, TaosError, sentenceOf, type Logger, type VgId } from '@tdnode/common';
 import type { VnodeConfig } from '@tdnode/contracts';
 import { ambiguousCopies, isNewerCopy, newestCopy } from './vnode-copies.ts';
@@ -20,7 +16,10 @@ import {
   type VnodePlace,
 } from './vnode-folder.ts';
 
-/** Longest wait for the placement lock, ms. Its holder may have died, and going on without it costs only an even spread. */
+/**
+ * Longest wait for the placement lock. Its holder may have died, and continuing without it risks
+ * only an uneven spread.
+ */
 const LOCK_MS = 1000;
 
 /** Where an engine keeps its vnodes. */
@@ -29,14 +28,19 @@ export interface DiskServices {
   readonly place: VnodePlace;
   /** The other data folders, each with a `vnode/` folder; omitted: none. */
   readonly secondaryDirs?: readonly string[];
-  /** Four bytes shared by all engines, so that vnodes created at the same time count each other. */
+  /**
+   * A four-byte lock shared by all engines, so that concurrent placements see each other's folders.
+   */
   readonly placementLock?: SharedArrayBuffer;
   readonly logger: Logger;
 }
 
-/** Finds, places, drops and reopens the folders of vnodes. */
+/**
+ * The disks of a dnode: finds, places, drops and reattaches vnode folders. A vnode stays on its
+ * disk, also in vnode_bak/. The folders are the only record of where it is.
+ */
 export class VnodeDisks {
-  /** The primary one first. */
+  /** The primary disk comes first. */
   readonly #all: readonly VnodePlace[];
   readonly #services: DiskServices;
 
@@ -46,7 +50,10 @@ export class VnodeDisks {
     this.#all = [place, ...secondaryDirs.map((dataDir) => ({ ...place, dataDir }))];
   }
 
-  /** The vnodes on all disks, ascending, each once. Sets outdated copies aside. */
+  /**
+   * Lists the vnodes on all disks by ascending vgId, each once. Moves outdated copies to
+   * vnode_bak/.
+   */
   list(isMine: (vgId: number) => boolean): FoundVnode[] {
     const found = this.#all.flatMap((disk) =>
       listVnodes(disk, isMine).map((vnode) => ({ disk, vnode })),
@@ -90,17 +97,17 @@ export class VnodeDisks {
     });
   }
 
-  /** The disk for a new vnode; that of an earlier, failed attempt if there was one. */
+  /** Picks the disk for a new vnode, or reuses that of an earlier, failed attempt. */
   forVnode(vgId: VgId): VnodePlace {
     return this.holders(vgId)[0] ?? this.#claim((disk) => vnodeFolder(disk, vgId));
   }
 
-  /** The disk for a new seed. */
+  /** Picks the disk for a new seed. */
   forSeed(vgId: VgId): VnodePlace {
     return this.#claim((disk) => seedFolder(disk, vgId));
   }
 
-  /** Creates a folder on the best disk that allows it. */
+  /** Creates a folder on the best-ranked disk that accepts it. */
   #claim(folderOn: (disk: VnodePlace) => string): VnodePlace {
     const { place, placementLock = new SharedArrayBuffer(4) } = this.#services;
     if (this.#all.length === 1) return place;
@@ -123,7 +130,10 @@ export class VnodeDisks {
     }
   }
 
-  /** Disks with room by fewest vnodes, then the others; ties by most free space. */
+  /**
+   * Ranks disks by fewest vnodes, with those below the free space reserve last. Ties go to the most
+   * free space.
+   */
   #ranked(): VnodePlace[] {
     const usable = this.#all.flatMap((disk) => {
       const { fs, dataDir, reserveBytes = 0 } = disk;
@@ -165,7 +175,7 @@ export class VnodeDisks {
     dropVnodeFolder(disk, vgId);
   }
 
-  /** Moves the newest dropped copy back into service. False: no disk has one. */
+  /** Moves the newest dropped copy back into service. Returns false if no disk has one. */
   attach(config: VnodeConfig): boolean {
     const { vgId } = config;
     const holders = this.#all.filter((disk) => hasDropped(disk, vgId));

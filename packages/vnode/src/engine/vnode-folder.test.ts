@@ -1,4 +1,6 @@
-/** Folders of vnodes: made whole or not at all, and there after a power cut once their vnode was opened. */
+/**
+ * Vnode folders are created atomically, and survive a power failure once the vnode has been opened.
+ */
 import { silentLogger, type VgId } from '@tdnode/common';
 import { CrashError, FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -22,7 +24,7 @@ function placeOn(fs: VnodePlace['fs']): VnodePlace {
   return { fs, dataDir: '/data', keepDropped: false };
 }
 
-/** The vnodes that a start opens. */
+/** Opens the vnodes as a restart would, and returns their ids. */
 function openedOn(fs: MemoryFileSystem): number[] {
   return listVnodes(placeOn(fs), () => true).map(({ vgId }) => {
     const folder = vnodeFolder(placeOn(fs), vgId);
@@ -32,7 +34,7 @@ function openedOn(fs: MemoryFileSystem): number[] {
   });
 }
 
-test('a vnode that was opened after a kill in the middle of its making outlives a power cut', () => {
+test('a vnode that opens after a kill during its creation survives a power failure', () => {
   const seen = new Set<string>();
   for (let stop = 0, isKilled = true; isKilled; stop++) {
     const memory = new MemoryFileSystem();
@@ -52,11 +54,11 @@ test('a vnode that was opened after a kill in the middle of its making outlives 
     expect(openedOn(after), `killed at operation ${stop}`).toEqual(opened);
     seen.add(`${isKilled}, ${opened.length} opened`);
   }
-  // Early kills leave nothing, late ones a vnode.
+  // An early kill leaves nothing, and a late one a complete vnode.
   expect([...seen]).toEqual(['true, 0 opened', 'true, 1 opened', 'false, 1 opened']);
 });
 
-test('dropped vnodes go after a week of uptime, a copy that was set aside stays', () => {
+test('dropped vnodes are purged after a week of uptime, but a superseded copy stays', () => {
   const place = { ...placeOn(new MemoryFileSystem()), keepDropped: true };
   const clock = new ManualClock();
   createVnodeFolder(place, metersConfig({}, 2), ALONE);

@@ -1,9 +1,10 @@
 /**
- * The folder of a vnode: `vnode/vnode<vgId>/` with config.json, wal/, meta/, tsdb/.
+ * The folder of a vnode: `vnode/vnode<vgId>/` with config.json, wal/, meta/ and tsdb/.
  *
- * Making one ends with config.json under its name: a folder without it and without a log was never made, and is
- * cleared away at the next start. Dropping begins with another name (`vnode<vgId>.dropped`), so that a vnode that
- * has lost its configuration is never taken for a dropped one.
+ * Creation ends by renaming config.json into place, so a folder with neither that file nor a WAL is
+ * incomplete and is removed at the next start. A drop begins by renaming the folder to
+ * `vnode<vgId>.dropped`, so a vnode that has lost its configuration is never mistaken for a dropped
+ * one.
  */
 import { crc32 } from 'node:zlib';
 import {
@@ -19,13 +20,13 @@ import type { VnodeConfig } from '@tdnode/contracts';
 import { foundReplica, hasReplica, type FirstState } from '@tdnode/sync';
 import { VNODE_FOLDERS } from '../vnode.ts';
 
-/** Name of a vnode's configuration. */
+/** File name of a vnode's configuration. */
 export const CONFIG = 'config.json';
-/** A dropped vnode's folder is renamed so before it is removed. */
+/** Suffix of a dropped vnode's folder while it is being removed. */
 const DROPPED = '.dropped';
-/** In the name of a copy in vnode_bak/ that is not to be removed. */
+/** Marks a copy in vnode_bak/ that is never removed automatically. */
 const SUPERSEDED = '.superseded-';
-/** Uptime for which a dropped vnode stays in vnode_bak/, at least, unless it is purged. */
+/** Minimum uptime for which a dropped vnode stays in vnode_bak/, unless it is purged. */
 const KEEP_DROPPED_MS = 7 * 86_400_000;
 
 /** One disk with vnodes; `vnode-disks.ts` chooses among several. */
@@ -34,16 +35,18 @@ export interface VnodePlace {
   readonly dataDir: string;
   /** Whether a dropped vnode is moved to vnode_bak/ instead of being removed. */
   readonly keepDropped: boolean;
-  /** Free space below which nothing that was removed is kept; 0. */
+  /** Free space below which removed files are deleted instead of kept. Default: 0. */
   readonly reserveBytes?: number;
 }
 
-/** A vnode's folder. */
+/** Returns the path of a vnode's folder on a disk. */
 export function vnodeFolder(place: Pick<VnodePlace, 'dataDir'>, vgId: number): string {
   return `${place.dataDir}/vnode/vnode${vgId}`;
 }
 
-/** Makes the folder of a new vnode, with what its replica begins with; keeps one that is there already. */
+/**
+ * Creates the folder of a new vnode with its initial replica state. Existing replica state is kept.
+ */
 export function createVnodeFolder(place: VnodePlace, config: VnodeConfig, first: FirstState): void {
   const { fs, dataDir } = place;
   const folder = vnodeFolder(place, config.vgId);
@@ -54,12 +57,12 @@ export function createVnodeFolder(place: VnodePlace, config: VnodeConfig, first:
   fs.syncFolder(dataDir);
 }
 
-/** Replaces config.json: written beside, synced, renamed, folder synced. */
+/** Replaces config.json atomically and durably. */
 export function writeConfig(place: VnodePlace, config: VnodeConfig): void {
   writeConfigFile(place.fs, vnodeFolder(place, config.vgId), config);
 }
 
-/** The same, by folder. */
+/** Like `writeConfig`, for a given folder. */
 export function writeConfigFile(fs: FileSystem, folder: string, config: VnodeConfig): void {
   const handle = fs.open(`${folder}/${CONFIG}.new`, 'create');
   try {
@@ -74,8 +77,9 @@ export function writeConfigFile(fs: FileSystem, folder: string, config: VnodeCon
 }
 
 /**
- * Replaces a config.json that cannot be read by the mnode's configuration, and keeps a copy of the old one. Returns false, and changes
- * nothing, if the file is sound: it may then be that of another vgroup, whose folder was copied here.
+ * Replaces an unreadable config.json with the mnode's configuration, keeping a copy of the old
+ * file. Returns false, and changes nothing, if the file is intact: it may belong to another vgroup
+ * whose folder was copied here.
  */
 export function restoreConfig(fs: FileSystem, folder: string, config: VnodeConfig): boolean {
   if (!(parseConfig(fs, folder) instanceof CorruptionError)) return false;
@@ -91,12 +95,13 @@ export interface FoundVnode {
   readonly config: VnodeConfig | CorruptionError;
 }
 
-/** The vnodes on disk, ascending; clears away folders that were never finished. */
+/** Lists the vnodes on a disk by ascending vgId, and removes incomplete folders. */
 export function listVnodes(place: VnodePlace, isMine: (vgId: number) => boolean): FoundVnode[] {
   const { fs, dataDir } = place;
   const found: FoundVnode[] = [];
   if (!fs.exists(`${dataDir}/vnode`)) return found;
-  // What is found is on the disk from now on: the process that made it may have been killed before its last sync.
+  // Make the listing durable: the process that created a folder may have been killed before its
+  // last sync.
   fs.syncFolder(`${dataDir}/vnode`);
   fs.syncFolder(dataDir);
   for (const vgId of vnodeIds(place)) {
@@ -112,12 +117,12 @@ export function listVnodes(place: VnodePlace, isMine: (vgId: number) => boolean)
   return found;
 }
 
-/** Whether the vnode was ever opened: then its configuration was there. */
+/** Whether the vnode was ever opened, which implies that it had a configuration. */
 function hasLog(fs: FileSystem, folder: string): boolean {
   return fs.exists(`${folder}/wal`) && fs.list(`${folder}/wal`).length > 0;
 }
 
-/** Removes what an interrupted drop or seed left. */
+/** Removes the leftovers of an interrupted drop or seed. */
 function clearDropped({ fs, dataDir }: VnodePlace, isMine: (vgId: number) => boolean): void {
   for (const name of fs.list(`${dataDir}/vnode`)) {
     const vgId = /^vnode(\d+)\.(?:dropped|seed)$/.exec(name)?.[1];
@@ -132,12 +137,14 @@ export function vnodeIds({ fs, dataDir }: Pick<VnodePlace, 'fs' | 'dataDir'>): V
   return names.map((name) => Number(name.slice(5)) as VgId).sort((a, b) => a - b);
 }
 
-/** Vnodes and seeds on a disk; throws if it has no vnode/. */
+/** Counts the vnodes and seeds on a disk. Throws if it has no vnode/. */
 export function vnodeCount({ fs, dataDir }: VnodePlace): number {
   return fs.list(`${dataDir}/vnode`).filter((name) => /^vnode\d+(?:\.seed)?$/.test(name)).length;
 }
 
-/** The configuration in a vnode's folder, or why it cannot be read. */
+/**
+ * Returns the configuration in a vnode's folder, or the error that explains why it cannot be read.
+ */
 export function readConfig(
   fs: FileSystem,
   folder: string,
@@ -167,12 +174,12 @@ function parseConfig(fs: FileSystem, folder: string): VnodeConfig | CorruptionEr
   }
 }
 
-/** CRC-32 of the configuration as compact JSON, in the file's own order of keys. */
+/** CRC-32 of the configuration as compact JSON, with the keys in file order. */
 function configCrc(config: VnodeConfig): number {
   return crc32(JSON.stringify(config));
 }
 
-/** The vnodes that were dropped here, in vnode_bak/; whoever ticks it has the old ones removed. */
+/** Returns vnode_bak/ as a `Trash`, whose `tick` removes expired vnodes. */
 export function droppedVnodes(
   { fs, dataDir, reserveBytes = 0 }: VnodePlace,
   services: { readonly clock: Clock; readonly logger: Logger },
@@ -185,8 +192,8 @@ export function droppedVnodes(
 }
 
 /**
- * Moves a copy that the vgroup went on without to vnode_bak/, whatever the place says and however full the disk is: it may
- * have rows that nobody else has, so it stays until somebody removes it by hand.
+ * Moves a superseded copy to vnode_bak/, regardless of `keepDropped` and free space. It may have
+ * the only copy of some rows, so it stays until an operator removes it.
  */
 export function setVnodeAside({ fs, dataDir }: VnodePlace, vgId: VgId): void {
   const folder = vnodeFolder({ dataDir }, vgId);
@@ -215,7 +222,10 @@ function makeBak({ fs, dataDir }: Pick<VnodePlace, 'fs' | 'dataDir'>): void {
   fs.syncFolder(dataDir);
 }
 
-/** Moves a vnode's folder away, or removes it: at once where the disk is short of space. */
+/**
+ * Moves a vnode's folder to vnode_bak/, or removes it if `keepDropped` is off or the disk is short
+ * of space.
+ */
 export function dropVnodeFolder(place: VnodePlace, vgId: VgId): void {
   const { fs, dataDir, reserveBytes = 0 } = place;
   const keepDropped = place.keepDropped && (fs.freeBytes?.(dataDir) ?? Infinity) >= reserveBytes;
@@ -233,12 +243,12 @@ export function dropVnodeFolder(place: VnodePlace, vgId: VgId): void {
   fs.syncFolder(`${dataDir}/vnode`);
 }
 
-/** Where a dropped vnode is kept. */
+/** Returns the path of a dropped vnode in vnode_bak/. */
 export function droppedFolder({ dataDir }: VnodePlace, vgId: VgId): string {
   return `${dataDir}/vnode_bak/vnode${vgId}`;
 }
 
-/** Whether vnode_bak/ has the whole vnode. */
+/** Whether vnode_bak/ has a complete copy of the vnode. */
 export function hasDropped(place: VnodePlace, vgId: VgId): boolean {
   return place.fs.exists(`${droppedFolder(place, vgId)}/${CONFIG}`);
 }
@@ -249,7 +259,10 @@ export function attachDropped(place: VnodePlace, config: VnodeConfig): void {
   place.fs.syncFolder(`${place.dataDir}/vnode_bak`);
 }
 
-/** Removes a dropped vnode from vnode_bak/. Its configuration goes first, so that a part of it is never attached. */
+/**
+ * Removes a dropped vnode from vnode_bak/. Its configuration is removed first, so that a partial
+ * copy is never attached.
+ */
 export function purgeDropped(place: VnodePlace, vgId: VgId): void {
   const { fs } = place;
   const kept = droppedFolder(place, vgId);
@@ -257,7 +270,7 @@ export function purgeDropped(place: VnodePlace, vgId: VgId): void {
   fs.removeFolder(kept);
 }
 
-/** Where a new vnode is built from an image. */
+/** Returns the path at which a new vnode is built from an image. */
 export function seedFolder(place: VnodePlace, vgId: VgId): string {
   return `${vnodeFolder(place, vgId)}.seed`;
 }

@@ -1,10 +1,3 @@
-/**
- * The vnodes of one engine, and why those that are not open are not: every call to such a one answers that, the others
- * serve.
- *
- * What is damaged stays closed until it is repaired, or the mnode has another copy made. What the disk did not let open (no
- * descriptor was left, no space, an I/O error) is tried again: nobody else may have what is in it.
- */
 import {
   CorruptionError,
   ErrorCode,
@@ -18,25 +11,32 @@ import type { Vnode } from '../vnode.ts';
 import type { VnodeDisks } from './vnode-disks.ts';
 import { CONFIG, readConfig, restoreConfig, vnodeFolder, writeConfig } from './vnode-folder.ts';
 
-/** How long the disk is left alone after it refused, ms: an attempt may read a long log. */
+/** Delay before retrying a vnode that failed to open. An attempt may read a long WAL. */
 const RETRY_MS = 10_000;
 
-/** What the slots stand on. */
+/** Dependencies of `VnodeSlots`. */
 export interface SlotServices {
   readonly disks: VnodeDisks;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Opens the vnode in a folder; throws why that is not possible. */
+  /** Opens the vnode in a folder, or throws. */
   readonly open: (folder: string, config: VnodeConfig) => Vnode;
 }
 
 interface Slot {
   readonly vnode: Vnode | undefined;
-  /** Why there is no vnode. */
+  /** Why the vnode is not open. */
   readonly error: unknown;
 }
 
-/** See the head of this file. */
+/**
+ * The vnodes of one engine. A vnode that failed to open keeps its slot with the error, which every
+ * call to it throws.
+ *
+ * A corrupt vnode stays closed until it is repaired or the mnode rebuilds it. Other failures (no
+ * file descriptors, no space, an I/O error) are retried, since the vnode may have the only copy of
+ * its data.
+ */
 export class VnodeSlots {
   readonly #services: SlotServices;
   readonly #slots = new Map<VgId, Slot>();
@@ -46,7 +46,7 @@ export class VnodeSlots {
     this.#services = services;
   }
 
-  /** Opens a vnode; returns why that is not possible, or undefined. */
+  /** Opens a vnode. Returns the error, or undefined on success. */
   open(config: VnodeConfig): unknown {
     const { disks, open } = this.#services;
     const { vgId } = config;
@@ -60,7 +60,7 @@ export class VnodeSlots {
     }
   }
 
-  /** Takes a vnode out of service; returns why. */
+  /** Takes a vnode out of service and returns `error`. */
   quarantine(vgId: VgId, error: unknown): unknown {
     const why = error instanceof Error ? error.message : String(error);
     this.#services.logger.error('VND', `vgId:${vgId}, not opened and out of service: ${why}`);
@@ -69,8 +69,9 @@ export class VnodeSlots {
   }
 
   /**
-   * Opens a vnode that is quarantined for its config.json with the mnode's configuration; its term, vote and log are intact. Returns
-   * false if it is not such a vnode. Throws what the disk throws.
+   * Reopens a vnode that is quarantined because of its config.json, using the mnode's
+   * configuration; its term, vote and WAL are intact. Returns false for any other vnode. Throws on
+   * I/O errors.
    */
   restoreConfig(config: VnodeConfig): boolean {
     const { disks, logger } = this.#services;
@@ -90,13 +91,13 @@ export class VnodeSlots {
     return true;
   }
 
-  /** Tries those again that the disk refused, if it is time; whether one is open now. */
+  /** Calls `openClosed` if the retry delay has passed. Returns whether a vnode was opened. */
   retry(): boolean {
     if (this.#services.clock.monotonic() < this.#retryAt) return false;
     return this.openClosed();
   }
 
-  /** Opens all that are closed and not damaged; whether there was one. */
+  /** Tries to open all vnodes that are closed and not corrupt. Returns whether any was opened. */
   openClosed(): boolean {
     this.#retryAt = Infinity;
     let isAnyOpen = false;
@@ -118,12 +119,12 @@ export class VnodeSlots {
     return this.#slots.has(vgId);
   }
 
-  /** The vnode, if it is open. */
+  /** Returns the vnode if it is open. */
   find(vgId: VgId): Vnode | undefined {
     return this.#slots.get(vgId)?.vnode;
   }
 
-  /** The vnode; throws why it is not open. */
+  /** Returns the vnode, or throws the reason why it is not open. */
   get(vgId: VgId): Vnode {
     const slot = this.#slots.get(vgId);
     if (slot?.vnode !== undefined) return slot.vnode;
@@ -141,7 +142,7 @@ export class VnodeSlots {
     this.#slots.clear();
   }
 
-  /** Those that are open. */
+  /** Iterates over the open vnodes. */
   *vnodes(): Generator<Vnode> {
     for (const { vnode } of this.#slots.values()) if (vnode !== undefined) yield vnode;
   }

@@ -1,7 +1,3 @@
-/**
- * WAL records from before a replica's own log, copied from another replica after a snapshot replaced that log. They are kept for the
- * change feed and the archive, and never replayed. Each file of the folder is whole records. Page: docs/format/wal.md.
- */
 import { dirname } from 'node:path';
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { recordBytes, recordsIn, type LogPiece } from '@tdnode/wal';
@@ -15,7 +11,13 @@ export interface CopiedLog {
   readonly last: number;
 }
 
-/** Its methods throw what the disk throws, and reads throw CorruptionError. */
+/**
+ * WAL records that precede a replica's own WAL, copied from another replica after a snapshot
+ * replaced it. They are kept for the change feed and the archive, and never replayed. Each file
+ * holds only complete records. See docs/format/wal.md.
+ *
+ * All methods can throw I/O errors, and reads also CorruptionError.
+ */
 export class EarlierLog {
   readonly #fs: FileSystem;
   readonly #folder: string;
@@ -40,7 +42,7 @@ export class EarlierLog {
     this.#pieces.sort((a, b) => a.firstVersion - b.firstVersion);
   }
 
-  /** The files that lead up to `version` without a gap, oldest first. */
+  /** Returns the files that lead up to `version` without a gap, oldest first. */
   before(version: number): readonly LogPiece[] {
     const pieces: LogPiece[] = [];
     for (let i = this.#pieces.length - 1, next = version; i >= 0; i--) {
@@ -52,7 +54,7 @@ export class EarlierLog {
     return pieces.reverse();
   }
 
-  /** The records of one file that lie in `[from, to]`. */
+  /** Returns the records of one file with versions in `[from, to]`. */
   read(piece: LogPiece, from: number, to: number): CopiedLog {
     const path = this.#pathOf(piece);
     const file = new Uint8Array(this.#fs.readFile(path));
@@ -67,7 +69,7 @@ export class EarlierLog {
     return { bytes: file.slice(start, end), last };
   }
 
-  /** Stores records if the last of them is the one before `version`. */
+  /** Stores records if they end directly before `version`; otherwise ignores them. */
   prepend(records: Uint8Array, version: number): void {
     const bytes = new Uint8Array(records);
     const all = [...recordsIn(bytes, 'the copied WAL')];
@@ -96,7 +98,7 @@ export class EarlierLog {
     this.#pieces = [piece, ...this.#pieces].sort((a, b) => a.firstVersion - b.firstVersion);
   }
 
-  /** Removes all other files. */
+  /** Removes all files except `kept`. */
   keepOnly(kept: readonly LogPiece[]): void {
     const wanted = new Set(kept);
     for (const piece of this.#pieces.filter((one) => !wanted.has(one))) {

@@ -1,4 +1,7 @@
-/** The rows of some WAL records, as a query fragment reads them. Names, tags and column types are those of now. */
+/**
+ * The rows of some WAL records, as a query fragment reads them. Names, tags and column types are
+ * the current ones.
+ */
 import { SqlType, type TagValue } from '@tdnode/common';
 import type { BlockCursor, Scan, ScanSpec, ScanTable } from '@tdnode/query';
 import type { WrittenCursor, WrittenRows } from '@tdnode/tsdb';
@@ -32,8 +35,9 @@ class FeedTable implements ScanTable {
 }
 
 /**
- * The tables of one schema, for one rows fragment without an order. Blocks come in the order of writing. Dropped tables are left out;
- * tables that a split has moved are not, because their rows up to the split are in no other feed.
+ * Scans the written rows of one schema for an unordered rows fragment. Blocks are returned in write
+ * order. Dropped tables are skipped. Tables that a split has moved are not, because their rows
+ * before the split are in no other feed.
  */
 export class FeedScan implements Scan {
   readonly #meta: Meta;

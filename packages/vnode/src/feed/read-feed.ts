@@ -1,4 +1,6 @@
-/** Answers one read of the change feed from the final records of the WAL. Page: docs/protocol/feed.md. */
+/**
+ * Serves one read of the change feed from the final records of the WAL. See docs/protocol/feed.md.
+ */
 import { encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, readSubmit, type SubmitGroup } from '@tdnode/common';
 import {
@@ -21,7 +23,7 @@ import type { ReadChunk } from './written-times.ts';
 
 /** Bytes of WAL that are read at a time, unless one record is longer. A response with rows covers one such read. */
 const CHUNK_BYTES = 1024 * 1024;
-/** The reads that a response with times covers. */
+/** Maximum number of chunks that a `times` response covers. */
 const TIME_CHUNKS = 64;
 
 type Frames = Generator<Uint8Array | undefined>;
@@ -47,12 +49,15 @@ export function* readFeed(vnode: Vnode, request: FeedRequest, runFragment: RunFr
     const { groups, next } = readChunk(vnode, from);
     yield encode(feedFrame, { ...bounds, status: 'ok', next });
     yield* rowsOf(meta, groups, selection, runFragment);
-    // Tables that were purged meanwhile have been skipped. The next attempt says so.
+    // Tables that were purged during the read have been skipped. The retry reports that.
     if (purgedEnd(meta, request) > from) throw new TaosError(ErrorCode.VND_NOT_SYNCED);
   }
 }
 
-/** The offset after the last rows of tables that a split has moved away and this vnode has forgotten. */
+/**
+ * Returns the offset after the last rows of tables that a split has moved and this vnode has
+ * purged.
+ */
 function purgedEnd({ marks }: Meta, { splits }: FeedRequest): number {
   const purged = splits.filter(({ vgId }) => vgId <= marks.purgedSplit);
   return Math.max(0, ...purged.map(({ offset }) => offset + 1));

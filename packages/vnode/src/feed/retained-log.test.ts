@@ -8,7 +8,7 @@ import { RetainedLog, firstWithin } from './retained-log.ts';
 
 const KEEP = { ms: 3_600_000, bytes: 1e6 };
 
-/** A replica with versions 1 to 100, of which its own log has those from about `from` on. */
+/** Builds a replica with versions 1 to 100, whose own WAL starts at about `from`. */
 function replicaOf(from: number, config: { feedKeep?: FeedKeep } = { feedKeep: KEEP }) {
   const [fs, clock] = [new MemoryFileSystem(), new ManualClock()];
   fs.makeFolder('/v/wal');
@@ -48,7 +48,7 @@ function versionsOf(retained: RetainedLog): number[] {
 const ALL = Array.from({ length: 100 }, (_, i) => i + 1);
 
 test.each([1, 250, 1e6])(
-  'copied records, %i bytes at a time, continue a log backwards, also after a restart',
+  'records copied %i bytes at a time extend a WAL backwards, also after a restart',
   (bytes) => {
     const [source, target, third] = [replicaOf(1), replicaOf(75), replicaOf(45)];
     target.retained.prepend(source.retained.copyBefore(50, bytes)!);
@@ -60,7 +60,7 @@ test.each([1, 250, 1e6])(
   },
 );
 
-test('copied records go when they expire or no longer lead up to the log, and are not wanted again', () => {
+test('copied records are removed when expired or no longer contiguous, and expired ones are not fetched again', () => {
   const source = replicaOf(1);
   const [expired, replaced] = [replicaOf(75), replicaOf(75)];
   for (const { retained } of [expired, replaced]) fill(retained, source.retained, 1e6);
@@ -74,7 +74,7 @@ test('copied records go when they expire or no longer lead up to the log, and ar
   expect(replaced.retained.range).toEqual({ first: 201, wantsEarlier: true });
 });
 
-test('a copied file that is cut short or damaged is an error, not a gap', () => {
+test('a truncated or corrupt copied file is an error, not a gap', () => {
   const { retained, fs } = replicaOf(75);
   fill(retained, replicaOf(1).retained, 1e6);
   const [first, second] = fs
@@ -86,7 +86,7 @@ test('a copied file that is cut short or damaged is an error, not a gap', () => 
   expect(() => retained.copy(11, 1e6)).toThrow(/wal_earlier/);
 });
 
-test('without a topic, only a recent read holds the log', () => {
+test('without a topic, only a recent read retains the WAL', () => {
   const { clock, open } = replicaOf(1, {});
   const retained = open();
   expect(retained.heldFrom()).toBe(Infinity);
@@ -99,7 +99,7 @@ test('without a topic, only a recent read holds the log', () => {
   expect(retained.heldFrom()).toBe(60);
 });
 
-test('the limits keep whole pieces, from the newest back', () => {
+test('the limits keep whole pieces, newest first', () => {
   const pieces = [1, 11, 21].map((first) => ({
     firstVersion: first,
     lastVersion: first + 9,

@@ -1,8 +1,10 @@
 /**
- * The WAL as readers outside the vgroup see it, and how much of it is kept for them after a flush: for the backup archive, the change
- * feed and pinned snapshots. A reader that is too far behind, or fills the disk, loses its records. Page: docs/protocol/feed.md.
+ * Retains flushed WAL for readers outside the vgroup: the backup archive, the change feed and
+ * pinned snapshots. A reader that falls too far behind, or fills the disk, loses its records. See
+ * docs/protocol/feed.md.
  *
- * The readers' positions are not saved. After a restart each is assumed to need all that its limits allow, until the mnode says otherwise.
+ * The readers' positions are not persisted. After a restart, each is assumed to need all that its
+ * limits allow, until the mnode reports its position.
  */
 import type { Clock, FileSystem } from '@tdnode/common';
 import type { FeedKeep, LogRange, LogReader } from '@tdnode/contracts';
@@ -10,16 +12,16 @@ import type { Replica } from '@tdnode/sync';
 import type { LogPiece } from '@tdnode/wal';
 import { EarlierLog, type CopiedLog } from './earlier-log.ts';
 
-/** Bytes of WAL that a pinned snapshot may hold. */
+/** Maximum bytes of WAL retained for a pinned snapshot. */
 const PINNED_BYTES = 4 * 1024 ** 3;
-/** A read of the feed holds its position for at least this long, ms, also in a database without topics. */
+/** Minimum time for which a feed read retains its position, even in a database without topics. */
 const LEASE_MS = 30_000;
-/** Bytes of WAL that such reads may hold there. */
+/** Maximum bytes of WAL retained for such leases in a database without topics. */
 const LEASED_BYTES = 256 * 1024 ** 2;
-/** How often flushed WAL is checked against its limits, ms. */
+/** How often flushed WAL is checked against its limits. */
 const REVIEW_MS = 2000;
 
-/** What it needs of the dnode. */
+/** Dependencies and settings of a `RetainedLog`. */
 export interface RetentionServices {
   readonly fs: FileSystem;
   readonly clock: Clock;
@@ -27,27 +29,29 @@ export interface RetentionServices {
   readonly archiveBytes?: number;
 }
 
-/** What it needs of its vnode. `replica` is undefined while that is being opened. */
+/**
+ * The parts of a vnode that `RetainedLog` uses. `replica` is undefined while it is being opened.
+ */
 export interface RetentionHost {
   readonly config: { readonly feedKeep?: FeedKeep };
   readonly pins: { readonly logFrom: number };
   readonly replica: Pick<Replica, 'firstVersion' | 'logPieces' | 'copyFinal' | 'copyFinalUpTo'>;
 }
 
-/** The replica's own log, continued backwards by what was copied from other replicas. */
+/** The replica's own WAL, extended backwards by records copied from other replicas. */
 export class RetainedLog {
   readonly #services: RetentionServices;
   readonly #folder: string;
   readonly #host: RetentionHost;
   readonly #earlier: EarlierLog;
   readonly #holds: Record<LogReader, number> = { archive: 0, feed: 0 };
-  /** The lowest offset that was read in this lease period, and in the one before. */
+  /** The lowest offset read in the current lease period, and in the previous one. */
   #leases: [number, number] = [Infinity, Infinity];
   #leaseEnd = 0;
   #reviewAt = 0;
-  /** What the replica was told last. */
+  /** The last result of `heldFrom`. */
   #held = Infinity;
-  /** Earlier records were removed on purpose, so they are not copied here again. */
+  /** Records below this version were removed on purpose and must not be copied here again. */
   #floor = 0;
 
   constructor(services: RetentionServices, folder: string, host: RetentionHost) {
@@ -70,38 +74,43 @@ export class RetainedLog {
     };
   }
 
-  /** Final records from `from` on, as `Replica.copyFinal`. */
+  /** Returns final records starting at `from`, like `Replica.copyFinal`. */
   copy(from: number, maxBytes: number): CopiedLog | undefined {
     const piece = this.#copiedWith(from);
     if (piece === undefined) return this.#host.replica.copyFinal(from, maxBytes);
     return this.#earlier.read(piece, from, Infinity);
   }
 
-  /** Final records that end just before a version; undefined: that one is not here. */
+  /**
+   * Returns final records that end directly before `version`, or undefined if they are not here.
+   */
   copyBefore(version: number, maxBytes: number): Uint8Array<ArrayBuffer> | undefined {
     const piece = this.#copiedWith(version - 1);
     if (piece === undefined) return this.#host.replica.copyFinalUpTo(version - 1, maxBytes);
     return this.#earlier.read(piece, piece.firstVersion, version - 1).bytes;
   }
 
-  /** Takes what `copyBefore(first)` returned on another replica. */
+  /** Stores the result of `copyBefore(first)` on another replica. */
   prepend(records: Uint8Array): void {
     this.#earlier.prepend(records, this.first);
   }
 
-  /** The mnode says what a reader still needs. */
+  /** Records the first version that a reader still needs, as reported by the mnode. */
   hold(reader: LogReader, from: number): void {
     this.#holds[reader] = from;
     this.#reviewAt = 0;
   }
 
-  /** A reader of the feed is at this offset. */
+  /** Retains the WAL from the offset of a feed read for one to two lease periods. */
   lease(offset: number): void {
     this.#turnLeases(this.#services.clock.monotonic());
     this.#leases[0] = Math.min(this.#leases[0], offset);
   }
 
-  /** Whether it is time to drop what is no longer needed. `now` is monotonic; versions up to `flushed` are in segment files. */
+  /**
+   * Whether it is time to drop records that are no longer needed. `now` is monotonic; versions up
+   * to `flushed` are in segment files.
+   */
   isReviewDue(now: number, flushed: number): boolean {
     if (now < this.#reviewAt) return false;
     this.#reviewAt = now + REVIEW_MS;
@@ -110,12 +119,18 @@ export class RetainedLog {
     return this.#held <= flushed && this.#neededFrom(this.#pieces()) > this.#held;
   }
 
-  /** The first version that the replica's log must keep. `isOpening`: the log has not been read yet. */
+  /**
+   * Returns the first version that the replica's WAL must keep. `isOpening` means that the WAL has
+   * not been read yet.
+   */
   heldFrom(isOpening = false): number {
     return (this.#held = this.#neededFrom(isOpening ? [] : this.#pieces()));
   }
 
-  /** Removes the copied records that nobody needs, or that no longer lead up to the replica's log. */
+  /**
+   * Removes the copied records that no reader needs, or that are no longer contiguous with the
+   * replica's WAL.
+   */
   dropEarlier(): void {
     if (this.#earlier.isEmpty) return;
     const needed = this.heldFrom();
@@ -168,7 +183,10 @@ export class RetainedLog {
   }
 }
 
-/** Where the newest pieces begin that hold `maxBytes` and were written since a time; 0: there is room for more than all of them. */
+/**
+ * Returns the first version of the newest pieces that together reach `maxBytes` and were written
+ * since `since`, or 0 if all pieces are within both limits.
+ */
 export function firstWithin(pieces: readonly LogPiece[], maxBytes: number, since: number): number {
   let bytes = 0;
   for (const piece of pieces.toReversed()) {

@@ -1,4 +1,4 @@
-/** The times of written rows, as a few spans that cover them. Pure. */
+/** Summarizes the timestamps of written rows as a few spans that cover them. */
 import { ticksPerSecond, timeArithmetic, type Precision, type SubmitGroup } from '@tdnode/common';
 import type { TimeSpan } from '@tdnode/contracts';
 
@@ -6,7 +6,10 @@ const SPANS_MAX = 256;
 /** Rows of one write that are this close count as one span. */
 const NEAR_SECONDS = 60;
 
-/** One late row among current ones gets a span of its own, so that the windows between them are not recomputed. */
+/**
+ * Returns spans that cover the rows of one write. A late row among current ones gets its own span,
+ * so that the windows between them are not recomputed.
+ */
 export function spansOf(
   group: Pick<SubmitGroup, 'ts' | 'tsMin' | 'tsMax'>,
   precision: Precision,
@@ -30,7 +33,7 @@ export function spansOf(
   return [...spans, { from, to }];
 }
 
-/** At most `SPANS_MAX` ascending spans that cover these; the nearest ones are joined. */
+/** Merges the nearest spans until at most `SPANS_MAX` remain. The result is ascending. */
 export function joinSpans(spans: readonly TimeSpan[], precision: Precision): TimeSpan[] {
   const times = timeArithmetic(precision);
   let sorted = spans.toSorted((a, b) => a.from - b.from);

@@ -2,7 +2,7 @@ import type { SubmitGroup } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { WrittenTimesCache } from './written-times.ts';
 
-test('readers at different offsets come to share their reads, and each gets its own records', () => {
+test('readers at different offsets converge on shared reads, and each gets its own records', () => {
   const cache = new WrittenTimesCache();
   const reads: number[] = [];
   const read = (from: number, end: number) => {

@@ -1,34 +1,37 @@
-/**
- * The times of the rows in stretches of the WAL. All continuous queries of a database read the same records at about the same time, so
- * the result of each read is cached for the others. Final records never change, so nothing is ever invalid.
- */
 import type { Precision, SubmitGroup } from '@tdnode/common';
 import type { TimeSpan } from '@tdnode/contracts';
 import { joinSpans, spansOf } from './time-spans.ts';
 
-/** Spans that one vnode caches; an entry counts as one more. */
+/** Maximum spans cached per vnode. Each entry counts as one more. */
 const CACHED_SPANS = 10_000;
 
-/** The rows of some records. */
+/** The time spans of the rows in a range of WAL records. */
 export interface WrittenTimes {
-  /** By the uid of their supertable or normal table. */
+  /** Keyed by the uid of the supertable or normal table. */
   readonly spans: ReadonlyMap<number, readonly TimeSpan[]>;
   /** The offset after those records. */
   readonly next: number;
 }
 
-/** Reads some records from an offset on, but none from `end` on. */
+/** Reads one chunk of records in `[from, end)`. */
 export type ReadChunk = (
   from: number,
   end: number,
 ) => { readonly groups: readonly SubmitGroup[]; readonly next: number };
 
-/** By first offset, oldest entry first. */
+/**
+ * Caches the time spans of WAL ranges by first offset, with FIFO eviction. All continuous queries
+ * of a database read the same records at about the same time. Final records never change, so
+ * entries never become stale.
+ */
 export class WrittenTimesCache {
   readonly #entries = new Map<number, WrittenTimes & { readonly size: number }>();
   #size = 0;
 
-  /** A read ends where a cached one begins, so that readers at different offsets come to share their reads. */
+  /**
+   * Returns the spans of a range that starts at `offset`. The range ends where a cached one begins,
+   * so that readers at different offsets converge on the same entries.
+   */
   from(offset: number, read: ReadChunk, precision: Precision): WrittenTimes {
     const cached = this.#entries.get(offset);
     if (cached !== undefined) return cached;

@@ -1,4 +1,7 @@
-/** Replicas with damaged files restore them from each other. Engines run in one thread, in virtual time. */
+/**
+ * Replicas with damaged files restore them from each other. The engines run in one thread, in
+ * simulated time.
+ */
 import { ErrorCode, replicaIdOf, silentLogger, type RepairReport, type VgId } from '@tdnode/common';
 import { encodeChanges, type VnodeConfig, type VnodeStats } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
@@ -13,7 +16,10 @@ const UIDS = [7, 8];
 /** Enough for each table to have a block of its own. */
 const ROWS = 600;
 const CORRUPT = { code: ErrorCode.TDB_FILE_CORRUPTED };
-/** Positions in the only segment, as shares of its size: within the block of each table, and in the footer. */
+/**
+ * Positions in the only segment, as fractions of its size: within each table's block, and in the
+ * footer.
+ */
 const [FIRST_BLOCK, SECOND_BLOCK, FOOTER] = [0.2, 0.7, 0.999];
 
 function config(ids: readonly number[]): VnodeConfig {
@@ -63,7 +69,7 @@ class Group {
     for (const id of ids) await this.cluster.wait(this.cluster.node(id).client.flush(VG));
   }
 
-  /** The first file of a subfolder whose name ends so. */
+  /** Returns the path of the first file in a subfolder with the given suffix. */
   path(id: number, folder: string, ending: string): string {
     const names = this.cluster.node(id).fs.list(`${FOLDER}/${folder}`);
     return `${FOLDER}/${folder}/${names.find((name) => name.endsWith(ending))!}`;
@@ -80,7 +86,7 @@ class Group {
     return names.filter((name) => name.startsWith('replaced'));
   }
 
-  /** `values` keeps the row. */
+  /** Deletes a table's first row, but leaves it in `values`. */
   async deleteFirstRow(uid: number): Promise<void> {
     const range = { from: 0, to: 1_600_000_000_001 };
     const change = encodeChanges([{ kind: 'deleteRows', uid, isStable: false, ...range }]);
@@ -98,7 +104,7 @@ class Group {
     fs.damage(path, (bytes) => void (bytes[Math.floor(bytes.length * share)]! ^= 1));
   }
 
-  /** Stops the dnodes, has `work` change the files of each, and starts them. */
+  /** Stops the dnodes, calls `work` to modify the files of each, and restarts them. */
   async offline(ids: readonly number[], work: (id: number) => void): Promise<void> {
     for (const id of ids) this.cluster.kill(id);
     for (const id of ids) work(id);
@@ -186,7 +192,7 @@ test('a follower that needs a snapshot first repairs the leader from its older f
   await group.expectSound([1, 2]);
 });
 
-test('an only replica leaves a corrupt segment alone, and a new replica gets what is left of it', async () => {
+test('a single replica leaves a corrupt segment in place, and a new replica gets its readable rows', async () => {
   const group = await Group.of([1]);
   const path = group.path(1, 'tsdb', '.seg');
   group.flip(1, SECOND_BLOCK);
@@ -243,7 +249,7 @@ test('the scrub finds a corrupt segment, manifest and table metadata without any
   expect((await group.stats(1)).damaged).toBeUndefined();
 });
 
-test('a replica that --repair shortened refuses reads until it is refilled', async () => {
+test('a replica from which --repair removed rows rejects reads until it is refilled', async () => {
   const group = await Group.of([1, 2]);
   group.cluster.kill(2);
   await group.offline([1], (id) => {
@@ -297,7 +303,7 @@ test('if --repair rebuilt the manifest of every replica, one is kept and copied'
 });
 
 test.each([1, 2])(
-  'replica %i of two, whose WAL --repair has cut, gets the records back',
+  'replica %i of two recovers the WAL records that --repair truncated',
   async (id) => {
     const group = await Group.of([1, 2]);
     for (let i = 0; i < 3; i++) {
@@ -332,7 +338,7 @@ async function withFollowerBehind(ids: readonly number[]): Promise<Group> {
   return group;
 }
 
-test('no snapshot with holes is sent while a replica that may be sound is offline', async () => {
+test('no snapshot with holes is sent while a possibly intact replica is offline', async () => {
   const group = await withFollowerBehind([1, 2, 3]);
   group.cluster.kill(3);
   await group.cluster.start(2);
@@ -359,7 +365,7 @@ test('after --repair, a snapshot no longer waits for a replica that stays offlin
   await group.expectSound([1, 2, 3]);
 });
 
-test('the rows that a follower has of a hole survive the snapshot that replaces its files', async () => {
+test("a follower's rows within a hole survive the snapshot that replaces its files", async () => {
   const group = await withFollowerBehind([1, 2]);
   const segments = group.segments(2);
   await group.cluster.start(2);
@@ -381,7 +387,7 @@ test('the rows that a follower has of a hole survive the snapshot that replaces 
   for (const id of [1, 2]) expect(await group.read(id)).toEqual(left);
 });
 
-test('rows that were deleted meanwhile do not return from a follower that is behind', async () => {
+test('deleted rows are not restored from a follower that missed the delete', async () => {
   const group = await withFollowerBehind([1, 2]);
   await group.deleteFirstRow(UIDS[0]!);
   await group.flush([1]);

@@ -1,6 +1,7 @@
 /**
- * A snapshot with holes replaces files and a WAL that may have rows of those holes. These could not be merged into the leader's
- * copy, so they are kept in `replaced-<version of the snapshot>/` until an operator removes them.
+ * A snapshot with holes may replace files and a WAL that have rows in those holes. Such rows could
+ * not be merged into the leader's copy, so the old files are kept in `replaced-<snapshot version>/`
+ * until an operator removes them.
  */
 import { copyFile, type FileSystem } from '@tdnode/common';
 import type { StagedFile } from '@tdnode/sync';
@@ -20,7 +21,10 @@ export function hasOtherHoles(
   return holes.some((hole) => !own.some((one) => contains(one, hole)));
 }
 
-/** Makes the durable copy and returns its folder. Segments are hard links where the file system has them. */
+/**
+ * Makes the durable copy and returns its folder. Segments are hard-linked if the file system
+ * supports it.
+ */
 export function keepReplaced(fs: FileSystem, folder: string, version: number): string {
   const kept = `${folder}/replaced-${version}`;
   if (fs.exists(kept)) return kept;

@@ -1,6 +1,7 @@
 /**
- * Opens a vnode's table metadata and store. If either is corrupt and the vgroup has other replicas, empty placeholders take
- * their place: the replica's log is sound, so it keeps voting while its files are fetched from another replica.
+ * Opens a vnode's table metadata and store. If either is corrupt and the vgroup has other replicas,
+ * empty placeholders are used instead: the replica's WAL is intact, so it keeps voting while its
+ * files are fetched from another replica.
  */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { holders, inspectReplica } from '@tdnode/sync';
@@ -11,33 +12,39 @@ import { MetaStore } from '../meta/meta-store.ts';
 /** The two folders that hold a vnode's flushed state. */
 export const PARTS = ['meta', 'tsdb'] as const;
 
-/** One of these folders. */
+/** One of `PARTS`. */
 export type Part = (typeof PARTS)[number];
 
-/** An empty file that `taosd --repair` leaves when the metadata or manifest that it rebuilt may differ from the other replicas'. */
+/**
+ * Returns the path of the empty marker file that `taosd --repair` leaves when the metadata or
+ * manifest that it rebuilt may differ from the other replicas'.
+ */
 export function rebuiltMark(folder: string, part: Part): string {
   return `${folder}/${part}/rebuilt`;
 }
 
-/** Which part kept the vnode in `folder` from opening. */
+/** Returns the part that prevented the vnode in `folder` from opening. */
 export function partOf(folder: string, unopened: CorruptionError): Part {
   return unopened.file.startsWith(`${folder}/tsdb`) ? 'tsdb' : 'meta';
 }
 
 const PLACEHOLDERS = 'placeholder';
 
-/** What a vnode has besides its log. */
+/** A vnode's state apart from its WAL. */
 export interface VnodeFiles {
   readonly metaStore: MetaStore;
   readonly store: Store;
-  /** Why these are placeholders; undefined: they are the real ones. */
+  /** Set if these are placeholders: the error from opening the real files. */
   readonly unopened: CorruptionError | undefined;
 }
 
-/** What the store is opened with, apart from what depends on the folder. */
+/** The store's options that do not depend on the folder. */
 export type FileOptions = Omit<StoreOptions, 'dir' | 'columnsOf'>;
 
-/** Nothing stays open when it throws. Throws CorruptionError, or what the disk throws. */
+/**
+ * Opens the metadata and the store. Throws CorruptionError or an I/O error, and then leaves nothing
+ * open.
+ */
 export function openVnodeFiles(options: FileOptions, folder: string): VnodeFiles {
   const { fs } = options;
   let files: VnodeFiles;
@@ -47,7 +54,8 @@ export function openVnodeFiles(options: FileOptions, folder: string): VnodeFiles
     if (!(error instanceof CorruptionError)) throw error;
     files = openPlaceholders(options, folder, error);
   }
-  // A placeholder at version 0 does not know that nothing was flushed, and must not vote with an empty log.
+  // A placeholder at version 0 cannot prove that nothing was flushed, so it must not vote with an
+  // empty WAL.
   const flushed = Math.max(files.store.committedVersion, files.unopened === undefined ? 0 : 1);
   const noLog = lostLog(fs, folder, flushed);
   if (noLog === undefined) return files;
@@ -64,7 +72,7 @@ export function closeVnodeFiles({ metaStore, store }: Omit<VnodeFiles, 'unopened
   }
 }
 
-/** Removes the mark of `taosd --repair`, durably. */
+/** Durably removes the marker of `taosd --repair`. */
 export function removeRebuiltMark(fs: FileSystem, folder: string, part: Part): void {
   if (!fs.exists(rebuiltMark(folder, part))) return;
   fs.unlink(rebuiltMark(folder, part));
@@ -99,7 +107,7 @@ function refuseRebuilt(fs: FileSystem, folder: string, part: Part): void {
   if (fs.exists(mark)) throw new CorruptionError(mark, 0, 'files were rebuilt by --repair');
 }
 
-/** Where other replicas can supply its rows, a missing segment is no reason to give up the others. */
+/** Opens the store. A missing segment is tolerated if other replicas can supply its rows. */
 function openStore(options: StoreOptions, folder: string): Store {
   try {
     return Store.open(options);
@@ -111,7 +119,10 @@ function openStore(options: StoreOptions, folder: string): Store {
   }
 }
 
-/** Throws `unopened` if no other replica could help. The real files are left as they are. */
+/**
+ * Opens placeholders and leaves the real files untouched. Throws `unopened` if there is no other
+ * replica to fetch from.
+ */
 function openPlaceholders(
   options: FileOptions,
   folder: string,
@@ -130,7 +141,7 @@ function openPlaceholders(
   return { metaStore, store, unopened };
 }
 
-/** Undefined: the manifest is missing or corrupt. */
+/** Returns undefined if the manifest is missing or corrupt. */
 function flushedVersion(fs: FileSystem, folder: string): number | undefined {
   if (lostManifest(fs, folder) !== undefined) return undefined;
   try {

@@ -1,10 +1,12 @@
-/** A patch for another replica: written in the background to a folder of its own, served, then removed. */
 import { crc32 } from 'node:zlib';
 import type { FileSystem } from '@tdnode/common';
 import type { SnapshotSource } from '@tdnode/sync';
 import { encodeManifest, segmentName, type Hole, type Manifest, type Store } from '@tdnode/tsdb';
 
-/** One patch that is being written. */
+/**
+ * Writes a patch for another replica to a temporary folder, in background steps. The folder is
+ * removed after the patch has been served.
+ */
 export class PatchWriter {
   readonly #fs: FileSystem;
   readonly #dir: string;
@@ -26,7 +28,7 @@ export class PatchWriter {
     return this.#manifest !== undefined;
   }
 
-  /** Throws CorruptionError, or what the disk throws; it must be cancelled then. */
+  /** Throws CorruptionError or an I/O error, after which the caller must `cancel`. */
   step(): void {
     this.#manifest ??= this.#steps.next().value ?? undefined;
   }
@@ -37,7 +39,7 @@ export class PatchWriter {
     this.#fs.removeFolder(this.#dir);
   }
 
-  /** The written patch. Releasing it removes the files. */
+  /** Opens the finished patch. Releasing it removes the files. */
   open(): SnapshotSource {
     const { committedVersion, segments } = this.#manifest!;
     const manifest = encodeManifest(this.#manifest!);

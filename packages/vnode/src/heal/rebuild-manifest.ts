@@ -1,11 +1,14 @@
-/** The last resort of a replica with a corrupt manifest when no other has complete files: it rebuilds the manifest, if that is exact. */
+/**
+ * Rebuilds a corrupt manifest as a last resort, when no other replica has complete files and the
+ * result is known to be exact.
+ */
 import type { FileSystem } from '@tdnode/common';
 import { isManifestRebuildable, repairStore, type KnownDelete } from '@tdnode/tsdb';
 import { visitSound } from '@tdnode/wal';
 import { tidsOfDelete } from '../delete-rows.ts';
 import { MetaLoader } from '../meta/meta-loader.ts';
 
-/** The deletes that the meta log still has, by table. */
+/** Returns the deletes that the meta log still has, one entry per table. */
 export function deletesIn({ meta, deletes }: MetaLoader): KnownDelete[] {
   return deletes.flatMap(({ version, change }) => {
     const { from, to } = change;
@@ -14,8 +17,9 @@ export function deletesIn({ meta, deletes }: MetaLoader): KnownDelete[] {
 }
 
 /**
- * The work that rebuilds the manifest as of `logStart`, after which the WAL has every version. Undefined: a segment may be missing, or
- * deleted rows could return, because a checkpoint of the meta log has dropped its deletes.
+ * Returns a function that rebuilds the manifest as of `logStart`, after which the WAL has every
+ * version. Returns undefined if a segment may be missing, or if deleted rows could reappear because
+ * a meta log checkpoint has dropped its deletes.
  */
 export function planRebuild(
   fs: FileSystem,

@@ -1,10 +1,13 @@
-/** What a damaged vnode asks another replica for, and its encoding: `u8` kind, `f64` minVersion, then the holes as in a manifest. */
+/**
+ * The request with which a damaged vnode fetches files from another replica. Encoding: `u8` kind,
+ * `f64` minVersion, then the holes as in a manifest.
+ */
 import { ByteReader, ByteWriter } from '@tdnode/common';
 import { readHoles, writeHoles, type Hole } from '@tdnode/tsdb';
 
 const KINDS = ['patch', 'partialPatch', 'meta', 'allFiles'] as const;
 
-/** A request for files that reach `minVersion`. */
+/** A request for files that cover at least `minVersion`. */
 export interface RefillRequest {
   readonly kind: (typeof KINDS)[number];
   readonly minVersion: number;
@@ -12,7 +15,7 @@ export interface RefillRequest {
   readonly holes: readonly Hole[];
 }
 
-/** The payload of a `need` frame. */
+/** Encodes the payload of a `need` frame. */
 export function encodeRefillRequest({ kind, minVersion, holes }: RefillRequest): Uint8Array {
   const writer = new ByteWriter(256);
   writer.u8(KINDS.indexOf(kind));
@@ -21,7 +24,7 @@ export function encodeRefillRequest({ kind, minVersion, holes }: RefillRequest):
   return writer.copy();
 }
 
-/** Undefined: the bytes are malformed. */
+/** Returns undefined if the bytes are malformed. */
 export function decodeRefillRequest(bytes: Uint8Array): RefillRequest | undefined {
   const reader = new ByteReader(bytes);
   const kind = KINDS[reader.u8()];

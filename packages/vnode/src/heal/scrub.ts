@@ -1,7 +1,9 @@
-/** The background scrub of one vnode: passes over its files, as fast as the bytes granted to it allow. */
+/**
+ * The background scrub of one vnode: repeatedly verifies its files, rate-limited by a byte budget.
+ */
 import type { Clock } from '@tdnode/common';
 
-/** Pause before the first pass and between passes, ms. */
+/** Pause before the first pass and between passes. */
 const REST_MS = 30_000;
 /** Opening and reading a small file costs about as much as reading this many bytes. */
 const STEP_BYTES_MIN = 16 * 1024;
@@ -21,12 +23,12 @@ export class Scrub {
     this.#dueAt = clock.monotonic() + REST_MS;
   }
 
-  /** Whether a pass is under way or should begin. */
+  /** Whether a pass is running or should start. */
   get isDue(): boolean {
     return this.#clock.monotonic() >= this.#dueAt;
   }
 
-  /** Allows so many more bytes. Unused ones are not saved up. */
+  /** Grants a byte budget. Unused budget does not accumulate. */
   grant(bytes: number): void {
     this.#credit = Math.min(this.#credit, 0) + bytes;
   }

@@ -1,5 +1,6 @@
 /**
- * What a vnode does about damaged files, its own and those of other replicas (docs/recovery.md).
+ * How a vnode repairs its own damaged files and helps other replicas repair theirs
+ * (docs/recovery.md).
  *
  * | damaged | remedy |
  * |---|---|
@@ -29,18 +30,24 @@ import { planRebuild } from './rebuild-manifest.ts';
 import { decodeRefillRequest, encodeRefillRequest, type RefillRequest } from './refill-request.ts';
 import { Scrub } from './scrub.ts';
 
-/** The table metadata is verified in one step, so a large one is verified rarely: at this average rate, bytes per ms. */
+/**
+ * Average rate at which the table metadata is verified, in bytes per ms. It is verified in one
+ * step, so large metadata is verified rarely.
+ */
 const META_SCRUB_RATE = 20;
-/** Pause after the disk refused a repair, ms. */
+/** Delay after a repair failed with an I/O error. */
 const RETRY_MS = 1000;
-/** A flush that another replica waits for counts as impossible when its versions are not final after this long, ms. */
+/**
+ * A flush that another replica waits for is considered impossible if its versions are not final
+ * after this long.
+ */
 const FINAL_WAIT_MS = 5000;
-/** A leader whose files cannot be restored offers its leadership at this interval, ms. */
+/** A leader whose files cannot be restored tries to transfer leadership at this interval. */
 const RESIGN_MS = 5000;
-/** Files named in a report. */
+/** Maximum number of files named in a report. */
 const REPORTED_FILES = 8;
 
-/** The vnode, as its healer sees it. */
+/** The parts of a vnode that its healer uses. */
 export interface HealerHost {
   readonly clock: Clock;
   readonly logger: Logger;
@@ -49,10 +56,10 @@ export interface HealerHost {
   readonly store: Store;
   readonly metaStore: MetaStore;
   readonly appliedVersion: number;
-  /** Why `store` and `metaStore` are placeholders; undefined: they are not. */
+  /** Set if `store` and `metaStore` are placeholders: the error from opening the real files. */
   readonly unopened: CorruptionError | undefined;
   hasWork: boolean;
-  /** Closes meta and store, has `between` work on their files, and opens them again. */
+  /** Closes metadata and store, calls `between` to modify their files, and reopens them. */
   reopenFiles(between: () => void): void;
 }
 
@@ -62,7 +69,7 @@ export class VnodeHealer implements RefillMachine {
   readonly #fs: FileSystem;
   readonly #folder: string;
   readonly #host: HealerHost;
-  /** The current request, with what it was made from. */
+  /** The current request, and the damage that caused it. */
   #request:
     | { readonly cause: PatchRequest | CorruptionError; readonly bytes: Uint8Array }
     | undefined;
@@ -72,7 +79,7 @@ export class VnodeHealer implements RefillMachine {
   #isMetaCorrupt = false;
   #metaScrubAt = -Infinity;
   #retryAt = -Infinity;
-  /** Another replica waits for files that reach this version. */
+  /** Another replica is waiting for a flush up to this version. */
   #wantedVersion = 0;
   #wantedSince = 0;
   #resignAt = -Infinity;
@@ -106,7 +113,7 @@ export class VnodeHealer implements RefillMachine {
     return store.committedVersion < Math.min(wanted, appliedVersion);
   }
 
-  /** Undefined: no damage is known. */
+  /** Returns undefined if no damage is known. */
   report(): DamageReport | undefined {
     const { unopened, store, replica } = this.#host;
     const files = [
@@ -120,20 +127,20 @@ export class VnodeHealer implements RefillMachine {
     return { files: files.slice(0, REPORTED_FILES), count: files.length, isBeyondRepair };
   }
 
-  /** Takes note of what a read has thrown. */
+  /** Records corruption that a read has thrown. Ignores other errors. */
   noteError(error: unknown): void {
     if (!(error instanceof CorruptionError)) return;
     this.#host.store.healer.note(error);
     this.#host.hasWork = true;
   }
 
-  /** A file of a snapshot did not match its checksum. */
+  /** Records that a file of a snapshot did not match its checksum. */
   noteCorrupt(name: string): void {
     if (name.startsWith('meta/')) this.#verifyMeta();
     else this.noteError(new CorruptionError(`${this.#folder}/${name}`, 0, 'wrong file checksum'));
   }
 
-  /** Does what is due. Throws what the disk throws. */
+  /** Performs due repairs. Throws on I/O errors. */
   tick(): void {
     const { clock, store, replica, metaStore, unopened } = this.#host;
     this.#logUnopened();
@@ -165,14 +172,14 @@ export class VnodeHealer implements RefillMachine {
     return true;
   }
 
-  /** The store and the metadata are about to be closed. */
+  /** Cancels background work. Called before the store and the metadata are closed. */
   stop(): void {
     for (const writer of this.#writers) this.#cancel(writer);
     this.scrub.stop();
     this.#isMetaCorrupt = false;
   }
 
-  /** All files, pinned; undefined while a corrupt one is among them. */
+  /** Pins all files. Returns undefined while one of them is corrupt. */
   openSnapshot(): SnapshotSource | undefined {
     const { store, unopened } = this.#host;
     if (unopened !== undefined || store.healer.hasCorruptSegment) return undefined;
@@ -208,7 +215,10 @@ export class VnodeHealer implements RefillMachine {
     return holes.length > 0 && holes.every(({ isAccepted }) => isAccepted);
   }
 
-  /** A snapshot is about to replace all files and the WAL. Throws what the disk throws. */
+  /**
+   * Called before a snapshot replaces all files and the WAL. Keeps a copy if the snapshot has holes
+   * that this replica does not. Throws on I/O errors.
+   */
   beforeSnapshot(files: readonly StagedFile[], version: number): void {
     const { replica, store } = this.#host;
     if (replica.lastVersion === 0 || !hasOtherHoles(this.#fs, files, store.healer.holes)) return;
@@ -219,7 +229,9 @@ export class VnodeHealer implements RefillMachine {
     );
   }
 
-  /** A leader without files can serve nothing, whereas the sender can. */
+  /**
+   * Transfers leadership to the sender if this leader has no usable files and so can serve nothing.
+   */
   offered(from: ReplicaId): void {
     const { unopened, replica } = this.#host;
     if (unopened !== undefined && replica.role === 'master') replica.transfer(from);
@@ -233,7 +245,7 @@ export class VnodeHealer implements RefillMachine {
     const { replica, store, appliedVersion } = this.#host;
     const { cause } = this.#request!;
     const isUnopened = cause instanceof CorruptionError;
-    // Table metadata may be ahead of the log: it skips the changes that it has.
+    // Table metadata may be ahead of the WAL, since it skips changes that it already has.
     const isMeta = isUnopened && this.#kindFor(cause) === 'meta';
     if (!isMeta && version > Math.min(appliedVersion, replica.flushLimit)) return 'later';
     const before = this.report()!.files.join(', ');
@@ -278,7 +290,7 @@ export class VnodeHealer implements RefillMachine {
       const { unopened, store } = this.#host;
       if (unopened !== undefined) return this.#answerUnopened(request, to);
       if (store.healer.hasCorruptSegment && writer === undefined) return 'waiting';
-      // They would replace segments that may have the missing rows.
+      // Files with holes would replace segments that may have the missing rows.
       if (kind === 'allFiles' && store.healer.holes.length > 0) return 'declined';
       if (this.#host.appliedVersion < minVersion) return 'behind';
       if (this.#awaitsFlush(flushTo)) return 'waiting';
@@ -294,7 +306,10 @@ export class VnodeHealer implements RefillMachine {
     return { poll, cancel: () => writer && this.#cancel(writer) };
   }
 
-  /** A replica that has not opened its files can supply nothing, but must not be passed over while it may yet. */
+  /**
+   * Responds while this replica's own files are unusable. It can supply nothing, but reports
+   * `waiting` while it may still recover.
+   */
   #answerUnopened({ kind, holes }: RefillRequest, to: ReplicaId): 'waiting' | 'declined' {
     if (holes.length > 0)
       return this.#isExhausted && !holes.some((hole) => hole.isAccepted) ? 'declined' : 'waiting';
@@ -303,7 +318,10 @@ export class VnodeHealer implements RefillMachine {
     return isRival && this.#host.replica.id < to ? 'waiting' : 'declined';
   }
 
-  /** Asks for a flush up to `version`. False: it is done, or impossible, as on a follower that has lost its leader's log. */
+  /**
+   * Requests a flush up to `version`. Returns false if it is done, or impossible, as on a follower
+   * that has lost its leader's log.
+   */
   #awaitsFlush(version: number): boolean {
     const { clock, store, replica, appliedVersion } = this.#host;
     if (store.committedVersion >= version) return false;
@@ -344,7 +362,7 @@ export class VnodeHealer implements RefillMachine {
     return true;
   }
 
-  /** Opens the files again, which end at `version` once `prepare` has run, and replays the log. */
+  /** Runs `prepare`, reopens the files, which then end at `version`, and replays the WAL. */
   #reload(version: number, prepare: () => void): void {
     this.#host.replica.reloadMachine(version, () => this.#host.reopenFiles(prepare));
   }
@@ -361,7 +379,10 @@ export class VnodeHealer implements RefillMachine {
     if (this.#writers.delete(writer)) writer.cancel();
   }
 
-  /** One step of background work; false: there is none. A disk error ends that piece of work, which is begun again later. */
+  /**
+   * Does one step of background work; returns false if there is none. An I/O error aborts that job,
+   * which is restarted later.
+   */
   #step(): boolean {
     let writer: PatchWriter | undefined;
     for (const one of this.#writers) if (!one.isWritten) writer ??= one;

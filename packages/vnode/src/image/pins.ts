@@ -1,8 +1,7 @@
-/** The snapshots that a vnode keeps readable for backups and splits. */
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import type { SnapshotSource } from '@tdnode/sync';
 
-/** A pin that is not used for this long is released, ms: its reader may have crashed. */
+/** A pin that is not used for this long is released, since its reader may have crashed. */
 const LEASE_MS = 60_000;
 
 interface Pin {
@@ -11,7 +10,9 @@ interface Pin {
   expiresAt: number;
 }
 
-/** Pins do not survive a restart. */
+/**
+ * The snapshots that a vnode keeps readable for backups and splits. Pins do not survive a restart.
+ */
 export class ImagePins {
   readonly #clock: Clock;
   readonly #pins = new Map<number, Pin>();
@@ -21,7 +22,7 @@ export class ImagePins {
     this.#clock = clock;
   }
 
-  /** Takes over a snapshot; returns its id, which no earlier process has used. */
+  /** Takes ownership of a snapshot. Returns its id, which no earlier process has used. */
   add(snapshot: SnapshotSource): number {
     const clock = this.#clock;
     this.#lastId = Math.max(this.#lastId + 1, Math.floor(clock.now()));
@@ -56,7 +57,7 @@ export class ImagePins {
     this.expire(Infinity);
   }
 
-  /** The first version of the WAL that a pin has yet to copy; Infinity: none. */
+  /** The first WAL version that a pin has yet to copy, or Infinity. */
   get logFrom(): number {
     return Math.min(...Array.from(this.#pins.values(), ({ logFrom }) => logFrom));
   }

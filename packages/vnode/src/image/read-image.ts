@@ -5,16 +5,16 @@ import type { Vnode } from '../vnode.ts';
 
 /** Bytes of WAL in one response, unless a single record is longer. */
 export const LOG_COPY_BYTES = 4 * 1024 * 1024;
-/** How long a replica may take to get a version, or to make it final, ms. */
+/** How long a replica may take to receive a version, or to make it final. */
 const REPLICATION_WAIT_MS = 10_000;
-/** The same for a flush. */
+/** How long a flush may take. */
 const FLUSH_WAIT_MS = 240_000;
 
-/** One vnode in its engine. */
+/** Access to one vnode through its engine. */
 export interface ImageSource {
-  /** The vnode as it is now; throws if it is not open. */
+  /** Returns the current vnode instance; throws if it is not open. */
   readonly vnode: () => Vnode;
-  /** Lets the engine send and do what the vnode has begun, and resolves a little later. */
+  /** Lets the engine send the vnode's frames and run its work, and resolves after a short delay. */
   readonly wait: () => Promise<void>;
 }
 
@@ -34,7 +34,7 @@ export async function pinImage(source: ImageSource, minVersion: number): Promise
   return { pinId: pins.add(snapshot), version: snapshot.version, files };
 }
 
-/** Final records from a version on. A leader waits until all that it has logged so far are final. */
+/** Returns final records starting at `from`. A leader first waits until its whole WAL is final. */
 export async function copyLog(source: ImageSource, from: number): Promise<LogCopy | undefined> {
   const { replica } = source.vnode();
   replica.wake();

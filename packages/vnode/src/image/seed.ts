@@ -1,7 +1,3 @@
-/**
- * A new vnode while it is built from an image: first the files of a snapshot, then WAL records, then the choice of its tables. It has
- * no WAL of its own, and a crash discards it. The same calls give every replica the same tables, tids and rows.
- */
 import { crc32 } from 'node:zlib';
 import {
   CorruptionError,
@@ -24,18 +20,24 @@ import { selectTables } from './select-tables.ts';
 
 /** The memtable is flushed at this size. */
 const MEMORY_BYTES = 16 * 1024 * 1024;
-/** Work between two pauses, ms. */
+/** Time slice of a flush. */
 const SLICE_MS = 5;
-/** Names come from a backup, which anybody may have written. */
+/** File names are validated because they come from a backup, which is untrusted. */
 const FILE_NAME = /^(?:meta|tsdb)\/[\w-][\w.-]*$/;
 
-/** What a seed stands on. */
+/** Dependencies of a `Seed`. */
 export interface SeedServices extends Omit<FileOptions, 'options'> {
-  /** Lets the thread do other work. */
+  /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 }
 
-/** Its caller awaits each call before the next. */
+/**
+ * A new vnode that is being built from an image, in three steps: copy the files of a snapshot,
+ * replay WAL records, select its tables. It has no WAL of its own, and a crash discards it. The
+ * same calls give every replica the same tables, tids and rows.
+ *
+ * The caller must await each call before the next.
+ */
 export class Seed {
   readonly folder: string;
   readonly #services: SeedServices;
@@ -46,7 +48,7 @@ export class Seed {
   #syncError: Error | undefined;
   #files: OpenSeed | undefined;
 
-  /** Replaces whatever is in `folder`. */
+  /** Clears `folder`. */
   constructor(services: SeedServices, folder: string, options: DbOptions) {
     this.folder = folder;
     this.#services = services;
@@ -85,10 +87,13 @@ export class Seed {
     this.#syncs.add(sync);
   }
 
-  /** Applies the records that the seed lacks. They ascend; the caller knows where a gap is intended. */
+  /**
+   * Applies the records that the seed lacks. Versions must ascend; gaps are the caller's
+   * responsibility.
+   */
   async replay(bytes: Uint8Array, flushes: boolean): Promise<void> {
     const files = await this.#open();
-    // A copy: payloads must begin at a multiple of 8, and the memtable keeps them.
+    // Copy, because payloads must be 8-byte aligned and the memtable retains them.
     for (const record of recordsIn(new Uint8Array(bytes), 'the copied WAL')) {
       const { version, type, payload } = record;
       if (version <= files.version) continue;
@@ -99,7 +104,7 @@ export class Seed {
     if (flushes || files.store.memoryBytes > MEMORY_BYTES) await this.#flush(files);
   }
 
-  /** Drops all other tables and closes the files, which are then on the disk. */
+  /** Drops all tables that are not in `catalog`, then syncs and closes the files. */
   async finish({ catalog, uidShift, isReleased, config }: SeedEnd): Promise<FinishedSeed> {
     const { fs } = this.#services;
     const files = await this.#open();
@@ -156,7 +161,7 @@ async function synced(handle: FileHandle): Promise<void> {
 class OpenSeed implements ReplayTarget {
   readonly metaStore: MetaStore;
   readonly store: Store;
-  /** The last version that is applied. */
+  /** The last applied version. */
   version: number;
 
   constructor(services: SeedServices, folder: string, options: DbOptions) {

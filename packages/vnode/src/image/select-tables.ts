@@ -1,16 +1,19 @@
-/** The table metadata of a new vnode: the mnode's schemas, names and uids, with the tids and tags of an image. Pure. */
+/**
+ * Builds the table metadata of a new vnode from the mnode's schemas, names and uids, and an image's
+ * tids and tags.
+ */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { Change } from '@tdnode/contracts';
 import { Meta, type MetaSchema } from '../meta/meta.ts';
 
 const encoder = new TextEncoder();
 
-/** What becomes of an image's tables. */
+/** The result of `selectTables`. */
 export interface Selection {
   readonly meta: Meta;
-  /** All other tids that the image has given out. */
+  /** All other tids that the image has assigned. */
   readonly droppedTids: readonly number[];
-  /** Uids of the wanted child tables that the image lacks; nothing else has their tags. */
+  /** Uids of the wanted child tables that the image lacks. Their tags are stored nowhere else. */
   readonly missing: readonly number[];
 }
 
@@ -26,7 +29,10 @@ interface KeptTable {
   readonly name: string;
 }
 
-/** With `split`, throws unless the image has released each wanted table to that vgroup: it might still take writes. */
+/**
+ * Selects the wanted tables from an image. With `split`, throws unless the image has released each
+ * of them to that vgroup, since the table might still accept writes.
+ */
 export function selectTables(
   image: Meta,
   { changes, uidShift }: Wanted,

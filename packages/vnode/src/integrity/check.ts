@@ -1,6 +1,6 @@
 /**
- * Looks at all files of a vnode without opening it: configuration, log, meta log, manifest, segments.
- * docs/recovery.md says what each finding means and what opening the vnode would do.
+ * Checks all files of a vnode without opening it: configuration, WAL, meta log, manifest and
+ * segments. docs/recovery.md explains each finding and what opening the vnode would do.
  */
 import {
   CorruptionError,
@@ -23,7 +23,10 @@ import { RecordType } from '../record-type.ts';
 import { lostLog, lostManifest } from './lost-files.ts';
 import { replayLog } from './replay-log.ts';
 
-/** All rows of the vnode in `folder`; `onFile` is told of every file of the store before it is read. */
+/**
+ * Returns the findings for the vnode in `folder`. `onFile` is called before each file of the store
+ * is read.
+ */
 export function checkVnode(
   fs: FileSystem,
   folder: string,
@@ -63,14 +66,14 @@ export function checkVnode(
   return findings;
 }
 
-/** The meta log as far as it can be read. */
+/** The readable prefix of a meta log. */
 export interface MetaRead {
   readonly loader: MetaLoader;
-  /** What is sound by its checksums and still makes no sense. */
+  /** Set if a record has a valid checksum but invalid content. */
   readonly error: CorruptionError | undefined;
 }
 
-/** Reads `meta/` up to its first bad place; changes nothing. */
+/** Reads `meta/` up to the first corruption, without modifying it. */
 export function readMeta(fs: FileSystem, folder: string): MetaRead {
   const path = `${folder}/meta`;
   const loader = new MetaLoader(path);
@@ -83,7 +86,7 @@ export function readMeta(fs: FileSystem, folder: string): MetaRead {
   }
 }
 
-/** The highest uid that a vnode knows of a table or a stable; 0 when it knows none. */
+/** Returns the highest table or supertable uid in a vnode's metadata and WAL, or 0. */
 export function highestUid(fs: FileSystem, folder: string): number {
   const { meta } = readMeta(fs, folder).loader;
   let highest = 0;
@@ -105,7 +108,7 @@ function uidsOf(change: Change): number[] {
   return change.kind === 'createTables' ? change.tables.map(({ uid }) => uid) : [];
 }
 
-/** Rows as text: which tables, from when to when. */
+/** Describes a range of rows by table names and times, for reports. */
 export class Rows {
   readonly #meta: Meta;
   readonly #precision: Precision;
@@ -136,7 +139,7 @@ export class Rows {
   }
 }
 
-/** What a bad place of the store holds, as text. */
+/** Describes the rows in a damaged part of the store. */
 export function storeLossText({ affected }: StoreDamage, names: Rows): string {
   return affected === undefined ? 'unknown rows' : names.text(affected);
 }
@@ -169,7 +172,7 @@ function configFinding(
   };
 }
 
-/** Rows of the meta log's files, and what they lack of the store. */
+/** Returns the findings for the meta log's files, and reports if it is behind the store. */
 function metaFindings(
   fs: FileSystem,
   folder: string,

@@ -1,8 +1,12 @@
 /**
- * Aim: every file of a vnode, cut and bit-flipped at every kind of place, gives the outcome of docs/recovery.md:
- * opening refuses or cuts, reading never gives a wrong answer, `checkVnode` sees what opening sees, `repairVnode`
- * makes it open with all that was not damaged, and keeps a copy of all it takes away.
- * Method: one small vnode in memory; each file in turn, each harm on a fresh copy. TDNODE_FULL=1: every byte.
+ * Truncates and bit-flips every file of a small in-memory vnode, each time on a fresh copy, and
+ * checks the outcomes of docs/recovery.md:
+ * - Opening fails or truncates, and reads never return wrong rows.
+ * - `checkVnode` finds what opening finds.
+ * - After `repairVnode` the vnode opens with all undamaged data, and copies of removed data are
+ *   kept.
+ *
+ * TDNODE_FULL=1 tests every byte.
  */
 import { CorruptionError } from '@tdnode/common';
 import { assertNothingOpen, type MemoryFileSystem } from '@tdnode/testkit';
@@ -28,7 +32,7 @@ const whole = example.after.at(-1)!;
 const STRIDE = process.env['TDNODE_FULL'] === '1' ? 1 : 5;
 const vnode = { folder: FOLDER, vgId: 2, configOfMnode: CONFIG };
 
-/** What opening and reading gives: contents, or 'corrupt'. */
+/** Opens and reads the vnode. Returns its contents, or 'corrupt'. */
 function outcome(fs: MemoryFileSystem): Contents | 'corrupt' {
   try {
     const opened = openExample(fs);
@@ -43,7 +47,7 @@ function outcome(fs: MemoryFileSystem): Contents | 'corrupt' {
   }
 }
 
-/** Harms `file` in each way on a copy of `disk`, and looks at the copy. */
+/** Applies each corruption to `file` on a copy of `disk`, and calls `verify` with the copy. */
 function eachHarm(
   disk: MemoryFileSystem,
   file: string,
@@ -76,14 +80,14 @@ test('undamaged files are ok, and a repair changes nothing', () => {
   expect(outcome(fs)).toEqual(whole);
 });
 
-test('the state of the replica, both copies of it: found, and said to be beyond repair', () => {
+test('corruption of both copies of the replica state is detected and reported as beyond repair', () => {
   const fs = copyOf(example.fs);
   fs.damage(`${FOLDER}/replica`, (bytes) => bytes.fill(7));
   expect([outcome(copyOf(fs)), isDamaged(fs)]).toEqual(['corrupt', true]);
   expect(repairVnode({ fs, ...vnode }).failed).toHaveLength(1);
 });
 
-test('log: opens with a whole prefix or refuses; repaired it holds all before the bad place', () => {
+test('WAL: opens with an intact prefix or fails; a repair keeps all records before the damage', () => {
   const file = `wal/${filesIn('wal', '.log')[0]!}`;
   let refused = 0;
   eachHarm(example.fs, file, (fs, _one, where) => {
@@ -99,7 +103,7 @@ test('log: opens with a whole prefix or refuses; repaired it holds all before th
     expect(report.failed, where).toEqual([]);
     const after = outcome(fs);
     expect(example.after.slice(example.committedVersion), where).toContainEqual(after);
-    // Either all is back (a header), or the report says which versions are gone.
+    // Either everything is recovered (a damaged header), or the report names the lost versions.
     const first = /versions? (\d+)/.exec(report.lost[0] ?? '');
     expect(after, where).toEqual(first === null ? whole : example.after[Number(first[1]) - 1]);
     expect(report.aside.length, where).toBeGreaterThan(0);
@@ -108,7 +112,7 @@ test('log: opens with a whole prefix or refuses; repaired it holds all before th
   expect(refused).toBeGreaterThan(10);
 });
 
-test('manifest: refuses; repaired it holds everything', () => {
+test('manifest: fails to open; a repair recovers everything', () => {
   eachHarm(example.fs, 'tsdb/manifest', (fs, _one, where) => {
     expect(isDamaged(fs), where).toBe(true);
     expect(outcome(copyOf(fs)), where).toBe('corrupt');
@@ -118,7 +122,7 @@ test('manifest: refuses; repaired it holds everything', () => {
   });
 });
 
-test('segments: what is not damaged is answered right before and after a repair', () => {
+test('segments: undamaged rows are read correctly before and after a repair', () => {
   let kept = 0;
   for (const name of filesIn('tsdb', '.seg')) {
     eachHarm(example.fs, `tsdb/${name}`, (fs, one, where) => {
@@ -149,7 +153,7 @@ test('segments: what is not damaged is answered right before and after a repair'
   expect(kept).toBeGreaterThan(0);
 });
 
-test('meta: refuses; repaired it holds the tables before the bad place, or says that it cannot be', () => {
+test('meta log: fails to open; a repair keeps the tables before the damage, or reports failure', () => {
   const outcomes = new Set<string>();
   eachHarm(example.fs, `meta/${filesIn('meta', '.log')[0]!}`, (fs, _one, where) => {
     expect(isDamaged(fs), where).toBe(true);
@@ -161,7 +165,7 @@ test('meta: refuses; repaired it holds the tables before the bad place, or says 
     }
     outcomes.add(report.lost.length > 0 ? 'lost' : 'whole');
     const after = outcome(fs) as Contents;
-    // Tables made before the bad place and after the last commit are there with all rows.
+    // Tables created before the damage or after the last flush have all their rows.
     for (const uid of [7, 8, 10]) expect(after[uid], where).toBe(whole[uid]);
     expect([whole[9], '[]'], where).toContain(after[9]);
     expect(isDamaged(fs), where).toBe(false);
@@ -170,7 +174,7 @@ test('meta: refuses; repaired it holds the tables before the bad place, or says 
   expect(outcomes).toContain('failed');
 });
 
-test('meta, while the log still begins with version 1: repaired it holds everything', () => {
+test('meta log: a repair recovers everything if the WAL still starts at version 1', () => {
   const disk = copyOf(example.fs);
   for (const [path, bytes] of example.oldLog) {
     const handle = disk.open(path, 'create');
@@ -184,11 +188,11 @@ test('meta, while the log still begins with version 1: repaired it holds everyth
   });
 });
 
-test('config.json: cannot be read; repaired from the mnode it holds everything, without it says so', () => {
+test('config.json: is unreadable; a repair restores it from the mnode, and fails without one', () => {
   eachHarm(example.fs, 'config.json', (fs, _one, where) => {
     const isRead = !(readConfig(fs, FOLDER, 2) instanceof CorruptionError);
     expect(isDamaged(fs), where).toBe(!isRead);
-    // Only white space can change unseen.
+    // Only changes to white space go undetected.
     if (isRead) {
       expect(readConfig(fs, FOLDER, 2), where).toEqual(CONFIG);
       return;
@@ -203,7 +207,7 @@ test('config.json: cannot be read; repaired from the mnode it holds everything, 
   });
 });
 
-test('config.json is gone: the same', () => {
+test('a missing config.json is restored from the mnode', () => {
   const fs = copyOf(example.fs);
   fs.unlink(`${FOLDER}/config.json`);
   expect(isDamaged(fs)).toBe(true);
@@ -215,7 +219,7 @@ test.each([
   ['the manifest', 'tsdb/manifest'],
   ['the log', 'wal/'],
   ['a segment', 'tsdb/'],
-] as const)('%s is gone: refuses, and a repair goes on with the rest', (_name, part) => {
+] as const)('%s is missing: opening fails, and a repair keeps the rest', (_name, part) => {
   const fs = copyOf(example.fs);
   const folder = part.slice(0, part.indexOf('/'));
   const names = part.endsWith('/')
@@ -224,7 +228,7 @@ test.each([
   for (const name of names) fs.unlink(`${FOLDER}/${folder}/${name}`);
   expect(isDamaged(fs)).toBe(true);
   expect(outcome(copyOf(fs))).toBe('corrupt');
-  // Refusing has removed nothing.
+  // The failed open has removed nothing.
   expect(fs.list(`${FOLDER}/tsdb`).length).toBeGreaterThan(1);
   const report = repairVnode({ fs, ...vnode });
   expect(report.failed).toEqual([]);

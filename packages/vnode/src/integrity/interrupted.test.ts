@@ -1,6 +1,6 @@
 /**
- * Aim: a repair may be cut off by a power cut before any of its operations and started again, with the same rows in
- * the end; and a manifest made anew gives right answers beside what compaction left behind.
+ * A repair that is interrupted by a power failure at any operation and run again must give the same
+ * rows. A rebuilt manifest must give correct results despite the leftovers of a compaction.
  */
 import { silentLogger } from '@tdnode/common';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -27,7 +27,7 @@ const nameIn = (folder: string, end: string): string =>
   `${FOLDER}/${folder}/${example.fs.list(`${FOLDER}/${folder}`).find((name) => name.endsWith(end))!}`;
 const flip = (at: number) => (bytes: Uint8Array) => void (bytes[at]! ^= 1);
 
-/** Contents after a repair; the vnode is closed again. */
+/** Repairs the vnode and returns its contents. */
 function repairedContents(fs: MemoryFileSystem): unknown {
   expect(repairVnode({ fs, folder: FOLDER, vgId: 2, configOfMnode: CONFIG }).failed).toEqual([]);
   const vnode = openExample(fs);
@@ -42,7 +42,7 @@ test.each([
   ['a block of a segment', nameIn('tsdb', '.seg'), 20],
   ['the manifest', `${FOLDER}/tsdb/manifest`, 20],
   ['config.json', `${FOLDER}/config.json`, 20],
-])('%s: a repair cut off before any operation, and started again', (_name, file, at) => {
+])('%s: a repair can be interrupted at any operation and run again', (_name, file, at) => {
   const damaged = copyOf(example.fs);
   damaged.damage(file, flip(at));
   const expected = repairedContents(copyOf(damaged));
@@ -65,7 +65,7 @@ test.each([
 });
 
 test.each([0, 1])(
-  'a manifest made anew beside the sources of a compaction, update %i',
+  'a manifest is rebuilt correctly while the inputs of a compaction remain, update %i',
   (update) => {
     const fs = new MemoryFileSystem();
     fs.makeFolder('/data/vnode');
@@ -80,8 +80,9 @@ test.each([0, 1])(
     write('change', createMeters([7]));
     const segments = new Map<string, Uint8Array>();
     for (let round = 0; round < 6; round++) {
-      // Times overlap from round to round: which value stays depends on the order of the files. The last file is
-      // too large to be merged with the others: the merged one has a higher number than one that is younger.
+      // Timestamps overlap between rounds, so the surviving value depends on the order of the
+      // files. The last file is too large to be merged, so the merged file has a higher number than
+      // a newer one.
       const count = round === 5 ? 4096 : 3;
       const rows = Array.from(
         { length: count },

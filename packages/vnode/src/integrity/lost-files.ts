@@ -1,13 +1,13 @@
 /**
- * Files whose absence nothing else notices: a store without a manifest would begin empty, and a log without
- * segments behind what is in files. Both look the same as a new vnode's unless the other one is asked.
+ * Detects missing files that would otherwise go unnoticed. A store without a manifest, or a WAL
+ * without segments, looks like that of a new vnode unless it is compared with the other.
  */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { firstLogVersion } from '@tdnode/wal';
 
 /**
- * Whether the manifest is gone: the log no longer begins with version 1, or is empty beside segment files. The
- * segments would be taken for left-overs of an unfinished commit.
+ * Returns an error if the manifest is missing although the WAL starts after version 1, or is empty
+ * while segment files exist. Those segments would be mistaken for leftovers of an unfinished flush.
  */
 export function lostManifest(fs: FileSystem, folder: string): CorruptionError | undefined {
   const dir = `${folder}/tsdb`;
@@ -18,7 +18,10 @@ export function lostManifest(fs: FileSystem, folder: string): CorruptionError | 
   return isLost ? new CorruptionError(`${dir}/manifest`, 0, 'the manifest is missing') : undefined;
 }
 
-/** Whether the log is gone: a store that has committed always has a segment, or one that was cut off whole. */
+/**
+ * Returns an error if the WAL is missing. Once the store has flushed, there is always a WAL
+ * segment, or a `.cut` file in its place.
+ */
 export function lostLog(
   fs: FileSystem,
   folder: string,

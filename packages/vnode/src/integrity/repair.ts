@@ -1,8 +1,3 @@
-/**
- * Makes a damaged vnode one that opens: docs/recovery.md. Order: configuration; store (its version decides what
- * the log is needed for); meta, with the help of the log as it still is; log; then the vnode is opened once,
- * which is the proof.
- */
 import {
   CorruptionError,
   copyAside,
@@ -28,16 +23,16 @@ import { Rows, checkVnode, readMeta, storeLossText } from './check.ts';
 import { lostLog } from './lost-files.ts';
 import { replayLog } from './replay-log.ts';
 
-/** What a repair has to work with. */
+/** The input of `repairVnode`. */
 export interface VnodeToRepair {
   readonly fs: FileSystem;
   readonly folder: string;
   readonly vgId: number;
-  /** What the mnode says of this vnode, where its own configuration cannot be read. */
+  /** The mnode's configuration of this vnode, used if its own cannot be read. */
   readonly configOfMnode: VnodeConfig | undefined;
 }
 
-/** A report that is being written. */
+/** A mutable `RepairReport`. */
 class Report implements RepairReport {
   readonly aside: string[] = [];
   readonly lost: string[] = [];
@@ -45,12 +40,18 @@ class Report implements RepairReport {
   readonly failed: string[] = [];
 }
 
-/** The members of a vnode that never had others; any id does. */
+/** The membership of a vnode that never had other replicas. The id is arbitrary. */
 const ALONE = { voters: [1], learners: [], arbitrator: false };
 
 const quiet = { clock: systemClock, logger: silentLogger };
 
-/** See the head of this file. Changes nothing where nothing is damaged. */
+/**
+ * Repairs a damaged vnode so that it opens (docs/recovery.md). An undamaged vnode is not modified.
+ *
+ * The order matters: the configuration; the store, whose version decides how much of the WAL is
+ * needed; the metadata, using the still unrepaired WAL; and the WAL. Finally the vnode is opened
+ * once as a check.
+ */
 export function repairVnode(vnode: VnodeToRepair): RepairReport {
   const { fs, folder } = vnode;
   const report = new Report();
@@ -100,7 +101,10 @@ function repairConfig(
   return configOfMnode;
 }
 
-/** Metadata or a manifest that is rebuilt may differ from the other replicas': marks the vnode, so that it asks for their files. */
+/**
+ * If the metadata or the manifest has to be rebuilt, it may differ from the other replicas'. Marks
+ * the vnode so that it fetches their files.
+ */
 function markIfRebuilt({ fs, folder, vgId }: VnodeToRepair, report: Report): void {
   const rebuilt = checkVnode(fs, folder, vgId).filter(
     ({ part, state }) => (part === 'meta' || part === 'manifest') && state === 'damaged',
@@ -135,7 +139,7 @@ function mendStore(
   else report.done.push(`${folder}/tsdb: readable data copied to new segment files`);
 }
 
-/** Makes meta know all changes up to the store's version, as far as they are still somewhere. */
+/** Brings the metadata up to the store's version, as far as the changes can be recovered. */
 function mendMeta(
   { fs, folder }: VnodeToRepair,
   store: { readonly committedVersion: number; readonly tidEnd: number },
@@ -180,7 +184,9 @@ function mendMeta(
   }
 }
 
-/** Applies the changes of the vnode's log up to `upTo`; returns the last version that could be read. */
+/**
+ * Applies the changes in the vnode's WAL up to `upTo`. Returns the last version that could be read.
+ */
 function replayChanges(fs: FileSystem, folder: string, metaStore: MetaStore, upTo: number): number {
   let reached = metaStore.version;
   visitSound(fs, `${folder}/wal`, ({ version, type, payload }) => {

@@ -1,4 +1,4 @@
-/** `--check` and `--repair` do not call a vnode healthy whose WAL cannot be replayed. */
+/** `--check` and `--repair` must not report a vnode as healthy if its WAL cannot be replayed. */
 import { silentLogger, systemClock } from '@tdnode/common';
 import { Log } from '@tdnode/wal';
 import { expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { RecordType } from '../record-type.ts';
 import { checkVnode } from './check.ts';
 import { repairVnode } from './repair.ts';
 
-test('a record with a right checksum that cannot be applied is reported', () => {
+test('a record with a valid checksum that cannot be applied is reported', () => {
   const { fs, committedVersion } = makeExample();
   const options = { clock: systemClock, logger: silentLogger, committedVersion };
   const log = Log.open(fs, `${FOLDER}/wal`, options);

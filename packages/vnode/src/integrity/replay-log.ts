@@ -1,4 +1,7 @@
-/** Replays a vnode's WAL without changing a file, to find a record that has a right checksum and still cannot be applied. */
+/**
+ * Replays a vnode's WAL without modifying any file, to find a record that has a valid checksum but
+ * cannot be applied.
+ */
 import { readSubmit, type FileFinding, type FileSystem } from '@tdnode/common';
 import { decodeChanges } from '@tdnode/contracts';
 import { OWN_TYPES, visitSound, type LogRecord } from '@tdnode/wal';
@@ -8,8 +11,8 @@ import { decodeRetention } from '../retention/retention-record.ts';
 import { tidsOfGroup } from '../submit-check.ts';
 
 /**
- * Applies the records above `flushedVersion` to the loader's tables, which it changes. Rows are decoded and matched with their
- * tables, but not kept. Returns the first failure.
+ * Applies the records above `flushedVersion` to the loader's tables, modifying them. Rows are
+ * decoded and matched with their tables, but not kept. Returns the first failure.
  */
 export function replayLog(
   fs: FileSystem,

@@ -1,10 +1,10 @@
-/** From so many bytes on a call of the runtime copies faster than a loop: names and tags are mostly shorter. */
+/** From this length on, `set` copies faster than a loop. Most names and tags are shorter. */
 const LONG = 64;
 
 /**
- * Bytes of many small values, one after the other, found by offset: names and tags of tables without an
- * object each. Values are never changed in place; what is replaced is garbage until the owner copies what
- * lives into a new arena.
+ * Stores many small values, such as table names and tags, in one buffer, addressed by offset.
+ * Values are never modified in place; a replaced value is garbage until the owner copies the live
+ * ones into a new arena.
  */
 export class ByteArena {
   #bytes = new Uint8Array(1024);
@@ -15,7 +15,7 @@ export class ByteArena {
     return this.#end;
   }
 
-  /** Bytes of memory held. */
+  /** Bytes allocated. */
   get byteSize(): number {
     return this.#bytes.byteLength;
   }
@@ -36,12 +36,15 @@ export class ByteArena {
     return at;
   }
 
-  /** A value, as a view that stays valid (an arena that grows leaves the old bytes as they were). */
+  /**
+   * Returns a view of a value. It stays valid when the arena grows, because the old buffer is not
+   * modified.
+   */
   view(at: number, length: number): Uint8Array {
     return this.#bytes.subarray(at, at + length);
   }
 
-  /** Whether a value stands at an offset. */
+  /** Whether the bytes at an offset equal `value`. */
   hasAt(at: number, value: Uint8Array): boolean {
     const bytes = this.#bytes;
     for (let i = 0; i < value.length; i++) if (bytes[at + i] !== value[i]) return false;

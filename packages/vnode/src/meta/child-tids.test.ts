@@ -19,7 +19,7 @@ const step = fc.oneof(
   },
 );
 
-test('whatever is created, dropped and altered between questions, no table is missed and none of an index is wrong', () => {
+test('lookups stay correct under random creates, drops and tag changes', () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 10, maxLength: 60 }), (steps) => {
       const meta = new Meta();
@@ -49,7 +49,8 @@ test('whatever is created, dropped and altered between questions, no table is mi
           );
           const uids = right.map(([uid]) => uid);
           expect(ask()).toEqual(expect.arrayContaining(uids));
-          // From the second question on an index knows all of them, unless it is cheaper to ask each table.
+          // From the second lookup on, the index covers all tables, unless testing each table is
+          // cheaper.
           const again = ask();
           expect(again).toEqual(expect.arrayContaining(uids));
           if (one.values.every((value) => value > 0)) expect(again).toEqual(uids);
@@ -67,7 +68,7 @@ test('whatever is created, dropped and altered between questions, no table is mi
   );
 });
 
-test('tables of one value are found without looking at the others', () => {
+test('an equality lookup visits only the matching tables', () => {
   const meta = new Meta();
   const schema = { version: 1, columns, tags };
   meta.apply({ kind: 'putSchema', uid: STABLE, name: 's', isStable: true, schema });

@@ -1,16 +1,17 @@
-/** Finds the child tables of a stable, by the indexes of the tags that a filter asks for. */
+/** Finds the child tables of a supertable, using the indexes of the tags in a filter. */
 import { TABLE_NAME, type TagTest } from '@tdnode/query';
 import type { Meta } from './meta.ts';
 import { bytesOfTagValue, tagBytes } from './tag-codec.ts';
 import type { PlaceTest, TagIndex } from './tag-index.ts';
 
-/** The value of a table that was dropped. */
+/** The tag value indexed for a dropped table. */
 const NOTHING = new Uint8Array(0);
 
 /**
- * Tids of the tables that live, ascending. Those that fail a test are left out where an index has them; the others are looked at by
- * whoever asks, and are in the index from then on. Where a test names the values that pass, only their tables are gone over.
- * Yields what `make` makes of each.
+ * Yields `make(tid)` for the live child tables, by ascending tid. Indexed tables that fail a test
+ * are skipped. Tables that are not indexed yet are added to the indexes and yielded untested, so
+ * the caller must still apply its filter. If a test lists the values that pass, only their tables
+ * are visited.
  */
 export function* childTids<T>(
   meta: Meta,
@@ -22,7 +23,7 @@ export function* childTids<T>(
   const asked = tests.map((test) => ({ test, index: meta.tagIndex(schema, test.colId) }));
   const used = asked.filter(({ test, index }) => index.isWorth(test));
   const tids = schema.tids.all();
-  /** Tables that all these indexes have. */
+  /** Number of tables that all these indexes cover. */
   const known = Math.min(tids.length, ...used.map(({ index }) => index.count));
   const found = fewestPlaces(used);
   const passes = allOf(used.map(({ test, index }) => index.test(test)));
@@ -40,7 +41,10 @@ export function* childTids<T>(
   }
 }
 
-/** Places of the tables with the values that a test names, of the tag with the most different ones; undefined: no test names any. */
+/**
+ * Returns the positions of the tables that match an equality test, choosing the tag with the most
+ * distinct values. Undefined if there is no equality test.
+ */
 function fewestPlaces(
   used: readonly { readonly test: TagTest; readonly index: TagIndex }[],
 ): Uint32Array | undefined {
@@ -52,7 +56,7 @@ function fewestPlaces(
   return best?.index.placesOf(best.test.equal!);
 }
 
-/** One test that asks all; most filters have one. */
+/** Combines tests with AND. Most filters have only one. */
 function allOf(tests: readonly PlaceTest[]): PlaceTest {
   return tests.length === 1 ? tests[0]! : (place) => tests.every((test) => test(place));
 }

@@ -1,7 +1,3 @@
-/**
- * Reads the records of `meta/` (docs/format/meta.md) into a `Meta`: a checkpoint in pieces, and the changes
- * after it. Used when the folder is opened and when it is only looked at.
- */
 import { ByteReader, CorruptionError } from '@tdnode/common';
 import { decodeChanges, schemaShape, type Change } from '@tdnode/contracts';
 import type { LogRecord } from '@tdnode/wal';
@@ -10,16 +6,19 @@ import { Meta } from './meta.ts';
 /** Types of the records in `meta/`. */
 export const MetaRecord = { piece: 1, lastPiece: 2, changes: 3 } as const;
 
-/** Rows that were deleted, for who has lost the store's own word of it. */
+/** A delete from the meta log, used to rebuild a lost manifest. */
 export interface LoadedDelete {
   readonly version: number;
   readonly change: Extract<Change, { kind: 'deleteRows' }>;
 }
 
-/** See the head of this file. Records come in order, from the first one of the folder. */
+/**
+ * Loads the records of `meta/` (docs/format/meta.md) into a `Meta`: a checkpoint in pieces, then
+ * the changes after it. Records must be added in order, starting with the folder's first.
+ */
 export class MetaLoader {
   meta = new Meta();
-  /** All changes up to this version of the vnode's log are in `meta`. */
+  /** All changes up to this WAL version are in `meta`. */
   version = 0;
   checkpointBytes = 0;
   changesBytes = 0;
@@ -33,7 +32,7 @@ export class MetaLoader {
     this.#folder = folder;
   }
 
-  /** Throws CorruptionError. */
+  /** Applies the next record. Throws CorruptionError. */
   add(record: LogRecord): void {
     const isFirst = !this.#isBegun;
     this.#isBegun = true;
@@ -74,7 +73,7 @@ export class MetaLoader {
         if (one.kind === 'deleteRows') this.deletes.push({ version: this.version, change: one });
       }
     }
-    // Versions after the last mark were lost in a power cut and given anew.
+    // If the version went back, the later ones were lost in a power failure and will be reassigned.
     while ((this.deletes.at(-1)?.version ?? 0) > this.version) this.deletes.pop();
   }
 
@@ -114,8 +113,8 @@ export class MetaLoader {
 }
 
 /**
- * Whether a piece begins a checkpoint instead of going on with that of `first`, which was interrupted: another version, or
- * schemas, which stand in first pieces only.
+ * Whether `piece` starts a new checkpoint because that of `first` was interrupted. It does if it
+ * has another version, or schemas, which only first pieces have.
  */
 function isNewCheckpoint(first: LogRecord, piece: LogRecord): boolean {
   const reader = new ByteReader(piece.payload);

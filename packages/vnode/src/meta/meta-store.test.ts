@@ -27,7 +27,7 @@ const open = (fs: FileSystem): MetaStore =>
     changesBytesMin: 2000,
   });
 
-/** Everything a meta knows, to be compared. */
+/** Returns the whole content of a `Meta` in comparable form. */
 function picture(meta: Meta): unknown {
   const tables = [];
   for (let tid = 1; tid < meta.tables.end; tid++) {
@@ -47,7 +47,7 @@ function picture(meta: Meta): unknown {
 
 const drop = (...uids: number[]): Uint8Array => encodeChanges([{ kind: 'dropTables', uids }]);
 
-test('changes that were saved are there again, others are not', () => {
+test('saved changes survive a reopen, and unsaved ones do not', () => {
   const fs = newDisk();
   let store = open(fs);
   store.apply(1, createMeters([5, 6, 7]));
@@ -65,7 +65,7 @@ test('changes that were saved are there again, others are not', () => {
   assertNothingOpen(fs);
 });
 
-test('a checkpoint takes the place of the changes before it', () => {
+test('a checkpoint replaces the changes before it', () => {
   const fs = newDisk();
   let store = open(fs);
   let version = 0;
@@ -102,7 +102,7 @@ test('a checkpoint takes the place of the changes before it', () => {
   store.close();
 });
 
-test('switched off before any operation of a checkpoint, what was saved is there', () => {
+test('saved changes survive a power failure at any operation of a checkpoint', () => {
   const prepare = (fs: FileSystem): MetaStore => {
     const store = open(fs);
     for (let i = 0; i < 20; i++) {
@@ -132,11 +132,11 @@ test('switched off before any operation of a checkpoint, what was saved is there
   }
 });
 
-/** `count` child tables made by the change of version `version`. */
+/** Returns the change that creates `count` child tables at `version`. */
 const tablesOf = (version: number, count: number): Uint8Array =>
   createMeters(Array.from({ length: count }, (_, i) => 1 + version * count + i));
 
-test('a checkpoint that finds no room leaves nothing behind, and holds nothing up', () => {
+test('a checkpoint that runs out of space leaves no files and does not block saves', () => {
   const disk = newDisk();
   const fs = new FaultyFileSystem(disk);
   const store = open(fs);
@@ -162,13 +162,13 @@ test('a checkpoint that finds no room leaves nothing behind, and holds nothing u
   assertNothingOpen(disk);
 });
 
-test('killed in a checkpoint and killed in the next one: each table is there once', () => {
+test('kills during two consecutive checkpoints duplicate no table', () => {
   const base = newDisk();
   const first = open(base);
   first.apply(1, tablesOf(1, 100));
   first.save(1);
   first.close();
-  /** Saves until the process is killed before its n-th operation; false: it was not. */
+  /** Saves, killing the process after `operations` operations. Returns whether it was killed. */
   const killed = (disk: MemoryFileSystem, operations: number): boolean => {
     const fs = new FaultyFileSystem(disk);
     const store = open(fs);
@@ -198,7 +198,7 @@ test('killed in a checkpoint and killed in the next one: each table is there onc
   }
 });
 
-test('pieces that an older version left of an interrupted checkpoint count for nothing', () => {
+test('the pieces of an interrupted checkpoint from an older release are ignored', () => {
   const disk = newDisk();
   const store = open(disk);
   store.apply(1, tablesOf(1, 40_000));
@@ -214,7 +214,8 @@ test('pieces that an older version left of an interrupted checkpoint count for n
   log.read(0, (record) => void pieces.push(record));
   expect(pieces.map(({ type }) => type)).toEqual([1, 2]);
   log.roll();
-  // One was interrupted after a piece; the next is whole, and the other's segment is still there.
+  // One checkpoint was interrupted after a piece. The next is complete, and the earlier segment
+  // still exists.
   for (const { type, payload } of [pieces[0]!, ...pieces]) log.append(type, payload);
   log.close();
   const { meta } = open(disk);
@@ -222,7 +223,7 @@ test('pieces that an older version left of an interrupted checkpoint count for n
   expect(meta.tables.size).toBe(40_000);
 });
 
-test("the page's example is opened", () => {
+test('the example in docs/format/meta.md opens', () => {
   const page = readFileSync(new URL('../../../../docs/format/meta.md', import.meta.url), 'utf8');
   const bytes: number[] = [];
   for (const [, hex] of page.matchAll(/^[0-9a-f]{8} {2}((?:[0-9a-f]{2} +)+)/gm)) {
@@ -241,7 +242,7 @@ test("the page's example is opened", () => {
   expect(store.meta.schema(10)!.name).toBe('st');
 });
 
-test('after a failed sync the next save writes the log anew, and nothing stands in it twice', () => {
+test('after a failed sync, the next save rewrites the meta log without duplicates', () => {
   const disk = newDisk();
   const fs = new FaultyFileSystem(disk);
   const store = open(fs);
@@ -263,11 +264,11 @@ test('after a failed sync the next save writes the log anew, and nothing stands 
   const again = open(disk.crash({ data: 'drop', names: 'drop' }));
   expect([again.version, picture(again.meta)]).toEqual([4, saved]);
   const log = Log.open(disk, '/meta', { clock: new ManualClock(), logger: silentLogger });
-  expect(log.lastVersion).toBe(3); // one record a save
+  expect(log.lastVersion).toBe(3); // one record per save
   log.close();
 });
 
-test('a log that comes back shorter after a failed sync takes nothing more', () => {
+test('a meta log that is shorter after a failed sync rejects further saves', () => {
   const disk = newDisk();
   const fs = new FaultyFileSystem(disk);
   const store = open(fs);

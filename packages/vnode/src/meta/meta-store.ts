@@ -1,9 +1,3 @@
-/**
- * Keeps `Meta` on disk: docs/format/meta.md. The folder `meta/` is a log of its own: a checkpoint (all
- * tables, in pieces) followed by the changes that came after it. A commit appends the changes since the last
- * one; when these have grown beyond the checkpoint, a new one takes the place of everything, in one step. Where the
- * disk has no room for it the changes go on growing. The vnode's log may be cut only up to `version`.
- */
 import {
   ByteWriter,
   CorruptionError,
@@ -16,11 +10,11 @@ import { Log, UNFINISHED, checkLog, type LogOptions, type NewRecord } from '@tdn
 import { MetaLoader, MetaRecord } from './meta-loader.ts';
 import type { Meta } from './meta.ts';
 
-/** Bytes of one piece of a checkpoint, roughly. */
+/** Approximate size of one piece of a checkpoint. */
 const PIECE_BYTES = 1024 * 1024;
-/** How a meta folder is opened. */
+/** Options of `MetaStore.open`. */
 export interface MetaStoreOptions extends Pick<LogOptions, 'clock' | 'logger'> {
-  /** A new checkpoint is not worth while below this many bytes of changes; 4 MiB. */
+  /** Minimum bytes of changes before a new checkpoint is written. Default: 4 MiB. */
   readonly changesBytesMin?: number;
 }
 
@@ -33,14 +27,21 @@ interface PendingChange {
   readonly payload: Uint8Array;
 }
 
-/** See the head of this file. */
+/**
+ * Persists `Meta` in the meta log (docs/format/meta.md): a checkpoint of all tables, in pieces,
+ * followed by later changes.
+ *
+ * Each flush appends the changes since the previous one. When the changes outgrow the checkpoint, a
+ * new checkpoint atomically replaces everything; if the disk has no space for it, the changes keep
+ * growing. The vnode's WAL may be truncated only up to `version`.
+ */
 export class MetaStore {
   readonly meta: Meta;
   readonly #fs: FileSystem;
   readonly #folder: string;
   readonly #options: MetaStoreOptions;
   #log: Log;
-  /** Version of the last record of `#log` that is surely on the disk. */
+  /** Version of the last record of `#log` that is known to be synced. */
   #sound: number;
   readonly #logger: Logger;
   readonly #changesBytesMin: number;
@@ -48,10 +49,10 @@ export class MetaStore {
   #pending: PendingChange[] = [];
   #pendingBytes = 0;
   #changesBytes = 0;
-  /** A new checkpoint is due when the changes have more bytes. */
+  /** A new checkpoint is due when the changes exceed this size. */
   #changesBytesMax: number;
 
-  /** Opens the folder (which exists) and reads what is in it. Throws CorruptionError. */
+  /** Opens an existing folder and loads it. Throws CorruptionError. */
   static open(fs: FileSystem, folder: string, options: MetaStoreOptions): MetaStore {
     return new MetaStore(fs, folder, options);
   }
@@ -80,8 +81,9 @@ export class MetaStore {
   }
 
   /**
-   * After a failed sync nobody knows what the disk has of the log, and it takes nothing more: what the system gives back of it is
-   * written into new files. Throws what the disk throws, and may be tried again; CorruptionError: something is gone.
+   * Recovers from a failed sync, after which the log's state on disk is unknown and it accepts no
+   * appends: copies what the OS returns of it into new files. May be retried after an I/O error.
+   * Throws CorruptionError if synced records are missing.
    */
   #renewLog(): void {
     const [fs, folder] = [this.#fs, this.#folder];
@@ -113,12 +115,15 @@ export class MetaStore {
     }
   }
 
-  /** All changes up to this version of the vnode's log are on disk here. */
+  /** All changes up to this WAL version are durable in the meta log. */
   get version(): number {
     return this.#version;
   }
 
-  /** Applies a change payload of the vnode's log; returns the tids that are no more. It is on disk after `save`. */
+  /**
+   * Applies a change payload from the WAL and returns the tids of dropped tables. The change is
+   * durable after `save`.
+   */
   apply(version: number, payload: Uint8Array, changes = decodeChanges(payload)): number[] {
     if (version <= this.#version) return [];
     this.#pending.push({ version, payload: payload.slice() });
@@ -126,19 +131,19 @@ export class MetaStore {
     return this.meta.applyAll(changes);
   }
 
-  /** Whether so many changes wait that they should go to the disk even without rows. */
+  /** Whether so many changes are pending that a flush should start even without rows. */
   get wantsSave(): boolean {
     return this.#pendingBytes >= this.#changesBytesMin;
   }
 
-  /** Brings the changes up to `version` of the vnode's log to the disk; everything up to there was applied. */
+  /** Persists the changes up to WAL version `version`, all of which must have been applied. */
   save(version: number): void {
-    if (version <= this.#version) return; // it may be ahead after a crash, or when it is another replica's
+    if (version <= this.#version) return; // may be ahead after a crash or a snapshot
     this.#writeChanges(version);
     this.#pending = this.#pending.filter((change) => change.version > version);
     this.#pendingBytes = this.#pending.reduce((sum, { payload }) => sum + payload.length, 0);
     this.#version = version;
-    // A checkpoint is of all that is known: not while something above `version` is.
+    // A checkpoint covers all applied changes, so none above `version` may be pending.
     if (this.#changesBytes <= this.#changesBytesMax || this.#pending.length > 0) return;
     try {
       this.#writeCheckpoint(version);
@@ -152,9 +157,12 @@ export class MetaStore {
   }
 
   /**
-   * After a power cut the vnode's log may end at `version`, below what was saved here. What came later never happened:
-   * its versions are given anew, and all replicas have to know the same tables. `cut`: the folder was cut and is to be
-   * opened anew; it may be behind `version` then, and takes the log's changes again. `ahead`: it has a checkpoint, which cannot be cut.
+   * Discards saved changes after `version`, where the WAL ends after a power failure. Their
+   * versions will be reassigned, and all replicas must have the same tables. Returns:
+   * - `sound`: nothing was ahead.
+   * - `cut`: the meta log was truncated and must be reopened. It may then be behind `version`, and
+   *   catches up from the WAL.
+   * - `ahead`: a checkpoint is ahead, and cannot be truncated.
    */
   rewind(version: number): 'sound' | 'cut' | 'ahead' {
     if (version >= this.#version) return 'sound';
@@ -169,15 +177,18 @@ export class MetaStore {
     return 'cut';
   }
 
-  /** Goes on behind `version` though a checkpoint is ahead of it, with tables that nobody asked for. */
+  /**
+   * Continues after `version` although a checkpoint is ahead of it. The tables of the lost versions
+   * remain.
+   */
   goOnFrom(version: number): void {
     this.#writeChanges(version);
     this.#version = version;
   }
 
   /**
-   * For repairs: writes a checkpoint that says that all changes up to `version` are here, and gives no tid below
-   * `tidEnd` to a new table.
+   * For repairs: writes a checkpoint that claims all changes up to `version`, and reserves the tids
+   * below `tidEnd`.
    */
   rebase(version: number, tidEnd: number): void {
     this.meta.tables.skipTo(tidEnd);
@@ -187,7 +198,7 @@ export class MetaStore {
     this.#version = version;
   }
 
-  /** Replaces all that the folder holds by `meta` as of `version`, and closes it. */
+  /** Replaces the folder's content with `meta` as of `version`, and closes it. */
   closeAs(meta: Meta, version: number): void {
     try {
       this.#log.replaceBy(checkpointPieces(meta, version));
@@ -201,17 +212,20 @@ export class MetaStore {
     return this.#log.sizeBytes;
   }
 
-  /** Reads the folder again; returns what is wrong with the saved records, if anything. */
+  /** Rereads the folder and returns the corruption in the saved records, if any. */
   verify(): CorruptionError | undefined {
     const { files, damage } = checkLog(this.#fs, this.#folder, this.#log.firstVersion - 1);
-    // Only what a failed write left behind the saved records is harmless.
+    // Damage is harmless only after the saved records, where a failed write may have left it.
     if (damage !== undefined && (damage.offset === 0 || damage.firstVersion <= this.#sound))
       return new CorruptionError(damage.file, damage.offset, damage.what);
     const isComplete = (files.at(-1)?.lastVersion ?? 0) >= this.#sound;
     return isComplete ? undefined : new CorruptionError(this.#folder, 0, 'records are missing');
   }
 
-  /** Replaces the folder by a checkpoint of memory. False: unsaved changes prevent it. Throws what the disk throws. */
+  /**
+   * Replaces the folder with a checkpoint of memory. Returns false if unsaved changes prevent that.
+   * Throws on I/O errors.
+   */
   rewrite(): boolean {
     if (this.#pending.length > 0) return false;
     this.#writeCheckpoint(this.#version);
@@ -222,7 +236,10 @@ export class MetaStore {
     this.#log.close();
   }
 
-  /** The pending changes, then the version up to which there are no others. */
+  /**
+   * Appends and syncs the pending changes up to `upTo`, followed by an empty entry that marks that
+   * version.
+   */
   #writeChanges(upTo: number): void {
     if (this.#log.failure !== undefined) this.#renewLog();
     const writer = new ByteWriter(1024);
@@ -246,13 +263,19 @@ export class MetaStore {
   }
 }
 
-/** The meta log begins where its oldest segment does: it is its own and needs no version below. */
+/**
+ * Returns the version before the meta log's oldest segment. The meta log is self-contained and
+ * needs no earlier records.
+ */
 export function firstInFolder(fs: FileSystem, folder: string): number {
   const first = fs.list(folder).find((name) => name.endsWith('.log'));
   return first === undefined ? 0 : Number(first.slice(0, -4)) - 1;
 }
 
-/** All of `meta`, as pieces: version, end of tids, schemas (first piece only), tables, last change (if any), marks (last piece only). */
+/**
+ * Encodes `meta` as pieces: version, end of tids, schemas (first piece only), tables, last change
+ * (if any), marks (last piece only).
+ */
 function* checkpointPieces(meta: Meta, version: number): Generator<NewRecord, void> {
   const { tables } = meta;
   const schemas = [...meta.schemas()];

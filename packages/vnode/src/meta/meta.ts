@@ -1,11 +1,3 @@
-/**
- * What a vnode knows of its tables: schemas with versions, tables, tags. A state machine over changes
- * (docs/format/change.md): `check` refuses what may not be logged; `applyAll` is deterministic, and takes
- * everything that any release has logged.
- *
- * Invariants: a tid is allotted in log order; a table's schema number is that of a living schema; a stable's
- * list of children may name tables that were dropped, never lack one that lives.
- */
 import {
   ErrorCode,
   TaosError,
@@ -24,7 +16,7 @@ import { TidList } from './tid-list.ts';
 
 const encoder = new TextEncoder();
 
-/** A stable or a normal table as the vnode keeps it. */
+/** A supertable or the schema of a normal table, as the vnode keeps it. */
 export interface MetaSchema {
   /** Number within this vnode, from 1. */
   readonly number: number;
@@ -32,40 +24,49 @@ export interface MetaSchema {
   name: string;
   readonly isStable: boolean;
   schema: Schema;
-  /** Type of each column, by colId; 0: no such column. */
+  /** Type of each column by colId, or 0 if there is no such column. */
   typeOf: Uint8Array;
-  /** Child tables of a stable, or the one normal table. */
+  /** The child tables of a supertable, or the one normal table. */
   readonly tids: TidList;
-  /** What filters asked for so far, by colId of the tag. */
+  /** Indexes of the tags that filters have used, by colId. */
   readonly tagIndexes: Map<number, TagIndex>;
 }
 
-/** See the head of this file. */
+/**
+ * A vnode's table metadata: versioned schemas, tables and tags. It is a state machine over changes
+ * (docs/format/change.md): `check` rejects changes that must not be logged, and `applyAll` is
+ * deterministic and accepts everything that any release has logged.
+ *
+ * Invariants:
+ * - Tids are assigned in WAL order.
+ * - A table's schema number refers to a live schema.
+ * - A supertable's tid list has all its live child tables, and may also have dropped ones.
+ */
 export class Meta {
   readonly tables = new TableMap();
   readonly marks = new TableMarks();
-  /** The number of the last change of the mnode's stream. */
+  /** Sequence number of the last applied change from the mnode. */
   lastChange = 0;
   readonly #schemas = new Map<number, MetaSchema>();
   #byNumber: (MetaSchema | undefined)[] = [undefined];
   #servedTables: number | undefined;
 
-  /** The schemas, in the order they were made. */
+  /** The schemas in creation order. */
   schemas(): Iterable<MetaSchema> {
     return this.#schemas.values();
   }
 
-  /** The schema of a stable or a normal table. */
+  /** The schema of a supertable or a normal table. */
   schema(uid: number): MetaSchema | undefined {
     return this.#schemas.get(uid);
   }
 
-  /** The schema of a table, undefined when the table is no more. */
+  /** The schema of a table, or undefined if the table was dropped. */
   schemaOf(tid: number): MetaSchema | undefined {
     return this.tables.has(tid) ? this.#byNumber[this.tables.schema(tid)] : undefined;
   }
 
-  /** The columns a table has now, undefined when the table is no more. */
+  /** The current columns of a table, or undefined if it was dropped. */
   columnsOf(tid: number): readonly Column[] | undefined {
     return this.schemaOf(tid)?.schema.columns;
   }
@@ -78,20 +79,23 @@ export class Meta {
     return findTag(this.tables.tags(tid), colId);
   }
 
-  /** The index of a stable's tag; it may still lack tables at the end of the list. */
+  /**
+   * Returns the index of a supertable's tag, creating it if needed. It may not cover the newest
+   * tables yet.
+   */
   tagIndex(schema: MetaSchema, colId: number): TagIndex {
     let index = schema.tagIndexes.get(colId);
     if (index === undefined) schema.tagIndexes.set(colId, (index = new TagIndex()));
     return index;
   }
 
-  /** All tag values of a child table, in its schema's order; undefined when there is no such table. */
+  /** All tag values of a child table in schema order, or undefined if there is no such table. */
   tagsOf(uid: number): TagValue[] | undefined {
     const tid = this.tables.find(uid);
     return this.schemaOf(tid)?.schema.tags.map(({ colId }) => this.tag(tid, colId));
   }
 
-  /** The tables as the mnode compares them with its own. */
+  /** Summarizes the tables, for the mnode to compare with its own. */
   catalog(withTables: boolean): VnodeCatalog {
     const { tables, lastChange } = this;
     const schemas = withTables ? [...this.schemas()] : [];
@@ -103,7 +107,10 @@ export class Meta {
     return { lastChange, tableUids, schemaUids, schemaVersions };
   }
 
-  /** Refuses changes that are out of sequence, or of a supertable, a schema version or a table that this vnode does not have. */
+  /**
+   * Throws for changes that are out of sequence, or refer to a supertable, schema version or table
+   * that this vnode does not have.
+   */
   check(changes: readonly Change[]): void {
     const schemas = new Map<number, Schema>();
     const made = new Set<number>();
@@ -138,7 +145,7 @@ export class Meta {
     if (split !== undefined) throw outdatedPlacement(split);
   }
 
-  /** The tables that are neither hidden nor moved. */
+  /** Number of tables that are neither hidden nor moved. */
   get servedTables(): number {
     if (this.marks.isEmpty) return this.tables.size;
     return (this.#servedTables ??= this.#countServed());
@@ -159,9 +166,11 @@ export class Meta {
   }
 
   /**
-   * Applies the changes of one payload; returns the tids of tables that are no more. Release 0.1.0 could log a table with more
-   * values than its supertable had tags, and then failed there. The payload ends at the same table here, so that later tables get
-   * the tids under which their rows were flushed; the mnode's resync creates what is missing.
+   * Applies the changes of one payload and returns the tids of dropped tables.
+   *
+   * Release 0.1.0 could log a table with more values than its supertable had tags, and then failed
+   * at that table. This stops at the same table, so that later tables get the tids under which
+   * their rows were flushed. The mnode's resync creates the missing ones.
    */
   applyAll(changes: readonly Change[]): number[] {
     const gone: number[][] = [];
@@ -173,7 +182,7 @@ export class Meta {
     return gone.flat();
   }
 
-  /** Applies one change; returns the tids of tables that are no more. */
+  /** Applies one change and returns the tids of dropped tables. */
   apply(change: Change): number[] {
     switch (change.kind) {
       case 'sequence':
@@ -190,7 +199,7 @@ export class Meta {
       case 'dropStable':
         return this.#dropStable(change.uid);
       case 'deleteRows':
-        // Rows are the store's.
+        // The store applies deletes.
         return [];
       case 'setTag': {
         const tid = this.tables.find(change.uid);
@@ -231,7 +240,7 @@ export class Meta {
     this.#byNumber.push(made);
   }
 
-  /** False: it stopped at a table whose values have no tags. */
+  /** Returns false if it stopped at a table with more values than tags. */
   #createTables({ schemaUid, layout, tables }: CreateTables): boolean {
     const schema = this.#schemas.get(schemaUid);
     if (schema === undefined) return true;
@@ -248,7 +257,7 @@ export class Meta {
     return true;
   }
 
-  /** Adds a table as it stands in a checkpoint, under its old tid, or a new one under the next. */
+  /** Adds a table: from a checkpoint under its old tid, or a new one under the next tid. */
   restoreTable(
     schema: MetaSchema,
     table: {
@@ -294,7 +303,7 @@ export class Meta {
 
 type CreateTables = Extract<Change, { kind: 'createTables' }>;
 
-/** Whether every value has its tag, under a schema that has arrived here. */
+/** Whether every value has a tag, under a schema version that this vnode has. */
 function fits({ layout, tables }: CreateTables, schema: Schema): boolean {
   if (layout !== undefined && layout.schemaVersion > schema.version) return false;
   const count = (layout?.tagIds ?? schema.tags).length;
@@ -309,7 +318,7 @@ function typesByColId(schema: Schema): Uint8Array {
   return types;
 }
 
-/** Refusal of something about a table that this vnode does not have. */
+/** The error for an operation on a table that this vnode does not have. */
 export function unknownTable(uid: number): TaosError {
   return new TaosError(ErrorCode.TDB_INVALID_TABLE_ID, undefined, {
     detail: `this vnode has no table with uid ${uid}; it was dropped, or not created yet`,

@@ -4,7 +4,7 @@ import { TableMap } from './table-map.ts';
 
 const encoder = new TextEncoder();
 
-test('finds what lives, under random additions, removals and changes', () => {
+test('matches a model under random additions, removals and tag changes', () => {
   const random = seededRandom(5);
   const map = new TableMap();
   const model = new Map<number, { tid: number; tags: string }>();

@@ -1,10 +1,3 @@
-/**
- * The tables of a vnode as arrays: tid → uid, schema, name, tags; uid → tid by a hash. No object a table;
- * about 50 bytes a table beside its name and tags.
- *
- * Invariants: tids are dense from 1 and never reused; `#schema[tid]` is 0 for a table that was dropped; the
- * hash holds exactly the tables that live.
- */
 import { ByteArena } from './byte-arena.ts';
 
 /** Tables by tid, unaffected by later changes. */
@@ -12,7 +5,16 @@ export type TableView = Pick<TableMap, 'end' | 'size' | 'has' | 'uid' | 'schema'
 
 const TOMBSTONE = 0xffffffff;
 
-/** See the head of this file. `schema` is a number of the owner's, from 1. */
+/**
+ * A vnode's tables in typed arrays indexed by tid (uid, schema, name, tags), with a hash table from
+ * uid to tid. There is no object per table, which costs about 50 bytes plus its name and tags.
+ * Schema numbers are assigned by the owner and start at 1.
+ *
+ * Invariants:
+ * - Tids are dense from 1 and never reused.
+ * - `#schema[tid]` is 0 for a dropped table.
+ * - The hash table holds exactly the live tables.
+ */
 export class TableMap {
   #end = 1;
   #live = 0;
@@ -27,22 +29,22 @@ export class TableMap {
   #arena = new ByteArena();
   #garbage = 0;
 
-  /** One more than the highest tid given so far. */
+  /** One more than the highest assigned tid. */
   get end(): number {
     return this.#end;
   }
 
-  /** Tables that live. */
+  /** Number of live tables. */
   get size(): number {
     return this.#live;
   }
 
-  /** Bytes of memory held. */
+  /** Bytes allocated. */
   get byteSize(): number {
     return this.#uids.length * 24 + this.#slots.byteLength + this.#arena.byteSize;
   }
 
-  /** The tid of a table, 0 when there is none. */
+  /** Returns the tid of a table, or 0. */
   find(uid: number): number {
     const slots = this.#slots;
     const mask = slots.length - 1;
@@ -53,7 +55,7 @@ export class TableMap {
     }
   }
 
-  /** Whether the tid is one of a table that lives. */
+  /** Whether the tid belongs to a live table. */
   has(tid: number): boolean {
     return tid > 0 && tid < this.#end && this.#schema[tid] !== 0;
   }
@@ -62,7 +64,7 @@ export class TableMap {
     return this.#uids[tid]!;
   }
 
-  /** The schema's number, 0 for a table that was dropped. */
+  /** The schema number, or 0 for a dropped table. */
   schema(tid: number): number {
     return this.#schema[tid]!;
   }
@@ -75,7 +77,10 @@ export class TableMap {
     return this.#arena.view(this.#tagsAt[tid]!, this.#tagsLength[tid]!);
   }
 
-  /** Adds a table under the next tid, or under the one given (from a checkpoint: ascending). Returns it. */
+  /**
+   * Adds a table and returns its tid. An explicit `tid`, from a checkpoint, must be above all
+   * earlier ones.
+   */
   add(
     table: {
       readonly uid: number;
@@ -98,7 +103,10 @@ export class TableMap {
     return tid;
   }
 
-  /** The tables as they are now. Names and tags are not copied: the arena never changes what it holds. */
+  /**
+   * Returns an immutable view of the current tables. Names and tags are not copied, since the arena
+   * never modifies its values.
+   */
   view(): TableView {
     const copy = new TableMap();
     const end = this.#end;
@@ -114,7 +122,7 @@ export class TableMap {
     return copy;
   }
 
-  /** Makes `end` at least `end`: the tids below were given to tables that are gone. */
+  /** Raises `end`. The skipped tids belonged to dropped tables. */
   skipTo(end: number): void {
     if (end <= this.#end) return;
     if (end > this.#uids.length) this.#grow(end);
@@ -134,7 +142,9 @@ export class TableMap {
     this.#nameLength[tid] = name.length;
   }
 
-  /** Forgets tables that live, each named once: the hash and the names are gone over once for all of them. */
+  /**
+   * Removes distinct live tables, rebuilding the hash table and compacting the arena at most once.
+   */
   removeAll(tids: readonly number[]): void {
     for (const tid of tids) {
       this.#schema[tid] = 0;
@@ -145,7 +155,6 @@ export class TableMap {
     if (this.#garbage * 2 > this.#arena.end) this.#compact();
   }
 
-  /** Forgets a table. */
   remove(tid: number): void {
     const mask = this.#slots.length - 1;
     let slot = hashUid(this.#uids[tid]!) & mask;
@@ -175,7 +184,10 @@ export class TableMap {
     this.#tagsLength = copied(this.#tagsLength, new Uint16Array(capacity));
   }
 
-  /** Places all that lives in a hash with room for as much again. */
+  /**
+   * Rebuilds the hash table at most a quarter full, so that the live tables can double before the
+   * next rebuild.
+   */
   #rebuild(): void {
     let slots = 128;
     while (slots < this.#live * 4) slots *= 2;
@@ -184,7 +196,7 @@ export class TableMap {
     for (let tid = 1; tid < this.#end; tid++) if (this.#schema[tid] !== 0) this.#place(tid);
   }
 
-  /** Copies the names and tags of what lives into a new arena. */
+  /** Copies the names and tags of live tables into a new arena. */
   #compact(): void {
     const old = this.#arena;
     this.#arena = new ByteArena();
@@ -202,7 +214,7 @@ function copied<A extends Float64Array | Uint32Array | Uint16Array>(from: A, int
   return into;
 }
 
-/** Spreads both halves of a uid below 2⁵³. */
+/** Mixes both halves of a uid below 2⁵³. */
 function hashUid(uid: number): number {
   const low = uid >>> 0;
   const high = (uid - low) / 4294967296;

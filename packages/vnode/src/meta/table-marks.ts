@@ -1,19 +1,23 @@
 /**
- * Tables that a vnode still stores but no longer serves in full. A hidden one was dropped and may come back. A moved one belongs to
- * another vgroup after a split; it takes no changes, and is read only by queries that were planned before that split.
+ * Tables that a vnode still stores but no longer serves in full. A hidden table was dropped and may
+ * be restored. A moved table belongs to another vgroup after a split; it accepts no changes, and is
+ * read only by queries that were planned before that split.
  */
 import { ErrorCode, TaosError, type ByteReader, type ByteWriter } from '@tdnode/common';
 import { uidList, type MarkChange } from '@tdnode/contracts';
 
-/** Part of a vnode's replicated state. A split is named by the id of its new vgroup; those ids ascend. */
+/**
+ * The hidden and moved tables, as part of a vnode's replicated state. A split is identified by the
+ * id of its new vgroup; those ids ascend.
+ */
 export class TableMarks {
   /** Uids of tables and supertables. */
   readonly hidden = new Set<number>();
-  /** The split that took a table, by uid. */
+  /** The split that moved each table, by uid. */
   readonly moved = new Map<number, number>();
-  /** The last split that has begun and was not given up; 0: none. */
+  /** The last split that has started and was not aborted, or 0. */
   lastSplit = 0;
-  /** The tables of splits up to this one are gone. */
+  /** The tables of splits up to this one have been purged. */
   purgedSplit = 0;
 
   /** Whether no table is marked. */
@@ -44,13 +48,13 @@ export class TableMarks {
     }
   }
 
-  /** A table or supertable was dropped for good. */
+  /** Removes the marks of a table or supertable that was dropped permanently. */
   forget(uid: number): void {
     this.hidden.delete(uid);
     this.moved.delete(uid);
   }
 
-  /** Whether a query that knows of the splits up to `lastSplit` must leave a table out. */
+  /** Whether a query that knows the splits up to `lastSplit` must skip a table. */
   excludes(uid: number, lastSplit: number): boolean {
     return this.hidden.has(uid) || (this.moved.get(uid) ?? Infinity) <= lastSplit;
   }
@@ -68,7 +72,7 @@ export class TableMarks {
     for (const split of this.moved.values()) writer.u32(split);
   }
 
-  /** Takes what `write` wrote. */
+  /** The inverse of `write`. */
   read(reader: ByteReader): void {
     this.lastSplit = reader.u32();
     this.purgedSplit = reader.u32();
@@ -77,7 +81,10 @@ export class TableMarks {
   }
 }
 
-/** Refuses work that was planned before a split. Nothing was done, and the coordinator plans it again. */
+/**
+ * The error for work that was planned before a split. Nothing was executed, and the coordinator
+ * plans it again.
+ */
 export function outdatedPlacement(split: number): TaosError {
   return new TaosError(ErrorCode.TDB_TABLE_RECONFIGURE, undefined, {
     detail: `a split has moved tables of this statement to vgroup ${split}; try again`,

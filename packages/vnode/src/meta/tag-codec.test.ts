@@ -4,7 +4,7 @@ import { encodeTags, findTag, withFloats } from './tag-codec.ts';
 
 const column = (colId: number, type: SqlType) => ({ colId, type, name: `t${colId}`, bytes: 8 });
 
-test('FLOAT tags with the digits of a double are what a FLOAT holds, and nothing else changes', () => {
+test('FLOAT tags with double precision are rounded, and other tags are unchanged', () => {
   const columns = [
     column(1, SqlType.FLOAT),
     column(2, SqlType.DOUBLE),

@@ -1,12 +1,15 @@
 /**
- * The tags of one child table as bytes: u8 count, then per tag u16 colId and the value as change payloads
- * have it (docs/format/change.md). Tags that are NULL are left out: an absent tag reads as NULL, which is
- * also what a tag added to the stable later is.
+ * Encodes the tags of one child table: a u8 count, then for each tag a u16 colId and the value as
+ * in change payloads (docs/format/change.md). NULL tags are omitted. An absent tag reads as NULL,
+ * which also covers tags added to the supertable later.
  */
 import { ByteReader, ByteWriter, SqlType, type Column, type TagValue } from '@tdnode/common';
 import { tagValue } from '@tdnode/contracts';
 
-/** First bytes of values (docs/format/change.md): a double and a text; all but texts have eight bytes behind it. */
+/**
+ * Type bytes of a double and a string (docs/format/change.md). All types but strings are followed
+ * by eight bytes.
+ */
 const [NUMBER, TEXT] = [1, 3];
 const NUMBER_BYTES = 8;
 
@@ -29,7 +32,10 @@ function writeTag(writer: ByteWriter, colId: number, value: TagValue): void {
   tagValue.write(writer, value, 0);
 }
 
-/** The value of one tag; of a text a view. Asked of table after table, so it makes nothing but its answer. */
+/**
+ * Returns the value of one tag; a string is a view. Called for every table of a scan, so it avoids
+ * other allocations.
+ */
 export function findTag(tags: Uint8Array, colId: number): TagValue {
   const at = placeOf(tags, colId);
   if (at < 0) return null;
@@ -41,7 +47,10 @@ export function findTag(tags: Uint8Array, colId: number): TagValue {
   return tagValue.read(new ByteReader(tags.subarray(at)), 0);
 }
 
-/** The tags with FLOATs as a FLOAT holds them: tables that an early `insert … using` made have more digits. */
+/**
+ * Returns the tags with FLOAT values rounded to single precision. Tables created by
+ * `insert … using` in early releases store more digits.
+ */
 export function withFloats(tags: Uint8Array, columns: readonly Column[]): Uint8Array {
   let rounded = tags;
   for (const { colId, type } of columns) {
@@ -52,13 +61,13 @@ export function withFloats(tags: Uint8Array, columns: readonly Column[]): Uint8A
   return rounded;
 }
 
-/** A tag's value as `tagValue` encodes it, a view; no bytes for NULL. */
+/** Returns a view of a tag's value as `tagValue` encodes it; empty for NULL. */
 export function tagBytes(tags: Uint8Array, colId: number): Uint8Array {
   const at = placeOf(tags, colId);
   return at < 0 ? tags.subarray(0, 0) : tags.subarray(at, endOfValue(tags, at));
 }
 
-/** Where a tag's value begins; -1: it is NULL. */
+/** Returns the offset of a tag's value, or -1 if it is NULL. */
 function placeOf(tags: Uint8Array, colId: number): number {
   let at = 1;
   for (let count = tags[0]!; count > 0; count--) {
@@ -80,19 +89,22 @@ function endOfValue(tags: Uint8Array, at: number): number {
   }
 }
 
-/** The byte behind a varint. */
+/** Returns the offset after a varint. */
 function endOfLength(tags: Uint8Array, at: number): number {
   let end = at;
   while (tags[end]! >= 0x80) end++;
   return end + 1;
 }
 
-/** What `tagBytes` found, as a value. */
+/** Decodes a result of `tagBytes`. */
 export function tagValueOf(bytes: Uint8Array): TagValue {
   return bytes.length === 0 ? null : tagValue.read(new ByteReader(bytes), 0);
 }
 
-/** The bytes that `tagBytes` finds for a value; valid until the next call of this module. */
+/**
+ * Encodes a value as `tagBytes` would return it. The result is valid until the next call into this
+ * module.
+ */
 export function bytesOfTagValue(value: TagValue): Uint8Array {
   if (value === null) return new Uint8Array(0);
   scratch.reset();
@@ -100,7 +112,10 @@ export function bytesOfTagValue(value: TagValue): Uint8Array {
   return scratch.view();
 }
 
-/** The same tags with one of them changed; valid until the next call of this module. */
+/**
+ * Returns the tags with one value replaced. The result is valid until the next call into this
+ * module.
+ */
 export function replaceTag(tags: Uint8Array, colId: number, value: TagValue): Uint8Array {
   const reader = new ByteReader(tags);
   const kept: [number, TagValue][] = [];

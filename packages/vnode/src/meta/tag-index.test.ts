@@ -9,7 +9,7 @@ const encoder = new TextEncoder();
 const TAG = { colId: 7, name: 't', type: SqlType.BINARY, bytes: 20 };
 const OTHER = { ...TAG, colId: 3, name: 'o' };
 
-/** Few different ones, so that tables share them. */
+/** Few distinct values, so that tables share them. */
 const values = fc.oneof(
   fc.constant(null),
   fc.integer({ min: -3, max: 3 }),
@@ -21,7 +21,7 @@ function same(a: TagValue, b: TagValue): boolean {
   return a instanceof Uint8Array && b instanceof Uint8Array ? Buffer.compare(a, b) === 0 : a === b;
 }
 
-test('a value is found at the tables that have it, asked for by itself or by a test', () => {
+test('equality lookups and predicates find exactly the tables with a value', () => {
   fc.assert(
     fc.property(fc.array(values, { maxLength: 200 }), values, (tags, wanted) => {
       const index = new TagIndex();
@@ -37,7 +37,7 @@ test('a value is found at the tables that have it, asked for by itself or by a t
   );
 });
 
-test('many different values keep their own tables', () => {
+test('lookups are correct with many distinct values', () => {
   const index = new TagIndex();
   const of = (i: number): Uint8Array => encoder.encode(`device ${i}`);
   for (let i = 0; i < 20_000; i++) index.add(bytesOfTagValue(of(i % 15_000)));

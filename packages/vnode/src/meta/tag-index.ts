@@ -1,37 +1,40 @@
-/**
- * One tag of a stable's child tables as numbers of its different values: a filter asks each value once, not each table, and the tables
- * of one value are chained, so that finding them costs what is found. Derived from the tables and kept nowhere else: it grows while a
- * scan passes tables that it does not have yet, and is thrown away when a tag is changed. Eight bytes a table beside the values.
- *
- * Invariant: `#numbers[i]` is the value of the i-th tid in the stable's list, for all i below `count`.
- */
 import type { TagValue } from '@tdnode/common';
 import type { TagTest } from '@tdnode/query';
 import { bytesOfTagValue, tagValueOf } from './tag-codec.ts';
 import { ValueNumbers } from './value-numbers.ts';
 
-/** Says of the tables whether they pass, by their place in the stable's list. */
+/** Tests a table, given its position in the supertable's tid list. */
 export type PlaceTest = (place: number) => boolean;
 
-/** Where fewer tables share a value, a scan asks them no slower. */
+/** With fewer tables per distinct value, testing each table directly is just as fast. */
 const TABLES_A_VALUE = 4;
 
-/** See the head of this file. */
+/**
+ * A dictionary-encoded index of one tag of a supertable's child tables. A filter is evaluated once
+ * per distinct value, and the tables of each value are chained, so a lookup costs time proportional
+ * to its result.
+ *
+ * The index is not persisted. It grows as scans reach tables that it does not cover, and is
+ * discarded when a value of the tag changes. It costs eight bytes per table plus the values.
+ *
+ * Invariant: for `i < count`, `#numbers[i]` is the value id of the i-th tid in the supertable's
+ * list.
+ */
 export class TagIndex {
   readonly #values = new ValueNumbers();
   #numbers = new Uint32Array(64);
-  /** Place + 1 of the table before with the same value, 0: there is none. */
+  /** Position + 1 of the previous table with the same value, or 0. */
   #before = new Uint32Array(64);
-  /** Place + 1 of the last table of each value. */
+  /** Position + 1 of the last table with each value. */
   #last = new Uint32Array(16);
   #count = 0;
 
-  /** Tables that are in it, from the beginning of the list. */
+  /** Number of indexed tables, which are a prefix of the list. */
   get count(): number {
     return this.#count;
   }
 
-  /** Adds the next table of the list, with its value as `bytesOfTagValue` writes it. */
+  /** Adds the next table of the list, with its value as `bytesOfTagValue` encodes it. */
   add(value: Uint8Array): void {
     if (this.#count === this.#numbers.length) {
       this.#numbers = doubled(this.#numbers);
@@ -44,12 +47,15 @@ export class TagIndex {
     this.#last[number] = ++this.#count;
   }
 
-  /** How many different values there are. */
+  /** Number of distinct values. */
   get valueCount(): number {
     return this.#values.size;
   }
 
-  /** Places of the tables that have one of these values, ascending. It looks at no others. */
+  /**
+   * Returns the ascending positions of the tables that have one of these values, without visiting
+   * other tables.
+   */
   placesOf(equal: readonly TagValue[]): Uint32Array {
     const numbers = new Set(equal.map((value) => this.#values.find(bytesOfTagValue(value))));
     numbers.delete(-1);
@@ -65,12 +71,12 @@ export class TagIndex {
     return numbers.size > 1 ? found.sort() : found.reverse();
   }
 
-  /** Whether a test costs less here than asking each table. */
+  /** Whether the index evaluates a test faster than a test of each table. */
   isWorth({ equal }: TagTest): boolean {
     return equal !== undefined || this.#values.size * TABLES_A_VALUE <= this.#count;
   }
 
-  /** A test of the tables that are in it now. */
+  /** Returns a test that is valid for the tables indexed so far. */
   test({ equal, passes }: Pick<TagTest, 'equal' | 'passes'>): PlaceTest {
     const numbers = this.#numbers;
     if (equal !== undefined) {

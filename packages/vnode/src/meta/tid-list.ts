@@ -1,15 +1,18 @@
-/** The tids of one schema's tables, ascending; four bytes each. Dropped ones are swept out now and then. */
+/**
+ * The ascending tids of one schema's tables, at four bytes each. Dropped tids are removed once they
+ * make up half of the list.
+ */
 export class TidList {
   #tids = new Uint32Array(4);
   #count = 0;
   #removed = 0;
 
-  /** Tables that live. */
+  /** Number of live tables. */
   get size(): number {
     return this.#count - this.#removed;
   }
 
-  /** Adds a tid above all that are here. */
+  /** Appends a tid, which must be above all others. */
   add(tid: number): void {
     if (this.#count === this.#tids.length) {
       const grown = new Uint32Array(this.#count * 2);
@@ -19,11 +22,14 @@ export class TidList {
     this.#tids[this.#count++] = tid;
   }
 
-  /** One table was dropped; `lives` says which ones stay. Returns whether the others have new places. */
+  /**
+   * Records that a table was dropped. Returns whether the list was compacted to the tids that pass
+   * `isLive`, which changes their positions.
+   */
   noteRemoved(lives: (tid: number) => boolean): boolean {
     this.#removed++;
     if (this.#removed * 2 < this.#count) return false;
-    // A new array: iterations under way go on over the old one.
+    // Use a new array, so that running iterations continue over the old one.
     this.#tids = this.#tids.slice(0, this.#count).filter(lives);
     this.#count = this.#tids.length;
     this.#removed = 0;
@@ -31,12 +37,15 @@ export class TidList {
     return true;
   }
 
-  /** All tids as they are now, dropped ones perhaps among them; a view that stays as it is. */
+  /**
+   * Returns the current tids, possibly including dropped ones, as a view that later changes do not
+   * affect.
+   */
   all(): Uint32Array {
     return this.#tids.subarray(0, this.#count);
   }
 
-  /** The same, one by one. */
+  /** Iterates over `all()`. */
   *[Symbol.iterator](): Generator<number> {
     const tids = this.#tids;
     const count = this.#count;

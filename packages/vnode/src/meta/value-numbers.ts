@@ -1,35 +1,35 @@
-/**
- * Different values, numbered from 0 in the order in which they came: the bytes in one arena and a hash over them, so that a million
- * values cost no objects. About 16 bytes a value beside its own.
- */
 import { ByteArena } from './byte-arena.ts';
 
-/** See the head of this file. */
+/**
+ * A dictionary that numbers distinct values from 0 in insertion order. The bytes are kept in one
+ * arena with a hash table over them, so there is no object per value. The overhead is about 16
+ * bytes per value.
+ */
 export class ValueNumbers {
   #count = 0;
   #at = new Uint32Array(16);
   #length = new Uint16Array(16);
-  /** Number + 1 of a value, 0: free. Open addressing, at most half full. */
+  /** Value number + 1, or 0 for a free slot. Open addressing, at most half full. */
   #slots = new Uint32Array(32);
   readonly #arena = new ByteArena();
 
-  /** How many different values there are. */
+  /** Number of distinct values. */
   get size(): number {
     return this.#count;
   }
 
-  /** The value with a number. */
+  /** Returns the value with the given number. */
   value(number: number): Uint8Array {
     return this.#arena.view(this.#at[number]!, this.#length[number]!);
   }
 
-  /** The number of a value, or -1. */
+  /** Returns the number of a value, or -1. */
   find(value: Uint8Array): number {
     const found = this.#slots[this.#slotOf(value)]!;
     return found === 0 ? -1 : found - 1;
   }
 
-  /** The number of a value, a new one where it has not come before. */
+  /** Returns the number of a value, adding the value if it is new. */
   numberOf(value: Uint8Array): number {
     const slot = this.#slotOf(value);
     const found = this.#slots[slot]!;
@@ -43,7 +43,7 @@ export class ValueNumbers {
     return number;
   }
 
-  /** Where the value stands, or the free slot where it would. */
+  /** Returns the value's slot, or the free slot where it would be inserted. */
   #slotOf(value: Uint8Array): number {
     const mask = this.#slots.length - 1;
     for (let slot = hash(value) & mask; ; slot = (slot + 1) & mask) {
@@ -76,7 +76,7 @@ export class ValueNumbers {
   }
 }
 
-/** FNV-1a, with its high bits brought down. */
+/** FNV-1a, with the high bits folded into the low ones. */
 function hash(bytes: Uint8Array): number {
   let sum = 0x811c9dc5;
   for (let i = 0; i < bytes.length; i++) sum = Math.imul(sum ^ bytes[i]!, 0x01000193);

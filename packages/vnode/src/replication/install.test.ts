@@ -1,4 +1,7 @@
-/** Power cuts while files of another replica are put in place: either all of the old ones are there, or all of the new. */
+/**
+ * Installing a snapshot must be atomic under power failures: either all old files or all new ones
+ * remain.
+ */
 import { seededRandom, type FileSystem } from '@tdnode/common';
 import { CrashError, FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -16,7 +19,7 @@ function prepared(): MemoryFileSystem {
   for (const name of ['meta', 'tsdb']) fs.makeFolder(`/v/${name}`);
   for (const name of ['meta/1.log', 'tsdb/manifest', 'tsdb/a.seg']) put(fs, `/v/${name}`, 'old');
   fs.syncAll();
-  // As a transfer leaves it: whole files, their names synced.
+  // The state after a transfer: complete files whose names are synced.
   fs.makeFolder('/v/restore');
   for (const name of ['k1', 'k2', 'k3']) put(fs, `/v/restore/${name}`, 'new');
   fs.syncFolder('/v/restore');
@@ -39,7 +42,7 @@ function textsOf(fs: FileSystem): string {
 const OLD = 'meta/1.log=old,tsdb/a.seg=old,tsdb/manifest=old';
 const NEW = 'meta/2.log=new,tsdb/b.seg=new,tsdb/manifest=new';
 
-test('after a power cut before any operation there are the old files or the new ones', () => {
+test('a power failure at any operation leaves either the old files or the new ones', () => {
   const seen = new Set<string>();
   for (const names of ['drop', 'keep', 'random'] as const) {
     for (let stopAt = 0; ; stopAt++) {

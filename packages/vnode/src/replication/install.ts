@@ -1,7 +1,7 @@
 /**
- * Files of another replica take the place of a vnode's own, meta and store at once: they are gathered in a folder
- * of their own, and that folder's new name is the moment from which they count. What is left to do then is done
- * again after a crash.
+ * Atomically replaces a vnode's metadata and store with files from another replica. The files are
+ * collected in `restore.new`, and renaming that folder to `restore.switch` is the commit point. The
+ * remaining steps are repeated after a crash.
  */
 import { assert, type FileSystem } from '@tdnode/common';
 import type { StagedFile } from '@tdnode/sync';
@@ -9,15 +9,15 @@ import type { StagedFile } from '@tdnode/sync';
 const GATHERED = 'restore.new';
 const SWITCHING = 'restore.switch';
 
-/** The folders that files may be for; their parents are made with them. */
+/** The subfolders that a snapshot can replace. */
 const FOLDERS = ['meta', 'tsdb'] as const;
 
-/** Where files of another replica are gathered until all are there. */
+/** Returns the folder in which files from another replica are staged until all have arrived. */
 export function stagingFolder(folder: string): string {
   return `${folder}/restore`;
 }
 
-/** Puts the files in place of those in `parts` of `folder`; nothing there may be open. */
+/** Replaces the `parts` of `folder` with the staged files. No file in them may be open. */
 export function installFiles(
   fs: FileSystem,
   folder: string,
@@ -39,7 +39,10 @@ export function installFiles(
   finishInstall(fs, folder);
 }
 
-/** What a crash may have left of an installation; to be called before a vnode's files are opened. */
+/**
+ * Completes or discards an installation that a crash interrupted. Must be called before a vnode's
+ * files are opened.
+ */
 export function finishInstall(fs: FileSystem, folder: string): void {
   if (fs.exists(`${folder}/${GATHERED}`)) fs.removeFolder(`${folder}/${GATHERED}`);
   const switching = `${folder}/${SWITCHING}`;

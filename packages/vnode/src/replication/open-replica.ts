@@ -1,4 +1,3 @@
-/** Opens the replica that a vnode stands on, with the vnode as its state machine. */
 import {
   electionTicksOf,
   systemRandom,
@@ -18,21 +17,21 @@ import {
 } from '@tdnode/sync';
 import { VnodeMachine, type MachineHost } from './vnode-machine.ts';
 
-/** Length of one tick of a replica, ms. */
+/** Interval between the ticks of a replica. */
 export const REPLICA_TICK_MS = 100;
-/** A master's heartbeat goes out every so many ticks. */
+/** Ticks between a leader's heartbeats. */
 const HEARTBEAT_TICKS = 2;
 
-/** What ties a vnode to the other replicas of its vgroup. */
+/** Connects a vnode to the other replicas of its vgroup. */
 export interface ReplicationServices {
   /** This dnode. */
   readonly dnodeId: number;
   readonly random: Random;
   /** Whether taos.cfg names an arbitrator. */
   readonly hasArbitrator: boolean;
-  /** `electionTimeout` of taos.cfg; left out: its default. */
+  /** `electionTimeout` of taos.cfg, if it is set. */
   readonly electionTimeoutMs?: number | undefined;
-  /** Sends a frame; `parts` are copied before it returns. It may get lost. */
+  /** Sends a frame, which may be lost. `parts` are copied before it returns. */
   readonly send: (
     vgId: number,
     dnodeId: number,
@@ -40,17 +39,20 @@ export interface ReplicationServices {
     lane: SendLane,
   ) => void;
   readonly onRole: (vgId: number, role: Role, term: number) => void;
-  /** Memory is about to be made anew: nobody may go on reading it. */
+  /** Called before the in-memory state is rebuilt. All reads of it must stop. */
   readonly onRebuilt: (vgId: number) => void;
-  /** A log that has to be synced before answers is on the disk: `Replica.persist` is to be called. Left out: its thread waits. */
+  /**
+   * Called when a background WAL sync that responses wait for has completed; the owner must then
+   * call `Replica.persist`. If omitted, such syncs block the thread.
+   */
   readonly onSynced?: (vgId: number) => void;
-  /** Length of a tick, ms; for simulations, whose ticks are shorter. */
+  /** Overrides `REPLICA_TICK_MS`, for simulations. */
   readonly tickMs?: number;
-  /** Makes the replica's core; for simulations, which listen to it. */
+  /** Creates the replica's core, so that simulations can observe it. */
   readonly createCore?: NonNullable<ReplicaServices['createCore']>;
 }
 
-/** For a vnode outside of an engine, which nobody else can reach: in tools and tests. */
+/** Returns services without a transport, for a vnode outside an engine in tools and tests. */
 export function unreachable(dnodeId: number): ReplicationServices {
   return {
     dnodeId,
@@ -62,18 +64,21 @@ export function unreachable(dnodeId: number): ReplicationServices {
   };
 }
 
-/** When a record counts as held: at walLevel 2 with fsync 0 on the disk, otherwise with the operating system. */
+/**
+ * When a record counts as durable: once synced with `walLevel 2` and `fsync 0`, otherwise once
+ * written to the operating system.
+ */
 export function durabilityOf({ walLevel, fsync }: DbOptions): ReplicaOptions['durability'] {
   return walLevel === 2 && fsync === 0 ? 'synced' : 'written';
 }
 
-/** The vnode, as far as its replica needs it. */
+/** The parts of a vnode that its replica uses. */
 export interface ReplicaHost extends MachineHost {
   readonly config: VnodeConfig;
   readonly log: { heldFrom(isOpening: boolean): number };
 }
 
-/** See the head of this file. The caller starts it. */
+/** Opens a vnode's replica, with the vnode as its state machine. The caller starts it. */
 export function openReplica(
   services: {
     readonly fs: FileSystem;
@@ -105,7 +110,7 @@ export function openReplica(
       tickMs: replication.tickMs ?? REPLICA_TICK_MS,
       id: replication.dnodeId,
       folder,
-      // A folder without a state file is of a vnode that never had others.
+      // A folder without a state file belongs to a vnode that never had other replicas.
       config: { voters: [replication.dnodeId], learners: [], arbitrator: false },
       quorum: options.quorum,
       applyOn: 'persisted',

@@ -1,7 +1,8 @@
 /**
- * A vnode's files of now, pinned for another replica to copy: the manifest, the segments it names, and the meta
- * folder. What is small is held open, and stays readable when it is replaced; of the segments, which may be thousands,
- * the store keeps count. What is appended later is not part of it.
+ * Pins a vnode's current files for another replica to copy: the manifest, its segments and the meta
+ * log. The meta log files are held open, so they stay readable if they are replaced. The segments,
+ * of which there may be thousands, are reference-counted by the store. Later appends are not
+ * included.
  */
 import { crc32 } from 'node:zlib';
 import type { FileHandle, FileSystem } from '@tdnode/common';
@@ -10,23 +11,26 @@ import type { PinnedSegments } from '@tdnode/tsdb';
 
 const READ_BYTES = 1024 * 1024;
 
-/** What is to be pinned. */
+/** The input of `openSnapshot`. */
 export interface SnapshotOf {
   readonly fs: FileSystem;
   /** The vnode's folder. */
   readonly folder: string;
-  /** What the files hold. */
+  /** The last version that the files cover. */
   readonly version: number;
-  /** The store's live segment files; the snapshot lets go of them. Omitted: only the meta folder is wanted. */
+  /**
+   * The store's live segment files, which the snapshot releases. If omitted, the snapshot has only
+   * the meta log.
+   */
   readonly segments?: PinnedSegments;
 }
 
-/** A file and how it is read. */
+/** A snapshot file with its read function. */
 interface Pinned extends SnapshotFile {
   read(into: Uint8Array, position: number): number;
 }
 
-/** Pins the files of a vnode. */
+/** Pins the files of a vnode until the snapshot is released. */
 export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): SnapshotSource {
   const handles: FileHandle[] = [];
   const release = (): void => {
@@ -52,7 +56,7 @@ export function openSnapshot({ fs, folder, version, segments }: SnapshotOf): Sna
         crc: file.crc,
         read: (into: Uint8Array, position: number) => file.read(into, position),
       })),
-      // Last: before the first commit there is none.
+      // The manifest comes last, because there is none before the first flush.
       ...(version > 0 && segments !== undefined
         ? [inMemory('tsdb/manifest', segments.manifest)]
         : []),

@@ -1,9 +1,8 @@
-/** What a replica says of itself to `show vgroups` and to the mnode. */
 import { dnodeOf } from '@tdnode/common';
 import type { VnodeReplicationStats } from '@tdnode/contracts';
 import { holders, type Replica } from '@tdnode/sync';
 
-/** See the head of this file. */
+/** Returns a replica's state as reported to `show vgroups` and to the mnode. */
 export function replicationStats(replica: Replica): VnodeReplicationStats {
   const { version, config } = replica.config;
   return {

@@ -1,7 +1,3 @@
-/**
- * A vnode as the state machine behind its replica: records into memory, memory made anew when records are undone,
- * files for others and from others.
- */
 import type { FileSystem, TaosError } from '@tdnode/common';
 import type {
   KeptFile,
@@ -17,7 +13,7 @@ import type { Store } from '@tdnode/tsdb';
 import type { VnodeHealer } from '../heal/vnode-healer.ts';
 import type { WaitingWrites } from './waiting-writes.ts';
 
-/** The vnode, as far as its machine works on it. */
+/** The parts of a vnode that `VnodeMachine` uses. */
 export interface MachineHost {
   /** Version of the last write that was applied to memory. */
   appliedVersion: number;
@@ -26,15 +22,21 @@ export interface MachineHost {
     Pick<VnodeHealer, 'openSnapshot' | 'noteCorrupt' | 'beforeSnapshot'>;
   readonly waiting: WaitingWrites;
   replay(record: LogRecord): void;
-  /** The log has records that are to be synced within the database's `fsync` time. */
+  /** Schedules a WAL sync within the database's `fsync` time. */
   syncSoon(): void;
-  /** Closes meta and store, has `between` work on their files, and opens them: memory is what the files say. */
+  /**
+   * Closes metadata and store, calls `between` to modify their files, and reopens them. Unflushed
+   * state is discarded.
+   */
   reopenFiles(between: () => void): void;
-  /** The role or the term changed. */
+  /** Called when the role or the term changes. */
   roleChanged(role: Role, term: number): void;
 }
 
-/** See the head of this file. */
+/**
+ * Adapts a vnode to its replica's `StateMachine`: applies records, rebuilds memory on a rollback,
+ * and opens and installs snapshots.
+ */
 export class VnodeMachine implements StateMachine {
   readonly #fs: FileSystem;
   readonly #folder: string;

@@ -1,31 +1,30 @@
-/**
- * Writes of a master that are in its log and wait until as many replicas have them as the database asks for.
- *
- * Invariant: versions ascend; a write that waits has neither answer nor error.
- */
 import { CorruptionError, ErrorCode, TaosError } from '@tdnode/common';
 import type { VnodeWrite } from '../vnode-write.ts';
 
-/** See the head of this file. */
+/**
+ * A leader's writes that are in its WAL and wait for the database's quorum.
+ *
+ * Invariants: versions ascend, and a waiting write has neither a response nor an error.
+ */
 export class WaitingWrites {
   #writes: VnodeWrite[] = [];
-  /** Those that also wait until a majority has synced them, and whether they are acknowledged already. */
+  /** Writes that also wait to become final, and whether each has reached its quorum. */
   readonly #unsynced = new Map<VnodeWrite, boolean>();
-  /** Those that got their answer after their flush was answered. */
+  /** Writes that settled after their batch was answered with `LATER`. */
   #settled: VnodeWrite[] = [];
 
-  /** Takes a write that was logged. */
+  /** Adds a write that was appended to the WAL. */
   add(write: VnodeWrite): void {
     write.isWaiting = true;
     this.#writes.push(write);
   }
 
-  /** A write that was just added is answered only once it is final, too. */
+  /** Makes a write that was just added also wait until it is final. */
   holdUntilFinal(write: VnodeWrite): void {
     this.#unsynced.set(write, false);
   }
 
-  /** A majority has synced everything up to this version. */
+  /** Called when a majority has synced all versions up to `upTo`. */
   finalize(upTo: number): void {
     if (this.#unsynced.size === 0) return;
     for (const [write, isAcknowledged] of this.#unsynced) {
@@ -35,7 +34,7 @@ export class WaitingWrites {
     }
   }
 
-  /** Everything up to this version is safe. */
+  /** Called when all versions up to `upTo` have reached their quorum. */
   acknowledge(upTo: number): void {
     let count = 0;
     while (count < this.#writes.length && this.#writes[count]!.version <= upTo) {
@@ -46,9 +45,9 @@ export class WaitingWrites {
     if (count > 0) this.#writes = this.#writes.slice(count);
   }
 
-  /** Nothing that waits will be answered. */
+  /** Fails all waiting writes. Their outcome is unknown. */
   reject(why: unknown): void {
-    // Routers take a corruption error for a write that was not logged, and send it again.
+    // Routers treat a corruption error as proof that the write was not logged, and would resend it.
     const error =
       why instanceof CorruptionError
         ? new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, { detail: why.message })
@@ -62,7 +61,7 @@ export class WaitingWrites {
     }
   }
 
-  /** Those that were settled late, and are still to be answered. */
+  /** Removes and returns the settled writes that need a late response. */
   takeSettled(): readonly VnodeWrite[] {
     const settled = this.#settled;
     if (settled.length > 0) this.#settled = [];

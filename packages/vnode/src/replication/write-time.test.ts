@@ -9,7 +9,7 @@ const VG = 2 as VgId;
 const WAL = '/data/vnode/vnode2/wal';
 const SEGMENT_HEADER_BYTES = 32;
 
-test('a leader whose log is a snapshot and nothing else continues at the time of the snapshot', async () => {
+test("a leader that has only a snapshot continues from the snapshot's write time", async () => {
   const cluster = new TestCluster();
   const replicas = [1, 2, 3].map((dnodeId) => ({ dnodeId, endPoint: `h${dnodeId}:6030` }));
   const config = { ...metersConfig({ replica: 3 }), replicas };

@@ -1,15 +1,18 @@
-/** The log record with which a vgroup's master removes partitions and notes the believed time: docs/format/retention.md. */
+/**
+ * The WAL record with which a vgroup's leader removes partitions and records the retention clock
+ * (docs/format/retention.md).
+ */
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
 import type { TimeState } from '@tdnode/tsdb';
 
-/** What the record says. */
+/** The content of a retention record. */
 export interface RetentionRecord {
   readonly time: TimeState;
-  /** Numbers of the partitions whose rows are no more, ascending; often none. */
+  /** Numbers of the expired partitions, ascending; often empty. */
   readonly partitions: readonly number[];
 }
 
-/** The payload of the record. */
+/** Encodes the record's payload. */
 export function encodeRetention({ time, partitions }: RetentionRecord): Uint8Array<ArrayBuffer> {
   const writer = new ByteWriter(32 + partitions.length * 8);
   for (const number of [time.believed, time.lead, time.leadUptime]) writer.f64(number);
@@ -18,7 +21,7 @@ export function encodeRetention({ time, partitions }: RetentionRecord): Uint8Arr
   return writer.copy();
 }
 
-/** The record again. Throws CorruptionError. */
+/** Decodes the record's payload. Throws CorruptionError. */
 export function decodeRetention(payload: Uint8Array): RetentionRecord {
   const reader = new ByteReader(payload);
   const [believed, lead, leadUptime] = [reader.f64(), reader.f64(), reader.f64()];

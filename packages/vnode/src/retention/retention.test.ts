@@ -1,6 +1,6 @@
 /**
- * Aim: no clock that is wrong for a while removes a row or refuses one, and what is removed for its age is the same on
- * all replicas. Method: vnodes under clocks that the test sets.
+ * A temporarily wrong clock must neither remove nor reject rows, and all replicas must expire the
+ * same rows. Tested with manual clocks.
  */
 import { silentLogger, type Logger, type VgId } from '@tdnode/common';
 import { FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -16,13 +16,13 @@ import { Vnode } from '../vnode.ts';
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 
-/** One vnode that keeps 30 days, in partitions of one. */
+/** One vnode with `keep 30` and one-day partitions. */
 class Host {
   readonly clock = new ManualClock();
   readonly disk = new MemoryFileSystem();
   readonly fs = new FaultyFileSystem(this.disk);
   readonly said: string[] = [];
-  /** Whether the mnode answers the dnode's reports. */
+  /** Whether the mnode responds to the dnode's reports. */
   isHeard = true;
   #confirmations = 0;
   vnode: Vnode;
@@ -57,7 +57,7 @@ class Host {
     this.write('submit', submitMeters([{ uid: 7, rows: [[time, 1]] }]));
   }
 
-  /** Time passes, and the vnode does what it does then. */
+  /** Advances the clock and runs the vnode's periodic and background work. */
   run(ms: number, stepMs = 1000): void {
     for (let passed = 0; passed < ms; passed += stepMs) {
       this.clock.advance(stepMs);
@@ -73,7 +73,7 @@ class Host {
 }
 
 test.each([40 * DAY, 11 * 365 * DAY])(
-  'a clock that is ahead by %i ms for a while, at a start too, removes nothing',
+  'a clock that is temporarily %i ms ahead removes nothing, even across a restart',
   (ahead) => {
     const host = new Host();
     const now = host.clock.now();
@@ -91,7 +91,7 @@ test.each([40 * DAY, 11 * 365 * DAY])(
   },
 );
 
-test('rows go when their time has passed, and the log says which', () => {
+test('rows expire after keep, and the removed partitions are logged', () => {
   const host = new Host();
   const now = host.clock.now();
   for (const day of [29, 20, 0]) host.insert(now - day * DAY);
@@ -106,7 +106,7 @@ test('rows go when their time has passed, and the log says which', () => {
   expect(host.fs.list('/v/tsdb/removed').filter((name) => name.endsWith('.seg'))).toEqual([]);
 });
 
-test('a stable with a keep of its own loses rows earlier, and none to a clock that is ahead', () => {
+test("a supertable's own keep expires its rows earlier, but not by a clock that is ahead", () => {
   const host = new Host();
   const now = host.clock.now();
   for (const day of [29, 20, 6, 0]) host.insert(now - day * DAY);
@@ -123,7 +123,7 @@ test('a stable with a keep of its own loses rows earlier, and none to a clock th
   expect(host.rows).toBe(1);
 });
 
-test('nothing expires by a keep that the mnode may have raised meanwhile', () => {
+test('nothing expires until the mnode has confirmed keep', () => {
   const host = new Host();
   host.insert(host.clock.now() - 29 * DAY);
   host.vnode.flush();
@@ -138,7 +138,7 @@ test('nothing expires by a keep that the mnode may have raised meanwhile', () =>
   expect(host.rows).toBe(1);
 });
 
-test('where a stable has nothing that is too old, neither log nor files are touched for its keep', () => {
+test("a supertable's keep writes nothing if none of its rows have expired", () => {
   const host = new Host();
   host.insert(host.clock.now() - DAY);
   host.vnode.flush();
@@ -149,7 +149,7 @@ test('where a stable has nothing that is too old, neither log nor files are touc
   expect(host.vnode.appliedVersion).toBe(appliedVersion);
 });
 
-test('what a full disk kept a stable from losing goes as soon as there is room', () => {
+test("a supertable's expiry that failed on a full disk is retried", () => {
   const host = new Host();
   host.insert(host.clock.now() - 20 * DAY);
   host.vnode.setConfig({ ...host.vnode.config, stableKeeps: [{ uid: METERS, days: 10 }] });
@@ -160,7 +160,7 @@ test('what a full disk kept a stable from losing goes as soon as there is room',
   expect(host.rows).toBe(0);
 });
 
-test('a board that wakes in 1970 takes the rows of today, and those of its own clock', () => {
+test('a host whose clock resets to 1970 accepts rows of both the real time and its own', () => {
   const host = new Host();
   const now = host.clock.now();
   host.insert(now);
@@ -173,7 +173,7 @@ test('a board that wakes in 1970 takes the rows of today, and those of its own c
   expect(() => host.insert(now + 3 * DAY)).toThrow('Timestamp data out of range');
 });
 
-test('all replicas remove the same', async () => {
+test('all replicas expire the same rows', async () => {
   const cluster = new TestCluster();
   const two = 2 as VgId;
   for (const id of [1, 2, 3]) await cluster.start(id);
@@ -187,7 +187,7 @@ test('all replicas remove the same', async () => {
     const payload = submitMeters([{ uid: 7, rows: [[now - age, i]] }]);
     await cluster.wait(master.client.vnodes.write(two, 'submit', payload));
   }
-  // One has the oldest row in files, the others in memory.
+  // The leader has flushed the oldest row; the followers have it in memory.
   await cluster.advance(1000);
   await cluster.wait(master.client.flush(two));
   cluster.clock.advance(1.3 * DAY);
@@ -196,6 +196,6 @@ test('all replicas remove the same', async () => {
   await cluster.advance(3000);
   for (const node of cluster.nodes.values())
     expect(await cluster.values(node, two, 0), `dnode ${node.id}`).toEqual([1, 2]);
-  // Its file is set aside once the record is committed.
+  // The leader's file moves to removed/ once the record is committed.
   expect(master.fs.list('/data/vnode/vnode2/tsdb/removed')).toHaveLength(1);
 });

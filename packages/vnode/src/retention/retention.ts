@@ -1,9 +1,3 @@
-/**
- * What a vnode does with its believed time: which rows may be written, and which are too old to be kept.
- *
- * The master of the vgroup decides, and writes its decision to the log; every replica, the master too, carries out what
- * the log says. So no clock of one host removes anything, and all replicas answer the same.
- */
 import {
   MS_PER_DAY,
   timeArithmetic,
@@ -21,14 +15,17 @@ import { RecordType } from '../record-type.ts';
 import { timeBounds, type TimeBounds } from '../submit-check.ts';
 import { decodeRetention, encodeRetention, type RetentionRecord } from './retention-record.ts';
 
-/** How often the clocks are compared. */
+/** How often the retention clock is compared with the wall clock. */
 const LOOK_MS = 1000;
-/** How often partitions that are too old are looked for. */
+/** How often expired partitions are looked for. */
 const PLAN_MS = 60_000;
-/** Rows of a stable with a `keep` of its own are deleted when they are older by this share of it: few deletes, of many rows. */
+/**
+ * Rows of a supertable with its own `keep` are deleted once they exceed it by this fraction, which
+ * makes deletes few and large.
+ */
 const STABLE_SLACK = 1 / 24;
 
-/** The vnode, as far as its retention needs it. */
+/** The parts of a vnode that `Retention` uses. */
 export interface RetentionHost {
   readonly clock: Clock;
   readonly logger: Logger;
@@ -38,46 +35,53 @@ export interface RetentionHost {
   readonly store: Store;
   readonly replica: Replica;
   appliedVersion: number;
-  /** Whether the clocks of the dnodes that are online agree with this one's. */
+  /** Whether the clocks of the online dnodes agree with this one's. */
   readonly othersAgree: boolean;
   /** See `VnodeServices.confirmations`. */
   readonly confirmations: number | undefined;
-  /** Notes that the log has records to be synced. */
+  /** Schedules a WAL sync within the database's `fsync` time. */
   syncSoon(): void;
-  /** Takes a record of the log into memory. */
+  /** Applies a WAL record to memory. */
   replay(record: Omit<LogRecord, 'term'>): void;
 }
 
-/** See the head of this file. */
+/**
+ * Decides, by the vgroup's retention clock, which timestamps may be written and which rows have
+ * expired.
+ *
+ * The leader decides and logs the decision; every replica, including the leader, applies it from
+ * the WAL. So no single host's clock removes data, and all replicas return the same rows.
+ */
 export class Retention {
   readonly #host: RetentionHost;
   readonly #time: BelievedTime;
   #lookAt = -Infinity;
   #planAt = -Infinity;
-  /** The count of confirmations when the plan fell due. */
+  /** The confirmation count when the expiry check became due. */
   #dueAtCount: number | undefined;
-  /** By uid of a stable: up to which time, ms, its rows were deleted last. */
+  /** The time in ms up to which each supertable's rows were last deleted, by uid. */
   readonly #deletedTo = new Map<number, number>();
 
-  /** The store is open, the log not yet replayed. */
+  /** Called after the store is opened and before the WAL is replayed. */
   constructor(host: RetentionHost) {
     const { clock, store } = host;
     const now = clock.monotonic();
     this.#host = host;
-    // Before it was ever noted, the newest row in files holds it back: a clock may be wrong at the first start.
+    // If the retention clock was never recorded, cap it at the newest flushed row, since the wall
+    // clock may be wrong at the first start.
     const unknown = Math.min(clock.now(), store.newestMs ?? Infinity);
     this.#time = new BelievedTime(store.time?.believed ?? unknown, now);
     if (store.time !== undefined) this.#time.take(store.time, now);
   }
 
-  /** Times that may be written now. */
+  /** Returns the range of timestamps that may be written now. */
   bounds(): TimeBounds {
     const { clock, options } = this.#host;
     const [wall, believed] = [clock.now(), this.#time.now(clock.monotonic())];
     return timeBounds(options, Math.min(wall, believed), Math.max(wall, believed));
   }
 
-  /** Rows of a schema from this time on, as stored, are not too old for anybody. */
+  /** Returns the stored timestamp from which a schema's rows have not expired under any `keep`. */
   keptFrom(schemaUid: number): number {
     const { clock, options, config } = this.#host;
     const own = config.stableKeeps?.find(({ uid }) => uid === schemaUid)?.days ?? Infinity;
@@ -85,12 +89,15 @@ export class Retention {
     return timeArithmetic(options.precision).fromMs(Math.ceil(clock.now() - days * MS_PER_DAY));
   }
 
-  /** The database's options changed: `keep` may be among them. */
+  /** Makes the expiry check due, since `keep` may have changed. */
   optionsChanged(): void {
     this.#planAt = -Infinity;
   }
 
-  /** Called often. On the master, writes what has to be decided; throws what the log throws, and comes back to it. */
+  /**
+   * Advances the retention clock and, on the leader, logs due expiry decisions. Called frequently.
+   * Throws WAL errors; the work is retried later.
+   */
   tick(): void {
     const { clock, store, options, othersAgree } = this.#host;
     const monotonic = clock.monotonic();
@@ -113,14 +120,15 @@ export class Retention {
       this.#write({ time: this.#time.state(monotonic), partitions });
   }
 
-  /** Carries out a record of the log. */
+  /** Applies a retention record. */
   replay(version: number, payload: Uint8Array): void {
     this.#apply(version, decodeRetention(payload));
   }
 
   /**
-   * Whether the mnode has confirmed the options since the plan fell due: `keep` may have been raised while this dnode was stopped,
-   * paused or cut off. The first confirmation may answer a report from before.
+   * Whether the mnode has confirmed the options since the expiry check became due. `keep` may have
+   * been raised while this dnode was stopped, paused or partitioned. Two confirmations are needed,
+   * because the first may respond to an earlier report.
    */
   #areOptionsConfirmed(): boolean {
     const { confirmations } = this.#host;
@@ -134,7 +142,9 @@ export class Retention {
     return replica.failure === undefined && replica.refusal() === undefined;
   }
 
-  /** Deletes what a stable no longer keeps, as a `delete` of a client would; nothing, where there is nothing. */
+  /**
+   * Deletes a supertable's expired rows like a client's `delete`. Logs nothing if there are none.
+   */
   #trimStable({ uid, days }: StableKeep, now: number): void {
     const { options, meta, store } = this.#host;
     const kept = days * MS_PER_DAY;
@@ -157,7 +167,7 @@ export class Retention {
     this.#log(encodeRetention(record), RecordType.retention);
   }
 
-  /** Writes a record of this vnode's own and carries it out. */
+  /** Appends a record that originates in this vnode, and applies it. */
   #log(payload: Uint8Array, type: number): void {
     const { replica } = this.#host;
     const bytes = new Uint8Array(recordBytes(payload.length));
