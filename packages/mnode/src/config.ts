@@ -1,4 +1,4 @@
-/** What the mnode must be told of taos.cfg, with TDengine 2.1.2's defaults. */
+/** The taos.cfg settings that the mnode needs. */
 import type { ObjectStore } from '@tdnode/backup';
 import type { DbOptions } from '@tdnode/common';
 import type { ClusterParameters, FeedKeep } from '@tdnode/contracts';
@@ -7,11 +7,11 @@ import { defaultParameters } from './cluster/parameters.ts';
 
 export interface MnodeConfig {
   readonly placement: PlacementConfig;
-  /** Options of a database for what `create database` leaves out. */
+  /** Defaults for the options that `create database` omits. */
   readonly dbDefaults: DbOptions;
-  /** What must be the same on all dnodes; this mnode's are the cluster's. */
+  /** Parameters that must match on all dnodes. This mnode's values are the reference. */
   readonly cluster: ClusterParameters;
-  /** taos.cfg `adjustMaster`: masters are spread evenly. */
+  /** taos.cfg `adjustMaster`: whether to spread leaders evenly. */
   readonly adjustMaster: boolean;
   /** taos.cfg `dropGrace`; 0: drops are final. */
   readonly dropGraceMs: number;
@@ -22,7 +22,7 @@ export interface MnodeConfig {
   /** The names of the `alertTarget` lines. */
   readonly alertTargets: readonly string[];
   readonly backup: BackupConfig;
-  /** Of this program, as dnodes report theirs. */
+  /** This build's version, in the format that dnodes report. */
   readonly version: string;
 }
 

@@ -1,4 +1,4 @@
-/** What the statements of the catalog work with, and the one way in which they change it. */
+/** The context of catalog statements, and `commit`, their only way to change the state. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type {
   DnodeOperations,
@@ -22,23 +22,27 @@ export interface Context extends ClusterContext {
   readonly vnodes: VnodeService;
   readonly variables: () => readonly (readonly [name: string, value: string])[];
   readonly cluster: Cluster;
-  /** Since when `tarbitrator` is connected; undefined: it is not. */
+  /** Since when `tarbitrator` has been connected, or undefined if it is not. */
   readonly arbitratorSince: () => number | undefined;
-  /** Connections and statements, as coordinators know them. */
+  /** The connections and queries of all coordinators. */
   readonly work: ClusterWork;
   readonly operations: (dnodeId: number) => DnodeOperations;
   readonly streamRuns: StreamRuns;
   readonly images: (dnodeId: number) => ImageService;
   /** Archives a database's newest WAL, if it has an archive, before its vnodes close. Never rejects, and waits only briefly. */
   readonly archiveNow: (db: string) => Promise<void>;
-  /** Of the statement under way. `isAgreed`: what it changed is the cluster's for ever, and nothing came after that. */
+  /**
+   * The outcome of the running statement. `isCommitted` is true if its latest proposal is
+   * committed.
+   */
   readonly outcome?: { isAgreed: boolean };
 }
 
 /**
- * Logs records (at least one); when they are on disk, sends vnodes the `commands` and the changes of tables that follow from the
- * records. What is on disk is done: a vgroup that cannot be reached gets its part later, and the reasons are returned.
- * `rowsFollow`: see `MnodeService.ensureChildTables`.
+ * Proposes at least one record and, once they are committed, sends vnodes the `commands` and the
+ * table changes that follow from the records. A committed change stands: an unreachable vgroup
+ * receives its part later, and its error is returned. For `rowsFollow`, see
+ * `MnodeService.ensureChildTables`.
  */
 export async function commit(
   context: Context,
@@ -57,7 +61,10 @@ export function stateOf(context: Pick<Context, 'sdb'>): SdbState {
   return context.sdb.state;
 }
 
-/** The database a name belongs to; throws 535 when none is meant, 896 when there is none of that name. */
+/**
+ * Returns the named database, or else the session's. Throws 535 if there is no name, and 896 if the
+ * database does not exist.
+ */
 export function requireDb(context: Context, name: string | undefined, session: Session): DbState {
   const db = name ?? session.db;
   if (db === undefined)
@@ -72,7 +79,7 @@ export function requireDb(context: Context, name: string | undefined, session: S
   return state;
 }
 
-/** The database whose tables, stables or vgroups are shown: in 2.1.2 the mnode misses it, and says 896 where none is meant too. */
+/** Like `requireDb`, for `show`. As in TDengine 2.1.2, a missing name is also error 896. */
 export function requireShownDb(
   context: Context,
   name: string | undefined,

@@ -1,6 +1,6 @@
 /**
- * Aim: what the real server answered to definitions and `show`, statement by statement. Method: the golden
- * areas run against an mnode with fake vnodes; statements on rows are left out. Comparing is conformance's own.
+ * Compares DDL and `show` with TDengine's recorded responses. The corpus runs against an mnode with
+ * fake vnodes, skipping statements on rows, and uses the conformance suite's comparison.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import type { Session } from '@tdnode/contracts';
@@ -25,14 +25,17 @@ interface GoldenStatement {
 const folder = new URL('../../../conformance/corpus/', import.meta.url).pathname;
 const areas = readdirSync(folder).filter((name) => name.endsWith('.jsonl'));
 
-/** Statements whose recorded answer is not ours, with the reason: they are not sent. */
+/**
+ * Statements whose recorded response deliberately differs from ours, with the reason. They are
+ * skipped.
+ */
 const disputed = JSON.parse(readFileSync(`${folder}../disputed.json`, 'utf8')) as object;
 
-/** Statements that the mnode answers by itself. */
+/** Statements that the mnode executes on its own. */
 const isDefinition = /^\s*(create|drop|alter|show|describe|desc|use|reset|kill|syncdb|compact)\b/i;
-/** An insert that may make a table: the coordinator asks for it before it writes rows. */
+/** An insert that may create a table, which the coordinator requests before it writes the rows. */
 const autocreate = /^\s*insert\s+into\s+(\w+)\s+using\s+(\w+)\s+tags\s*\((\d+)\)\s*values/i;
-/** Areas in which inserts with more than one tag make tables. */
+/** Corpus files in which inserts with more than one tag create tables. */
 const rowDependent = new Set(['autocreate.jsonl']);
 
 function configOf(header: { readonly config: Partial<MnodeConfig['placement']> }): MnodeConfig {
@@ -46,13 +49,13 @@ interface Recorded {
   readonly data: readonly (readonly [string, string])[];
 }
 
-/** What the real server's configuration was. */
+/** Returns the configuration of the recorded server. */
 function recordedVariables(): readonly (readonly [string, string])[] {
   const statements = readJsonl(`${folder}show.jsonl`) as (GoldenStatement & { expect: Recorded })[];
   return statements.find((statement) => statement.sql === 'show variables')!.expect.data;
 }
 
-/** The statement's text, when the mnode can answer it alone. */
+/** Returns the statement's SQL if the mnode can execute it on its own. */
 function definitionOf(statement: GoldenStatement): string | undefined {
   const sql = sqlOf(statement) as string | undefined;
   const special =
@@ -66,7 +69,7 @@ function definitionOf(statement: GoldenStatement): string | undefined {
     : sql;
 }
 
-/** Why the answer is not the recorded one, or undefined. */
+/** Returns how the response differs from the recorded one, or undefined if it matches. */
 function difference(statement: GoldenStatement, answer: Answer): string | undefined {
   const { raw: _raw, httpStatus: _status, ...plain } = statement;
   const body = Buffer.from(JSON.stringify(answer));

@@ -1,6 +1,6 @@
 /**
- * Aim: what was acknowledged is there after any restart, vnodes and mnode agree, and a replay gives the same
- * state. Method: random definitions (seeds are fixed) over file systems that reopen, tear and forget.
+ * Acknowledged changes survive any restart, vnodes agree with the mnode, and a replay gives the
+ * same state. Tested with seeded random DDL on file systems that tear and lose writes.
  */
 import {
   TaosError,
@@ -33,7 +33,7 @@ function pick<T>(random: Random, items: readonly T[]): T {
   return items[Math.floor(random.next() * items.length)]!;
 }
 
-/** One definition; names are few, so that statements meet each other. */
+/** Returns a random DDL statement. There are few names, so that statements conflict. */
 function randomStatement(random: Random): string {
   const db = pick(random, ['d1', 'd1', 'd1', 'd2']);
   const table = () => `${db}.${pick(random, ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'])}`;
@@ -57,7 +57,7 @@ function randomStatement(random: Random): string {
   return pick(random, kinds)();
 }
 
-test.each([1, 2, 3, 4, 5, 6])('after a restart everything is as it was (seed %i)', async (seed) => {
+test.each([1, 2, 3, 4, 5, 6])('a restart preserves the state (seed %i)', async (seed) => {
   const random = seededRandom(seed);
   const fs = new MemoryFileSystem();
   const vnodes = new FakeVnodes();
@@ -80,7 +80,10 @@ test.each([1, 2, 3, 4, 5, 6])('after a restart everything is as it was (seed %i)
   await expectAgreement(mnode, vnodes);
 });
 
-/** Runs 60 statements, with restarts between them, until the machine stops; returns the state after each that was answered. */
+/**
+ * Runs 60 statements, with restarts in between, until the file system crashes. Returns the state
+ * after each one that got a response.
+ */
 async function statesUntilCrash(
   fs: FaultyFileSystem,
   vnodes: FakeVnodes,
@@ -119,7 +122,7 @@ test('a power cut at any file operation loses nothing that was acknowledged, and
     const answered = (await statesUntilCrash(fs, vnodes, 9)).length;
     const after = memory.crash({ data: 'random', names: 'random', random: seededRandom(stop) });
     const { mnode } = await openHarness({ fs: after, vnodes, config });
-    // The statement that was cut off is carried out whole, or not at all.
+    // The interrupted statement is applied completely or not at all.
     const allowed = [answered === 0 ? '' : states[answered - 1], states[answered]];
     expect(allowed, `stopped at operation ${stop}`).toContain(await visible(mnode));
     await expectAgreement(mnode, vnodes);
@@ -127,7 +130,7 @@ test('a power cut at any file operation loses nothing that was acknowledged, and
   }
 });
 
-/** The metadata store alone, in `/data/mnode`. */
+/** Opens only the metadata store, in `/data/mnode`. */
 function openSdb(fs: FileSystem): Sdb {
   return new Sdb({
     fs,
@@ -138,7 +141,7 @@ function openSdb(fs: FileSystem): Sdb {
   });
 }
 
-test('a start that was killed anywhere, then one that acknowledges, then a power cut: all is there', async () => {
+test('a change acknowledged after an interrupted first start survives a power cut', async () => {
   const cluster = { kind: 'cluster', id: 'c', created: 1 } as const;
   let kills = 0;
   for (let isKilled = true; isKilled; kills++) {
@@ -164,7 +167,7 @@ test('a start that was killed anywhere, then one that acknowledges, then a power
   expect(kills).toBeGreaterThan(4);
 });
 
-test('a vnode that fails is told again: by the next look-up, or after a restart', async () => {
+test('a failed delivery is retried by the next lookup, or after a restart', async () => {
   const fs: FileSystem = new MemoryFileSystem();
   const vnodes = new FakeVnodes();
   const { mnode } = await openHarness({ fs, vnodes, config });
@@ -191,7 +194,7 @@ test('a vnode that fails is told again: by the next look-up, or after a restart'
   ]);
 });
 
-test('a tag that a vnode refuses is refused, and stands in the way of nothing', async () => {
+test('a set tag that the vnode refuses fails and blocks nothing', async () => {
   const { mnode, vnodes } = await openHarness();
   await answerOf(mnode, 'create database d1');
   await answerOf(mnode, 'create table s (ts timestamp, v int) tags (t int)', session);
@@ -205,7 +208,7 @@ test('a tag that a vnode refuses is refused, and stands in the way of nothing', 
   ]);
 });
 
-test('vnodes out of service: the mnode starts, other databases work, tables are listed, the database can be dropped', async () => {
+test('with vnodes out of service, the mnode starts, lists their tables and can drop their database', async () => {
   const fs = new MemoryFileSystem();
   const vnodes = new FakeVnodes();
   const first = await openHarness({ fs, vnodes });
@@ -227,7 +230,7 @@ test('vnodes out of service: the mnode starts, other databases work, tables are 
   expect(vnodes.vnodes.size).toBe(0);
 });
 
-test('a statement meets a full disk: it is refused, nothing changed, and the next one works when space returns', async () => {
+test('a statement fails on a full disk and changes nothing', async () => {
   const fs = new FaultyFileSystem(new MemoryFileSystem());
   const { mnode } = await openHarness({ fs });
   await answerOf(mnode, 'create database d1');
@@ -237,7 +240,7 @@ test('a statement meets a full disk: it is refused, nothing changed, and the nex
   expect(await mnode.database('d1')).toBeDefined();
 });
 
-test('what was dropped does not make the checkpoint, and so the start, grow', async () => {
+test('dropped objects do not make the checkpoint grow', async () => {
   const fs = new MemoryFileSystem();
   const vnodes = new FakeVnodes();
   let sizes: number[] = [];
@@ -265,7 +268,7 @@ test('statements that arrive together share one fsync', async () => {
   expect(fs.operations - before).toBe(20 + 1);
 });
 
-test('tables that rows of many stables wait for are one change; what one call gets wrong is its own', async () => {
+test('concurrent child table requests share one change, and an invalid one fails alone', async () => {
   const fs = new FaultyFileSystem(new MemoryFileSystem());
   const { mnode, vnodes } = await openHarness({ fs });
   await answerOf(mnode, 'create database d1');
@@ -297,7 +300,7 @@ test('tables that rows of many stables wait for are one change; what one call ge
   expect(known).toEqual(expect.arrayContaining(tables.map(({ uid }) => uid)));
 });
 
-test('a vgroup that cannot be told holds up no checkpoint: what it has not heard is kept for it, from one to the next', async () => {
+test('an unreachable vgroup does not block checkpoints, which preserve its pending changes', async () => {
   const fs = new MemoryFileSystem();
   const first = await openHarness({ fs });
   const { vnodes } = first;
@@ -325,7 +328,7 @@ test('a vgroup that cannot be told holds up no checkpoint: what it has not heard
 });
 
 test.each(["using d.s tags (1, 'x')", '(ts timestamp, v int)'])(
-  'a name that begins with a byte order mark lasts: create table %s',
+  'a name that begins with a byte order mark survives a restart: create table %s',
   async (definition) => {
     const [fs, vnodes] = [new MemoryFileSystem(), new FakeVnodes()];
     const { mnode } = await openHarness({ fs, vnodes });

@@ -1,4 +1,4 @@
-/** Which function runs which statement. */
+/** Dispatches each statement to its handler. */
 import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import { accessesOf, type JobStatement, type Kill, type Statement } from '@tdnode/sql';
@@ -25,11 +25,11 @@ import * as streams from './catalog/streams.ts';
 import * as tokens from './catalog/tokens.ts';
 import * as users from './catalog/users.ts';
 
-/** What some statements need besides. */
+/** Additional dependencies of some handlers. */
 export interface ExecutionAids {
   /** The statement's text, for messages that quote it. */
   readonly sql: string;
-  /** Passwords of this user are not to be trusted from memory any more. */
+  /** Invalidates a user's cached credentials. */
   readonly forgetUser: (name: string) => void;
   readonly leadership: Leadership;
 }
@@ -58,7 +58,7 @@ function handlerOf<K extends keyof ByKind>(kind: K): Handler<ByKind[K]> {
   return HANDLERS[kind];
 }
 
-/** A statement that the coordinator runs. */
+/** Rejects a statement that belongs to the coordinator. */
 const refuse: Handler<Statement> = (_context, { kind }) => {
   throw new TaosError(ErrorCode.MND_MSG_NOT_PROCESSED, undefined, {
     detail: `${kind} is not an mnode statement`,
@@ -71,7 +71,7 @@ function withSql<S>(
   return (context, statement, session, { sql }) => run(context, statement, session, sql);
 }
 
-/** Afterwards nothing that is remembered of the user counts any more. */
+/** Wraps a handler so that the affected user's cached credentials are invalidated afterwards. */
 function changingUser<S>(
   run: Handler<S>,
   userOf: (statement: S, context: Context) => string | undefined,

@@ -1,22 +1,25 @@
-/** What the mnode leader asks of package `jobs`, which implements it: backups, restores, splits and balancing by load. */
+/**
+ * The interface that package `jobs` implements for the mnode leader: backups, restores, splits and
+ * balancing by load.
+ */
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { AlterDatabase, JobStatement } from '@tdnode/sql';
 import type { Context } from './context.ts';
 
-/** For metrics. */
+/** The age of a database's backups, for metrics. */
 export interface BackupAge {
   readonly db: string;
   /** Seconds since its newest backup was taken. */
   readonly backupSeconds: number;
-  /** Seconds since the last time to which it can be restored. */
+  /** Seconds since the latest time to which the database can be restored. */
   readonly restoreSeconds: number;
 }
 
-/** Lives as long as one leadership. */
+/** The jobs of one leadership term. */
 export interface JobService {
   /** The first version of the mnode's WAL that an archive needs. */
   readonly catalogFrom: number;
-  /** Returns the job's row at once. */
+  /** Starts a job and returns its row without waiting for it. */
   start(statement: JobStatement, session: Session): AdminResult;
   /** `alter database … vgroups n`, which may start a job; its other options are changed in the statement's `context`. */
   alterVgroups(context: Context, statement: AlterDatabase, session: Session): Promise<AdminResult>;
@@ -27,11 +30,14 @@ export interface JobService {
   backupAges(): readonly BackupAge[];
   /** See `Context.archiveNow`. */
   archiveNow(db: string): Promise<void>;
-  /** Ends the splits that no job works on any more. */
+  /** Ends the splits that have no running job. */
   abandonSplits(): Promise<void>;
   /** Samples the load, and starts the backups that are due. To be called about once a second. */
   tick(): void;
 }
 
-/** `signal` ends the leadership, and all its jobs. */
+/**
+ * Creates the job service of a leadership term. `signal` aborts when the term ends, which cancels
+ * all its jobs.
+ */
 export type OpenJobs = (context: Context, signal: AbortSignal) => JobService;

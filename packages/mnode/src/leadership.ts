@@ -1,4 +1,3 @@
-/** The services that live as long as one mnode leadership, and their background work. */
 import { sentenceOf } from '@tdnode/common';
 import { AlertStore } from './alerts/alert-store.ts';
 import type { Context } from './context.ts';
@@ -8,7 +7,10 @@ import { Feeds } from './feed/feeds.ts';
 import type { JobService, OpenJobs } from './job-service.ts';
 import { notReady } from './sdb/refusals.ts';
 
-/** Made anew for each leadership, and stopped when that ends. */
+/**
+ * The services and background work of one mnode leadership term. Each term gets a new instance,
+ * which is stopped when the term ends.
+ */
 export class Leadership {
   readonly alerts: AlertStore;
   readonly feeds: Feeds;
@@ -16,7 +18,7 @@ export class Leadership {
   readonly #context: Context;
   readonly #stop = new AbortController();
   readonly #cleanup: Cleanup;
-  /** The wall time less the monotonic time when this leadership began. */
+  /** Wall time minus monotonic time at the start of this term. */
   readonly #epoch: number;
   /** The last undrop or purge. Never rejects. */
   #lastDropWork: Promise<unknown> = Promise.resolve();
@@ -50,7 +52,7 @@ export class Leadership {
     this.jobs.tick();
   }
 
-  /** The leadership is over. */
+  /** Called when the leadership ends. Aborts all work of this term. */
   stop(): void {
     this.#stop.abort(notReady('the mnode is no longer the master'));
   }
@@ -62,7 +64,10 @@ export class Leadership {
     return result;
   }
 
-  /** Runs `work` unless it still runs. It is tried again at the next tick, so an error is logged only when it is a new one. */
+  /**
+   * Starts `work` unless it is still running. It is retried at every tick, so an error is logged
+   * only if it differs from the last.
+   */
   #inBackground(what: string, work: () => Promise<void>): void {
     if (this.#running.has(what)) return;
     this.#running.add(what);

@@ -1,4 +1,4 @@
-/** What an mnode is made of, and what its dnode does with it; DESIGN.md says when. */
+/** The public API of the mnode. DESIGN.md describes when the dnode makes each call. */
 import type { Clock, FileSystem, Logger } from '@tdnode/common';
 import type {
   DnodeCommands,
@@ -25,14 +25,14 @@ import type { BackupAge, OpenJobs } from './job-service.ts';
 import type { EarlyCheckpoint } from './sdb/early-checkpoint.ts';
 import type { MnodeReplication } from './sdb/replication.ts';
 
-/** See the head of this file. */
+/** The dependencies and settings of an mnode. */
 export interface MnodeOptions {
   readonly fs: FileSystem;
   /** The mnode's own folder, `dataDir/mnode`. */
   readonly dir: string;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** How vnodes are reached; they must be open already. */
+  /** Access to the vnodes, which must already be open. */
   readonly vnodes: VnodeService;
   readonly config: MnodeConfig;
   readonly dnode: DnodeInfo;
@@ -42,70 +42,104 @@ export interface MnodeOptions {
   readonly commands: (dnodeId: number) => DnodeCommands;
   readonly images: (dnodeId: number) => ImageService;
   readonly openJobs: OpenJobs;
-  /** Since when, ms, `tarbitrator` is connected that taos.cfg names; undefined: it is not. */
+  /** Since when (ms) the configured `tarbitrator` has been connected, or undefined if it is not. */
   readonly arbitratorSince?: () => number | undefined;
-  /** How `show connections`, `show queries`, `kill` and `alter dnode` reach dnodes; without it there is nothing to show. */
+  /**
+   * How `show connections`, `show queries`, `kill` and `alter dnode` reach dnodes. If omitted, the
+   * lists are empty.
+   */
   readonly operations?: (dnodeId: number) => DnodeOperations;
-  /** Whether replication reaches a dnode now; without it all are reached. */
+  /** Whether replication has a connection to a dnode. Defaults to always true. */
   readonly isConnected?: (dnodeId: number) => boolean;
-  /** Asks an end point who is there, when a dnode does not report; without it nobody looks into that. */
+  /** Asks the endpoint of a silent dnode for its identity. If omitted, dnodes are not probed. */
   readonly askWho?: AskWho;
-  /** Brings the cluster's secret to a dnode that was created; without it nobody gets in who has none. */
+  /**
+   * Delivers the cluster secret to a newly created dnode. If omitted, only dnodes that have the
+   * secret can join.
+   */
   readonly courier?: SecretCourier;
-  /** What `show streams` prints of runs; without it they never ran. */
+  /** The progress that `show streams` prints. If omitted, queries appear as never run. */
   readonly streamRuns?: StreamRuns;
-  /** Passwords that were right, as this dnode knows them from any mnode; left out: from this one only. */
+  /**
+   * The dnode's cache of verified credentials, shared by all mnodes that it uses. Defaults to a
+   * private cache.
+   */
   readonly verified?: VerifiedCredentials;
-  /** The checkpoint, if it was read already. */
+  /** The checkpoint, if it has already been read. */
   readonly early?: EarlyCheckpoint | undefined;
-  /** How the mnodes reach each other; without it this one is alone and stays so. */
+  /** The transport between mnodes. If omitted, this mnode is permanently the only one. */
   readonly replication?: MnodeReplication;
 }
 
-/** The service, and what its owner needs besides. */
+/** The metadata service, plus the calls with which its dnode drives it. */
 export interface Mnode extends MnodeService {
   readonly clusterId: string;
-  /** Dnodes of a vgroup's replicas, the likeliest master first; undefined: there is no such vgroup. */
+  /**
+   * Returns the dnodes of a vgroup's replicas, the likely leader first, or undefined for an unknown
+   * vgroup.
+   */
   replicasOf(vgId: number): readonly number[] | undefined;
-  /** Whether the vgroup's database keeps the first of rows with equal time (`update 0`). */
+  /**
+   * Whether the vgroup's database keeps the first of several rows with the same timestamp
+   * (`update 0`).
+   */
   keepsFirst(vgId: number): boolean;
-  /** Whether this mnode is the master. Only then it answers; others throw RedirectError, or 828 while there is none. */
+  /**
+   * Whether this mnode is the leader. Only the leader serves; the others throw RedirectError, or
+   * 828 while there is no leader.
+   */
   readonly isMaster: boolean;
-  /** Set when this mnode has to be closed and opened anew: its disk failed. */
+  /** Set when this mnode's disk has failed. It must then be closed and reopened. */
   readonly failure: unknown;
-  /** Set with `failure` when the other mnodes went on without this copy: it must not be opened again. */
+  /**
+   * Set along with `failure` when the other mnodes have continued without this replica. It must not
+   * be reopened.
+   */
   readonly isSuperseded: boolean;
-  /** The continuous queries that this dnode runs; for the master: others hear theirs by the answers to their reports. */
+  /**
+   * Returns the continuous queries that this dnode runs. Leader only: other dnodes get theirs in
+   * status responses.
+   */
   streams(): readonly StreamDefinition[];
   /** The alert rules and their state; undefined unless this mnode is the leader. Each leadership has its own. */
   readonly alerts: AlertStore | undefined;
   /** How old the backups of this cluster are; empty unless this mnode is the leader. */
   backupAges(): readonly BackupAge[];
-  /** Throws RedirectError or 828 unless this mnode is the master. */
+  /** Throws RedirectError or 828 unless this mnode is the leader. */
   demandMaster(): void;
-  /** Takes a frame that the mnode of another dnode sent; the frame may be kept. Never throws. */
+  /** Handles a frame from another mnode, and may keep a reference to it. Never throws. */
   receiveFrame(frame: Uint8Array<ArrayBuffer>): void;
-  /** To be called every `MNODE_TICK_MS`. Never throws, waits for nothing. */
+  /** Call every `MNODE_TICK_MS`. Never throws or blocks. */
   tickReplica(): void;
-  /** The connection to the mnode of another dnode broke. */
+  /** Called when the connection to another dnode's mnode breaks. */
   peerLost(dnodeId: number): void;
-  /** No connection to a dnode is left: its mnode and vnodes are offline until it reports again. */
+  /**
+   * Called when the last connection to a dnode closes. Its mnode and vnodes count as offline until
+   * it reports again.
+   */
   dnodeLost(dnodeId: number): void;
-  /** What this dnode reports as vgId 1. */
+  /** Returns this dnode's report for vgId 1. */
   report(): VnodeReport;
   /** `DnodeCommands.changeMembers` of vgId 1. */
   changeMembers(change: MemberChange): Promise<void>;
-  /** Before a planned end: another mnode becomes master, if one is ready. Resolves when that is so, or cannot be. */
+  /**
+   * Transfers leadership to another mnode before a planned shutdown. Resolves when that has
+   * happened or is not possible.
+   */
   handOver(): Promise<void>;
-  /** Takes a dnode's report; while this mnode is the master. */
+  /** Handles a dnode's status report. Leader only. */
   onStatus(report: StatusReport): Promise<StatusAnswer>;
-  /** Hears a dnode that has no secret; while this mnode is the master. */
+  /** Handles a join request from a dnode that lacks the cluster secret. Leader only. */
   onKnock(stranger: Stranger): KnockAnswer;
   /**
-   * Moves, drops, mnodes, masters: to be called about every 100 ms; it works only while this mnode is the master.
-   * Never rejects; a call while the last one runs does nothing.
+   * Advances moves, drops, mnode membership and leader balancing. Call about every 100 ms; it has
+   * no effect unless this mnode is the leader. Never rejects, and overlapping calls start no second
+   * pass.
    */
   tick(): Promise<void>;
-  /** Waits for running deliveries, writes a checkpoint where this is the only mnode, closes the log. */
+  /**
+   * Waits for running deliveries, writes a checkpoint if this is the only mnode, and closes the
+   * WAL.
+   */
   close(): Promise<void>;
 }

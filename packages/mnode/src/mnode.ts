@@ -1,7 +1,7 @@
 /**
- * The metadata service of one host: opens the store, founds the cluster when there is none, and answers
- * statements and look-ups while it is the master. Statements are parsed here, so that one grammar rules wherever
- * they come from.
+ * The metadata service of one host. It opens the store, creates the cluster on first start, and
+ * serves statements and lookups while it is the leader. Statements are parsed here, so the same
+ * grammar applies wherever they come from.
  */
 import { randomUUID } from 'node:crypto';
 import {
@@ -64,7 +64,7 @@ import { idsToSkip } from './sdb/skipped-ids.ts';
 
 export type { Mnode, MnodeOptions } from './mnode-face.ts';
 
-/** What may be refused for want of dnodes: a vgroup, or the option `replica`. */
+/** Errors that can be caused by too few dnodes: for a new vgroup, or for the `replica` option. */
 const TOO_FEW: ReadonlySet<number> = new Set([
   ErrorCode.MND_NO_ENOUGH_DNODES,
   ErrorCode.MND_INVALID_DB_OPTION,
@@ -72,10 +72,13 @@ const TOO_FEW: ReadonlySet<number> = new Set([
 
 const GATHERING = 'the new mnode master has not received status from all dnodes yet';
 
-/** How often vgroups that lack changes are tried again. */
+/** How often delivery is retried for vgroups that lack changes. */
 const RETRY_MS = 1000;
 
-/** With `backupWal 1`, every mnode keeps this much of its WAL, for when it becomes the leader; the leader up to four times as much. */
+/**
+ * With `backupWal 1`, every mnode retains this much WAL in case it becomes the leader. The leader
+ * retains up to four times as much.
+ */
 const HELD_BYTES = 64 * 1024 * 1024;
 
 function heldFrom(logBytes: number, archivedFrom = Infinity): number {
@@ -83,10 +86,10 @@ function heldFrom(logBytes: number, archivedFrom = Infinity): number {
   return logBytes < 4 * HELD_BYTES ? archivedFrom : Infinity;
 }
 
-/** Opens the metadata; throws CorruptionError when files are damaged. */
+/** Opens the mnode. Throws CorruptionError if its files are damaged. */
 export async function openMnode(options: MnodeOptions): Promise<Mnode> {
   const { fs, dir, clock, logger, dnode, replication } = options;
-  const opened: { mnode?: LocalMnode } = {}; // the log asks while it opens, before there is an mnode
+  const opened: { mnode?: LocalMnode } = {}; // The WAL calls `heldFrom` while it opens, before the mnode exists.
   const isArchived = options.config.backup.walIntervalMs > 0;
   const sdb = new Sdb({
     heldFrom: isArchived ? (logBytes) => heldFrom(logBytes, opened.mnode?.archivedFrom) : undefined,
@@ -215,7 +218,10 @@ class LocalMnode implements Mnode {
     this.#context.sdb.demandMaster();
   }
 
-  /** An only mnode is master at once: founds the cluster at the first start, sends vnodes what they lack. */
+  /**
+   * A sole mnode is the leader immediately: it creates the cluster on first start and delivers
+   * pending changes.
+   */
   async start(): Promise<void> {
     const { sdb } = this.#context;
     sdb.onMaster = (isMaster) => this.#onMaster(isMaster);
@@ -241,7 +247,10 @@ class LocalMnode implements Mnode {
     this.#context.notify({ db: '', table: undefined });
   }
 
-  /** A new master: what it heard in an earlier term is old, and vnodes may not have heard all. */
+  /**
+   * Starts a leadership term: discards the reports of earlier terms and delivers the changes that
+   * vnodes may lack.
+   */
   async #lead(): Promise<void> {
     const { sdb, dnode, cluster } = this.#context;
     const skipped = idsToSkip(sdb.state, sdb.epoch);
@@ -255,7 +264,7 @@ class LocalMnode implements Mnode {
       const created = sdb.state.clusterCreated;
       await sdb.propose([{ kind: 'putMnode', mnode: { dnodeId: dnode.id, created, life: 0 } }]);
     }
-    // Other dnodes may come later than the mnode, and are tried from `tick`.
+    // Other dnodes may start later than the mnode; `tick` retries them.
     const own = [...sdb.state.vgroups.on(dnode.id)].filter(
       ({ vgroup }) => vgroup.replicas.length === 1,
     );
@@ -294,8 +303,9 @@ class LocalMnode implements Mnode {
       isUnknown = error instanceof UndecidedError;
       throw this.#hasTooFew(error) ? notReady(GATHERING) : error;
     } finally {
-      // No answer, no refusal either, speaks of what may be taken back. What was agreed upon is done, whoever is master now:
-      // asked again, the new one would say that the table exists already.
+      // No response, not even an error, may reflect state that could be rolled back. A committed
+      // change is reported as done even if leadership was lost, because a retry at the new leader
+      // would fail with "already exists".
       if (!outcome.isAgreed && !isUnknown) await sdb.settled();
     }
   }
@@ -305,7 +315,8 @@ class LocalMnode implements Mnode {
     const { users } = this.#context.sdb.state;
     const known = users.get(user);
     if (tokenOwner(password) !== undefined) return this.#checkToken(known, user, password);
-    // A name that nobody has costs a hash too: who tries names learns nothing, from the answer or from its time.
+    // An unknown user costs a hash too, so that neither the response nor its timing reveals which
+    // names exist.
     const { salt, hash } = known ?? requireUser(this.#context, ROOT_USER);
     const passwordId = known === undefined ? 'none' : userMetaOf(known).passwordId;
     const asked = { name: user, salt, hash, passwordId };
@@ -404,7 +415,7 @@ class LocalMnode implements Mnode {
     return findVgroup(this.#context.sdb.state, vgId)?.db.options.update === 0;
   }
 
-  /** Whether dnodes may be too few only because they have not reported to this master yet. */
+  /** Returns whether the error may only mean that dnodes have not reported to this leader yet. */
   #hasTooFew(error: unknown): boolean {
     const isRefusal = error instanceof TaosError && TOO_FEW.has(error.code);
     return isRefusal && this.#context.cluster.isGathering;
@@ -524,5 +535,5 @@ function foundingDnode({ id, endPoint }: DnodeInfo, created: number): DnodeState
   return { id, endPoint, created, role: 0, isDropping: false, hasJoined: true };
 }
 
-/** For look-ups that name their database. */
+/** A session for lookups that name their database. */
 const internal: Session = { user: ROOT_USER, db: undefined, timezone: 'UTC', dialect: 2 };

@@ -1,7 +1,8 @@
 /**
- * Aim: the metadata of several mnodes is one: nothing acknowledged is lost by the death of any minority, no id is given
- * out twice, whoever comes late or comes back gets the same state, and the mnodes follow numOfMnodes.
- * Method: whole mnodes over a network in memory and virtual time; random crashes with fixed seeds.
+ * Replicated metadata stays consistent: no minority failure loses an acknowledged change, no id is
+ * issued twice, late or returning mnodes get the same state, and the mnode count follows
+ * `numOfMnodes`. Tested with whole mnodes on an in-memory network in virtual time, with seeded
+ * random crashes.
  */
 import { ErrorCode, silentLogger, type TaosError } from '@tdnode/common';
 import { RedirectError } from '@tdnode/contracts';
@@ -16,20 +17,20 @@ import { expectAgreement, visible } from './testing/visible.ts';
 const from = Number(process.env['MNODE_FIRST_SEED'] ?? 11);
 const seeds = Array.from({ length: Number(process.env['MNODE_SEEDS'] ?? 6) }, (_, i) => from + i);
 
-/** What a statement hears whose master was deposed. */
+/** The errors that a statement can get from a deposed leader. */
 const UNDONE_OR_UNKNOWN: readonly number[] = [
   ErrorCode.RPC_REDIRECT,
   ErrorCode.MND_NOT_READY,
   ErrorCode.MND_ACTION_IN_PROGRESS,
 ];
 
-/** What does not depend on reports. */
+/** Returns the visible state, excluding what depends on status reports. */
 async function metadata(group: MnodeGroup): Promise<string> {
   const seen = (await group.waitFor(visible(group.master!.mnode!))) ?? 'no answer';
   return seen.replace(/^d vgroups.*\n/gm, '');
 }
 
-/** Every mnode in turn becomes master and shows the same. */
+/** Makes each mnode the leader in turn, and asserts that all show the same state. */
 async function expectEqual(group: MnodeGroup): Promise<void> {
   await group.until(() => group.master !== undefined);
   const seen: string[] = [];
@@ -47,7 +48,7 @@ async function expectEqual(group: MnodeGroup): Promise<void> {
   for (const one of seen) expect(one).toBe(seen[0]);
 }
 
-/** Whatever vnodes ever heard: a uid is one table's for ever. */
+/** Asserts that vnodes never received one uid for two tables. */
 function expectUidsUsedOnce({ vnodes }: MnodeGroup): void {
   const names = new Map<number, string>();
   for (const { change } of vnodes.log) {
@@ -60,11 +61,11 @@ function expectUidsUsedOnce({ vnodes }: MnodeGroup): void {
   expect(new Set(names.values()).size).toBe(names.size);
 }
 
-test('three dnodes: mnodes appear by themselves, one at a time, and show mnodes says their roles', async () => {
+test('three dnodes get mnodes automatically, and show mnodes lists their roles', async () => {
   const group = await MnodeGroup.of(3, 1);
   expect(group.voters).toEqual([1, 2, 3]);
   await group.until(() => group.host(3).mnode!.report().role === 'slave');
-  await group.step(); // the cluster hears of it at once
+  await group.step(); // The role change is reported immediately.
   const rows = (await group.sql('show mnodes')).data!;
   expect(rows.map(([id, , role]) => [id, role])).toEqual([
     [1, 'master'],
@@ -78,7 +79,7 @@ test('three dnodes: mnodes appear by themselves, one at a time, and show mnodes 
   ).rejects.toMatchObject({ where: ['h1:6030'] });
 });
 
-test('what is agreed upon is done, though the mastership ends before vnodes have heard of it', async () => {
+test('a committed change succeeds even if leadership ends before vnodes have received it', async () => {
   const group = await MnodeGroup.of(3, 1);
   await group.sql('create database d');
   const master = group.master!;
@@ -95,7 +96,7 @@ test('what is agreed upon is done, though the mastership ends before vnodes have
   expect(master.mnode!.isMaster).toBe(false);
 });
 
-test('the master dies: another one within an election, nothing lost, the old one comes back as slave', async () => {
+test('when the leader dies, another is elected without loss, and the old one returns as a follower', async () => {
   const group = await MnodeGroup.of(3, 2);
   await group.sql('create database d');
   await group.sql('create table s (ts timestamp, v int) tags (g int)', 'd');
@@ -113,13 +114,13 @@ test('the master dies: another one within an election, nothing lost, the old one
   await expectAgreement(group.master!.mnode!, group.vnodes);
 });
 
-test('a new master refuses nobody for want of dnodes that it has not heard yet', async () => {
+test('a new leader does not refuse statements for lack of dnodes that have yet to report', async () => {
   const group = await MnodeGroup.of(3, 17);
   group.kill(1);
   expect(await group.sql('create database d replica 2')).toMatchObject({ status: 'succ' });
 });
 
-test('a master that is cut off takes back what nobody else has, and says that it may be asked for again', async () => {
+test('a partitioned leader rolls back its uncommitted change and returns a retryable error', async () => {
   const group = await MnodeGroup.of(3, 3);
   await group.sql('create database d');
   const old = group.master!.mnode!;
@@ -134,7 +135,7 @@ test('a master that is cut off takes back what nobody else has, and says that it
   expect(names.toSorted()).toEqual(['d', 'kept']);
 });
 
-test('a master that hears nobody any more learns what became of its last change: it is done, not refused', async () => {
+test('a leader that stops receiving later learns that its last change was committed, and reports success', async () => {
   const group = await MnodeGroup.of(3, 3);
   await group.sql('create database d');
   const old = group.master!;
@@ -148,7 +149,7 @@ test('a master that hears nobody any more learns what became of its last change:
   await expectAgreement(group.master!.mnode!, group.vnodes);
 });
 
-test('a master that stays cut off says that nobody knows, and does not have it done twice', async () => {
+test('a leader that stays partitioned reports an unknown outcome instead of a retryable error', async () => {
   const group = await MnodeGroup.of(3, 3);
   const old = group.master!.mnode!;
   group.cut(1);
@@ -158,7 +159,7 @@ test('a master that stays cut off says that nobody knows, and does not have it d
   expect(heard).toMatchObject([{ code: ErrorCode.MND_ACTION_IN_PROGRESS }]);
 });
 
-test('a new master forgets nothing that vgroups have not heard while it still finds out what that is', async () => {
+test('a new leader keeps undelivered changes while it is still querying the vgroups', async () => {
   const group = await MnodeGroup.of(3, 5, { checkpointBytes: 1 });
   const steps = async (count: number): Promise<void> => {
     for (let i = 0; i < count; i++) await group.step();
@@ -186,7 +187,7 @@ test('a new master forgets nothing that vgroups have not heard while it still fi
   await expectAgreement(group.master!.mnode!, vnodes);
 });
 
-test('with one of three left there is no master, and the sentence says so; two are enough', async () => {
+test('one of three mnodes cannot lead and returns 828, but two can', async () => {
   const group = await MnodeGroup.of(3, 4);
   group.kill(2);
   group.kill(3);
@@ -198,7 +199,7 @@ test('with one of three left there is no master, and the sentence says so; two a
   expect(await group.sql('create database d2')).toMatchObject({ status: 'succ' });
 });
 
-test('what was told to no vnode when the master died is told by the next one', async () => {
+test('the next leader delivers the changes that the dead leader had not', async () => {
   const group = await MnodeGroup.of(3, 5);
   await group.sql('create database d');
   await group.sql('create table s (ts timestamp, v int) tags (g int)', 'd');
@@ -218,7 +219,7 @@ test('what was told to no vnode when the master died is told by the next one', a
   await expectAgreement(group.master!.mnode!, group.vnodes);
 });
 
-test('who comes late gets a checkpoint, then the log', async () => {
+test('a late joiner gets a checkpoint, then the WAL', async () => {
   const group = await MnodeGroup.found(6, { segmentBytes: 4096 });
   await group.sql('create database d');
   await group.sql('create table s (ts timestamp, v int) tags (g int)', 'd');
@@ -285,7 +286,7 @@ test.each(['corrupt', 'missing'])(
   },
 );
 
-test('from one to three and back: the mnodes follow the dnodes', async () => {
+test('mnodes are replaced and removed as their dnodes are dropped', async () => {
   const group = await MnodeGroup.of(4, 7);
   expect(group.voters).toEqual([1, 2, 3]);
   await group.sql('drop dnode 3');
@@ -299,7 +300,7 @@ test('from one to three and back: the mnodes follow the dnodes', async () => {
   expect((await group.sql('show mnodes')).data).toHaveLength(1);
 });
 
-test('a master that is being dropped hands over, leaves the mnodes and is forgotten', async () => {
+test('a leader that is being dropped transfers leadership and is removed', async () => {
   const group = await MnodeGroup.of(4, 9);
   expect(await group.sql('drop dnode 1')).toMatchObject({ code: 819 });
   await group.waitFor(
@@ -311,14 +312,14 @@ test('a master that is being dropped hands over, leaves the mnodes and is forgot
   await group.until(() => group.voters.join() === '1,3,4');
 });
 
-test('a planned end hands over at once', async () => {
+test('a planned shutdown transfers leadership immediately', async () => {
   const group = await MnodeGroup.of(3, 8);
   await group.waitFor(group.master!.mnode!.handOver());
   expect(group.host(1).mnode!.isMaster).toBe(false);
   expect(await group.until(() => group.master !== undefined)).toBeLessThanOrEqual(200);
 });
 
-test('a folder from before there were several mnodes: opens, and others join', async () => {
+test('opens a folder in the format from before mnode replication, and lets others join', async () => {
   const fs = new MemoryFileSystem();
   const { mnode, vnodes } = await openHarness({ fs });
   for (const sql of ['create database d', 'create table d.a (ts timestamp, v int)'])
@@ -334,7 +335,7 @@ test('a folder from before there were several mnodes: opens, and others join', a
   await expectEqual(group);
 });
 
-/** The same metadata as one mnode alone used to write it: no terms, no state of a replica. */
+/** Rewrites the metadata in the unreplicated format, without terms or replica state. */
 function asBefore(fs: MemoryFileSystem): MemoryFileSystem {
   const before = new MemoryFileSystem();
   before.makeFolder('/data/mnode/wal');
@@ -359,7 +360,7 @@ function copyFile(from: MemoryFileSystem, to: MemoryFileSystem, path: string): v
 }
 
 test.each(seeds)(
-  'definitions under crashes, cuts and losses: what was acknowledged is there, ids are never used again (seed %i)',
+  'acknowledged DDL survives crashes, partitions and frame loss, and ids are never reused (seed %i)',
   async (seed) => {
     const sizes = seed % 2 === 0 ? { segmentBytes: 2048, checkpointBytes: 1500 } : {};
     const group = await MnodeGroup.of(3, seed, sizes);
@@ -386,7 +387,8 @@ test.each(seeds)(
         const { mnode } = group.host(1 + Math.floor(random.next() * 3));
         const asked = mnode?.isMaster === true ? mnode : undefined;
         group.cut(group.hosts.find((host) => host.mnode === mnode)!.id);
-        // A master that does not know yet is asked once more: that may survive, or not.
+        // A leader that has not noticed the partition gets one more statement, which may or may not
+        // survive.
         const name = `lost${i}`;
         maybe.add(name);
         asked

@@ -1,15 +1,18 @@
-/** Two mnodes without an arbitrator: the first outlives the second; a planned end hands over, and the first leads again. */
+/**
+ * Two mnodes without an arbitrator: the first survives the loss of the second. A planned shutdown
+ * transfers leadership, and the first regains it on its return.
+ */
 import { expect, test } from 'vitest';
 import { MnodeGroup } from './testing/mnode-group.ts';
 
-/** Steps of a group: far longer than an election, and than the first mnode waits for its vote. */
+/** Far longer than an election, and than the first mnode's wait to regain leadership. */
 const LONG_STEPS = 400;
 
 async function wait(group: MnodeGroup, steps = LONG_STEPS): Promise<void> {
   for (let i = 0; i < steps; i++) await group.step();
 }
 
-test('the first goes on without the second, and the second waits for the first', async () => {
+test('the first mnode continues without the second, but the second waits for the first', async () => {
   const group = await MnodeGroup.of(2, 21);
   expect(group.master!.id).toBe(1);
   group.kill(2);
@@ -28,7 +31,7 @@ test('the first goes on without the second, and the second waits for the first',
   expect((await group.sql('show databases')).data).toHaveLength(1);
 });
 
-test('a planned end of the first hands over; it leads again when it has been back for a while', async () => {
+test('a planned shutdown of the first mnode transfers leadership, which it regains after it returns', async () => {
   const group = await MnodeGroup.of(2, 22);
   expect(await group.sql('create database d1')).toMatchObject({ status: 'succ' });
   await group.waitFor(group.host(1).mnode!.handOver());
@@ -44,7 +47,7 @@ test('a planned end of the first hands over; it leads again when it has been bac
   expect((await group.sql('show databases')).data).toHaveLength(3);
 });
 
-/** A group whose second dnode has been given an mnode and does not know it yet. */
+/** Returns a group whose second dnode has been assigned an mnode but does not know it yet. */
 async function withJoiningMnode(seed: number): Promise<MnodeGroup> {
   const group = await MnodeGroup.found(seed);
   await group.join('h2:6030');
@@ -69,7 +72,7 @@ test('a planned stop of the only voter hands over to an mnode that is still join
   expect(group.master!.id).toBe(2);
 });
 
-test('a planned stop does not wait for ever for an mnode that cannot join', async () => {
+test('a planned stop does not wait forever for an mnode that cannot join', async () => {
   const group = await withJoiningMnode(25);
   group.deafen(2);
   let hasEnded = false;

@@ -1,4 +1,7 @@
-/** `create alert` and `drop alert`. A coordinator has planned the rule's query before, and checked the rights to read it. */
+/**
+ * `create alert` and `drop alert`. The coordinator has already planned the rule's query and checked
+ * the user's read rights.
+ */
 import { invalidOperation, requireAccess } from '@tdnode/common';
 import type { AdminResult, AlertRule, Session } from '@tdnode/contracts';
 import {
@@ -15,14 +18,14 @@ import { commit, requireDb, requireUser, stateOf, type Context } from '../contex
 import type { DbState } from '../sdb/db-state.ts';
 import { findAlert } from '../sdb/state.ts';
 
-/** The most bytes of a rule's statement, and of the labels or the values of one series. */
+/** Size limit of a rule's statement, and of the labels or the values of one series. */
 export const ALERT_TEXT_BYTES = 16_000;
 
 const RULES_MAX = 1000;
 const INTERVAL_MIN_MS = 1000;
 const DURATION_MAX_MS = 365 * 86_400_000;
 
-/** Stores a rule; `text` is what `statement` was parsed from. */
+/** Validates and stores a rule. `text` is the SQL that `statement` was parsed from. */
 export async function createAlert(
   context: Context,
   statement: CreateAlert,
@@ -78,7 +81,10 @@ export async function dropAlert(
   return done;
 }
 
-/** That of the first table; for a query of no table or only system tables, the one in use. */
+/**
+ * Returns the database of the query's first table, or the session's database if the query reads no
+ * user table.
+ */
 function databaseOf(context: Context, { source }: CreateAlert, session: Session): DbState {
   const tables = source.what === 'select' ? tablesOf(source.select) : [source.table];
   const { dbs } = stateOf(context);

@@ -1,4 +1,7 @@
-/** The alerts as one mnode leader has them: what is stored, and what only this leader knows of evaluations and deliveries. */
+/**
+ * The mnode leader's view of alerts: the replicated state, plus evaluation and delivery status that
+ * is kept only in memory.
+ */
 import { invalidOperation } from '@tdnode/common';
 import type {
   AlertEvent,
@@ -17,37 +20,39 @@ import {
   type SeriesGroup,
 } from '../sdb/alert-state.ts';
 
-/** One series changes its state. */
+/** A state change of one series. */
 export interface AlertTransition {
   readonly labels: string;
-  /** Undefined: it is not active any more. */
+  /** Undefined if the series became inactive. */
   readonly series: AlertSeries | undefined;
-  /** What targets are told; undefined for a series that has not fired. */
+  /** The notification for the targets; undefined for a series that has not fired. */
   readonly event: AlertEvent | undefined;
 }
 
-/** The evaluations of one rule by this leader. */
+/** Status of this leader's evaluations of one rule. */
 export interface AlertRun {
-  /** The time of the last one, failed or not. */
+  /** Time of the last evaluation, successful or not. */
   readonly at: number;
-  /** Empty if the last one succeeded. */
+  /** Empty if the last evaluation succeeded. */
   readonly error: string;
   readonly failures: number;
-  /** Of the last successful one, by labels. They are stored only with a transition. */
+  /**
+   * Values of the last successful evaluation, by labels. They are persisted only with a transition.
+   */
   readonly values: ReadonlyMap<string, string>;
 }
 
-/** The deliveries to one target by this leader. */
+/** Status of this leader's deliveries to one target. */
 export interface TargetHealth {
   /** Empty if the last request succeeded. */
   error: string;
   /** Failed requests. */
   failures: number;
-  /** Events that were given up or pushed out of a full queue. */
+  /** Events that were abandoned or evicted from a full queue. */
   dropped: number;
 }
 
-/** A rule with its database and its present state. */
+/** A rule with its database and its current state. */
 export interface AlertSummary {
   readonly db: string;
   readonly rule: AlertRule;
@@ -57,14 +62,17 @@ export interface AlertSummary {
   readonly run: AlertRun | undefined;
 }
 
-/** The most events in one message. */
+/** Maximum number of events in one message. */
 export const MESSAGE_EVENTS = 256;
 
 const MIB = 1024 ** 2;
 const QUEUE_BYTES_MAX = 16 * MIB;
 const SERIES_BYTES_MAX = 64 * MIB;
 
-/** Made anew for each leadership. When that has ended, it refuses all changes. */
+/**
+ * Reads and changes the alert state. Each leadership term gets a new store, which rejects all
+ * changes once the term has ended.
+ */
 export class AlertStore {
   /** By `alertKey`; the evaluator writes them. */
   readonly runs = new Map<string, AlertRun>();
@@ -129,13 +137,19 @@ export class AlertStore {
     return this.runs.get(alertKey(origin))?.values.get(labels) ?? values;
   }
 
-  /** Resolves when all that can be read now is committed; rejects if this mnode is not the leader any more. */
+  /**
+   * Resolves when the currently readable state is committed. Rejects if this mnode has lost
+   * leadership.
+   */
   async settled(): Promise<void> {
     await this.#context.sdb.settled();
     this.signal.throwIfAborted();
   }
 
-  /** Applies transitions at once, each in one log entry with its notification. Resolves when they are committed. */
+  /**
+   * Applies transitions immediately, each in the same log entry as its notification. Resolves when
+   * they are committed.
+   */
   async save(origin: AlertOrigin, transitions: readonly AlertTransition[]): Promise<void> {
     this.signal.throwIfAborted();
     this.#requireRoom(origin, transitions);
@@ -147,7 +161,7 @@ export class AlertStore {
     await Promise.all(proposals);
   }
 
-  /** Removes a message that was delivered or given up, unless it has left the head of the queue already. */
+  /** Removes a delivered or abandoned message, unless it has already left the head of the queue. */
   async remove(target: string, message: AlertMessage): Promise<void> {
     this.signal.throwIfAborted();
     if (this.queues.get(target)?.messages[0] !== message) return;
@@ -183,7 +197,7 @@ export class AlertStore {
     return [change, ...trims, { kind: 'queueAlertMessage', targets, message }];
   }
 
-  /** A full queue loses its oldest messages. */
+  /** Returns a record that evicts the queue's oldest messages if `bytes` more would not fit. */
   #makeRoom(target: string, bytes: number): SdbRecord[] {
     const queue = this.queues.get(target);
     if (queue === undefined) return [];

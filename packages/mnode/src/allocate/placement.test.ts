@@ -1,4 +1,6 @@
-/** The five recorded vgroup areas as tables: which vgroup gets how many, one statement after the other. */
+/**
+ * Placement scenarios recorded from TDengine: the table count of each vgroup after each statement.
+ */
 import { expect, test } from 'vitest';
 import { planPlacement, vgroupLimit, type FillState, type PlacementConfig } from './placement.ts';
 
@@ -93,7 +95,7 @@ test.each(scripts)('$name', ({ config, steps }) => {
   }
 });
 
-test('without a limit in the configuration the cores decide, at least 2 and at most 64', () => {
+test('without a configured limit, the vgroup limit is the core count clamped to 2 to 64', () => {
   const config = { ...defaults, maxVgroupsPerDb: 0 };
   expect([1, 2, 8, 100].map((cores) => vgroupLimit(config, cores))).toEqual([2, 2, 8, 64]);
 });

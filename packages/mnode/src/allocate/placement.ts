@@ -1,15 +1,17 @@
 /**
- * Where new tables go. Pure: vgroups fill strictly in order, from the one that took the last table on; when
- * all are full a vgroup is added, up to the limit, then room grows in all at once and filling starts again
- * at the first. Freed slots are not looked for before the current vgroup is full. A vgroup that nobody can reach gets no
- * tables while there is another one.
+ * Pure placement of new tables in vgroups.
+ *
+ * Vgroups fill strictly in order, starting with the one that took the last table. When all are
+ * full, a vgroup is added. Once the vgroup limit is reached, the capacity of all vgroups grows and
+ * filling restarts at the first. Freed slots are reused only after the current vgroup is full. An
+ * unreachable vgroup gets no tables unless all are unreachable.
  */
 export interface PlacementConfig {
-  /** 0: as many as the online dnodes have cores, at least 2, at most 64. */
+  /** 0 means the total cores of the online dnodes, clamped to 2 to 64. */
   readonly maxVgroupsPerDb: number;
-  /** Room of a database's first vgroup. */
+  /** Initial table capacity of a vgroup. */
   readonly minTablesPerVnode: number;
-  /** Room grows to multiples of it. */
+  /** Capacity grows to multiples of this value. */
   readonly tableIncStepPerVnode: number;
   readonly maxTablesPerVnode: number;
 }
@@ -18,32 +20,35 @@ export interface PlacementConfig {
 export interface FillState {
   /** Tables in each vgroup, in order of creation. */
   readonly tables: readonly number[];
-  /** Whether a vgroup, by its index, cannot be reached now; left out: all can. */
+  /** Whether the vgroup at an index is unreachable. If omitted, all are reachable. */
   readonly isAway?: (vgroup: number) => boolean;
   readonly room: number;
   readonly current: number;
 }
 
 export interface Placement {
-  /** `count` tables go to vgroup number `vgroup` (an index; new ones follow the old), in this order. */
+  /**
+   * In order, `count` tables go to the vgroup at index `vgroup`. New vgroups are indexed after the
+   * existing ones.
+   */
   readonly runs: readonly { readonly vgroup: number; readonly count: number }[];
   readonly newVgroups: number;
   readonly room: number;
   readonly current: number;
-  /** Tables for which there is no room at all. */
+  /** Number of tables that fit nowhere. */
   readonly refused: number;
 }
 
 const VGROUPS_MIN = 2;
 const VGROUPS_MAX = 64;
 
-/** The number of vgroups a database may have. */
+/** Returns the maximum number of vgroups per database. */
 export function vgroupLimit(config: PlacementConfig, cores: number): number {
   if (config.maxVgroupsPerDb > 0) return config.maxVgroupsPerDb;
   return Math.min(VGROUPS_MAX, Math.max(VGROUPS_MIN, cores));
 }
 
-/** Places `count` tables. */
+/** Plans the placement of `count` new tables in at most `limit` vgroups. */
 export function planPlacement(
   state: FillState,
   count: number,
@@ -82,7 +87,10 @@ export function planPlacement(
   return { runs, newVgroups: tables.length - state.tables.length, room, current, refused: left };
 }
 
-/** The first vgroup with room, looking from `current` on and around; -1 when all are full. */
+/**
+ * Returns the first vgroup with free capacity, searching from `current` and wrapping around, or -1
+ * if all are full.
+ */
 function withRoom(
   tables: readonly number[],
   room: number,

@@ -10,22 +10,22 @@ const dnode = (id: number, vnodes = 0, hasMnode = false): PlaceableDnode => ({
   masters: 0,
 });
 
-test('three replicas on three dnodes: each is first of every third vgroup', () => {
+test('with three replicas on three dnodes, each dnode is listed first for every third vgroup', () => {
   const places = chooseReplicas([dnode(1), dnode(2), dnode(3)], 6, 3, 4)!;
   expect(places.map(([first]) => first)).toEqual([3, 2, 1, 3, 2, 1]);
   for (const replicas of places) expect(replicas.toSorted()).toEqual([1, 2, 3]);
 });
 
-test('of equals the newest is first, as in 2.1.2', () => {
+test('ties go to the newest dnode, as in 2.1.2', () => {
   expect(chooseReplicas([dnode(1), dnode(2), dnode(3)], 1, 3, 4)).toEqual([[3, 2, 1]]);
   expect(chooseReplicas([dnode(2), dnode(3), dnode(4)], 1, 2, 4)).toEqual([[4, 3]]);
 });
 
-test('one replica goes where the load is least, an mnode counts', () => {
+test('a single replica goes to the least loaded dnode, counting mnodes as load', () => {
   const places = chooseReplicas([dnode(1, 0, true), dnode(2), dnode(3, 2)], 6, 1, 4);
   expect(places).toEqual([[2], [2], [3], [2], [3], [2]]);
 });
 
-test('fewer dnodes than replicas', () => {
+test('returns undefined if there are fewer dnodes than replicas', () => {
   expect(chooseReplicas([dnode(1), dnode(2)], 1, 3, 4)).toBeUndefined();
 });

@@ -1,15 +1,15 @@
-/** Which dnodes get the replicas of new vgroups. Pure. */
 import { lastingScore, type ScoredDnode } from '../balance/score.ts';
 
-/** A dnode that takes vnodes now. */
+/** A dnode that currently accepts vnodes. */
 export interface PlaceableDnode extends ScoredDnode {
-  /** Vgroups whose first replica it has. */
+  /** Number of vgroups whose first replica is on this dnode. */
   readonly masters: number;
 }
 
 /**
- * Replicas of `vgroups` new vgroups, one after the other: each goes to the least loaded dnodes, and begins with the one
- * that has the fewest masters. Of equals the newest is first, as in 2.1.2. Undefined: there are fewer dnodes than replicas.
+ * Chooses the dnodes for the replicas of `vgroups` new vgroups. Each vgroup in turn gets the least
+ * loaded dnodes, with the one that has the fewest leaders listed first. Ties go to the newest
+ * dnode, as in TDengine 2.1.2. Returns undefined if there are fewer dnodes than replicas.
  */
 export function chooseReplicas(
   dnodes: readonly PlaceableDnode[],

@@ -1,9 +1,9 @@
-/** Logging in: right and wrong passwords, what is remembered and when it is forgotten. */
+/** Logins with correct and wrong passwords, and invalidation of the credential cache. */
 import { expect, test } from 'vitest';
 import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
 import { hashPassword, writeHash } from './password.ts';
 
-test('root logs in, the internal users never do, and unknown users cannot be told from wrong passwords', async () => {
+test('root can log in, internal users cannot, and an unknown user looks like a wrong password', async () => {
   const { mnode } = await openHarness();
   expect(await mnode.authenticate('root', 'taosdata')).toMatchObject({
     name: 'root',
@@ -20,7 +20,7 @@ test('root logs in, the internal users never do, and unknown users cannot be tol
   });
 });
 
-test('an old password does not work after a change, nor after a drop, though it was remembered', async () => {
+test('a cached password stops working after a password change or a drop', async () => {
   const { mnode } = await openHarness();
   await answerOf(mnode, "create user u pass 'one'");
   await mnode.authenticate('u', 'one');
@@ -34,7 +34,7 @@ test('an old password does not work after a change, nor after a drop, though it 
   await expect(mnode.authenticate('u', 'two')).rejects.toMatchObject({ code: 3 });
 });
 
-test('a login that runs while the password changes is not remembered', async () => {
+test('a login that races with a password change is not cached', async () => {
   const { mnode } = await openHarness();
   await answerOf(mnode, "create user u pass 'one'");
   const login = mnode.authenticate('u', 'one').catch(() => undefined);
@@ -43,7 +43,7 @@ test('a login that runs while the password changes is not remembered', async () 
   await expect(mnode.authenticate('u', 'one')).rejects.toMatchObject({ code: 3 });
 });
 
-test('a user whose password is known is there at once, until it changes', async () => {
+test('peekUser accepts a verified password until the password changes', async () => {
   const { mnode } = await openHarness();
   const peek = (password?: string): unknown => mnode.peekUser?.('root', password)?.name;
   expect([peek(), peek('taosdata')]).toEqual(['root', undefined]);
@@ -64,7 +64,7 @@ test('users survive a restart', async () => {
     privilege: 'readable',
   });
   const session = { ...rootSession, user: 'u' };
-  // `alter local` would switch everybody's log off.
+  // `alter local` could switch off the shared server's log.
   for (const sql of ['create database d', 'alter local resetlog', 'alter local debugFlag 1'])
     expect((await answerOf(again.mnode, sql, session)).code, sql).toBe(771);
 });

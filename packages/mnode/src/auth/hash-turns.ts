@@ -1,23 +1,22 @@
-/**
- * Who may hash next: a hash takes some 70 ms and a thread of the pool that files and names use too, so few run at a time and
- * the others wait. Who has cost least goes first, among equals who came first; when too many wait the last one goes away.
- */
 import { ErrorCode, TaosError } from '@tdnode/common';
 
-/** What somebody has cost, from the widest view of him to the narrowest: later numbers decide between equals. */
+/**
+ * A client's recent hashing costs, from the widest scope to the narrowest. Compared
+ * lexicographically.
+ */
 export type Costs = readonly number[];
 
-/** A place among those who wait. */
+/** How a queued hash is prioritized and cancelled. */
 export interface HashPlace {
-  /** Asked whenever a turn is given. */
+  /** Re-evaluated whenever the queue picks an entry. */
   readonly costs: () => Costs;
-  /** Whether nobody waits for the result any more. */
+  /** Whether all clients that wanted the result have disconnected. */
   readonly isGone: () => boolean;
-  /** Told when the turn has come. */
+  /** Called when the hash starts. */
   readonly onTurn: () => void;
 }
 
-/** Below 0: `a` has cost less. */
+/** Compares lexicographically; negative if `a` is cheaper. */
 export function compareCosts(a: Costs, b: Costs): number {
   for (let i = 0; i < Math.max(a.length, b.length); i++) {
     const order = (a[i] ?? 0) - (b[i] ?? 0);
@@ -32,7 +31,11 @@ interface Waiting {
   readonly refuse: (error: TaosError) => void;
 }
 
-/** See the head of this file. */
+/**
+ * A priority queue that limits concurrent password hashes. A hash takes about 70 ms on the thread
+ * pool that also serves file I/O and DNS. The request with the lowest recent cost runs first, FIFO
+ * among equals. When the queue overflows, the lowest-priority request is rejected.
+ */
 export class HashTurns {
   readonly #runningMax: number;
   readonly #waitingMax: number;
@@ -44,7 +47,10 @@ export class HashTurns {
     this.#waitingMax = waitingMax;
   }
 
-  /** Runs `hash` when it is its turn; throws TaosError 9 when others had to go first for too long. */
+  /**
+   * Runs `hash` once a slot is free. Throws TaosError 9 if the request is evicted from a full queue
+   * or abandoned.
+   */
   async run<T>(place: HashPlace, hash: () => Promise<T>): Promise<T> {
     if (this.#running < this.#runningMax) this.#running++;
     else await this.#turn(place);
@@ -83,7 +89,10 @@ export class HashTurns {
     for (const { refuse } of gone) refuse(tooMany('the client disconnected'));
   }
 
-  /** Takes one: a later one instead of an earlier where `isWanted` says so of how their costs compare. */
+  /**
+   * Removes and returns the best entry. A later entry beats an earlier one if `isPreferred` accepts
+   * their cost comparison.
+   */
   #take(isWanted: (order: number) => boolean): Waiting | undefined {
     const costs = this.#waiting.map(({ place }) => place.costs());
     let found = 0;

@@ -1,4 +1,4 @@
-/** Who waits for whom: wrong passwords cost those who send them. Hashes end when the test says so. */
+/** Fairness of the hash queue: wrong passwords delay only the clients that send them. */
 import type { LoginClient } from '@tdnode/contracts';
 import { VerifiedCredentials } from '@tdnode/rpc';
 import { ManualClock } from '@tdnode/testkit';
@@ -10,7 +10,10 @@ const none = new Uint8Array(0);
 const root: LoginUser = { name: 'root', passwordId: '1', salt: none, hash: none };
 const from = (address: string, isGone = false): LoginClient => ({ address, isGone: () => isGone });
 
-/** Logins over one thread of hashing; `hashed` has the passwords in the order of their turns. */
+/**
+ * `Logins` with one hashing slot. `hashed` records the passwords in the order in which they were
+ * hashed.
+ */
 function harness(waitingMax = 100) {
   const clock = new ManualClock();
   const turns = new HashTurns(1, waitingMax);
@@ -26,7 +29,7 @@ function harness(waitingMax = 100) {
   return { clock, logins, hashed, verified };
 }
 
-test('a right password goes before the wrong ones of another address', async () => {
+test('a correct password overtakes wrong ones from another address', async () => {
   const { logins, hashed } = harness();
   const flood = Array.from({ length: 50 }, (_, i) =>
     logins.isRight(root, `wrong${i}`, from(`10.0.0.66:${i}`)),
@@ -36,7 +39,7 @@ test('a right password goes before the wrong ones of another address', async () 
   expect(await Promise.all(flood)).not.toContain(true);
 });
 
-test('at one address another user goes first, and another connection, before those who guess', async () => {
+test('on one host, other users and other connections overtake those that guess', async () => {
   const { logins, hashed, clock } = harness();
   const connections = Array.from({ length: 10 }, (_, i) => from(`127.0.0.1:${i}`));
   const flood = (round: number): Promise<boolean>[] =>
@@ -51,7 +54,7 @@ test('at one address another user goes first, and another connection, before tho
   const after = hashed.slice(30);
   expect(after.slice(1, 3)).toEqual(['right u', 'right']);
   await Promise.all(last);
-  clock.advance(600_000); // nothing is held against anybody for ever
+  clock.advance(600_000); // Costs decay.
   const again = [
     logins.isRight(root, 'wrong a', from('127.0.0.1:0')),
     logins.isRight(root, 'wrong b', from('127.0.0.1:1')),
@@ -61,7 +64,7 @@ test('at one address another user goes first, and another connection, before tho
   expect(hashed.slice(-3)).toEqual(['wrong a', 'wrong b', 'wrong c']);
 });
 
-test('the same question is hashed once, and a wrong one not again for ten seconds', async () => {
+test('identical attempts share one hash, and a wrong password is cached for ten seconds', async () => {
   const { logins, hashed, clock } = harness();
   const crowd = Array.from({ length: 200 }, (_, i) =>
     logins.isRight(root, 'right', from(`h${i}:1`)),
@@ -71,14 +74,14 @@ test('the same question is hashed once, and a wrong one not again for ten second
   expect(hashed).toEqual(['right', 'wrong']);
   clock.advance(10_000);
   await logins.isRight(root, 'wrong', from('h:1'));
-  // Another password: what was wrong may be right, and the other way round.
+  // A password change invalidates both cached results.
   const changed = { ...root, passwordId: '2' };
   await logins.isRight(changed, 'wrong', from('h:1'));
   await logins.isRight(changed, 'right', from('h:1'));
   expect(hashed.slice(2)).toEqual(['wrong', 'wrong', 'right']);
 });
 
-test('nothing is hashed for clients that have gone', async () => {
+test('nothing is hashed for clients that have disconnected', async () => {
   const { logins, hashed } = harness();
   const first = logins.isRight(root, 'right', from('a:1'));
   const gone = logins.isRight(root, 'wrong', from('b:1', true));
@@ -87,7 +90,7 @@ test('nothing is hashed for clients that have gone', async () => {
   expect(hashed).toEqual(['right']);
 });
 
-test('when too many wait, one of the many is refused and not the one who comes last', async () => {
+test('a full queue rejects an attempt of the flooding host, not the latest arrival', async () => {
   const { logins } = harness(5);
   const flood = Array.from({ length: 6 }, (_, i) =>
     logins.isRight(root, `wrong${i}`, from(`10.0.0.66:${i}`)).catch((error) => error.code),

@@ -1,10 +1,3 @@
-/**
- * Whether passwords are right, for many who ask at the same time, some of them in order to be in the way of the others.
- *
- * What was right is remembered, and what was wrong for ten seconds; both only as long as the password is the same. Whoever
- * asks the same at the same time gets the same answer. Everything else is hashed by turns: first for the address that has
- * caused fewest hashes lately, there for the user, and then for the connection. So guessing holds up those who guess.
- */
 import type { Clock } from '@tdnode/common';
 import type { LoginClient } from '@tdnode/contracts';
 import type { VerifiedCredentials } from '@tdnode/rpc';
@@ -12,18 +5,18 @@ import { compareCosts, type Costs, type HashPlace } from './hash-turns.ts';
 import { verifyPassword, type PasswordHash } from './password.ts';
 import { RecentCosts } from './recent-costs.ts';
 
-/** How long a wrong password is answered from memory. */
+/** How long a wrong password stays cached. */
 const WRONG_MS = 10_000;
 const WRONG_MAX = 1000;
 
-/** Whose password it should be. */
+/** The user whose password is checked. */
 export interface LoginUser extends PasswordHash {
   readonly name: string;
   /** See `UserMeta`. */
   readonly passwordId: string;
 }
 
-/** One question, and all who asked it. */
+/** A verification in progress, and the clients that wait for it. */
 interface Question {
   readonly clients: (LoginClient | undefined)[];
   readonly answer: Promise<boolean>;
@@ -31,14 +24,20 @@ interface Question {
 
 type Verify = typeof verifyPassword;
 
-/** See the head of this file. */
+/**
+ * Verifies passwords so that a client that guesses cannot starve the others.
+ *
+ * Correct passwords are cached, and wrong ones for ten seconds; a password change invalidates both.
+ * Concurrent identical attempts share one hash. Other attempts queue, ordered by the number of
+ * hashes recently caused by their host, then by their user on that host, then by their connection.
+ */
 export class Logins {
   readonly #clock: Clock;
   readonly #verified: VerifiedCredentials;
   readonly #verify: Verify;
   readonly #costs: RecentCosts;
   readonly #questions = new Map<string, Question>();
-  /** Until when they are known to be wrong. */
+  /** Expiry time of each cached wrong attempt. */
   readonly #wrong = new Map<string, number>();
 
   constructor(clock: Clock, verified: VerifiedCredentials, verify: Verify = verifyPassword) {
@@ -48,7 +47,10 @@ export class Logins {
     this.#costs = new RecentCosts(clock);
   }
 
-  /** Whether `password` is the user's; throws TaosError 9 where too many wait. `client`: see `MnodeService`. */
+  /**
+   * Returns whether `password` is the user's. Throws TaosError 9 if the hash queue is full. For
+   * `client`, see `MnodeService`.
+   */
   async isRight(user: LoginUser, password: string, client?: LoginClient): Promise<boolean> {
     if (this.#verified.has(user.name, password, user.passwordId)) return true;
     const name = questionOf(user, password);
@@ -64,7 +66,7 @@ export class Logins {
     return answer;
   }
 
-  /** Where a question stands: as the best of those who ask it. */
+  /** A shared verification has the priority of its cheapest client. */
   #placeOf(user: string, clients: readonly (LoginClient | undefined)[]): HashPlace {
     const costs = (client: LoginClient | undefined): Costs =>
       keysOf(user, client).map((key) => this.#costs.of(key));
@@ -98,12 +100,14 @@ export class Logins {
   }
 }
 
-/** Names hold no NUL. */
+/** The key is unambiguous because names contain no NUL. */
 function questionOf({ name, passwordId }: LoginUser, password: string): string {
   return `${name}\0${passwordId}\0${password}`;
 }
 
-/** Whom a hash counts for: an address, a user there, and a connection. */
+/**
+ * Returns the keys that a hash is charged to: the host, the user on that host, and the connection.
+ */
 function keysOf(user: string, client: LoginClient | undefined): string[] {
   if (client === undefined) return [];
   const { address } = client;

@@ -1,6 +1,7 @@
 /**
- * Password hashes: scrypt with a salt of 16 bytes, 32 bytes of hash, N = 2^15, r = 8, p = 1 (about 70 ms, 32 MiB).
- * The C library gives so large a block back to the system when it is freed; one of half the size would stay.
+ * Password hashing: scrypt with a 16-byte salt, a 32-byte hash, N = 2^15, r = 8 and p = 1 (about 70
+ * ms and 32 MiB). The C allocator returns a block of that size to the OS when it is freed; it would
+ * retain one of half the size.
  */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import { HashTurns, type HashPlace } from './hash-turns.ts';
@@ -8,9 +9,12 @@ import { HashTurns, type HashPlace } from './hash-turns.ts';
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
 const COST = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 ** 2 };
-/** Hashes computed at the same time: more would starve the thread pool that files and names use too. */
+/** Concurrent hashes. More would starve the thread pool, which also serves file I/O and DNS. */
 const RUNNING_MAX = 2;
-/** Who may wait (the last of them some five seconds), so that guessing costs no memory. */
+/**
+ * Queue limit (about five seconds of work), which bounds the memory that password guessing can
+ * take.
+ */
 const WAITING_MAX = 128;
 
 export interface PasswordHash {
@@ -18,12 +22,12 @@ export interface PasswordHash {
   readonly hash: Uint8Array;
 }
 
-/** A hash as `create user` takes it in place of a password, which is never so long. */
+/** Formats a hash as `create user` accepts it in place of a password. No password is that long. */
 export function writeHash({ salt, hash }: PasswordHash): string {
   return `$scrypt$${Buffer.from(salt).toString('base64')}$${Buffer.from(hash).toString('base64')}`;
 }
 
-/** What `writeHash` wrote; undefined: this is no such text. */
+/** Parses the output of `writeHash`. Returns undefined for any other string. */
 export function readHash(text: string): PasswordHash | undefined {
   const [, salt = '', hash = ''] = /^\$scrypt\$([^$]+)\$([^$]+)$/.exec(text) ?? [];
   const read = { salt: Buffer.from(salt, 'base64'), hash: Buffer.from(hash, 'base64') };
@@ -31,9 +35,9 @@ export function readHash(text: string): PasswordHash | undefined {
   return isWhole ? { salt: new Uint8Array(read.salt), hash: new Uint8Array(read.hash) } : undefined;
 }
 
-/** Of the whole process, because the thread pool is. */
+/** Process-wide, like the thread pool. */
 const turns = new HashTurns(RUNNING_MAX, WAITING_MAX);
-/** Statements of users who are in go before all who want in. */
+/** Statements of authenticated users take priority over all logins. */
 const FIRST: HashPlace = { costs: () => [-1], isGone: () => false, onTurn: () => {} };
 
 /** Salts and hashes a new password. */
@@ -42,7 +46,10 @@ export async function hashPassword(password: string): Promise<PasswordHash> {
   return { salt, hash: await derive(password, salt, FIRST) };
 }
 
-/** Whether `password` is the one behind the hash; an empty hash matches nothing. Throws TaosError 9 where too many wait. */
+/**
+ * Returns whether `password` matches the hash; an empty hash matches nothing. Throws TaosError 9 if
+ * the hash queue is full.
+ */
 export async function verifyPassword(
   password: string,
   { salt, hash }: PasswordHash,

@@ -1,11 +1,13 @@
-/** How many hashes somebody has caused lately: each counts one, and half as much after each ten seconds. */
 import type { Clock } from '@tdnode/common';
 
 const HALF_LIFE_MS = 10_000;
-/** More than can be hashed in the time that a hash counts. */
+/** More keys than can be charged before a charge has decayed. */
 const KEYS_MAX = 10_000;
 
-/** See the head of this file. Bounded; who was noted longest ago is forgotten first. */
+/**
+ * Counts the hashes recently caused per key, with a half-life of ten seconds. When full, it evicts
+ * the least recently charged key.
+ */
 export class RecentCosts {
   readonly #clock: Clock;
   readonly #costs = new Map<string, { readonly weight: number; readonly at: number }>();
@@ -14,7 +16,7 @@ export class RecentCosts {
     this.#clock = clock;
   }
 
-  /** Notes one hash for each of these. */
+  /** Charges one hash to each key. */
   note(keys: readonly string[]): void {
     for (const key of keys) {
       const weight = this.#weigh(key) + 1;
@@ -27,7 +29,7 @@ export class RecentCosts {
     }
   }
 
-  /** In whole hashes: what is long past makes no difference. */
+  /** Returns the cost rounded to whole hashes, so that old activity does not break ties. */
   of(key: string): number {
     return Math.round(this.#weigh(key));
   }

@@ -1,10 +1,10 @@
-/** A user as everybody may know him. Made once for each state of a user: it is asked for with every request. */
+/** Cached per immutable `UserState`, because every request needs it. */
 import type { UserMeta, UserState } from '@tdnode/contracts';
 import { tokensId } from './tokens.ts';
 
 const known = new WeakMap<UserState, UserMeta>();
 
-/** See the head of this file. */
+/** Returns the non-secret view of a user. */
 export function userMetaOf(user: UserState): UserMeta {
   let meta = known.get(user);
   if (meta === undefined) {

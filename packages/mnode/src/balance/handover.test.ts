@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { planHandover, type MasteredVgroup } from './handover.ts';
 
-test('masters of three replicas are spread evenly, one handover after the other', () => {
+test('successive transfers spread the leaders of three-replica vgroups evenly', () => {
   let vgroups: MasteredVgroup[] = Array.from({ length: 6 }, (_, i) => ({
     vgId: i + 2,
     home: 1,
@@ -23,13 +23,13 @@ test('masters of three replicas are spread evenly, one handover after the other'
   expect(masters).toEqual([1, 1, 2, 2, 3, 3]);
 });
 
-test('a difference of one is even enough, and who has no slave keeps its master', () => {
+test('plans no transfer for a difference of one, or for a vgroup without followers', () => {
   expect(planHandover([{ vgId: 2, home: 2, master: 1, slaves: [2] }])).toBeUndefined();
   const alone = [2, 3, 4].map((vgId) => ({ vgId, home: 1, master: 1, slaves: [] }));
   expect(planHandover(alone)).toBeUndefined();
 });
 
-test('after a dnode was away, masters come back to where they were placed', () => {
+test('leaders return to their home dnode after it was offline', () => {
   const placed = [2, 1, 2].map((home, i) => ({ vgId: i + 2, home, master: 2, slaves: [1] }));
   expect(planHandover(placed)).toEqual({ vgId: 3, from: 2, to: 1 });
 });

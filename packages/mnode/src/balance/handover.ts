@@ -1,12 +1,15 @@
-/** Spreads masters evenly by handing mastership over (`adjustMaster`). Pure. */
+/**
+ * Pure planning of leadership transfers that spread leaders evenly over the dnodes
+ * (`adjustMaster`).
+ */
 
-/** A vgroup whose master could change. */
+/** A vgroup whose leadership could be transferred. */
 export interface MasteredVgroup {
   readonly vgId: number;
-  /** Dnode of its first master, as it was placed. */
+  /** Dnode of the initial leader. */
   readonly home: number;
   readonly master: number;
-  /** Dnodes with a slave that has everything. */
+  /** Dnodes with an in-sync follower. */
   readonly slaves: readonly number[];
 }
 
@@ -17,8 +20,10 @@ export interface Handover {
 }
 
 /**
- * The handover that evens most, of equals one that brings a mastership home, so that after a restart masters are where they
- * were. Undefined: they are even. It ends because each takes the sum of squares of the counts down.
+ * Returns the transfer that improves the balance most, or undefined if leaders are balanced. Ties
+ * go to a transfer back to the home dnode, so that leaders return to their places after a restart.
+ * Repeated application terminates, because each transfer lowers the sum of the squared leader
+ * counts.
  */
 export function planHandover(vgroups: readonly MasteredVgroup[]): Handover | undefined {
   const masters = new Map<number, number>();

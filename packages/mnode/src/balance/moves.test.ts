@@ -1,7 +1,7 @@
 /**
- * Aim: moves come to their end whatever happens on the way, and nothing is lost meanwhile. Method: fake dnodes in virtual
- * time; commands get lost, dnodes and the mnode are killed and come back, by seed. The fakes throw where a
- * write would be lost, an empty copy would vote, or a member would lose its vnode.
+ * Checks that moves complete despite failures and lose no data. Fake dnodes run in virtual time,
+ * while a seed drives lost commands and kills and restarts of dnodes and the mnode. The fakes throw
+ * if a write would be lost, an empty replica would vote, or a member would lose its vnode.
  */
 import { dnodeOf, seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -17,7 +17,7 @@ const oneTableEach = {
   },
 };
 
-/** Kills and starts hosts by luck, at most one at a time, and the mnode's process now and then. */
+/** Randomly kills and restarts hosts, one at a time, and occasionally the mnode. */
 async function disturb(harness: ClusterHarness, seconds: number, seed: number): Promise<void> {
   const random = seededRandom(seed);
   let down = 0;
@@ -37,7 +37,7 @@ async function disturb(harness: ClusterHarness, seconds: number, seed: number): 
 const dnodes = (harness: ClusterHarness): ClusterHarness['cluster']['dnodes'] =>
   harness.cluster.dnodes;
 
-/** What is there is what the records say, every replica has everything, and nothing moves any more. */
+/** Asserts that the replicas match the records, are fully caught up, and have stopped moving. */
 async function expectSettled(harness: ClusterHarness, replica: number): Promise<void> {
   const { vgroups = [] } = (await harness.mnode.database('d')) ?? {};
   for (const { vgId, replicas } of vgroups) {
@@ -55,7 +55,7 @@ async function expectSettled(harness: ClusterHarness, replica: number): Promise<
 }
 
 test.each(Array.from({ length: 12 }, (_, i) => i + 1))(
-  'seed %i: a host joins, one is dropped, replicas change, under losses, kills and restarts',
+  'seed %i: joins, drops and replica changes complete despite lost commands, kills and restarts',
   async (seed) => {
     const harness = await ClusterHarness.open(seed, oneTableEach);
     await harness.join('h2:6030');

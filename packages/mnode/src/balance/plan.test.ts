@@ -1,4 +1,4 @@
-/** Aim: where vnodes end up, and that they stay there. Method: plans are carried out at once, until there is none. */
+/** Checks where vnodes end up and that they stay there, by applying plans until none is left. */
 import { seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import {
@@ -43,7 +43,7 @@ function moved({ replicas, ...rest }: BalanceVgroup, { target, source }: MoveGoa
   return { ...rest, replicas: after, master: after[0], lost: [], strays: [], move: undefined };
 }
 
-/** Carries plans out; fails when there is no end. */
+/** Applies plans until none is left. Throws if they do not converge. */
 function settle(input: BalanceInput): {
   readonly vgroups: BalanceVgroup[];
   readonly moves: number;
@@ -196,7 +196,7 @@ test.each(scripts)('$name', ({ dnodes, vgroups, isBalancing, vnodes, moves }) =>
   expect(end.moves).toBe(moves);
 });
 
-test('several moves at a time, but not more than a dnode may have; running ones count', () => {
+test('plans concurrent moves up to the per-dnode limit, counting running ones', () => {
   const dnodes = [dnode(1), dnode(2)];
   const vgroups = many(40, [1]);
   const plan = planBalance(inputOf(dnodes, vgroups));
@@ -205,13 +205,13 @@ test('several moves at a time, but not more than a dnode may have; running ones 
   expect(planBalance(inputOf(dnodes, running))).toEqual([]);
 });
 
-test('dropping and replicas come first, evening out waits for them', () => {
+test('draining and replica counts take priority over balancing', () => {
   const dnodes = [dnode(1), dnode(2, { isDropping: true }), dnode(3)];
   const plan = planBalance(inputOf(dnodes, [...many(8, [1]), vgroup(20, [2])]));
   expect(plan).toEqual([{ vgId: 20, target: 3, source: 2 }]);
 });
 
-test('whatever the cluster, plans come to an end, keep the wanted replicas apart, and even out', () => {
+test('plans converge on random clusters, keep replicas on distinct dnodes, and drain dropping dnodes', () => {
   const random = seededRandom(20_210_726);
   const upTo = (n: number): number => Math.floor(random.next() * n);
   for (let run = 0; run < 300; run++) {
@@ -238,7 +238,7 @@ test('whatever the cluster, plans come to an end, keep the wanted replicas apart
   }
 });
 
-test('a vgroup with a replica too many gives up the damaged one, even its master', () => {
+test('a vgroup with a surplus replica removes the damaged one, even if it is the leader', () => {
   const spare = vgroup(2, [1, 2], { wanted: 1, damaged: [1] });
   const plan = planBalance(inputOf([dnode(1), dnode(2)], [spare]));
   expect(plan).toEqual([{ vgId: 2, target: 0, source: 1 }]);

@@ -1,14 +1,16 @@
 /**
- * Which vgroups are to move, and where. Pure: looks at the dnodes and vgroups as they will be when all running
- * moves are done, and says what to begin now.
+ * Pure planning of vgroup moves. It assumes that all running moves finish, and returns the moves to
+ * start next.
  *
- * Order of work: dropping dnodes are emptied (a dead one loses its replicas where no other dnode can have them);
- * then vgroups get as many replicas as their database wants; then, with
- * `balance 1`, the most loaded dnode gives a vnode to the least loaded one as long as that leaves the giver
- * at least as loaded as the taker. Nothing goes where the disk has no room.
+ * Priorities:
+ * - Drain dropping dnodes. An offline one just loses its replicas if no other dnode can take them.
+ * - Bring each vgroup to its database's replica count.
+ * - With `balance 1`, move a vnode from the most loaded dnode to the least loaded one, provided
+ *   that the source stays at least as loaded as the target.
  *
- * It ends: such a move takes the higher of two scores strictly down, so that the descending list of all scores falls
- * in the order of words with every move, and no move is ever taken back while nothing else changes.
+ * A dnode with a full disk is never a target. Balancing terminates: each move strictly lowers the
+ * higher of two scores, so the descending list of all scores decreases lexicographically, and no
+ * move is reversed unless something else changes.
  */
 import type { Move } from '@tdnode/contracts';
 import { hasRoom, lastingScore, type ScoredDnode } from './score.ts';
@@ -16,7 +18,7 @@ import { hasRoom, lastingScore, type ScoredDnode } from './score.ts';
 export interface BalanceDnode extends Omit<ScoredDnode, 'vnodes'> {
   readonly isOnline: boolean;
   readonly isDropping: boolean;
-  /** Whether its role lets it have vnodes. */
+  /** Whether the dnode's role allows vnodes. */
   readonly takesVnodes: boolean;
 }
 
@@ -24,18 +26,18 @@ export interface BalanceVgroup {
   readonly vgId: number;
   /** Dnode ids of the voters. */
   readonly replicas: readonly number[];
-  /** How many its database wants. */
+  /** The database's replica count. */
   readonly wanted: number;
   readonly move: MoveGoal | undefined;
-  /** Dnode of its master; undefined: there is none now, and nothing can be moved. */
+  /** Dnode of the leader. Undefined if there is none, in which case the vgroup cannot move. */
   readonly master: number | undefined;
-  /** Members whose dnode is there but has no such vnode: their copy is lost. */
+  /** Members whose dnode is online but lacks the vnode, so the replica is lost. */
   readonly lost: readonly number[];
-  /** It was placed by its real load, so evening out scores does not move it. */
+  /** The vgroup was placed by its measured load, so score balancing does not move it. */
   readonly isPinned?: boolean;
   /** Members that report damaged files. */
   readonly damaged?: readonly number[];
-  /** Dnodes that learn without anybody wanting it: what a move that was given up left in the vgroup's log. */
+  /** Dnodes of unwanted learners, which an abandoned move left in the vgroup's membership. */
   readonly strays: readonly number[];
 }
 
@@ -47,22 +49,24 @@ export interface BalanceInput {
   readonly mnodeEqualVnodeNum: number;
 }
 
-/** Dnode that gets a replica, and dnode that loses its own; 0: none. */
+/** The dnode that gains a replica and the dnode that loses one; 0 means none. */
 export type MoveGoal = Pick<Move, 'target' | 'source'>;
 
-/** A move to begin. */
+/** A move to start. */
 export interface PlannedMove extends MoveGoal {
   readonly vgId: number;
 }
 
-/** Moves that one dnode takes part in at a time, and all of them: they share disks and network with clients. */
+/**
+ * Limits on concurrent moves, per dnode and in total. Moves share disks and network with clients.
+ */
 export const MOVES_PER_DNODE = 5;
 export const MOVES_IN_ALL = 16;
 
-/** Scores nearer than this are equal: they are sums of fractions. */
+/** Tolerance for comparing scores, which are sums of fractions. */
 const SAME_SCORE = 1e-6;
 
-/** The moves to begin now, besides those that run. */
+/** Returns the moves to start in addition to those that are running. */
 export function planBalance(input: BalanceInput): PlannedMove[] {
   const draft = new Draft(input);
   for (const vgroup of draft.idle()) emptyDropping(draft, vgroup);
@@ -93,7 +97,7 @@ function fitReplicas(draft: Draft, vgroup: BalanceVgroup): void {
   }
 }
 
-/** Begins one move that makes the load more even; false when there is none. */
+/** Plans one move that improves the balance. Returns false if there is none. */
 function evenOut(draft: Draft): boolean {
   const byLoad = draft.usable();
   for (const source of byLoad.toReversed()) {
@@ -109,14 +113,14 @@ function evenOut(draft: Draft): boolean {
   return false;
 }
 
-/** The cluster as it will be, and the moves found so far. */
+/** The projected state of the cluster, and the moves planned so far. */
 class Draft {
   readonly moves: PlannedMove[] = [];
   readonly #input: BalanceInput;
   readonly #dnodes = new Map<number, BalanceDnode>();
-  /** Vnodes of a dnode when all moves are done. */
+  /** Vnode count per dnode once all moves have finished. */
   readonly #vnodes = new Map<number, number>();
-  /** Moves that a dnode takes part in. */
+  /** Number of moves that each dnode takes part in. */
   readonly #busy = new Map<number, number>();
   readonly #moving = new Set<number>();
 
@@ -131,7 +135,7 @@ class Draft {
     }
   }
 
-  /** Vgroups that could begin a move. */
+  /** Returns the vgroups that could start a move. */
   idle(): BalanceVgroup[] {
     if (this.#moving.size >= MOVES_IN_ALL) return [];
     return this.#input.vgroups.filter(
@@ -147,25 +151,28 @@ class Draft {
     return this.#dnodes.get(id)?.isOnline === true;
   }
 
-  /** Whether any dnode could take one more replica of a vgroup, now or when it has fewer moves. */
+  /** Returns whether any dnode could take another replica of the vgroup, ignoring move limits. */
   hasPlace({ replicas }: BalanceVgroup): boolean {
     return this.usable().some((id) => !replicas.includes(id));
   }
 
-  /** Dnodes that give and take, the least loaded first; of equals the newest, as new vgroups are placed. */
+  /**
+   * Returns the dnodes that can be a source or a target, least loaded first. Ties go to the newest,
+   * as in initial placement.
+   */
   usable(): number[] {
     const ids = [...this.#dnodes.values()].filter(isUsable).map(({ id }) => id);
     return ids.sort((a, b) => this.after(a, 0) - this.after(b, 0) || b - a);
   }
 
-  /** The score of a dnode with `more` vnodes. */
+  /** Returns the score that a dnode would have with `more` additional vnodes. */
   after(id: number, more: number): number {
     const dnode = this.#dnodes.get(id)!;
     const vnodes = (this.#vnodes.get(id) ?? 0) + more;
     return lastingScore({ ...dnode, vnodes }, this.#input.mnodeEqualVnodeNum);
   }
 
-  /** Where a vgroup's next replica goes; undefined: nowhere now. */
+  /** Returns the dnode for the vgroup's next replica, or undefined if none is available. */
   leastLoaded({ replicas }: BalanceVgroup): number | undefined {
     return this.usable().find(
       (id) => !replicas.includes(id) && this.#isFree(id) && this.hasRoom(id),
@@ -176,7 +183,10 @@ class Draft {
     return hasRoom(this.#dnodes.get(id)!);
   }
 
-  /** Which replica a vgroup can do without: an offline one, a damaged one, else that of the most loaded dnode, the master last. */
+  /**
+   * Picks the replica to remove: one on an unusable dnode, else a damaged one, else the one on the
+   * most loaded dnode. The leader comes last.
+   */
   worst({ replicas, master, damaged = [] }: BalanceVgroup): number {
     const badness = (id: number): number => {
       const dnode = this.#dnodes.get(id);
@@ -187,7 +197,10 @@ class Draft {
     return replicas.reduce((worst, id) => (badness(id) > badness(worst) ? id : worst));
   }
 
-  /** A vgroup that could move from `source` to `target`: rather one whose master is elsewhere. */
+  /**
+   * Finds a vgroup that can move from `source` to `target`, preferably one that `source` does not
+   * lead.
+   */
   movable(source: number, target: number): BalanceVgroup | undefined {
     if (!this.#isFree(source) || !this.#isFree(target)) return undefined;
     const fitting = this.idle().filter(

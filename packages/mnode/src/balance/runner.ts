@@ -1,11 +1,3 @@
-/**
- * Carries out what the plans say: begins moves, takes each as far as it goes, hands masters over, adds and removes
- * mnodes, forgets dnodes that are empty.
- *
- * Invariants: each vgroup is driven by one task at a time; every decision is made from sdb and reports of that moment
- * and not remembered, so that a new mnode master goes on where the old one stood; what fails is tried again after
- * `RETRY_MS`, and holds up nobody else.
- */
 import { ErrorCode, TaosError, dnodeOf, nextLife, sentenceOf, type VgId } from '@tdnode/common';
 import type { MemberChange, Move, SdbRecord, VgroupMembers, VnodeReport } from '@tdnode/contracts';
 import { vnodeConfig, type ClusterContext } from '../cluster/cluster-context.ts';
@@ -32,34 +24,45 @@ import { planBalance } from './plan.ts';
 import { SteadySlaves, slavesOnline } from './steady-slaves.ts';
 import { nextStep, type Step } from './step.ts';
 
-/** After a failure. */
+/** Delay before a failed step is retried. */
 const RETRY_MS = 1000;
 
-/** Steps of one vgroup before others have a turn; a move has about six. */
+/** Steps of one vgroup per tick. A move takes about six. */
 const STEPS_AT_ONCE = 12;
 
-/** Between two plans, where many vgroups are to be looked at: each costs some µs. */
+/** Lengthens the planning interval in large clusters, where each vgroup costs a few µs per plan. */
 const PAUSE_MS_PER_VGROUP = 0.1;
 
-/** How long a member's vnode is missing before it counts as lost, in status intervals. */
+/** Status intervals for which a member's vnode must be missing before it counts as lost. */
 const LOST_INTERVALS = 5;
 
+/**
+ * Executes the balancing plans: starts and advances moves, transfers leadership, adds and removes
+ * mnodes, and removes drained dnodes.
+ *
+ * At most one task drives a vgroup at a time. Every decision is derived from the current sdb and
+ * status reports, so a new mnode leader continues where the old one stopped. A failed step is
+ * retried after `RETRY_MS` and does not block other vgroups.
+ */
 export class Runner {
   readonly #context: ClusterContext;
   readonly #view: ClusterView;
-  /** Vgroups being driven. */
+  /** The running task of each vgroup. */
   readonly #driving = new Map<number, Promise<void>>();
-  /** When a vgroup that failed is tried again. */
+  /** Earliest retry time of each vgroup whose step failed. */
   readonly #retryAt = new Map<number, number>();
-  /** Since when a member has no vnode, by `vgId:dnodeId`. */
+  /** When each member's vnode was first seen missing, by `vgId:dnodeId`. */
   readonly #missingSince = new Map<string, number>();
-  /** Replicas as they were before a lost copy left: made anew on its dnode, it takes its place in the list again. */
+  /**
+   * The replica order before a lost replica was removed, so that it regains its position when it is
+   * recreated on the same dnode.
+   */
   readonly #placesBefore = new Map<number, readonly number[]>();
-  /** What was said last of a dnode that is being dropped. */
+  /** The last obstacle logged for each dropping dnode. */
   readonly #obstacles = new Map<number, string>();
   readonly #steady = new SteadySlaves();
   #plannedAt = -Infinity;
-  /** Vgroups whose logs have other members than their records, by what dnodes said. */
+  /** Vgroups whose reported membership is newer than their sdb record. */
   readonly #changed = new Set<number>();
   #isClosed = false;
 
@@ -68,12 +71,12 @@ export class Runner {
     this.#view = view;
   }
 
-  /** Plans at the next turn, not at the next interval. */
+  /** Makes the next tick plan without waiting for the interval. */
   wake(): void {
     this.#plannedAt = -Infinity;
   }
 
-  /** Forgets what was seen so far; a move being driven ends by itself. */
+  /** Discards the observations so far. Running tasks end on their own. */
   forget(): void {
     this.#retryAt.clear();
     this.#missingSince.clear();
@@ -81,7 +84,7 @@ export class Runner {
     this.wake();
   }
 
-  /** A report came in: members may have changed. */
+  /** Notes the vgroups whose membership has changed according to a status report. */
   noteReport(vnodes: readonly VnodeReport[]): void {
     const { state } = this.#view;
     for (const { vgId, members } of vnodes) {
@@ -92,7 +95,7 @@ export class Runner {
     }
   }
 
-  /** One turn: begins what is planned, goes on with what runs. Failures are logged. */
+  /** Plans if the interval has passed, and advances the running moves. Failed steps are logged. */
   async turn(): Promise<void> {
     const { clock, config } = this.#context;
     if (this.#changed.size > 0) await this.#mirrorMembers();
@@ -119,13 +122,13 @@ export class Runner {
     while (this.#driving.size > 0) await Promise.all(this.#driving.values());
   }
 
-  /** Begins nothing more. */
+  /** Starts no more steps and waits for the running ones. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.settled();
   }
 
-  /** The vgroup records follow the vgroups' own logs. */
+  /** Copies the membership from the vgroups' Raft logs into their sdb records. */
   async #mirrorMembers(): Promise<void> {
     const records: SdbRecord[] = [];
     for (const vgId of this.#changed) {
@@ -248,7 +251,10 @@ export class Runner {
     }
   }
 
-  /** Drops the vnode that a finished move left behind; if that fails, an answer to a report does it. */
+  /**
+   * Drops the vnode that a finished move left behind. If this fails, the response to the next
+   * status report drops it.
+   */
   async #dropLeft({ vgroup }: VgroupPlace, { source, target }: Move): Promise<void> {
     const vgId = vgroup.vgId as VgId;
     const members = masterOf(this.#view, vgroup)?.members;
@@ -260,7 +266,10 @@ export class Runner {
     }
   }
 
-  /** Asks everybody who takes part in a move; the master last but one, so that who equals it has caught up. */
+  /**
+   * Refreshes the vnode reports of all dnodes in a move. The target is polled after the leader, so
+   * a target at the leader's version has caught up.
+   */
   async #poll(vgId: number): Promise<void> {
     const { liveness } = this.#view;
     const place = findVgroup(this.#view.state, vgId);
@@ -303,7 +312,7 @@ export class Runner {
     return since !== undefined && clock.monotonic() - since >= limit;
   }
 
-  /** Forgets dnodes that were dropped and have nothing any more. */
+  /** Removes dropping dnodes that are fully drained. */
   async #finishDrops(): Promise<void> {
     const { state } = this.#view;
     for (const { id, isDropping, endPoint } of state.dnodes.values()) {
@@ -318,7 +327,7 @@ export class Runner {
     }
   }
 
-  /** Says once why a dnode that is being dropped does not become empty. */
+  /** Logs why a dropping dnode cannot be drained, once per reason. */
   #sayObstacle(id: number, endPoint: string): void {
     const sentence = obstacleTo(this.#view, id)?.sentence;
     if (sentence !== undefined && this.#obstacles.get(id) !== sentence)
@@ -327,7 +336,7 @@ export class Runner {
     else this.#obstacles.set(id, sentence);
   }
 
-  /** One change of the mnodes at a time; only where vgroup 1 says who its members are. */
+  /** Makes one mnode change at a time, and only if the membership of vgroup 1 is known. */
   async #changeMnodes(): Promise<void> {
     const { config, clock, dnode } = this.#context;
     const members = this.#view.liveness.of(dnode.id).vnodes.get(MNODE_VGID)?.members;
@@ -352,7 +361,10 @@ export class Runner {
     if (state.dnodes.get(dnode.id)?.isDropping === true) await this.#leaveMnode(members.voters);
   }
 
-  /** A master that is being dropped hands over: only another one can remove it. */
+  /**
+   * Transfers the mnode leadership away from a dropping dnode, because only another leader can
+   * remove it.
+   */
   async #leaveMnode(voters: readonly number[]): Promise<void> {
     const { state, liveness } = this.#view;
     const successor = voters.find(
@@ -366,8 +378,9 @@ export class Runner {
   }
 
   /**
-   * Vgroup 1 follows the mnode records: the first difference is worked off. An mnode that was lost goes before its next
-   * life comes; any other that leaves, after its replacement has come.
+   * Takes one step to bring the membership of vgroup 1 in line with the mnode records. A lost mnode
+   * is removed before its next incarnation joins; any other is removed after its replacement has
+   * joined.
    */
   async #fitMnodeMembers(members: VgroupMembers, leaving: number): Promise<void> {
     const { state, liveness } = this.#view;
@@ -401,7 +414,7 @@ export class Runner {
     }
   }
 
-  /** Evens masters out, one at a time, when nothing moves. */
+  /** Balances leaders, one transfer at a time and only while no move is running. */
   async #evenOut(): Promise<void> {
     if (!this.#context.config.adjustMaster) return;
     const places = [...allVgroups(this.#view.state)];
@@ -410,7 +423,7 @@ export class Runner {
     if (handover !== undefined) await this.#handOver(handover);
   }
 
-  /** As the log of the vgroup, or of the mnodes, has them. */
+  /** Returns the membership in the Raft log of a vgroup or of the mnodes. */
   #membersOf(vgId: number): VgroupMembers | undefined {
     const { state, liveness, self } = this.#view;
     if (vgId === MNODE_VGID) return liveness.of(self).vnodes.get(MNODE_VGID)?.members;
@@ -434,7 +447,10 @@ export class Runner {
     }
   }
 
-  /** Says what will be tried again. That one change waits for another is the way things go; all else deserves a look. */
+  /**
+   * Logs a failure that will be retried. Waiting for another membership change is normal; anything
+   * else is a warning.
+   */
   #putOff(what: string, error: unknown): void {
     const isWaiting = error instanceof TaosError && error.code === ErrorCode.VND_IS_BALANCING;
     this.#context.logger[isWaiting ? 'info' : 'warn']('MND', `${what}: ${sentenceOf(error)}`);
@@ -443,7 +459,8 @@ export class Runner {
   #mastered({ vgroup }: VgroupPlace): MasteredVgroup[] {
     const { vgId, replicas } = vgroup;
     const master = masterOf(this.#view, vgroup);
-    // Of two the first one leads, whoever else does: `#votesToReturn`.
+    // With two replicas and no arbitrator, the first replica should always lead: see
+    // `#transfersToFirstReplica`.
     if (master === undefined || replicas.length < (this.#hasArbitrator ? 2 : 3)) return [];
     const slaves = master.members.voters
       .map(dnodeOf)
@@ -456,8 +473,9 @@ export class Runner {
   }
 
   /**
-   * Of two replicas that no arbitrator helps only the master has a vote, so only its loss stops the vgroup. After a planned
-   * stop that is the second one. The first, from which people expect that it may outlive the second, gets the vote back.
+   * With two replicas and no arbitrator, only the leader votes, so only its loss stops the vgroup.
+   * A planned stop leaves the second replica as leader. Users expect the first to survive the loss
+   * of the second, so the leadership is transferred back.
    */
   #votesToReturn(): Handover[] {
     if (this.#hasArbitrator) return [];

@@ -1,22 +1,23 @@
 /**
- * How loaded a dnode is, as `show scores` prints it. Pure. A score is a load in vnodes a core: lower is better.
+ * Pure computation of a dnode's load score, as `show scores` prints it. The unit is vnodes per
+ * core; lower is better.
  */
 import type { HostLoad } from '@tdnode/contracts';
 
-/** What a score is made of. */
+/** The inputs of a score. */
 export interface ScoredDnode {
   readonly id: number;
-  /** 0: not known yet; counts as one. */
+  /** 0 if not known yet, which counts as one core. */
   readonly cores: number;
   readonly hasMnode: boolean;
   readonly load: HostLoad;
-  /** Vnodes that it has, or will have when running moves are done. */
+  /** Vnode count once the running moves have finished. */
   readonly vnodes: number;
 }
 
 export interface Score {
   readonly system: number;
-  /** Set by nobody: 0, as in 2.1.2. */
+  /** Always 0, as in TDengine 2.1.2. */
   readonly custom: number;
   readonly module: number;
   readonly vnode: number;
@@ -27,7 +28,7 @@ const CALM = 0;
 const BUSY = 10;
 const FULL = 50;
 
-/** The columns of `show scores`. */
+/** Computes the columns of `show scores`. */
 export function scoreOf(dnode: ScoredDnode, mnodeEqualVnodeNum: number): Score {
   const { cpu, memory, disk, bandwidth } = dnode.load;
   const system = grade(cpu) + grade(memory) + grade(disk) + grade(bandwidth, 30, 80);
@@ -38,20 +39,21 @@ export function scoreOf(dnode: ScoredDnode, mnodeEqualVnodeNum: number): Score {
 }
 
 /**
- * The part of a score that lasts, by which vnodes are placed and moved: cpu, memory and bandwidth come and go
- * with the work of the moment, moves included, and whoever follows them moves vnodes to and fro.
+ * Returns the slowly changing part of the score, which drives placement and moves. CPU, memory and
+ * bandwidth fluctuate with the workload, including the moves themselves, so using them would make
+ * vnodes oscillate.
  */
 export function lastingScore(dnode: ScoredDnode, mnodeEqualVnodeNum: number): number {
   const { module, vnode } = scoreOf(dnode, mnodeEqualVnodeNum);
   return grade(dnode.load.disk) + module + vnode;
 }
 
-/** Whether a dnode's disk has room for another vnode's data. */
+/** Returns whether a dnode's disk can take another vnode. */
 export function hasRoom({ load }: Pick<ScoredDnode, 'load'>): boolean {
   return load.disk < 100;
 }
 
-/** Percent of a resource as points. */
+/** Converts a resource's utilization to score points. */
 function grade(percent: number, busyFrom = 80, fullFrom = 90): number {
   if (percent < busyFrom) return CALM;
   return percent < fullFrom ? BUSY : FULL;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { SteadySlaves } from './steady-slaves.ts';
 
-test('a slave may lead after ten seconds in sync; who was away meanwhile waits anew', () => {
+test('a follower is eligible after ten seconds in sync, and an interruption restarts the wait', () => {
   const steady = new SteadySlaves();
   const [one, other] = [
     { vgId: 2, dnodeId: 1 },

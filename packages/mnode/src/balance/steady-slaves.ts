@@ -1,26 +1,25 @@
-/**
- * Slaves that a mastership may go to unasked. One that has only just caught up gets none: hosts that restart over and over
- * do not pass masterships to and fro, which stops writes for a moment each time.
- */
-
 import type { ClusterView } from '../cluster/view.ts';
 
-/** How long a slave is in sync before it may lead, ms. */
+/** How long a follower must be in sync before it may be made leader. */
 const STEADY_MS = 10_000;
 
-/** A replica that follows its master and has everything. */
+/** An in-sync follower. */
 export interface Slave {
   readonly vgId: number;
   readonly dnodeId: number;
 }
 
-/** See the head of this file. */
+/**
+ * Tracks the followers that are eligible for an automatic leadership transfer. One that has only
+ * just caught up is not, so that a flapping host does not cause repeated transfers, each of which
+ * briefly stops writes.
+ */
 export class SteadySlaves {
-  /** Since when each has been a slave without a break, ms. */
+  /** Since when each follower has been continuously in sync, in ms. */
   #since = new Map<string, number>();
   #now = 0;
 
-  /** Takes up who is a slave at `now`, ms of one monotonic clock. */
+  /** Records the in-sync followers at `now` (monotonic ms). */
   watch(slaves: readonly Slave[], now: number): void {
     const before = this.#since;
     this.#since = new Map(slaves.map(keyOf).map((key) => [key, before.get(key) ?? now]));
@@ -37,7 +36,7 @@ function keyOf({ vgId, dnodeId }: Slave): string {
   return `${vgId}:${dnodeId}`;
 }
 
-/** Undamaged replicas in sync on dnodes that are there, the mnodes' among them. */
+/** Lists the undamaged in-sync followers on online dnodes, including those of the mnode vgroup. */
 export function slavesOnline({ state, liveness }: ClusterView): Slave[] {
   return [...state.dnodes.keys()]
     .filter((dnodeId) => liveness.isOnline(dnodeId))

@@ -1,10 +1,10 @@
-/** A move as a table: what is there, and what comes next. */
+/** Table test of `nextStep`: each scene is a state and the expected step. */
 import { replicaIdOf } from '@tdnode/common';
 import type { VnodeReport } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { nextStep, type MovingVgroup, type Step } from './step.ts';
 
-/** The copy that the moves to dnode 2 bring. */
+/** The id of the replica that a move creates on dnode 2. */
 const two = replicaIdOf(1, 2);
 
 type Role = VnodeReport['role'];
@@ -14,11 +14,11 @@ interface Scene {
   readonly voters: readonly number[];
   readonly learners?: readonly number[];
   readonly away?: readonly number[];
-  /** Replicas that the database wants; 1 when left out. */
+  /** The database's replica count; defaults to 1. */
   readonly wanted?: number;
-  /** By dnode: role and version. The first is the master. */
+  /** Role and version, by dnode. */
   readonly vnodes: Readonly<Record<number, readonly [Role, number]>>;
-  /** Of the copy on a dnode; left out: 1 on the target, 0 elsewhere. */
+  /** The incarnation of each dnode's replica; defaults to 1 on the target and 0 elsewhere. */
   readonly lives?: Readonly<Record<number, number>>;
   readonly step: Step;
 }
@@ -238,7 +238,7 @@ test.each<[string, Scene]>([
   expect(nextStep(vgroupOf(scene))).toEqual(scene.step);
 });
 
-test('the last sound replica stays until the others are repaired, or cannot be', () => {
+test('the last intact replica stays until the others are repaired or beyond repair', () => {
   const removal: Step = { kind: 'changeMembers', change: { kind: 'remove', replicaId: 3 } };
   const vnodes = { 1: ['master', 9], 3: ['slave', 9] } as const;
   const sound = vgroupOf({ move: [0, 3], voters: [1, 3], vnodes, step: removal });

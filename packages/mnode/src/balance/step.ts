@@ -1,46 +1,45 @@
 /**
- * What a move needs next. Pure, and derived anew each time from the goal (in the sdb), the vgroup's own members
- * and the reports: a crash of anybody at any point leaves nothing to remember.
+ * Pure computation of a move's next step. The step is derived each time from the goal in the sdb,
+ * the vgroup's membership and the status reports, so there is no progress to lose in a crash.
  *
- * A move goes: a learner on the target → it catches up → it becomes a voter → the source hands the mastership over
- * → the source leaves the members → its vnode is dropped. At every point the vgroup serves with the members
- * that it has.
+ * The sequence is: add a learner on the target, let it catch up, promote it, transfer leadership
+ * away from the source, remove the source, drop its vnode. The vgroup serves throughout.
  *
- * A copy that was lost after it became a member is not made again under its id, which may have voted: it leaves the
- * members, and the next move gives the dnode another life.
+ * A replica that is lost after it became a member may have voted, so it is never recreated under
+ * the same id. It is removed, and the next move gives the dnode a new incarnation.
  */
 import { dnodeOf, replicaIdOf } from '@tdnode/common';
 import type { MemberChange, Move, VgroupMembers, VnodeReport } from '@tdnode/contracts';
 import { memberOn } from '../cluster/view.ts';
 
-/** A vgroup with a master, as far as a step depends on it. */
+/** The inputs of a step, for a vgroup that has a leader. */
 export interface MovingVgroup {
   readonly move: Move;
-  /** Dnode of the master. */
+  /** Dnode of the leader. */
   readonly master: number;
-  /** From the master's log. */
+  /** The membership in the leader's log. */
   readonly members: VgroupMembers;
-  /** How many replicas its database wants. */
+  /** The database's replica count. */
   readonly wanted: number;
-  /** Whether a dnode is there and is to stay. */
+  /** Whether a dnode is online and not being dropped. */
   isUsable(dnodeId: number): boolean;
-  /** Whether a dnode is offline and being dropped: its replica will not return. */
+  /** Whether a dnode is offline and being dropped, so that its replica will not return. */
   isGone?(dnodeId: number): boolean;
-  /** What the vnode on a dnode that is online said last. */
+  /** The latest report of the vgroup's vnode on an online dnode. */
   vnode(dnodeId: number): VnodeReport | undefined;
 }
 
 export type Step =
-  /** Make the copy that the move gives life to. */
+  /** Create the replica with the move's incarnation. */
   | { readonly kind: 'createVnode'; readonly dnodeId: number; readonly life: number }
-  /** Ask the master. */
+  /** Request a membership change from the leader. */
   | { readonly kind: 'changeMembers'; readonly change: MemberChange }
-  /** Nothing to do but look again. */
+  /** Poll again later. */
   | { readonly kind: 'wait'; readonly why: string }
-  /** Go on with another goal, or (undefined) with none. */
+  /** Replace the goal, or end the move if `move` is undefined. */
   | { readonly kind: 'setMove'; readonly move: Move | undefined };
 
-/** The next step. */
+/** Returns the step that brings a move closer to its goal. */
 export function nextStep(vgroup: MovingVgroup): Step {
   return vgroup.move.target === 0 ? removeSource(vgroup) : addTarget(vgroup);
 }
@@ -52,17 +51,18 @@ function addTarget(vgroup: MovingVgroup): Step {
   const member = memberOn(members, target);
   if (!vgroup.isUsable(target)) return member === undefined ? done : removal(target);
   if (members.voters.includes(id)) {
-    // More replicas were asked for meanwhile: what was to move away is one of them already.
+    // If the replica count was raised meanwhile, the source is kept as one of the replicas.
     const isNeeded = members.voters.length <= vgroup.wanted && vgroup.isUsable(move.source);
     return move.source === 0 || isNeeded ? done : removeSource(vgroup);
   }
-  // An earlier life that is still a member has to go first; a master has a copy that is as good as any.
+  // An earlier incarnation must be removed first, unless it is the leader, whose replica is known
+  // to be good.
   if (member !== undefined && member !== id)
     return target === master ? done : change('remove', member);
   const there = vgroup.vnode(target);
   const isThere = there?.replicaId === id;
   if (member === id && !isThere) return removal(target);
-  // Moves of before there were lives have none to give.
+  // A move recorded by a version without incarnations cannot create a replica.
   if (!isThere) return life === 0 ? done : { kind: 'createVnode', dnodeId: target, life };
   if (member === undefined) return change('addLearner', id);
   const source = vgroup.vnode(master);
@@ -88,7 +88,10 @@ function removeSource(vgroup: MovingVgroup): Step {
   return change('transfer', heir);
 }
 
-/** Whether the source may hold the only sound copy of some rows: all other voters have damage that may still be repaired. */
+/**
+ * Returns whether the source may hold the only intact copy of some rows, because all other voters
+ * have damage that may still be repaired.
+ */
 function isNeededForRepair(vgroup: MovingVgroup): boolean {
   const { source } = vgroup.move;
   // A quarantined copy counts: `taosd --repair` can bring it back with its segments.
@@ -99,7 +102,7 @@ function isNeededForRepair(vgroup: MovingVgroup): boolean {
     .every((id) => id === source || vgroup.vnode(id)?.damaged?.isBeyondRepair === false);
 }
 
-/** Who gets the mastership: the target, else the slave that has most. */
+/** Picks the next leader: the move's target, else the most up-to-date follower. */
 function heirOf({ members, move, ...vgroup }: MovingVgroup): number | undefined {
   const slaves = members.voters.filter((id) => {
     const dnodeId = dnodeOf(id);
@@ -115,10 +118,10 @@ function heirOf({ members, move, ...vgroup }: MovingVgroup): number | undefined 
   );
 }
 
-/** Nothing is left to do. */
+/** Ends the move. */
 const done: Step = { kind: 'setMove', move: undefined };
 
-/** The goal is given up: the copy on the dnode leaves. */
+/** Abandons the goal and removes the replica on `dnodeId` instead. */
 function removal(dnodeId: number): Step {
   return { kind: 'setMove', move: { target: 0, source: dnodeId, life: 0 } };
 }

@@ -1,4 +1,4 @@
-/** `alter table`, `alter stable`: columns, tags, tag values. */
+/** `alter table` and `alter stable`: changes to columns, tags and tag values. */
 import { retryAfterSplit } from '@tdnode/client';
 import {
   COLUMNS_MAX,
@@ -49,7 +49,7 @@ import { requireNoStreamUses } from './stream-names.ts';
 import { requireTable, toldOf } from './tables.ts';
 import { tagValueOf } from './tag-literal.ts';
 
-/** A schema before and after, and the columns that head the answer. */
+/** The altered schema, and the columns of the statement's result. */
 interface SchemaChange {
   readonly columns: readonly Column[];
   readonly tags: readonly Column[];
@@ -93,7 +93,7 @@ export async function alterTable(
   };
 }
 
-/** Which kinds of tables an action is for. */
+/** Throws if the action does not apply to this kind of table. */
 function checkTarget(action: AlterTableAction, table: TableMeta): void {
   switch (action.kind) {
     case 'addTag':
@@ -222,7 +222,7 @@ function dropColumn(name: string, entry: SchemaState): SchemaChange {
   };
 }
 
-/** The answer to a drop or a rename heads its count with the name, as INT, whatever the type. */
+/** The result of a drop or rename reports the column as INT, whatever its type. */
 function plainHead(name: string): Column {
   return { name, type: SqlType.INT, bytes: 4, colId: 0 };
 }
@@ -250,7 +250,7 @@ function modifyTag(definitions: readonly ColumnDefinition[], entry: SchemaState)
   return { ...unchanged(entry), tags: after, head: [tag] };
 }
 
-/** Only BINARY, NCHAR and VARBINARY change, and only to greater lengths. */
+/** Only BINARY, NCHAR and VARBINARY columns can be modified, and only to a greater length. */
 function widened(column: Column, definition: ColumnDefinition): Column {
   const type = typeOf(definition);
   if (!hasLength(column.type) || type === undefined || !hasLength(type)) {
@@ -320,7 +320,10 @@ function renameTag({ name, newName, quoted }: RenameTag, entry: SchemaState): Sc
   return { ...unchanged(entry), tags, head: [plainHead(name), plainHead(newName)] };
 }
 
-/** Tag values are the vnode's, like rows: the mnode logs nothing, and the statement fails if the vgroup does not take it. */
+/**
+ * Tag values live in the vnode, like rows. The mnode logs nothing, and the statement fails if the
+ * vgroup rejects the change.
+ */
 async function setTag(
   context: Context,
   db: DbState,
@@ -338,7 +341,7 @@ async function setTag(
   return done;
 }
 
-/** One tag's new value; of two for the same tag the later counts. */
+/** Builds the change for one assignment. If a tag is assigned twice, the later value wins. */
 function tagChange(table: TableMeta, { name, value }: TagAssignment): Change {
   const { tags, columns } = table.schema;
   const tag = tags.find((candidate) => candidate.name === name);

@@ -1,4 +1,4 @@
-/** What a missing dnode, or DDL on one supertable, must not take away from other tables. */
+/** An offline dnode, or DDL on one supertable, must not affect the availability of other tables. */
 import type { CatalogChange } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness, oneTableEach } from '../testing/cluster-harness.ts';

@@ -1,6 +1,6 @@
 /**
- * Child tables, one or a thousand a statement. All entries are judged before anything is created; then one
- * record of the log carries, for each vgroup, the very payload that its vnodes get.
+ * Creation of child tables, any number per statement. All entries are validated before anything is
+ * created. One WAL record then carries, for each vgroup, the exact payload that its vnodes receive.
  */
 import { ErrorCode, TaosError, invalidOperation, type Schema, type TagValue } from '@tdnode/common';
 import {
@@ -19,11 +19,14 @@ import { noRoom, placeTables } from './place.ts';
 import { alreadyThere, checkTableName, nameTaken, toldOf } from './tables.ts';
 import { tagValueOf } from './tag-literal.ts';
 
-/** A child table to be. */
+/** A child table to create. */
 export interface NewChild {
   readonly name: string;
   readonly stable: SchemaState;
-  /** The tags of `stable` when the values were read; a statement that creates tables in several databases waits in between. */
+  /**
+   * The supertable's schema when the tag values were read. It can change while a statement creates
+   * tables in another database.
+   */
   readonly schema: Schema;
   readonly tags: readonly TagValue[];
 }
@@ -56,7 +59,7 @@ export async function createChildTables(
     const gone = children.find(
       ({ stable }) => stateOf(context).dbs.get(db.name)?.schemaByUid.get(stable.uid) !== stable,
     );
-    if (gone !== undefined) throw noSuchTable(gone.stable.name); // dropped while the tables of another database were created
+    if (gone !== undefined) throw noSuchTable(gone.stable.name); // Dropped while the tables of another database were being created.
     const missing = missingOf(db, children);
     if (missing.length === 0 && entries.length === 1 && !entries[0]!.ifNotExists)
       throw alreadyThere(entries[0]!.table.name);
@@ -66,12 +69,12 @@ export async function createChildTables(
   return done;
 }
 
-/** Their names. */
+/** Returns the names of the child tables, in order. */
 export function namesOf(children: readonly NewChild[]): string[] {
   return children.map(({ name }) => name);
 }
 
-/** Those that are not there yet, each name once; the first of two counts. */
+/** Returns the tables that do not exist yet. Of two with the same name, the first wins. */
 export function missingOf(db: DbState, children: readonly NewChild[]): NewChild[] {
   const seen = new Set<string>();
   const missing: NewChild[] = [];
@@ -84,8 +87,10 @@ export function missingOf(db: DbState, children: readonly NewChild[]): NewChild[
 }
 
 /**
- * Creates tables that are known to be missing; throws 820 when there was not room for all (the others exist then).
- * Returns why vgroups do not know of theirs yet, as `commit` does; where rows follow, those that were told are not waited for.
+ * Creates tables that are known to be missing. Throws 820 if not all of them fit; those that fit
+ * are still created. Like `commit`, returns the errors of the vgroups that have not received the
+ * change. With `rowsFollow`, it does not wait for vgroups to acknowledge a change that has been
+ * sent.
  */
 export async function addChildren(
   context: Context,
@@ -117,7 +122,10 @@ export async function addChildren(
   return reasons;
 }
 
-/** Children [from, to), those of one stable that follow each other together; uids count from `uid`. */
+/**
+ * Builds one change per run of consecutive tables with the same schema in [from, to). Uids are
+ * assigned from `uid` upwards.
+ */
 function changesOf(children: readonly NewChild[], from: number, to: number, uid: number): Change[] {
   const changes: Change[] = [];
   let tables: NewTable[] = [];
@@ -138,7 +146,7 @@ function changesOf(children: readonly NewChild[], from: number, to: number, uid:
 
 const NO_VALUE = 'illegal value or data overflow';
 
-/** The entry's literals as values, one a tag of the stable; throws 512. */
+/** Converts the entry's literals to one value per tag of the supertable. Throws 512. */
 function tagsOf(entry: ChildTableEntry, stable: SchemaState, sql: string): TagValue[] {
   const { tags } = stable.schema;
   const { tagNames, tagValues } = entry;
@@ -161,7 +169,7 @@ function tagsOf(entry: ChildTableEntry, stable: SchemaState, sql: string): TagVa
   return values;
 }
 
-/** The real server quotes the statement from the wrong word on. */
+/** Like TDengine, quotes the statement from the unknown tag onwards. */
 function unknownTag(entry: ChildTableEntry, name: string, sql: string): TaosError {
   const list = sql.indexOf('(', entry.stable.end);
   const at = list < 0 ? -1 : sql.toLowerCase().indexOf(name, list);

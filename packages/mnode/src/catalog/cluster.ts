@@ -1,4 +1,4 @@
-/** Settings of running programs, running work. */
+/** `alter local`, `alter dnode` and `kill`: statements that act on running processes. */
 import { ErrorCode, SqlType, TaosError, invalidOperation, syntaxError } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { AlterDnode, AlterLocal, Kill } from '@tdnode/sql';
@@ -6,14 +6,14 @@ import { requireSuperRight, type Context } from '../context.ts';
 import { balanceByHand, requireDnode } from './dnodes.ts';
 import { renameDnode } from './rename-dnode.ts';
 
-/** The answer of statements that do not even count rows. */
+/** The result of statements that do not return a row count. */
 export const nothing: AdminResult = {
   kind: 'rows',
   columns: [{ name: 'affected_rows', type: SqlType.INT, bytes: 4 }],
   batches: [],
 };
 
-/** Settings that `alter local` takes: the client's. */
+/** The client settings that `alter local` accepts. */
 const localFlags = [
   'resetlog',
   'debugflag',
@@ -25,7 +25,7 @@ const localFlags = [
   'jnidebugflag',
   'odbcdebugflag',
 ];
-/** Settings that only `alter dnode` takes besides. */
+/** The additional settings that `alter dnode` accepts. */
 const serverFlags = [
   'mdebugflag',
   'ddebugflag',
@@ -43,8 +43,9 @@ const serverFlags = [
 const flagRange = [0, 255] as const;
 
 /**
- * Checked here, done by the coordinator that was asked: its own settings are meant. They are those of a server with everybody's
- * log, where in 2.1.2 they were those of the client's own process: so the right is another one.
+ * Only validates; the coordinator that received the statement applies it to its own settings. In
+ * TDengine 2.1.2 these belonged to the client process. Here they affect a shared server's log, so
+ * the statement requires a super user.
  */
 export function alterLocal(
   context: Context,
@@ -74,7 +75,7 @@ export async function alterDnode(
   }
   requireSuperRight(context, session);
   const dnode = requireDnode(context, statement.dnode);
-  // Metadata that is out of date is noticed by whoever uses it: there is nothing to reset.
+  // Stale cached metadata is detected on use, so there is nothing to reset.
   if (isCache) return nothing;
   if (name === 'balance') return balanceByHand(context, dnode, value?.text ?? '');
   if (name === 'endpoint') return renameDnode(context, dnode, value?.text ?? '');
@@ -92,7 +93,7 @@ function isFlagValue(name: string, text: string | undefined): boolean {
   return Number.isInteger(value) && value >= flagRange[0] && value <= flagRange[1];
 }
 
-/** Ends a connection or a query, on whichever dnode it is; 782 for an id that nobody has. */
+/** Ends a connection or a query on any dnode. Throws 782 for an unknown id. */
 export async function kill(
   context: Context,
   statement: Kill,

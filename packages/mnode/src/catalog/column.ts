@@ -1,4 +1,4 @@
-/** Columns and tags as statements define them: types, lengths and names, checked against the limits. */
+/** Validation of column and tag definitions: types, lengths and names. */
 import {
   COLUMNS_MAX,
   COLUMN_NAME_MAX,
@@ -20,12 +20,12 @@ import {
 } from '@tdnode/common';
 import { isIdentifier, type ColumnDefinition } from '@tdnode/sql';
 
-/** Bytes of one string value with its length. */
+/** Maximum size of one string value, including its length prefix. */
 const STRING_BYTES_MAX = ROW_BYTES_MAX - 8;
 
 const types = new Map(Object.values(SqlType).map((type) => [typeName(type).toLowerCase(), type]));
 
-/** What other databases call our types. */
+/** The equivalents of other databases' type names, for error hints. */
 const INSTEAD: { readonly [type: string]: string | undefined } = {
   boolean: 'bool',
   bytea: 'varbinary(n)',
@@ -41,14 +41,14 @@ const INSTEAD: { readonly [type: string]: string | undefined } = {
   text: 'nchar(n)',
 };
 
-/** What is wrong with a definition whose type does not exist. */
+/** Returns the error detail for a definition with an unknown type. */
 export function unknownType({ name, type }: ColumnDefinition): string {
   const refusal = unsupportedType(type);
   if (refusal !== undefined) return `${name}: ${refusal}`;
   return Object.hasOwn(INSTEAD, type) ? `${name} ${type}: use ${INSTEAD[type]}` : `${name} ${type}`;
 }
 
-/** The type of a column that is not a tag; throws 512. */
+/** Returns the type of a data column. Throws 512 if it is unknown or JSON. */
 export function columnTypeOf(definition: ColumnDefinition): SqlType {
   const type = typeOf(definition);
   if (type === undefined) throw invalidOperation('invalid data type', unknownType(definition));
@@ -74,22 +74,23 @@ export function typeOf(definition: ColumnDefinition): SqlType | undefined {
   return types.get(definition.type);
 }
 
-/** Declared length: bytes of the type, bytes of BINARY and VARBINARY, characters of NCHAR. */
+/** Returns the declared length: characters for NCHAR, otherwise bytes. */
 export function declaredLength(definition: ColumnDefinition, type: SqlType): number {
   if (type === SqlType.JSON) return JSON_BYTES_MAX;
   return isStringType(type) ? (definition.length ?? 0) : typeWidth(type);
 }
 
 /**
- * Whether a column or a tag may have this name: at most 64 bytes, and letters, digits and _ but no keyword, or in
- * backquotes anything that is no pseudo-column.
+ * Returns whether a column or tag name is valid. It has at most 64 bytes. Unquoted, it consists of
+ * letters, digits and `_` and is not a keyword; in backquotes it may be anything but a
+ * pseudo-column.
  */
 export function isColumnName({ name, quoted }: Pick<ColumnDefinition, 'name' | 'quoted'>): boolean {
   if (Buffer.byteLength(name) > COLUMN_NAME_MAX) return false;
   return quoted ? !isPseudoColumn(name) : isIdentifier(name);
 }
 
-/** The columns of a new table or stable; ids count from 1. Throws 512. */
+/** Validates the columns of a new table or supertable and assigns ids from 1. Throws 512. */
 export function defineColumns(definitions: readonly ColumnDefinition[]): Column[] {
   if (definitions.length < 2 || definitions.length > COLUMNS_MAX)
     throw invalidOperation('illegal number of columns');
@@ -125,7 +126,10 @@ export function defineColumns(definitions: readonly ColumnDefinition[]): Column[
   return columns;
 }
 
-/** The tags of a new stable; ids count from 1. Throws 512, or 878 for one tag that is wider than a row. */
+/**
+ * Validates the tags of a new supertable and assigns ids from 1. Throws 512, or 878 if a single tag
+ * is wider than a row.
+ */
 export function defineTags(
   definitions: readonly ColumnDefinition[],
   columns: readonly Column[],
@@ -154,7 +158,7 @@ export function defineTags(
   return tags;
 }
 
-/** One tag, alone; throws 512. */
+/** Validates one tag in isolation. Throws 512. */
 export function defineTag(definition: ColumnDefinition, colId: number): Column {
   const type = typeOf(definition);
   if (type === SqlType.TIMESTAMP)

@@ -19,10 +19,13 @@ import { retentionChange, withoutRetention } from './feed-retention.ts';
 import { softDropRecord } from './soft-drop.ts';
 
 const NAME_BYTES_MAX = 64;
-/** The value of `update` with which a second row under a timestamp changes the columns that it names, as in TDengine 3. */
+/**
+ * The value of `update` with which a row with a duplicate timestamp overwrites only the columns
+ * that it names, as in TDengine 3.
+ */
 const MERGE_UPDATES = 2;
 
-/** The answer of a statement that changes no rows. */
+/** The result of a statement that affects no rows. */
 export const done: AdminResult = { kind: 'affected', rows: 0 };
 
 export async function createDatabase(
@@ -112,7 +115,7 @@ export async function dropDatabase(
     );
   } finally {
     context.notify({ db: name, table: undefined });
-    // Their grants went with it.
+    // The drop also removed these users' grants.
     for (const user of granted) context.notify({ db: '', table: undefined, user });
   }
   return done;
@@ -127,19 +130,19 @@ export function requireFreeDbName(context: Context, name: string): void {
     });
 }
 
-/** Only says whether there is such a database: what is in use is the session's. */
+/** Only checks that the database exists; the session tracks which one is in use. */
 export function useDatabase(context: Context, statement: UseDatabase): AdminResult {
   dbByName(context, statement.name);
   return done;
 }
 
-/** Accepted and without effect, as in 2.1.2: replicas synchronise by themselves. */
+/** A no-op, as in TDengine 2.1.2: replicas synchronize automatically. */
 export function syncDatabase(context: Context, statement: SyncDatabase): AdminResult {
   dbByName(context, statement.name);
   return done;
 }
 
-/** The database of that name; throws 899 where there is none. */
+/** Returns the database with this name. Throws 899 if there is none. */
 export function dbByName(context: Context, name: string): DbState {
   const db = stateOf(context).dbs.get(name);
   if (db === undefined) throw noSuchDb(name);

@@ -1,6 +1,7 @@
 /**
- * Options of `create database` and `alter database`: ranges, and which refusal comes from where. TDengine's
- * client refuses some with 512 and a sentence, its server the others with 898, 913 or 820.
+ * Options of `create database` and `alter database`, with their ranges and error codes. TDengine
+ * rejects some in the client, with 512 and a message, and the others in the server, with 898, 913
+ * or 820.
  */
 import {
   ErrorCode,
@@ -18,9 +19,11 @@ interface OptionRule {
   readonly field: NumberOption | 'commitTime';
   readonly min: number;
   readonly max: number;
-  /** The name in the client's refusal; undefined: the server refuses, with 898. */
+  /**
+   * The option's name in the client's error message. Undefined if the server rejects it, with 898.
+   */
   readonly clientName?: string;
-  /** Whether `alter database` takes it. */
+  /** Whether `alter database` accepts the option. */
   readonly alter: boolean;
 }
 
@@ -48,7 +51,9 @@ const precisions: readonly Precision[] = ['ms', 'us', 'ns'];
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 type Changes = Partial<Mutable<DbOptions>>;
 
-/** The options of a new database. `dnodes`: how many hosts there are for replicas. */
+/**
+ * Validates the options of a new database. `dnodes` is the number of dnodes that can host replicas.
+ */
 export function newOptions(
   defaults: DbOptions,
   written: readonly Option[],
@@ -64,7 +69,10 @@ export function newOptions(
   return options;
 }
 
-/** Reads the options of an alteration (throws 512 and 898); the result applies them to a database's. */
+/**
+ * Parses the options of `alter database` (throws 512 or 898) and returns a function that applies
+ * them to the current options.
+ */
 export function changeOptions(
   written: readonly Option[],
 ): (before: DbOptions, dnodes: number) => DbOptions {
@@ -93,7 +101,9 @@ function changed(before: DbOptions, changes: Changes): DbOptions {
   return after;
 }
 
-/** The last of several options of one name counts. Client refusals come before the server's. */
+/**
+ * If an option is repeated, the last one wins. Client errors take precedence over server errors.
+ */
 function readOptions(written: readonly Option[], alter: boolean): Changes {
   const changes: Changes = {};
   let refused: TaosError | undefined;
@@ -149,7 +159,7 @@ function readKeep(option: Option): [number, number, number] {
   return [first, second, third];
 }
 
-/** All three have to be one number here: this edition keeps all data equally long. */
+/** The three `keep` values must be equal, because there is no tiered storage. */
 function checkKeep({ keep, days }: DbOptions): void {
   const [keep0, keep1, keep2] = keep;
   if (keep0 !== keep1 || keep1 !== keep2 || keep0 < days || keep0 > KEEP_MAX) {

@@ -1,4 +1,4 @@
-/** `create dnode`, `alter dnode … balance`: who belongs to the cluster, and moves by hand. */
+/** `create dnode` and `alter dnode … balance`: cluster membership and manual moves. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import { DNODES_MAX, type AdminResult, type DnodeState, type Session } from '@tdnode/contracts';
 import type { CreateDnode } from '@tdnode/sql';
@@ -11,9 +11,11 @@ const PORT_MAX = 65_535;
 const END_POINT_BYTES_MAX = 133;
 
 /**
- * Registers an end point; the dnode gets to know its id when it reports. One that is being dropped stays: what has left
- * it already comes back by the balance. One that waits at the door without the cluster's secret, since its disk is lost or a day has
- * passed, may come in again.
+ * Registers an endpoint. The dnode learns its id from the response to its first status report.
+ *
+ * For a dnode that is being dropped, the statement cancels the drop, and balancing moves vnodes
+ * back. For one that lacks the cluster secret, because it lost its disk or its invitation expired,
+ * the statement renews the invitation.
  */
 export async function createDnode(
   context: Context,
@@ -49,7 +51,10 @@ export async function createDnode(
   return done;
 }
 
-/** Throws 518 when one of two dnodes is called localhost: on the other's host that name leads to the other. */
+/**
+ * Throws 518 if exactly one of the two endpoints is a loopback address, which the other host would
+ * resolve to itself.
+ */
 export function demandReachable({ id, endPoint }: DnodeState, created: string): void {
   if (isLoopback(endPoint) === isLoopback(created)) return;
   const [local, remote] = isLoopback(created) ? [created, endPoint] : [endPoint, created];
@@ -64,7 +69,10 @@ function isLoopback(endPoint: string): boolean {
   return /^(localhost|127\.[\d.]+):/i.test(endPoint);
 }
 
-/** `fqdn:port`, of a name without a port this dnode's; throws 512 for what can be no end point. */
+/**
+ * Normalizes an endpoint to `fqdn:port`, using `defaultPort` if it has none. Throws 512 if it is
+ * invalid.
+ */
 export function endPointOf(text: string, defaultPort: string): string {
   const [host = '', port = defaultPort, ...more] = text.trim().toLowerCase().split(':');
   const isPort = /^\d+$/.test(port) && Number(port) > 0 && Number(port) <= PORT_MAX;
@@ -75,7 +83,10 @@ export function endPointOf(text: string, defaultPort: string): string {
   return endPoint;
 }
 
-/** `alter dnode 1 balance "vnode:2-dnode:3"`: vgroup 2 moves from dnode 1 to dnode 3. Only while `balance` is 0. */
+/**
+ * `alter dnode 1 balance "vnode:2-dnode:3"` moves vgroup 2 from dnode 1 to dnode 3. Requires
+ * `balance 0`.
+ */
 export async function balanceByHand(
   context: Context,
   source: DnodeState,
@@ -115,7 +126,7 @@ function refused(code: number, detail: string): TaosError {
   return new TaosError(code, undefined, { detail });
 }
 
-/** The dnode by id or end point; throws 817. */
+/** Finds a dnode by id or endpoint. Throws 817 if there is none. */
 export function requireDnode(context: Context, idOrEndPoint: string): DnodeState {
   for (const dnode of stateOf(context).dnodes.values()) {
     const names = [String(dnode.id), dnode.endPoint.toLowerCase()];
@@ -124,7 +135,7 @@ export function requireDnode(context: Context, idOrEndPoint: string): DnodeState
   throw noSuchDnode(idOrEndPoint);
 }
 
-/** 817. */
+/** Returns error 817 for an unknown dnode. */
 export function noSuchDnode(name: string): TaosError {
   return refused(ErrorCode.MND_DNODE_NOT_EXIST, `there is no dnode ${name}`);
 }

@@ -1,4 +1,4 @@
-/** `drop dnode`: a dnode leaves the cluster, alive or dead, when nothing is on it that is nowhere else. */
+/** `drop dnode`: removes a dnode, online or offline, without losing the last copy of any data. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
 import type { DropDnode } from '@tdnode/sql';
@@ -10,9 +10,11 @@ import { done } from './databases.ts';
 import { requireDnode } from './dnodes.ts';
 
 /**
- * Begins to drop a dnode: its vnodes move away, then it is forgotten. One that never came, or is empty, is
- * forgotten at once. Refused with the reason, also when it is asked again while it drops: where something is in the way
- * that does not go away by itself (820), and the first of the mnodes while it leads them (819).
+ * Starts to drop a dnode: its vnodes move away, then its record is removed. An empty dnode is
+ * removed immediately.
+ *
+ * Throws 820 if a permanent obstacle prevents draining, even if the drop has already started, and
+ * 819 for the first mnode while it is the leader.
  */
 export async function dropDnode(
   context: Context,
@@ -40,7 +42,10 @@ export async function dropDnode(
   return done;
 }
 
-/** A later mnode that leads hands over first. The first one is whom the others ask for the way: it is not dropped in passing. */
+/**
+ * Any other mnode leader transfers its leadership and is then dropped. The first mnode is the usual
+ * seed node, so the operator must move the leadership explicitly.
+ */
 function refuseFirstMaster(context: Context, { id, endPoint }: DnodeState): void {
   const [first, ...others] = stateOf(context).mnodes.keys();
   if (id !== context.dnode.id || first !== id) return;

@@ -1,4 +1,7 @@
-/** `drop vgroup`: what has no copy left is given up, so that the rest of its database can be worked with. */
+/**
+ * `drop vgroup`: abandons a vgroup that has no replica left, so that the rest of its database is
+ * usable again.
+ */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { DropVgroup } from '@tdnode/sql';
@@ -8,8 +11,8 @@ import { notReady } from '../sdb/refusals.ts';
 import { done } from './databases.ts';
 
 /**
- * Removes the vgroup with its tables. Refused while any dnode is there that has a copy (0x0301): a copy can be used. A host
- * that comes back later sets its copy aside as it does with all that was dropped meanwhile.
+ * Removes the vgroup and its tables. Throws 0x0301 while an online dnode may have a replica. A host
+ * that returns later sets its replica aside, like any vnode that was dropped while it was offline.
  */
 export async function dropVgroup(
   context: Context,

@@ -6,12 +6,12 @@ import type { FeedState } from '../sdb/feed-state.ts';
 const PERIOD = 'wal_retention_period';
 const SIZE = 'wal_retention_size';
 
-/** The other options. */
+/** Filters out the two retention options. */
 export function withoutRetention(options: readonly Option[]): Option[] {
   return options.filter(({ name }) => name !== PERIOD && name !== SIZE);
 }
 
-/** The feed with these options, and the records that set them. */
+/** Returns the feed state with these options applied, and the records that apply them. */
 export function retentionChange(
   db: string,
   feed: FeedState,
@@ -30,7 +30,7 @@ export function retentionChange(
   return { feed: { ...feed, keep }, records: [{ kind: 'setFeedKeep', db, keep }] };
 }
 
-/** These options as `create database` writes them; empty if it has neither. */
+/** Prints these options in `create database` syntax; empty if neither is set. */
 export function printRetention({ keep: { ms, bytes } }: FeedState): string {
   const period = ms === 0 ? '' : ` ${PERIOD.toUpperCase()} ${ms / 1000}`;
   return period + (bytes === 0 ? '' : ` ${SIZE.toUpperCase()} ${bytes / 1024}`);

@@ -1,11 +1,11 @@
-/** Grants: what they give and take away, who sees them, and that they last. */
+/** Grants: their effect, visibility and persistence. */
 import type { Session } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { answerOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
 
 const asUser: Session = { ...rootSession, user: 'u' };
 
-/** Two databases with a table each, and a user of whom nobody has said anything. */
+/** Sets up two databases with a table each, and a user without grants. */
 async function withUser(): Promise<Harness> {
   const harness = await openHarness();
   for (const sql of [
@@ -24,7 +24,7 @@ async function privileges({ mnode }: Harness, session = rootSession): Promise<st
   return data.filter(([user]) => user === 'u').map((row) => row.slice(1, 3).join(' '));
 }
 
-test('a new user may do everything, his first grant replaces that, and later ones add', async () => {
+test('a new user has full access, the first grant replaces it, and later grants add to it', async () => {
   const harness = await withUser();
   const { mnode } = harness;
   const code = async (sql: string): Promise<number> =>
@@ -47,7 +47,7 @@ test('a new user may do everything, his first grant replaces that, and later one
   expect(await code('create database c')).toBe(0);
 });
 
-test('what is revoked is gone, and what holds everywhere is not revoked in one place', async () => {
+test('revoke removes access, but cannot remove a grant on all databases from just one', async () => {
   const harness = await withUser();
   const { mnode } = harness;
   expect(await answerOf(mnode, 'revoke write on a.* from u')).toMatchObject({ code: 512 });
@@ -61,7 +61,7 @@ test('what is revoked is gone, and what holds everywhere is not revoked in one p
   expect(await privileges(harness)).toEqual(['read all']);
 });
 
-test('only root grants, to whom there is, in databases that there are; everybody sees his own', async () => {
+test('only root may grant, on existing users and databases, and users see their own grants', async () => {
   const harness = await withUser();
   const { mnode } = harness;
   const codes = async (session: Session, ...statements: string[]): Promise<unknown[]> =>
@@ -86,7 +86,7 @@ test('only root grants, to whom there is, in databases that there are; everybody
   ]);
 });
 
-test('statements that root is shown make the same user elsewhere, password and all', async () => {
+test('show create user recreates the user elsewhere, including the password', async () => {
   const { mnode } = await withUser();
   for (const sql of [
     'grant read on a.* to u',
@@ -112,7 +112,7 @@ test('statements that root is shown make the same user elsewhere, password and a
   expect((await answerOf(mnode, 'show create user root')).code).toBe(771);
 });
 
-test('grants outlive a new password and a restart, and end with their database', async () => {
+test('grants survive a password change and a restart, and are removed with their database', async () => {
   const harness = await withUser();
   const { fs, vnodes } = harness;
   await answerOf(harness.mnode, 'grant all on a.* to u');

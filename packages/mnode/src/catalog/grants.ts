@@ -1,6 +1,7 @@
 /**
- * `grant` and `revoke`. Until the first of them a user has what `create user` or `alter user … privilege` gave him, in all
- * databases. The first grant replaces that by what it says, so that nobody keeps more than he was granted; later ones add.
+ * `grant` and `revoke`. A user without grants has the privilege set by `create user` or
+ * `alter user … privilege` in all databases. The first grant replaces that privilege, so the user
+ * keeps only what was granted; later grants add to it.
  */
 import { ALL_DATABASES, GRANTS_MAX, invalidOperation, mayAccess, type Grant } from '@tdnode/common';
 import type { AdminResult, Session, UserState } from '@tdnode/contracts';

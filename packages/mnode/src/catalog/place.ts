@@ -1,4 +1,4 @@
-/** Gives new tables a vgroup, making vgroups where the plan wants them. */
+/** Assigns new tables to vgroups, creating vgroups as the placement plan requires. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { FillMark, SdbRecord } from '@tdnode/contracts';
 import { planPlacement, vgroupLimit, type Placement } from '../allocate/placement.ts';
@@ -13,13 +13,13 @@ export interface Places {
   /** `count` tables go to `vgId`, in this order. */
   readonly runs: readonly { readonly vgId: number; readonly count: number }[];
   readonly fill: FillMark;
-  /** Records that make the new vgroups; they come before those of the tables. */
+  /** Records that create the new vgroups. They must precede the tables' records. */
   readonly records: readonly SdbRecord[];
-  /** Tables without a place. */
+  /** Number of tables that fit nowhere. */
   readonly refused: number;
 }
 
-/** Plans places for `count` new tables of `db`; changes nothing. */
+/** Plans the vgroups for `count` new tables of `db`, without changing the state. */
 export function placeTables(context: Context, db: DbState, count: number): Places {
   const { plan, places } = planWithReplicas(context, db, count);
   const vgIds = db.vgroups.map((v) => v.vgId);
@@ -39,14 +39,17 @@ export function placeTables(context: Context, db: DbState, count: number): Place
   };
 }
 
-/** Whether nobody can reach a vgroup, by its index; a new master does not know yet. */
+/**
+ * Returns whether the vgroup at an index is unreachable. False while a new leader is still
+ * collecting reports.
+ */
 function isAway({ cluster }: Context, db: DbState, at: number): boolean {
   return !cluster.isGathering && absenceOf(cluster, { db, vgroup: db.vgroups[at]! }) !== undefined;
 }
 
 /**
- * Where the tables go, and the replicas of each new vgroup. While too few dnodes are up for a new vgroup, the existing ones take
- * the tables; throws 820 if they cannot.
+ * Plans the tables' vgroups and the replicas of each new vgroup. If too few dnodes are online for a
+ * new vgroup, the existing ones take the tables. Throws 820 if they cannot.
  */
 function planWithReplicas(
   context: Context,
@@ -67,7 +70,7 @@ function planWithReplicas(
   const sure = usable.filter(({ id }) => !cluster.liveness.of(id).hasHungUp);
   const onSure = placesOn(sure.filter(hasRoom)) ?? placesOn(sure);
   if (onSure !== undefined) return { plan, places: onSure };
-  // A new master waits for the missing reports instead.
+  // A new leader waits for the missing reports instead.
   if (!cluster.isGathering && vgroups.some((_, at) => !before.isAway(at))) {
     const overfilled = planPlacement(before, count, config.placement, vgroups.length);
     // `room` stays, so that the new vgroup is created as soon as that is possible.
@@ -80,7 +83,7 @@ function planWithReplicas(
   });
 }
 
-/** The dnodes that take vnodes now, with what they have. */
+/** Returns the dnodes that currently accept vnodes, with their vnode and leader counts. */
 export function placeableDnodes({ cluster }: Pick<Context, 'cluster'>): PlaceableDnode[] {
   return usableDnodes(cluster).map((dnode) => ({
     ...dnode,
@@ -89,7 +92,7 @@ export function placeableDnodes({ cluster }: Pick<Context, 'cluster'>): Placeabl
   }));
 }
 
-/** 820: every vgroup has as many tables as it may. */
+/** Returns error 820 for a database whose vgroups are all full. */
 export function noRoom(db: DbState): TaosError {
   return new TaosError(ErrorCode.MND_NO_ENOUGH_DNODES, undefined, {
     detail: `${db.name} has ${db.vgroups.length} vgroups with ${db.room} tables each; raise maxVgroupsPerDb or maxTablesPerVnode`,

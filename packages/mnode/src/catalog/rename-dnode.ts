@@ -1,4 +1,4 @@
-/** `alter dnode 3 endpoint 'new:6030'`: a dnode that is away is looked for, and comes back, under another name. */
+/** `alter dnode 3 endpoint 'new:6030'`: lets an offline dnode return under another endpoint. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { AdminResult, DnodeState } from '@tdnode/contracts';
 import { commit, stateOf, type Context } from '../context.ts';
@@ -6,8 +6,9 @@ import { done } from './databases.ts';
 import { demandReachable, endPointOf } from './dnodes.ts';
 
 /**
- * Gives a dnode another end point; `text` is `fqdn:port`, or a name that keeps the port. Refused (822) while it is online:
- * then its taos.cfg says what it is called, with every report.
+ * Changes a dnode's endpoint. `text` is `fqdn:port`, or a host name, which keeps the port. Throws
+ * 822 while the dnode is online, because its status reports then set the endpoint from its
+ * taos.cfg.
  */
 export async function renameDnode(
   context: Context,

@@ -1,8 +1,10 @@
-/** Whether a drop can be undone, and its record if so. */
 import type { SdbRecord } from '@tdnode/contracts';
 import type { Context } from '../context.ts';
 
-/** The record that drops a table or supertable, or without one the database. Undefined: drops are final. */
+/**
+ * Returns the record for a reversible drop of a table or supertable or, without `table`, of the
+ * database. Returns undefined if the grace period is 0, which makes drops final.
+ */
 export function softDropRecord(
   context: Context,
   db: string,

@@ -1,4 +1,7 @@
-/** `keep` of a stable: fewer days than its database keeps rows. Vnodes learn it with their configuration and delete by it. */
+/**
+ * Per-supertable `keep`, which may be shorter than the database's. Vnodes receive it in their
+ * configuration and enforce it.
+ */
 import { invalidOperation } from '@tdnode/common';
 import type { SdbRecord, StableKeep } from '@tdnode/contracts';
 import { vnodeConfig } from '../cluster/cluster-context.ts';
@@ -6,7 +9,7 @@ import type { Context } from '../context.ts';
 import type { VgroupCommand } from '../delivery/vnode-commands.ts';
 import { stableKeepsOf, type DbState } from '../sdb/db-state.ts';
 
-/** Throws 512 for days that are none, or more than the database keeps. */
+/** Throws 512 unless `days` is between 1 and the database's `keep`. */
 export function checkStableKeep({ name, options }: DbState, days: number): void {
   const most = options.keep[2];
   if (days >= 1 && days <= most) return;
@@ -16,7 +19,10 @@ export function checkStableKeep({ name, options }: DbState, days: number): void 
   );
 }
 
-/** What makes a stable's rows be kept so long: a record, and new configurations for all vnodes. */
+/**
+ * Returns the record that sets a supertable's retention, and the commands that reconfigure all
+ * vnodes.
+ */
 export function stableKeep(
   context: Context,
   db: DbState,

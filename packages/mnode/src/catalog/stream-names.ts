@@ -1,4 +1,6 @@
-/** A continuous query is stored as text, so the names that it uses must not change under it. */
+/**
+ * A continuous query is stored as SQL, so the columns and tags that it uses must not be renamed.
+ */
 import { assert, invalidOperation } from '@tdnode/common';
 import type { StreamDefinition, TableMeta } from '@tdnode/contracts';
 import {

@@ -3,7 +3,7 @@ import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
 
 const session = { ...rootSession, db: 'd' };
 
-test('a continuous query goes on with a table that has its columns and no query, and with no other', async () => {
+test('a continuous query reuses an existing table only if its columns match and it has no query', async () => {
   const { mnode } = await openHarness();
   const run = (sql: string) => answerOf(mnode, sql, session);
   await run('create database d');
@@ -15,8 +15,8 @@ test('a continuous query goes on with a table that has its columns and no query,
   });
   expect(mnode.streams().map(({ table }) => table)).toEqual(['restored']);
   const codes = [
-    `create table restored (ts timestamp, n bigint) ${query}`, // it has a query now
-    `create table m (ts timestamp, n bigint) ${query}`, // other columns
+    `create table restored (ts timestamp, n bigint) ${query}`, // It already has a query.
+    `create table m (ts timestamp, n bigint) ${query}`, // Different columns.
   ].map(async (sql) => (await run(sql)).code);
   expect(await Promise.all(codes)).toEqual([864, 864]);
 });

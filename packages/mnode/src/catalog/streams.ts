@@ -1,6 +1,7 @@
 /**
- * Continuous queries: `create table … as select …` makes a normal table, or a stable where the select is partitioned by
- * `tbname`, and, in the same record of the log, the query that fills it. Coordinators plan the select and say the columns.
+ * Continuous queries. `create table … as select …` creates a normal table, or a supertable if the
+ * query is partitioned by `tbname`, and stores the query in the same WAL record. The coordinator
+ * plans the query and supplies the columns.
  */
 import {
   ErrorCode,
@@ -31,8 +32,9 @@ import { done } from './databases.ts';
 import { checkTableName, createStable, createTable, tableMeta } from './tables.ts';
 
 /**
- * The statement comes with its columns and tags, whoever left them out. A table or stable of that name with these that no
- * continuous query writes is taken up again: one that was restored from a dump, or whose query was killed.
+ * Creates a continuous query. The coordinator has filled in the columns and tags. An existing table
+ * or supertable with that name and schema is reused if no continuous query writes it, such as one
+ * restored from a dump or one whose query was killed.
  */
 export async function createStream(
   context: Context,
@@ -76,7 +78,7 @@ function namedStream(context: Context, name: string): StreamDefinition | undefin
   return streamDefinitions(stateOf(context)).find(({ options }) => options?.name === name);
 }
 
-/** Throws for a name that is taken, unless `mayExist`. */
+/** Returns whether the name is free. Throws if it is taken, unless `mayExist`. */
 function isFreeName(context: Context, name: string, mayExist: boolean): boolean {
   checkTableName(name);
   const isFree = namedStream(context, name) === undefined;
@@ -84,7 +86,7 @@ function isFreeName(context: Context, name: string, mayExist: boolean): boolean 
   throw new TaosError(ErrorCode.MND_INVALID_STREAM_ID, 'Stream already exists', { detail: name });
 }
 
-/** Ends a continuous query that `create stream` made; its table stays. */
+/** Drops a continuous query created by `create stream`. Its table remains. */
 export async function dropStream(
   context: Context,
   { name, ifExists }: DropStream,
@@ -102,7 +104,10 @@ export async function dropStream(
   return done;
 }
 
-/** The uid of a table that could hold these results and has no query; undefined: there is none. */
+/**
+ * Returns the uid of an existing table that has a matching schema and no continuous query, or
+ * undefined.
+ */
 function resultTable(
   db: DbState,
   name: string,
@@ -119,12 +124,12 @@ function resultTable(
   return hasColumns && hasTags ? meta.uid : undefined;
 }
 
-/** Lengths do not count, since the query widens its table as needed. */
+/** Lengths are ignored, because the query widens its table as needed. */
 function isAlike(one: Column, other: Column): boolean {
   return one.name === other.name && one.type === other.type;
 }
 
-/** Ends a continuous query; its table stays. 782 and 781 for an id that nobody has. */
+/** Ends a continuous query; its table remains. Throws 781 or 782 for an unknown id. */
 export async function killStream(
   context: Context,
   statement: Kill,
@@ -139,7 +144,7 @@ export async function killStream(
   return nothing;
 }
 
-/** 781 where the vgroup of the id is there, else 782. */
+/** 781 if the vgroup in the id exists, else 782. */
 function noSuchStream(context: Context, id: string): TaosError {
   const vgId = Number(id.split(':')[0]);
   const isThere = findVgroup(stateOf(context), vgId) !== undefined;

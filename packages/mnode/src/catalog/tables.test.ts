@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
 
-test('the last table of a vgroup takes the vgroup with it; the next table has a new one', async () => {
+test("dropping a vgroup's last table drops the vgroup, and the next table gets a new one", async () => {
   const { mnode, vnodes } = await openHarness();
   const run = (sql: string) => answerOf(mnode, sql, { ...rootSession, db: 'd' });
   for (const sql of [

@@ -1,4 +1,7 @@
-/** `create table`, `create stable`, `drop table`, `drop stable`; tables by name. Child tables: child-tables.ts. */
+/**
+ * `create table`, `create stable`, `drop table`, `drop stable`, and table lookup by name. Child
+ * tables are created in child-tables.ts.
+ */
 import {
   ErrorCode,
   TaosError,
@@ -19,10 +22,10 @@ import { softDropRecord } from './soft-drop.ts';
 import { checkStableKeep, stableKeep } from './stable-keep.ts';
 
 const NAME_BYTES_MAX = 192;
-/** A stable is in no vgroup of its own. */
+/** A supertable belongs to no single vgroup. */
 const STABLE_VGID = 0 as VgId;
 
-/** Whether a name is taken, by a stable or a table. */
+/** Returns whether a supertable or table has this name. */
 export function nameTaken(db: DbState, name: string): boolean {
   return db.stables.has(name) || db.tables.findText(name) >= 0;
 }
@@ -33,12 +36,12 @@ export function checkTableName(name: string): void {
     throw invalidOperation('name too long', `${name} is longer than ${NAME_BYTES_MAX} bytes`);
 }
 
-/** 864. */
+/** Returns error 864 for a table name that is taken. */
 export function alreadyThere(name: string): TaosError {
   return new TaosError(ErrorCode.MND_TABLE_ALREADY_EXIST, undefined, { detail: name });
 }
 
-/** `alsoFor`: what else begins or fails with the stable. */
+/** Creates a supertable. `extraRecords` supplies records that are committed atomically with it. */
 export async function createStable(
   context: Context,
   statement: Omit<CreateStable, 'kind' | 'start' | 'end'>,
@@ -62,7 +65,9 @@ export async function createStable(
   return done;
 }
 
-/** `alsoFor`: what else begins or fails with the table. */
+/**
+ * Creates a normal table. `extraRecords` supplies records that are committed atomically with it.
+ */
 export async function createTable(
   context: Context,
   statement: Pick<CreateTable, 'ifNotExists' | 'table' | 'columns'>,
@@ -85,7 +90,10 @@ export async function createTable(
   return done;
 }
 
-/** The database for a new table, or undefined when the table is there and that is all right. */
+/**
+ * Returns the database for a new table, or undefined if the table exists and the statement has
+ * `if not exists`.
+ */
 function openFor(
   context: Context,
   statement: Pick<CreateTable, 'ifNotExists' | 'table'>,
@@ -157,8 +165,8 @@ function isLastOfVgroup(db: DbState, name: string): boolean {
 }
 
 /**
- * Drops a child table or a normal one. The last table of a vgroup takes the vgroup with it: an empty one would count
- * against `maxVgroupsPerDb` and keep its threads and files busy.
+ * Drops a child table or a normal table. Dropping a vgroup's last table also drops the vgroup,
+ * which would otherwise count against `maxVgroupsPerDb` and tie up resources.
  */
 async function dropOne(context: Context, db: DbState, name: string): Promise<void> {
   const ordinal = db.tables.findText(name);
@@ -182,7 +190,10 @@ async function dropOne(context: Context, db: DbState, name: string): Promise<voi
   }
 }
 
-/** Resolves when vnodes have heard what they must know of these tables, or cannot now; a stable is in all vgroups. */
+/**
+ * Waits until the vgroups of these tables have received their pending changes, and returns the
+ * errors of those that could not. A supertable involves all vgroups.
+ */
 export async function toldOf(
   { sender }: Pick<Context, 'sender'>,
   db: DbState,
@@ -195,7 +206,7 @@ export async function toldOf(
   return sender.catchUp(concerned);
 }
 
-/** What everybody must know of a table or stable, or undefined. */
+/** Returns the metadata of a table or supertable, or undefined if there is none. */
 export function tableMeta(db: DbState, name: string): TableMeta | undefined {
   const stable = db.stables.get(name);
   if (stable !== undefined) {
@@ -226,7 +237,7 @@ export function tableMeta(db: DbState, name: string): TableMeta | undefined {
   };
 }
 
-/** `tableMeta` of a table that must be there. */
+/** Like `tableMeta`, but throws if the table does not exist. */
 export function requireTable(db: DbState, name: string): TableMeta {
   const meta = tableMeta(db, name);
   if (meta === undefined) throw noSuchTable(name);

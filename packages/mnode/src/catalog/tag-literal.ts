@@ -1,8 +1,11 @@
-/** Values of tags in `create table … using` and `alter table … set tag`: read as an insert reads them. */
+/** Tag values in `create table … using` and `alter table … set tag`, converted as in an insert. */
 import { invalidOperation, isTextType, type Column, type TagValue } from '@tdnode/common';
 import { convertLiteral, type Literal } from '@tdnode/sql';
 
-/** The literal as a value of the tag; else throws 512, with `refusal` where it is not just too long. */
+/**
+ * Converts a literal to the tag's type. Throws 512, with the message `refusal` unless the tag is a
+ * string.
+ */
 export function tagValueOf(literal: Literal, tag: Column, refusal: string): TagValue {
   const converted = convertLiteral(literal, tag);
   if (converted.reason === undefined) return converted.value;

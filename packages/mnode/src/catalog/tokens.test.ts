@@ -1,4 +1,4 @@
-/** Tokens: who makes them, what they open, and when they end. */
+/** Tokens: the right to create them, logging in with them, and their expiry. */
 import { tokenOwner } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { answerOf, openHarness, rootSession, type Harness } from '../testing/harness.ts';
@@ -15,7 +15,7 @@ async function newToken({ mnode }: Harness, sql: string): Promise<string> {
   return String(answer.data![0]![0]);
 }
 
-test('a token opens for its user until it is switched off, dropped, or its user is', async () => {
+test('a token authenticates its user until it is disabled or dropped, or the user is dropped', async () => {
   const harness = await withUser();
   const { mnode } = harness;
   const token = await newToken(harness, 'create token t from user u');
@@ -44,7 +44,7 @@ test('a token opens for its user until it is switched off, dropped, or its user 
   await expect(mnode.authenticate('u', second)).rejects.toMatchObject({ code: 3 });
 });
 
-test('a token expires, for those too who remember it, and lasts over a restart', async () => {
+test('a token survives a restart and expires, even if it is cached', async () => {
   const harness = await withUser();
   const { fs, vnodes, clock } = harness;
   const token = await newToken(harness, 'create token t from user u ttl 2 days');
@@ -60,7 +60,7 @@ test('a token expires, for those too who remember it, and lasts over a restart',
   expect(await mnode.authenticate('u', token)).toMatchObject({ name: 'u' });
 });
 
-test('only root makes tokens; names are one in the cluster, and no list shows a text', async () => {
+test('only root creates tokens, their names are unique in the cluster, and show tokens hides the secret', async () => {
   const harness = await withUser();
   const { mnode } = harness;
   const asUser = { ...rootSession, user: 'u' };

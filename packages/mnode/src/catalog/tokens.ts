@@ -1,4 +1,7 @@
-/** `create`, `alter` and `drop token`, for root. The answer of the first is the only place where a token's text ever stands. */
+/**
+ * `create token`, `alter token` and `drop token`, for super users. A token's secret appears only in
+ * the result of `create token`.
+ */
 import { randomBytes } from 'node:crypto';
 import { ErrorCode, TaosError, invalidOperation, tokenText } from '@tdnode/common';
 import type { AdminResult, Session, TokenState, UserState } from '@tdnode/contracts';
@@ -17,7 +20,7 @@ import { done } from './databases.ts';
 import { isInternal } from './users.ts';
 
 const NAME_BYTES_MAX = 31;
-/** Of one user. */
+/** Per user. */
 const TOKENS_MAX = 100;
 const DAYS_MAX = 36_500;
 const MS_PER_DAY = 86_400_000;
@@ -86,7 +89,7 @@ export async function dropToken(
   return done;
 }
 
-/** Whose token has this name. */
+/** Returns the name of the user that owns a token, or undefined. */
 export function ownerOfToken(context: Context, name: string): string | undefined {
   return findToken(context, name)?.user.name;
 }
@@ -112,7 +115,7 @@ function requireToken(context: Context, name: string): OwnedToken {
   });
 }
 
-/** 0 days: never. */
+/** Returns the expiry time, or 0 (never) for 0 days. */
 function expiryOf(days: number, now: number): number {
   if (days < 0 || days > DAYS_MAX)
     throw invalidOperation('invalid ttl', `${days}: 0 to ${DAYS_MAX} days, 0 never expires`);

@@ -1,4 +1,4 @@
-/** Users, passwords, privileges; accounts, which this edition has not. */
+/** Users, passwords and privileges. Accounts are not supported. */
 import {
   DEFAULT_PASSWORD,
   ErrorCode,
@@ -29,10 +29,13 @@ const NAME_BYTES_MAX = 23;
 /** The longest password, as in TDengine 2.1. */
 export const PASSWORD_BYTES_MAX = 15;
 
-/** Users of the server itself: nobody logs in as them, nobody changes them. */
+/** The server's internal users, which cannot log in or be altered. */
 const internalUsers: readonly string[] = ['_root', 'monitor'];
 
-/** The users of a new cluster: root with its well-known password, and the internal ones without any. */
+/**
+ * Returns the users of a new cluster: root with the default password, and the internal users with
+ * none.
+ */
 export async function firstUsers(created: number): Promise<UserState[]> {
   const none = { salt: new Uint8Array(0), hash: new Uint8Array(0) };
   return [
@@ -68,7 +71,7 @@ function requireNew(context: Context, name: string): void {
     throw new TaosError(ErrorCode.MND_USER_ALREADY_EXIST, undefined, { detail: name });
 }
 
-/** The text of a password word; throws 512 as the real client does. */
+/** Validates a password token and returns its value. Throws 512, like TDengine's client. */
 function checkedPassword(word: Word): string {
   if (!word.quoted) throw invalidOperation('password needs single quote marks enclosed');
   if (word.text === '') throw invalidOperation('password can not be empty');
@@ -135,7 +138,7 @@ function requireLoginRight(context: Context, user: UserState, session: Session):
   if (operator.privilege !== 'super' || user.name === ROOT_USER) throw noRights(session);
 }
 
-/** Whether a user is the server's own. */
+/** Returns whether a user is one of the server's internal users. */
 export function isInternal(name: string): boolean {
   return internalUsers.includes(name);
 }
@@ -153,7 +156,7 @@ export async function dropUser(
   return done;
 }
 
-/** 768, as 2.1.2's community edition answers all statements on accounts. */
+/** Throws 768, as the community edition of TDengine 2.1.2 does for all account statements. */
 export function refuseAccounts(): never {
   throw new TaosError(ErrorCode.MND_MSG_NOT_PROCESSED, undefined, {
     detail: 'accounts are not supported',

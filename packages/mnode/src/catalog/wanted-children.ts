@@ -1,7 +1,3 @@
-/**
- * Child tables that rows wait for. Calls that come in one moment have their new tables made as one change, with one record of the log
- * and one message to a vgroup: a first request of Prometheus has hundreds of metrics, and makes a call for each.
- */
 import { ErrorCode, TaosError, requireAccess, type TagValue } from '@tdnode/common';
 import type { Session, TableMeta, TaggedStable } from '@tdnode/contracts';
 import { noSuchTable, requireDb, requireUser, type Context } from '../context.ts';
@@ -9,7 +5,7 @@ import type { DbState } from '../sdb/db-state.ts';
 import { addChildren, missingOf, namesOf, type NewChild } from './child-tables.ts';
 import { checkTableName, requireTable, toldOf } from './tables.ts';
 
-/** Tables of one stable, and who wants them. */
+/** A request for child tables of one supertable. */
 export interface WantedChildren {
   readonly db: string;
   readonly stable: TaggedStable;
@@ -24,7 +20,11 @@ interface Call {
   readonly resolve: (tables: Promise<TableMeta[]>) => void;
 }
 
-/** See the head of this file. */
+/**
+ * Creates the child tables that writes need. Requests that arrive before the next microtask share
+ * one WAL record and one message per vgroup. This matters for Prometheus, whose first request has
+ * hundreds of metrics and makes one call for each.
+ */
 export class ChildTableCalls {
   readonly #context: Context;
   #calls: Call[] = [];
@@ -33,7 +33,10 @@ export class ChildTableCalls {
     this.#context = context;
   }
 
-  /** The tables, made where they are missing; throws what `create table` would, or why a vgroup cannot take their rows. */
+  /**
+   * Returns the tables, creating those that are missing. Throws what `create table` would, or the
+   * reason why a vgroup cannot take their rows.
+   */
   ensure(wanted: WantedChildren): Promise<TableMeta[]> {
     return new Promise((resolve) => {
       if (this.#calls.push({ wanted, resolve }) === 1) queueMicrotask(() => void this.#run());
@@ -47,7 +50,10 @@ export class ChildTableCalls {
     for (const { wanted, resolve } of calls) resolve(this.#ensureOne(wanted));
   }
 
-  /** Makes what is missing. What fails is left to each call, which tries again and gets an error of its own. */
+  /**
+   * Creates the missing tables of all calls together. Errors are ignored here: each call then
+   * retries alone and gets its own error.
+   */
   async #makeTogether(calls: readonly Call[]): Promise<void> {
     const byDb = new Map<DbState, NewChild[]>();
     for (const { wanted } of calls) {
@@ -57,7 +63,7 @@ export class ChildTableCalls {
         if (all === undefined) byDb.set(db, children);
         else for (const child of children) all.push(child);
       } catch {
-        // As said above.
+        // `#ensureOne` reports the error to the caller.
       }
     }
     await Promise.allSettled(
@@ -76,9 +82,9 @@ export class ChildTableCalls {
       missing.length === 0
         ? await toldOf(context, db, namesOf(children))
         : await addChildren(context, db, missing, wanted.rowsFollow);
-    // A vgroup that does not know its new table yet cannot take the rows that follow, and says why.
+    // A vgroup that has not received its new table cannot take the rows that follow.
     if (reason !== undefined) throw reason;
-    if (missing.length > 0) context.sdb.demandMaster(); // whoever is master now tells the vgroups
+    if (missing.length > 0) context.sdb.demandMaster(); // If leadership was lost, the new leader delivers the change.
     return wanted.tables.map(({ name }) => requireTable(db, name));
   }
 

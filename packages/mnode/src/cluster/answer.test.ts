@@ -1,4 +1,4 @@
-/** What a report is answered where it does not fit the records. */
+/** The repair commands for status reports that differ from the sdb. */
 import { optionsHash, type StatusReport, type VnodeReport } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { defaultMnodeConfig } from '../config.ts';
@@ -11,7 +11,7 @@ import type { ClusterView } from './view.ts';
 
 const options = { ...defaultMnodeConfig.dbDefaults, replica: 3 };
 
-/** Three dnodes; vgroup 2 of `d` is on 1, 2 and 3. */
+/** Four dnodes; vgroup 2 of `d` is on 1, 2 and 3. */
 function viewOf(reports: readonly StatusReport[]): ClusterView {
   const state = emptyState();
   applyRecord(state, { kind: 'cluster', id: 'c', created: 0 });

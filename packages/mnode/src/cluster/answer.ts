@@ -1,9 +1,9 @@
 /**
- * What a dnode's report is answered: who everybody is, and the commands that repair what pushed ones did not reach.
- * Pure.
+ * Pure computation of the response to a status report: the lists of dnodes and mnodes, and commands
+ * that make up for lost ones.
  *
- * A vnode is only dropped here when it is certain that nobody needs it: its vgroup is gone for good, or the vgroup
- * has a master elsewhere whose log says that this dnode is no member.
+ * A vnode is dropped only when it is certainly not needed: its vgroup is permanently gone, or has a
+ * leader on another dnode whose membership excludes this one.
  */
 import {
   optionsHash,
@@ -33,13 +33,16 @@ export function dnodeList({ state }: ClusterView): readonly DnodeAddress[] {
   return state.addresses;
 }
 
-/** Dnodes with an mnode, the master (this one) first. */
+/** Returns the dnodes that have an mnode, with the leader (this dnode) first. */
 export function mnodeList({ state, self }: ClusterView): DnodeAddress[] {
   const ids = [...state.mnodes.keys()].sort((a, b) => Number(b === self) - Number(a === self));
   return ids.map((dnodeId) => ({ dnodeId, endPoint: state.dnodes.get(dnodeId)?.endPoint ?? '' }));
 }
 
-/** What a dnode is to do about its vnodes. `configOf` makes a vgroup's configuration. */
+/**
+ * Returns the commands that bring a dnode's vnodes in line with the sdb. `configOf` builds a
+ * vgroup's configuration.
+ */
 export function repairCommands(
   view: ClusterView,
   dnodeId: number,
@@ -82,7 +85,9 @@ function needsConfig(vnode: Pick<VnodeReport, 'optionsHash' | 'damage'>, hash: n
   return vnode.optionsHash === undefined ? vnode.damage !== undefined : vnode.optionsHash !== hash;
 }
 
-/** Whether the vgroup's master, elsewhere, knows this dnode as no member. */
+/**
+ * Returns whether the vgroup has a leader on another dnode whose membership excludes this dnode.
+ */
 function isOutside(view: ClusterView, vgroup: VgroupState, dnodeId: number): boolean {
   const master = masterOf(view, vgroup);
   if (master === undefined || master.dnodeId === dnodeId) return false;
@@ -90,8 +95,9 @@ function isOutside(view: ClusterView, vgroup: VgroupState, dnodeId: number): boo
 }
 
 /**
- * Whether the vgroup still has to begin: nobody has told it anything, and no other replica that is there has anything.
- * Otherwise an empty copy must neither answer nor vote; the balance replaces it by one that learns, where there are others.
+ * Returns whether the vgroup is still empty: it has acknowledged no change, and all other replicas
+ * are online and empty. Otherwise an empty replica must neither serve nor vote; if there are other
+ * replicas, the balancer replaces it with a learner.
  */
 function isNew(view: ClusterView, { vgroup }: VgroupPlace, dnodeId: number): boolean {
   if (vgroup.hasBegun) return false;

@@ -1,4 +1,3 @@
-/** What the cluster itself works with: the part of `Context` that knows of no statement. */
 import type { Clock, Logger, VgId } from '@tdnode/common';
 import type { CatalogChange, DnodeCommands, VnodeConfig } from '@tdnode/contracts';
 import type { MnodeConfig } from '../config.ts';
@@ -8,7 +7,7 @@ import type { Sdb } from '../sdb/sdb.ts';
 import type { SecretCourier } from './doorkeeper.ts';
 import type { AskWho } from './prober.ts';
 
-/** This host, as the cluster knows it. */
+/** The identity of the local dnode. */
 export interface DnodeInfo {
   readonly id: number;
   /** `fqdn:port`. */
@@ -16,27 +15,32 @@ export interface DnodeInfo {
   readonly cores: number;
 }
 
-/** See the head of this file. */
+/**
+ * The dependencies of cluster management: the part of `Context` that is not specific to statements.
+ */
 export interface ClusterContext {
   readonly sdb: Sdb;
   readonly config: MnodeConfig;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly dnode: DnodeInfo;
-  /** Tells caches. */
+  /** Invalidates catalog caches. */
   readonly notify: (change: CatalogChange) => void;
   readonly commands: (dnodeId: number) => DnodeCommands;
   /** Copies a vgroup's retained WAL to its replicas that lack it; resolves with false while there is more to copy. Omitted: none is retained. */
   readonly fillLogs?: (vgId: number) => Promise<boolean>;
-  /** Whether replication reaches a dnode now. */
+  /** Whether replication currently has a connection to a dnode. */
   readonly isConnected: (dnodeId: number) => boolean;
-  /** Asks an end point who is there; undefined: nobody can be asked. */
+  /** Asks an endpoint for its identity. Undefined disables probing. */
   readonly askWho: AskWho | undefined;
-  /** Brings the cluster's secret to other dnodes; undefined: nobody gets in without it. */
+  /**
+   * Delivers the cluster secret to other dnodes. If undefined, only dnodes that already have the
+   * secret can join.
+   */
   readonly courier: SecretCourier | undefined;
 }
 
-/** What a vnode of this vgroup has to know. */
+/** Builds the configuration for a vgroup's vnodes. */
 export function vnodeConfig(
   context: Pick<ClusterContext, 'sdb' | 'config'>,
   db: Pick<DbState, 'name' | 'options' | 'stables' | 'feed'>,

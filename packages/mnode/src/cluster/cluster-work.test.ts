@@ -1,4 +1,4 @@
-/** Whose work is shown, under which ids, and whom a kill reaches. */
+/** Cluster-wide ids of connections and queries, and the routing of `kill`. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { DnodeOperations, DnodeWork, WorkTarget } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
@@ -14,7 +14,7 @@ function workOf(id: number): DnodeWork {
   };
 }
 
-/** Dnodes 1, 2 and 7; the last one does not answer. */
+/** Dnodes 1, 2 and 7, of which 7 does not respond. */
 function cluster(): { readonly work: ClusterWork; readonly killed: [number, WorkTarget][] } {
   const killed: [number, WorkTarget][] = [];
   const operations = (dnodeId: number): DnodeOperations => ({
@@ -32,7 +32,7 @@ function cluster(): { readonly work: ClusterWork; readonly killed: [number, Work
   return { work: new ClusterWork(operations, () => [1, 2, 7]), killed };
 }
 
-test('connections and queries of all dnodes that answer, each id once', async () => {
+test('lists the connections and queries of all responding dnodes, with unique ids', async () => {
   const { work } = cluster();
   expect((await work.connections()).map(({ id }) => id)).toEqual([1, 1_000_003]);
   expect((await work.queries()).map(({ connectionId }) => connectionId)).toEqual([1, 1_000_003]);
@@ -43,7 +43,7 @@ test('connections and queries of all dnodes that answer, each id once', async ()
   expect(await nobody.connections()).toEqual([]);
 });
 
-test('kill goes to the dnode of the id', async () => {
+test('kill goes to the dnode that the id encodes', async () => {
   const { work, killed } = cluster();
   expect(await work.kill(1_000_003, 9)).toBe(true);
   expect(await work.kill(1_000_004, undefined)).toBe(false);

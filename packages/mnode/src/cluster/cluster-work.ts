@@ -1,27 +1,26 @@
-/**
- * What all clients of the cluster are doing, for `show connections`, `show queries` and `kill`. Each coordinator knows
- * its own; they are asked when somebody wants to know.
- *
- * A connection's id in the cluster says on which dnode it is: the first dnode's begin at 1, the second's at 1,000,001,
- * so it stays the same whichever mnode is the master.
- */
 import type { DnodeOperations, DnodeWork, ListedConnection, ListedQuery } from '@tdnode/contracts';
 
-/** More connections than one dnode numbers before it begins anew. */
+/** Exceeds the range of a dnode's local connection ids, which wrap around. */
 const IDS_PER_DNODE = 1_000_000;
 
-/** See the head of this file. */
+/**
+ * Lists and kills connections and queries across the cluster, for `show connections`,
+ * `show queries` and `kill`. Each coordinator tracks its own and is queried on demand.
+ *
+ * A cluster-wide connection id encodes its dnode (dnode 1 starts at 1, dnode 2 at 1,000,001), so it
+ * does not depend on which mnode leads.
+ */
 export class ClusterWork {
   readonly #operations: (dnodeId: number) => DnodeOperations;
   readonly #dnodeIds: () => readonly number[];
 
-  /** `dnodeIds`: those that are online. */
+  /** `dnodeIds` returns the online dnodes. */
   constructor(operations: (dnodeId: number) => DnodeOperations, dnodeIds: () => readonly number[]) {
     this.#operations = operations;
     this.#dnodeIds = dnodeIds;
   }
 
-  /** With their ids in the cluster. */
+  /** Lists all connections, with cluster-wide ids. */
   async connections(): Promise<ListedConnection[]> {
     const lists = await this.#ask();
     return lists.flatMap(({ dnodeId, work }) =>
@@ -29,7 +28,7 @@ export class ClusterWork {
     );
   }
 
-  /** With the ids of their connections in the cluster. */
+  /** Lists all queries, with cluster-wide connection ids. */
   async queries(): Promise<ListedQuery[]> {
     const lists = await this.#ask();
     return lists.flatMap(({ dnodeId, work }) =>
@@ -37,14 +36,17 @@ export class ClusterWork {
     );
   }
 
-  /** Ends a connection, or one query of it; false: there is none of that id. Throws when its dnode does not answer. */
+  /**
+   * Ends a connection, or one of its queries. Returns false for an unknown id, and throws if its
+   * dnode does not respond.
+   */
   async kill(id: number, query: number | undefined): Promise<boolean> {
     const dnodeId = Math.floor(id / IDS_PER_DNODE) + 1;
     if (!this.#dnodeIds().includes(dnodeId)) return false;
     return this.#operations(dnodeId).kill({ connectionId: id % IDS_PER_DNODE, query });
   }
 
-  /** What each dnode says; one that does not answer now has nothing that could be shown. */
+  /** Queries all online dnodes, skipping those that do not respond. */
   async #ask(): Promise<{ readonly dnodeId: number; readonly work: DnodeWork }[]> {
     const ids = this.#dnodeIds();
     const answers = await Promise.allSettled(ids.map((id) => this.#operations(id).work()));
@@ -59,7 +61,7 @@ function clusterId(dnodeId: number, id: number): number {
   return (dnodeId - 1) * IDS_PER_DNODE + id;
 }
 
-/** Where there is nobody to ask. */
+/** A stub for a dnode that has no connections or queries. */
 export const nothingRuns: DnodeOperations = {
   work: async () => ({ connections: [], queries: [] }),
   kill: async () => false,

@@ -1,14 +1,11 @@
-/**
- * Aim: who is a dnode of the cluster, and what is said of those who are not there. Method: SQL and fake dnodes that report,
- * in virtual time.
- */
+/** Cluster membership and offline reasons, tested with SQL and fake dnodes in virtual time. */
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
 import { DNODES_MAX } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import { ClusterHarness, oneTableEach } from '../testing/cluster-harness.ts';
 import { defaultParameters } from './parameters.ts';
 
-test('an arbitrator that is configured stands behind the dnodes, whether it answers or not', async () => {
+test('a configured arbitrator is listed after the dnodes, whether or not it is connected', async () => {
   const cluster = { ...defaultParameters, arbitrator: 'h9:6042' };
   const harness = await ClusterHarness.open(1, { cluster });
   const arb = async (): Promise<unknown> => (await harness.sql('show dnodes'))[1];
@@ -19,7 +16,7 @@ test('an arbitrator that is configured stands behind the dnodes, whether it answ
   expect(await arb()).toEqual([0, 'h9:6042', 0, 0, 'ready', 'arb', since, '-']);
 });
 
-test('mnodes come by themselves, up to numOfMnodes, and leave a dropped dnode for another', async () => {
+test('mnodes are added automatically up to numOfMnodes, and move off a dropped dnode', async () => {
   const harness = await ClusterHarness.open(9, oneTableEach);
   harness.cluster.replicateMnode(harness.first);
   await harness.fill('d', 10);
@@ -44,7 +41,7 @@ test('mnodes come by themselves, up to numOfMnodes, and leave a dropped dnode fo
   expect(second.hasExited).toBe(true);
 });
 
-test('drop dnode empties it, forgets it, and refuses its old data; a new one gets a new id', async () => {
+test('drop dnode drains and removes the dnode and refuses its old data; a new one gets a new id', async () => {
   const harness = await ClusterHarness.open(2, oneTableEach);
   await harness.fill('d', 4);
   const second = await harness.join('h2:6030');
@@ -65,7 +62,7 @@ test('drop dnode empties it, forgets it, and refuses its old data; a new one get
   expect(fresh.dnodeId).toBe(3);
 });
 
-test("refusals: an end point twice, the metadata's master, nowhere to go, unknown ones, bad names", async () => {
+test('refuses duplicate or invalid endpoints, unknown dnodes, dropping the mnode leader, and too few dnodes', async () => {
   const harness = await ClusterHarness.open(3, oneTableEach);
   await harness.join('h2:6030');
   await harness.fill('d', 2, 'replica 2');
@@ -86,7 +83,7 @@ test("refusals: an end point twice, the metadata's master, nowhere to go, unknow
     expect([sql, (await harness.answer(sql)).code]).toEqual([sql, code]);
 });
 
-test('a cluster has as many dnodes as an answer to a report has room for', async () => {
+test('the number of dnodes is limited to what a status response can list', async () => {
   const harness = await ClusterHarness.open();
   for (let i = 2; i <= DNODES_MAX; i++) await harness.sql(`create dnode 'h${i}:6030'`);
   expect(await harness.answer("create dnode 'late:6030'")).toMatchObject({ code: 256 });
@@ -123,7 +120,7 @@ test.each([
   ['arbitrator', { arbitrator: 'a:6042' }, 'arbitrator not match'],
   ['timezone', { timezone: 'Asia/Shanghai' }, 'timezone not match'],
 ])(
-  '%s differs: offline with the reason, the detail has both values',
+  'a different %s makes the dnode offline, with a reason and a detailed message',
   async (name, change, reason) => {
     const harness = await ClusterHarness.open();
     const second = await harness.join('h2:6030', (dnode) => {
@@ -137,7 +134,7 @@ test.each([
   },
 );
 
-test('a stranger, a foreign cluster, another version, an emptied dataDir', async () => {
+test('refuses an unknown dnode, a foreign cluster, another version and an emptied dataDir', async () => {
   const harness = await ClusterHarness.open(4, oneTableEach);
   const stranger = harness.cluster.add('h9:6030');
   await harness.run(2);
@@ -159,7 +156,7 @@ test('a stranger, a foreign cluster, another version, an emptied dataDir', async
   expect(reasons).toEqual(['', 'clusterId not match', 'version not match', 'dnodeId not match']);
 });
 
-test('a dnode goes on under another name, once nobody is heard under the old one', async () => {
+test('a dnode can change its endpoint once the old one is offline', async () => {
   const harness = await ClusterHarness.open(16, oneTableEach);
   const second = await harness.join('h2:6030');
   await harness.fill('d', 2);
@@ -191,13 +188,13 @@ test('a dataDir that was copied to another host is refused', async () => {
   expect((await harness.sql('show dnodes'))[1]![4]).toBe('ready');
 });
 
-test('what is shown of connections, queries and kill comes from who knows them', async () => {
+test('without dnode operations, show connections is empty and kill finds nothing', async () => {
   const harness = await ClusterHarness.open();
   expect(await harness.sql('show connections')).toEqual([]);
   expect((await harness.answer('kill connection 7')).code).toBe(782);
 });
 
-test('a new master waits for a dnode as long as an old one, then says that it is silent', async () => {
+test('a new leader waits the usual timeout before it reports a dnode as silent', async () => {
   const harness = await ClusterHarness.open();
   const second = await harness.join('h2:6030');
   second.isUp = false;
@@ -209,7 +206,7 @@ test('a new master waits for a dnode as long as an old one, then says that it is
   expect(await reason()).toBe('status msg timeout');
 });
 
-test('show dnodes names a wrong clock and a closed port for replication, while they last', async () => {
+test('show dnodes reports a wrong clock and an unreachable replication port while they last', async () => {
   const harness = await ClusterHarness.open();
   const second = await harness.join('h2:6030');
   const state = async (): Promise<unknown[]> => {
@@ -228,7 +225,7 @@ test('show dnodes names a wrong clock and a closed port for replication, while t
   };
   await harness.run(6);
   expect(await state()).toEqual(['offline', 'clock not match']);
-  harness.askWho = undefined; // its clock may be right now; it does not answer any more
+  harness.askWho = undefined; // It stops responding, so its clock is no longer known to be wrong.
   await harness.run(11);
   expect(await state()).toEqual(['offline', 'status msg timeout']);
 });

@@ -1,8 +1,7 @@
 /**
- * The cluster as the mnode's master runs it: takes reports, answers them, and keeps dnodes, vgroups and mnodes as they
- * should be. Owns the reports; everything that must last is in the sdb.
- *
- * A new master begins with an empty `Cluster`: what it needs to know it is told within one `statusInterval`.
+ * Cluster management on the mnode leader: responds to status reports and keeps dnodes, vgroups and
+ * mnodes in their desired state. Reports are kept in memory; everything persistent is in the sdb. A
+ * new leader starts without reports and receives them within one `statusInterval`.
  */
 import { nextLife, sentenceOf } from '@tdnode/common';
 import {
@@ -37,14 +36,14 @@ export class Cluster implements ClusterView {
   readonly #runner: Runner;
   readonly #levelGate: LevelGate;
   readonly #prober: Prober | undefined;
-  /** What was said of a dnode last, so that the log says it once. */
+  /** The last message logged per endpoint, to suppress repeats. */
   readonly #said = new Map<string, string>();
-  /** Dnodes that report, and since when replication does not reach them. */
+  /** For each dnode that reports but has no replication connection, since when. */
   readonly #cutOffSince = new Map<number, number>();
   /** Expired dnodes that are dropped as soon as another dnode can take their vnodes. */
   readonly #awaitingReplacement = new Map<number, Obstacle>();
   #turn: Promise<void> | undefined;
-  /** Since when this mnode is the master. */
+  /** When this mnode became the leader. */
   #beganAt: number;
 
   constructor(context: ClusterContext) {
@@ -62,7 +61,7 @@ export class Cluster implements ClusterView {
     this.#prober = context.askWho === undefined ? undefined : new Prober(context.askWho);
   }
 
-  /** This mnode became master: what it heard in an earlier term is old. */
+  /** Called when this mnode becomes the leader. Discards what it learned in earlier terms. */
   begin(): void {
     const { dnode, clock } = this.#context;
     this.#beganAt = clock.monotonic();
@@ -75,7 +74,10 @@ export class Cluster implements ClusterView {
     this.doorkeeper.begin();
   }
 
-  /** Whether reports are missing only because this master is new: who is offline is not known yet. */
+  /**
+   * Whether a new leader is still waiting for first reports, and so cannot tell yet which dnodes
+   * are offline.
+   */
   get isGathering(): boolean {
     const { clock, config } = this.#context;
     const patience = GATHERING_INTERVALS * config.cluster.statusInterval * 1000;
@@ -89,13 +91,13 @@ export class Cluster implements ClusterView {
     return this.#context.sdb.state;
   }
 
-  /** Takes one report; resolves with the answer when what it changes is on disk. */
+  /** Handles a status report. Resolves with the response once the resulting changes are durable. */
   async onStatus(report: StatusReport): Promise<StatusAnswer> {
     const { sdb, clock } = this.#context;
     const verdict = this.liveness.onStatus(sdb.state, report, clock.monotonic());
     if (verdict.kind !== 'accepted') {
       const { detail } = verdict;
-      // In the dnode's own log it is clear who is meant; here many report.
+      // The detail is written for the dnode's own log; this log must name the dnode.
       const who = detail.includes(report.endPoint) ? '' : `${report.endPoint} is refused: `;
       this.#say(report.endPoint, who + detail);
       return verdict;
@@ -130,7 +132,10 @@ export class Cluster implements ClusterView {
     };
   }
 
-  /** What a dnode has to hear of the continuous queries that it runs. */
+  /**
+   * Returns the dnode's continuous queries for the response, if they differ from those that it
+   * runs.
+   */
   #newStreams(
     dnodeId: number,
     { streams: reported }: StatusReport,
@@ -149,7 +154,10 @@ export class Cluster implements ClusterView {
     return streams.filter(({ uid }) => runnerOf(uid, runners) === dnodeId);
   }
 
-  /** Dnodes that run continuous queries: all that are there. Of whom a new master has not heard, it expects no bad. */
+  /**
+   * Returns the dnodes that run continuous queries: all that are online and not being dropped. A
+   * new leader assumes that dnodes are online until their reports are due.
+   */
   streamRunners(): readonly number[] {
     const { isGathering } = this;
     const isThere = (id: number): boolean => {
@@ -165,8 +173,8 @@ export class Cluster implements ClusterView {
   }
 
   /**
-   * Time passed: to be called about every 100 ms while this mnode is master. Never rejects; a call while the last one
-   * runs does nothing.
+   * Call about every 100 ms while this mnode is the leader. Never rejects. A call during a running
+   * tick joins that tick.
    */
   tick(): Promise<void> {
     this.#turn ??= this.#runTurn().finally(() => (this.#turn = undefined));
@@ -174,8 +182,9 @@ export class Cluster implements ClusterView {
   }
 
   /**
-   * A vgroup has taken something: from now on its first copies are not made again. Resolves when that is on disk; nobody may
-   * hear before that its tables can be written.
+   * Records that a vgroup has accepted a change, after which its initial replicas are never
+   * recreated empty. Resolves when that is durable; its tables must not be reported as writable
+   * earlier.
    */
   async noteBegun(vgId: number): Promise<void> {
     const place = findVgroup(this.state, vgId);
@@ -184,7 +193,10 @@ export class Cluster implements ClusterView {
     await this.#context.sdb.propose([{ kind: 'beginVgroup', db: place.db.name, vgId }]);
   }
 
-  /** Whether a dnode reports and is not reached by replication, for longer than a connection takes. */
+  /**
+   * Returns whether a dnode reports but has had no replication connection for longer than
+   * connecting takes.
+   */
   isCutOff(dnodeId: number): boolean {
     const since = this.#cutOffSince.get(dnodeId) ?? Infinity;
     return this.#context.clock.monotonic() - since > CUT_OFF_MS;
@@ -195,12 +207,12 @@ export class Cluster implements ClusterView {
     return this.#awaitingReplacement.get(dnodeId);
   }
 
-  /** Something changed that may need work at once. */
+  /** Requests planning at the next tick instead of the next interval. */
   wake(): void {
     this.#runner.wake();
   }
 
-  /** Resolves when no move is being worked on at this moment. For tests. */
+  /** Resolves when no move step is in progress. For tests. */
   settled(): Promise<void> {
     return this.#runner.settled();
   }
@@ -223,7 +235,7 @@ export class Cluster implements ClusterView {
       this.#watchConnections(now);
       this.#probeUnheard(now);
       await this.#dropExpired(now);
-      // Who has not been heard yet looks like one that is away, and a move to it would be given up.
+      // A dnode that has not reported yet looks offline, so a move to it would be abandoned.
       if (!this.isGathering) await this.#runner.turn();
     } catch (error) {
       logger.error('MND', `cluster maintenance failed, will retry: ${String(error)}`);
@@ -239,7 +251,7 @@ export class Cluster implements ClusterView {
     }
   }
 
-  /** Finds out why dnodes do not come. */
+  /** Probes silent dnodes to find out why they do not report. */
   #probeUnheard(now: number): void {
     const { clusterId, dnodes } = this.state;
     for (const id of this.liveness.unheard(this.state, this.self, now)) {
@@ -254,8 +266,8 @@ export class Cluster implements ClusterView {
   }
 
   /**
-   * A dnode that was away for `offlineThreshold` is dropped where a living majority of its vgroups goes on without it. Who
-   * has the only copy of something stays.
+   * Drops dnodes that have been offline for `offlineThreshold`, provided that each of their vgroups
+   * keeps a live majority. A dnode with the only copy of any data stays.
    */
   async #dropExpired(now: number): Promise<void> {
     const { sdb, logger } = this.#context;
@@ -281,7 +293,9 @@ export class Cluster implements ClusterView {
     }
   }
 
-  /** What a report says for good: that the dnode knows its id, its role, and its name. */
+  /**
+   * Persists what a report says about the dnode: that it knows its id, its role, and its endpoint.
+   */
   async #remember(dnode: DnodeState, report: StatusReport): Promise<void> {
     const after = {
       ...dnode,
@@ -302,8 +316,8 @@ export class Cluster implements ClusterView {
   }
 
   /**
-   * An mnode that is a member of vgroup 1, and that its dnode does not have, is lost: it gets another life before anybody
-   * makes it anew, for its id may have voted.
+   * A member of vgroup 1 that its dnode does not report is lost. Its id may have voted, so it gets
+   * a new incarnation before it is recreated.
    */
   async #renewMnode(dnodeId: number, report: StatusReport): Promise<void> {
     const mnode = this.state.mnodes.get(dnodeId);
@@ -320,7 +334,7 @@ export class Cluster implements ClusterView {
     this.#runner.wake();
   }
 
-  /** Says which vgroups are gone from a dnode that came without them. */
+  /** Logs the vgroups that are lost because a dnode returned without them. */
   #sayLost(dnodeId: number): void {
     for (const place of dataOn(this.state, dnodeId)) {
       if (!isLost(this, place.vgroup)) continue;
@@ -336,11 +350,11 @@ export class Cluster implements ClusterView {
   }
 }
 
-/** A connection that is tried again is there within this. */
+/** Long enough for a reconnect. */
 const CUT_OFF_MS = 5_000;
 
-/** How long a new master waits for first reports. */
+/** Status intervals for which a new leader waits for first reports. */
 const GATHERING_INTERVALS = 2;
 
-/** Anybody may knock: what is remembered of them is bounded. */
+/** Unknown dnodes can also send reports, so the map of logged messages must be bounded. */
 const SAID_MAX = 1024;

@@ -1,6 +1,6 @@
 /**
- * Aim: copies of vgroups follow the dnodes: spread, moved, missed and made anew. Method: SQL and fake dnodes that report, in
- * virtual time.
+ * Replicas are spread, moved and recreated as dnodes come and go. Tested with SQL and fake dnodes
+ * in virtual time.
  */
 import { ErrorCode, dnodeOf, replicaIdOf } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -9,7 +9,7 @@ import { ClusterHarness, oneTableEach } from '../testing/cluster-harness.ts';
 import { ensureChildren } from '../testing/harness.ts';
 import { defaultParameters } from './parameters.ts';
 
-test('a second host joins: offline, then vnodes go 10:0 to 5:5 in under 5 s', async () => {
+test('a second host is offline until it reports, and gets its share of vnodes within 5 s', async () => {
   const harness = await ClusterHarness.open(1, oneTableEach);
   await harness.fill('d', 10);
   expect(await harness.vnodes()).toEqual({ 1: 10 });
@@ -25,7 +25,7 @@ test('a second host joins: offline, then vnodes go 10:0 to 5:5 in under 5 s', as
     'status not received',
   ]);
   const second = harness.cluster.add('h2:6030');
-  // Vgroup 1 does not report here: there is one mnode, and its dnode weighs four vnodes more.
+  // Vgroup 1 is not reported here, so there is one mnode, and its dnode counts four extra vnodes.
   await harness.run(5);
   expect(second.dnodeId).toBe(2);
   expect(await harness.vnodes()).toEqual({ 1: 3, 2: 7 });
@@ -34,7 +34,7 @@ test('a second host joins: offline, then vnodes go 10:0 to 5:5 in under 5 s', as
   expect(first).toEqual([1, 0, 0, 1, 0.75, 1.75, 3, 4, 'ready']);
 });
 
-test('without the weight of mnodes ten vnodes are shared five and five', async () => {
+test('with mnodeEqualVnodeNum 0, ten vnodes are split five and five', async () => {
   const cluster = { ...defaultParameters, mnodeEqualVnodeNum: 0 };
   const harness = await ClusterHarness.open(1, { ...oneTableEach, cluster });
   await harness.fill('d', 10);
@@ -77,7 +77,7 @@ test('a dead dnode is replaced by a host of another name: alter dnode … endpoi
   }
 });
 
-test('an emptied host comes back under its name, and the others fill it', async () => {
+test('an emptied host rejoins under its name and is refilled from the other replicas', async () => {
   const harness = await ClusterHarness.open(15, oneTableEach);
   await harness.join('h2:6030');
   const third = await harness.join('h3:6030');
@@ -97,12 +97,12 @@ test('an emptied host comes back under its name, and the others fill it', async 
   }
 });
 
-test('three replicas: placed apart, masters spread, roles in show vgroups; 3 to 1 and back while serving', async () => {
+test('three replicas are placed apart with leaders spread, and keep serving from replica 3 to 1 and back', async () => {
   const harness = await ClusterHarness.open(5, oneTableEach);
   await harness.join('h2:6030');
   await harness.join('h3:6030');
   await harness.fill('d', 3, 'replica 3');
-  await harness.run(14); // the fakes let the first dnode lead all
+  await harness.run(14); // The fakes initially elect the first dnode for all vgroups.
   const rows = await harness.sql('show vgroups', 'd');
   expect(rows.map((row) => row[3])).toEqual([3, 3, 3]);
   const masters = rows.map((row) => row[[5, 7, 9].find((i) => row[i] === 'master')! - 1]);
@@ -118,7 +118,7 @@ test('three replicas: placed apart, masters spread, roles in show vgroups; 3 to 
   expect(harness.copies()).toEqual({ 1: 3, 2: 3, 3: 3 });
 });
 
-test('a host that is back leads again what was placed to be led there, once it has been in sync for ten seconds', async () => {
+test('a returning host regains its initial leaderships after ten seconds in sync', async () => {
   const harness = await ClusterHarness.open(5, oneTableEach);
   const second = await harness.join('h2:6030');
   await harness.join('h3:6030');
@@ -139,7 +139,7 @@ test('a host that is back leads again what was placed to be led there, once it h
   expect(masters()).toEqual(placed);
 });
 
-test('a killed host shows offline; a create, an alter and a drop that it missed reach it when it is back', async () => {
+test('a killed host shows as offline, and receives the alter and drop that it missed when it returns', async () => {
   const harness = await ClusterHarness.open(6, oneTableEach);
   const second = await harness.join('h2:6030');
   await harness.join('h3:6030');
@@ -181,7 +181,7 @@ test('1200 tables on three dnodes: 1000 and the rest, or 300 each, first replica
   ]);
 });
 
-test('a copy that vanished comes back as one that learns, never as an empty voter', async () => {
+test('a lost replica is recreated as a learner, never as an empty voter', async () => {
   const harness = await ClusterHarness.open(11, oneTableEach);
   const second = await harness.join('h2:6030');
   await harness.join('h3:6030');
@@ -197,7 +197,7 @@ test('a copy that vanished comes back as one that learns, never as an empty vote
   expect(second.replicas.get(vgId!)!.version).toBe(vgroup.committed);
 });
 
-test('a learner left by a request that came late is taken out, and its vnode dropped', async () => {
+test('a learner left by a late request is removed', async () => {
   const harness = await ClusterHarness.open(12, oneTableEach);
   await harness.join('h2:6030');
   await harness.join('h3:6030');
@@ -215,7 +215,7 @@ test('a learner left by a request that came late is taken out, and its vnode dro
   expect(vgroup.members.voters).toHaveLength(2);
 });
 
-test('moves by hand, where the balance is off', async () => {
+test('manual moves work when balancing is off', async () => {
   const cluster = { ...defaultParameters, balance: 0 };
   const harness = await ClusterHarness.open(7, { ...oneTableEach, cluster });
   await harness.fill('d', 2);
@@ -236,7 +236,7 @@ test('moves by hand, where the balance is off', async () => {
   expect(await harness.sql('show vnodes 2')).toEqual([[2, 'master']]);
 });
 
-test('a move by hand is not given up by a new master that has not heard its target yet', async () => {
+test('a new leader does not abandon a manual move whose target has not reported yet', async () => {
   const cluster = { ...defaultParameters, balance: 0 };
   const harness = await ClusterHarness.open(9, { ...oneTableEach, cluster });
   await harness.fill('d', 2);
@@ -250,7 +250,7 @@ test('a move by hand is not given up by a new master that has not heard its targ
   expect(harness.copies()).toEqual({ 1: 1, 2: 1 });
 });
 
-test('a dnode away for offlineThreshold is dropped; its vgroups go on elsewhere', async () => {
+test('a dnode that is offline for offlineThreshold is dropped, and its vgroups move elsewhere', async () => {
   const cluster = { ...defaultParameters, offlineThreshold: 20 };
   const harness = await ClusterHarness.open(8, { ...oneTableEach, cluster });
   const second = await harness.join('h2:6030');
@@ -263,7 +263,7 @@ test('a dnode away for offlineThreshold is dropped; its vgroups go on elsewhere'
   expect(await harness.vnodes()).toEqual({ 1: 4, 3: 4, 4: 4 });
 });
 
-test('who reports and is refused, or has the only copy of something, is never dropped for its absence', async () => {
+test('a dnode whose reports are refused, or that has the only copy of a vgroup, never expires', async () => {
   const cluster = { ...defaultParameters, offlineThreshold: 20 };
   const harness = await ClusterHarness.open(8, { ...oneTableEach, cluster });
   const second = await harness.join('h2:6030');
@@ -293,7 +293,7 @@ test('who reports and is refused, or has the only copy of something, is never dr
   expect(await members()).toContain('3 offline');
 });
 
-test('onlines counts replicas in sync; a host is offline when its connection closes, not when its reports stay away', async () => {
+test('onlines counts in-sync replicas, and a replica is offline as soon as its connection closes', async () => {
   const harness = await ClusterHarness.open(13, oneTableEach);
   const second = await harness.join('h2:6030');
   const third = await harness.join('h3:6030');
@@ -318,13 +318,13 @@ test('onlines counts replicas in sync; a host is offline when its connection clo
   second.isUp = false;
   harness.mnode.dnodeLost(2);
   expect(await shown()).toEqual({ onlines: 1, 1: 'slave', 2: 'offline', 3: 'syncing' });
-  // A connection that broke between living hosts: the next report says that all is well.
+  // If only the connection broke, the next report restores the status.
   second.isUp = true;
   await harness.run(1.5);
   expect(await shown()).toMatchObject({ onlines: 3 });
 });
 
-test('of two replicas that call themselves master only the newer one is shown so', async () => {
+test('of two replicas that claim leadership, only the one with the higher term is shown as leader', async () => {
   const harness = await ClusterHarness.open(14, oneTableEach);
   const second = await harness.join('h2:6030');
   await harness.join('h3:6030');
@@ -340,7 +340,7 @@ test('of two replicas that call themselves master only the newer one is shown so
   expect(row[row.indexOf('master') - 1]).toBe(2);
 });
 
-test('what is done is answered as done while a dnode is away, and reaches it when it is back', async () => {
+test('DDL succeeds while a dnode is offline, and reaches it when it returns', async () => {
   const harness = await ClusterHarness.open(15, oneTableEach);
   const second = await harness.join('h2:6030');
   await harness.fill('d', 6);
@@ -349,7 +349,7 @@ test('what is done is answered as done while a dnode is away, and reaches it whe
   expect(second.replicas.size).toBeGreaterThan(2);
   for (const { vgId } of (await harness.mnode.database('e'))!.vgroups)
     harness.cluster.dropping.add(vgId);
-  second.isUp = false; // and nobody has noticed yet
+  second.isUp = false; // The mnode has not noticed yet.
   await harness.sql('alter database d fsync 7');
   await harness.sql('drop database e');
   expect(await harness.sql('show databases')).toHaveLength(1);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Sdb } from '../sdb/sdb.ts';
 import { Doorkeeper } from './doorkeeper.ts';
 
-test('who waits at the door hears why the secret did not reach him', async () => {
+test('a joining dnode gets the reason why the secret could not be delivered', async () => {
   const dnode = { id: 2, endPoint: 'h2:6030', created: systemClock.now() };
   const detail = 'h2:6030 does not use TLS, but this dnode does';
   const doorkeeper = new Doorkeeper({

@@ -1,7 +1,3 @@
-/**
- * The mnode's master at the door of its cluster: hears who knocks without the secret, says why he is not in, and brings the secret to
- * the names that an administrator created. It dials the name itself: who knocks gets nothing by claiming to be somebody.
- */
 import { sentenceOf, type Clock, type Logger } from '@tdnode/common';
 import type { DnodeState, KnockAnswer, Stranger } from '@tdnode/contracts';
 import { RareLog } from '@tdnode/rpc';
@@ -9,42 +5,49 @@ import type { Sdb } from '../sdb/sdb.ts';
 import { Invitations } from './invitations.ts';
 import type { Liveness } from './liveness.ts';
 
-/** Brings secrets to other dnodes; what fails is a TaosError whose detail is a sentence. */
+/** Delivers the cluster secret to other dnodes. Failures are TaosErrors with a readable detail. */
 export interface SecretCourier {
-  /** Whether everybody who knows the public secret of older clusters is still believed. */
+  /** Whether the public default secret of older clusters is still accepted. */
   readonly isPublic: boolean;
-  /** Dials `fqdn:port` and hands the secret of this cluster over. */
+  /** Connects to `fqdn:port` and delivers the cluster secret. */
   entrust(endPoint: string): Promise<void>;
-  /** Replaces the public secret on these dnodes and on this one; may be repeated from any point. */
+  /**
+   * Replaces the public secret on these dnodes and on this one. Safe to repeat after an
+   * interruption at any point.
+   */
   renew(endPoints: readonly string[]): Promise<void>;
 }
 
-/** What a doorkeeper stands on. */
+/** The dependencies of an `AdmissionController`. */
 export interface DoorkeeperOptions {
   readonly sdb: Pick<Sdb, 'state'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly liveness: Pick<Liveness, 'isOnline'>;
-  /** Undefined: nobody gets in without the secret. */
+  /** If undefined, only dnodes that already have the secret can join. */
   readonly courier: SecretCourier | undefined;
 }
 
 const PUBLIC = 'this cluster uses the public default secret';
 
-/** A name that an end point can have: strangers' words go into the log. */
+/** Validates an endpoint from an unauthenticated request before it is logged. */
 const END_POINT = /^[\w.-]{1,127}:\d{1,5}$/;
 
-/** See the head of this file. */
+/**
+ * Handles join requests from dnodes that lack the cluster secret, on the mnode leader. It explains
+ * a refusal, or delivers the secret to an endpoint that an administrator has created. It connects
+ * to that endpoint itself, so a requester gains nothing by claiming another dnode's name.
+ */
 export class Doorkeeper {
   readonly #options: DoorkeeperOptions;
   readonly #invitations = new Invitations();
   readonly #log: RareLog;
-  /** Dnodes that are being dialled. */
+  /** Dnodes with a delivery in progress. */
   readonly #dialled = new Set<number>();
-  /** Why dnodes did not get the secret when they were dialled last. */
+  /** The error of the last failed delivery to each dnode. */
   readonly #failures = new Map<number, string>();
   #renewing: Promise<void> | undefined;
-  /** Whether all members have come to the last stage, as far as this master has seen. */
+  /** Whether this leader has seen the secret renewal complete on all members. */
   #isRenewed = false;
 
   constructor(options: DoorkeeperOptions) {
@@ -52,7 +55,7 @@ export class Doorkeeper {
     this.#log = new RareLog(options.logger, 'MND', options.clock);
   }
 
-  /** Somebody without the secret wants to come in. */
+  /** Handles a join request from a dnode without the secret. */
   knock({ endPoint }: Stranger): KnockAnswer {
     const { sdb, clock, liveness } = this.#options;
     const { clusterId } = sdb.state;
@@ -72,27 +75,30 @@ export class Doorkeeper {
     return { clusterId, detail: `it is dnode ${dnode.id} and is being contacted` };
   }
 
-  /** `create dnode` names one that is there already; false: it needs no permission. */
+  /** Handles `create dnode` for an existing dnode. Returns false if it needs no new invitation. */
   renew(dnode: DnodeState): boolean {
     return this.#invitations.renew(dnode, this.#options.clock.now());
   }
 
-  /** `alter dnode … endpoint` names the host that takes a member's place. */
+  /** Invites the host that `alter dnode … endpoint` names as a member's replacement. */
   invite(dnodeId: number): void {
     this.#invitations.invite(dnodeId, this.#options.clock.now());
   }
 
-  /** A dnode reports: it has the secret. */
+  /** Called when a dnode reports, which proves that it has the secret. */
   joined(dnodeId: number): void {
     this.#invitations.joined(dnodeId);
   }
 
-  /** This mnode became master: the one before may have stopped in the middle of a renewal. */
+  /**
+   * Called when this mnode becomes the leader. The previous leader may have stopped during a
+   * renewal.
+   */
   begin(): void {
     this.#isRenewed = false;
   }
 
-  /** Time passed: a cluster that still runs on the public secret replaces it as soon as all its dnodes are there. */
+  /** Replaces the public default secret as soon as all members are online. */
   tick(): void {
     const { courier, sdb, liveness } = this.#options;
     if (courier === undefined || this.#isRenewed || this.#renewing !== undefined) return;

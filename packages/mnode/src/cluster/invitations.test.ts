@@ -1,4 +1,4 @@
-/** Aim: only a name that an administrator typed is let in, once, within a day. */
+/** Only an endpoint that an administrator created is admitted, once, and within a day. */
 import type { DnodeState } from '@tdnode/contracts';
 import { expect, test } from 'vitest';
 import type { SdbState } from '../sdb/state.ts';
@@ -21,7 +21,7 @@ const at = (now: number, isOnline = false): { now: number; isOnline: () => boole
   isOnline: () => isOnline,
 });
 
-test('who was created may come in for a day; who was not, may not', () => {
+test('a created dnode is admitted for a day, and an unknown one is refused', () => {
   const invitations = new Invitations();
   const state = stateWith({});
   expect(invitations.judge(state, 'H2:6030', at(2000)).dnode?.id).toBe(2);
@@ -39,11 +39,11 @@ test('who was created may come in for a day; who was not, may not', () => {
   expect(invitations.renew(dnode, late)).toBe(true);
 });
 
-test('a member without its disk waits until it is created again, and then comes in once', () => {
+test('a member that lost its disk is admitted once, after it is created again', () => {
   const invitations = new Invitations();
   const state = stateWith({ hasJoined: true });
   const member = state.dnodes.get(2)!;
-  expect(invitations.renew(member, 5000)).toBe(false); // it does not knock: it is simply there already
+  expect(invitations.renew(member, 5000)).toBe(false); // It has sent no join request, so it needs no invitation.
   expect(invitations.judge(state, 'h2:6030', at(5000, true))).toMatchObject({
     refusal: 'dnode 2 of that name is online',
   });

@@ -1,14 +1,8 @@
-/**
- * Who may come in without the cluster's secret, and so gets it: the host that `create dnode` names, for a day, until it has joined.
- * A member whose disk is lost is named again. Pure: times come as arguments.
- *
- * Nobody is given anything for asking: whoever knocks only reminds the master of a name that an administrator typed.
- */
 import type { DnodeState } from '@tdnode/contracts';
 import type { SdbState } from '../sdb/state.ts';
 import { nobodyCreated } from './liveness.ts';
 
-/** How long `create dnode` is a permission to join. */
+/** How long `create dnode` permits a dnode to join. */
 export const INVITATION_MS = 24 * 3600 * 1000;
 
 /** Whether an end point may be given the secret, or why not. */
@@ -16,16 +10,21 @@ export type Admission =
   | { readonly dnode: DnodeState }
   | { readonly dnode?: undefined; readonly refusal: string };
 
-/** See the head of this file. */
+/**
+ * Decides which endpoints may be given the cluster secret: those named by `create dnode`, for one
+ * day or until they join. A member that lost its disk must be created again. A join request grants
+ * nothing by itself; it only prompts the leader to contact an endpoint that an administrator
+ * entered. Times are passed as arguments.
+ */
 export class Invitations {
-  /** Members without a disk that came to the door lately, by id, and when. */
+  /** Time of the last join request of each member that has lost the secret, by dnode id. */
   readonly #knocking = new Map<number, number>();
-  /** Members that were created again, by id, and when. */
+  /** When each member was invited again, by dnode id. */
   readonly #again = new Map<number, number>();
 
   /**
-   * What to do about somebody who asks to be let in. `now`: ms since 1970, as in `DnodeState.created`; `isOnline`: whether a member is
-   * there, who then is somebody else.
+   * Decides on a join request. `now` is in epoch ms, like `DnodeState.created`. A request in the
+   * name of an online member must come from another host and is refused.
    */
   judge(
     state: SdbState,
@@ -45,7 +44,10 @@ export class Invitations {
     return { refusal: `${why}: run create dnode '${endPoint}' again` };
   }
 
-  /** Whether `create dnode` means something for a dnode that is there already: from now on it may come in once more. */
+  /**
+   * Handles `create dnode` for an existing dnode. Returns whether the dnode needed a new
+   * invitation.
+   */
   renew({ id, hasJoined, created }: DnodeState, now: number): boolean {
     if (!hasJoined) return now - created >= INVITATION_MS;
     if (now - (this.#knocking.get(id) ?? -Infinity) >= INVITATION_MS) return false;
@@ -53,12 +55,12 @@ export class Invitations {
     return true;
   }
 
-  /** An administrator gave a member another name: whoever comes under it may come in. */
+  /** Invites a member again, for example under its new endpoint. */
   invite(dnodeId: number, now: number): void {
     this.#again.set(dnodeId, now);
   }
 
-  /** It is in: the permission is used up. */
+  /** Consumes the invitation of a dnode that has joined. */
   joined(dnodeId: number): void {
     this.#again.delete(dnodeId);
     this.#knocking.delete(dnodeId);

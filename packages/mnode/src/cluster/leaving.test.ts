@@ -1,5 +1,6 @@
 /**
- * Aim: hosts leave, alive or dead, and what that costs is said before. Method: SQL and fake dnodes in virtual time.
+ * Dropping online and offline dnodes, and the errors that warn of data loss. Tested with SQL and
+ * fake dnodes in virtual time.
  */
 import type { TaosError } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -12,7 +13,7 @@ const config = {
   cluster: { ...defaultParameters, mnodeEqualVnodeNum: 0 },
 };
 
-/** Code and sentence of a refusal. */
+/** Returns the error code and detail of a statement. */
 async function refusal({ mnode }: ClusterHarness, sql: string): Promise<[number, string]> {
   const error = await mnode.execute(sql, rootSession).then(
     () => undefined,
@@ -26,7 +27,7 @@ async function stateOf(harness: ClusterHarness, dnodeId: number): Promise<unknow
   return row === undefined ? undefined : [row[4], row[7]];
 }
 
-test('a dead host whose copies live elsewhere is dropped; the next one that joins is filled', async () => {
+test('an offline host whose vgroups have other replicas is dropped, and the next host to join takes its place', async () => {
   const harness = await ClusterHarness.open(1, config);
   const second = await harness.join('h2:6030');
   await harness.join('h3:6030');
@@ -43,7 +44,7 @@ test('a dead host whose copies live elsewhere is dropped; the next one that join
   expect(harness.copies()).toMatchObject({ 1: 3, 3: 3, 4: 3 });
 });
 
-test('the only copies of a dead host: the refusal names them, drop vgroup gives them up, the rest serves on', async () => {
+test('drop dnode names the only copies on an offline host; after drop vgroup the rest keeps serving', async () => {
   const harness = await ClusterHarness.open(2, config);
   const second = await harness.join('h2:6030');
   await harness.fill('d', 4);
@@ -79,7 +80,7 @@ test('the only copies of a dead host: the refusal names them, drop vgroup gives 
   expect(await harness.sql('show tables', 'd')).toHaveLength(tables - lost.length + 1);
 });
 
-test('new tables go where they can be written while a host is away', async () => {
+test('new tables go to reachable vgroups while a host is offline', async () => {
   const placement = { ...config.placement, minTablesPerVnode: 4, maxVgroupsPerDb: 4 };
   const harness = await ClusterHarness.open(5, { ...config, placement });
   const second = await harness.join('h2:6030');
@@ -96,7 +97,7 @@ test('new tables go where they can be written while a host is away', async () =>
   for (const row of tables) expect(away).not.toContain(row[6]);
 });
 
-test('a drop says what it waits for, and create dnode takes it back', async () => {
+test('a dropping dnode shows what it waits for, and create dnode cancels the drop', async () => {
   const harness = await ClusterHarness.open(3, config);
   const second = await harness.join('h2:6030');
   await harness.fill('d', 4);
@@ -119,7 +120,7 @@ test('a drop says what it waits for, and create dnode takes it back', async () =
   expect(await refusal(harness, "create dnode 'h2:6030'")).toEqual([816, 'h2:6030 is dnode 2']);
 });
 
-test('a dnode that was created and never came stays, however long it takes to start', async () => {
+test('a created dnode that has never reported does not expire', async () => {
   const cluster = { ...config.cluster, offlineThreshold: 3 };
   const harness = await ClusterHarness.open(6, { ...config, cluster });
   await harness.sql("create dnode 'h2:6030'");
@@ -165,7 +166,7 @@ test.each(['returns', 'is replaced', 'is dropped in SQL'])(
   },
 );
 
-test('a dnode that hung up gets no new vgroup before it reports again, unless nobody else is there', async () => {
+test('a disconnected dnode gets no new vgroup until it reports again, unless there is no alternative', async () => {
   const harness = await ClusterHarness.open(3, config);
   const second = await harness.join('h2:6030');
   const dnodesOf = async (db: string): Promise<unknown[]> =>

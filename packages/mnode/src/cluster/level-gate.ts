@@ -1,4 +1,4 @@
-/** Raises the cluster's feature level. Page: docs/protocol/levels.md. */
+/** Raises the cluster's feature level. See docs/protocol/levels.md. */
 import { sentenceOf } from '@tdnode/common';
 import { BUILD_LEVEL, Level } from '@tdnode/contracts';
 import { levelInForce } from '../sdb/state.ts';

@@ -1,10 +1,3 @@
-/**
- * Which dnodes are there, and what they said last. Pure: time comes as an argument, in ms of one monotonic clock;
- * a master of the mnode begins with nothing and knows all after one `statusInterval`.
- *
- * Invariants: only dnodes of the sdb have an entry; a dnode that does not fit (parameters, version, ids) is offline,
- * however often it reports; what an offline dnode's vnodes said is kept, but nobody counts on it.
- */
 import {
   levelOfVersion,
   type ClusterParameters,
@@ -30,25 +23,28 @@ const MISSED_REPORTS = 3;
 /** What is known of one dnode from its reports. */
 export interface DnodeStatus {
   readonly isOnline: boolean;
-  /** Why it is offline; '' while online. */
+  /** Why the dnode is offline; '' while it is online. */
   readonly reason: OfflineReason | '';
   readonly cores: number;
   readonly load: HostLoad;
   /** By vgId. */
   readonly vnodes: ReadonlyMap<number, VnodeReport>;
-  /** The highest feature level that it accepts; 0 before its first report. */
+  /** The highest feature level that the dnode accepts; 0 before its first report. */
   readonly featureLevel: number;
-  /** When it was heard last; before that, since when it is waited for. */
+  /** Time of the last contact or, before the first, when the wait for it began. */
   readonly heardAt: number;
-  /** Whether this comes from a report: of this very dnode more is assumed before it sends one. */
+  /**
+   * Whether this status comes from a report. The local dnode is assumed to be online before its
+   * first.
+   */
   readonly hasReported: boolean;
-  /** Its connection closed, and no report has come since: it may be gone. */
+  /** The connection closed and no report has arrived since, so the dnode may be down. */
   readonly hasHungUp: boolean;
-  /** The first of the refused reports since the last accepted one. */
+  /** Time of the first refused report since the last accepted one. */
   readonly refusedSince?: number;
 }
 
-/** What a report means. */
+/** The outcome of checking a status report. */
 export type Verdict =
   | { readonly kind: 'accepted'; readonly dnode: DnodeState; readonly cameOnline: boolean }
   | { readonly kind: 'unknown'; readonly detail: string }
@@ -56,20 +52,25 @@ export type Verdict =
   | { readonly kind: 'dropped'; readonly detail: string };
 
 export interface LivenessOptions {
-  /** The cluster's, which are those of this mnode. */
+  /** The cluster's parameters, which are those of this mnode. */
   readonly parameters: ClusterParameters;
   readonly version: string;
 }
 
 const idle: HostLoad = { cpu: 0, memory: 0, disk: 0, bandwidth: 0 };
-/** Reasons that say no more than that no report came, or what asking brought, which may have changed since. */
+/**
+ * Offline reasons that only mean that no report arrived, or that come from a probe and may be
+ * outdated.
+ */
 const SILENT_REASONS: ReadonlySet<string> = new Set<OfflineReason>([
   'status msg timeout',
   'status not received',
   'status reset by mnode',
   'clock not match',
 ]);
-/** Online, or waited for since this mnode became master: silence has a limit for both. */
+/**
+ * Whether the dnode is online, or awaited since this mnode became the leader. Both states time out.
+ */
 function mayStillReport({ isOnline, reason }: DnodeStatus): boolean {
   return isOnline || reason === 'status reset by mnode';
 }
@@ -77,26 +78,36 @@ function mayStillReport({ isOnline, reason }: DnodeStatus): boolean {
 const nobody: readonly number[] = [];
 const noVnodes: ReadonlyMap<number, VnodeReport> = new Map();
 
+/**
+ * Tracks which dnodes are online and what they last reported. Times are passed as arguments, in
+ * monotonic ms. A new mnode leader starts empty and is up to date after one `statusInterval`.
+ *
+ * Only dnodes in the sdb have an entry. A dnode with mismatching parameters, version or ids is
+ * offline however often it reports. The vnode reports of an offline dnode are kept but must not be
+ * relied on.
+ */
 export class Liveness {
   readonly #options: LivenessOptions;
   readonly #dnodes = new Map<number, DnodeStatus>();
-  /** Dnodes whose vnode calls itself master, by vgId; one that went offline may be among them. */
+  /** Dnodes whose vnode reports itself as leader, by vgId. May include offline dnodes. */
   readonly #claimants = new Map<number, readonly number[]>();
-  /** Vgroups that have just begun: until a report names them, reports may be older than they. */
+  /** Vgroups that have just begun. Until a report includes them, reports may predate them. */
   readonly #unreported = new Set<number>();
 
   constructor(options: LivenessOptions) {
     this.#options = options;
   }
 
-  /** Forgets every report. */
+  /** Discards all reports. */
   clear(): void {
     this.#dnodes.clear();
     this.#claimants.clear();
     this.#unreported.clear();
   }
 
-  /** This very dnode is there without a report; its own reports, where it sends any, say the rest. */
+  /**
+   * Marks the local dnode online without a report. Its reports, if it sends any, fill in the rest.
+   */
   putSelf(dnodeId: number, cores: number, now: number): void {
     this.#dnodes.set(dnodeId, {
       isOnline: true,
@@ -111,7 +122,7 @@ export class Liveness {
     });
   }
 
-  /** Judges a report and remembers it. */
+  /** Checks a status report and records it. */
   onStatus(state: SdbState, report: StatusReport, now: number): Verdict {
     const dnode = identify(state, report);
     if (dnode.kind !== 'known') {
@@ -152,18 +163,24 @@ export class Liveness {
     return { kind: 'accepted', dnode: dnode.dnode, cameOnline: !before.isOnline };
   }
 
-  /** A vgroup has begun, which no report may have named yet. */
+  /** Notes that a vgroup has begun and may not appear in any report yet. */
   expectVgroup(vgId: number): void {
     this.#unreported.add(vgId);
   }
 
-  /** Whether a dnode is there and has said, since the vgroup began, that it has no such vnode. */
+  /**
+   * Returns whether a dnode is online and has reported, since the vgroup began, that it lacks the
+   * vnode.
+   */
   lacks(dnodeId: number, vgId: number): boolean {
     const { isOnline, hasReported, vnodes } = this.of(dnodeId);
     return isOnline && hasReported && !vnodes.has(vgId) && !this.#unreported.has(vgId);
   }
 
-  /** One vnode's state as asked for, between two reports; undefined: the dnode has no such vnode. */
+  /**
+   * Records a vnode state that was polled between two reports. Undefined means that the dnode has
+   * no such vnode.
+   */
   putVnode(dnodeId: number, vgId: number, report: VnodeReport | undefined): void {
     const status = this.#dnodes.get(dnodeId);
     if (status === undefined) return;
@@ -174,7 +191,10 @@ export class Liveness {
     this.#claim(vgId, dnodeId, report?.role === 'master');
   }
 
-  /** Dnodes that said last of their vnode that it is the master, whether or not they are there still. */
+  /**
+   * Returns the dnodes that last reported their vnode as leader, whether or not they are still
+   * online.
+   */
   claimantsOf(vgId: number): readonly number[] {
     return this.#claimants.get(vgId) ?? nobody;
   }
@@ -187,7 +207,10 @@ export class Liveness {
     else this.#claimants.set(vgId, after);
   }
 
-  /** Its connection closed: what it said of its vnodes' roles is over; it is offline unless it reports again. */
+  /**
+   * Called when a dnode's connection closes. Its vnodes count as offline at once, and the dnode
+   * times out unless it reports again.
+   */
   disconnected(dnodeId: number): void {
     const status = this.#dnodes.get(dnodeId);
     if (status === undefined) return;
@@ -198,7 +221,7 @@ export class Liveness {
     this.#dnodes.set(dnodeId, { ...status, vnodes: new Map(vnodes), hasHungUp: true });
   }
 
-  /** Time passed; returns the dnodes that went offline. `self` is never silent to itself. */
+  /** Applies timeouts and returns the dnodes that went offline. `self` never times out. */
   tick(state: SdbState, self: number, now: number): number[] {
     const limit = MISSED_REPORTS * this.#options.parameters.statusInterval * 1000;
     const lost: number[] = [];
@@ -230,7 +253,7 @@ export class Liveness {
       .map(({ id }) => id);
   }
 
-  /** Dnodes of which nothing at all is heard, for so long that a report should have come. */
+  /** Returns the dnodes whose report is overdue for no known reason. */
   unheard(state: SdbState, self: number, now: number): number[] {
     const limit = MISSED_REPORTS * this.#options.parameters.statusInterval * 1000;
     return this.#silent(state, self, now, limit).filter((id) =>
@@ -238,13 +261,16 @@ export class Liveness {
     );
   }
 
-  /** A dnode that does not report has answered: it is there. */
+  /** Records that a dnode which does not report has responded to a probe. */
   heard(id: number, now: number): void {
     const status = this.#dnodes.get(id);
     if (status !== undefined) this.#dnodes.set(id, { ...status, heardAt: now });
   }
 
-  /** What asking a dnode that does not report brought; undefined: nothing that `show dnodes` could say. */
+  /**
+   * Records the offline reason that a probe found; undefined if it found none that `show dnodes`
+   * can print.
+   */
   explain(id: number, reason: OfflineReason | undefined): void {
     const status = this.#dnodes.get(id);
     if (status === undefined || status.isOnline) return;
@@ -260,7 +286,7 @@ export class Liveness {
     });
   }
 
-  /** What is known of a dnode; one that never reported is offline. */
+  /** Returns a dnode's status. One that has never reported is offline. */
   of(id: number, now = 0): DnodeStatus {
     return (
       this.#dnodes.get(id) ?? {
@@ -287,7 +313,7 @@ export class Liveness {
     this.#dnodes.set(id, { ...this.of(id, now), reason });
   }
 
-  /** Says of the dnode that has this end point why it does not come. */
+  /** Sets the offline reason of the dnode with this endpoint. */
   #mark(state: SdbState, endPoint: string, reason: OfflineReason, now: number): void {
     for (const { id, ...dnode } of state.dnodes.values()) {
       if (!sameEndPoint(dnode.endPoint, endPoint) || this.isOnline(id)) continue;
@@ -296,8 +322,8 @@ export class Liveness {
   }
 
   /**
-   * Whether a dnode goes on under another name: nobody is heard under the old one, and the new one is nobody else's. While
-   * both are heard, one of them is a copy.
+   * Returns whether a dnode has changed its endpoint: the old one is offline and the new one
+   * belongs to no other dnode. If both report, one of them is a copy.
    */
   #hasMoved(state: SdbState, { id }: DnodeState, { endPoint }: StatusReport): boolean {
     const isTaken = [...state.dnodes.values()].some(
@@ -335,7 +361,7 @@ type Identity =
   | { readonly kind: 'known'; readonly dnode: DnodeState }
   | Extract<Verdict, { readonly kind: 'unknown' | 'dropped' }>;
 
-/** By its id; the first time by its end point. */
+/** Identifies the reporting dnode by its id or, on first contact, by its endpoint. */
 function identify(state: SdbState, report: StatusReport): Identity {
   const { dnodeId, endPoint, clusterId } = report;
   const dnode =
@@ -359,17 +385,17 @@ function identify(state: SdbState, report: StatusReport): Identity {
   };
 }
 
-/** What is said of a name that is not in `show dnodes`. */
+/** Returns the error message for an endpoint that is not in `show dnodes`. */
 export function nobodyCreated(endPoint: string): string {
   return `unknown dnode '${endPoint}' in this cluster: run create dnode '${endPoint}'; the name must match fqdn and serverPort in its taos.cfg`;
 }
 
-/** Names of hosts know no case. */
+/** Host names are case-insensitive. */
 function sameEndPoint(a: string, b: string): boolean {
   return a.toLowerCase() === b.toLowerCase();
 }
 
-/** Vgroups that no other dnode can fill again. */
+/** Returns the vgroups whose only replica is on this dnode. */
 function onlyCopiesOn(state: SdbState, dnodeId: number): number[] {
   return [...state.dbs.values()].flatMap(({ vgroups }) =>
     vgroups

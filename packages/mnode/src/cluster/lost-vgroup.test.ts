@@ -1,6 +1,6 @@
 /**
- * Aim: a vgroup whose only copy is missing is lost, never begun again empty. Method: fake dnodes that forget their copy, and
- * mnodes that open the same files again.
+ * A vgroup whose only replica is missing counts as lost and is never recreated empty. Tested with
+ * fake dnodes that lose their replica, and mnodes that reopen the same files.
  */
 import { TaosError } from '@tdnode/common';
 import { MemoryFileSystem } from '@tdnode/testkit';
@@ -18,7 +18,7 @@ const config = {
 };
 const session = { ...rootSession, db: 'd' };
 
-test('a dnode that goes on without its only copy is not given an empty one; put back, it serves', async () => {
+test('a missing sole replica is not recreated empty, and serves again once it is restored', async () => {
   const harness = await ClusterHarness.open(5, config);
   const second = await harness.join('h2:6030');
   await harness.fill('d', 6);
@@ -49,7 +49,7 @@ test('a dnode that goes on without its only copy is not given an empty one; put 
   expect((await roles())[vgId!]).toBe('master');
 });
 
-test('what is lost on several dnodes at once is not begun again either, and can be given up', async () => {
+test('a vgroup lost on all its dnodes is not recreated either, and can be dropped', async () => {
   const harness = await ClusterHarness.open(5, config);
   await harness.join('h2:6030');
   await harness.fill('d', 1, 'replica 2');
@@ -65,7 +65,7 @@ test.each([
   ['killed', false],
   ['stopped', true],
 ])(
-  'an mnode that was %s makes no vnode twice, and tells one that is put back what it missed',
+  'an mnode that was %s never creates a vnode twice, and sends a restored one the changes it missed',
   async (_, isClean) => {
     const fs = new MemoryFileSystem();
     const vnodes = new FakeVnodes();
@@ -85,7 +85,7 @@ test.each([
     await second.mnode.close();
     expect(vnodes.vnodes.size).toBe(0);
 
-    // Once more without it: what it missed is not forgotten meanwhile.
+    // The pending changes survive another restart without the vnode.
     await (await openHarness({ fs, vnodes })).mnode.close();
     vnodes.vnodes.set(2, vnode);
     const last = await openHarness({ fs, vnodes });

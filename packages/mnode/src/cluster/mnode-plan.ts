@@ -1,6 +1,6 @@
 /**
- * Which dnodes carry the metadata. Pure. Up to `numOfMnodes` dnodes do, in the order in which they joined; one change
- * at a time, and a replacement comes before the one that leaves.
+ * Pure planning of which dnodes host an mnode: up to `numOfMnodes` of them, in the order in which
+ * they joined. It makes one change at a time, and adds a replacement before it removes an mnode.
  */
 import type { DnodeRole } from '@tdnode/contracts';
 
@@ -16,10 +16,10 @@ export type MnodeChange =
   | { readonly kind: 'add'; readonly dnodeId: number }
   | { readonly kind: 'remove'; readonly dnodeId: number };
 
-/** taos.cfg `role`: such a dnode gets no mnode. */
+/** The taos.cfg `role` of a dnode that hosts no mnode. */
 const VNODES_ONLY: DnodeRole = 2;
 
-/** The next change; `master` (the asking dnode) is never removed. */
+/** Returns the next change, if any. `leader`, the calling dnode, is never removed. */
 export function planMnodes(
   dnodes: readonly MnodeCandidate[],
   numOfMnodes: number,

@@ -1,8 +1,9 @@
 /**
- * What keeps a dnode from being emptied, and how much is left on it: for the refusal of `drop dnode`, and for `show
- * dnodes` and the log while it is dropping. Pure.
+ * Pure checks of what prevents a dnode from being drained and of what is left on it, for
+ * `drop dnode`, `show dnodes` and the log.
  *
- * A vnode leaves by a copy elsewhere; one whose host is dead leaves by being removed from a vgroup that lives without it.
+ * A vnode leaves by being copied elsewhere or, if its host is offline, by being removed from a
+ * vgroup that can continue without it.
  */
 import { sentenceOf } from '@tdnode/common';
 import {
@@ -14,16 +15,16 @@ import {
   type VgroupPlace,
 } from './view.ts';
 
-/** Why vnodes cannot leave by themselves. */
+/** Why a dnode cannot be drained automatically. */
 export interface Obstacle {
   readonly kind: 'onlyCopy' | 'noMaster' | 'noDnode';
-  /** The first vgroup that it holds back. */
+  /** The first affected vgroup. */
   readonly vgId: number;
-  /** Names the vgroups and what to do. */
+  /** Names the vgroups and the remedy. */
   readonly sentence: string;
 }
 
-/** The first thing that somebody has to do before a dnode can be emptied; undefined: nothing. */
+/** Returns the first problem that an operator must fix before the dnode can be drained, if any. */
 export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undefined {
   const places = dataOn(view.state, dnodeId);
   const lost = places.filter((place) => isOnlyCopy(view, place, dnodeId));
@@ -45,8 +46,8 @@ export function obstacleTo(view: ClusterView, dnodeId: number): Obstacle | undef
 }
 
 /**
- * As `obstacleTo`, for a drop that nobody asked for. That also waits for a replacement where it would leave a vgroup with one copy,
- * because the dropped dnode could not bring the other one back.
+ * Like `obstacleTo`, for an automatic drop. That also waits for a replacement if it would leave a
+ * vgroup with one copy, because the dropped dnode could not bring the other copy back.
  */
 export function obstacleToExpiry(view: ClusterView, dnodeId: number): Obstacle | undefined {
   const obstacle = obstacleTo(view, dnodeId);
@@ -62,7 +63,7 @@ export function obstacleToExpiry(view: ClusterView, dnodeId: number): Obstacle |
   return { kind: 'noDnode', vgId: stuck[0]!.vgroup.vgId, sentence };
 }
 
-/** At most 24 characters, as `show dnodes` has room for. */
+/** Summarizes an obstacle in at most 24 characters, the column width in `show dnodes`. */
 export function shortReason({ kind, vgId }: Obstacle): string {
   switch (kind) {
     case 'onlyCopy':
@@ -74,7 +75,7 @@ export function shortReason({ kind, vgId }: Obstacle): string {
   }
 }
 
-/** What is still on a dnode that is being dropped, where nothing holds it back. */
+/** Describes what is still on a dropping dnode that has no obstacle. */
 export function leftOn(view: ClusterView, dnodeId: number): string {
   const vnodes = dataOn(view.state, dnodeId).length;
   if (vnodes > 0) return `${vnodes} ${vnodes === 1 ? 'vnode' : 'vnodes'} to move`;
@@ -85,7 +86,10 @@ function isOnlyCopy(view: ClusterView, { vgroup }: VgroupPlace, dnodeId: number)
   return vgroup.replicas.length === 1 && !view.liveness.isOnline(dnodeId);
 }
 
-/** Only a master can have replicas leave. A host that is offline was missed for longer than an election takes. */
+/**
+ * Only a leader can remove replicas. A dnode counts as offline only after longer than an election
+ * takes.
+ */
 function noMaster(view: ClusterView, place: VgroupPlace, dnodeId: number): string | undefined {
   const absence = absenceOf(view, place);
   if (absence !== undefined) return sentenceOf(absence);
@@ -105,7 +109,7 @@ function idsOf(places: readonly VgroupPlace[]): number[] {
   return places.map(({ vgroup }) => vgroup.vgId);
 }
 
-/** `vgroups 2, 3 of power`; more than five are counted. */
+/** Formats a list like `vgroups 2, 3 of power`. Beyond five, only the count is given. */
 function vgroupsOf(places: readonly VgroupPlace[]): string {
   const byDb = new Map<string, number[]>();
   for (const { db, vgroup } of places)

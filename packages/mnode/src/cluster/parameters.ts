@@ -1,4 +1,4 @@
-/** Settings that all dnodes of a cluster must share, and what is said of one that differs. Pure. */
+/** Settings that all dnodes of a cluster must share, and the messages for mismatches. */
 import { levelOfVersion, type ClusterParameters } from '@tdnode/contracts';
 
 /** TDengine 2.1.2's defaults. */
@@ -27,7 +27,7 @@ const reasons = [
   ['timezone', 'timezone not match'],
 ] as const satisfies readonly (readonly [keyof ClusterParameters, string])[];
 
-/** Why `show dnodes` calls a dnode offline. */
+/** The offline reason that `show dnodes` prints. */
 export type OfflineReason =
   | 'status msg timeout'
   | 'status not received'
@@ -38,13 +38,13 @@ export type OfflineReason =
   | 'clock not match'
   | (typeof reasons)[number][1];
 
-/** A reason for `show dnodes`, and a sentence with both values for logs. */
+/** A reason for `show dnodes`, and a log message with both values. */
 export interface Mismatch {
   readonly reason: OfflineReason;
   readonly detail: string;
 }
 
-/** The first setting in which a dnode differs from the cluster. */
+/** Returns the first setting in which a dnode differs from the cluster, if any. */
 export function parameterMismatch(
   reported: ClusterParameters,
   expected: ClusterParameters,
@@ -59,7 +59,7 @@ export function parameterMismatch(
   return undefined;
 }
 
-/** A dnode that belongs to another cluster than this one. */
+/** Returns the mismatch for a dnode that belongs to another cluster. */
 export function foreignCluster(endPoint: string, clusterId: string, own: string): Mismatch {
   return {
     reason: 'clusterId not match',
@@ -71,7 +71,10 @@ function quoted(value: string | number): string {
   return typeof value === 'number' ? String(value) : `'${value}'`;
 }
 
-/** Versions fit when their first two numbers do: patches may be mixed while a cluster is upgraded host by host. */
+/**
+ * Versions are compatible if their first two numbers match, so patch releases can be mixed during a
+ * rolling upgrade.
+ */
 export function versionMismatch(reported: string, expected: string): Mismatch | undefined {
   const line = (version: string): string => version.split('.').slice(0, 2).join('.');
   if (line(reported) === line(expected)) return undefined;
@@ -81,7 +84,10 @@ export function versionMismatch(reported: string, expected: string): Mismatch | 
   };
 }
 
-/** A dnode that lacks a feature level which the cluster has enabled, as after going back to an older build. */
+/**
+ * Returns a mismatch if a dnode lacks a feature level that the cluster has enabled, as after a
+ * downgrade.
+ */
 export function belowLevel(version: string, level: number): Mismatch | undefined {
   if (levelOfVersion(version) >= level) return undefined;
   return {

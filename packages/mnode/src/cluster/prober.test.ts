@@ -14,7 +14,7 @@ const dnode: DnodeState = {
 
 const answer = { dnodeId: 1, endPoint: 'h2:6030', clusterId: 'other', version: '2.1.2.0' };
 
-test('who founded a cluster of its own is told apart from who merely asks elsewhere', () => {
+test('distinguishes a dnode that created its own cluster from one that only has a wrong firstEp', () => {
   const foreign = findingOf('h2:6030', 'own', answer);
   expect(foreign.mismatch?.reason).toBe('clusterId not match');
   expect(foreign.sentence).toContain('h2:6030 belongs to cluster other, this one is own');
@@ -27,7 +27,7 @@ test('who founded a cluster of its own is told apart from who merely asks elsewh
   expect(sentence).toContain('h3:6030 resolves to a dnode that calls itself h2:6030');
 });
 
-test('a dnode is asked once at a time, and again after a while; what fails is a sentence', async () => {
+test('probes a dnode once per interval, and reports a failure as a message', async () => {
   const asked: string[] = [];
   const findings: Finding[] = [];
   const prober = new Prober(async (endPoint) => {

@@ -1,39 +1,42 @@
-/**
- * Asks dnodes that should report and do not who they are, so that the log and `show dnodes` say why: the name cannot be
- * resolved here, nothing listens there, the secret differs, the name leads to another host, or the dnode founded a
- * cluster of its own and so never asks this one.
- *
- * Invariants: one question a dnode at a time, every `PROBE_MS`; an answer changes no more than the reason that is shown.
- */
 import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
 import type { DnodeState, PingAnswer } from '@tdnode/contracts';
 import { foreignCluster, type Mismatch } from './parameters.ts';
 
-/** Time between two questions to one dnode, ms. */
+/** Time between two probes of one dnode. */
 const PROBE_MS = 5000;
 
-/** Asks `fqdn:port` who is there; rejects with a TaosError whose detail is a sentence. */
+/** Asks `fqdn:port` for its identity. Rejects with a TaosError that has a readable detail. */
 export type AskWho = (endPoint: string) => Promise<PingAnswer>;
 
-/** What an answer says of a dnode that does not report; without a reason `show dnodes` stays as it is. */
+/** The result of a probe. Without `mismatch`, the reason in `show dnodes` stays unchanged. */
 export interface Finding {
   readonly mismatch?: Mismatch;
-  /** Whether that very dnode runs. */
+  /** Set if the expected dnode is running. */
   readonly isThere?: true;
   readonly sentence: string;
 }
 
-/** See the head of this file. */
+/**
+ * Probes dnodes that do not report, so that the log and `show dnodes` can say why: the name does
+ * not resolve, nothing listens there, the secret differs, the name leads to another host, or the
+ * dnode has founded its own cluster.
+ *
+ * Each dnode has at most one probe in flight, and one per `PROBE_MS`. A probe never makes a dnode
+ * online.
+ */
 export class Prober {
   readonly #askWho: AskWho;
-  /** When a dnode may be asked again, by its id; Infinity while it is asked. */
+  /** Earliest time of the next probe, by dnode id; Infinity while one is in flight. */
   readonly #nextAt = new Map<number, number>();
 
   constructor(askWho: AskWho) {
     this.#askWho = askWho;
   }
 
-  /** Asks a silent dnode unless that was done lately; `onFinding` hears what came of it. `now` is monotonic. */
+  /**
+   * Probes a silent dnode unless it was probed recently, and passes the result to `onFinding`.
+   * `now` is monotonic.
+   */
   probe(
     { id, endPoint }: DnodeState,
     clusterId: string,
@@ -53,7 +56,7 @@ export class Prober {
       return findingOf(endPoint, clusterId, await this.#askWho(endPoint));
     } catch (error) {
       const sentence = `${endPoint} does not report: ${sentenceOf(error)}`;
-      // Only who runs looks at a clock.
+      // A clock error proves that the dnode is running.
       const isThere = error instanceof TaosError && error.code === ErrorCode.RPC_INVALID_TIME_STAMP;
       const mismatch = { reason: 'clock not match', detail: sentence } as const;
       return isThere ? { mismatch, isThere, sentence } : { sentence };
@@ -61,7 +64,7 @@ export class Prober {
   }
 }
 
-/** What it means that a dnode which does not report answers so. */
+/** Interprets the ping response of a dnode that does not report. */
 export function findingOf(endPoint: string, clusterId: string, answer: PingAnswer): Finding {
   if (answer.clusterId !== '' && answer.clusterId !== clusterId) {
     const mismatch = foreignCluster(endPoint, answer.clusterId, clusterId);

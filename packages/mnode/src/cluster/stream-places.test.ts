@@ -3,7 +3,7 @@ import { runnerOf } from './stream-places.ts';
 
 const uids = Array.from({ length: 3000 }, (_, i) => i + 1);
 
-test('each dnode runs its share of the continuous queries, and one that goes moves no others', () => {
+test('each dnode runs a fair share of the continuous queries, and removing one moves only its share', () => {
   const before = uids.map((uid) => runnerOf(uid, [1, 2, 3]));
   for (const id of [1, 2, 3]) {
     const share = before.filter((one) => one === id).length;

@@ -1,15 +1,16 @@
 /**
- * The continuous queries of the cluster, and which dnode runs which. Pure.
+ * The cluster's continuous queries, and their assignment to dnodes.
  *
- * Each dnode that is there gets its share, by the numbers of query and dnode alone: every mnode decides the same, and a
- * dnode that goes or comes moves no more than its own share. Two that run one query for a moment write the same rows.
+ * Assignment uses rendezvous hashing of the query's uid and the dnode id, so every mnode computes
+ * the same result, and a dnode that joins or leaves moves only its own share. If two dnodes briefly
+ * run the same query, they write the same rows.
  */
 import { assert } from '@tdnode/common';
 import type { StreamDefinition, StreamState } from '@tdnode/contracts';
 import { schemaOfTable, type DbState } from '../sdb/db-state.ts';
 import type { SdbState } from '../sdb/state.ts';
 
-/** The dnode of `dnodeIds` that runs the query of this table; undefined: there is none. */
+/** Returns the dnode that runs the query with this uid, or undefined if `dnodeIds` is empty. */
 export function runnerOf(uid: number, dnodeIds: readonly number[]): number | undefined {
   let runner: number | undefined;
   let highest = -1;
@@ -22,7 +23,7 @@ export function runnerOf(uid: number, dnodeIds: readonly number[]): number | und
   return runner;
 }
 
-/** A number of 32 bits in which each bit depends on each bit of both: MurmurHash3's last steps. */
+/** Hashes both ids to 32 bits, using MurmurHash3's finalizer. */
 function mixed(uid: number, dnodeId: number): number {
   let hash = Math.imul(uid, 0x9e3779b1) ^ Math.imul(dnodeId, 0x85ebca77);
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);

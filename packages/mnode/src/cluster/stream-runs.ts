@@ -1,13 +1,13 @@
-/** How far continuous queries are, as the dnodes that run them say, for `show streams`. */
+/** The progress of continuous queries as their dnodes report it, for `show streams`. */
 import type { StreamProgress, StreamsReport } from '@tdnode/contracts';
 
-/** Where the runner on this dnode says how far each is, by uid. */
+/** The progress of the queries that run on this dnode, by uid. */
 export type StreamRuns = Pick<ReadonlyMap<number, StreamProgress>, 'get'>;
 
-/** Where nothing runs. */
+/** A stub for a dnode that runs no continuous queries. */
 export const noStreamRuns: StreamRuns = new Map();
 
-/** What the dnodes reported last. */
+/** The latest progress that each dnode has reported. */
 export class ReportedRuns {
   readonly #byDnode = new Map<number, ReadonlyMap<number, StreamProgress>>();
 
@@ -15,7 +15,7 @@ export class ReportedRuns {
     this.#byDnode.set(dnodeId, new Map(runs.map((run) => [run.uid, run])));
   }
 
-  /** undefined: it has not run there yet. */
+  /** Returns undefined if the query has not run on that dnode yet. */
   progressOf(uid: number, dnodeId: number): StreamProgress | undefined {
     return this.#byDnode.get(dnodeId)?.get(uid);
   }

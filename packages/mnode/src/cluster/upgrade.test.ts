@@ -36,7 +36,7 @@ test('the level rises when every dnode is upgraded and online', async () => {
   ]);
 });
 
-test('the level lasts over a crash and a checkpoint, and keeps older builds out', async () => {
+test('the level survives a crash and a checkpoint, and keeps older builds out', async () => {
   const harness = await ClusterHarness.open();
   const { first } = harness;
   await harness.sql("create dnode 'never-started:6030'");
@@ -51,7 +51,7 @@ test('the level lasts over a crash and a checkpoint, and keeps older builds out'
   }
 });
 
-test('a dnode of release 0.2.0 that reports level 34 has, and is told, the base level', async () => {
+test('a dnode of release 0.2.0 that reports level 34 is treated as having the base level', async () => {
   const harness = await ClusterHarness.open();
   const old = await harness.join('h2:6030', (dnode) => (dnode.version = '2.1.2.0+34'));
   harness.first.version = NEW;

@@ -1,4 +1,4 @@
-/** What sdb and reports together say of the cluster. Pure. */
+/** Pure queries over the sdb combined with the status reports. */
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
 import type { ReplicaRole, VgroupMembers } from '@tdnode/contracts';
 import type { BalanceDnode, BalanceVgroup } from '../balance/plan.ts';
@@ -10,16 +10,16 @@ import type { SdbState } from '../sdb/state.ts';
 import { holdersOf, type VgroupPlace } from '../sdb/vgroup-index.ts';
 import type { Liveness } from './liveness.ts';
 
-/** taos.cfg `role`: such a dnode takes no vnodes. */
+/** The taos.cfg `role` of a dnode that hosts no vnodes. */
 const MNODE_ONLY = 1;
 
 export { MNODE_VGID, holdersOf, type VgroupPlace };
 
-/** State and reports of one moment. */
+/** The sdb state and the status reports at one moment. */
 export interface ClusterView {
   readonly state: SdbState;
   readonly liveness: Liveness;
-  /** This dnode, which is there without reports. */
+  /** Id of the local dnode, which is online without reporting. */
   readonly self: number;
   /** Vgroups that this leader is about to add. Their vnodes are opened first, and must not be dropped as unknown meanwhile. */
   readonly building?: ReadonlySet<number>;
@@ -30,30 +30,30 @@ export function* allVgroups(state: SdbState): Generator<VgroupPlace> {
   for (const db of state.dbs.values()) for (const vgroup of db.vgroups) yield { db, vgroup };
 }
 
-/** The vgroup of that id, if there is one. */
+/** Looks up a vgroup, with its database, by id. */
 export function findVgroup(state: SdbState, vgId: number): VgroupPlace | undefined {
   return state.vgroups.find(vgId);
 }
 
-/** Vgroups with a vnode on a dnode, or a move that leads there, in order of their ids. */
+/** Returns the vgroups that have a vnode on a dnode or are moving there, ordered by id. */
 export function dataOn(state: SdbState, dnodeId: number): VgroupPlace[] {
   return [...state.vgroups.on(dnodeId)].sort((a, b) => a.vgroup.vgId - b.vgroup.vgId);
 }
 
-/** Vnodes of a dnode, those that it is getting among them. */
+/** Counts a dnode's vnodes, including those that are moving there. */
 export function vnodeCount(state: SdbState, dnodeId: number): number {
   return state.vgroups.on(dnodeId).size;
 }
 
-/** The master of a vgroup, and the members that its log has. */
+/** A vgroup's leader, and the membership in its log. */
 export interface Master {
   readonly dnodeId: number;
   readonly members: VgroupMembers;
 }
 
 /**
- * Who says it is master, under the highest term, on a dnode that is there; undefined: nobody. Those who should have a
- * replica are asked first, then all.
+ * Returns the online replica that reports itself as leader with the highest term, if any. Replicas
+ * that the sdb lists take precedence over other claimants.
  */
 export function masterOf(view: ClusterView, vgroup: VgroupState): Master | undefined {
   const claimants = view.liveness.claimantsOf(vgroup.vgId);
@@ -81,8 +81,8 @@ function masterAmong(
 }
 
 /**
- * The role of one replica as `show vgroups` prints it. Reports are up to a `statusInterval` old: of two that call
- * themselves master only the newer one is shown so.
+ * Returns a replica's role as `show vgroups` prints it. Reports are up to a `statusInterval` old,
+ * so if two replicas claim leadership, only the one with the higher term is shown as `master`.
  */
 export function roleOf(view: ClusterView, vgroup: VgroupState, dnodeId: number): ReplicaRole {
   const { isOnline, hasReported, vnodes } = view.liveness.of(dnodeId);
@@ -94,7 +94,7 @@ export function roleOf(view: ClusterView, vgroup: VgroupState, dnodeId: number):
   return isDeposed ? 'unsynced' : role;
 }
 
-/** The role of the mnode of another dnode, asked by the master. */
+/** Returns the role of another dnode's mnode, as seen from the leader. */
 export function mnodeRoleOf({ liveness }: ClusterView, dnodeId: number): ReplicaRole {
   const { isOnline, vnodes } = liveness.of(dnodeId);
   if (!isOnline) return 'offline';
@@ -111,16 +111,19 @@ export function hasCorruptCheckpoint({ state, liveness, self }: ClusterView): bo
   return false;
 }
 
-/** Reasons of a dnode that a new master still waits for: nobody knows yet whether it is there. */
+/** Offline reasons of a dnode that a new leader is still waiting for, so it may be online. */
 const UNHEARD: ReadonlySet<string> = new Set(['status not received', 'status reset by mnode']);
 
-/** Whether a dnode is there, its replica of this vgroup too, as far as is known. */
+/** Returns whether a dnode and its replica of this vgroup are online, as far as is known. */
 function isReached({ liveness }: ClusterView, vgId: number, dnodeId: number): boolean {
   const { isOnline, reason, vnodes } = liveness.of(dnodeId);
   return (isOnline || UNHEARD.has(reason)) && vnodes.get(vgId)?.role !== 'offline';
 }
 
-/** Whether a vgroup that has begun has no copy left on dnodes that are there: only people can bring one back. */
+/**
+ * Returns whether a vgroup that has begun is missing from all its dnodes although they are online.
+ * Only an operator can recover it.
+ */
 export function isLost(
   { liveness }: ClusterView,
   { vgId, replicas, hasBegun }: VgroupState,
@@ -129,8 +132,8 @@ export function isLost(
 }
 
 /**
- * Why nobody can answer for a vgroup: it is lost, or fewer than half of its replicas are reached. Undefined: somebody may,
- * now or after an election.
+ * Returns the error for a vgroup that is lost or has fewer than half of its replicas reachable.
+ * Returns undefined if it can serve, possibly after an election.
  */
 export function absenceOf(view: ClusterView, { db, vgroup }: VgroupPlace): TaosError | undefined {
   const { vgId, replicas } = vgroup;
@@ -143,12 +146,12 @@ export function absenceOf(view: ClusterView, { db, vgroup }: VgroupPlace): TaosE
   return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, { detail });
 }
 
-/** Where dnodes listen, for sentences. */
+/** Returns the endpoints of dnodes, for messages. */
 export function endPointsOf({ dnodes }: SdbState, dnodeIds: readonly number[]): string[] {
   return dnodeIds.map((id) => dnodes.get(id)?.endPoint ?? `dnode ${id}`);
 }
 
-/** Replicas in the order in which to ask them: the master first. */
+/** Returns the replicas in the order in which to try them, leader first. */
 export function askOrder(view: ClusterView, vgroup: VgroupState): readonly number[] {
   const { replicas } = vgroup;
   if (replicas.length < 2) return replicas;
@@ -157,7 +160,7 @@ export function askOrder(view: ClusterView, vgroup: VgroupState): readonly numbe
   return [master, ...replicas.filter((id) => id !== master)];
 }
 
-/** Dnodes for planning. */
+/** Returns all dnodes as input for the balancing plan. */
 export function balanceDnodes({ state, liveness }: ClusterView): BalanceDnode[] {
   return [...state.dnodes.values()].map(({ id, role, isDropping }) => {
     const { cores, load, isOnline } = liveness.of(id);
@@ -173,28 +176,31 @@ export function balanceDnodes({ state, liveness }: ClusterView): BalanceDnode[] 
   });
 }
 
-/** Dnodes that take new vnodes now; one without room only where there is no other. */
+/**
+ * Returns the dnodes that currently accept vnodes. Those with a full disk are included, as a last
+ * resort.
+ */
 export function usableDnodes(view: ClusterView): BalanceDnode[] {
   return balanceDnodes(view).filter(
     ({ isOnline, isDropping, takesVnodes }) => isOnline && !isDropping && takesVnodes,
   );
 }
 
-/** Those of them that take data, too: their disk has room. */
+/** Returns the usable dnodes that have free disk space. */
 export function roomyDnodes(view: ClusterView): BalanceDnode[] {
   return usableDnodes(view).filter(hasRoom);
 }
 
 /**
- * How many replicas a database may ask for: as many as there are dnodes for vnodes, whether they are there now or not. A
- * host that is about to start, or to come back, gets its replica then.
+ * Returns the highest replica count that a database may have: the number of dnodes that take
+ * vnodes, online or not. An offline one gets its replica when it starts.
  */
 export function replicasPossible(view: ClusterView): number {
   return balanceDnodes(view).filter(({ isDropping, takesVnodes }) => !isDropping && takesVnodes)
     .length;
 }
 
-/** Cores of all dnodes that are there. */
+/** Returns the total cores of all online dnodes. */
 export function coresOnline({ state, liveness }: ClusterView): number {
   let cores = 0;
   for (const id of state.dnodes.keys()) {
@@ -204,7 +210,10 @@ export function coresOnline({ state, liveness }: ClusterView): number {
   return cores;
 }
 
-/** Vgroups for planning; `isLost(vgId, dnodeId)` knows copies that are missing for long. */
+/**
+ * Returns all vgroups as input for the balancing plan. `isLost` reports the replicas that have been
+ * missing for too long.
+ */
 export function balanceVgroups(
   view: ClusterView,
   isLost: (vgId: number, dnodeId: number) => boolean,
@@ -227,8 +236,8 @@ export function balanceVgroups(
 }
 
 /**
- * Whether a member's copy is lost though its dnode is there: it has no such vnode, a damaged one, or one of another life
- * than the vgroup's master counts on.
+ * Returns whether a member's replica is missing from its online dnode: the vnode is absent,
+ * damaged, or of another incarnation than the leader expects.
  */
 export function isMissing(view: ClusterView, vgroup: VgroupState, dnodeId: number): boolean {
   const { isOnline, hasReported, vnodes } = view.liveness.of(dnodeId);
@@ -240,7 +249,7 @@ export function isMissing(view: ClusterView, vgroup: VgroupState, dnodeId: numbe
   return member !== undefined && copy.replicaId !== 0 && copy.replicaId !== member;
 }
 
-/** The member of a vgroup that is on a dnode; there is at most one. */
+/** Returns the id of the vgroup's member on a dnode. There is at most one. */
 export function memberOn(
   { voters, learners }: Pick<VgroupMembers, 'voters' | 'learners'>,
   dnodeId: number,
@@ -248,7 +257,10 @@ export function memberOn(
   return [...voters, ...learners].find((id) => dnodeOf(id) === dnodeId);
 }
 
-/** The voters of a log as replicas: those that stay keep their places, new ones follow. */
+/**
+ * Converts a log's voters to a replica list. Existing replicas keep their order, and new ones are
+ * appended.
+ */
 export function replicasAfter(before: readonly number[], voters: readonly number[]): number[] {
   const dnodeIds = voters.map(dnodeOf);
   return [

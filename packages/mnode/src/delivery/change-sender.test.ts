@@ -1,4 +1,7 @@
-/** The change stream against fake vnodes: gaps, lost changes, resyncs, and tags that keep their names. */
+/**
+ * The change stream against fake vnodes: gaps, lost changes, resyncs, and tag values across schema
+ * changes.
+ */
 import { TaosError, type VgId } from '@tdnode/common';
 import { encodeChanges, taggedStable } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
@@ -34,7 +37,7 @@ async function reopened(harness: Harness) {
   return openHarness(harness);
 }
 
-test('changes that wait for a vgroup reach it in their order, from another master too', async () => {
+test('queued changes reach a vgroup in order, even from another leader', async () => {
   const first = await withTables();
   first.vnodes.failure = new Error('its host is away');
   await run(first, 'create table t1 using s tags (10, 20)', 'alter table s drop tag b');
@@ -44,7 +47,7 @@ test('changes that wait for a vgroup reach it in their order, from another maste
   expect(await tagsOf(await openHarness(first), 't1')).toBe('10,NULL');
 });
 
-test('values that were read under other tags go to the tags that they were meant for', async () => {
+test('tag values parsed under an older schema go to the intended tags', async () => {
   const harness = await withTables();
   const [before] = await harness.mnode.tables('d', ['s']);
   const stable = taggedStable('s', before!.uid, before!.schema);
@@ -73,7 +76,7 @@ test.each([
   expect([await tagsOf(harness, 't0'), await tagsOf(harness, 't2')]).toEqual(['1,2', '7,8']);
 });
 
-test('a vnode that is ahead of the metadata gets later changes, and keeps tables that the metadata never knew', async () => {
+test('a vnode that is ahead of the metadata gets later changes and keeps its unknown tables', async () => {
   const harness = await withTables();
   const { vnodes, mnode } = harness;
   const [stable] = await mnode.tables('d', ['s']);
@@ -88,7 +91,7 @@ test('a vnode that is ahead of the metadata gets later changes, and keeps tables
   expect(vnodes.vnodes.get(2)!.tables.has(1e9)).toBe(true);
 });
 
-test('a change whose answer is lost is applied once', async () => {
+test('a change whose response is lost is applied once', async () => {
   const harness = await withTables();
   const { vnodes } = harness;
   const write = vnodes.write.bind(vnodes);
@@ -102,7 +105,7 @@ test('a change whose answer is lost is applied once', async () => {
   expect(kinds).toEqual(['putSchema', 'createTables', 'createTables', 'dropTables']);
 });
 
-test('a vgroup whose host is away is asked once at a time, however long that takes', async () => {
+test('an unreachable vgroup has only one request in flight, however long it takes', async () => {
   const first = await withTables();
   first.vnodes.failure = new Error('its host is away');
   await run(first, 'create table u (ts timestamp, v int)');

@@ -1,10 +1,3 @@
-/**
- * Sends each vgroup its queue of changes (sdb/change-queue.ts), and vnodes their commands. Only the mnode's master has one at work.
- *
- * A message says which change it follows, and a vnode that is elsewhere refuses it; it is then asked where it is, and gets the rest
- * from there. So nothing is applied twice, skipped or reordered, whoever sends it and however late it arrives. A vnode answers once
- * a majority has synced the message. A vgroup that cannot be reached holds up no other.
- */
 import { ErrorCode, TaosError, sentenceOf, type Logger, type VgId } from '@tdnode/common';
 import {
   encodeChanges,
@@ -21,51 +14,66 @@ import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 import { planResync } from './resync.ts';
 import { sendCommand, type CommandRoutes, type VgroupCommand } from './vnode-commands.ts';
 
-/** A message holds changes up to this size, and one more: a vnode applies it in one step. */
+/**
+ * A message ends with the change that reaches this size, because a vnode applies it in one step.
+ */
 const MESSAGE_BYTES = 32 * 1024;
-/** Refusals in a row after which an attempt ends: a deposed master may still be sending. */
+/** Consecutive refusals after which an attempt fails. A deposed leader may still be sending. */
 const MAX_REFUSALS = 3;
-/** Numbers after a takeover lie above all that the lost master can have given. */
+/** Puts the numbers after a takeover above any that the lost leader can have assigned. */
 const NUMBERS_PER_EPOCH = 2 ** 32;
 
-/** What the sender stands on. */
+/** The dependencies of a `ChangeSender`. */
 export interface SenderServices extends CommandRoutes {
   readonly sdb: Sdb;
   readonly vnodes: VnodeService;
   readonly logger: Logger;
   configOf(place: VgroupPlace): VnodeConfig;
-  /** Why nobody can answer for a vgroup now; undefined: somebody may. */
+  /** Returns the error for a vgroup that cannot serve, or undefined if it may. */
   absence(place: VgroupPlace): TaosError | undefined;
-  /** A vgroup has taken a change; resolves when its first replicas are surely not created again. */
+  /**
+   * Called when a vgroup has accepted a change. Resolves once its initial replicas can no longer be
+   * recreated empty.
+   */
   noteBegun(vgId: number): Promise<void>;
 }
 
 interface Waiter {
   readonly number: number;
-  /** Rows follow on the same path: it is enough that the change has left. */
+  /** Rows follow on the same ordered path, so it is enough that the change has been sent. */
   readonly isFollowed: boolean;
   readonly settle: (failure: unknown) => void;
 }
 
-/** What this master knows of one vgroup. */
+/** This leader's delivery state for one vgroup. */
 interface Link {
-  /** The vnode has said that a majority has synced changes up to this number. */
+  /** The vnode has confirmed that a majority has synced the changes up to this number. */
   confirmed: number;
-  /** Its last change may be another than `confirmed`: it is asked before anything is sent. */
+  /**
+   * The vnode's last change may differ from `confirmed`, so it is queried before anything is sent.
+   */
   isInDoubt: boolean;
-  /** Its tables do not fit the numbered changes. */
+  /** The vnode's tables do not match the numbered changes. */
   isDiverged: boolean;
-  /** This master placed the vgroup, and a majority of its replicas may not exist yet. */
+  /** This leader placed the vgroup, and a majority of its replicas may not exist yet. */
   isNew: boolean;
-  /** Changes up to this number are agreed upon and asked for. */
+  /** Changes up to this number are committed and due for delivery. */
   target: number;
   waiters: Waiter[];
   isRunning: boolean;
-  /** Why the last attempt failed; the log has it once. */
+  /** The error of the last attempt, so that it is logged only once. */
   failure: string | undefined;
 }
 
-/** The mnode's only way to the tables of vnodes. */
+/**
+ * Sends each vgroup its queue of changes (sdb/change-queue.ts), and vnodes their commands. It is
+ * active only on the mnode leader.
+ *
+ * Each message names the change that it follows, and a vnode at another position refuses it. The
+ * sender then queries the position and resumes from there. So no change is repeated, skipped or
+ * reordered, regardless of which mnode sends it or how late it arrives. A vnode responds once a
+ * majority has synced the message. An unreachable vgroup does not block the others.
+ */
 export class ChangeSender {
   readonly #services: SenderServices;
   #links = new Map<number, Link>();
@@ -74,7 +82,7 @@ export class ChangeSender {
     this.#services = services;
   }
 
-  /** Whether the vgroup may lack some change of the metadata. */
+  /** Returns whether the vgroup may lack some metadata change. */
   isBehind(vgroup: VgroupState): boolean {
     const link = this.#links.get(vgroup.vgId);
     const { isNumbered, trimmed } = vgroup.changes;
@@ -82,8 +90,9 @@ export class ChangeSender {
   }
 
   /**
-   * Logs `records`, and once they are agreed upon sends `commands` and the changes that the records queued. Rejects if the records do.
-   * Otherwise the change is made, and the result is why some vgroups will get it only later.
+   * Proposes `records` and, once they are committed, sends `commands` and the changes that the
+   * records queued. Rejects if the proposal fails. Otherwise the change stands, and the result
+   * lists the errors of the vgroups that will receive it later.
    */
   async commit(
     records: readonly SdbRecord[],
@@ -100,14 +109,17 @@ export class ChangeSender {
     for (const vgroup of changed) if (!before.has(vgroup)) this.#linkOf(vgroup).isNew = true;
     const marks = marksOf(changed);
     await decided;
-    if (!sdb.isMaster) return []; // the next master sends them
+    if (!sdb.isMaster) return []; // The next leader sends them.
     const sent = commands.map((command) =>
       sendCommand(this.#services, command).then(nothing, (error: unknown) => error),
     );
     return failuresOf([...sent, ...marks.map((mark) => this.#deliver(mark, isFollowed))]);
   }
 
-  /** Resolves when these vgroups have all changes so far, or cannot get them now: with the reasons of that. */
+  /**
+   * Waits until these vgroups have all changes so far, and returns the errors of those that cannot
+   * get them yet.
+   */
   async catchUp(vgroups: readonly VgroupState[]): Promise<readonly unknown[]> {
     const marks = marksOf(vgroups.filter((vgroup) => this.isBehind(vgroup)));
     if (marks.length === 0) return [];
@@ -115,7 +127,7 @@ export class ChangeSender {
     return failuresOf(marks.map((mark) => this.#deliver(mark, false)));
   }
 
-  /** Tries again every vgroup that is behind or in doubt, and that is not being sent anything now. */
+  /** Retries every vgroup that is behind or in doubt and has no delivery in progress. */
   async retry(): Promise<void> {
     const { sdb } = this.#services;
     for (const vgId of this.#links.keys())
@@ -130,7 +142,10 @@ export class ChangeSender {
     await Promise.all(marks.map((mark) => this.#deliver(mark, false)));
   }
 
-  /** A vgroup's master has reported its last change. Another than expected is checked: it may have lost some with its disk. */
+  /**
+   * Called with the last change that a vgroup's leader reports. An unexpected number triggers a
+   * check, because the vnode may have lost changes with its disk.
+   */
   noteReport(vgId: number, lastChange: number): void {
     const vgroup = this.#services.sdb.state.vgroups.find(vgId)?.vgroup;
     if (vgroup === undefined || this.isBehind(vgroup) || lastChange === lastChangeOf(vgroup))
@@ -138,7 +153,10 @@ export class ChangeSender {
     this.#linkOf(vgroup).isInDoubt = true;
   }
 
-  /** The records that remove from the queues what vgroups have confirmed; undefined while a queue is not numbered. */
+  /**
+   * Returns the records that remove confirmed changes from the queues, or undefined while any queue
+   * is unnumbered.
+   */
   trims(): SdbRecord[] | undefined {
     const { state } = this.#services.sdb;
     if (this.#vgroups().some(({ changes }) => !changes.isNumbered)) return undefined;
@@ -149,7 +167,7 @@ export class ChangeSender {
     });
   }
 
-  /** This mnode is no longer the master. What is agreed upon, the next one sends. */
+  /** Called when this mnode loses leadership. The next leader sends the committed changes. */
   abandon(): void {
     for (const link of this.#links.values()) settle(link, () => true, undefined);
     this.#links = new Map();
@@ -169,7 +187,10 @@ export class ChangeSender {
     return link;
   }
 
-  /** Resolves with undefined once the vgroup has the changes up to the mark, or with why it cannot get them now. */
+  /**
+   * Resolves with undefined once the vgroup has the changes up to the mark, or with the error if it
+   * cannot get them yet.
+   */
   #deliver({ vgId, number }: Mark, isFollowed: boolean): Promise<unknown> {
     const vgroup = this.#services.sdb.state.vgroups.find(vgId)?.vgroup;
     if (vgroup === undefined) return Promise.resolve();
@@ -215,19 +236,23 @@ export class ChangeSender {
     settle(link, () => true, error);
   }
 
-  /** The vgroup as the metadata has it now; throws when it is gone, or this mnode's term as master is over. */
+  /**
+   * Returns the vgroup's current metadata. Throws if it was dropped or this mnode's leadership has
+   * ended.
+   */
   #placeOf(vgId: number, link: Link): VgroupPlace {
     const place = this.#services.sdb.state.vgroups.find(vgId);
     if (place !== undefined && this.#links.get(vgId) === link) return place;
     throw new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
   }
 
-  /** Sends one message, or finds that none is needed. */
+  /** Sends at most one message. */
   async #step(vgId: number, link: Link): Promise<void> {
     const services = this.#services;
     const place = this.#placeOf(vgId, link);
     if (!place.vgroup.changes.isNumbered) return this.#renumber(vgId, link, 0);
-    // A vgroup that has begun is never created again: an empty vnode in place of a lost one would answer "no rows".
+    // A vgroup that has begun is never created again: an empty vnode in place of a lost one would
+    // return empty results.
     if (!place.vgroup.hasBegun && (link.isNew || place.vgroup.replicas.length === 1))
       await sendCommand(services, { kind: 'create', config: services.configOf(place) });
     link.isNew = false;
@@ -242,7 +267,8 @@ export class ChangeSender {
     link.confirmed = Math.min(link.confirmed, after);
     if (after < vgroup.changes.trimmed || link.isDiverged) return this.#resync(vgId, link);
     link.isInDoubt = false;
-    // What it has beyond `confirmed` may not be synced yet: the answer to an empty message says that it is.
+    // Changes beyond `confirmed` may not be synced yet. The response to an empty message confirms
+    // that they are.
     if (after === link.confirmed && after >= link.target && vgroup.hasBegun) return;
     const payloads = nextMessage(vgroup, after, link.target);
     await this.#send(vgId, link, { after, last: after + payloads.length }, payloads);
@@ -267,12 +293,13 @@ export class ChangeSender {
     link.isInDoubt = false;
   }
 
-  /** Gives the queue numbers that no vnode has, so that its vgroup gets a resync. */
+  /** Renumbers the queue above any number that a vnode has, which forces a resync of the vgroup. */
   async #renumber(vgId: number, link: Link, above: number): Promise<void> {
     const { sdb } = this.#services;
     const { db, vgroup } = this.#placeOf(vgId, link);
     const trimmed = Math.max(above, lastChangeOf(vgroup), sdb.epoch * NUMBERS_PER_EPOCH) + 1;
-    // The empty change keeps the vgroup behind, under later masters too, until it has had the resync.
+    // The empty change keeps the vgroup behind until it has had the resync, also under later
+    // leaders.
     const payloads = [...owedChildren(db, vgroup), ...vgroup.changes.payloads, encodeChanges([])];
     await sdb.propose([{ kind: 'setChanges', db: db.name, vgId, trimmed, payloads }]);
     link.confirmed = -1;
@@ -301,7 +328,7 @@ export class ChangeSender {
   }
 }
 
-/** A vgroup's last change at some moment. */
+/** The number of a vgroup's last change at some moment. */
 interface Mark {
   readonly vgId: number;
   readonly number: number;

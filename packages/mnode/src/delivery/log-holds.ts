@@ -1,14 +1,17 @@
-/** Tells replicas how much of their WAL the archives, or the readers of the change feed, still need. */
+/** Tells replicas how much of their WAL the archives or the change feed's readers still need. */
 import { sentenceOf, type VgId } from '@tdnode/common';
 import type { LogReader } from '@tdnode/contracts';
 import { holdersOf } from '../cluster/view.ts';
 import { stateOf, type Context } from '../context.ts';
 import type { DbState } from '../sdb/db-state.ts';
 
-/** A replica that has restarted keeps everything until it is told again, after this long, ms. */
+/**
+ * Holds are resent at this interval, because a restarted replica keeps all its WAL until it
+ * receives one.
+ */
 const HOLD_REPEAT_MS = 60_000;
 
-/** Remembers what each replica was told, so that idle ones cost no calls. */
+/** Sends WAL holds, skipping those that are unchanged so that idle replicas cost no calls. */
 export class LogHolds {
   readonly #context: Context;
   readonly #reader: LogReader;
@@ -20,7 +23,10 @@ export class LogHolds {
     this.#reader = reader;
   }
 
-  /** `fromOf` gives a vgroup's first needed version. A replica that does not answer is told the next time. */
+  /**
+   * Sends each replica of the database its hold. `fromOf` returns a vgroup's first needed version.
+   * A failed request is retried at the next call.
+   */
   async tell(db: DbState, fromOf: (vgId: number) => number): Promise<void> {
     const { clock, cluster, images, logger } = this.#context;
     if (clock.monotonic() >= this.#forgetAt) {

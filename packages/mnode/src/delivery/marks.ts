@@ -2,7 +2,10 @@
 import { encodeChanges, type Change, type SdbRecord, type VgroupMarks } from '@tdnode/contracts';
 import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 
-/** Changes some marks. It must be proposed in the same event loop iteration, because it repeats the others. */
+/**
+ * Builds a record that changes some marks. It repeats the other marks, so it must be proposed in
+ * the same event loop iteration.
+ */
 export function marksRecord({ db, vgroup }: VgroupPlace, changed: Partial<VgroupMarks>): SdbRecord {
   const marks = { ...vgroup.marks, ...changed };
   return { kind: 'setMarks', db: db.name, vgId: vgroup.vgId, marks };

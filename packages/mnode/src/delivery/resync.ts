@@ -1,4 +1,7 @@
-/** The changes that bring a vnode's catalog in line with the mnode's, where the numbered changes cannot. Pure. */
+/**
+ * Pure planning of the changes that bring a vnode's catalog in line with the mnode's when the
+ * numbered changes cannot.
+ */
 import { exactText } from '@tdnode/common';
 import { decodeChanges, type Change, type VnodeCatalog } from '@tdnode/contracts';
 import { normalTableChanges, schemaChange, type SchemaDefinition } from '../sdb/change-queue.ts';
@@ -12,18 +15,21 @@ import type { VgroupPlace } from '../sdb/vgroup-index.ts';
 /** The result of comparing the catalogs. */
 export interface Resync {
   readonly changes: readonly Change[];
-  /** Tables that the vnode has and that were dropped. */
+  /** Number of dropped tables that the vnode still has. */
   readonly dropped: number;
   /** Child tables that are created with NULL tags: only the vnode had their values. */
   readonly untagged: readonly string[];
 }
 
-/** Whether this metadata gave out the uid. After a takeover, vnodes may hold tables that it never heard of; those stay. */
+/**
+ * Returns whether this sdb issued the uid. After a takeover, vnodes may have tables that it never
+ * recorded; those are kept.
+ */
 function wasIssued({ nextUid, skipped }: SdbState, uid: number): boolean {
   return uid < nextUid && !skipped.some((ids) => isSkippedUid(ids, uid));
 }
 
-/** Each child table that is created by a change still in the queue, as a change of its own. */
+/** Splits the queued child table creations into one change per table, by uid. */
 function queuedChildren(queue: readonly Change[]): Map<number, Change> {
   const children = new Map<number, Change>();
   for (const change of queue) {
@@ -33,7 +39,10 @@ function queuedChildren(queue: readonly Change[]): Map<number, Change> {
   return children;
 }
 
-/** What vnodes hold of a database: its catalog, and what was dropped and is not purged yet. */
+/**
+ * Returns what a database's vnodes store: the catalog, plus the objects that are dropped but not
+ * yet purged.
+ */
 function storedIn(db: DbState): {
   readonly schemas: ReadonlyMap<number, SchemaDefinition>;
   readonly visitTables: (visit: (table: TableEntry) => void) => void;
@@ -51,7 +60,10 @@ function storedIn(db: DbState): {
   };
 }
 
-/** Compares what a vnode has with what its vgroup is to have. */
+/**
+ * Compares a vnode's catalog with the vgroup's expected one and returns the changes that reconcile
+ * them.
+ */
 export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCatalog): Resync {
   const { db, vgroup } = place;
   const { schemas, visitTables } = storedIn(db);
@@ -86,7 +98,10 @@ export function planResync(state: SdbState, place: VgroupPlace, found: VnodeCata
   return { changes: changes.concat(marks), dropped: uids.length, untagged };
 }
 
-/** Which tables are hidden or moved. An open split keeps its tables: it may still finish. */
+/**
+ * Returns the changes that restate which tables are hidden or moved. An open split keeps its
+ * tables, because it may still finish.
+ */
 function markChanges({ db, vgroup }: VgroupPlace, queue: readonly Change[]): Change[] {
   const { openSplit, lastSplit } = vgroup.marks;
   const uids = [...db.dropped.keys()].filter((id) => id > 0);

@@ -1,6 +1,7 @@
 /**
- * Commands that create, reconfigure and drop vnodes, sent when their record is agreed upon. A dnode that misses one gets it with
- * the answer to its next report (cluster/answer.ts).
+ * Commands that create, reconfigure and drop vnodes, sent once their record is committed. A dnode
+ * that misses one receives it in the response to its next status report
+ * (cluster/status-response.ts).
  */
 import type { VgId } from '@tdnode/common';
 import type { DnodeCommands, VnodeConfig } from '@tdnode/contracts';
@@ -17,7 +18,10 @@ export interface CommandRoutes {
   isOnline(dnodeId: number): boolean;
 }
 
-/** Sends a command to the dnodes that are online. Rejects when too few took it: a new vgroup needs a majority, the others one. */
+/**
+ * Sends a command to the online dnodes. Rejects if failures leave too few that accepted it: a
+ * majority for `create`, otherwise one.
+ */
 export async function sendCommand(routes: CommandRoutes, command: VgroupCommand): Promise<void> {
   const { commands } = routes;
   const ids =

@@ -7,7 +7,7 @@ import { changeRecord, marksRecord } from '../delivery/marks.ts';
 import type { VgroupState } from '../sdb/db-state.ts';
 import { feedKeepOf } from '../sdb/feed-state.ts';
 
-/** What this leader remembers of a vgroup while its marks are the same object. */
+/** This leader's progress on a vgroup, valid while its marks are the same object. */
 interface Progress {
   /** Monotonic ms. */
   readonly seenAt: number;
@@ -15,7 +15,7 @@ interface Progress {
   version?: number;
 }
 
-/** Works from the marks alone, so a new leader continues it. */
+/** Runs the cleanup from the persisted marks alone, so that a new leader continues it. */
 export class Cleanup {
   readonly #context: Context;
   readonly #progress = new WeakMap<VgroupMarks, Progress>();
@@ -24,7 +24,10 @@ export class Cleanup {
     this.#context = context;
   }
 
-  /** Takes each marked vgroup a step further. Goes on after a failure, and throws the first at the end. */
+  /**
+   * Advances each marked vgroup by one step. Continues after a failure, and throws the first error
+   * at the end.
+   */
   async step(): Promise<void> {
     const failures: unknown[] = [];
     const marked = [...allVgroups(stateOf(this.#context))]
@@ -62,7 +65,10 @@ export class Cleanup {
     return Math.max(splitGraceMs, feed.topics.size === 0 ? 0 : feedKeepOf(feed, feedKeep)!.ms);
   }
 
-  /** Asks each replica that is online to compact, or how far it is. */
+  /**
+   * Starts or polls the compaction on each online replica, and returns whether all replicas are
+   * done.
+   */
   async #isCompacted(vgroup: VgroupState, progress: Progress): Promise<boolean> {
     const { vnodes, sender, cluster } = this.#context;
     const vgId = vgroup.vgId as VgId;

@@ -9,9 +9,9 @@ import type { DbState, VgroupState } from '../sdb/db-state.ts';
 import { droppedIn } from '../sdb/dropped.ts';
 import { closedPart, findDropped } from './undrop.ts';
 
-/** Objects in one record. */
+/** Maximum number of objects in one record. */
 const PURGES_AT_ONCE = 10_000;
-/** Objects that a log line names. */
+/** Maximum number of objects that a log line names. */
 const NAMED = 10;
 
 type Reason = 'it was requested' | 'dropGrace has passed' | 'a disk is full';
@@ -42,7 +42,8 @@ export async function purgeDue(context: Context, cutoff: number): Promise<void> 
   const onFull = new Set(
     full.flatMap((id) => Array.from(vgroups.on(id), ({ vgroup }) => vgroup.vgId)),
   );
-  // A full dnode empties its vnode_bak by itself, and a database cannot come back without a majority of those copies.
+  // A full dnode empties its vnode_bak automatically, and a database cannot be undropped without a
+  // majority of those copies.
   const isLost = ({ replicas }: VgroupState): boolean =>
     replicas.filter((id) => full.includes(id)).length * 2 >= replicas.length;
   await purgeWhere(context, 'a disk is full', (entry) =>
@@ -74,7 +75,10 @@ async function purgeWhere(
   return count;
 }
 
-/** Rewriting a whole vgroup is worth it if the space is needed now, or if much of it is freed. */
+/**
+ * Purges the entries. Their vgroups are compacted only if the space is needed urgently or much of
+ * it is freed.
+ */
 async function purge(
   context: Context,
   db: DbState | undefined,

@@ -76,7 +76,7 @@ export async function undropObject(
   return done;
 }
 
-/** A database that has just the vgroups to reopen. */
+/** Builds a scratch database that has only the vgroups to reopen. */
 export function closedPart(db: DbState | undefined, entry: Dropped, name: string): DbState {
   if (db === undefined)
     return scratchDatabase(recordsOf(entry, name).filter(({ kind }) => kind !== 'putTables'));
@@ -87,7 +87,7 @@ export function closedPart(db: DbState | undefined, entry: Dropped, name: string
   ]);
 }
 
-/** Throws if the object cannot come back under `name`. */
+/** Throws if the object cannot be restored under `name`. */
 function check(context: Context, db: DbState | undefined, entry: Dropped, name: string): void {
   if (db === undefined) return requireFreeDbName(context, name);
   checkTableName(name);

@@ -17,7 +17,7 @@ test('a vgroup stays with its parent until the split is committed there, and wit
   expect(families([2, 11], [4, 21])).toEqual([[2], [3], [4], [5], [6]]);
 });
 
-test('while consumers come and go, no vgroup has two, and they settle on even shares', () => {
+test('while consumers join and leave, no vgroup has two readers, and shares converge to even', () => {
   const events = fc.array(fc.tuple(fc.constantFrom('report', 'report', 'leave'), fc.nat(5)), {
     maxLength: 60,
   });

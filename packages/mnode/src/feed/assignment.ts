@@ -28,8 +28,9 @@ export function familiesOf(
 }
 
 /**
- * The vgroups that a member may read now. Families are spread evenly, and stay where they are as far as that allows. One that moves is
- * given to its new reader only when the old one has reported that it stopped.
+ * Returns the vgroups that a member may read. Families are spread evenly and move as little as
+ * possible. A family that moves is given to its new reader only after the old one has reported that
+ * it stopped.
  */
 export function assignmentOf(
   memberId: string,
@@ -53,7 +54,8 @@ export function assignmentOf(
     [...shares.values()].reduce((a, b) => (b.length < a.length ? b : a)).push(family);
   const others = new Set(members.flatMap(({ id, vgIds }) => (id === memberId ? [] : vgIds)));
   const own = new Set(members.find(({ id }) => id === memberId)?.vgIds);
-  // Two claims on one family, as after a lost session, are settled for the member that it is shared to.
+  // If two members claim one family, as after a lost session, the member that it is assigned to
+  // wins.
   const isFree = (vgId: number): boolean => !others.has(vgId) || own.has(vgId);
   return (shares.get(memberId) ?? []).filter((family) => family.every(isFree)).flat();
 }

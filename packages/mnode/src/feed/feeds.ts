@@ -20,14 +20,14 @@ import { Members } from './members.ts';
 import { noSuchGroup } from './topics.ts';
 
 const GROUPS_MAX = 1000;
-/** For this long a new leader leaves consumers what they read, until all have reported, ms. */
+/** For this long a new leader lets consumers keep their vgroups, so that all can report first. */
 const GATHER_MS = 2000;
-/** How often replicas are compared for retained WAL that one lacks, ms. */
+/** How often replicas are checked for missing retained WAL. */
 const FILL_MS = 60_000;
 
 type Request<K extends keyof FeedService> = Parameters<FeedService[K]>[0];
 
-/** Made anew for each leadership. */
+/** The change feed state of one leadership term. */
 export class Feeds {
   readonly filler: LogFiller;
   readonly members: Members;
@@ -68,7 +68,10 @@ export class Feeds {
     this.members.expire();
   }
 
-  /** Forgets the offsets of continuous queries that are gone, and tells replicas what the others need. */
+  /**
+   * Removes the offsets of dropped continuous queries, and sends replicas the WAL holds of the
+   * remaining readers.
+   */
   async hold(): Promise<void> {
     const context = this.#context;
     for (const db of stateOf(context).dbs.values()) {
@@ -87,7 +90,7 @@ export class Feeds {
     }
   }
 
-  /** Now and then, gives replicas the retained WAL that they lack. */
+  /** Periodically copies retained WAL to the replicas that lack it. */
   async fillAll(): Promise<void> {
     const context = this.#context;
     if (context.clock.monotonic() < this.#fillAt) return;

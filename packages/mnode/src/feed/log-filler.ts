@@ -27,7 +27,7 @@ export function retainsLog({ config }: Pick<Context, 'config'>, db: DbState): bo
   return config.backup.walIntervalMs > 0 || feedKeepOf(db.feed, config.feedKeep) !== undefined;
 }
 
-/** One vgroup has one step at a time; concurrent callers share it. */
+/** Runs one copy step per vgroup at a time; concurrent callers share it. */
 export class LogFiller {
   readonly #context: FillContext;
   readonly #running = new Map<number, Promise<Filled>>();
@@ -78,7 +78,7 @@ export class LogFiller {
     }
   }
 
-  /** Returns whether the target has all that it wants of the source. */
+  /** Returns whether the target has all that it needs from the source. */
   async #copy(vgId: VgId, source: number, target: number, start: LogRange): Promise<boolean> {
     let range = start;
     for (let copied = 0; range.wantsEarlier;) {
@@ -91,7 +91,7 @@ export class LogFiller {
     return true;
   }
 
-  /** Records that are corrupt at their source are lost, and must not hold up a move. */
+  /** Records that are corrupt at their source are lost, and must not block a move. */
   async #read(vgId: VgId, source: number, before: number): Promise<Uint8Array | undefined> {
     const { images, logger } = this.#context;
     try {

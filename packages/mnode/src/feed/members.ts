@@ -8,17 +8,17 @@ const CONSUMERS_MAX = 10_000;
 /** A consumer as it reported last. */
 export interface Consumer {
   readonly report: ConsumerReport;
-  /** The vgroups that it reads or was last told to read, by topic. */
+  /** The vgroups that the consumer reads or was last assigned, by topic. */
   readonly vgIds: Map<string, readonly number[]>;
   /** Monotonic ms. */
   readonly expiresAt: number;
 }
 
-/** In order of joining. */
+/** The live consumers, in order of joining. */
 export class Members {
   readonly #clock: Clock;
   readonly #consumers = new Map<string, Consumer>();
-  /** The same by group. */
+  /** The same consumers, by group. */
   readonly #groups = new Map<string, Map<string, Consumer>>();
 
   constructor(clock: Clock) {
@@ -29,7 +29,7 @@ export class Members {
     return this.#consumers.values();
   }
 
-  /** Takes a report; throws if there are too many consumers. */
+  /** Records a heartbeat. Throws if there are too many consumers. */
   report(report: ConsumerReport): Consumer {
     const { id, group, topics, sessionMs } = report;
     if (!this.#consumers.has(id) && this.#consumers.size >= CONSUMERS_MAX)
@@ -53,7 +53,7 @@ export class Members {
     if (this.#groups.get(group)?.size === 0) this.#groups.delete(group);
   }
 
-  /** Removes the consumers whose sessions have run out. */
+  /** Removes the consumers whose sessions have expired. */
   expire(): void {
     const now = this.#clock.monotonic();
     for (const [id, { expiresAt }] of this.#consumers) if (now >= expiresAt) this.leave(id);

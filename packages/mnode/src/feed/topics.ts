@@ -1,4 +1,7 @@
-/** `create topic`, `drop topic` and `drop consumer group`. A coordinator has planned the topic's query before. */
+/**
+ * `create topic`, `drop topic` and `drop consumer group`. The coordinator has already planned the
+ * topic's query.
+ */
 import { ErrorCode, TaosError, invalidOperation, requireAccess } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import {
@@ -19,7 +22,7 @@ import type { Members } from './members.ts';
 const TOPICS_MAX = 1000;
 const SQL_BYTES_MAX = 16_384;
 
-/** `sql` is the statement's text. */
+/** Validates and stores a topic. `sql` is the text that `statement` was parsed from. */
 export async function createTopic(
   context: Context,
   statement: CreateTopic,
@@ -71,7 +74,7 @@ function sourceOf(
   return { db, sourceUid: meta.uid };
 }
 
-/** Its groups and their offsets go with it. */
+/** Drops a topic together with its consumer groups and their offsets. */
 export async function dropTopic(
   context: Context,
   { name, ifExists, isForced }: DropTopic,
@@ -87,7 +90,7 @@ export async function dropTopic(
   return done;
 }
 
-/** The group starts anew when one of its consumers subscribes again. */
+/** Drops a group's offsets. The group is recreated when one of its consumers subscribes again. */
 export async function dropConsumerGroup(
   context: Context,
   { topic: name, group, ifExists, isForced }: DropConsumerGroup,
@@ -103,7 +106,7 @@ export async function dropConsumerGroup(
   return done;
 }
 
-/** 915. */
+/** Returns error 915 for an unknown consumer group. */
 export function noSuchGroup(topic: string, group: string): TaosError {
   return new TaosError(ErrorCode.MND_INVALID_TOPIC_OPTION, 'Consumer group does not exist', {
     detail: `topic ${topic} has no consumer group ${group}`,

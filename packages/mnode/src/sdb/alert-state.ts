@@ -28,7 +28,7 @@ export interface AlertState {
   readonly queues: Map<string, MessageQueue>;
 }
 
-/** What the objects of a series, event or message take besides their texts. */
+/** Estimated size of a series, event or message object, excluding its strings. */
 const OVERHEAD_BYTES = 128;
 
 /** Identifies a rule among all that the cluster ever had. */

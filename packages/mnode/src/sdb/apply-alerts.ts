@@ -7,7 +7,7 @@ type AlertRecord = RecordOf<
   'putAlert' | 'dropAlert' | 'changeAlertSeries' | 'queueAlertMessage' | 'trimAlertMessages'
 >;
 
-/** Changes the state by one record. */
+/** Applies one alert record to the state. */
 export function applyAlertRecord({ dbs, alerts }: SdbState, record: AlertRecord): void {
   switch (record.kind) {
     case 'putAlert':

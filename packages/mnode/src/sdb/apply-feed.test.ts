@@ -47,7 +47,7 @@ const records: readonly SdbRecord[] = [
   },
 ];
 
-test.each(records.slice(1))('$kind is read as it was written', (record) => {
+test.each(records.slice(1))('$kind round-trips', (record) => {
   expect(decodeRecord(encodeRecord(record))).toEqual(record);
 });
 

@@ -8,7 +8,10 @@ export type FeedRecord = RecordOf<
   'putTopic' | 'dropTopic' | 'putOffsets' | 'dropReader' | 'setFeedKeep' | 'setStreamOptions'
 >;
 
-/** Changes a database by one record. One about a topic or continuous query that is gone changes nothing. */
+/**
+ * Applies one feed record to a database. A record for a dropped topic or continuous query is
+ * ignored.
+ */
 export function applyFeedRecord({ feed, streams }: DbState, record: FeedRecord): void {
   switch (record.kind) {
     case 'putTopic':

@@ -18,7 +18,10 @@ type OperationRecord = RecordOf<
   | 'reserveIds'
 >;
 
-/** `apply` takes the other records that some of these stand for. */
+/**
+ * Applies an undrop, split or restore record. Some expand to other records, which are passed to
+ * `apply`.
+ */
 export function applyOperation(state: SdbState, record: OperationRecord, apply: Apply): void {
   const db = state.dbs.get(record.db);
   assert(db !== undefined || record.db === '', `${record.kind} names a database that exists`);
@@ -44,7 +47,7 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
     case 'setMarks':
       vgroupOf(db!, record.vgId).marks = record.marks;
       return;
-    case 'queueChange': // change-queue.ts
+    case 'queueChange': // Handled in change-queue.ts.
       return;
     case 'reserveIds':
       state.nextVgId = Math.max(state.nextVgId, record.nextVgId);
@@ -52,7 +55,7 @@ export function applyOperation(state: SdbState, record: OperationRecord, apply: 
   }
 }
 
-/** A table whose vgroup was given up by `drop vgroup` is left out. */
+/** Skips tables whose vgroup was removed by `drop vgroup`. */
 function putTables(db: DbState, rows: Uint8Array): void {
   const vgroups = new Map(db.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
   visitTableRows(rows, ({ name, uid, vgId, schemaUid, created }) => {

@@ -1,4 +1,7 @@
-/** What records do to users: each part of one, password, rights, tokens and dialect, changes without the others. */
+/**
+ * Applies user records. A user's password, grants, tokens and dialect change independently of each
+ * other.
+ */
 import type { SdbRecord, UserState } from '@tdnode/contracts';
 import type { SdbState } from './state.ts';
 
@@ -8,7 +11,7 @@ export type UserRecord = Extract<
   { readonly kind: 'putUser' | 'dropUser' | 'setGrants' | 'setTokens' | 'setUserDialect' }
 >;
 
-/** Changes a user, or nothing where he has been dropped. */
+/** Applies one user record. A change to a user that has been dropped is ignored. */
 export function applyToUsers(state: SdbState, record: UserRecord): void {
   if (record.kind === 'putUser') {
     const { grants, tokens, dialect } = state.users.get(record.user.name) ?? {};
@@ -26,7 +29,10 @@ export function applyToUsers(state: SdbState, record: UserRecord): void {
   else put(state, { ...user, tokens: record.tokens.length === 0 ? undefined : record.tokens });
 }
 
-/** A database is gone: another one of its name is another one. */
+/**
+ * Removes all grants on a dropped database, so that they do not apply to a new one with the same
+ * name.
+ */
 export function forgetGrants(state: SdbState, name: string): void {
   for (const user of state.users.values()) {
     const grants = user.grants?.filter(({ db }) => db !== name);
@@ -36,7 +42,7 @@ export function forgetGrants(state: SdbState, name: string): void {
 
 type Parts = 'grants' | 'tokens' | 'dialect';
 
-/** Keeps a user; a part that is undefined is left out. */
+/** Stores a user, omitting the undefined parts. */
 function put(
   state: SdbState,
   {

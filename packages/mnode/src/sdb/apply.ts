@@ -1,6 +1,7 @@
 /**
- * The state machine: one record changes the state in one way, whatever the clock, the disk or the host.
- * A record that does not fit the state is a bug or a damaged log; it throws and must not be answered.
+ * The state machine. Applying a record is deterministic and independent of clock, disk and host. A
+ * record that does not fit the state indicates a bug or a corrupt log; it throws and must not be
+ * acknowledged.
  */
 import { assert } from '@tdnode/common';
 import {
@@ -28,7 +29,7 @@ import type { SdbState } from './state.ts';
 
 const encoder = new TextEncoder();
 
-/** Changes `state` by one record. Buffers of the record are not kept. */
+/** Applies one record to `state`. Keeps no reference to the record's buffers. */
 export function applyRecord(state: SdbState, record: SdbRecord): void {
   const apply = APPLIERS[record.kind] as Applier<SdbRecord>;
   apply(state, record);
@@ -204,7 +205,10 @@ function addVgroup(state: SdbState, db: DbState, { vgId, replicas }: RecordOf<'a
   state.nextVgId = Math.max(state.nextVgId, vgId + 1);
 }
 
-/** Release 0.1.0 made checkpoints only of tables that their vnodes had: those vgroups have begun. */
+/**
+ * Marks vgroups with tables as begun. Release 0.1.0 checkpointed only tables that their vnodes
+ * already had.
+ */
 export function beginWithTables(db: DbState): void {
   for (const vgroup of db.vgroups)
     if (!vgroup.changes.isNumbered && vgroup.tables > 0 && vgroup.owed.length === 0)
@@ -212,8 +216,8 @@ export function beginWithTables(db: DbState): void {
 }
 
 /**
- * These records come from what dnodes say and not from statements: the vgroup may have been dropped meanwhile, and an
- * older entry of its log does not replace a newer one.
+ * These records derive from status reports, not statements, so the vgroup may have been dropped
+ * meanwhile. An older membership version never replaces a newer one.
  */
 function setMembers(
   state: SdbState,

@@ -1,19 +1,19 @@
-/** One record of the log is a batch of metadata records: there whole or not at all. Page: docs/format/mnode.md. */
+/** Each WAL record is an atomic batch of metadata records. See docs/format/mnode.md. */
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
 import { decodeRecord, writeRecord, type SdbRecord } from '@tdnode/contracts';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 
-/** Type of the log's records that are batches; the group's own have others. */
+/** The WAL record type of a batch. Raft's internal records have other types. */
 export const BATCH = 1;
 
-/** A batch as `Log.add` takes it: the payload begins after the room for a header. */
+/** A batch as `Log.add` takes it: the payload starts after the space reserved for the header. */
 export interface EncodedBatch {
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Of the payload. */
+  /** Length of the payload. */
   readonly length: number;
 }
 
-/** Encodes batches; its buffers are used again, the batches' own are not. */
+/** Encodes batches. Its scratch buffers are reused; each returned batch has its own buffer. */
 export class BatchEncoder {
   readonly #writer = new ByteWriter(4096);
   readonly #scratch = new ByteWriter(4096);
@@ -35,7 +35,10 @@ export class BatchEncoder {
   }
 }
 
-/** The records of one payload; their run payloads stay views into it. Throws CorruptionError. */
+/**
+ * Decodes a batch. The payloads of child table runs are views into `payload`. Throws
+ * CorruptionError.
+ */
 export function decodeBatch(payload: Uint8Array): SdbRecord[] {
   const reader = new ByteReader(payload);
   const records: SdbRecord[] = [];
@@ -49,7 +52,7 @@ export function decodeBatch(payload: Uint8Array): SdbRecord[] {
   return records;
 }
 
-/** A batch without room for a WAL header, as dropped objects and backups keep it. */
+/** Encodes a batch without space for a WAL header, as dropped objects and backups store it. */
 export function encodeBatch(records: readonly SdbRecord[]): Uint8Array {
   const { bytes, length } = new BatchEncoder().encode(records);
   return bytes.subarray(RECORD_HEADER_BYTES, RECORD_HEADER_BYTES + length);

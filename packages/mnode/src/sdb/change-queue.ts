@@ -1,7 +1,7 @@
 /**
- * The changes of tables that a vgroup gets from the mnode, numbered and in the order of the mnode's log. The queue is part of the
- * replicated state: it follows from the records, so every mnode has the same, and a new master goes on where the last one stopped.
- * Page: docs/format/change.md.
+ * Each vgroup's queue of table changes, numbered in the order of the mnode's WAL. The queue is
+ * derived from the records and is part of the replicated state, so a new leader continues where the
+ * last one stopped. See docs/format/change.md.
  */
 import { encodeChanges, type Change, type RecordOf, type SdbRecord } from '@tdnode/contracts';
 import { vgroupOf, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
@@ -38,8 +38,8 @@ export function firstChanges(db: DbState, vgId: number): SdbRecord {
 }
 
 /**
- * Appends what a record of the log means for vnodes to their queues; `state` has the record already. Records of a checkpoint only
- * describe the state and do not come here.
+ * Queues the vnode changes that a WAL record implies. The record must already be applied to
+ * `state`. Not called for checkpoint records, which only describe the state.
  */
 export function queueChanges(state: SdbState, record: SdbRecord): void {
   if (record.kind === 'told') return forgetUnnumbered(state);
@@ -82,7 +82,10 @@ export function append(vgroups: readonly VgroupState[], changes: readonly Change
   for (const vgroup of vgroups) vgroup.changes.payloads.push(payload);
 }
 
-/** A supertable is in all vgroups, a normal table in its own; that gets its first schema with `putNormal`. */
+/**
+ * A supertable's schema goes to all vgroups, a normal table's to its own. A normal table's first
+ * schema is sent with `putNormal`.
+ */
 function holdersOfSchema(
   db: DbState,
   { isStable, name }: RecordOf<'putSchema'>,

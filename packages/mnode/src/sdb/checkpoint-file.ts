@@ -1,7 +1,3 @@
-/**
- * A checkpoint on its way to the disk: piece after piece, so that a million tables hold nobody up. The file gets its name when all of it
- * is there, and a crash before leaves the old one.
- */
 import { crc32 } from 'node:zlib';
 import type { FileHandle, FileSystem } from '@tdnode/common';
 import {
@@ -11,7 +7,10 @@ import {
   type CheckpointImage,
 } from './checkpoint.ts';
 
-/** See the head of this file. */
+/**
+ * Writes a checkpoint in pieces, so that a million tables do not block the event loop. The file is
+ * renamed into place only when it is complete, so a crash leaves the old one.
+ */
 export class CheckpointFile {
   readonly version: number;
   readonly byteLength: number;
@@ -23,7 +22,7 @@ export class CheckpointFile {
   #position: number;
   #crc: number;
 
-  /** Begins `dir/checkpoint`; throws what the disk throws, as all of this does. */
+  /** Creates the temporary file. Like all methods, it throws on I/O errors. */
   constructor(fs: FileSystem, dir: string, image: CheckpointImage) {
     this.version = image.version;
     this.byteLength = image.byteLength;
@@ -40,7 +39,7 @@ export class CheckpointFile {
     return `${this.#dir}/${CHECKPOINT_FILE}.new`;
   }
 
-  /** Writes one more piece; false: all are there. */
+  /** Writes the next piece. Returns false once the file is complete. */
   writeSome(): boolean {
     const piece = this.#next();
     if (piece === undefined) this.#handle.write(checkpointHeader(this.#image, this.#crc), 0);
@@ -56,7 +55,7 @@ export class CheckpointFile {
     return step.value;
   }
 
-  /** Brings what is written to the disk, off this thread where that can be done; `done` is not called after `abandon`. */
+  /** Syncs the file, off this thread if possible. `done` is not called after `abandon`. */
   syncLater(done: (error: Error | undefined) => void): void {
     if (this.#handle.syncLater === undefined) {
       this.#handle.sync();
@@ -64,7 +63,7 @@ export class CheckpointFile {
     } else this.#handle.syncLater(done);
   }
 
-  /** Writes all that is missing at once, and puts the file in its place. */
+  /** Writes the remaining pieces synchronously and installs the file. */
   finish(): void {
     const from = this.#position;
     const parts: Uint8Array[] = [];
@@ -76,14 +75,14 @@ export class CheckpointFile {
     this.install();
   }
 
-  /** Puts the file, which is written and synced, in its place. */
+  /** Renames the written and synced file into place. */
   install(): void {
     this.#handle.close();
     this.#fs.rename(this.#temporary, `${this.#dir}/${CHECKPOINT_FILE}`);
     this.#fs.syncFolder(this.#dir);
   }
 
-  /** Nobody wants it any more. */
+  /** Closes the file without installing it. */
   abandon(): void {
     this.#handle.close();
   }

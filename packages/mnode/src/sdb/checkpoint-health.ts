@@ -1,13 +1,19 @@
-/** Whether the checkpoint on disk is still what was written. Memory is sound, so the remedy is to write a new one. */
+/**
+ * Detects corruption of the checkpoint on disk. The state in memory is intact, so the remedy is to
+ * write a new one.
+ */
 import { CorruptionError, type Clock, type FileSystem, type Logger } from '@tdnode/common';
 import { CHECKPOINT_FILE, verifiedBody } from './checkpoint.ts';
 
-/** Shortest pause between two background checks, ms. */
+/** Minimum interval between background checks. */
 const REST_MS = 30_000;
-/** A check reads the whole file at once, so a large one is checked rarely: at this average rate, bytes per ms. */
+/**
+ * Average scrub rate in bytes per ms. A check reads the whole file at once, so a large file is
+ * checked less often.
+ */
 const SCRUB_RATE = 20;
 
-/** What the checks need. */
+/** The dependencies of `CheckpointHealth`. */
 export interface HealthServices {
   readonly fs: FileSystem;
   readonly dir: string;
@@ -35,7 +41,7 @@ export class CheckpointHealth {
     return this.#services.clock.monotonic() >= this.#dueAt;
   }
 
-  /** A new checkpoint is in place. */
+  /** Called when a new checkpoint is in place. */
   replaced(): void {
     this.#isCorrupt = false;
   }

@@ -29,7 +29,10 @@ export interface OpenedCheckpoint extends Checkpoint {
   readonly unopened?: CorruptionError;
 }
 
-/** Returns what `read` does, or a placeholder. Throws CorruptionError if there is no other mnode. */
+/**
+ * Returns the result of `read`, or a placeholder if the checkpoint is corrupt. Throws
+ * CorruptionError if there is no other mnode to refill from.
+ */
 export function openCheckpoint(
   fs: FileSystem,
   dir: string,
@@ -57,14 +60,14 @@ export interface RefilledMachine extends Pick<
   readonly unopened: CorruptionError | undefined;
 }
 
-/** What a refill stands on. */
+/** The dependencies of a `CheckpointRefill`. */
 export interface CheckpointRefillServices {
   readonly dir: string;
   readonly logger: Logger;
   readonly replica: () => Replica;
 }
 
-/** Both ends of the refill of a checkpoint. */
+/** The requesting and the supplying side of a checkpoint refill. */
 export class CheckpointRefill implements RefillMachine {
   readonly #services: CheckpointRefillServices;
   readonly #machine: RefilledMachine;

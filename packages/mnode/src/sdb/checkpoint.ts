@@ -1,9 +1,10 @@
 /**
- * The checkpoint: the whole metadata state in one file, so that start-up reads it and the few log records
- * after it, whatever was created and dropped before. Page: docs/format/mnode.md.
+ * The checkpoint: the whole metadata state in one file, so that startup reads only it and the WAL
+ * records after it. See docs/format/mnode.md.
  *
- * Invariants: the file is whole or not there (write, fsync, rename, fsync of the folder); a file whose
- * checksum does not match is corruption, and only another mnode can replace it: the log before it may be gone.
+ * The file is replaced atomically (write, fsync, rename, fsync of the folder). A checksum mismatch
+ * is corruption that only another mnode can repair, because the WAL before the checkpoint may be
+ * gone.
  */
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CorruptionError, type FileSystem } from '@tdnode/common';
@@ -16,22 +17,22 @@ import { MNODE_VGID } from './replication.ts';
 import { emptyState, type SdbState } from './state.ts';
 import type { TableList } from './table-index.ts';
 
-/** Its name in the mnode's folder. */
+/** The checkpoint's file name in the mnode's folder. */
 export const CHECKPOINT_FILE = 'checkpoint';
 const MAGIC = 0x4e4d4454; // "TDMN"
-/** 1: the first. */
+/** Version of the file format. */
 const FORMAT = 1;
 const HEADER_BYTES = 32;
 
 export interface Checkpoint {
   readonly state: SdbState;
-  /** Version of the last log record in it. */
+  /** Version of the last WAL record that it includes. */
   readonly version: number;
   /** Size of the file. */
   readonly bytes: number;
 }
 
-/** Reads `dir/checkpoint`; an empty state when there is none. */
+/** Reads `dir/checkpoint`. Returns an empty state if there is none. */
 export function readCheckpoint(fs: FileSystem, dir: string): Checkpoint {
   const path = `${dir}/${CHECKPOINT_FILE}`;
   if (!fs.exists(path)) return { state: emptyState(), version: 0, bytes: 0 };
@@ -61,7 +62,8 @@ export function verifiedBody(
       `checkpoint format ${format}, this build supports ${FORMAT}`,
     );
   if (reserved !== 0) throw new CorruptionError(path, 12, 'header is corrupt');
-  // No Buffer, which a file system may give: parts of one, a name a table, cost three times as much.
+  // The file system may return a Buffer, whose subarrays (one per table name) cost three times as
+  // much as a plain Uint8Array's.
   const body = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length).subarray(HEADER_BYTES);
   if (body.length !== length)
     throw new CorruptionError(path, 24, `body has ${body.length} bytes, expected ${length}`);
@@ -70,19 +72,22 @@ export function verifiedBody(
   return { version, body };
 }
 
-/** The metadata of one version, as the bytes of a checkpoint file. */
+/** A snapshot of the metadata at one version, as the bytes of a checkpoint file. */
 export interface CheckpointImage {
   readonly version: number;
-  /** Of the whole file. */
+  /** Size of the whole file. */
   readonly byteLength: number;
-  /** The file but for its header, in pieces of some thousand tables; each holds until the next is asked for. */
+  /**
+   * The file after its header, in pieces of a few thousand tables. Each piece is valid only until
+   * the next is requested.
+   */
   readonly pieces: () => Iterable<Uint8Array>;
 }
 
-/** Tables of a piece: a ms of work. */
+/** Tables per piece: about 1 ms of work. */
 const PIECE_TABLES = 4096;
 
-/** What a checkpoint of now is made of; the state may change while its pieces are taken. */
+/** Snapshots the state for a checkpoint. The state may change while the pieces are read. */
 export function checkpointImage(state: SdbState, version: number): CheckpointImage {
   const definitions = new ByteWriter(4096);
   writeDefinitions(definitions, state);
@@ -110,7 +115,7 @@ export function checkpointImage(state: SdbState, version: number): CheckpointIma
   };
 }
 
-/** The first bytes of a checkpoint file; `crc` is that of all pieces, behind `crcOfHead`. */
+/** Encodes the file header. `crc` is the checksum of all pieces, seeded with `crcOfHeader`. */
 export function checkpointHeader(
   { version, byteLength }: CheckpointImage,
   crc: number,
@@ -125,12 +130,12 @@ export function checkpointHeader(
   return writer.view();
 }
 
-/** The checksum of a file begins with that of its version and length. */
+/** Returns the checksum of the header's version and length, which seeds the file's checksum. */
 export function crcOfHead(image: CheckpointImage): number {
   return crc32(checkpointHeader(image, 0).subarray(16));
 }
 
-/** The bytes of a checkpoint file. */
+/** Encodes a whole checkpoint file in memory. */
 export function encodeCheckpoint(state: SdbState, version: number): Uint8Array {
   const image = checkpointImage(state, version);
   const bytes = new Uint8Array(image.byteLength);
@@ -161,7 +166,7 @@ function writeDefinitions(writer: ByteWriter, state: SdbState): void {
   writer.varint(state.dbs.size);
 }
 
-/** Everything but tables, as the records that would make it. */
+/** Returns the records that recreate everything but the tables. */
 function definitionsOf(state: SdbState): SdbRecord[] {
   const records: SdbRecord[] = [];
   if (state.clusterId !== '')
@@ -181,16 +186,16 @@ function definitionsOf(state: SdbState): SdbRecord[] {
   );
 }
 
-/** The tables of one database, as they are now. */
+/** A snapshot of one database's tables. */
 interface DbTables {
   readonly head: Uint8Array;
   readonly list: TableList;
   readonly uidBySchema: Float64Array;
-  /** Of all tables, encoded. */
+  /** Encoded size of all tables. */
   readonly bytes: number;
 }
 
-/** Of a table beside its name. */
+/** Encoded size of a table, excluding its name. */
 const ROW_BYTES = 28;
 
 function tablesOf(db: DbState): DbTables {

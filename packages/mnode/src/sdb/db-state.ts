@@ -1,4 +1,4 @@
-/** What the mnode knows of one database: its vgroups, tables and continuous queries; a part of `SdbState`. */
+/** The part of `SdbState` for one database: its vgroups, tables and continuous queries. */
 import { assert, nextLife, type DbOptions, type Schema } from '@tdnode/common';
 import type {
   AlertRule,
@@ -11,46 +11,54 @@ import type {
 import { emptyFeed, type FeedState } from './feed-state.ts';
 import { TableIndex } from './table-index.ts';
 
-/** A stable, or the schema of one normal table. */
+/** A supertable, or the schema of one normal table. */
 export interface SchemaState {
-  /** Row in `DbState.schemas`; not stable across a restart. */
+  /** Index in `DbState.schemas`; it may change across a restart. */
   readonly ordinal: number;
   readonly uid: number;
   readonly name: string;
   readonly isStable: boolean;
   readonly created: number;
   schema: Schema;
-  /** Column and tag ids that were never given out: they are not used again after a drop. */
+  /** The next unused column and tag ids. Ids are not reused after a drop. */
   nextColId: number;
   nextTagId: number;
-  /** Tables under it; 1 for a normal table. */
+  /** Number of tables with this schema; 1 for a normal table. */
   tables: number;
-  /** Days that rows of a stable are kept; undefined: as long as the database's. */
+  /** A supertable's retention in days. Undefined means the database's. */
   keep: number | undefined;
 }
 
-/** The changes of tables that a vgroup may not have yet: see change-queue.ts. */
+/** The table changes that a vgroup may not have received yet. See change-queue.ts. */
 export interface ChangeQueue {
-  /** False until a master has numbered the queue: in data of release 0.1.0, and after a takeover. */
+  /**
+   * False until a leader has numbered the queue: in data of release 0.1.0, and after a takeover.
+   */
   isNumbered: boolean;
-  /** Changes up to this number are no longer kept. `payloads[0]` has the next one. */
+  /** Changes up to this number have been removed. `payloads[0]` is the next one. */
   trimmed: number;
   payloads: Uint8Array[];
 }
 
 export interface VgroupState {
   readonly vgId: number;
-  /** Dnode ids of the voters, in the order of `show vgroups`; follows the vgroup's own log. */
+  /**
+   * Dnode ids of the voters, in the order of `show vgroups`. Mirrors the membership in the vgroup's
+   * Raft log.
+   */
   replicas: readonly number[];
-  /** Version in the vgroup's log that brought `replicas`; 0: as created. */
+  /** The version in the vgroup's log that set `replicas`; 0 for the initial placement. */
   membersVersion: number;
   move: Move | undefined;
-  /** The last life that a copy was given; 0: none but the first. */
+  /** The last incarnation given to a replica; 0 if there are only initial replicas. */
   lastLife: number;
-  /** Its first copies have taken something: they are never made again, what is missing from then on is lost. */
+  /**
+   * Whether the initial replicas have accepted a change. From then on they are never recreated
+   * empty, and a missing one counts as lost.
+   */
   hasBegun: boolean;
   changes: ChangeQueue;
-  /** Records, encoded, that a checkpoint of release 0.1.0 owed to it: see old-changes.ts. */
+  /** Encoded records that were undelivered in a checkpoint of release 0.1.0. See old-changes.ts. */
   owed: readonly Uint8Array[];
   tables: number;
   marks: VgroupMarks;
@@ -73,7 +81,7 @@ export interface DbState {
   options: DbOptions;
   /** In order of creation. */
   readonly vgroups: VgroupState[];
-  /** Tables that fit into each vgroup, as grown so far; 0 before the first vgroup. */
+  /** The current table capacity of each vgroup; 0 before the first vgroup. */
   room: number;
   /** Index of the vgroup that takes the next table. */
   current: number;
@@ -92,7 +100,7 @@ export interface DbState {
   readonly dropped: Map<number, Dropped>;
 }
 
-/** A move of a vgroup in which the target, if there is one, gets the next life. */
+/** Creates a move whose target, if any, gets the next incarnation. */
 export function newMove(
   { lastLife }: Pick<VgroupState, 'lastLife'>,
   { target, source }: Pick<Move, 'target' | 'source'>,
@@ -126,7 +134,7 @@ export function vgroupOf(db: DbState, vgId: number): VgroupState {
   return vgroup;
 }
 
-/** Stables that are kept for a time of their own. */
+/** Returns the supertables that have their own retention. */
 export function stableKeepsOf({ stables }: Pick<DbState, 'stables'>): readonly StableKeep[] {
   return [...stables.values()].flatMap(({ uid, keep }) =>
     keep === undefined ? [] : [{ uid, days: keep }],

@@ -4,7 +4,7 @@ import { feedRecords } from './apply-feed.ts';
 import { NO_MARKS, type DbState, type SchemaState, type VgroupState } from './db-state.ts';
 import { encodeTableRows, entryOf } from './table-rows.ts';
 
-/** A user with grants, tokens and dialect. */
+/** Returns the records that recreate a user with grants, tokens and dialect. */
 export function userRecords(user: UserState): SdbRecord[] {
   const { name, grants, tokens, dialect } = user;
   const records: SdbRecord[] = [{ kind: 'putUser', user }];
@@ -14,7 +14,7 @@ export function userRecords(user: UserState): SdbRecord[] {
   return records;
 }
 
-/** A database, but for its tables and fill mark. */
+/** Returns the records that recreate a database, except for its tables and fill mark. */
 export function databaseDefinitions(db: DbState): SdbRecord[] {
   const { name, created, options } = db;
   return [
@@ -32,7 +32,7 @@ export function databaseDefinitions(db: DbState): SdbRecord[] {
   ];
 }
 
-/** A whole database. */
+/** Returns the records that recreate a whole database. */
 export function databaseRecords(db: DbState): SdbRecord[] {
   const rows = encodeTableRows((add) =>
     db.tables.forEach((name, ordinal) => add(entryOf(db, name, ordinal))),
@@ -44,12 +44,12 @@ export function databaseRecords(db: DbState): SdbRecord[] {
   ];
 }
 
-/** Sets where a database's next table goes. */
+/** Returns the record that sets where a database's next table goes. */
 export function fillRecord(db: string, { room, current }: FillMark): SdbRecord {
   return { kind: 'putChildren', db, created: 0, fill: { room, current }, runs: [] };
 }
 
-/** A supertable, or the schema of a normal table. */
+/** Returns the records that recreate a supertable or the schema of a normal table. */
 export function schemaRecords(
   db: string,
   entry: Omit<SchemaState, 'ordinal' | 'tables'>,
@@ -62,7 +62,7 @@ export function schemaRecords(
   return records;
 }
 
-/** A vgroup with its queue of changes. */
+/** Returns the records that recreate a vgroup with its change queue. */
 export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
   const { vgId, replicas, membersVersion, move, lastLife, hasBegun, changes, owed, marks } = vgroup;
   const records: SdbRecord[] = [{ kind: 'addVgroup', db, vgId, replicas }];
@@ -77,7 +77,7 @@ export function vgroupRecords(db: string, vgroup: VgroupState): SdbRecord[] {
   return records;
 }
 
-/** A continuous query. */
+/** Returns the records that recreate a continuous query. */
 export function streamRecords(db: string, stream: StreamState): SdbRecord[] {
   const { uid, dialect = 2, options } = stream;
   const records: SdbRecord[] = [{ kind: 'putStream', db, stream }];

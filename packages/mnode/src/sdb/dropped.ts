@@ -23,28 +23,28 @@ import { databaseRecords, schemaRecords, streamRecords, vgroupRecords } from './
 import { findAlert, findTopic, type SdbState } from './state.ts';
 import { encodeTableRows, entryOf, visitTableRows, type TableEntry } from './table-rows.ts';
 
-/** `applyRecord`. */
+/** The type of `applyRecord`, which is passed in as an argument. */
 export type Apply = (state: SdbState, record: SdbRecord) => void;
 
 type SoftDrop = RecordOf<'softDrop'>;
 type Undrop = RecordOf<'undrop'>;
 
-/** Changes in one payload. */
+/** Maximum number of changes in one payload. */
 const CHANGES_AT_ONCE = 10_000;
 
 const encoder = new TextEncoder();
 
-/** What was dropped in a database, or without one the dropped databases. */
+/** Returns the dropped objects of a database or, without `db`, the dropped databases. */
 export function droppedIn(state: SdbState, db: DbState | undefined): Map<number, Dropped> {
   return (db ?? state).dropped;
 }
 
-/** The closed vgroups among these. */
+/** Returns the entries of those of `vgIds` that are closed. */
 export function closedVgroups(db: DbState, vgIds: readonly number[]): Dropped[] {
   return vgIds.flatMap((vgId) => db.dropped.get(-vgId) ?? []);
 }
 
-/** Applies `softDrop`. */
+/** Moves a database, supertable or table from the catalog to the dropped objects. */
 export function softDrop(state: SdbState, db: DbState, record: SoftDrop, apply: Apply): void {
   const stable = db.stables.get(record.name);
   if (record.name === '') dropDatabase(state, db, record, apply);
@@ -117,7 +117,7 @@ function definitionOf(db: DbState, schema: SchemaState): SdbRecord[] {
   return [...schemaRecords('', schema), ...(stream === undefined ? [] : streamRecords('', stream))];
 }
 
-/** Applies `undrop`. */
+/** Moves a dropped object back into the catalog under `record.name`. */
 export function undrop(
   state: SdbState,
   db: DbState | undefined,
@@ -164,12 +164,18 @@ export function undrop(
   return undefined;
 }
 
-/** The name of a child whose supertable comes back as `newStable`. Writers may need the old names for the supertable's successor. */
+/**
+ * Returns a child table's name when its supertable is restored as `newSupertable`. The old names
+ * stay free for a supertable that has replaced the dropped one.
+ */
 export function childName(child: string, stable: string, newStable: string): string {
   return newStable === stable ? child : `${newStable}_${child}`;
 }
 
-/** Continuous queries, topics and alert rules stay only under the old name: their text may name the database. */
+/**
+ * Continuous queries, topics and alert rules are restored only under the old name, because their
+ * SQL may name the database.
+ */
 function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Apply): void {
   for (const record of recordsOf(entry, name)) {
     if (['putStream', 'putTopic', 'putAlert'].includes(record.kind) && name !== entry.name)
@@ -181,14 +187,14 @@ function undropDatabase(state: SdbState, entry: Dropped, name: string, apply: Ap
       continue;
     }
     const user = state.users.get(record.user);
-    if (user?.grants === undefined || user.created > entry.droppedAt) continue; // or another of that name
+    if (user?.grants === undefined || user.created > entry.droppedAt) continue; // A user created after the drop is a different user with the same name.
     const others = user.grants.filter((grant) => grant.db !== name);
     const own = record.grants!.map((grant) => ({ ...grant, db: name }));
     apply(state, { ...record, grants: [...others, ...own] });
   }
 }
 
-/** The records of a dropped object, in or of a database that now has this name. */
+/** Decodes a dropped object's records and sets their database name to `db`. */
 export function recordsOf({ records }: Pick<Dropped, 'records'>, db: string): SdbRecord[] {
   return decodeBatch(records).map((record) => {
     if (record.kind === 'putDb') return { ...record, name: db };
@@ -196,13 +202,18 @@ export function recordsOf({ records }: Pick<Dropped, 'records'>, db: string): Sd
   });
 }
 
-/** A vgroup that was closed has missed changes: its queue gets numbers that no vnode has. */
+/**
+ * A closed vgroup has missed changes. Giving its queue numbers that no vnode has forces a resync.
+ */
 function forceResync(vgroup: VgroupState): void {
   vgroup.changes.trimmed = lastChangeOf(vgroup) + 1;
   vgroup.changes.payloads.push(encodeChanges([]));
 }
 
-/** Applies `purge`. A supertable takes its dropped children along, and a closed vgroup goes with its last dropped table. */
+/**
+ * Applies `purge`. Purging a supertable also purges its dropped child tables, and a closed vgroup
+ * is removed with its last dropped table.
+ */
 export function purge(state: SdbState, db: DbState | undefined, ids: readonly number[]): void {
   const entries = ids.flatMap((id) => droppedIn(state, db).get(id) ?? []);
   for (const id of ids) droppedIn(state, db).delete(id);

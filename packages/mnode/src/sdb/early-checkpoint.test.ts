@@ -9,7 +9,7 @@ import { emptyState } from './state.ts';
 
 const DIR = '/mnode';
 
-test('what was read early is what the first opening begins with, and no other', () => {
+test('a preloaded checkpoint is used by the first open only', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder(DIR);
   const write = (version: number): void =>
@@ -31,7 +31,7 @@ test('what was read early is what the first opening begins with, and no other', 
   expect([opened(early), opened(early)]).toEqual([7, 8]);
 });
 
-test('a damaged checkpoint is left to who opens it', () => {
+test('preloading ignores a corrupt checkpoint', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder(DIR);
   const file = fs.open(`${DIR}/checkpoint`, 'create');

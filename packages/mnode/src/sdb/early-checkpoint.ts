@@ -1,24 +1,23 @@
-/**
- * The metadata read before the mnode can be opened: while the engines, on threads of their own, open the vnodes that it needs. It is good
- * for the first opening only; later ones read what the disk has by then.
- */
 import type { FileSystem } from '@tdnode/common';
 import { readCheckpoint, type Checkpoint } from './checkpoint.ts';
 
-/** See the head of this file. */
+/**
+ * Preloads the checkpoint while the engine threads open the vnodes that the mnode needs. It is
+ * valid only for the first open; later opens read the disk again.
+ */
 export class EarlyCheckpoint {
   #read: Checkpoint | undefined;
 
-  /** Reads what is in the mnode's folder, if there is one. */
+  /** Reads the checkpoint in the mnode's folder, if there is one. */
   constructor(fs: FileSystem, dir: string) {
     try {
       this.#read = readCheckpoint(fs, dir);
     } catch {
-      // Whoever opens the mnode reads it again, and says what is wrong.
+      // Opening the mnode reads the file again and reports the error.
     }
   }
 
-  /** What was read, once; undefined afterwards. */
+  /** Returns the checkpoint on the first call, and undefined afterwards. */
   take(): Checkpoint | undefined {
     const read = this.#read;
     this.#read = undefined;

@@ -24,7 +24,7 @@ export interface FeedState {
   keep: FeedKeep;
 }
 
-/** That of a new database. */
+/** Returns the feed state of a new database. */
 export function emptyFeed(): FeedState {
   return { topics: new Map(), streams: new Map(), keep: { ms: 0, bytes: 0 } };
 }

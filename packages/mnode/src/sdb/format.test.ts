@@ -1,4 +1,7 @@
-/** Records and checkpoint: round trips, damage at every byte, and the page that describes them. */
+/**
+ * Records and checkpoints: round trips, corruption at every byte, and the hex dumps in
+ * docs/format/mnode.md.
+ */
 import { readFileSync } from 'node:fs';
 import { CorruptionError, SqlType, type Schema } from '@tdnode/common';
 import {
@@ -41,7 +44,7 @@ function dnodeOf(id: number, endPoint: string): DnodeState {
   return { id, endPoint, created, role: 0, isDropping: false, hasJoined: true };
 }
 
-/** One of each kind, in an order that the state machine takes. */
+/** Sample records, in an order that the state machine accepts. */
 const records: readonly SdbRecord[] = [
   { kind: 'cluster', id: '00000000-0000-4000-8000-000000000000', created },
   {
@@ -178,7 +181,7 @@ test.each(records.map((record) => [record.kind, record] as const))(
   },
 );
 
-test('a dnode as it was written before there were several: any role, joined', () => {
+test('a dnode record in the single-dnode format decodes as joined, with any role', () => {
   const bytes = Uint8Array.of(4, 1, 0, 0, 0, 1, 0x68, 0, 0, 0, 0, 0, 0, 0, 0);
   expect(decodeRecord(bytes)).toEqual({
     kind: 'putDnode',
@@ -186,7 +189,7 @@ test('a dnode as it was written before there were several: any role, joined', ()
   });
 });
 
-test("members of an older entry of the vgroup's log change nothing", () => {
+test('an older membership version changes nothing', () => {
   const state = stateOfAll();
   applyRecord(state, { kind: 'setReplicas', db: 'd', vgId: 2, membersVersion: 6, replicas: [9] });
   expect(state.dbs.get('d')!.vgroups[0]!.replicas).toEqual([1, 3]);
@@ -196,7 +199,7 @@ test('an unknown kind is corruption, not ignored', () => {
   expect(() => decodeRecord(Uint8Array.of(99, 1, 100))).toThrow('unknown kind 99');
 });
 
-test('a checkpoint brings back the state, counters of dropped things included', () => {
+test('a checkpoint restores the state, including id counters past dropped objects', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/m');
   new CheckpointFile(fs, '/m', checkpointImage(stateOfAll(), 18)).finish();
@@ -228,7 +231,7 @@ test('a checkpoint with any byte changed, or cut, is refused', () => {
   }
 });
 
-/** The hex dump below a heading of the page. */
+/** Returns the hex dump below a heading of the format page. */
 function dumpOf(title: string): Buffer {
   const page = readFileSync(new URL('../../../../docs/format/mnode.md', import.meta.url), 'utf8');
   const block = new RegExp(`${title}[^]*?\`\`\`hex\\n([^]*?)\`\`\``).exec(page)![1]!;
@@ -250,7 +253,7 @@ test('the page shows the bytes of a checkpoint', () => {
   );
 });
 
-test('a checkpoint from before there were several dnodes is still read', () => {
+test('reads a checkpoint in the single-dnode format', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/m');
   const handle = fs.open('/m/checkpoint', 'create');

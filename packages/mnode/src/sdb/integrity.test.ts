@@ -1,7 +1,7 @@
 /**
- * Aim: the metadata's files, cut and bit-flipped at every kind of place, refuse to open (or lose a tail that was
- * never synced), `checkMnode` says so, and `repairMnode` does what docs/recovery.md says.
- * Method: an mnode in memory with a checkpoint and a log behind it; every harm on a fresh copy.
+ * Truncated or bit-flipped metadata files fail to open, or lose only an unsynced tail; `checkMnode`
+ * reports the damage, and `repairMnode` does what docs/recovery.md says. Each corruption is applied
+ * to a fresh copy of an in-memory mnode with a checkpoint and a WAL.
  */
 import { CorruptionError, silentLogger } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -33,7 +33,9 @@ function copyOf(fs: MemoryFileSystem): MemoryFileSystem {
   return fs.crash({ data: 'keep', names: 'keep' });
 }
 
-/** Tables and databases that the metadata knows; 'corrupt': it does not open. */
+/**
+ * Returns the databases, table counts and id counters, or 'corrupt' if the metadata does not open.
+ */
 function known(
   fs: MemoryFileSystem,
 ): { names: string; nextUid: number; nextVgId: number } | 'corrupt' {
@@ -81,14 +83,14 @@ test('undamaged files are ok, and a repair changes nothing', () => {
   expect(readVnodeConfigs(fs, DIR).map(({ db }) => db)).toEqual(['d1']);
 });
 
-test('the state of the replica, both copies of it: found, and said to be beyond repair', () => {
+test('damage to both copies of the replica state is detected and cannot be repaired', () => {
   const fs = copyOf(disk);
   fs.damage(`${DIR}/replica`, (bytes) => bytes.fill(7));
   expect([known(fs), isDamaged(fs)]).toEqual(['corrupt', true]);
   expect(repairMnode(fs, DIR, () => used).failed).toHaveLength(1);
 });
 
-test('log: a tail is cut, or it refuses; repaired it knows what came before, and gives out no known id', () => {
+test('a damaged WAL loses its tail or fails to open; repair keeps earlier records and reuses no id', () => {
   let refused = 0;
   for (const [fs, where] of harms(LOG, disk)) {
     const before = known(copyOf(fs));
@@ -109,7 +111,7 @@ test('log: a tail is cut, or it refuses; repaired it knows what came before, and
   expect(refused).toBeGreaterThan(10);
 });
 
-test('checkpoint: refuses, and cannot be repaired once the log was cut', () => {
+test('a damaged checkpoint fails to open, and cannot be repaired once the WAL is trimmed', () => {
   for (const [fs, where] of harms(CHECKPOINT, disk)) {
     expect([isDamaged(fs), known(copyOf(fs))], where).toEqual([true, 'corrupt']);
     const before = fs.list(DIR);
@@ -119,7 +121,7 @@ test('checkpoint: refuses, and cannot be repaired once the log was cut', () => {
   }
 });
 
-test('checkpoint, while the log begins with version 1: made anew of the log', () => {
+test('a damaged checkpoint is rebuilt from a WAL that begins with version 1', () => {
   const fs = copyOf(young);
   const handle = fs.open(CHECKPOINT, 'create');
   handle.write(disk.readFile(CHECKPOINT).slice(0, 50), 0);
@@ -133,7 +135,7 @@ test('checkpoint, while the log begins with version 1: made anew of the log', ()
   expect(known(fs)).toMatchObject({ names: 'd1:1' });
 });
 
-test('checkpoint or log gone: refuses', () => {
+test('a missing checkpoint or WAL fails to open', () => {
   for (const file of [CHECKPOINT, LOG]) {
     const fs = copyOf(disk);
     fs.unlink(file);

@@ -1,8 +1,7 @@
 /**
- * Looks at the files of the metadata without opening them, and makes damaged ones serve again as far as that is
- * possible: docs/recovery.md.
+ * Offline check and repair of the mnode's files. See docs/recovery.md.
  *
- * Invariant: after a repair that lost records no id is given out that some vnode knows already.
+ * After a repair that lost records, no id is issued that a vnode already uses.
  */
 import {
   CorruptionError,
@@ -34,7 +33,10 @@ import { checkpointImage, readCheckpoint, type Checkpoint } from './checkpoint.t
 import { lostLog } from './sdb.ts';
 import { mnodeReplicaId, type SdbState } from './state.ts';
 
-/** Rows of `dir`, the mnode's folder; none where this host has no mnode. */
+/**
+ * Checks the mnode folder `dir` and returns one finding per file, or none if this host has no
+ * mnode.
+ */
 export function checkMnode(fs: FileSystem, dir: string): FileFinding[] {
   if (!fs.exists(dir)) return [];
   const path = `${dir}/checkpoint`;
@@ -66,13 +68,15 @@ export function checkMnode(fs: FileSystem, dir: string): FileFinding[] {
   return [...findings, ...logFindings(checkLog(fs, wal, version), 'log')];
 }
 
-/** The highest ids that vnodes on this host know. */
+/** The highest ids that the vnodes on this host use. */
 export interface UsedIds {
   readonly uid: number;
   readonly vgId: number;
 }
 
-/** Repairs `dir`; `usedIds` is asked only when records were lost. Changes nothing where nothing is damaged. */
+/**
+ * Repairs `dir`, or does nothing if it is undamaged. `usedIds` is called only if records were lost.
+ */
 export function repairMnode(fs: FileSystem, dir: string, usedIds: () => UsedIds): RepairReport {
   const report = {
     aside: [] as string[],
@@ -139,7 +143,7 @@ function mendLog(
   }
 }
 
-/** Writes a checkpoint that gives out ids above those in use only. */
+/** Writes a checkpoint whose next ids are above those in use. */
 function keepIdsApart(fs: FileSystem, dir: string, used: UsedIds): void {
   const { state, version } = readState(fs, dir);
   state.nextUid = Math.max(state.nextUid, used.uid + 1);
@@ -154,7 +158,7 @@ function keepIdsApart(fs: FileSystem, dir: string, used: UsedIds): void {
   new CheckpointFile(fs, dir, image).finish();
 }
 
-/** Throws CorruptionError unless checkpoint and log can be read whole. */
+/** Throws CorruptionError unless the checkpoint and the WAL are fully readable. */
 function demandWhole(fs: FileSystem, dir: string): void {
   const { state, version } = readCheckpoint(fs, dir);
   const options = { clock: systemClock, logger: silentLogger, committedVersion: version };
@@ -168,7 +172,7 @@ function demandWhole(fs: FileSystem, dir: string): void {
   }
 }
 
-/** What the metadata says of every vnode, as far as it can be read; changes nothing. */
+/** Returns the configuration of every vnode, as far as the metadata is readable. Read-only. */
 export function readVnodeConfigs(fs: FileSystem, dir: string): VnodeConfig[] {
   if (!fs.exists(dir) || checkpointOf(fs, dir) instanceof CorruptionError) return [];
   const { state } = readState(fs, dir);
@@ -185,7 +189,7 @@ export function readVnodeConfigs(fs: FileSystem, dir: string): VnodeConfig[] {
   );
 }
 
-/** Checkpoint and the sound records after it. Throws CorruptionError. */
+/** Reads the checkpoint and applies the intact records after it. Throws CorruptionError. */
 function readState(
   fs: FileSystem,
   dir: string,

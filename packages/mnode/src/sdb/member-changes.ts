@@ -1,12 +1,10 @@
-/**
- * Changes of the mnodes' own members that were asked for: each is begun at the replica and answered when the config
- * that has it is agreed upon.
- */
 import type { MemberChange } from '@tdnode/contracts';
 import { holders, type Config, type Refusal, type Replica } from '@tdnode/sync';
 import { notReady } from './refusals.ts';
 
-/** A change that is not agreed upon after so many ticks is answered with 828; it may still come. */
+/**
+ * A change that is not committed within this many ticks is rejected with 828, but may still commit.
+ */
 const PATIENCE_TICKS = 40;
 
 interface Pending {
@@ -16,7 +14,10 @@ interface Pending {
   reject(error: unknown): void;
 }
 
-/** See the head of this file. */
+/**
+ * Tracks requested changes to the mnode membership. Each is started at the replica and resolved
+ * once a configuration that includes it is committed.
+ */
 export class MemberChanges {
   readonly #replica: Replica;
   #pending: Pending[] = [];
@@ -25,7 +26,10 @@ export class MemberChanges {
     this.#replica = replica;
   }
 
-  /** Begins a change; returns why it cannot be begun. One that is in force or on its way already is no error. */
+  /**
+   * Starts a change, or returns why it is refused. A change that is already applied or in progress
+   * is not an error.
+   */
   begin(change: MemberChange): Refusal | undefined {
     const { replicaId: id, kind } = change;
     if (kind === 'transfer') return this.#replica.transfer(id);
@@ -34,7 +38,7 @@ export class MemberChanges {
       : this.#replica.change({ kind, id });
   }
 
-  /** Resolves when a change that was begun is in force. */
+  /** Resolves when a started change is committed. */
   finished(change: MemberChange): Promise<void> {
     if (change.kind === 'transfer' || this.#isDone(change)) return Promise.resolve();
     return new Promise((resolve, reject) => {
@@ -42,7 +46,7 @@ export class MemberChanges {
     });
   }
 
-  /** To be called after each turn: answers what is in force. */
+  /** Resolves the committed changes. Call after each operation on the replica. */
   settle(): void {
     if (this.#pending.length === 0) return;
     this.#pending = this.#pending.filter((pending) => {

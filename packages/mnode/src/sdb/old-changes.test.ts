@@ -8,7 +8,7 @@ test.each([
   ['a tag added since', [1, 2, 3], 4, [1, 2], [10, 20]],
   ['the first tag dropped since', [2], 3, [1, 2], [10, 20]],
   ['several tags dropped, so that nobody knows which were meant', [3], 4, [], []],
-])('two values by position, and %s', (_, ids, nextTagId, tagIds, tags) => {
+])('infers the tag ids of two positional values with %s', (_, ids, nextTagId, tagIds, tags) => {
   const columns = ids.map((colId) => ({ colId, name: `t${colId}`, type: SqlType.INT, bytes: 4 }));
   const schema = { version: 2, columns: [], tags: columns };
   const tables = [{ uid: 9, name: 'a', tags: [10, 20] }];

@@ -10,15 +10,19 @@ interface NearSchema {
 }
 
 /**
- * The ids of `count` values. Fewer values than tags were listed before a tag was added. More were listed before one was dropped:
- * their ids are certain only if they are all that the supertable ever had. Undefined: unknown.
+ * Infers the tag ids of `count` positional values, or returns undefined. Fewer values than tags
+ * predate an added tag. More values predate a dropped tag, and their ids are certain only if they
+ * cover all tags that the supertable ever had.
  */
 function tagIdsOf(count: number, { schema, nextTagId }: NearSchema): number[] | undefined {
   if (count <= schema.tags.length) return schema.tags.slice(0, count).map(({ colId }) => colId);
   return count === nextTagId - 1 ? Array.from({ length: count }, (_, i) => i + 1) : undefined;
 }
 
-/** A payload of new child tables, with their tags by id. Values whose tag is unknown become NULL rather than another tag's. */
+/**
+ * Rewrites a payload of new child tables to identify tags by id. Values whose tag is unknown become
+ * NULL, so that none is assigned to the wrong tag.
+ */
 export function withTagIds(
   payload: Uint8Array,
   schemaOf: (uid: number) => NearSchema | undefined,
@@ -36,7 +40,10 @@ export function withTagIds(
   return encodeChanges(changes);
 }
 
-/** The child tables among the records that a checkpoint owed to a vgroup. A resync derives all the rest from the catalog. */
+/**
+ * Returns the child table creations among a vgroup's `owed` records. A resync derives everything
+ * else from the catalog.
+ */
 export function owedChildren(db: DbState, { owed }: VgroupState): Uint8Array[] {
   const records = owed.map((bytes) => decodeRecord(bytes));
   const schemas = records.flatMap((record, at) =>

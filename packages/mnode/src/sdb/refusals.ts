@@ -1,4 +1,7 @@
-/** Why metadata cannot be changed or read here, as clients see it. 828 is asked again by whoever can wait. */
+/**
+ * Client-facing errors for metadata that cannot be read or changed on this mnode. Callers that can
+ * wait retry 828.
+ */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { RedirectError } from '@tdnode/contracts';
 import type { Refusal, RefusalReason } from '@tdnode/sync';
@@ -12,12 +15,15 @@ const SENTENCES: Readonly<Record<RefusalReason, string>> = {
   invalidChange: 'the change is not valid for the current mnode membership',
 };
 
-/** 828 with a reason. */
+/** Returns the retryable error 828 with a detail. */
 export function notReady(detail: string): TaosError {
   return new TaosError(ErrorCode.MND_NOT_READY, undefined, { detail });
 }
 
-/** A vgroup that has begun and has no copy on the dnodes (end points) that should have one: nobody makes it anew, empty. */
+/**
+ * Returns the error for a vgroup that has begun but is missing from all its hosts. Such a vgroup is
+ * never recreated empty.
+ */
 export function lostVgroup(vgId: number, hosts: readonly string[]): TaosError {
   const where = hosts.join(', ');
   return new TaosError(ErrorCode.VND_INVALID_VGROUP_ID, undefined, {
@@ -25,28 +31,30 @@ export function lostVgroup(vgId: number, hosts: readonly string[]): TaosError {
   });
 }
 
-/** Asked the wrong mnode: `where` is the master's end point, if it is known. */
+/** Returns the error for a request to a follower. `where` is the leader's endpoint, if known. */
 export function notMaster(where: string | undefined): TaosError {
   if (where === undefined) return notReady(SENTENCES.notMaster);
   return new RedirectError([where], `the mnode at ${where} is the master`);
 }
 
-/** What was refused; nothing of it was written. */
+/** Returns the error for a refused proposal. Nothing was written. */
 export function refused({ reason }: Refusal, where: string | undefined): TaosError {
   return reason === 'notMaster' ? notMaster(where) : notReady(SENTENCES[reason]);
 }
 
-/** Whoever waited at an mnode whose mastership ended. */
+/** Returns the error for requests that were waiting when this mnode lost leadership. */
 export function deposed(): TaosError {
   return notReady('the mnode is no longer the master');
 }
 
-/** What was proposed, and what the next master's log does not have: it may be asked for again. */
+/**
+ * Returns the error for a proposal that the next leader's log does not have. It is safe to retry.
+ */
 export function undone(): TaosError {
   return notReady('another mnode became master before the change was committed: nothing changed');
 }
 
-/** 769: nobody here can learn what became of a change. It must not be asked for again unless twice is once. */
+/** Error 769: the outcome of a change is unknown. It may be retried only if it is idempotent. */
 export class UndecidedError extends TaosError {
   constructor() {
     super(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {

@@ -1,52 +1,58 @@
-/** What an mnode needs in order to be one of several. */
 import type { Random } from '@tdnode/common';
 import type { Bandwidth, ReplicaServices, SendLane } from '@tdnode/sync';
 
-/** The metadata's own vgroup. */
+/** The id of the vgroup that replicates the metadata. */
 export const MNODE_VGID = 1;
 
-/** How often an mnode that is one of several has to be told that time passes: `Mnode.tickReplica`. */
+/** The interval at which `Mnode.tickReplica` must be called on a replicated mnode. */
 export const MNODE_TICK_MS = 50;
 
-/** A master's heartbeat goes out every so many ticks. */
+/** Ticks between the leader's heartbeats. */
 export const HEARTBEAT_TICKS = 2;
 
-/** An mnode joins others, and has no vote before they say so. */
+/** How an mnode joins an existing group. It has no vote until it is promoted. */
 export interface JoinMnodes {
-  /** Who it is: the id that the master of the metadata gave it. */
+  /** The id that the mnode leader assigned to it. */
   readonly replicaId: number;
   /** Dnodes that have an mnode. */
   readonly dnodeIds: readonly number[];
 }
 
-/** See the head of this file. */
+/** The transport and settings for replicating the mnode. */
 export interface MnodeReplication {
   readonly random: Random;
   /**
-   * Sends one frame, made of `parts`, to the mnode of another dnode, which takes it with `receiveFrame`. The parts
-   * are copied or handed over before it returns; it may lose them, and must not call back.
+   * Sends one frame, made of `parts`, to another dnode's mnode, which gets it through
+   * `receiveFrame`. The parts are copied or transferred before it returns. It may drop the frame,
+   * and must not call back.
    */
   readonly send: (dnodeId: number, parts: readonly Uint8Array[], lane: SendLane) => void;
-  /** Counts only where the folder holds no mnode yet. Left out: this dnode founds the cluster. */
+  /** Used only if the folder has no mnode yet. If omitted, this dnode creates the cluster. */
   readonly join?: JoinMnodes;
   /** Whether taos.cfg names an arbitrator, which votes while there are two mnodes. */
   readonly hasArbitrator?: boolean;
-  /** `electionTimeout` of taos.cfg; left out: its default. */
+  /** taos.cfg `electionTimeout`; its default if omitted. */
   readonly electionTimeoutMs?: number | undefined;
-  /** Bounds checkpoints that go out, together with whatever else shares it. */
+  /** The shared rate limit for outgoing checkpoints. */
   readonly bandwidth?: Bandwidth;
-  /** This mnode became master or ceased to be; not called for what `Mnode.isMaster` says when it is opened. */
+  /**
+   * Called when this mnode gains or loses leadership, but not for the initial value of
+   * `Mnode.isLeader`.
+   */
   readonly onMaster?: (isMaster: boolean) => void;
-  /** The replica here plays another role now; what `Mnode.report` says has changed. */
+  /** Called when the replica's role changes, and with it the result of `Mnode.report`. */
   readonly onRole?: () => void;
-  /** Bytes of a log segment; left out: the log's own default. */
+  /** Size of a WAL segment; the WAL's default if omitted. */
   readonly segmentBytes?: number;
-  /** Bytes logged since the last checkpoint from which a new one is made; left out: 4 MiB. */
+  /** WAL bytes since the last checkpoint that trigger a new one. Defaults to 4 MiB. */
   readonly checkpointBytes?: number;
-  /** Has the end of a turn come soon: what comes until then shares its fsync. Left out: setImmediate. */
+  /**
+   * Schedules the end of the current batch; all writes until then share one fsync. Defaults to
+   * `setImmediate`.
+   */
   readonly soon?: (endTurn: () => void) => void;
-  /** Length of a tick, ms; for simulations, whose ticks are shorter. */
+  /** Length of a tick. Simulations use shorter ones. */
   readonly tickMs?: number;
-  /** Makes the replica's core; for simulations, which listen to it. */
+  /** Creates the replica's Raft core, so that simulations can observe it. */
   readonly createCore?: NonNullable<ReplicaServices['createCore']>;
 }

@@ -1,4 +1,7 @@
-/** A large checkpoint is written in turns: it is of the version that it names, whatever changes meanwhile, and whole or not there. */
+/**
+ * A large checkpoint is written over many event loop iterations. It reflects its version regardless
+ * of later changes, and appears atomically.
+ */
 import { silentLogger, systemClock } from '@tdnode/common';
 import { encodeChanges, type SdbRecord } from '@tdnode/contracts';
 import { MemoryFileSystem } from '@tdnode/testkit';
@@ -10,7 +13,7 @@ import { SdbMachine } from './sdb-machine.ts';
 const TABLES = 20_000;
 const DIR = '/mnode';
 
-/** A machine with one stable of many tables, whose checkpoint is due. */
+/** A state machine with one large supertable, whose checkpoint is being written. */
 class Bench {
   readonly fs = new MemoryFileSystem();
   readonly turns: (() => void)[] = [];
@@ -69,7 +72,7 @@ class Bench {
     this.machine.take(version, 100, [record]);
   }
 
-  /** The next turn of the event loop; false: nobody wants one. */
+  /** Runs the next scheduled task. Returns false if there is none. */
   turn(): boolean {
     const next = this.turns.shift();
     next?.();
@@ -77,7 +80,7 @@ class Bench {
   }
 }
 
-test('tables that are dropped while it is written are in it', () => {
+test('the checkpoint includes tables that are dropped while it is written', () => {
   const bench = new Bench();
   expect(bench.turn()).toBe(true);
   bench.take(6, { kind: 'dropStable', db: 'd', uid: 5 });
@@ -90,7 +93,7 @@ test('tables that are dropped while it is written are in it', () => {
   expect(readCheckpoint(bench.fs, DIR).state.dbs.get('d')?.tables.size).toBe(TABLES);
 });
 
-test('a stop writes the rest of it', () => {
+test('shutdown writes the rest of the checkpoint', () => {
   const bench = new Bench();
   bench.turn();
   bench.machine.finishWriting();
@@ -99,7 +102,7 @@ test('a stop writes the rest of it', () => {
   expect(bench.written).toBe(0);
 });
 
-test('state that is made anew leaves it alone', () => {
+test('a rollback abandons the checkpoint', () => {
   const bench = new Bench();
   bench.turn();
   bench.machine.rollback(0, []);

@@ -1,12 +1,3 @@
-/**
- * The metadata state as what a replica drives: records into the state, checkpoints out of it, checkpoints of others in
- * place of it.
- *
- * A checkpoint's image is taken when `told` is applied, at that very
- * version on every mnode, and written (`due`) as soon as that version is agreed upon, a large one in many turns.
- *
- * Invariant: state = checkpoint + records up to what was applied.
- */
 import { crc32 } from 'node:zlib';
 import {
   assert,
@@ -35,13 +26,13 @@ import { UndecidedError, deposed, undone } from './refusals.ts';
 import type { SdbState } from './state.ts';
 import { Waiting } from './waiting.ts';
 
-/** Log bytes after which a checkpoint is written: 4 MiB are replayed in well under a second. */
+/** WAL bytes after which a checkpoint is written. 4 MiB replay in well under a second. */
 const CHECKPOINT_BYTES = 4 * 1024 * 1024;
 
-/** A smaller checkpoint is written at once, bytes. */
+/** A checkpoint up to this size is written synchronously. */
 const AT_ONCE_BYTES = 512 * 1024;
 
-/** What a machine stands on. */
+/** The dependencies of an `SdbMachine`. */
 export interface MachineOptions {
   readonly fs: FileSystem;
   readonly clock: Clock;
@@ -51,22 +42,32 @@ export interface MachineOptions {
   readonly onRole: (role: Role) => void;
   /** The replica that drives the machine; not called before it is open. */
   readonly replica: () => Replica;
-  /** The checkpoint, if it was read already. */
+  /** The checkpoint, if it has already been read. */
   readonly early?: EarlyCheckpoint | undefined;
-  /** Bytes logged since the last checkpoint from which a new one is wanted. */
+  /** WAL bytes since the last checkpoint that trigger a new one. */
   readonly checkpointBytes: number | undefined;
-  /** Has work go on in a later turn. */
+  /** Schedules a task for a later event loop iteration. */
   readonly soon: (task: () => void) => void;
 }
 
-/** See the head of this file. */
+/**
+ * The metadata as a replicated state machine: it applies records, writes checkpoints and installs
+ * those of other mnodes. The state always equals the checkpoint plus the records applied after it.
+ *
+ * Every mnode takes a checkpoint image at the same version, when it applies a `told` record. The
+ * image (`due`) is written once that version is committed, a large one over many event loop
+ * iterations.
+ */
 export class SdbMachine implements StateMachine {
-  /** Who waits at a master: until its mastership ends. */
+  /** Waiters that are rejected when this mnode loses leadership. */
   readonly waiting = new Waiting();
-  /** Who has to know what became of a change, whoever is master by then. */
+  /** Waiters that need a proposal's outcome even across a leader change. */
   readonly fates = new Waiting();
   readonly refill: CheckpointRefill;
-  /** Why the state is an empty placeholder, to which nothing is applied; undefined: it is not. */
+  /**
+   * Set while the state is an empty placeholder to which nothing is applied: the error that the
+   * checkpoint gave.
+   */
   unopened: CorruptionError | undefined;
   readonly #fs: FileSystem;
   readonly #dir: string;
@@ -104,22 +105,22 @@ export class SdbMachine implements StateMachine {
     return this.#filesVersion;
   }
 
-  /** What is to be written once it is agreed upon, and no other is being written. */
+  /** The image to write once its version is committed. Undefined while another is being written. */
   get due(): CheckpointImage | undefined {
     return this.#writing === undefined ? this.#due : undefined;
   }
 
-  /** Whether something was logged that no checkpoint holds. */
+  /** Whether the WAL has records that no checkpoint covers. */
   get hasNews(): boolean {
     return this.#logBytes > 0;
   }
 
-  /** Whether one is due to be written, or is being written. */
+  /** Whether a checkpoint is due or being written. */
   get isCheckpointing(): boolean {
     return this.#due !== undefined || this.#writing !== undefined;
   }
 
-  /** Whether so much was logged since the last checkpoint that one should be made. */
+  /** Whether the WAL has grown enough since the last checkpoint to warrant a new one. */
   get wantsCheckpoint(): boolean {
     const limit = Math.max(this.#bytesWanted, this.#checkpointBytes / 4);
     return !this.isCheckpointing && this.#logBytes > limit;
@@ -129,7 +130,7 @@ export class SdbMachine implements StateMachine {
     return `${this.#dir}/restore`;
   }
 
-  /** Takes one batch, `bytes` long in the log, into the state. */
+  /** Applies one batch, whose size in the WAL is `bytes`. */
   take(version: number, bytes: number, records: readonly SdbRecord[]): void {
     this.#logBytes += bytes;
     for (const record of records) {
@@ -160,14 +161,17 @@ export class SdbMachine implements StateMachine {
     this.fates.acknowledge(upTo);
   }
 
-  /** The mastership ended: who waits gets the sentence about metadata, not the one about rows. */
+  /**
+   * Called when leadership ends. Waiters get the mnode's error instead of the one for row writes.
+   */
   reject(): void {
     this.waiting.reject(deposed());
   }
 
   /**
-   * Writes what is due; the replica has noted it before. `done` is told when it is in place, or what the disk threw: at once for a
-   * small one, never where the state is made anew meanwhile.
+   * Writes the due checkpoint, which the replica must already have noted. `done` is called when it
+   * is in place, or with the I/O error. For a small checkpoint that happens synchronously; it never
+   * happens if the state is reloaded meanwhile.
    */
   writeDue(done: (error?: unknown) => void): void {
     const image = this.#due!;
@@ -204,13 +208,13 @@ export class SdbMachine implements StateMachine {
     });
   }
 
-  /** What is due cannot be written: the next one will hold it. */
+  /** Discards a due checkpoint that cannot be written. The next one covers its records. */
   dropDue(): void {
     this.#due = undefined;
     this.#logBytes += this.#bytesWanted;
   }
 
-  /** Writes what is left of a checkpoint under way, now; throws what the disk throws. */
+  /** Finishes a checkpoint in progress synchronously. Throws on I/O errors. */
   finishWriting(): void {
     const file = this.#writing;
     if (file === undefined) return;
@@ -235,7 +239,7 @@ export class SdbMachine implements StateMachine {
     return this.unopened !== undefined || this.#health.isCorrupt;
   }
 
-  /** Reads the checkpoint to see whether it is corrupt: now, or if the background check is due. */
+  /** Checks the checkpoint for corruption, either now or only if the background check is due. */
   verify(when: 'now' | 'if due'): void {
     if (this.#filesVersion === 0 || this.unopened !== undefined) return;
     if (when === 'now' || this.#health.isDue) this.#health.read();
@@ -262,7 +266,7 @@ export class SdbMachine implements StateMachine {
     this.#fs.syncFolder(this.#dir);
     this.#load(readCheckpoint(this.#fs, this.#dir));
     assert(this.#filesVersion === version, 'the checkpoint is the one that was offered');
-    this.fates.reject(new UndecidedError()); // a checkpoint does not say which changes made it
+    this.fates.reject(new UndecidedError()); // A checkpoint does not show which proposals it includes.
   }
 
   #load({ state, version, bytes, unopened }: OpenedCheckpoint): void {

@@ -1,15 +1,3 @@
-/**
- * The metadata store of one mnode: one replica of vgroup 1. A change is a batch of records that is one record of the
- * log, so that it is there whole or not at all.
- *
- * The master applies a change as soon as it is in its own log, so that whoever judges the state and proposes in one turn
- * sees all that was proposed before; it is answered when a majority has it on disk. What a master applied and
- * could not get agreed upon is taken back before it follows another: state = checkpoint + log, made anew.
- *
- * An mnode that is alone takes the very same path: its log is the majority. Changes of one turn of the event loop share
- * a write to followers and an fsync. A failed append leaves everything as it was; after a failed fsync nothing is
- * accepted any more until a restart, and an mnode that is one of several falls silent.
- */
 import { requireRepresentable } from '@tdnode/codec';
 import {
   CorruptionError,
@@ -43,15 +31,16 @@ import {
 import { SdbMachine, type MachineOptions } from './sdb-machine.ts';
 import { levelInForce, type SdbState } from './state.ts';
 
+/** The dependencies and settings of an `Sdb`. */
 export interface SdbOptions extends Pick<MachineOptions, 'early'> {
   readonly fs: FileSystem;
-  /** The mnode's folder: the checkpoint is in it, the log in its `wal`. */
+  /** The mnode's folder, which contains the checkpoint and the `wal` folder. */
   readonly dir: string;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** This dnode. */
+  /** Id of the local dnode. */
   readonly dnodeId: number;
-  /** Left out: this mnode is the only one. */
+  /** If omitted, this mnode is the only one. */
   readonly replication?: MnodeReplication;
   /** See `ReplicaServices.heldFrom`. */
   readonly heldFrom?: ((logBytes: number) => number) | undefined;
@@ -63,14 +52,28 @@ const RESIGN_TICKS = 2000 / MNODE_TICK_MS;
 /** The state file is verified at this interval: 30 s. */
 const VERIFY_TICKS = 30_000 / MNODE_TICK_MS;
 
-/** So many election timeouts a change waits for the next master to say what became of it. */
+/** Election timeouts for which a proposal waits to learn its outcome from the next leader. */
 const FATE_TIMEOUTS = 5;
 
-/** So many ticks a planned end waits for an mnode that is there and still has to catch up: 15 s. */
+/** How long a planned shutdown waits for a reachable mnode to catch up: 15 s. */
 const HANDOVER_TICKS = 15_000 / MNODE_TICK_MS;
 
+/**
+ * The metadata store of one mnode: a replica of vgroup 1. A change is a batch of records, written
+ * atomically as one WAL record.
+ *
+ * The leader applies a change as soon as it is in its own WAL, so a caller that validates and
+ * proposes in one event loop iteration sees all earlier proposals. The caller gets its response
+ * once a majority has synced the change. Before a deposed leader follows another, it rolls back
+ * uncommitted changes by rebuilding the state from checkpoint and WAL.
+ *
+ * A sole mnode takes the same path, as a majority of one. The changes of one event loop iteration
+ * share a message to the followers and an fsync. A failed append changes nothing. After a failed
+ * fsync, no change is accepted until a restart, and a replicated mnode stops responding to its
+ * peers.
+ */
 export class Sdb {
-  /** Called when this mnode became master, or ceased to be. */
+  /** Called when this mnode gains or loses leadership. */
   onMaster: (isMaster: boolean) => void = () => {};
   readonly #logger: Logger;
   readonly #machine: SdbMachine;
@@ -78,19 +81,21 @@ export class Sdb {
   readonly #changes: MemberChanges;
   readonly #encoder = new BatchEncoder();
   readonly #soon: (endTurn: () => void) => void;
-  /** The term in which this mnode serves as master; undefined: it does not. */
+  /** The term in which this mnode serves as leader, or undefined if it does not. */
   #servingTerm: number | undefined;
-  /** A new master serves when all that its log held is agreed upon. */
+  /** A new leader serves once its log is committed up to this version. */
   #servesFrom = Infinity;
   #isFlushDue = false;
-  /** Ticks since the mastership ended that somebody waits for the fate of a change. */
+  /** Ticks for which proposals have waited for their outcome since leadership was lost. */
   #fateTicks = 0;
   readonly #fateTicksMax: number;
   #handover: { ticks: number; readonly end: () => void } | undefined;
   #isCheckpointRequested = false;
   #ticks = 0;
 
-  /** Reads the checkpoint, opens the log, and, where it is alone, replays it; throws CorruptionError. */
+  /**
+   * Reads the checkpoint, opens the WAL and, on a sole mnode, replays it. Throws CorruptionError.
+   */
   constructor(options: SdbOptions) {
     const { fs, dir, logger } = options;
     this.#logger = logger;
@@ -120,9 +125,9 @@ export class Sdb {
     this.#changes = new MemberChanges(this.#replica);
     try {
       this.#replica.start();
-      if (unopened !== undefined && this.#replica.isAlone) throw unopened; // it has taken over
+      if (unopened !== undefined && this.#replica.isAlone) throw unopened; // It has taken over as the sole member, so no mnode can refill it.
     } catch (error) {
-      // Whoever opens it tries again: each time would leave files open.
+      // The caller retries, and each attempt would otherwise leak file handles.
       this.#replica.close();
       throw error;
     }
@@ -132,17 +137,17 @@ export class Sdb {
     logger.info('SDB', `metadata: ${dbs.size} databases, ${tail} records after the checkpoint`);
   }
 
-  /** Behind it all; to be looked at only. */
+  /** The underlying replica, for inspection only. */
   get replica(): Replica {
     return this.#replica;
   }
 
-  /** The last version that the checkpoint on disk holds. */
+  /** The last version that the checkpoint on disk includes. */
   get checkpointVersion(): number {
     return this.#machine.filesVersion;
   }
 
-  /** As this mnode has it: the cluster's, while it is master. */
+  /** This mnode's state, which is authoritative while it is the leader. */
   get state(): SdbState {
     return this.#machine.state;
   }
@@ -152,61 +157,65 @@ export class Sdb {
     return this.#replica.lastVersion;
   }
 
-  /** Whether this mnode is the master and knows everything that was ever acknowledged. */
+  /** Whether this mnode is the leader and has applied every acknowledged change. */
   get isMaster(): boolean {
     return this.#servingTerm !== undefined;
   }
 
-  /** Whether this is the only mnode, and works. */
+  /** Whether this is the only mnode and is healthy. */
   get isAlone(): boolean {
     const members = replicas(this.#replica.config.config);
     return this.isMaster && members.length === 1 && this.failure === undefined;
   }
 
-  /** Why it can go on only after it was opened anew; undefined while it works. */
+  /** The error that requires reopening this mnode; undefined while it is healthy. */
   get failure(): unknown {
     return this.#replica.failure;
   }
 
-  /** How often the metadata was taken over: see `epochOf`. */
+  /** The number of takeovers of the metadata. See `epochOf`. */
   get epoch(): number {
     return epochOf(this.#replica.term);
   }
 
-  /** Whether the other mnodes went on without this one's copy: see `Replica.isSuperseded`. */
+  /** Whether the other mnodes have continued without this replica. See `Replica.isSuperseded`. */
   get isSuperseded(): boolean {
     return this.#replica.isSuperseded;
   }
 
-  /** End point of the master, when that is another mnode. */
+  /** The leader's endpoint, if another mnode is the leader. */
   get masterEndPoint(): string | undefined {
     const { master, id } = this.#replica;
     if (master === NOBODY || master === id) return undefined;
     return this.state.dnodes.get(dnodeOf(master))?.endPoint;
   }
 
-  /** Throws RedirectError, or 828 where nobody knows a master, unless this mnode is the master. */
+  /** Unless this mnode is the leader, throws RedirectError, or 828 if no leader is known. */
   demandMaster(): void {
     if (!this.isMaster) throw notMaster(this.masterEndPoint);
   }
 
   /**
-   * Logs and applies one change at once; resolves when a majority has it on disk. Rejects with nothing changed, or with
-   * 828 when the mastership ended before it was agreed upon: for the master's own work, which the next one does anew.
+   * Logs and applies a change immediately, and resolves when it is committed. Rejects if it is
+   * refused, in which case nothing changed, or with 828 if leadership ends before the commit. Use
+   * it for the leader's own work, which the next leader redoes.
    */
   async propose(records: readonly SdbRecord[]): Promise<void> {
     if (records.length > 0) await this.#machine.waiting.until(this.#log(records));
   }
 
   /**
-   * As `propose`, for what is asked once: waits on when the mastership ends, and rejects with 828 only if nothing changed.
-   * 769: nobody here knows whether it did.
+   * Like `propose`, for client requests: it keeps waiting across a leader change. Rejects with 828
+   * only if nothing changed, and with 769 if the outcome is unknown.
    */
   async decide(records: readonly SdbRecord[]): Promise<void> {
     if (records.length > 0) await this.#machine.fates.until(this.#log(records));
   }
 
-  /** Logs and applies one change; returns its version. Every record passes here, so none is logged that some dnode cannot read. */
+  /**
+   * Logs and applies one change, and returns its version. Every record passes through here, so none
+   * is logged that some dnode cannot read.
+   */
   #log(records: readonly SdbRecord[]): number {
     this.demandMaster();
     const level = levelInForce(this.state);
@@ -224,7 +233,10 @@ export class Sdb {
     return version;
   }
 
-  /** Resolves when all that the state shows now is agreed upon: what is answered from it then stays true. */
+  /**
+   * Resolves when the current state is committed, so that a response based on it cannot be rolled
+   * back.
+   */
   async settled(): Promise<void> {
     this.demandMaster();
     const { applied, acknowledged, failure } = this.#replica;
@@ -233,14 +245,17 @@ export class Sdb {
     return this.#machine.waiting.until(applied);
   }
 
-  /** Has every mnode write a checkpoint, after `records`, unless nothing is new. Resolves when that is agreed upon. */
+  /**
+   * Makes every mnode write a checkpoint after `records`, unless nothing has changed. Resolves when
+   * the request is committed.
+   */
   async checkpoint(records: readonly SdbRecord[] = []): Promise<void> {
     const isNeeded = records.length > 0 || this.#machine.hasNews || this.#needsNewCheckpoint;
     this.#isCheckpointRequested = false;
     if (isNeeded) await this.propose([...records, { kind: 'told' }]);
   }
 
-  /** Whether a checkpoint is due: so much was logged since the last one, or one is needed because of damage. */
+  /** Whether a checkpoint is due, because of WAL growth or damage. */
   get checkpointDue(): boolean {
     const { wantsCheckpoint, isCheckpointing } = this.#machine;
     return wantsCheckpoint || (this.#needsNewCheckpoint && !isCheckpointing);
@@ -250,7 +265,10 @@ export class Sdb {
     return this.#replica.isDamaged || this.#machine.isCorrupt || this.#isCheckpointRequested;
   }
 
-  /** Another mnode has a corrupt checkpoint. It writes a new one when the master does. */
+  /**
+   * Requests a checkpoint because another mnode's is corrupt. That mnode writes a new one when the
+   * leader does.
+   */
   requestCheckpoint(): void {
     this.#isCheckpointRequested = true;
   }
@@ -274,13 +292,13 @@ export class Sdb {
     }
   }
 
-  /** Takes a frame that another mnode sent. */
+  /** Handles a frame from another mnode. */
   receive(frame: Uint8Array<ArrayBuffer>): void {
     this.#guarded(() => this.#replica.receive(frame));
     this.#flushSoon();
   }
 
-  /** `MNODE_TICK_MS` have passed. */
+  /** Call every `MNODE_TICK_MS`. */
   tick(): void {
     this.#guarded(() => this.#replica.tick());
     this.#guarded(() => this.#machine.verify('if due'));
@@ -295,13 +313,16 @@ export class Sdb {
     this.#flushSoon();
   }
 
-  /** The connection to another mnode broke. */
+  /** Called when the connection to another mnode breaks. */
   peerLost(dnodeId: number): void {
     this.#guarded(() => this.#replica.peerLost(dnodeId));
     this.#flushSoon();
   }
 
-  /** Changes the mnodes, or hands the mastership over; resolves when that is agreed upon (a handover: under way). */
+  /**
+   * Changes the mnode membership or transfers leadership. Resolves when the change is committed or
+   * the transfer has started.
+   */
   async changeMembers(change: MemberChange): Promise<void> {
     this.demandMaster();
     const refusal = this.#changes.begin(change);
@@ -310,14 +331,20 @@ export class Sdb {
     return this.#changes.finished(change);
   }
 
-  /** Hands the mastership to whichever mnode is ready first; resolves when it is gone, or nobody is there to take it. */
+  /**
+   * Transfers leadership to the first mnode that is ready. Resolves when leadership is gone or no
+   * mnode can take it.
+   */
   async handOver(): Promise<void> {
     if (!this.isMaster || !this.#askSuccessor()) return;
     await new Promise<void>((end) => (this.#handover = { ticks: 0, end }));
     this.#handover = undefined;
   }
 
-  /** Has the mnode that has most take over, once one has everything; false: no other one answers. */
+  /**
+   * Starts a transfer to the most up-to-date in-sync follower, if there is one. Returns false if no
+   * other mnode is reachable.
+   */
   #askSuccessor(): boolean {
     const replica = this.#replica;
     if (replica.refusal()?.reason === 'transferring') return true;
@@ -332,7 +359,7 @@ export class Sdb {
     return others.length > 0;
   }
 
-  /** What this dnode reports of its mnode. */
+  /** Returns this mnode's entry in the dnode's status report. */
   report(): VnodeReport {
     const { id, term, lastVersion, config, failure, role } = this.#replica;
     const { learners } = config.config;
@@ -353,7 +380,7 @@ export class Sdb {
     };
   }
 
-  /** Ends; what was proposed before is on this disk. */
+  /** Syncs all earlier proposals to the local disk and closes the store. */
   close(): void {
     this.#guarded(() => {
       this.#replica.sync();
@@ -366,7 +393,7 @@ export class Sdb {
     this.#replica.close();
   }
 
-  /** A stop does not wait for turns. */
+  /** Shutdown finishes the checkpoint synchronously. */
   #finishWriting(): void {
     try {
       this.#machine.finishWriting();
@@ -375,7 +402,9 @@ export class Sdb {
     }
   }
 
-  /** Who was master and is cut off never hears what the others made of its last changes. */
+  /**
+   * Times out waiting proposals, because a partitioned former leader never learns their outcome.
+   */
   #watchFates(): void {
     const isWaiting = !this.isMaster && !this.#machine.fates.isEmpty;
     this.#fateTicks = isWaiting ? this.#fateTicks + 1 : 0;
@@ -392,14 +421,20 @@ export class Sdb {
     this.#soon(() => this.#flush());
   }
 
-  /** The end of a turn: what was logged goes to the disk, and whoever waited for what is there is answered. */
+  /**
+   * Runs at the end of an event loop iteration: syncs the WAL and resolves the waiters of committed
+   * changes.
+   */
   #flush(): void {
     if (!this.#isFlushDue) return;
     this.#isFlushDue = false;
     this.#guarded(() => this.#replica.persist());
   }
 
-  /** Works on the replica. What ends it was logged by it; here everybody who waits is told. */
+  /**
+   * Runs an operation on the replica. The replica logs fatal errors itself; here they reject all
+   * waiters.
+   */
   #guarded(work: () => void): void {
     try {
       work();
@@ -408,15 +443,18 @@ export class Sdb {
       this.#machine.fates.reject(error);
       this.#changes.reject(error);
     }
-    this.#settle(); // Before anybody who was answered goes on.
+    this.#settle(); // Runs before any resolved waiter continues.
   }
 
-  /** What follows from what the replica has just done. */
+  /**
+   * Reacts to the replica's latest operation: writes a due checkpoint, resolves waiters and tracks
+   * leadership.
+   */
   #settle(): void {
     this.#writeDue();
     this.#changes.settle();
     const replica = this.#replica;
-    // What was agreed upon under another master is no less done.
+    // Proposals may also be committed under another leader.
     if (replica.role !== 'master') this.#machine.fates.acknowledge(replica.commit);
     const isOnly = replicas(replica.config.config).length === 1;
     const isWorking = (replica.failure === undefined || isOnly) && !this.isPlaceholder;
@@ -451,7 +489,7 @@ export class Sdb {
     this.#machine.writeDue((error) => this.#noteWritten(error));
   }
 
-  /** A checkpoint is in place, or `error` kept it from that. */
+  /** Called when a checkpoint is in place, or has failed with `error`. */
   #noteWritten(error: unknown): void {
     try {
       if (error !== undefined) throw error;
@@ -495,7 +533,10 @@ function openReplica(options: SdbOptions, machine: SdbMachine, onSynced: () => v
   );
 }
 
-/** Whether the log is gone: beside a checkpoint there is always a segment, or one that was cut off whole. */
+/**
+ * Returns an error if the WAL is missing. A checkpoint is always accompanied by a segment, possibly
+ * one that was cut off entirely.
+ */
 export function lostLog(fs: FileSystem, dir: string, version: number): CorruptionError | undefined {
   const names = fs.list(`${dir}/wal`);
   if (version === 0 || names.some((name) => name.endsWith('.log') || name.endsWith('.log.cut')))
@@ -504,8 +545,9 @@ export function lostLog(fs: FileSystem, dir: string, version: number): Corruptio
 }
 
 /**
- * Makes the folders so that their names are there after a power cut, those too that a killed process left unsynced.
- * Whoever joins notes first that it is a learner: it must never take itself for the founder.
+ * Creates the folders and syncs them, including those that a killed process left unsynced. A
+ * joining mnode first records that it is a learner, so that it can never mistake itself for the
+ * founder.
  */
 function makeFolders({ fs, dir, dnodeId, replication }: SdbOptions): void {
   const join = replication?.join;

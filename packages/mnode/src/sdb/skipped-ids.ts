@@ -1,11 +1,11 @@
 /**
- * Ids that nobody gives out again after a take-over. The mnode that became the truth may lack the last changes of the one
- * that is gone, so ids that it never heard of are in use on other dnodes: their vnodes are not dropped, and new things get
- * ids far above. Pure.
+ * Id ranges that are skipped after a takeover. The mnode that took over may lack the last changes
+ * of the lost one, so ids that it never recorded may be in use on other dnodes. Their vnodes are
+ * not dropped, and new objects get ids above the range.
  */
 import type { SkippedIds } from '@tdnode/contracts';
 
-/** What the metadata know of ids: the next free ones, and what was skipped, oldest first. */
+/** The next free ids, and the skipped ranges, oldest first. */
 export interface IdCounters {
   readonly nextVgId: number;
   readonly nextDnodeId: number;
@@ -13,12 +13,15 @@ export interface IdCounters {
   readonly skipped: readonly SkippedIds[];
 }
 
-/** More than any mnode gives out between its last word to its slave and its end. */
+/** More than an mnode can issue between its last replicated record and its failure. */
 const VGROUPS = 1000;
 const DNODES = 100;
 const UIDS = 2 ** 32;
 
-/** What a master that leads the first time in `epoch` skips; undefined: it has skipped already, or was never taken over. */
+/**
+ * Returns the ids that the first leader of `epoch` must skip, or undefined if they are already
+ * skipped or there was no takeover.
+ */
 export function idsToSkip(state: IdCounters, epoch: number): SkippedIds | undefined {
   if (epoch <= (state.skipped.at(-1)?.epoch ?? 0)) return undefined;
   const { nextVgId, nextDnodeId, nextUid } = state;
@@ -30,7 +33,7 @@ export function idsToSkip(state: IdCounters, epoch: number): SkippedIds | undefi
   };
 }
 
-/** Whether a vgroup of which the metadata know nothing may have been made before a take-over. */
+/** Returns whether an unknown vgroup may have been created before a takeover. */
 export function mayBeLostVgroup({ skipped }: Pick<IdCounters, 'skipped'>, vgId: number): boolean {
   return skipped.some(({ vgIds }) => vgId >= vgIds.from && vgId < vgIds.to);
 }
@@ -40,7 +43,7 @@ export function isSkippedUid({ nextUid }: SkippedIds, uid: number): boolean {
   return uid >= nextUid - UIDS && uid < nextUid;
 }
 
-/** Whether a dnode of which the metadata know nothing may have been made before a take-over. */
+/** Returns whether an unknown dnode may have been created before a takeover. */
 export function mayBeLostDnode({ skipped }: Pick<IdCounters, 'skipped'>, dnodeId: number): boolean {
   return skipped.some(({ dnodeIds }) => dnodeId >= dnodeIds.from && dnodeId < dnodeIds.to);
 }

@@ -1,6 +1,6 @@
 /**
- * The metadata as it is in memory: plain data, changed only by `applyRecord`, so that every replica and
- * every replay of the log has the same.
+ * The in-memory metadata: plain data that only `applyRecord` changes, so that every replica and
+ * every WAL replay gets the same state.
  */
 import { replicaIdOf } from '@tdnode/common';
 import {
@@ -28,20 +28,20 @@ export interface SdbState {
   nextUid: number;
   nextVgId: number;
   nextDnodeId: number;
-  /** The last life that an mnode was given; 0: none but the founder's. */
+  /** The last incarnation given to an mnode; 0 if there has only been the founder. */
   lastMnodeLife: number;
   readonly users: Map<string, UserState>;
   readonly dnodes: Map<number, DnodeState>;
-  /** Where they listen, as each answer to a report says; undefined: to be listed anew. */
+  /** Cache of the dnode addresses for status responses; undefined when invalidated. */
   addresses: readonly DnodeAddress[] | undefined;
   /** By dnode id, in order of creation. */
   readonly mnodes: Map<number, MnodeState>;
   readonly dbs: Map<string, DbState>;
-  /** Databases that can be brought back, by id, oldest first. */
+  /** Dropped databases that can be undropped, by id, oldest first. */
   readonly dropped: Map<number, Dropped>;
-  /** Of all databases. */
+  /** The vgroups of all databases. */
   readonly vgroups: VgroupIndex;
-  /** Ids that are not given out because of take-overs, by epoch. */
+  /** Id ranges skipped because of takeovers, in epoch order. */
   readonly skipped: SkippedIds[];
   readonly alerts: AlertState;
 }
@@ -51,7 +51,7 @@ export function levelInForce({ featureLevel }: SdbState): number {
   return Math.max(Level.base, featureLevel);
 }
 
-/** A cluster that is not founded yet. */
+/** Returns the state of a cluster that has not been created yet. */
 export function emptyState(): SdbState {
   return {
     featureLevel: 0,
@@ -73,7 +73,7 @@ export function emptyState(): SdbState {
   };
 }
 
-/** Who an mnode is in vgroup 1. */
+/** Returns an mnode's replica id in vgroup 1. */
 export function mnodeReplicaId({ life, dnodeId }: MnodeState): number {
   return replicaIdOf(life, dnodeId);
 }

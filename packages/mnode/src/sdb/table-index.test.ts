@@ -3,7 +3,7 @@ import { TableIndex } from './table-index.ts';
 
 const bytes = (name: string): Uint8Array => new TextEncoder().encode(name);
 
-test('finds, forgets and uses rows again', () => {
+test('finds and removes tables, and reuses their rows', () => {
   const index = new TableIndex();
   index.add(bytes('a'), { uid: 1, vgId: 2, schema: 0, created: 5 });
   index.add(bytes('b'), { uid: 9_007_199_254_740_991, vgId: 3, schema: 1, created: 6 });
@@ -20,7 +20,7 @@ test('finds, forgets and uses rows again', () => {
   expect(index.size).toBe(2);
 });
 
-test('those of one schema go together, and their rows are used again', () => {
+test('removeWhere removes the tables of one schema, and their rows are reused', () => {
   const index = new TableIndex();
   for (let i = 0; i < 1000; i++)
     index.add(bytes(`t${i}`), { uid: i, vgId: 2, schema: i % 3, created: 0 });

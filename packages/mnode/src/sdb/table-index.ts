@@ -1,29 +1,28 @@
-/**
- * The tables of one database, child and normal ones: name → uid, vgroup, schema, time of creation, in typed
- * arrays behind a name hash. No object and no string a table: a million of them take about 110 MB at most.
- *
- * Invariants: an ordinal is a row of the arrays; a dropped table's row is used again; `NameMap` values are
- * ordinals. The iteration order is the order of names in the map, not of ordinals.
- */
 import { NameMap, assert, type NameList } from '@tdnode/common';
 
-/** What the index keeps of one table. */
+/** The indexed fields of one table. */
 export interface TableRow {
   readonly uid: number;
   readonly vgId: number;
-  /** Ordinal of the schema in its database: a stable's, or a normal table's own. */
+  /** Ordinal of the schema in its database: the supertable's, or a normal table's own. */
   readonly schema: number;
-  /** Ms since 1970. */
+  /** Epoch ms. */
   readonly created: number;
 }
 
 const FIRST_CAPACITY = 64;
 
-/** Where a name is encoded to be looked up; names of tables are shorter, longer ones are found nowhere. */
+/**
+ * Scratch buffer for encoding a name to look up. Table names are shorter, so a truncated name
+ * matches nothing.
+ */
 const nameBytes = new Uint8Array(1024);
 const encoder = new TextEncoder();
 
-/** Encodes into `nameBytes`; by hand while it is ASCII, which is many times faster for names. */
+/**
+ * Encodes a name into `nameBytes` and returns its length. ASCII is copied in a loop, which is much
+ * faster for short strings.
+ */
 function encodeName(name: string): number {
   const { length } = name;
   if (length > nameBytes.length) return encoder.encodeInto(name, nameBytes).written;
@@ -35,15 +34,23 @@ function encodeName(name: string): number {
   return length;
 }
 
+/**
+ * The child tables and normal tables of one database: a hash from name to uid, vgroup, schema and
+ * creation time, stored in typed arrays. There is no object or string per table, so a million
+ * tables take at most about 110 MB.
+ *
+ * An ordinal is a row of the arrays and the value in the `NameMap`. A dropped table's row is
+ * reused. Iteration follows the order of the names in the map, not the ordinals.
+ */
 export class TableIndex {
   readonly #names = new NameMap();
   #uids = new Float64Array(FIRST_CAPACITY);
   #vgIds = new Int32Array(FIRST_CAPACITY);
   #schemas = new Int32Array(FIRST_CAPACITY);
   #created = new Float64Array(FIRST_CAPACITY);
-  /** Rows ever used. */
+  /** Number of rows ever used. */
   #rows = 0;
-  /** Rows of dropped tables, to be used again. */
+  /** Rows of dropped tables, for reuse. */
   readonly #free: number[] = [];
 
   /** Number of tables. */
@@ -51,7 +58,7 @@ export class TableIndex {
     return this.#names.size;
   }
 
-  /** Bytes of memory held. */
+  /** Memory usage in bytes. */
   get byteSize(): number {
     return this.#names.byteSize + this.#uids.length * 24 + this.#free.length * 8;
   }
@@ -67,7 +74,7 @@ export class TableIndex {
     return this.#names.find(nameBytes, 0, length);
   }
 
-  /** Makes room at once for so many more tables, as much as they would have made one by one. */
+  /** Reserves capacity for `count` more tables, the same as adding them one by one would. */
   reserve(count: number): void {
     this.#names.reserve(count);
     let capacity = this.#uids.length;
@@ -87,7 +94,7 @@ export class TableIndex {
     assert(before < 0, 'a table name is added once');
   }
 
-  /** Forgets a table; false when there is none of that name. */
+  /** Removes a table. Returns false if there is none with that name. */
   remove(name: Uint8Array): boolean {
     const ordinal = this.#names.delete(name, 0, name.length);
     if (ordinal < 0) return false;
@@ -95,7 +102,7 @@ export class TableIndex {
     return true;
   }
 
-  /** Forgets all tables that pass; `isGone` is asked once of each. */
+  /** Removes the tables for which `shouldRemove` returns true. It is called once per table. */
   removeWhere(isGone: (ordinal: number) => boolean): void {
     this.#names.deleteWhere((ordinal) => {
       if (!isGone(ordinal)) return false;
@@ -126,12 +133,15 @@ export class TableIndex {
     return this.#created[ordinal]!;
   }
 
-  /** Calls `visit` with every table; the name is a view that holds for the call. Tables may not be added or removed meanwhile. */
+  /**
+   * Calls `visit` with every table. The name is a view that is valid only during the call. Tables
+   * must not be added or removed meanwhile.
+   */
   forEach(visit: (name: Uint8Array, ordinal: number) => void): void {
     this.#names.forEach(visit);
   }
 
-  /** The tables of now, to be gone through in pieces while others come and go. */
+  /** Returns a snapshot that can be read incrementally while the index changes. */
   list(): TableList {
     const rows = this.#rows;
     return new TableList(this.#names.list(), {
@@ -162,7 +172,7 @@ interface TableColumns {
   readonly created: Float64Array;
 }
 
-/** The tables of one moment, in order of creation: see `TableIndex.list`. */
+/** A snapshot of a `TableIndex`, in order of creation. */
 export class TableList {
   readonly #names: NameList;
   readonly #columns: TableColumns;
@@ -172,18 +182,18 @@ export class TableList {
     this.#columns = columns;
   }
 
-  /** Places, those of dropped tables among them. */
+  /** Number of positions, including those of dropped tables. */
   get length(): number {
     return this.#names.count;
   }
 
-  /** Bytes of the name at a place; -1: its table was dropped. */
+  /** Returns the name's length in bytes, or -1 for a dropped table. */
   nameLength(place: number): number {
     const { lengths, values } = this.#names;
     return values[place]! < 0 ? -1 : lengths[place]!;
   }
 
-  /** The name at a place, a view that stays valid; undefined: its table was dropped. */
+  /** Returns the name as a view that stays valid, or undefined for a dropped table. */
   name(place: number): Uint8Array | undefined {
     const { starts, lengths, values, bytes } = this.#names;
     if (values[place]! < 0) return undefined;
@@ -191,7 +201,6 @@ export class TableList {
     return bytes.subarray(start, start + lengths[place]!);
   }
 
-  /** What is known of the table at a place. */
   row(place: number): TableRow {
     const ordinal = this.#names.values[place]!;
     const { uids, vgIds, schemas, created } = this.#columns;

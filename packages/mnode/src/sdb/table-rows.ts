@@ -1,10 +1,13 @@
-/** Tables of the index as bytes, for `putTables`: each a name, then uid, vgroup, schema uid and creation time as varints. */
+/**
+ * The encoding of tables in `putTables` records: for each, the name, then uid, vgroup, schema uid
+ * and creation time as varints.
+ */
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
 import { schemaOfTable, type DbState } from './db-state.ts';
 
-/** A table as the index knows it. */
+/** A table in the index, with its schema identified by uid. */
 export interface TableEntry {
-  /** UTF-8; possibly a view that holds only during a visit. */
+  /** UTF-8. May be a view that is valid only during a visit. */
   readonly name: Uint8Array;
   readonly uid: number;
   readonly vgId: number;

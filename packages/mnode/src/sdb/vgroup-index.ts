@@ -1,7 +1,3 @@
-/**
- * Vgroups by id and by dnode: derived from the databases and kept by `applyRecord`, so that a report of a dnode costs what that dnode has
- * and not what the cluster has.
- */
 import type { DbState, VgroupState } from './db-state.ts';
 
 /** A vgroup and its database. */
@@ -10,13 +6,16 @@ export interface VgroupPlace {
   readonly vgroup: VgroupState;
 }
 
-/** Dnodes on which a vgroup has vnodes, or is getting one. */
+/** Returns the dnodes that have a vnode of the vgroup, plus the target of its move. */
 export function holdersOf({ replicas, move }: VgroupState): readonly number[] {
   const target = move?.target ?? 0;
   return target === 0 || replicas.includes(target) ? replicas : [...replicas, target];
 }
 
-/** See the head of this file. */
+/**
+ * Indexes vgroups by id and by dnode, so that the cost of a status report depends on the dnode's
+ * vnodes, not the cluster's. It is derived from the databases and maintained by `applyRecord`.
+ */
 export class VgroupIndex {
   readonly #places = new Map<number, VgroupPlace>();
   readonly #onDnode = new Map<number, Set<VgroupPlace>>();
@@ -28,17 +27,16 @@ export class VgroupIndex {
     return this.#places.size;
   }
 
-  /** The vgroup of that id, if there is one. */
   find(vgId: number): VgroupPlace | undefined {
     return this.#places.get(vgId);
   }
 
-  /** Vgroups with a vnode on a dnode, or a move that leads there. */
+  /** Returns the vgroups that have a vnode on a dnode or are moving there. */
   on(dnodeId: number): ReadonlySet<VgroupPlace> {
     return this.#onDnode.get(dnodeId) ?? nothing;
   }
 
-  /** How many vgroups have the dnode as their first replica, which leads them as a rule. */
+  /** Counts the vgroups whose first replica, normally the leader, is on this dnode. */
   firstsOn(dnodeId: number): number {
     return this.#firsts.get(dnodeId) ?? 0;
   }
@@ -61,7 +59,7 @@ export class VgroupIndex {
     this.#places.delete(vgId);
   }
 
-  /** `change` gives a vgroup other replicas, or another move. */
+  /** Reindexes a vgroup around `change`, which modifies its replicas or its move. */
   change({ vgId }: VgroupState, change: () => void): void {
     const place = this.#places.get(vgId)!;
     this.#leave(place);

@@ -1,14 +1,13 @@
-/**
- * Who waits until the mnodes have agreed upon a version. Invariant: versions ascend; nobody waits for ever: its owner
- * rejects whoever is not acknowledged.
- */
 interface Waiter {
   readonly version: number;
   resolve(): void;
   reject(error: unknown): void;
 }
 
-/** See the head of this file. */
+/**
+ * Promises that wait for a version to be committed. Versions must be added in ascending order. The
+ * owner rejects the waiters that it cannot acknowledge, so none waits forever.
+ */
 export class Waiting {
   #waiters: Waiter[] = [];
 
@@ -19,12 +18,11 @@ export class Waiting {
     });
   }
 
-  /** Whether nobody waits. */
   get isEmpty(): boolean {
     return this.#waiters.length === 0;
   }
 
-  /** Everything up to this version is agreed upon. */
+  /** Resolves the waiters up to and including this version. */
   acknowledge(upTo: number): void {
     let count = 0;
     while (count < this.#waiters.length && this.#waiters[count]!.version <= upTo)
@@ -32,7 +30,7 @@ export class Waiting {
     if (count > 0) this.#waiters = this.#waiters.slice(count);
   }
 
-  /** Rejects who waits for a version above `version`; left out: everybody. */
+  /** Rejects the waiters above `version`; by default, all of them. */
   reject(error: unknown, version = -1): void {
     const waiters = this.#waiters;
     this.#waiters = waiters.filter((waiter) => waiter.version <= version);

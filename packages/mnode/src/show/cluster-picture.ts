@@ -1,6 +1,6 @@
 /**
- * `show cluster dnodes` and `show cluster vnodes`: the whole cluster in two tables, with what 2.1.2's lists leave out: load, sizes,
- * how far replicas are, what moves where.
+ * `show cluster dnodes` and `show cluster vnodes`, which add what TDengine 2.1.2's lists omit:
+ * load, sizes, replication lag and moves.
  */
 import { dnodeOf, mayAccess } from '@tdnode/common';
 import type { AdminResult, Session, VnodeReport } from '@tdnode/contracts';
@@ -34,7 +34,7 @@ const dnodeColumns = [
   text('mnode_damage', DAMAGE_CHARACTERS),
 ];
 
-/** A row a dnode; `mnode` is the role of its mnode, or empty; loads are percent. */
+/** One row per dnode. `mnode` is the role of its mnode, or empty. Loads are percentages. */
 export function showClusterDnodes(context: Context): AdminResult {
   const { dnodes, mnodes } = stateOf(context);
   const rows = Array.from(dnodes.values(), (dnode): Cell[] => {
@@ -73,7 +73,10 @@ const vnodeColumns = [
   text('damage', DAMAGE_CHARACTERS),
 ];
 
-/** A row a replica; `lag` is in versions behind its master; `move`: it comes (`in`) or goes (`out`). */
+/**
+ * One row per replica. `lag` is the number of versions behind the leader. `move` is `in` for a
+ * move's target and `out` for its source.
+ */
 export function showClusterVnodes(context: Context, session: Session): AdminResult {
   const user = requireUser(context, session.user);
   const seen = [...allVgroups(stateOf(context))].filter(({ db }) =>

@@ -1,4 +1,4 @@
-/** `show` of hosts, users, settings and running work. */
+/** `show` statements for hosts, users, settings, connections and queries. */
 import type { AdminResult, DnodeState, Session } from '@tdnode/contracts';
 import { scoreOf } from '../balance/score.ts';
 import { noSuchDnode } from '../catalog/dnodes.ts';
@@ -21,10 +21,10 @@ const dnodeColumns = [
 /** taos.cfg `role`, by its number. */
 export const roleNames = ['any', 'mnode', 'vnode'] as const;
 
-/** What 2.1.2 prints as the time of a connection that is not there: 2121 begins in China. */
+/** The time that TDengine 2.1.2 prints for a missing connection: 2121-01-01 in UTC+8. */
 const NEVER_CONNECTED = 4_765_104_000_000;
 
-/** An arbitrator that is configured stands behind the dnodes. */
+/** One row per dnode, followed by the arbitrator if one is configured. */
 export function showDnodes(context: Context): AdminResult {
   const { liveness } = context.cluster;
   const rows: Cell[][] = [];
@@ -64,7 +64,7 @@ export function showClusterAlive(context: Context): AdminResult {
   return rowsResult([int('status')], [[isWhole ? 1 : 2]]);
 }
 
-/** Why a dnode is not ready, or not quite; '': it is. */
+/** Returns why a dnode is not fully ready, or '' if it is. */
 export function reasonOf(context: Context, dnode: DnodeState): string {
   if (dnode.isDropping) return dropReason(context, dnode);
   const pending = context.cluster.pendingDrop(dnode.id);
@@ -72,30 +72,33 @@ export function reasonOf(context: Context, dnode: DnodeState): string {
   return context.cluster.liveness.of(dnode.id).reason || portReason(context, dnode);
 }
 
-/** A dnode that reports and has its port for replication closed gets no vnodes and none of its writes elsewhere. */
+/**
+ * A dnode can report although its replication port is unreachable. It can then neither receive
+ * vnodes nor replicate its writes.
+ */
 function portReason({ cluster }: Context, { id, endPoint }: DnodeState): string {
   if (!cluster.isCutOff(id)) return '';
   const port = Number(endPoint.slice(endPoint.lastIndexOf(':') + 1)) + REPLICATION_OFFSET;
   return `port ${port} unreachable`;
 }
 
-/** The port for replication is serverPort plus this. */
+/** The replication port is `serverPort` plus this offset. */
 const REPLICATION_OFFSET = 10;
 
-/** What a dnode that is being dropped waits for, or how much is left on it. */
+/** Returns what a dropping dnode waits for, or how much is left on it. */
 function dropReason({ cluster }: Context, { id }: DnodeState): string {
   const obstacle = cluster.isGathering ? undefined : obstacleTo(cluster, id);
   return obstacle === undefined ? leftOn(cluster, id) : shortReason(obstacle);
 }
 
-/** Id 0, the time of its connection, and `-`, as 2.1.2 has it. */
+/** Id 0, the connection time and `-`, as in TDengine 2.1.2. */
 function arbitratorRow({ arbitratorSince }: Context, endPoint: string): Cell[] {
   const since = arbitratorSince();
   const status = since === undefined ? 'offline' : 'ready';
   return [0, endPoint, 0, 0, status, 'arb', since ?? NEVER_CONNECTED, '-'];
 }
 
-/** As `show dnodes` and `show scores` print it. */
+/** Returns a dnode's status as `show dnodes` and `show scores` print it. */
 export function statusOf(context: Context, { id, isDropping }: DnodeState): string {
   if (isDropping || context.cluster.pendingDrop(id) !== undefined) return 'dropping';
   return context.cluster.liveness.isOnline(id) ? 'ready' : 'offline';
@@ -160,7 +163,10 @@ const scoreColumns = [
   text('balance state', 18),
 ];
 
-/** Scores are loads: an mnode weighs `mnodeEqualVnodeNum` vnodes, both are shared by the cores. */
+/**
+ * One row per dnode. Scores are loads per core, with an mnode counting as `mnodeEqualVnodeNum`
+ * vnodes.
+ */
 export function showScores(context: Context): AdminResult {
   const state = stateOf(context);
   const rows = balanceDnodes(context.cluster).map((dnode) => {
@@ -177,7 +183,7 @@ export function showVariables(context: Context): AdminResult {
   return rowsResult([text('name', 24), text('value', 41)], context.variables());
 }
 
-/** The vnodes of one dnode, which may be named by id, end point or host. */
+/** Lists the vnodes of one dnode, named by id, endpoint or host. */
 export function showVnodes(context: Context, name: string): AdminResult {
   const wanted = name.toLowerCase();
   const dnode = Array.from(stateOf(context).dnodes.values()).find(({ id, endPoint }) =>

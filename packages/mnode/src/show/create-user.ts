@@ -1,4 +1,7 @@
-/** `show create user`: the statements that make a user anew elsewhere, for root. His password is in them as the hash that is kept. */
+/**
+ * `show create user`, for super users: the statements that recreate a user elsewhere. The password
+ * appears as its stored hash.
+ */
 import { ALL_DATABASES } from '@tdnode/common';
 import type { AdminResult, Session, UserState } from '@tdnode/contracts';
 import { printStatement, type ShowCreateUser, type Statement } from '@tdnode/sql';

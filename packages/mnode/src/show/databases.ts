@@ -9,7 +9,7 @@ import { int, rowsResult, smallint, text, time, tinyint, type Cell } from './row
 
 interface DbColumn {
   readonly column: ResultColumn;
-  /** Only root sees it. */
+  /** Whether only root sees the column. */
   readonly rootOnly: boolean;
   readonly cell: (db: DbState) => Cell;
 }
@@ -53,7 +53,10 @@ export function showDatabases(context: Context, session: Session): AdminResult {
   );
 }
 
-/** Dialect 2 lists the options that TDengine 2.1 does. Dialect 3 lists all, so that no default decides anything. */
+/**
+ * Dialect 2 lists the same options as TDengine 2.1. Dialect 3 lists all, so that the statement
+ * depends on no defaults.
+ */
 export function showCreateDatabase(
   context: Context,
   statement: ShowCreateDatabase,

@@ -1,10 +1,10 @@
-/** `show create table` gives SQL that makes the same table again, whatever its tags hold. */
+/** `show create table` returns SQL that recreates the table, whatever its tag values. */
 import { expect, test } from 'vitest';
 import { answerOf, openHarness, rootSession } from '../testing/harness.ts';
 
 const session = { ...rootSession, db: 'd' };
 
-test('tags are printed so that they read back', async () => {
+test('tag values are printed so that they parse back', async () => {
   const { mnode } = await openHarness();
   const run = (sql: string) => answerOf(mnode, sql, session);
   await run('create database d');

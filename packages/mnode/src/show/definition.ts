@@ -68,7 +68,7 @@ async function childSql(context: Context, table: TableMeta): Promise<string> {
   return `CREATE TABLE ${printName(table.name)} USING ${stable} TAGS (${tags.join(',')})`;
 }
 
-/** A tag as SQL that gives it back. */
+/** Prints a tag value as a SQL literal that parses back to it. */
 function tagSql(tag: Column, value: TagValue): string {
   if (value === null) return 'NULL';
   switch (sqlTypes[tag.type].family) {

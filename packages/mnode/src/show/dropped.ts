@@ -1,4 +1,6 @@
-/** `show dropped`: what `undrop` can bring back, in the databases that the user may know of. */
+/**
+ * `show dropped`: the objects that `undrop` can restore, in the databases that the user may access.
+ */
 import { mayAccess } from '@tdnode/common';
 import type { AdminResult, Dropped, Session } from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
@@ -13,7 +15,7 @@ const COLUMNS = [
   time('purge_time'),
 ];
 
-/** Newest first. */
+/** One row per dropped object, newest first. */
 export function showDropped(context: Context, session: Session): AdminResult {
   const { dbs, dropped } = stateOf(context);
   const user = requireUser(context, session.user);

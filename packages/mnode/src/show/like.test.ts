@@ -20,7 +20,7 @@ test.each([
   expect(nameFilter(word(pattern))!(name)).toBe(expected);
 });
 
-test('no pattern takes all, an empty one is refused', () => {
+test('no pattern matches all names, and an empty one is refused', () => {
   expect(nameFilter(undefined)).toBeUndefined();
   expect(() => nameFilter(word(''))).toThrow('pattern string is empty');
 });

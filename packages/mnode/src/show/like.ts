@@ -2,7 +2,10 @@
 import { invalidOperation, matchesLike } from '@tdnode/common';
 import type { Word } from '@tdnode/sql';
 
-/** A test for names, or undefined for all of them. Throws 512 for an empty pattern. */
+/**
+ * Returns a predicate for names, or undefined if there is no pattern. Throws 512 for an empty
+ * pattern.
+ */
 export function nameFilter(like: Word | undefined): ((name: string) => boolean) | undefined {
   if (like === undefined) return undefined;
   if (like.text === '') throw invalidOperation('pattern string is empty');

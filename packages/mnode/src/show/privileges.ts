@@ -1,4 +1,4 @@
-/** `show user privileges`: what each user may do, with the columns of TDengine 3. Who is not root sees himself. */
+/** `show user privileges`, with the columns of TDengine 3. Only super users see other users. */
 import { ALL_DATABASES } from '@tdnode/common';
 import type { AdminResult, Session, UserState } from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
@@ -31,7 +31,7 @@ export function showPrivileges(context: Context, session: Session): AdminResult 
   );
 }
 
-/** `super` may do whatever there is; `all` is read and write. */
+/** `super` allows everything; `all` means read and write. */
 function rightsOf({ privilege, grants }: UserState): [privilege: Cell, db: string][] {
   if (privilege === 'super') return [['super', ALL_DATABASES]];
   if (grants === undefined) return [[privilege === 'writable' ? 'all' : 'read', ALL_DATABASES]];

@@ -1,4 +1,4 @@
-/** Rows of an answer as column batches: what `show` and `describe` build row by row. */
+/** Helpers that turn the rows of `show` and `describe` into column batches. */
 import {
   MAX_BATCH_ROWS,
   SqlType,
@@ -14,7 +14,7 @@ export type Cell = string | number;
 
 const encoder = new TextEncoder();
 
-/** An answer of these rows; each has one cell a column. */
+/** Builds a result from rows that have one cell per column. */
 export function rowsResult(
   columns: readonly ResultColumn[],
   rows: readonly (readonly Cell[])[],
@@ -35,7 +35,7 @@ export function text(name: string, bytes: number): ResultColumn {
   return { name, type: SqlType.BINARY, bytes };
 }
 
-/** A TIMESTAMP column; `show` counts milliseconds, whatever the database counts. */
+/** A TIMESTAMP column. `show` always uses milliseconds, whatever the database's precision. */
 export function time(name: string): ResultColumn {
   return { name, type: SqlType.TIMESTAMP, bytes: 8, precision: 'ms' };
 }
@@ -69,7 +69,7 @@ function vectorOf(column: ResultColumn, rows: readonly (readonly Cell[])[], inde
   );
 }
 
-/** Strings without NULL. */
+/** Builds a string vector without NULLs. */
 export function stringVector(values: readonly Uint8Array[]): StrVector {
   const offsets = new Uint32Array(values.length + 1);
   let end = 0;

@@ -1,4 +1,4 @@
-/** `show …`: which answer belongs to which word. */
+/** Dispatches each `show` statement to its handler. */
 import { ErrorCode, TaosError, invalidOperation } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
@@ -24,7 +24,7 @@ type ShowHandler = (
   leadership: Leadership,
 ) => Promise<AdminResult> | AdminResult;
 
-/** Throws TaosError. */
+/** Executes a `show` statement. Throws TaosError. */
 export const show: ShowHandler = (context, statement, session, leadership) =>
   RESULTS[statement.what](context, statement, session, leadership);
 

@@ -38,7 +38,10 @@ const clusterColumns = [
   text('options', 64),
 ];
 
-/** `ip:port` is the dnode that runs it; a stream that never ran counts 0. */
+/**
+ * One row per continuous query. `ip:port` is the dnode that runs it; the counters are 0 if it has
+ * never run.
+ */
 export function showStreams(context: Context, session: Session): AdminResult {
   const rows = listStreams(context, session).map((stream) => {
     const { id, user, table, endPoint, created, ranAt, elapsedUs, sql, cycles } = stream;
@@ -70,7 +73,7 @@ export function showClusterStreams(context: Context, session: Session): AdminRes
   return rowsResult(clusterColumns, rows);
 }
 
-/** As `create stream` writes them; empty for `create table … as select`. */
+/** Prints the options in `create stream` syntax; empty for `create table … as select`. */
 function optionsText(options: StreamOptions | undefined): string {
   if (options === undefined) return '';
   const watermark = options.watermarkMs === undefined ? '' : ` watermark ${options.watermarkMs}a`;

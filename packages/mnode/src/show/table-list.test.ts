@@ -1,9 +1,12 @@
-/** A long list is of one moment, and is made in turns: others go on meanwhile, and may drop what is in it. */
+/**
+ * A long table list is a snapshot that is built incrementally, so other statements run meanwhile
+ * and may drop its tables.
+ */
 import { MAX_BATCH_ROWS } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { answerOf, openHarness } from '../testing/harness.ts';
 
-test('tables that are dropped while they are listed are listed, each page in a turn of its own', async () => {
+test('lists tables that are dropped during the listing, one page per event loop iteration', async () => {
   const { mnode } = await openHarness();
   const count = 2 * MAX_BATCH_ROWS + 10;
   await answerOf(mnode, 'create database d');

@@ -1,6 +1,7 @@
 /**
- * `show tables`: column by column, because a database may have a million tables, and a page a turn of the event loop. The list is
- * of one moment; tids are asked of the vnodes after it.
+ * `show tables`. A database may have a million tables, so the result is built in columns, one page
+ * per event loop iteration. The list is a snapshot; the tids are fetched from the vnodes
+ * afterwards.
  */
 import {
   MAX_BATCH_ROWS,
@@ -61,13 +62,13 @@ export async function showTables(
   return { kind: 'rows', columns, batches };
 }
 
-/** What the list says of a schema. */
+/** The cells that depend only on a table's schema. */
 interface SchemaCells {
   readonly stable: Uint8Array;
   readonly width: number;
 }
 
-/** The tables of this moment; looks at one page's worth of them a turn. */
+/** Pages through a snapshot of the tables, yielding to the event loop after each page. */
 async function listTables(
   db: DbState,
   accepts: ((name: string) => boolean) | undefined,
@@ -113,7 +114,7 @@ function newPage(): TablePage {
   };
 }
 
-/** Asks each vgroup for the tids of its tables; a vnode that does not serve, or is away, leaves 0. */
+/** Fetches the tids from each vgroup. They stay 0 if the vgroup is unavailable. */
 async function fillTids(context: Context, page: TablePage): Promise<void> {
   const rows = page.names.length;
   for (const vgId of new Set(page.vgIds.subarray(0, rows))) {

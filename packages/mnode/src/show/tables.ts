@@ -1,4 +1,4 @@
-/** `show stables`, `show vgroups`: what a database holds and where. */
+/** `show stables` and `show vgroups`. */
 import type { AdminResult, ReplicaRole, Session } from '@tdnode/contracts';
 import type { Show } from '@tdnode/sql';
 import { tableMeta } from '../catalog/tables.ts';
@@ -27,12 +27,12 @@ export function showStables(context: Context, statement: Show, session: Session)
   return rowsResult(stableColumns, rows);
 }
 
-/** Roles of replicas that have what their master has committed. */
+/** Roles of replicas that have all that their leader has committed. */
 const IN_SYNC: ReadonlySet<ReplicaRole> = new Set(['master', 'slave']);
 
 /**
- * `onlines` counts replicas in sync, as 2.1.2 does: whoever stops hosts one after the other may take the next one when
- * all are.
+ * One row per vgroup. As in TDengine 2.1.2, `onlines` counts in-sync replicas, so a rolling restart
+ * can proceed once all are counted.
  */
 export function showVgroups(context: Context, statement: Show, session: Session): AdminResult {
   const db = requireShownDb(context, statement.db, session);

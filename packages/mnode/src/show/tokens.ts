@@ -1,9 +1,9 @@
-/** `show tokens`: names, not texts. Who is not root sees his own. */
+/** `show tokens`, which lists names but never secrets. Only super users see other users' tokens. */
 import type { AdminResult, Session } from '@tdnode/contracts';
 import { requireUser, stateOf, type Context } from '../context.ts';
 import { rowsResult, text, time, tinyint } from './rows.ts';
 
-/** An `expire_time` of a token that has none: TIMESTAMP's zero. */
+/** The `expire_time` of a token that never expires. */
 const NEVER = 0;
 
 const columns = [

@@ -1,4 +1,4 @@
-/** An mnode on the first of several fake dnodes, and virtual time. */
+/** A test harness with an mnode on the first of several fake dnodes, in virtual time. */
 import { ErrorCode, TaosError, seededRandom, silentLogger } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import type { AskWho } from '../cluster/prober.ts';
@@ -8,11 +8,11 @@ import { FakeCluster, type FakeDnode } from './fake-cluster.ts';
 import { noImages, noJobs } from './fake-vnodes.ts';
 import { answerOf, type Answer } from './harness.ts';
 
-/** The mnode is asked to work so often. */
+/** Interval of `Mnode.tick`. */
 const TICK_MS = 100;
 const REPORT_TICKS = 10;
 
-/** Settings by which each table gets a vgroup of its own. */
+/** Settings that give each table its own vgroup. */
 export const oneTableEach = {
   placement: {
     ...defaultMnodeConfig.placement,
@@ -27,11 +27,11 @@ export class ClusterHarness {
   readonly clock = new ManualClock();
   readonly first: FakeDnode;
   mnode!: Mnode;
-  /** Since when the arbitrator is connected. */
+  /** Since when the arbitrator has been connected. */
   arbitratorSince: number | undefined;
-  /** Dnodes whose port for replication is closed. */
+  /** Dnodes whose replication port is unreachable. */
   readonly cutOff = new Set<number>();
-  /** What dnodes answer that do not report; undefined: nothing. */
+  /** How silent dnodes respond to a probe. If undefined, they are unreachable. */
   askWho: AskWho | undefined;
   readonly #fs = new MemoryFileSystem();
   readonly #config: MnodeConfig;
@@ -44,7 +44,7 @@ export class ClusterHarness {
     this.#config = config;
   }
 
-  /** A cluster of `h1:6030` alone. */
+  /** Opens a cluster that consists of `h1:6030`. */
   static async open(seed = 1, config: Partial<MnodeConfig> = {}): Promise<ClusterHarness> {
     const harness = new ClusterHarness(seed, { ...defaultMnodeConfig, ...config });
     await harness.restartMnode();
@@ -54,7 +54,7 @@ export class ClusterHarness {
     return harness;
   }
 
-  /** The old one ends without a word, as by kill -9; a new one opens the same files. */
+  /** Abandons the mnode, as `kill -9` would, and opens a new one on the same files. */
   async restartMnode(): Promise<void> {
     const generation = ++this.cluster.generation;
     this.mnode = await openMnode({
@@ -85,7 +85,7 @@ export class ClusterHarness {
     return dnode;
   }
 
-  /** Lets `seconds` pass. */
+  /** Advances virtual time by `seconds`, calling `each` before every tick. */
   async run(seconds: number, each: () => void | Promise<void> = () => {}): Promise<void> {
     for (let i = 0; i < (seconds * 1000) / TICK_MS; i++) {
       await each();
@@ -99,12 +99,12 @@ export class ClusterHarness {
     }
   }
 
-  /** One report and what follows from it. */
+  /** Sends one status report and applies the response. */
   async report(dnode: FakeDnode): Promise<void> {
     await this.cluster.obey(dnode, await this.mnode.onStatus(this.cluster.reportOf(dnode)));
   }
 
-  /** Runs a statement, which must succeed, and gives its rows. */
+  /** Runs a statement that must succeed, and returns its rows. */
   async sql(sql: string, db?: string): Promise<readonly (readonly unknown[])[]> {
     const answer = await this.answer(sql, db);
     if (answer.status === 'error') throw new Error(`${sql}: ${answer.code} ${answer.desc}`);
@@ -115,20 +115,20 @@ export class ClusterHarness {
     return answerOf(this.mnode, sql, { user: 'root', db, timezone: 'UTC', dialect: 2 });
   }
 
-  /** A database with so many vgroups, one table in each. */
+  /** Creates a database with `vgroups` vgroups and one table in each. */
   async fill(db: string, vgroups: number, options = ''): Promise<void> {
     await this.sql(`create database ${db} ${options}`);
     await this.sql('create table s (ts timestamp, v int) tags (g int)', db);
     for (let i = 0; i < vgroups; i++) await this.sql(`create table t${i} using s tags (${i})`, db);
   }
 
-  /** Vnodes by dnode, as `show dnodes` says. */
+  /** Returns the vnode count per dnode according to `show dnodes`. */
   async vnodes(): Promise<Record<string, number>> {
     const rows = await this.sql('show dnodes');
     return Object.fromEntries(rows.map(([id, , vnodes]) => [String(id), Number(vnodes)]));
   }
 
-  /** Vnodes that are really there. */
+  /** Returns the actual vnode count per dnode. */
   copies(): Record<string, number> {
     return Object.fromEntries(
       this.cluster.dnodes.map(({ dnodeId, replicas }) => [
@@ -143,7 +143,7 @@ const silent: AskWho = async (endPoint) => {
   throw new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, { detail: endPoint });
 };
 
-/** What waits for a turn of the event loop, waits for several: fsyncs, then the step after them. */
+/** Yields enough event loop iterations for fsyncs and the steps that follow them. */
 async function turns(): Promise<void> {
   for (let i = 0; i < 12; i++) await new Promise((resolve) => setImmediate(resolve));
 }

@@ -1,9 +1,9 @@
 /**
- * Dnodes for tests: each has replicas of vgroups that elect, replicate and change members as the real ones do, only
- * without messages. Commands can get lost on the way there or back; dnodes stop and start.
+ * Fake dnodes for tests. Their replicas elect leaders, replicate and change members like real ones,
+ * but without messages. Commands and their responses can be lost, and dnodes can stop and start.
  *
- * Checked all along: a vgroup's data is never thrown away, an empty copy never votes in a vgroup that has begun, a
- * member's vnode is never dropped.
+ * Invariants checked throughout: a vgroup's data is never discarded, an empty replica never votes
+ * in a vgroup that has begun, and a member's vnode is never dropped.
  */
 import {
   ErrorCode,
@@ -58,7 +58,7 @@ export class FakeDnode {
   dnodeId = 0;
   clusterId = '';
   isUp = true;
-  /** Told that it was dropped. */
+  /** Set when the mnode responded that this dnode was dropped. */
   hasExited = false;
   cores = 4;
   role: 0 | 1 | 2 = 0;
@@ -75,15 +75,15 @@ export class FakeDnode {
 }
 
 export class FakeCluster {
-  /** Whether one of two replicas is a majority. */
+  /** Whether one of two replicas counts as a majority. */
   hasArbitrator = false;
   readonly dnodes: FakeDnode[] = [];
   readonly vgroups = new Map<number, FakeVgroup>();
-  /** Where changes of metadata go: every vgroup is one vnode there. */
+  /** Receives the metadata changes, with one vnode per vgroup. */
   readonly vnodes = new FakeVnodes();
-  /** Share of commands that get lost. */
+  /** Fraction of commands that are lost. */
   lossRate = 0;
-  /** Commands of an mnode that is gone reach nobody. */
+  /** Incremented at each mnode restart. Commands from an earlier generation are lost. */
   generation = 0;
   readonly #random: Random;
 
@@ -101,7 +101,7 @@ export class FakeCluster {
     return this.dnodes.find((dnode) => dnode.dnodeId === dnodeId && dnode.isUp);
   }
 
-  /** The commands for a dnode, as one run of the mnode has them. */
+  /** Returns a dnode's command interface for one generation of the mnode. */
   commandsOf(generation: number, id: number): DnodeCommands {
     const only = async <T>(call: () => Promise<T>): Promise<T> => {
       if (generation !== this.generation) throw lost('the mnode is gone');
@@ -161,7 +161,7 @@ export class FakeCluster {
 
   /** Vgroups whose database a test is dropping. */
   readonly dropping = new Set<number>();
-  /** Every copy that was ever made: no id has two beginnings. */
+  /** Every replica ever created, to check that no id is created twice. */
   readonly #made = new Set<string>();
 
   async changeMembers(dnodeId: number, vgId: number, change: MemberChange): Promise<void> {
@@ -195,14 +195,14 @@ export class FakeCluster {
     return dnode.replicas.has(vgId) ? this.#report(dnode, vgId) : undefined;
   }
 
-  /** What a dnode says now. */
+  /** Builds a dnode's current status report. */
   reportOf(dnode: FakeDnode): StatusReport {
     const { dnodeId, endPoint, clusterId, version, cores, role, load, parameters } = dnode;
     const vnodes = [...dnode.replicas.keys()].map((vgId) => this.#report(dnode, vgId));
     return { dnodeId, endPoint, clusterId, version, cores, role, load, parameters, vnodes };
   }
 
-  /** Does what the answer says. */
+  /** Applies a status response to a dnode. */
   async obey(dnode: FakeDnode, answer: StatusAnswer): Promise<void> {
     dnode.lastAnswer = answer;
     if (answer.kind === 'dropped') {
@@ -221,7 +221,7 @@ export class FakeCluster {
     }
   }
 
-  /** From now on dnodes report vgroup 1, the metadata's own; the first dnode is its master. */
+  /** Makes dnodes report the mnode's vgroup 1 too, with the first dnode as its leader. */
   replicateMnode(first: FakeDnode): void {
     const members = { version: 0, voters: [first.dnodeId], learners: [] };
     this.vgroups.set(MNODE_VGID, { members, term: 1, master: first.dnodeId, committed: 0 });
@@ -234,7 +234,10 @@ export class FakeCluster {
     else replicas.set(MNODE_VGID, { id, config: mnodeReplica, version: 0 });
   }
 
-  /** Time passes for the vgroups: elections, a write each, replication at different speeds. */
+  /**
+   * Advances every vgroup by one step: an election if needed, one write, and replication at varying
+   * speeds.
+   */
   step(): void {
     for (const [vgId, vgroup] of this.vgroups) {
       if (vgId !== MNODE_VGID && !this.vnodes.vnodes.has(vgId)) continue;
@@ -304,7 +307,7 @@ export class FakeCluster {
     return { ...common, role: behind, optionsHash: hash };
   }
 
-  /** A replica that is up and has its copy. */
+  /** Returns the replica with this id if its dnode is up. */
   #copy(vgId: number, id: number): FakeReplica | undefined {
     const replica = this.byId(dnodeOf(id))?.replicas.get(vgId);
     return replica?.id === id ? replica : undefined;

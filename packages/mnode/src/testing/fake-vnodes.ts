@@ -1,4 +1,7 @@
-/** A VnodeService for tests: applies changes to plain maps and can be told to fail. It refuses gaps, as real vnodes do. */
+/**
+ * A VnodeService for tests that applies changes to plain maps and can be made to fail. Like real
+ * vnodes, it refuses gaps in the change sequence.
+ */
 import { ErrorCode, TaosError, type Schema, type TagValue, type VgId } from '@tdnode/common';
 import {
   decodeChanges,
@@ -27,7 +30,7 @@ interface FakeTable {
   readonly tags: Map<number, TagValue>;
 }
 
-/** One vnode as the fake keeps it. */
+/** The state of one fake vnode. */
 export interface FakeVnode {
   config: VnodeConfig;
   version: number;
@@ -58,9 +61,9 @@ export class FakeVnodes implements VnodeService {
   readonly vnodes = new Map<number, FakeVnode>();
   /** Every change that was applied, in order. */
   readonly log: { readonly vgId: number; readonly change: Change }[] = [];
-  /** Calls that change something fail with this, while set. */
+  /** While set, mutating calls fail with this error. */
   failure: Error | undefined;
-  /** Vnodes are out of service: they may be dropped, nothing else. */
+  /** While set, vnodes are out of service and can only be dropped. */
   damaged = false;
 
   async write(vgId: VgId, kind: WriteKind, payload: Uint8Array): Promise<WriteResult> {

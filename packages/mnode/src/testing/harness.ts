@@ -1,4 +1,4 @@
-/** Opens an mnode over a file system in memory, and prints answers as the REST door would. */
+/** Opens an mnode on an in-memory file system, and formats results as the REST endpoint would. */
 import {
   SqlType,
   TaosError,
@@ -28,7 +28,7 @@ export interface Harness {
 
 export const rootSession: Session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
 
-/** Opens (or opens again, with the same `fs` and `vnodes`) an mnode with two cores. */
+/** Opens an mnode with two cores. Pass the same `fs` and `vnodes` to reopen one. */
 export async function openHarness(
   options: {
     readonly fs?: FileSystem;
@@ -57,7 +57,7 @@ export async function openHarness(
   return { mnode, vnodes, fs, clock };
 }
 
-/** Creates child tables as `insert … using` does, with the tags that the supertable has now. */
+/** Creates child tables as `insert … using` does, with the supertable's current tags. */
 export async function ensureChildren(
   mnode: Mnode,
   [db, name]: readonly [db: string, stable: string],
@@ -69,7 +69,10 @@ export async function ensureChildren(
   return mnode.ensureChildTables(db, stable, tables, rootSession);
 }
 
-/** A recorded answer: status, and code and text, or head, meta and rows. */
+/**
+ * A REST response: the status, and either an error code and message or column names, types and
+ * rows.
+ */
 export interface Answer {
   readonly status: 'succ' | 'error';
   readonly code?: number;
@@ -80,7 +83,7 @@ export interface Answer {
   readonly rows?: number;
 }
 
-/** Runs one statement and gives the answer in REST's shape. */
+/** Runs one statement and returns the result as a REST response. */
 export async function answerOf(
   mnode: Mnode,
   sql: string,

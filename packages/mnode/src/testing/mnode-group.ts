@@ -1,7 +1,3 @@
-/**
- * Several mnodes, each with a disk of its own, over a network of arrays and in virtual time. Dnodes are no more than
- * what reports and carries an mnode when it is told to; vnodes are shared and can always be reached.
- */
 import { TaosError, dnodeOf, seededRandom, silentLogger, type Random } from '@tdnode/common';
 import type { DnodeCommands, StatusAnswer, VnodeCommand, VnodeReport } from '@tdnode/contracts';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -14,7 +10,7 @@ import { answerOf, rootSession, type Answer } from './harness.ts';
 const DIR = '/data/mnode';
 const REPORT_STEPS = 20;
 const WORK_STEPS = 2;
-/** `sql` looks for a master no longer than this. */
+/** How long `sql` looks for a leader. */
 const PATIENCE_STEPS = 400;
 
 const config: MnodeConfig = {
@@ -29,10 +25,10 @@ const config: MnodeConfig = {
   adjustMaster: false,
 };
 
-/** Small ones, so that little is logged and much happens. */
+/** Small WAL and checkpoint sizes make a few records trigger rollovers and checkpoints. */
 export type Sizes = Pick<MnodeReplication, 'segmentBytes' | 'checkpointBytes'>;
 
-/** One host. */
+/** The state of one simulated host. */
 export interface Host {
   readonly endPoint: string;
   /** 0: not joined yet. */
@@ -41,9 +37,9 @@ export interface Host {
   mnode: Mnode | undefined;
   isUp: boolean;
   isOpening: boolean;
-  /** Its mnode plays another role: it reports with the next step. */
+  /** Set when its mnode's role has changed, so that it reports in the next step. */
   isDue: boolean;
-  /** Of the process: what an earlier one began reaches nobody. */
+  /** The incarnation of the process. Calls from an earlier one never complete. */
   life: number;
 }
 
@@ -54,18 +50,21 @@ interface Frame {
   readonly at: number;
 }
 
-/** See the head of this file. */
+/**
+ * Several mnodes with separate disks, on a simulated network and in virtual time. Dnodes only
+ * report, and host an mnode when the leader assigns one. Vnodes are shared and always reachable.
+ */
 export class MnodeGroup {
   readonly vnodes = new FakeVnodes();
   readonly hosts: Host[] = [];
   readonly random: Random;
-  /** Share of frames that get lost. */
+  /** Fraction of frames that are lost. */
   loss = 0;
   readonly #clock = new ManualClock();
   readonly #sizes: Sizes;
-  /** Dnodes that nobody hears and that hear nobody. */
+  /** Dnodes that can neither send nor receive. */
   readonly #cut = new Set<number>();
-  /** Dnodes that hear nobody. */
+  /** Dnodes that can send but not receive. */
   readonly #deaf = new Set<number>();
   #frames: Frame[] = [];
   #steps = 0;
@@ -75,7 +74,7 @@ export class MnodeGroup {
     this.#sizes = sizes;
   }
 
-  /** `h1:6030`, alone; on a disk that is there already, if one is given. */
+  /** Creates a cluster that consists of `h1:6030`, on the given disk if there is one. */
   static async found(seed: number, sizes: Sizes = {}, fs?: MemoryFileSystem): Promise<MnodeGroup> {
     const group = new MnodeGroup(seed, sizes);
     const first = group.#host('h1:6030');
@@ -85,7 +84,9 @@ export class MnodeGroup {
     return group;
   }
 
-  /** `h1:6030` to `h<count>:6030`, as many mnodes as `numOfMnodes` lets have one. */
+  /**
+   * Creates a cluster of `h1:6030` to `h<count>:6030`, with as many mnodes as `numOfMnodes` allows.
+   */
   static async of(count: number, seed: number, sizes: Sizes = {}): Promise<MnodeGroup> {
     const group = await MnodeGroup.found(seed, sizes);
     for (let i = 2; i <= count; i++) await group.join(`h${i}:6030`);
@@ -93,19 +94,19 @@ export class MnodeGroup {
     return group;
   }
 
-  /** The master, if there is exactly one that others do not outvote. */
+  /** The leader, ignoring partitioned hosts. */
   get master(): Host | undefined {
     return this.hosts.find(
       ({ id, isUp, mnode }) => isUp && mnode?.isMaster === true && !this.#cut.has(id),
     );
   }
 
-  /** Dnodes of the voters, as the master's log has them. */
+  /** Dnodes of the voters, according to the leader's log. */
   get voters(): readonly number[] {
     return (this.master?.mnode?.report().members?.voters ?? []).map(dnodeOf);
   }
 
-  /** Who the mnode of a dnode is. */
+  /** Returns the replica id of a dnode's mnode. */
   replicaId(id: number): number {
     return this.host(id).mnode!.report().replicaId;
   }
@@ -121,7 +122,7 @@ export class MnodeGroup {
     return host;
   }
 
-  /** Ends a process without a word; what it did not sync may be lost. */
+  /** Kills a process. Unsynced writes may be lost. */
   kill(id: number): void {
     const host = this.host(id);
     host.isUp = false;
@@ -132,42 +133,42 @@ export class MnodeGroup {
       if (isUp && other !== id) mnode?.peerLost(id);
   }
 
-  /** Starts a killed process again. */
+  /** Restarts a killed process. */
   async restart(id: number): Promise<void> {
     const host = this.host(id);
     host.isUp = true;
     if (host.fs.exists(`${DIR}/wal`)) await this.#open(host);
   }
 
-  /** Packets from and to this dnode vanish. */
+  /** Drops all frames from and to this dnode. */
   cut(id: number): void {
     this.#cut.add(id);
   }
 
-  /** Packets to this dnode vanish; what it sends arrives. */
+  /** Drops the frames to this dnode, but not those from it. */
   deafen(id: number): void {
     this.#deaf.add(id);
   }
 
-  /** Whether somebody is cut off. */
+  /** Whether any dnode is partitioned. */
   get isCut(): boolean {
     return this.#cut.size > 0;
   }
 
-  /** All cables are in again. */
+  /** Removes all partitions. */
   heal(): void {
     this.#cut.clear();
     this.#deaf.clear();
   }
 
-  /** Asks whoever is master, and again while there is none. */
+  /** Runs a statement on the leader, retrying while there is none. */
   async sql(sql: string, db?: string): Promise<Answer> {
     let last: Answer = { status: 'error', code: 828 };
     for (let i = 0; i < PATIENCE_STEPS; i++) {
       const mnode = this.master?.mnode;
       if (mnode !== undefined) {
         const answer = await this.waitFor(answerOf(mnode, sql, { ...rootSession, db }));
-        if (answer === undefined) continue; // that master never came back to it
+        if (answer === undefined) continue; // That leader never responded.
         if (answer.code !== 828 && answer.code !== 1) return answer;
         last = answer;
       }
@@ -176,7 +177,9 @@ export class MnodeGroup {
     return last;
   }
 
-  /** Lets time pass until `work` is done; undefined when that takes too long: whoever did it is dead. */
+  /**
+   * Steps until `work` is done. Returns undefined on timeout, which means that its process died.
+   */
   async waitFor<T>(work: Promise<T>): Promise<T | undefined> {
     let result: { readonly value: T } | undefined;
     let failure: unknown;
@@ -193,7 +196,7 @@ export class MnodeGroup {
     return undefined;
   }
 
-  /** Steps until `isSo`; throws when that takes a minute. */
+  /** Steps until `condition` holds and returns the elapsed ms. Throws after a minute. */
   async until(isSo: () => boolean): Promise<number> {
     for (let i = 0; i < 1200; i++) {
       if (isSo()) return i * MNODE_TICK_MS;
@@ -202,13 +205,13 @@ export class MnodeGroup {
     throw new Error('waited for a minute');
   }
 
-  /** One tick of all. */
+  /** Advances all hosts by one tick. */
   async step(): Promise<void> {
     this.#clock.advance(MNODE_TICK_MS);
     this.#steps++;
     for (const { isUp, mnode } of this.hosts) if (isUp) mnode?.tickReplica();
     await turns(2);
-    // An answer within a step: several hops a tick, as on a real network.
+    // Several hops per tick, so that responses arrive within a step, as on a real network.
     for (let hop = 0; hop < 4; hop++) {
       this.#deliver();
       await turns(2);
@@ -322,7 +325,7 @@ export class MnodeGroup {
     if (answer !== undefined) await this.#obey(host, answer);
   }
 
-  /** A report whose master dies meanwhile gets no answer. */
+  /** Returns undefined if the leader dies before it responds to the report. */
   async waitForReport<T>(work: Promise<T>): Promise<T | undefined> {
     const late = turns(40).then(() => undefined);
     return Promise.race([work, late]);
@@ -374,7 +377,7 @@ export class MnodeGroup {
   }
 }
 
-/** `target`, for as long as the process that uses it lives: afterwards its calls never end. */
+/** Wraps `target` so that calls never complete once the calling process has died. */
 function guarded<T extends object>(target: T, isAlive: () => boolean): T {
   return new Proxy(target, {
     get(object, name) {

@@ -1,10 +1,10 @@
-/** What can be seen of an mnode, to be compared. */
+/** Helpers that compare the externally visible state of an mnode. */
 import { expect } from 'vitest';
 import type { Mnode } from '../mnode.ts';
 import type { FakeVnodes } from './fake-vnodes.ts';
 import { answerOf } from './harness.ts';
 
-/** All that a client can see, in an order that does not depend on how it came to be. */
+/** Serializes everything that a client can see, in an order that does not depend on history. */
 export async function visible(mnode: Mnode): Promise<string> {
   const lines: string[] = [];
   for (const [name] of (await answerOf(mnode, 'show databases')).data as [string][]) {
@@ -32,7 +32,7 @@ function sorted(value: unknown): string {
   );
 }
 
-/** Vnodes hold exactly what the mnode says. */
+/** Asserts that the vnodes have exactly the vgroups and tables that the mnode lists. */
 export async function expectAgreement(mnode: Mnode, vnodes: FakeVnodes): Promise<void> {
   const uids = new Map<number, number>();
   const vgIds = new Set<number>();
