@@ -1,4 +1,4 @@
-/** The statements that start, list and kill jobs, and the backups that start by themselves. */
+/** The statements that start, list and kill jobs, and the automatic backups. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { AdminResult, Session } from '@tdnode/contracts';
 import {
@@ -38,7 +38,7 @@ const JOB_COLUMNS = [
   text('message', 4096),
 ];
 
-/** The jobs of one leadership, which `signal` ends. */
+/** Creates the job service of one leadership term, which ends when `signal` aborts. */
 export function openJobs(context: Context, signal: AbortSignal): JobService {
   return new LeaderJobs(context, signal);
 }

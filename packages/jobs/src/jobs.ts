@@ -1,21 +1,22 @@
 /**
- * Long work of the mnode leader: backups, restores, splits and balancing. Jobs on one database run one after the other. They are kept
- * in memory only; each leaves the cluster consistent wherever it is interrupted.
+ * Long-running work of the mnode leader: backups, restores, splits and balancing. Jobs on the same
+ * database run one at a time. Jobs are kept only in memory; each leaves the cluster consistent
+ * wherever it is interrupted.
  */
 import { once } from 'node:events';
 import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
 
 /** Finished jobs that `show jobs` still lists. */
 const FINISHED_KEPT = 100;
-/** Jobs that may wait or run. */
+/** Maximum number of waiting or running jobs. */
 const UNFINISHED_MAX = 100;
 
-/** A job, as its work sees it. */
+/** The handle that a running job uses to observe cancellation and report progress. */
 export interface Job {
   readonly id: number;
   /** Aborted by `kill job`, and when this mnode stops being the leader. */
   readonly signal: AbortSignal;
-  /** What it is doing; afterwards its result or error. */
+  /** The current activity; afterwards the result or error. */
   message: string;
   doneBytes: number;
   totalBytes: number;
@@ -37,7 +38,7 @@ export interface NewJob {
   readonly user: string;
   /** The databases that no other job may work on meanwhile; undefined: all. */
   readonly databases: readonly string[] | undefined;
-  /** Resolves with a sentence about the result. */
+  /** Resolves with a summary of the result. */
   readonly run: (job: Job) => Promise<string>;
 }
 
@@ -49,7 +50,7 @@ interface Entry {
   readonly ended: Promise<void>;
 }
 
-/** The jobs of one mnode. */
+/** Queues, runs and lists the jobs of one mnode. */
 export class Jobs {
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -62,7 +63,10 @@ export class Jobs {
     this.#logger = logger;
   }
 
-  /** Returns the job at once. Its id is the time, so that another leader does not reuse it. */
+  /**
+   * Queues a job and returns it immediately. Its id is a timestamp, so that another leader does not
+   * reuse it.
+   */
   start({ statement, user, databases, run }: NewJob): ListedJob {
     if (this.#unfinished.size >= UNFINISHED_MAX)
       throw new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS, undefined, {
@@ -86,13 +90,13 @@ export class Jobs {
     return job;
   }
 
-  /** All that are known, oldest first. */
+  /** Returns all known jobs, oldest first. */
   list(): ListedJob[] {
     const unfinished = Array.from(this.#unfinished.values(), ({ job }) => job);
     return [...this.#finished, ...unfinished].sort((a, b) => a.id - b.id);
   }
 
-  /** Asks a job to stop; false if no such job waits or runs. */
+  /** Cancels a job. Returns false if no such job is waiting or running. */
   kill(id: number): boolean {
     const entry = this.#unfinished.get(id);
     entry?.controller.abort(
@@ -128,7 +132,7 @@ export class Jobs {
   }
 }
 
-/** Waits for work that the job shares with others, and that goes on if the job is killed. */
+/** Waits for shared work, but throws as soon as the job is killed. The work itself continues. */
 export async function unlessKilled<T>({ signal }: Job, work: Promise<T>): Promise<T> {
   const aborted = signal.aborted ? undefined : once(signal, 'abort');
   await Promise.race([Promise.allSettled([work]), aborted]);
@@ -136,7 +140,10 @@ export async function unlessKilled<T>({ signal }: Job, work: Promise<T>): Promis
   return work;
 }
 
-/** Works on `items`, some at a time. After a failure it starts no more, waits for those that run, and throws the first. */
+/**
+ * Processes `items`, at most `limit` at a time. After a failure it starts no more, waits for the
+ * running ones, and throws the first error.
+ */
 export async function forEachLimited<T>(
   items: Iterable<T>,
   limit: number,

@@ -1,7 +1,8 @@
 /**
- * Archives the WAL of each database that has a backup, in steps. A step copies the new final records of all its vgroups, and the mnode's
- * records about it, then writes an index. Replicas keep what is not archived yet, up to a limit; if records are gone nevertheless, the
- * archive ends, and a new backup begins another.
+ * Archives the WAL of each database that has a backup, in steps. A step copies the new final
+ * records of all its vgroups and the mnode's records about it, then writes an index. Replicas
+ * retain unarchived records up to a limit. If records are gone nevertheless, the archive ends, and
+ * a new backup starts another.
  */
 import type { DatabaseBackup, Repository, WalChunk, WalIndex } from '@tdnode/backup';
 import { ErrorCode, TaosError, sentenceOf, type VgId } from '@tdnode/common';
@@ -18,27 +19,31 @@ import { OWN_TYPES, recordBytes, recordsIn } from '@tdnode/wal';
 import { forEachLimited } from '../jobs.ts';
 import { endsDatabase, isAbout } from './catalog-log.ts';
 
-/** Bytes of one vgroup in a step, at most; an archive that is behind takes more steps. */
+/** Maximum bytes per vgroup and step. An archive that is behind takes more steps. */
 const STEP_BYTES = 256 * 1024 * 1024;
 const CATALOG_READ_BYTES = 4 * 1024 * 1024;
-/** Without new records, an index is still written this often, ms. */
+/** How often an index is written even without new records. */
 const IDLE_INDEX_MS = 60_000;
 const VGROUPS_AT_ONCE = 4;
 
 /** The open end of a database's archive. */
 export interface Archive {
   readonly id: string;
-  /** Of the next step. */
+  /** Sequence number of the next step. */
   seq: number;
   /** The last archived version, by vgroup. */
   positions: Map<number, number>;
   through: number;
 }
 
-/** Records that the archive needs no longer exist, or the database is another one now. */
+/**
+ * Thrown when records that the archive needs no longer exist, or the database has been replaced.
+ */
 export class ArchiveEnded extends Error {}
 
-/** The archive that continues a backup, as the target has it; undefined: there is none. */
+/**
+ * Loads the archive that continues a backup from the target, or returns undefined if there is none.
+ */
 export async function resumeArchive(
   repository: Repository,
   backup: DatabaseBackup,
@@ -51,7 +56,7 @@ export async function resumeArchive(
   return { id, seq: last.seq + 1, positions, through: last.through };
 }
 
-/** An archive that begins where a backup's snapshots end. */
+/** Creates an archive that begins where a backup's snapshots end. */
 export function newArchive(
   backup: Pick<DatabaseBackup, 'id' | 'takenAt' | 'catalogVersion'> & {
     readonly vgroups: readonly { readonly vgId: number; readonly version: number }[];
@@ -90,8 +95,9 @@ export class ArchiveStep {
   }
 
   /**
-   * Returns whether the archive has caught up. A vgroup that cannot be read does not hold up the others, but its error is thrown
-   * afterwards. Throws ArchiveEnded. Unless `isForced`, an idle database gets an index only now and then.
+   * Returns whether the archive has caught up. An unreadable vgroup does not block the others, but
+   * its error is thrown afterwards. Throws ArchiveEnded. Unless `isForced`, an idle database gets
+   * an index only every `IDLE_INDEX_MS`.
    */
   async run(isForced: boolean): Promise<boolean> {
     const { sdb, clock } = this.#context;
@@ -157,7 +163,7 @@ export class ArchiveStep {
     }
   }
 
-  /** Undefined: no leader answers; `#failure` says why. */
+  /** Returns undefined, and sets `#failure`, if no leader responds. */
   async #readLeader(vgroup: VgroupState, from: number): Promise<LogCopy | undefined> {
     const { cluster, images } = this.#context;
     const { vgId } = vgroup;
@@ -183,7 +189,7 @@ export class ArchiveStep {
     return undefined;
   }
 
-  /** A follower's records are as good as the leader's, but it cannot say that there are no more. */
+  /** A follower's records are valid, but only the leader can confirm that there are no more. */
   #counted(copy: LogCopy): LogCopy {
     this.#isComplete &&= copy.isLeader;
     return copy;

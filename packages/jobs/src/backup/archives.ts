@@ -1,4 +1,4 @@
-/** The WAL archives of all databases, as one mnode leader keeps them. */
+/** The WAL archives of all databases, as managed by one mnode leader. */
 import type { DatabaseBackup, Repository } from '@tdnode/backup';
 import { sentenceOf } from '@tdnode/common';
 import { LogHolds, MNODE_VGID, stateOf, type Context } from '@tdnode/mnode';
@@ -6,17 +6,17 @@ import { ArchiveEnded, ArchiveStep, resumeArchive, type Archive } from './archiv
 
 /** The state of one database's archive. */
 interface Entry {
-  /** Undefined: not looked up in the target yet. Null: there is none, or it has ended. */
+  /** Undefined until it has been looked up in the target; null if there is none or it has ended. */
   archive: Archive | null | undefined;
   /** A backup is about to begin an archive, so replicas must keep their WAL. */
   isStarting: boolean;
-  /** Steps follow each other. Never rejects. */
+  /** The last queued step, which serializes them. Never rejects. */
   last: Promise<unknown>;
   /** The last error that was logged. */
   problem: string;
 }
 
-/** What archives need besides the context. */
+/** The dependencies of `Archives`, besides the context. */
 export interface ArchiveServices {
   readonly repository: Repository;
   /** This cluster's newest backup of a database. */
@@ -25,7 +25,7 @@ export interface ArchiveServices {
   readonly send: (bytes: number) => Promise<void>;
 }
 
-/** A database has an archive from its first backup on. */
+/** Runs the archive of every database that has a backup. */
 export class Archives {
   readonly #context: Context;
   readonly #services: ArchiveServices;
@@ -46,7 +46,7 @@ export class Archives {
     return needed.reduce((first, from) => Math.min(first, from), Infinity);
   }
 
-  /** Up to when a database is archived; undefined: it has no archive now. */
+  /** Returns the time up to which a database is archived, or undefined if it has no archive. */
   through(db: string): number | undefined {
     return this.#entries.get(db)?.archive?.through;
   }
@@ -81,8 +81,9 @@ export class Archives {
   }
 
   /**
-   * Before a backup takes its snapshots. Returns where the present archive continues it; undefined: there is none, and the backup
-   * calls `started` with a new one. It calls `started` in any case, with undefined if it has nothing to set.
+   * Called before a backup takes its snapshots. Returns the position at which the current archive
+   * continues the backup, or undefined if the backup must start a new archive. The backup must
+   * always call `started` afterwards, with the new archive or undefined.
    */
   prepare(db: string, signal: AbortSignal): Promise<DatabaseBackup['wal']> {
     return this.#inTurn(db, async (entry) => {
@@ -100,7 +101,7 @@ export class Archives {
     });
   }
 
-  /** Ends `prepare`. Null: the backup that began the archive has failed. */
+  /** Completes `prepare`. Null means that the backup that began the archive has failed. */
   started(db: string, archive: Archive | null | undefined): void {
     const entry = this.#entry(db);
     entry.isStarting = false;

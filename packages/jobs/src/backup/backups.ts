@@ -1,4 +1,4 @@
-/** The backups of one mnode leader: it takes them on request and by schedule, prunes them, and keeps the WAL archives going. */
+/** Backups on the mnode leader: on request and on schedule, with pruning and WAL archiving. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   RateLimit,
@@ -14,19 +14,19 @@ import { unlessKilled, type Job, type Jobs, type ListedJob } from '../jobs.ts';
 import { Archives } from './archives.ts';
 import { takeBackup } from './take-backup.ts';
 
-/** The pause after a failure of work that nobody waits for, ms. */
+/** Delay before failed background work is retried. */
 const RETRY_MS = 30_000;
-/** How long a drop waits for the archive, ms. */
+/** How long a drop waits for the archive. */
 const ARCHIVE_WAIT_MS = 10_000;
 
-/** What the target has of this cluster. */
+/** What the target contains for this cluster. */
 interface Known {
   readonly newest: Map<string, DatabaseBackup>;
   clusterTakenAt: number;
   readonly archives: Archives | undefined;
 }
 
-/** Lives as long as one leadership, which `signal` ends. */
+/** The backups of one leadership term, which ends when `signal` aborts. */
 export class Backups {
   readonly #context: Context;
   readonly #jobs: Jobs;
@@ -35,7 +35,10 @@ export class Backups {
   #target: Promise<ObjectStore | undefined> | undefined;
   #loading: Promise<Known> | undefined;
   #known: Known | undefined;
-  /** The last job that was started without a statement, by database; the schedule's under the empty name. */
+  /**
+   * The last automatically started job, by database. The scheduled cluster backup has the empty
+   * name.
+   */
   readonly #automatic = new Map<string, { readonly job: ListedJob; readonly startedAt: number }>();
   #isTicking = false;
   #tickAt = 0;
@@ -53,7 +56,7 @@ export class Backups {
     return this.#known === undefined ? 0 : (this.#known.archives?.catalogFrom ?? Infinity);
   }
 
-  /** The target, for calls that `signal` ends. Throws if none is set. */
+  /** Opens the target, with calls that `signal` aborts. Throws if none is configured. */
   async repository(signal = this.#signal): Promise<Repository> {
     const store = await (this.#target ??= this.#context.config.backup.openTarget());
     if (store !== undefined) return new Repository(store, signal);
@@ -62,7 +65,7 @@ export class Backups {
     });
   }
 
-  /** The databases that exist and have a backup. */
+  /** Returns the backup ages of the existing databases that have a backup. */
   ages(): BackupAge[] {
     const { newest = [], archives } = this.#known ?? {};
     const secondsSince = (time: number): number => (this.#context.clock.now() - time) / 1000;
@@ -75,7 +78,7 @@ export class Backups {
       }));
   }
 
-  /** `Context.archiveNow`. */
+  /** Implements `Context.archiveNow`. */
   async archiveNow(db: string): Promise<void> {
     if (this.#context.config.backup.walIntervalMs === 0 || !stateOf(this.#context).dbs.has(db))
       return;
@@ -85,8 +88,8 @@ export class Backups {
   }
 
   /**
-   * `backup database`, or without a name `backup cluster`. Resolves with a sentence about the result. If a database fails, the others
-   * are still backed up, but there is no backup of the cluster.
+   * Runs `backup database` or, without a name, `backup cluster`, and resolves with a summary. If
+   * one database fails, the others are still backed up, but no cluster backup is recorded.
    */
   async backUp(job: Job, name: string | undefined, isForArchive = false): Promise<string> {
     const context = this.#context;
@@ -147,7 +150,7 @@ export class Backups {
     }
   }
 
-  /** Does what is due, in the background. To be called about once a second. */
+  /** Starts the work that is due in the background. Call about once a second. */
   tick(): void {
     const { clock, logger } = this.#context;
     if (this.#isTicking || clock.monotonic() < this.#tickAt) return;

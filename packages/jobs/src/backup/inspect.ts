@@ -5,7 +5,7 @@ import type { AdminResult } from '@tdnode/contracts';
 import { bigint, int, rowsResult, text, time, type Cell } from '@tdnode/mnode';
 import type { Job } from '../jobs.ts';
 
-/** Damaged objects that an error names. */
+/** Maximum number of damaged objects that an error names. */
 const NAMED = 10;
 
 const COLUMNS = [
@@ -25,13 +25,13 @@ function sizeOf(backup: DatabaseBackup): number {
   return objectsOf(backup).reduce((sum, { size }) => sum + size, 0);
 }
 
-/** A row for each backup of a database, oldest first, and one for each manifest that cannot be read. */
+/** One row per database backup, oldest first, and one per unreadable manifest. */
 export async function showBackups(repository: Repository): Promise<AdminResult> {
   const damaged: Cell[][] = [];
   const note = (error: unknown): void =>
     void damaged.push(['', '', '', 0, 0, 0, 0, 0, 0, sentenceOf(error)]);
   const ofClusters = new Set((await repository.clusterBackups(note)).map(({ id }) => id));
-  /** Of each archive. */
+  /** The end time of each archive. */
   const ends = new Map<string, number>();
   const rows: Cell[][] = [];
   for (const backup of await repository.databaseBackups(undefined, note)) {

@@ -1,4 +1,7 @@
-/** Builds the vgroups for some or all tables of one restore point, and gives the records that make them visible. */
+/**
+ * Builds the vgroups for some or all tables of one restore point, and returns the records that make
+ * them visible.
+ */
 import { invalidOperation, type DbOptions } from '@tdnode/common';
 import type { SdbRecord, StableKeep, VgroupMarks } from '@tdnode/contracts';
 import {
@@ -36,31 +39,31 @@ const VGROUPS_AT_ONCE = 4;
 
 const encoder = new TextEncoder();
 
-/** What goes where. */
+/** What to restore, and into which database. */
 export interface RestoreOrder {
   readonly point: RestorePoint;
   readonly selection: Selection;
   /** Whether the selection is the whole database. */
   readonly isWhole: boolean;
   readonly name: string;
-  /** The database of that name; undefined: it is to be created. */
+  /** The existing database with that name, or undefined if it must be created. */
   readonly target: DbState | undefined;
 }
 
 /** Restored tables get new uids, because their originals may exist in this cluster. */
 export class DatabaseRestore {
-  /** What differs from the backup, for the job's result. */
+  /** Differences from the backup, for the job's result. */
   readonly remarks: string[] = [];
   readonly #context: Context;
   readonly #job: Job;
   readonly #order: RestoreOrder;
   readonly #options: DbOptions;
-  /** The new vgroups by the ids of the old ones. */
+  /** The new vgroups, by old vgroup id. */
   readonly #vgroups = new Map<number, NewVgroup>();
-  /** The new schemas by those of the selection. */
+  /** The new schemas, by their counterparts in the selection. */
   readonly #schemas = new Map<SchemaState, SchemaState>();
   /** New uids of child tables that were created too late for their vgroup's image. */
-  /** Where the files of each new vgroup end. */
+  /** The last version in each new vgroup's files. */
   readonly #versions = new Map<number, number>();
   readonly #missing = new Set<number>();
   #uidShift = 0;
@@ -147,7 +150,10 @@ export class DatabaseRestore {
     for (const uid of new Float64Array(missing.slice().buffer)) this.#missing.add(uid);
   }
 
-  /** A new database gets its retention, and under its old name its topics, without consumer groups: their offsets mean nothing now. */
+  /**
+   * A new database gets its feed retention and, under its old name, its topics. Consumer groups are
+   * left out, because their offsets are no longer valid.
+   */
   get #feed(): FeedState {
     const { point, target, name, isWhole } = this.#order;
     if (target !== undefined) return target.feed;
@@ -189,7 +195,10 @@ export class DatabaseRestore {
     return stableKeepsOf({ stables: new Map(this.#stables().map((one) => [one.name, one])) });
   }
 
-  /** A whole database under its old name gets its alert rules, but for those whose names are taken. They start without series. */
+  /**
+   * A whole database restored under its old name gets its alert rules, except those whose names are
+   * taken. They start without series.
+   */
   #alertRecords(): SdbRecord[] {
     const { point, name: db, isWhole } = this.#order;
     const uid = this.#context.sdb.version + 1;
@@ -202,7 +211,10 @@ export class DatabaseRestore {
     });
   }
 
-  /** To be logged in the same event loop iteration. Throws if a name has been taken meanwhile. */
+  /**
+   * Returns the records, which must be proposed in the same event loop iteration. Throws if a name
+   * has been taken meanwhile.
+   */
   records(): SdbRecord[] {
     this.#check();
     const { point, selection, name: db, target, isWhole } = this.#order;

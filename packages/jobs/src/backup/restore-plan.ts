@@ -1,4 +1,7 @@
-/** What a restore adds to the catalog: which tables of a restore point, under which names and uids. Pure. */
+/**
+ * Pure planning of what a restore adds to the catalog: which tables of a restore point, under which
+ * names and uids.
+ */
 import { ErrorCode, TaosError, exactText, invalidOperation, type Column } from '@tdnode/common';
 import {
   checkTableName,
@@ -9,7 +12,7 @@ import {
   type SchemaState,
 } from '@tdnode/mnode';
 
-/** A table to restore, with its uid and vgroup as they were. */
+/** A table to restore, with its original uid and vgroup. */
 export interface RestoredTable {
   readonly uid: number;
   readonly vgId: number;
@@ -45,7 +48,7 @@ function tablesOf(
   return tables;
 }
 
-/** All that a database has. */
+/** Selects all schemas and tables of a database. */
 export function selectAll(source: DbState): Selection {
   return {
     schemas: [...source.schemaByUid.values()],
@@ -53,7 +56,10 @@ export function selectAll(source: DbState): Selection {
   };
 }
 
-/** One table or supertable, as `newName` in `target`; undefined: a new database. Throws if it does not fit there. */
+/**
+ * Selects one table or supertable, to be restored as `newName` in `target`, or in a new database if
+ * that is undefined. Throws if it does not fit there.
+ */
 export function selectOne(
   source: DbState,
   {
@@ -103,7 +109,10 @@ export function selectOne(
   return { schemas: [schema], tables: [{ ...table, schema }] };
 }
 
-/** Values are stored by column id, so each id must mean the same in both, now and in the future. */
+/**
+ * Values are stored by column id, so each id must have the same meaning in both schemas, including
+ * ids assigned later.
+ */
 function requireCompatible(old: SchemaState, live: SchemaState): void {
   for (const kind of ['columns', 'tags'] as const) {
     const lost = old.schema[kind].find(({ colId }) =>
@@ -150,7 +159,7 @@ export function requireFreeNames(
     });
 }
 
-/** The lowest of the old uids, and how many lie between it and the highest. */
+/** Returns the lowest of the old uids and the size of the range up to the highest. */
 export function uidRange({ schemas, tables }: Selection): {
   readonly first: number;
   readonly count: number;

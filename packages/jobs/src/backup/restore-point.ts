@@ -6,11 +6,11 @@ import { MNODE_VGID, applyRecord, decodeBatch, scratchState, type DbState } from
 import { recordsIn } from '@tdnode/wal';
 import { isAbout } from './catalog-log.ts';
 
-/** Which state of a database is wanted. */
+/** Which state of a database to restore. */
 export interface PointInTime {
-  /** Undefined: the newest backup that fits `until`. */
+  /** If undefined, the newest backup that fits `until`. */
   readonly backupId: string | undefined;
-  /** Ms since 1970, or the end of the archive. Undefined: as the backup was taken. */
+  /** Epoch ms, or the end of the archive. If undefined, the time of the backup. */
   readonly until: number | 'latest' | undefined;
 }
 
@@ -27,12 +27,12 @@ export interface VgroupSource {
   readonly parts: readonly LogPart[];
 }
 
-/** A time in messages. */
+/** Formats a time for messages. */
 export function timeText(ms: number): string {
   return new Date(ms).toISOString();
 }
 
-/** Throws if no backup fits. */
+/** Chooses the backup to restore from. Throws if none fits. */
 export async function chooseBackup(
   repository: Repository,
   db: string,
@@ -41,13 +41,14 @@ export async function chooseBackup(
   const damaged: unknown[] = [];
   const all = await repository.databaseBackups(db, (error) => damaged.push(error));
   const named = all.filter(({ id }) => backupId === undefined || id === backupId);
-  // Without an id, the damaged one may be the one that is meant.
+  // Without an id, the damaged backup may be the intended one.
   if (damaged.length > 0 && (backupId === undefined || named.length === 0)) throw damaged[0];
   if (named.length === 0)
     throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
       detail: `the target has no backup ${backupId === undefined ? '' : `${backupId} `}of database ${db}; see show backups`,
     });
-  // A restore of one table starts a backup for the archive, which must not become what the next table is restored from.
+  // Restoring a table triggers a backup for the archive, which must not become the source of the
+  // next table's restore.
   const requested =
     until === undefined ? named.findLast((one) => one.isForArchive !== true) : undefined;
   const chosen =
@@ -63,15 +64,15 @@ function outOfReach(db: string, why: string): TaosError {
   );
 }
 
-/** The catalog at that time, and the way to its rows. */
+/** A database's catalog at one point in time, with access to its rows. */
 export class RestorePoint {
   readonly backup: DatabaseBackup;
-  /** Records written up to this time count. */
+  /** Records written up to this time are included. */
   readonly time: number;
   readonly db: DbState;
   readonly #repository: Repository;
   readonly #chunks: readonly WalChunk[];
-  /** Also of vgroups that are gone by then. */
+  /** Includes vgroups that no longer exist at that time. */
   readonly #marks = new Map<number, VgroupMarks>();
 
   /** Reads the catalog and the indexes. Throws if the archive does not reach the time, or if an object is damaged. */
@@ -155,13 +156,13 @@ export class RestorePoint {
     return { ...inherited, parts: [...inherited.parts, part] };
   }
 
-  /** The bytes that a source needs, at most. */
+  /** Returns an upper bound on the bytes that a source needs. */
   sizeOf({ files, parts }: VgroupSource): number {
     const chunks = this.#chunks.filter(({ vgId }) => parts.some((part) => part.vgId === vgId));
     return [...files, ...chunks].reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** A file of a snapshot in pieces. */
+  /** Streams a snapshot file in pieces. */
   async *read({ objects }: StoredFile): AsyncGenerator<Uint8Array> {
     for (const object of objects) yield* this.#repository.read(object);
   }

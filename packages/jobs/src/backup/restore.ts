@@ -13,7 +13,7 @@ import { RestorePoint, chooseBackup, timeText, type PointInTime } from './restor
 
 /** The batch must fit into one replication frame. */
 const BATCH_BYTES_MAX = 40 * 1024 * 1024;
-/** Every cluster creates its own, unless `monitor` is 0. */
+/** Every cluster creates its own monitor database, unless `monitor` is 0. */
 const MONITOR_DATABASE = 'log';
 
 interface Restoring {
@@ -27,12 +27,15 @@ interface Restoring {
 /** What one statement restores. */
 interface RestoreWork {
   readonly orders: readonly RestoreOrder[];
-  /** The records of users. Those who exist stay as they are. */
+  /** The records of users. Existing users are left unchanged. */
   readonly users?: readonly SdbRecord[];
   readonly remarks?: readonly string[];
 }
 
-/** The job of a statement. Throws for what is wrong without a look at the target. */
+/**
+ * Returns the job for a `restore` statement. Throws the errors that can be detected without reading
+ * the target.
+ */
 export function restoreJob(
   context: Context,
   backups: Backups,

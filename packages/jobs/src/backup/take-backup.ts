@@ -14,7 +14,7 @@ const PINS_AT_ONCE = 16;
 /** Table metadata grows by appending, so it is stored in pieces of this size, of which only the last changes. */
 const PIECE_BYTES = 256 * 1024;
 
-/** One backup of one database. */
+/** The parameters of one backup of one database. */
 export interface BackupOrder {
   readonly id: string;
   readonly db: string;
@@ -29,7 +29,10 @@ export interface BackupOrder {
   readonly send: (bytes: number) => Promise<void>;
 }
 
-/** Resolves with the manifest, once it is stored. What a failed backup has sent is not sent again by the next. */
+/**
+ * Takes a backup and resolves with its manifest once that is stored. Objects uploaded by a failed
+ * backup are reused by the next.
+ */
 export async function takeBackup(context: Context, order: BackupOrder): Promise<DatabaseBackup> {
   const { id, db: name, job, repository, archives } = order;
   const { clusterId } = stateOf(context);
@@ -76,7 +79,10 @@ export async function takeBackup(context: Context, order: BackupOrder): Promise<
   }
 }
 
-/** The catalog is taken after the snapshots, so that it knows every column and table that they have. */
+/**
+ * The catalog is taken after the snapshots, so that it includes every column and table that they
+ * have.
+ */
 async function takeSnapshots(
   context: Context,
   { db: name, previous }: BackupOrder,
@@ -100,7 +106,8 @@ async function takeSnapshots(
     throw new TaosError(ErrorCode.MND_INVALID_DB, undefined, {
       detail: `database ${name} was dropped during its backup`,
     });
-  // Without queues, which only the vnodes of this cluster need, an unchanged catalog has the same bytes.
+  // Only this cluster's vnodes need the change queues. Without them, an unchanged catalog has
+  // identical bytes.
   const records = encodeBatch(databaseRecords(db).filter(({ kind }) => kind !== 'setChanges'));
   const taken = { takenAt: Math.ceil(clock.now()), catalogVersion: sdb.version };
   const tables = db.tables.size;
@@ -108,7 +115,7 @@ async function takeSnapshots(
   return { ...taken, tables, records };
 }
 
-/** Sends the objects that the target lacks. */
+/** Uploads the objects that the target lacks. */
 class Upload {
   sentBytes = 0;
   readonly #order: BackupOrder;
@@ -152,7 +159,7 @@ class Upload {
     return repository.putBytes(object.key, bytes);
   }
 
-  /** A segment's checksum is known, so one that the target has is not even read. */
+  /** A segment's checksum is known in advance, so one that the target has is not even read. */
   async #segment(snapshot: PinnedSnapshot, file: ImageFile): Promise<ObjectRef> {
     const { repository, job, send } = this.#order;
     const object = repository.objectOf(this.#prefix, snapshot.vgId, file);

@@ -1,6 +1,9 @@
-/** The splits and moves that spread one database's real load evenly over the dnodes. Pure. */
+/**
+ * Pure planning of the splits and moves that spread one database's measured load evenly over the
+ * dnodes.
+ */
 
-/** What a vgroup holds and takes. */
+/** A vgroup's size and write rate. */
 export interface VgroupLoad {
   readonly vgId: number;
   readonly replicas: readonly number[];
@@ -9,9 +12,12 @@ export interface VgroupLoad {
   readonly rowsPerSecond: number;
 }
 
-/** What to do, in this order. */
+/** The splits and then the moves to perform. */
 export interface LoadPlan {
-  /** Each moves one in `parts` of the vgroup's tables, as they are by then, to a new vgroup on `replicas`. */
+  /**
+   * Each split moves 1/`parts` of the tables that the vgroup has at that point to a new vgroup on
+   * `replicas`.
+   */
   readonly splits: readonly {
     readonly vgId: number;
     readonly parts: number;
@@ -22,13 +28,13 @@ export interface LoadPlan {
     readonly source: number;
     readonly target: number;
   }[];
-  /** Afterwards, the load of the busiest dnode divided by the mean. */
+  /** The load of the busiest dnode divided by the mean, after the plan. */
   readonly skew: number;
 }
 
-/** A skew up to this is even enough. */
+/** A skew up to this value counts as balanced. */
 export const TOLERATED_SKEW = 1.2;
-/** No plan has more vgroups per dnode, unless there are more already. */
+/** A plan does not split beyond this many vgroups per dnode. */
 const VGROUPS_PER_DNODE = 4;
 const EPSILON = 1e-9;
 
@@ -41,7 +47,10 @@ export function loadShares(vgroups: readonly VgroupLoad[]): number[] {
   return vgroups.map((_, i) => measures.reduce((sum, one) => sum + one[i]! / measures.length, 0));
 }
 
-/** Into how many equal pieces each vgroup goes so that there are `total`, or as many as the tables allow. */
+/**
+ * Returns the number of equal pieces to split each vgroup into, to reach `total` or as many as the
+ * tables allow.
+ */
 export function piecesOf(vgroups: readonly VgroupLoad[], total: number): number[] {
   const shares = loadShares(vgroups);
   const pieces = vgroups.map(() => 1);
@@ -56,7 +65,10 @@ export function piecesOf(vgroups: readonly VgroupLoad[], total: number): number[
   return pieces;
 }
 
-/** The plan with the fewest splits that is even enough, or else the most even one. Of equal dnodes, the first in `dnodeIds` is taken. */
+/**
+ * Returns the balanced plan with the fewest splits, or else the most even one. Ties between dnodes
+ * go to the first in `dnodeIds`.
+ */
 export function planByLoad(
   vgroups: readonly VgroupLoad[],
   dnodeIds: readonly number[],
@@ -123,7 +135,10 @@ function planFor(
   return { splits, moves, skew: skewOf([...loads.values()]) };
 }
 
-/** The largest piece of the busiest dnode that leaves its target less busy than that dnode was. No replica moves twice. */
+/**
+ * Picks the largest piece of the busiest dnode whose move leaves the target less busy than that
+ * dnode was. No replica moves twice.
+ */
 function nextMove(
   pieces: readonly Piece[],
   byLoad: readonly number[],

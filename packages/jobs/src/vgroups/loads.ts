@@ -1,4 +1,4 @@
-/** The real load of vgroups, from the status reports of their leaders. */
+/** The measured load of vgroups, from the status reports of their leaders. */
 import type { VnodeReport } from '@tdnode/contracts';
 import {
   allVgroups,
@@ -30,7 +30,7 @@ export class Loads {
     this.#view = view;
   }
 
-  /** To be called about once a second, with the monotonic time. */
+  /** Call about once a second, with the monotonic time. */
   sample(now: number): void {
     const passed = now - this.#sampledAt;
     const decay = Math.exp(-passed / RATE_WINDOW_MS);
@@ -52,7 +52,7 @@ export class Loads {
     this.#sampledAt = now;
   }
 
-  /** As reported. */
+  /** Returns the loads of a database's vgroups as reported. */
   of({ vgroups }: DbState): VgroupLoad[] {
     return vgroups.map((vgroup) => {
       const { vgId, replicas, tables } = vgroup;
@@ -62,14 +62,17 @@ export class Loads {
     });
   }
 
-  /** For plans. After a split, bytes count twice until the cleanup, and rates are those from before: then only tables count. */
+  /**
+   * Returns the loads to plan with. After a split, bytes count twice until the cleanup and rates
+   * are outdated, so only tables count.
+   */
   forPlanning(db: DbState): VgroupLoad[] {
     const isSettled = db.vgroups.every(
       ({ marks }) => !marks.hasMovedTables && !marks.needsCompaction,
     );
     const loads = this.of(db);
     if (!isSettled) return loads.map((load) => ({ ...load, bytes: 0, rowsPerSecond: 0 }));
-    // While some vgroup has not flushed yet, its size says nothing.
+    // Sizes are meaningless while some vgroup has not flushed yet.
     const hasSizes = loads.every(({ bytes }) => bytes > 0);
     return hasSizes ? loads : loads.map((load) => ({ ...load, bytes: 0 }));
   }

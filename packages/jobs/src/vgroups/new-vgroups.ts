@@ -1,6 +1,7 @@
 /**
- * Vgroups that a job builds from images. All their replicas are seeded and opened first; one batch of records then adds them to the
- * catalog. If that never comes, their vnodes are unknown to the mnode and are dropped like any such vnode.
+ * Vgroups that a job builds from images. All their replicas are seeded and opened first; one batch
+ * of records then adds them to the catalog. If it is never committed, their vnodes are unknown to
+ * the mnode and are dropped like any unknown vnode.
  */
 import { ErrorCode, TaosError, sentenceOf, type DbOptions, type VgId } from '@tdnode/common';
 import {
@@ -107,7 +108,10 @@ export class NewVgroup {
     return (await this.#all((images, vgId) => images.finishSeed({ vgId, ...end })))[0]!;
   }
 
-  /** The records that add it to a database, without tables. Its vnodes are sent `changes` first. */
+  /**
+   * Returns the records that add the vgroup to a database, without tables. Its vnodes are sent
+   * `changes` first.
+   */
   records(db: string, marks: Partial<VgroupMarks>, changes: readonly Change[]): SdbRecord[] {
     const { vgId, replicas } = this;
     return [
@@ -132,7 +136,7 @@ export class NewVgroup {
   }
 }
 
-/** The new vgroups of one job. It calls `close` in any case. */
+/** The new vgroups of one job, which must always call `close`. */
 export class NewVgroups {
   readonly #context: Context;
   readonly #job: Job;
@@ -160,7 +164,10 @@ export class NewVgroups {
     return { vgroups, firstUid: nextUid };
   }
 
-  /** Logs the records that add the vgroups. It must be called in the iteration that computed them. */
+  /**
+   * Commits the records that add the vgroups. Must be called in the event loop iteration that
+   * computed them.
+   */
   async commit(records: readonly SdbRecord[]): Promise<void> {
     const context = this.#context;
     this.#job.signal.throwIfAborted();
@@ -184,7 +191,10 @@ export class NewVgroups {
     context.cluster.wake();
   }
 
-  /** Removes the vnodes, unless they may be in the catalog. What cannot be reached is removed later by its dnode. */
+  /**
+   * Removes the vnodes, unless they may be in the catalog. Unreachable ones are removed later by
+   * their dnodes.
+   */
   async close(): Promise<void> {
     const { cluster, commands, images, logger } = this.#context;
     for (const { vgId } of this.#vgroups) cluster.building.delete(vgId);

@@ -7,7 +7,7 @@ import { askOrder, type Context, type VgroupState } from '@tdnode/mnode';
 const RENEW_MS = 15_000;
 const READ_BYTES = 2 * 1024 * 1024;
 
-/** Whoever takes one releases it. */
+/** A pinned snapshot whose lease is renewed until the caller releases it. */
 export class PinnedSnapshot {
   readonly vgId: VgId;
   readonly dnodeId: number;
@@ -19,7 +19,10 @@ export class PinnedSnapshot {
   readonly #pinId: number;
   readonly #timer: NodeJS.Timeout;
 
-  /** A snapshot with every write that was acknowledged so far, of `preferred` if possible, else of the leader or any other replica. */
+  /**
+   * Pins a snapshot that has every write acknowledged so far: on `preferred` if possible, else on
+   * the leader or any other replica.
+   */
   static async take(
     context: Context,
     vgroup: VgroupState,
@@ -54,12 +57,12 @@ export class PinnedSnapshot {
     this.#timer = setInterval(() => void this.#tell('renew'), RENEW_MS).unref();
   }
 
-  /** The bytes of all files. */
+  /** The total size of all files, in bytes. */
   get size(): number {
     return this.files.reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** A file in pieces; an empty one has one empty piece. Each is requested while the one before is in use. */
+  /** Streams a file in pieces, prefetching the next one. An empty file has one empty piece. */
   async *read(image: ImageFile, length = READ_BYTES): AsyncGenerator<Uint8Array> {
     const file = this.files.indexOf(image);
     const request = (offset: number): Promise<Uint8Array> => {
@@ -82,7 +85,7 @@ export class PinnedSnapshot {
     await this.#tell('unpin');
   }
 
-  /** A lost renewal fails the next read, and a pin that is not released expires. */
+  /** Errors are not fatal: a lost renewal fails the next read, and an unreleased pin expires. */
   async #tell(operation: 'renew' | 'unpin'): Promise<void> {
     const { images, logger } = this.#context;
     try {

@@ -52,7 +52,10 @@ function planOf(context: Context, loads: Loads, db: DbState): LoadPlan {
   return planByLoad(loads.forPlanning(db), candidates(context), db.options.replica);
 }
 
-/** A row for each vgroup and each dnode, per database. `skew` is the row's load divided by the mean of its kind. */
+/**
+ * One row per vgroup and per dnode of each database. `skew` is the row's load divided by the mean
+ * of its kind.
+ */
 export function explainBalance(
   context: Context,
   loads: Loads,
@@ -114,7 +117,7 @@ function stepsFor({ splits, moves }: LoadPlan, vgId: number): string {
   ].join('; ');
 }
 
-/** Carries out the plan of `explain balance`, and pins the vgroups where they are then. */
+/** Executes the plan of `explain balance`, and pins the vgroups to their resulting dnodes. */
 export async function balanceDatabase(
   context: Context,
   job: Job,

@@ -1,11 +1,13 @@
 /**
- * Splits a vgroup while it serves. Page: docs/protocol/images.md.
+ * Splits a vgroup while it serves. See docs/protocol/images.md.
  *
- * 1. The new vgroup's replicas copy a snapshot of the old one, and follow its WAL until they have nearly caught up.
- * 2. A `release` change stops writes to the moving tables. The seeds apply the WAL up to it, and are opened.
+ * 1. The new vgroup's replicas copy a snapshot of the old one, and follow its WAL until they have
+ *    nearly caught up.
+ * 2. A `release` change stops writes to the moving tables. The seeds apply the WAL up to it, and
+ *    are opened.
  * 3. One batch of records adds the vgroup and moves the tables.
  *
- * A split that ends between 2 and 3, for whatever reason, is given up by `giveUpSplits`.
+ * A split that is interrupted between steps 2 and 3 is rolled back by `abandonSplits`.
  */
 import { ErrorCode, TaosError, exactText, invalidOperation, sentenceOf } from '@tdnode/common';
 import {
@@ -36,30 +38,30 @@ const CAUGHT_UP_BYTES = 512 * 1024;
 /** A failover or a concurrent drop fails an attempt. */
 const ATTEMPTS = 3;
 
-/** One split. */
+/** The parameters of one split. */
 export interface SplitOrder {
   readonly vgId: number;
   /** One in this many tables moves. */
   readonly parts: number;
-  /** Where the new vgroup goes, and stays; omitted: on the least loaded dnodes. */
+  /** The dnodes to which the new vgroup is pinned. If omitted, it goes to the least loaded ones. */
   readonly replicas?: readonly number[];
 }
 
-/** The vgroup; throws if there is none. */
+/** Returns the vgroup with this id. Throws if there is none. */
 export function requireVgroup(context: Context, vgId: number): VgroupPlace {
   const place = findVgroup(stateOf(context), vgId);
   if (place !== undefined) return place;
   throw new TaosError(ErrorCode.MND_VGROUP_NOT_EXIST, undefined, { detail: `no vgroup ${vgId}` });
 }
 
-/** The vgroup; throws if there is none, or if it has too few tables. */
+/** Like `requireVgroup`, but also throws if the vgroup has fewer than two tables. */
 export function requireSplittable(context: Context, vgId: number): VgroupPlace {
   const place = requireVgroup(context, vgId);
   if (place.vgroup.tables >= 2) return place;
   throw invalidOperation('vgroup cannot be split', `vgroup ${vgId} has fewer than two tables`);
 }
 
-/** Resolves with a sentence about the result. */
+/** Splits a vgroup, retrying failed attempts, and resolves with a summary. */
 export async function splitVgroup(context: Context, job: Job, order: SplitOrder): Promise<string> {
   for (let attempt = 1; ; attempt++) {
     const { db } = requireSplittable(context, order.vgId);
@@ -119,7 +121,7 @@ async function split(work: Split): Promise<string> {
   }
 }
 
-/** Applies what the source has logged by now; returns its bytes. */
+/** Applies the WAL that the source has logged so far, and returns its size in bytes. */
 async function follow({ context, target }: Split, source: PinnedSnapshot): Promise<number> {
   let bytes = 0;
   for (let end: number | undefined; ;) {
@@ -148,7 +150,10 @@ function tablesOf({ db, vgroup }: VgroupPlace): SeedTable[] {
   return tables.sort((a, b) => a.uid - b.uid);
 }
 
-/** Chooses the tables and stops writes to them. They are taken evenly, because tables of one age often have the same load. */
+/**
+ * Chooses the tables to move and stops writes to them. They are sampled evenly, because tables of
+ * the same age often have the same load.
+ */
 async function release({ context, job, order, target }: Split): Promise<SeedTable[]> {
   job.signal.throwIfAborted();
   const place = requireSplittable(context, order.vgId);
@@ -202,7 +207,7 @@ async function adopt(work: Split, tables: readonly SeedTable[]): Promise<void> {
   ]);
 }
 
-/** Lets vgroups take writes again whose open split no job of this leader works on. */
+/** Resumes writes in vgroups whose open split has no running job on this leader. */
 export async function giveUpSplits(context: Context): Promise<void> {
   const records = [...allVgroups(stateOf(context))].flatMap((place) => {
     const { openSplit, lastSplit } = place.vgroup.marks;
