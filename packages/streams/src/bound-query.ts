@@ -17,7 +17,7 @@ import {
   type Reader,
 } from './stream-reads.ts';
 
-/** The cluster as a continuous query uses it. */
+/** The cluster services that a continuous query uses. */
 export interface StreamHost {
   readonly environment: SelectEnvironment;
   readonly writer: ResultWriter;
@@ -26,11 +26,11 @@ export interface StreamHost {
 /** One time slice of a query on the runner. */
 export interface TimeSlice {
   readonly signal: AbortSignal;
-  /** Called for each batch, to show that the slice does not hang. */
+  /** Called for each batch, to show that the slice is not hung. */
   readonly onProgress: () => void;
 }
 
-/** What became of some windows. */
+/** The outcome of computing a range of windows. */
 export interface Outcome {
   /** No window had a result. */
   readonly isEmpty: boolean;
@@ -72,7 +72,7 @@ export class BoundQuery {
     const reader = { session, environment: { ...environment, clock } };
     const planEnvironment = await planEnvironmentOf(select, session, reader.environment);
     const plan = planStream(select, planEnvironment);
-    // The user may write there or has been dropped. In both cases the query goes on.
+    // The user may write there, or has been dropped. In both cases the query continues.
     const root = { ...session, user: 'root', dialect: GENERATED_DIALECT };
     const links = previous?.source.uid === source.uid ? previous.table.layout.links : undefined;
     const layout = await fitResultTable(definition, plan, links, { mnode, session: root });
@@ -120,7 +120,9 @@ export class BoundQuery {
     return { isEmpty, failures };
   }
 
-  /** Computes windows again and corrects the stored ones; with `only`, just those of these source tables. */
+  /**
+   * Recomputes windows and corrects the stored ones. `only` restricts this to some source tables.
+   */
   async rewrite(piece: Piece, slice: TimeSlice, only?: ReadonlySet<string>): Promise<Outcome> {
     const { table } = this.parts;
     const failures: TableFailures = new Map();
@@ -142,7 +144,10 @@ export class BoundQuery {
     return time === undefined ? end : Math.max(from, Math.min(plan.windows.first(time), end));
   }
 
-  /** Copies changed tag values of all source tables, including idle ones. Returns their number, and why a copy failed. */
+  /**
+   * Copies changed tag values of all source tables, including idle ones. Returns the number of
+   * tables, and the error if a copy failed.
+   */
   async copyTags(slice: TimeSlice): Promise<{ tables: number; problem: string | undefined }> {
     const { source, plan, reader, table } = this.parts;
     let tables = 0;
@@ -182,7 +187,7 @@ function isUnchanged(before: TableMeta, now: TableMeta): boolean {
   return before.uid === now.uid && before.schema.version === now.schema.version && isInPlace;
 }
 
-/** The table that a continuous query reads; throws 866 if it is gone. */
+/** Returns the table that a continuous query reads. Throws 866 if it has been dropped. */
 async function sourceOf(
   { sessionDb }: StreamDefinition,
   { branches }: SelectStatement,

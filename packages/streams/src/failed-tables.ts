@@ -17,7 +17,7 @@ export interface Retry extends WindowRange {
 export class FailedTables {
   readonly #failures = new Map<string, Failure>();
 
-  /** One table's reason, with the number of others; undefined if none has failed. */
+  /** The first table's error, with the number of failing tables; undefined if none has failed. */
   get reason(): string | undefined {
     const [first] = this.#failures.values();
     const { size } = this.#failures;

@@ -1,8 +1,8 @@
-/** Splits, copies and compares the batches that a continuous query returns. Pure. */
+/** Pure helpers that split, copy and compare the batches that a continuous query returns. */
 import { assert, ticksOfStored, vectorValue, type Batch, type TagValue } from '@tdnode/common';
 import { storedTime } from '@tdnode/taosc';
 
-/** A subtable and its tag values. Strings are views of their batch. */
+/** A child table and its tag values. Strings are views into their batch. */
 export interface TaggedTable {
   /** Empty if the query has no `partition by`. */
   readonly name: string;
@@ -55,7 +55,7 @@ function nameAt({ columns }: Batch, at: number, row: number): string {
   return name instanceof Uint8Array ? Buffer.from(name).toString() : '';
 }
 
-/** A string that is equal exactly when the values are. */
+/** Returns a string that is equal exactly when the values are. */
 export function fingerprint(values: readonly TagValue[]): string {
   return values
     .map((value) =>
@@ -71,7 +71,7 @@ export function rowFingerprint({ columns }: Batch, width: number, row: number): 
   return fingerprint(columns.slice(0, width).map((vector) => vectorValue(vector, row)));
 }
 
-/** A batch with nothing but these stored times. */
+/** Builds a batch whose only column is these stored times. */
 export function timeBatch(times: readonly number[]): Batch {
   const data = BigInt64Array.from(times, ticksOfStored);
   return { rows: times.length, columns: [{ kind: 'i64', data, unsigned: false, nullCount: 0 }] };

@@ -1,4 +1,7 @@
-/** Alters the result table of a continuous query to fit its source, and tells where each result and tag goes. */
+/**
+ * Alters the result table of a continuous query to fit its source, and maps each result and tag to
+ * its column.
+ */
 import { ErrorCode, TaosError, invalidOperation, typeName, type Column } from '@tdnode/common';
 import type { MnodeService, Session, StreamDefinition, TableMeta } from '@tdnode/contracts';
 import type { StreamPlan } from '@tdnode/query';
@@ -19,11 +22,11 @@ export interface ResultLayout {
   readonly links: readonly TagLink[];
   /** The position of each link's tag among the tags that the query returns. */
   readonly tagPositions: readonly number[];
-  /** A change that the table cannot follow. The query goes on without it. */
+  /** Describes a schema change that the table cannot follow. The query continues without it. */
   readonly problem: string | undefined;
 }
 
-/** The result table; throws 866 if it is gone. */
+/** Returns the result table's metadata. Throws 866 if it has been dropped. */
 export async function resultMeta(
   { db, table, uid }: StreamDefinition,
   mnode: MnodeService,
@@ -35,7 +38,10 @@ export async function resultMeta(
   });
 }
 
-/** `known`: the links of the previous layout. Throws 512 if a result has no column of its type. */
+/**
+ * Alters the result table to fit the plan and returns the layout. `known` is the previous layout's
+ * links. Throws 512 if a result has no column of its type.
+ */
 export async function fitResultTable(
   definition: StreamDefinition,
   { columns: results, tags = [], hasStar }: StreamPlan,

@@ -87,8 +87,9 @@ function matchByPosition(sourceTags: readonly Column[], resultTags: readonly Col
 }
 
 /**
- * Repeats on the result table what has happened to the source's tags since `known`. Without `known`, nothing is renamed, and a
- * tag that the source lacks stays, since it may be the user's own.
+ * Returns the actions that repeat the source's tag changes since `known` on the result table.
+ * Without `known`, nothing is renamed, and a tag that the source lacks is kept, since the user may
+ * have added it.
  */
 export function tagActions(
   sourceTags: readonly Column[],

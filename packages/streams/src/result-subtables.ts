@@ -1,4 +1,7 @@
-/** The subtables of a result supertable, one per source table: their names, and their tag values, which follow the source's. */
+/**
+ * The child tables of a result supertable, one per source table: their names, and their tag values,
+ * which follow the source's.
+ */
 import { createHash } from 'node:crypto';
 import { encodeChanges, type TableMeta } from '@tdnode/contracts';
 import { convertTag } from '@tdnode/taosc';
@@ -18,11 +21,11 @@ export interface Target<Source> extends TaggedTable {
   readonly meta: TableMeta | undefined;
 }
 
-/** Remembers the subtables' tag values, so that only changes are written. */
+/** Caches the child tables' tag values, so that only changes are written. */
 export class ResultSubtables {
   readonly #layout: ResultLayout;
   readonly #reader: Reader;
-  /** Fingerprints by subtable name. */
+  /** Fingerprints by child table name. */
   readonly #tags = new Map<string, string>();
 
   static async open(
@@ -53,12 +56,15 @@ export class ResultSubtables {
     return `t_${createHash('sha256').update(name).digest('hex')}`;
   }
 
-  /** Notes the tag values that subtables now have. */
+  /** Records the current tag values of child tables. */
   remember(subtables: readonly TaggedTable[]): void {
     for (const { name, tags } of subtables) this.#tags.set(name, fingerprint(tags));
   }
 
-  /** Looks up the subtables of these source tables and updates their tags. Those that cannot be used go to `failures`. */
+  /**
+   * Looks up the child tables for these source tables and updates their tags. Unusable ones are
+   * added to `failures`.
+   */
   async prepare<Source extends TaggedTable>(
     sources: readonly Source[],
     failures: TableFailures,
@@ -81,7 +87,10 @@ export class ResultSubtables {
     return targets;
   }
 
-  /** Copies changed tag values to the subtables that exist. Returns the reason if one of them cannot take its values. */
+  /**
+   * Copies changed tag values to the existing child tables. Returns the error if one of them cannot
+   * take its values.
+   */
   async copyTags(sources: readonly TaggedTable[]): Promise<string | undefined> {
     const failures: TableFailures = new Map();
     const changed = sources.filter((source) => {

@@ -1,6 +1,6 @@
 /**
- * The table that a continuous query writes, or the supertable with one subtable per source table. Rows are keyed by their
- * window, so writing one twice changes nothing.
+ * The table that a continuous query writes, or the supertable with one child table per source
+ * table. Rows are keyed by their window, so writes are idempotent.
  */
 import { TaosError, type Batch } from '@tdnode/common';
 import { encodeChanges, type RowSet } from '@tdnode/contracts';
@@ -34,7 +34,10 @@ export interface Results {
 /** Fingerprints of stored rows, by window and table. */
 export type StoredRows = ReadonlyMap<string, string>;
 
-/** What concerns one source table is returned as its failure, and the other tables are written. Other errors are thrown. */
+/**
+ * Reads and writes the results of a continuous query. An error that concerns one source table is
+ * returned as its failure, and the other tables are still written. Other errors are thrown.
+ */
 export class ResultTable {
   readonly layout: ResultLayout;
   /** Undefined if it is a normal table. */
@@ -123,7 +126,10 @@ export class ResultTable {
     return partitions.map((source) => ({ name: meta.name, tags: [], source, meta }));
   }
 
-  /** New subtables are written separately, so that a refusal to create them does not affect the others. */
+  /**
+   * New child tables are written separately, so that a refusal to create them does not affect the
+   * others.
+   */
   async #store(
     batch: Batch | undefined,
     targets: readonly Target<Partition>[],

@@ -1,4 +1,4 @@
-/** Which windows run when: each once, in order, none before it is closed. */
+/** Window scheduling: each window runs once, in order, and only after it has closed. */
 import { seededRandom, type Random } from '@tdnode/common';
 import type { WindowCutter } from '@tdnode/query';
 import { ManualClock } from '@tdnode/testkit';
@@ -35,17 +35,17 @@ test('a window waits for its end and a tenth of its length', () => {
   });
 });
 
-test('the delay is bounded, and the share of the sliding counts', () => {
+test('the delay is a fraction of the sliding step, up to a limit', () => {
   expect(planStreamStep(courseOf(1e9, 1e9), 0, RULES)).toMatchObject({ untilMs: 1e9 + 20_000 });
   expect(planStreamStep(courseOf(1000, 100), 0, RULES)).toMatchObject({ untilMs: 1010 });
 });
 
-test('finer ticks wait for the whole millisecond', () => {
+test('finer precisions round the due time up to a millisecond', () => {
   const course = courseOf(1005, 1005, { precision: 'us' });
   expect(planStreamStep(course, 0, RULES)).toEqual({ kind: 'wait', untilMs: 2 });
 });
 
-test('windows that share times: rows up to the end of the last', () => {
+test('with overlapping windows, rows are read up to the end of the last one', () => {
   expect(planStreamStep(courseOf(1000, 500), 2050, RULES)).toEqual({
     kind: 'run',
     from: 0,
@@ -55,18 +55,18 @@ test('windows that share times: rows up to the end of the last', () => {
   });
 });
 
-test('long behind: as many windows as a run takes, then the next', () => {
+test('a query that is far behind catches up one full run at a time', () => {
   const step = planStreamStep(courseOf(10, 10, { windowsMax: 3 }), 1_000_000, RULES);
   expect(step).toMatchObject({ kind: 'run', from: 0, end: 30, openFrom: 999_990 });
 });
 
-test('an end: the window that holds it is the last', () => {
+test('the window that contains the end time is the last', () => {
   const course = courseOf(100, 100, { to: 250 });
   expect(planStreamStep(course, 10_000, RULES)).toMatchObject({ from: 0, end: 300 });
   expect(planStreamStep({ ...course, next: 300 }, 310, RULES)).toEqual({ kind: 'finished' });
 });
 
-test('windows at and after a time', () => {
+test('finds the windows at and after a time', () => {
   const windows = windowsOf(1000, 250);
   expect([windowAt(windows, 999), windowAt(windows, 1000)]).toEqual([750, 1000]);
   expect([windowAfter(windows, 999), windowAfter(windows, 1000)]).toEqual([1000, 1250]);
@@ -74,7 +74,7 @@ test('windows at and after a time', () => {
 
 const below = (random: Random, n: number): number => Math.floor(random.next() * n);
 
-test('over any walk of the clock every window runs once, in order, closed', () => {
+test('however the clock advances, every window runs once, in order, after it has closed', () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     const random = seededRandom(seed);
     const clock = new ManualClock(0);

@@ -1,35 +1,35 @@
 /**
- * When a continuous query computes which windows: pure arithmetic over its windows and the time.
+ * Pure scheduling of a continuous query's windows.
  *
- * A window is computed once, when it is closed: its end has passed by `delay`, the time that late rows have. Windows are
- * computed in order. Invariants: every window from the first one on is in exactly one run; no run has a window that is
- * still open; after a failed run `next` stands where it stood.
+ * A window is closed once its end lies `delay` in the past, which is the allowance for late rows.
+ * Closed windows are computed once, in order. Every window from the first one on is in exactly one
+ * run, no run includes an open window, and a failed run leaves `next` unchanged.
  */
 import { ticksPerSecond, timeArithmetic, type Precision } from '@tdnode/common';
 import type { WindowCutter } from '@tdnode/query';
 import type { WindowRange } from './result-batch.ts';
 
-/** How long closed windows wait for late rows. */
+/** How long a window waits for late rows after its end. */
 export interface DelayRules {
-  /** Share of the distance between windows (`streamCompDelayRatio`). */
+  /** The delay as a fraction of the distance between windows (`streamCompDelayRatio`). */
   readonly ratio: number;
-  /** At most so long (`maxStreamCompDelay`), ms. */
+  /** The upper limit of the delay (`maxStreamCompDelay`). */
   readonly maxMs: number;
 }
 
-/** One continuous query, as far as it is computed. Times are as its database stores them. */
+/** How far a continuous query has been computed. Times are as its database stores them. */
 export interface StreamCourse {
   readonly windows: WindowCutter;
-  /** Start of the first window that is not computed. */
+  /** Start of the first uncomputed window. */
   readonly next: number;
-  /** Windows that begin later are not computed; undefined: it never ends. */
+  /** Windows that begin later are not computed. Undefined if the query never ends. */
   readonly to: number | undefined;
-  /** Most windows of one run. */
+  /** Maximum number of windows in one run. */
   readonly windowsMax: number;
   readonly precision: Precision;
 }
 
-/** What to do with a continuous query now. */
+/** The next action for a continuous query. */
 export type StreamStep =
   /** Compute the windows that begin in `[from, end)`; their rows lie in `[from, rowsEnd)`. */
   | {
@@ -37,15 +37,18 @@ export type StreamStep =
       readonly from: number;
       readonly end: number;
       readonly rowsEnd: number;
-      /** The first window that is still open; after `end` where there are more than one run takes. */
+      /**
+       * The first window that is still open. It is after `end` if more windows are closed than one
+       * run takes.
+       */
       readonly openFrom: number;
     }
-  /** Nothing before this time, ms. */
+  /** Nothing is due before this time. */
   | { readonly kind: 'wait'; readonly untilMs: number }
-  /** All its windows are computed. */
+  /** All windows have been computed. */
   | { readonly kind: 'finished' };
 
-/** The next step of a continuous query at `nowMs`. */
+/** Returns the next step of a continuous query at `nowMs`. */
 export function planStreamStep(course: StreamCourse, nowMs: number, rules: DelayRules): StreamStep {
   const { windows, next, to = Infinity, windowsMax, precision } = course;
   if (next > to) return { kind: 'finished' };
@@ -62,7 +65,7 @@ export function planStreamStep(course: StreamCourse, nowMs: number, rules: Delay
   return { kind: 'run', from: next, end, rowsEnd, openFrom };
 }
 
-/** When a window closes, in ms since 1970, rounded up. */
+/** Returns when the window that begins at `start` closes, in epoch ms, rounded up. */
 export function dueAt(course: StreamCourse, start: number, rules: DelayRules): number {
   const times = timeArithmetic(course.precision);
   const ticksPerMs = ticksPerSecond(course.precision) / 1000;
@@ -81,7 +84,7 @@ export interface Piece extends WindowRange {
   readonly rowsEnd: number;
 }
 
-/** The first `count` windows of a range, or all of them. */
+/** Returns the first `count` windows of a range, or all if it has fewer. */
 export function firstPiece(windows: WindowCutter, range: WindowRange, count: number): Piece {
   let end = range.from;
   let rowsEnd = end;
@@ -92,7 +95,7 @@ export function firstPiece(windows: WindowCutter, range: WindowRange, count: num
   return { from: range.from, end, rowsEnd };
 }
 
-/** The same windows as ascending ranges that are not empty and do not touch. */
+/** Merges ranges into ascending, non-empty ranges that do not touch. */
 export function joinRanges(ranges: readonly WindowRange[]): WindowRange[] {
   const joined: WindowRange[] = [];
   for (const range of ranges.toSorted((a, b) => a.from - b.from)) {
@@ -104,14 +107,14 @@ export function joinRanges(ranges: readonly WindowRange[]): WindowRange[] {
   return joined;
 }
 
-/** The latest window that holds `ts`. */
+/** Returns the start of the latest window that contains `ts`. */
 export function windowAt(windows: WindowCutter, ts: number): number {
   let start = windows.first(ts);
   for (let next = windows.next(start); next <= ts; next = windows.next(start)) start = next;
   return start;
 }
 
-/** The first window that begins after `ts`. */
+/** Returns the start of the first window that begins after `ts`. */
 export function windowAfter(windows: WindowCutter, ts: number): number {
   return windows.next(windowAt(windows, ts));
 }

@@ -9,13 +9,18 @@ import {
   type SelectEnvironment,
 } from '@tdnode/taosc';
 
-/** How often one read has the mnode copy WAL to a leader, before the records count as lost. */
+/**
+ * How many times one read asks the mnode to copy WAL to a leader before the records count as lost.
+ */
 const RECOVERIES_MAX = 64;
 
-/** What was written since the offsets that were accepted last. Times are as stored. */
+/** The rows written since the last accepted offsets. Times are as stored. */
 export interface WrittenRows {
   readonly spans: readonly TimeSpan[];
-  /** Some records were removed before they were read, so rows of any time may have come. */
+  /**
+   * Some records were removed before they were read, so rows with any timestamp may have been
+   * written.
+   */
   readonly hasGap: boolean;
   /** Older rows may have been removed by `keep`. */
   readonly keptFrom: number;
@@ -24,9 +29,9 @@ export interface WrittenRows {
 
 type Environment = Pick<SelectEnvironment, 'mnode' | 'vnodes'>;
 
-/** The feed of one query's source. Its methods throw TaosError, and may then be called again. */
+/** The change feed of one query's source. Its methods throw TaosError and can then be retried. */
 export class StreamFeed {
-  /** The stored end of the complete windows when it was opened; undefined: not known. */
+  /** The stored end of the complete windows when the feed was opened; undefined if unknown. */
   readonly completeBefore: number | undefined;
   readonly #uid: number;
   readonly #source: TableMeta;
@@ -60,12 +65,12 @@ export class StreamFeed {
     this.completeBefore = Number.isNaN(completeBefore) ? undefined : completeBefore;
   }
 
-  /** The offsets that were accepted last. */
+  /** The last accepted offsets. */
   get offsets(): FeedOffsets {
     return [...this.#offsets];
   }
 
-  /** Reads up to what is logged now. */
+  /** Reads up to the current end of the feed. */
   async read(onProgress: () => void): Promise<WrittenRows> {
     const { layout, wanted } = await vgroupsOf(this.#source, this.#environment);
     const parts = await Promise.all(
@@ -84,12 +89,15 @@ export class StreamFeed {
     };
   }
 
-  /** The windows of these rows are computed, so they are not read again. */
+  /** Advances the offsets past these rows, once their windows have been computed. */
   accept({ offsets }: WrittenRows): void {
     for (const [vgId, offset] of offsets) this.#offsets.set(vgId, offset);
   }
 
-  /** Stores the accepted offsets, if anything has changed. First the results are synced, so that a crash cannot take them back. */
+  /**
+   * Persists the accepted offsets if anything has changed. The results are synced first, so that a
+   * crash cannot lose them.
+   */
   async save(results: TableMeta, completeBefore: number): Promise<void> {
     const { mnode, vnodes } = this.#environment;
     const progress = { offsets: this.offsets, completeBefore };

@@ -24,19 +24,25 @@ import {
 import { StreamFeed, type WrittenRows } from './stream-feed.ts';
 import { firstTime, lastTime } from './stream-reads.ts';
 
-/** Most windows of one run. With `partition by`, each has a row per table. */
+/** Maximum windows per run. With `partition by`, each has a row per table. */
 const WINDOWS_MAX = 4096;
 const PARTITIONED_WINDOWS_MAX = 32;
-/** Stored rows that are held for comparison while windows are recomputed. */
+/** Maximum stored rows kept in memory for comparison while windows are recomputed. */
 const COMPARED_ROWS_MAX = 20_000;
-/** Windows that are recomputed when a table has results but its query no stored progress, as after an upgrade or a restore. */
+/**
+ * Windows that are recomputed when a table has results but its query has no stored progress, as
+ * after an upgrade or a restore.
+ */
 const UNSURE_WINDOWS = 100;
 const UNSURE_PARTITIONED_WINDOWS = 5;
 /** How often late rows and changed tag values are looked for, in ms. */
 const POLL_MS = 5_000;
 /** How often progress is stored, in ms. */
 const SAVE_MS = 10_000;
-/** Tags of many tables are compared less often: the pause is so many times as long as the comparison, up to a limit. */
+/**
+ * Tags of many tables are compared less often: the pause is this multiple of the comparison's
+ * duration, up to a limit.
+ */
 const TAG_PAUSE_FACTOR = 50;
 const TAG_PAUSE_MAX_MS = 300_000;
 const MS_PER_DAY = 86_400_000;
@@ -45,17 +51,19 @@ type RunStep = Extract<StreamStep, { kind: 'run' }>;
 
 /** What a job needs besides its query. */
 export interface JobHost extends StreamHost {
-  /** The pause before a failed table is tried again. */
+  /** The delay before a failed table is retried. */
   readonly retryMs: number;
-  /** Told when all windows are recomputed, because the feed had removed rows before they were read. */
+  /**
+   * Called when all windows must be recomputed because the feed removed rows before they were read.
+   */
   readonly onGap: () => void;
 }
 
-/** Windows that late rows have outdated. */
+/** Windows that late rows have made stale. */
 interface Backlog {
   readonly ranges: WindowRange[];
   readonly written: WrittenRows;
-  /** When they were found, in ms since 1970. */
+  /** When they were found, in epoch ms. */
   readonly since: number;
 }
 
@@ -71,7 +79,7 @@ interface Opened {
 export class StreamJob {
   readonly #host: JobHost;
   readonly #feed: StreamFeed;
-  /** Shared with its queries, so that they see all rows that the feed has shown. */
+  /** Shared with the job's queries, so that they see all rows that the feed has returned. */
   readonly #floors: Map<number, number>;
   readonly #failed = new FailedTables();
   #query: BoundQuery;
@@ -86,7 +94,7 @@ export class StreamJob {
   /** Windows that an earlier run may have left incomplete; undefined once they are in a backlog. */
   #unsure: TimeSpan | undefined;
 
-  /** Finds out where the query resumes. Throws TaosError if it cannot run. */
+  /** Determines where the query resumes. Throws TaosError if it cannot run. */
   static async open(
     definition: StreamDefinition,
     host: JobHost,
@@ -121,12 +129,12 @@ export class StreamJob {
     return this.#course;
   }
 
-  /** What is wrong although the query runs. */
+  /** A problem that does not stop the query, if any. */
   get problem(): string | undefined {
     return this.#failed.reason ?? this.#tags.problem ?? this.#query.parts.table.layout.problem;
   }
 
-  /** Whether every window before the course's next one is stored. */
+  /** Whether every window before the cursor is stored. */
   get isComplete(): boolean {
     return (
       this.#backlog === undefined && this.#unsure === undefined && this.#failed.oldest === undefined
@@ -158,7 +166,7 @@ export class StreamJob {
     this.#course = { ...this.#course, next };
   }
 
-  /** Looks for changed tag values and late rows, if it is time to. */
+  /** Checks for changed tag values and late rows, if that is due. */
   async poll(slice: TimeSlice): Promise<void> {
     const { clock } = this.#host.environment;
     const began = clock.monotonic();
@@ -178,7 +186,9 @@ export class StreamJob {
     else this.#backlog = { ranges, written, since: clock.now() };
   }
 
-  /** All windows that these rows have outdated are recomputed, or noted as failed. */
+  /**
+   * Called once all windows that these rows made stale have been recomputed or recorded as failed.
+   */
   async #accept(written: WrittenRows): Promise<void> {
     const now = this.#host.environment.clock.monotonic();
     this.#feed.accept(written);
@@ -210,7 +220,10 @@ export class StreamJob {
     return backlog !== undefined || retry !== undefined;
   }
 
-  /** Recomputes the first windows of a range, and returns where to go on: after any empty ones that follow. */
+  /**
+   * Recomputes the first windows of a range, and returns where to continue, skipping any empty
+   * windows that follow.
+   */
   async #rewrite(
     range: WindowRange,
     slice: TimeSlice,

@@ -8,7 +8,7 @@ import { tableAt, type TaggedTable, type WindowRange } from './result-batch.ts';
 /** The dialect of the statements that are generated for a continuous query, whatever its own is. */
 export const GENERATED_DIALECT: SqlDialect = 2;
 
-/** Who reads, and from which cluster. */
+/** The session and cluster that a query reads with. */
 export interface Reader {
   readonly session: Session & { readonly zone: TimeZone };
   readonly environment: SelectEnvironment;
@@ -28,7 +28,7 @@ export async function* readBatches(
   signal.throwIfAborted();
 }
 
-/** As `readBatches`, for a select that is generated in this file. */
+/** Like `readBatches`, for a select that is generated in this file. */
 export function readGenerated(
   select: SelectStatement,
   { session, environment }: Reader,
@@ -65,7 +65,7 @@ export function lastTime(
   return oneTime(readGenerated(select, reader, signal));
 }
 
-/** The select of these columns in a time range. Of a supertable it also returns `tbname`. */
+/** Builds a select of these columns in a time range. For a supertable it also returns `tbname`. */
 export function rowsBetween(
   table: TableMeta,
   columns: readonly { readonly name: string }[],
@@ -78,7 +78,7 @@ export function rowsBetween(
   return selectFrom(table, names.join(), where);
 }
 
-/** All subtables of a supertable with their values of these tags, a batch at a time. */
+/** Streams all child tables of a supertable with their values of these tags, a batch at a time. */
 export async function* readTags(
   supertable: TableMeta,
   tags: readonly { readonly name: string }[],

@@ -1,11 +1,17 @@
-/** When continuous queries are tried again; what they compute is tested with a whole server, in package taosd. */
+/**
+ * Retries and timeouts of continuous queries. Their results are tested with a whole server, in
+ * package taosd.
+ */
 import { ErrorCode, TaosError, silentLogger } from '@tdnode/common';
 import type { SelectEnvironment } from '@tdnode/taosc';
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { StreamRunner } from './stream-runner.ts';
 
-/** A runner of `count` queries, each in a database of its own. `tables` is the first thing that they ask. */
+/**
+ * A runner with `count` queries, each in its own database. `tables` is the first call that they
+ * make.
+ */
 function runnerOf(
   clock: ManualClock,
   tables: (db: string) => Promise<never>,
@@ -57,12 +63,12 @@ async function runsOf(code: number): Promise<number> {
   return runs;
 }
 
-test('a query that fails is tried again soon, but not one that an engine ended under', async () => {
+test('a failed query is retried soon, unless an engine died while running it', async () => {
   expect(await runsOf(ErrorCode.MND_INVALID_TABLE_NAME)).toBeGreaterThan(10);
   expect(await runsOf(ErrorCode.VND_MSG_NOT_PROCESSED)).toBe(1);
 });
 
-test('a run of which nothing comes is told to end; one that does not is known to hang', async () => {
+test('a run without progress is cancelled, and reported as hung if it does not end', async () => {
   const clock = new ManualClock();
   let fail: ((error: Error) => void) | undefined;
   const runner = runnerOf(clock, () => new Promise<never>((_resolve, reject) => (fail = reject)));

@@ -1,9 +1,11 @@
 /**
- * Runs the continuous queries that the cluster assigns to this dnode. Only `tick`, which is called often, starts work.
+ * Runs the continuous queries that the cluster assigns to this dnode. Only the periodic `tick`
+ * starts work.
  *
- * Queries run in short time slices, the one that has waited longest first. A query has at most one run at a time, and waits for
- * `retryMs` after a failure. A query that is dropped, killed or moved to another dnode has its run cancelled, and so has one that
- * makes no progress for long. After a jump of the wall clock, in either direction, progress is read from the result table again.
+ * Queries run in short time slices, the one that has waited longest first. A query has at most one
+ * run at a time, and waits for `retryMs` after a failure. A run is cancelled if its query is
+ * dropped, killed or moved to another dnode, or if it makes no progress for a long time. After the
+ * wall clock jumps in either direction, progress is read from the result table again.
  */
 import { TaosError, type Clock, type Logger } from '@tdnode/common';
 import {
@@ -17,45 +19,48 @@ import type { ResultWriter } from './result-table.ts';
 import { planStreamStep, type DelayRules } from './schedule.ts';
 import { StreamJob } from './stream-job.ts';
 
-/** Runs that may be started at once, of quick queries and of slow ones each, so that slow ones do not hold up the others. */
+/**
+ * Limit on concurrent runs, counted separately for fast and slow queries so that slow ones do not
+ * block the others.
+ */
 const RUNS_MAX = 4;
-/** A query is slow if its current or last run took so long, ms. */
+/** A query is slow if its current or last run took this long. */
 const SLOW_MS = 2000;
-/** A run begins no further step after so many, or after so many ms. */
+/** A run starts no further step after this many steps or `SLICE_MS`. */
 const STEPS_MAX = 16;
 const TURN_MS = 100;
-/** How often a runner looks, ms; no window is shorter than 10 ms. */
+/** The tick interval. No window is shorter than 10 ms. */
 const TICK_MS = 100;
-/** A wall clock that moves so much more or less than the monotonic one has jumped, ms. */
+/** The wall clock has jumped if it diverges from the monotonic clock by this much between ticks. */
 const JUMP_MS = 1000;
-/** Nobody waits for longer without a look at the wall clock, which may be made slower or faster, ms. */
+/** The longest wait before the wall clock is checked again, because it may be slewed. */
 const WAIT_MAX_MS = 10_000;
 
-/** A run of which nothing has come for so long hangs, ms: windows of a billion rows take less. */
+/** A run without progress for this long is hung. Windows of a billion rows take less. */
 const SILENT_MS = 600_000;
-/** A run that was ended has so long to end, ms. */
+/** How long a cancelled run may take to end. */
 const ENDS_WITHIN_MS = 120_000;
 
-/** What a runner stands on. */
+/** The dependencies and settings of a `StreamRunner`. */
 export interface StreamRunnerOptions {
   readonly environment: SelectEnvironment;
   /** The coordinator, which writes the results. */
   readonly writer: ResultWriter;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** All continuous queries; undefined: another dnode runs them. */
+  /** Returns the continuous queries assigned to this dnode; undefined means none. */
   readonly definitions: () => readonly StreamDefinition[] | undefined;
-  /** Whether continuous queries run at all (`stream`). */
+  /** Whether continuous queries are enabled (taos.cfg `stream`). */
   readonly isOn: () => boolean;
-  /** Forgets a query all of whose windows are computed. */
+  /** Drops a query whose windows have all been computed. */
   readonly finish: (definition: StreamDefinition) => Promise<void>;
   readonly delays: DelayRules & {
-    /** How long a query that this dnode has just learnt of waits (`maxFirstStreamCompDelay`). */
+    /** The delay before a newly assigned query first runs (`maxFirstStreamCompDelay`). */
     readonly firstMs: number;
-    /** How long it waits after a failure (`retryStreamCompDelay`). */
+    /** The delay after a failure (`retryStreamCompDelay`). */
     readonly retryMs: number;
   };
-  /** Where it is noted how far each is, by uid. */
+  /** Receives the progress of each query, by uid. */
   readonly progress: Map<number, StreamProgress>;
 }
 
@@ -64,24 +69,27 @@ interface Entry {
   readonly definition: StreamDefinition;
   job: StreamJob | undefined;
   run: Run | undefined;
-  /** How many jumps of the wall clock it has heeded. */
+  /** The number of wall clock jumps that it has accounted for. */
   jumps: number;
-  /** Monotonic ms. */
+  /** The earliest start of its next run, in monotonic ms. */
   notBefore: number;
   isSlow: boolean;
-  /** When its oldest pending window is due, ms since 1970. Until that is known, when its first run is. */
+  /**
+   * When its oldest pending window is due, in epoch ms. Until that is known, the time of its first
+   * run.
+   */
   dueAt: number;
   progress: StreamProgress;
 }
 
-/** One run, as it is seen from outside. */
+/** The runner's handle on one run. */
 interface Run {
   readonly abort: AbortController;
   /** Monotonic ms. */
   readonly beganAt: number;
-  /** When something came of it last, monotonic ms. */
+  /** Time of the last progress, in monotonic ms. */
   signAt: number;
-  /** When it was told to end. */
+  /** When the run was cancelled. */
   endedAt: number | undefined;
 }
 
@@ -103,12 +111,12 @@ export class StreamRunner {
     this.#lead = options.clock.now() - options.clock.monotonic();
   }
 
-  /** Ticks until `close`. */
+  /** Starts ticking until `close`. */
   start(): void {
     this.#timer ??= setInterval(() => this.tick(), TICK_MS).unref();
   }
 
-  /** Begins what is due; never throws. */
+  /** Starts the runs that are due. Never throws. */
   tick(): void {
     const { definitions, isOn, clock } = this.#options;
     this.#follow((isOn() ? definitions() : undefined) ?? []);
@@ -140,7 +148,10 @@ export class StreamRunner {
     }
   }
 
-  /** Throws while a run does not end that was told to: it keeps its place, and others may hang like it. */
+  /**
+   * Throws while a cancelled run fails to end. Such a run keeps its slot, and others may hang in
+   * the same way.
+   */
   demandEnds(): void {
     const now = this.#options.clock.monotonic();
     for (const { endedAt = Infinity } of this.#runs.keys())
@@ -155,19 +166,19 @@ export class StreamRunner {
     run.abort.abort(why);
   }
 
-  /** Resolves when nothing runs any more; begins nothing. */
+  /** Resolves when no run is active. Starts none. */
   async idle(): Promise<void> {
     while (this.#runs.size > 0) await Promise.all(this.#runs.values());
   }
 
-  /** Ends what runs, and begins nothing more. */
+  /** Cancels all runs and starts no more. */
   async close(): Promise<void> {
     clearInterval(this.#timer);
     this.#follow([]);
     await this.idle();
   }
 
-  /** Takes up new queries, ends those that are gone. */
+  /** Adds newly assigned queries and cancels those that are gone. */
   #follow(definitions: readonly StreamDefinition[]): void {
     const { clock, delays, progress } = this.#options;
     const wanted = new Set(definitions.map(({ uid }) => uid));
@@ -263,7 +274,7 @@ export class StreamRunner {
     if (lagMs !== entry.progress.lagMs) this.#report(entry, { lagMs });
   }
 
-  /** It stays on display as the last error, though the query goes on. */
+  /** Shows the gap as the last error, although the query continues. */
   #reportGap(entry: Entry): void {
     const { id, db, table } = entry.definition;
     const error =
@@ -272,7 +283,10 @@ export class StreamRunner {
     this.#report(entry, { error, errorAt: this.#options.clock.now() });
   }
 
-  /** An error is logged once, however often it repeats, and stays on display after the query has recovered. */
+  /**
+   * Logs an error once, however often it repeats. It stays visible as the last error after the
+   * query has recovered.
+   */
   #reportError(entry: Entry, reason: string | undefined, retryMs: number): void {
     const { clock, logger } = this.#options;
     const { definition, progress } = entry;
