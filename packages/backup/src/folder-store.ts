@@ -1,4 +1,4 @@
-/** A backup target in a folder. An object is written beside its name, synced and renamed. */
+/** A backup target in a folder. An object is written to a temporary name, synced and renamed. */
 import { randomUUID } from 'node:crypto';
 import fs from 'node:fs/promises';
 import path from 'node:path';
@@ -8,7 +8,10 @@ const UNFINISHED = '.unfinished';
 /** An unfinished object that has not changed for this long was left by a crash, ms. */
 const ABANDONED_MS = 3_600_000;
 
-/** The folder must exist: if its file system is not mounted, backups must fail instead of filling another disk. */
+/**
+ * An `ObjectStore` in a folder. The folder must exist: if its file system is not mounted, backups
+ * must fail instead of filling another disk.
+ */
 export class FolderStore implements ObjectStore {
   readonly #root: string;
 
@@ -84,7 +87,7 @@ export class FolderStore implements ObjectStore {
       await attempt('remove', key, () => fs.rm(path.join(this.#root, key), { force: true }));
   }
 
-  /** Makes the folders below the root, each with its name on the disk. */
+  /** Creates the folders below the root, syncing each directory entry. */
   async #makeFolder(folder: string): Promise<void> {
     if (folder === this.#root) return fs.access(folder);
     if ((await fs.stat(folder).catch(undefinedIfAbsent)) !== undefined) return undefined;
@@ -108,7 +111,7 @@ function undefinedIfAbsent(error: unknown): undefined {
   throw error;
 }
 
-/** Reports an error of the system without its path, which is the target's. */
+/** Reports a system error without its path, which would reveal the target. */
 async function attempt<T>(action: string, key: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

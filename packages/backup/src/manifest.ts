@@ -1,7 +1,7 @@
-/** The JSON objects of a backup target. Page: docs/format/backup.md. Times are in ms since 1970. */
+/** The JSON objects of a backup target. See docs/format/backup.md. Times are in epoch ms. */
 import type { ImageFile } from '@tdnode/contracts';
 
-/** Another object, by which it can be checked. */
+/** A reference to another object, with the size and checksum that verify it. */
 export interface ObjectRef {
   readonly key: string;
   readonly size: number;
@@ -31,7 +31,10 @@ export interface DatabaseBackup {
   /** When the snapshots and the catalog had been taken: the earliest time to which this backup can be restored. */
   readonly takenAt: number;
   readonly tables: number;
-  /** Nobody asked for it: it began a new archive. A restore uses it only by id or for a time. */
+  /**
+   * Set if the backup was taken automatically to begin a new archive. A restore uses it only by id
+   * or for a point in time.
+   */
   readonly isForArchive?: boolean;
   /** The bytes that the target did not have yet. */
   readonly sentBytes: number;

@@ -1,4 +1,7 @@
-/** What a backup target must do. Keys are relative paths with `/`. Every call rejects with TaosError. */
+/**
+ * The interface of a backup target. Keys are relative paths with `/`. Failed calls reject with
+ * TaosError.
+ */
 import { ErrorCode, TaosError } from '@tdnode/common';
 
 /** An entry of a listing. */
@@ -7,7 +10,7 @@ export interface StoredObject {
   readonly size: number;
 }
 
-/** A folder or a bucket. An object appears whole or not at all. */
+/** A folder or a bucket. Objects appear atomically. */
 export interface ObjectStore {
   /** Stores `size` bytes durably. If `chunks` throws, so does this, and nothing is stored. */
   put(
@@ -16,7 +19,10 @@ export interface ObjectStore {
     chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<void>;
-  /** A part of an object, shorter at its end; all of it without `range`. Undefined: there is no such object. */
+  /**
+   * Reads an object, or a range of it, which is truncated at the object's end. Returns undefined if
+   * there is no such object.
+   */
   get(
     key: string,
     signal: AbortSignal,
@@ -24,25 +30,28 @@ export interface ObjectStore {
   ): Promise<Uint8Array<ArrayBuffer> | undefined>;
   /** All objects below a prefix that ends with `/`, sorted by key. */
   list(prefix: string, signal: AbortSignal): Promise<StoredObject[]>;
-  /** An object that is not there is no error. */
+  /** Removes objects, ignoring those that do not exist. */
   remove(keys: readonly string[], signal: AbortSignal): Promise<void>;
 }
 
-/** The target refused or did not answer. `cause` must not contain its address or credentials. */
+/**
+ * Returns the error for a target that refused a request or did not respond. `cause` must not
+ * contain its address or credentials.
+ */
 export function targetError(action: string, key: string, cause: string): TaosError {
   return new TaosError(ErrorCode.MND_APP_ERROR, 'Backup target failed', {
     detail: `the backup target failed to ${action} ${key}: ${cause}`,
   });
 }
 
-/** An object is not what was written. */
+/** Returns the error for a missing or corrupt object. */
 export function damagedObject(key: string, what: string): TaosError {
   return new TaosError(ErrorCode.COM_FILE_CORRUPTED, undefined, {
     detail: `backup object ${key} ${what}`,
   });
 }
 
-/** Orders a listing. */
+/** Compares listing entries by key. */
 export function byKey(a: StoredObject, b: StoredObject): number {
   return a.key < b.key ? -1 : Number(a.key > b.key);
 }

@@ -2,7 +2,7 @@
 import type { DatabaseBackup, ObjectRef } from './manifest.ts';
 import { clusterTag, type Repository } from './repository.ts';
 
-/** Whose backups, and how far back a restore must reach. */
+/** Which cluster's backups to prune, and how far back a restore must reach. */
 export interface Pruning {
   readonly clusterId: string;
   readonly cutoff: number;
@@ -32,7 +32,10 @@ export async function pruneBackups(
   return old.length;
 }
 
-/** All before the last one that was taken by the cutoff: a restore to the cutoff starts from that one. */
+/**
+ * Returns the backups before the last one taken by the cutoff. A restore to the cutoff starts from
+ * that one.
+ */
 function expired<T extends { readonly takenAt: number }>(backups: T[], cutoff: number): T[] {
   const start = backups.findLastIndex(({ takenAt }) => takenAt <= cutoff);
   return backups.slice(0, Math.max(0, start));

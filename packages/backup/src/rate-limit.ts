@@ -1,17 +1,17 @@
-/** Limits the bytes per second of concurrent transfers together. */
+/** Limits the combined bytes per second of concurrent transfers. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '@tdnode/common';
 
-/** Unused time is saved up for this long, ms. */
+/** Unused capacity accumulates for at most this long. */
 const BURST_MS = 100;
 
-/** Each transfer waits until the bytes before it, and its own, have had their time. */
+/** Delays each transfer until the rate allows the bytes before it and its own. */
 export class RateLimit {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
   #freeAt = -Infinity;
 
-  /** 0: no limit. */
+  /** A `bytesPerSecond` of 0 means no limit. */
   constructor(clock: Clock, bytesPerSecond: number) {
     this.#clock = clock;
     this.#bytesPerMs = bytesPerSecond / 1000;

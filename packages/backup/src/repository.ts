@@ -14,19 +14,25 @@ export function backupId(timeMs: number, clusterId: string): string {
   return `${new Date(timeMs).toISOString().replaceAll(/[-:.]/g, '')}-${clusterTag(clusterId)}`;
 }
 
-/** A cluster in keys; the ids of its backups and archives end with it. */
+/**
+ * Returns the short form of a cluster id that is used in keys. The ids of its backups and archives
+ * end with it.
+ */
 export function clusterTag(clusterId: string): string {
   return clusterId.replaceAll(/\W/g, '').slice(0, 8);
 }
 
-/** A database's name as a part of a key: all but lower-case letters, digits and `_` as `%` and two hex digits per byte. */
+/**
+ * Escapes a database name for use in a key. Characters other than lower-case letters, digits and
+ * `_` become `%` and two hex digits per byte.
+ */
 function keyPart(db: string): string {
   return db.replaceAll(/[^a-z0-9_]/gu, (character) =>
     Buffer.from(character).toString('hex').replaceAll(/../g, '%$&'),
   );
 }
 
-/** One job's view of the target; `signal` ends its calls. */
+/** One job's view of the target. `signal` aborts its calls. */
 export class Repository {
   readonly store: ObjectStore;
   readonly signal: AbortSignal;
@@ -46,7 +52,7 @@ export class Repository {
     return backups.sort((a, b) => a.takenAt - b.takenAt);
   }
 
-  /** Oldest first. */
+  /** Returns the cluster backups, oldest first. */
   clusterBackups(onDamaged?: (error: unknown) => void): Promise<ClusterBackup[]> {
     return this.#manifests('clusters/', onDamaged);
   }
@@ -57,7 +63,7 @@ export class Repository {
       if (!key.endsWith('.json')) continue;
       const bytes = await this.store.get(key, this.signal);
       try {
-        if (bytes !== undefined) found.push(decodeJson(key, bytes) as T); // else it has just expired
+        if (bytes !== undefined) found.push(decodeJson(key, bytes) as T); // Otherwise it has just been pruned.
       } catch (error) {
         if (onDamaged === undefined) throw error;
         onDamaged(error);
@@ -100,7 +106,10 @@ export class Repository {
     return { key, size: bytes.length, crc: crc32(bytes) };
   }
 
-  /** An object in pieces. The last piece comes only if the whole is sound; an empty object has one empty piece. */
+  /**
+   * Streams an object in pieces. The last piece is yielded only if the checksum matches; an empty
+   * object has one empty piece.
+   */
   async *read({ key, size, crc }: ObjectRef): AsyncGenerator<Uint8Array<ArrayBuffer>> {
     if (!KEY.test(key)) throw damagedObject(JSON.stringify(key), 'has an invalid name');
     if (size === 0) yield new Uint8Array(0);
@@ -118,7 +127,7 @@ export class Repository {
     }
   }
 
-  /** A small object. */
+  /** Reads a small object into memory. */
   async readAll(object: ObjectRef): Promise<Uint8Array<ArrayBuffer>> {
     const pieces: Uint8Array<ArrayBuffer>[] = [];
     for await (const piece of this.read(object)) pieces.push(piece);
@@ -171,7 +180,7 @@ export class Repository {
     }
   }
 
-  /** The archive's last step since a backup; undefined: there is none. */
+  /** Returns the archive's last step since a backup, or undefined if there is none. */
   async lastIndex(backup: DatabaseBackup): Promise<WalIndex | undefined> {
     const key = (await this.indexKeys(backup)).at(-1);
     return key === undefined ? undefined : this.index(key);

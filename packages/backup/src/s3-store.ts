@@ -6,10 +6,13 @@ import { byKey, targetError, type ObjectStore, type StoredObject } from './objec
 const PART_BYTES = 8 * 1024 * 1024;
 const MAX_PARTS = 10_000;
 const REMOVALS_AT_ONCE = 16;
-/** Each request is tried so often, with growing pauses, after a 5xx response or a network error. */
+/** Attempts per request, with backoff, after a 5xx response or a network error. */
 const ATTEMPTS = 6;
 const CONNECT_MS = 5000;
-/** The most that one request may take with all its attempts, ms. A response can stall in the middle of its body. */
+/**
+ * The timeout of one request including all its attempts. A response can stall in the middle of its
+ * body.
+ */
 const REQUEST_MS = 120_000;
 
 /** Where the bucket is and how to sign requests. */
@@ -17,7 +20,7 @@ export interface S3Settings {
   readonly bucket: string;
   /** Empty, or ending with `/`. */
   readonly prefix: string;
-  /** Undefined: Amazon S3. */
+  /** If undefined, Amazon S3. */
   readonly endpoint: string | undefined;
   readonly region: string;
   readonly credentials: {
@@ -173,7 +176,10 @@ async function request<T>(
   }
 }
 
-/** The same bytes in pieces of exactly `size`, but for the last: some servers require equal parts. */
+/**
+ * Rechunks the bytes into pieces of exactly `size`, except for the last. Some servers require equal
+ * parts.
+ */
 async function* inParts(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   size: number,

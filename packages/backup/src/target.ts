@@ -11,7 +11,10 @@ export type TargetSettings = Pick<
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Undefined: no target is set. Rejects for settings that cannot work, without repeating them. Nothing is contacted. */
+/**
+ * Opens the configured target without contacting it, or returns undefined if there is none. Rejects
+ * invalid settings without echoing them.
+ */
 export async function openTarget(
   settings: TargetSettings,
   environment: Environment,

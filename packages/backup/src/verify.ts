@@ -5,8 +5,9 @@ import { objectsOf } from './prune.ts';
 import type { Repository } from './repository.ts';
 
 /**
- * Verifies a backup and the archived WAL after it. Returns a sentence for each object that is missing or damaged; rejects if the
- * target fails. `onRead` is told the bytes as they are read.
+ * Verifies a backup and the archived WAL after it. Returns a message for each missing or damaged
+ * object, and rejects if the target fails. `onRead` is called with the byte counts as they are
+ * read.
  */
 export async function verifyBackup(
   repository: Repository,
