@@ -3,7 +3,7 @@ import { parseArguments } from './arguments.ts';
 
 const parse = (line: string) => parseArguments(line.split(' ').filter((word) => word !== ''));
 
-test('a database and tables of it', () => {
+test('a database and some of its tables', () => {
   expect(parse('-o out db T1 t2')).toMatchObject({
     kind: 'out',
     folder: 'out',
@@ -27,7 +27,7 @@ test.each([
   expect(parse(`${line} -o x`)).toMatchObject({ kind: 'out', databases, tables: undefined });
 });
 
-test('long and short names, values apart or not', () => {
+test('long and short options, with attached or separate values', () => {
   const wanted = { host: 'h1', port: 7030, user: 'u', password: 'p w' };
   expect(parseArguments(['-h', 'h1', '-P7030', '-uu', '--password=p w', '-A'])).toMatchObject({
     connection: wanted,
@@ -37,7 +37,7 @@ test('long and short names, values apart or not', () => {
   ).toMatchObject({ connection: wanted });
 });
 
-test('a dump in, its limits, and what compares', () => {
+test('restore options, limits, check and verify', () => {
   expect(parse('-i x -B 100 -L 65480 -T 2')).toMatchObject({
     kind: 'in',
     rowsPerStatement: 100,
@@ -49,7 +49,7 @@ test('a dump in, its limits, and what compares', () => {
   expect(parse('-i x --check')).toMatchObject({ kind: 'check' });
 });
 
-test('tables and other names of a restore', () => {
+test('table selection and renames for a restore', () => {
   expect(parse('-i x --tables A,b -W d=e|d.`T.1`=u -W f=`G=`')).toMatchObject({
     tables: ['a', 'b'],
     renames: [

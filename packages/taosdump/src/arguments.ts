@@ -3,7 +3,7 @@ import { UsageError, parseCommandLine, type GivenOptions } from '@tdnode/cli';
 import { dequoteName } from '@tdnode/sql';
 import { program } from './options.ts';
 
-/** Where and as whom. */
+/** The server address and credentials. */
 export interface Connection {
   readonly host: string;
   readonly port: number;
@@ -12,7 +12,7 @@ export interface Connection {
   readonly configDir: string | undefined;
 }
 
-/** What all runs share. */
+/** Options common to all commands. */
 interface Common {
   readonly connection: Connection;
   readonly resultFile: string;
@@ -21,7 +21,7 @@ interface Common {
   readonly databases: readonly string[] | undefined;
 }
 
-/** Cluster to files. */
+/** Dumps a cluster to files. */
 export interface OutCommand extends Common {
   readonly kind: 'out';
   readonly folder: string;
@@ -31,7 +31,7 @@ export interface OutCommand extends Common {
   readonly schemaOnly: boolean;
   readonly withoutProperties: boolean;
   readonly withSystem: boolean;
-  /** 0: as the number of tables suggests. */
+  /** 0 chooses a value from the number of tables. */
   readonly tablesPerFile: number;
   readonly format: 'parquet' | 'csv';
   /** The URL of a REST API to read instead of `connection`'s host and port. */
@@ -45,7 +45,7 @@ export interface Rename {
   readonly name: string;
 }
 
-/** What is taken from a dump. */
+/** The part of a dump to use, and its new names. */
 export interface Choice {
   /** undefined: all. */
   readonly databases: readonly string[] | undefined;
@@ -56,7 +56,7 @@ export interface Choice {
   readonly renames: readonly Rename[];
 }
 
-/** Files to cluster. */
+/** Restores files into a cluster. */
 export interface InCommand extends Common, Choice {
   readonly kind: 'in';
   readonly folder: string;
@@ -64,7 +64,7 @@ export interface InCommand extends Common, Choice {
   readonly rowsPerStatement: number;
   readonly maxSqlBytes: number;
   readonly replacesTags: boolean;
-  /** undefined: beside the dump. */
+  /** Default: next to the dump. */
   readonly stateFile: string | undefined;
 }
 
@@ -74,7 +74,7 @@ export interface VerifyCommand extends Common, Choice {
   readonly folder: string;
 }
 
-/** What the command line asks for. */
+/** The action that the command line selects. */
 export type Command =
   | { readonly kind: 'help' }
   | { readonly kind: 'version' }

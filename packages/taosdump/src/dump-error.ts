@@ -1,4 +1,4 @@
-/** What the user asked for wrongly, or a dump that cannot be used: one sentence, no stack. */
+/** An invalid request or an unusable dump, reported as one line without a stack trace. */
 export class DumpError extends Error {
   override readonly name = 'DumpError';
 }

@@ -1,6 +1,6 @@
 /**
- * The program `taosdump`. Exit status 0: as asked; 1: not, and why is on stderr; 2: `--check` or `--verify` found differences,
- * or a dump or restore is incomplete.
+ * The program `taosdump`. Its exit status is 0 on success, 1 on failure (with the reason on
+ * stderr), and 2 if `--check` or `--verify` found differences or a dump or restore is incomplete.
  */
 import { UsageError, helpText } from '@tdnode/cli';
 import { TaosError, releaseName } from '@tdnode/common';
@@ -29,7 +29,7 @@ const DIFFERENCES_SHOWN = 20;
 
 type Work = OutCommand | InCommand | VerifyCommand;
 
-/** Runs the program with the words behind its name; resolves with the exit status. */
+/** Runs the program with its command-line arguments and resolves with the exit status. */
 export async function main(words: readonly string[]): Promise<number> {
   try {
     const command: Command = parseArguments(words);

@@ -1,4 +1,3 @@
-/** The cluster behind one host and port. */
 import * as fs from 'node:fs';
 import path from 'node:path';
 import { ClusterClient } from '@tdnode/client';
@@ -9,7 +8,7 @@ import { DumpError } from './dump-error.ts';
 
 const DEFAULT_CONFIG = '/etc/taos';
 
-/** Connects and learns the dnodes; `warn` gets a line for each that cannot be reached. */
+/** Connects to a cluster and discovers its dnodes. Calls `warn` for each that is unreachable. */
 export async function openCluster(
   connection: Connection,
   warn: (line: string) => void,
@@ -33,7 +32,7 @@ export async function openCluster(
   return client;
 }
 
-/** TLS as taos.cfg has it; without one, none. */
+/** Returns the TLS settings of taos.cfg, or undefined if there is no such file. */
 function tlsOf({ configDir }: Connection): ClientTls | undefined {
   const place = configDir ?? DEFAULT_CONFIG;
   const isFile = fs.statSync(place, { throwIfNoEntry: false })?.isFile() === true;

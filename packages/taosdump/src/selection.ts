@@ -66,7 +66,7 @@ export function selectedRows({ tables }: SelectedSchema, record: FileRecord): nu
   return record.tables.reduce((sum, { name, rows }) => sum + (tables.has(name) ? rows : 0), 0);
 }
 
-/** What is chosen, counted. */
+/** Counts the selected databases, supertables, tables and rows. */
 export function selectedTotals({ databases, schemas }: Selection): Totals {
   const totals = { databases: databases.length, stables: 0, tables: 0, rows: 0 };
   for (const schema of schemas) {

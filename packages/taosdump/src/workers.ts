@@ -1,6 +1,7 @@
-/** Things to be done by so many workers side by side. */
-
-/** Runs `work` for each thing; the first failure lets what runs end and is thrown. */
+/**
+ * Runs `work` for each item on up to `count` concurrent workers. After a failure no further items
+ * start, and the error is rethrown once the running ones finish.
+ */
 export async function runWorkers<T>(
   count: number,
   things: readonly T[],

@@ -17,7 +17,10 @@ export interface CatalogReader {
   readonly isTdnode: boolean;
   /** The complete result of a statement. */
   rows(sql: string): Promise<readonly CatalogRow[]>;
-  /** Of a database's row in `show databases`. Child tables that are not `named` may be left out. */
+  /**
+   * Lists the tables of a database, given its row in `show databases`. Child tables that are not
+   * `named` may be omitted.
+   */
   listTables(database: CatalogRow, named: readonly string[] | undefined): Promise<TableListing>;
 }
 

@@ -1,21 +1,25 @@
 /**
- * What a dump cannot hold: tables whose vgroup has no copy that can be reached. It is said, and the rest is saved.
+ * Finds tables that cannot be dumped because their vgroup has no leader. They are reported, and the
+ * rest is dumped.
  */
 import { answerRows, type AnswerValue, type ClusterClient } from '@tdnode/client';
 import { printName } from '@tdnode/sql';
 import type { DatabaseDef } from '../format/manifest.ts';
 
-/** How long a vgroup may be without a master before it counts as lost; an election takes less. */
+/**
+ * How long a vgroup may be without a leader before it counts as unreachable; longer than an
+ * election.
+ */
 const PATIENCE_MS = 5_000;
 const PAUSE_MS = 500;
 
 /** The tables of vgroups that cannot be reached. */
 export class LostTables {
   readonly #byDb = new Map<string, ReadonlySet<string>>();
-  /** One sentence a vgroup, for the user. */
+  /** One warning per vgroup, for the user. */
   readonly sentences: string[] = [];
 
-  /** Whether anything of a database is missing. */
+  /** Whether any table of the database is unreachable. */
   isAny(db: string): boolean {
     return this.#byDb.has(db);
   }
@@ -24,7 +28,7 @@ export class LostTables {
     return this.#byDb.get(db)?.has(table) === true;
   }
 
-  /** `hosts`: where it was. */
+  /** Records the tables in `lost`, which maps each unreachable vgroup to its hosts. */
   add(
     db: string,
     lost: ReadonlyMap<number, string>,
@@ -43,7 +47,7 @@ export class LostTables {
   }
 }
 
-/** Finds out which tables of these databases cannot be read now. */
+/** Finds the tables of these databases that cannot be read at present. */
 export async function findLost(
   client: ClusterClient,
   databases: readonly DatabaseDef[],
@@ -64,7 +68,10 @@ export async function findLost(
   return lost;
 }
 
-/** By id, with the hosts that should have them. */
+/**
+ * Returns the leaderless vgroups by id, with their hosts. Waits up to `LEADER_WAIT_MS` for
+ * elections.
+ */
 async function vgroupsWithoutMaster(
   client: ClusterClient,
   db: string,
@@ -78,7 +85,7 @@ async function vgroupsWithoutMaster(
   }
 }
 
-/** From the fifth column on dnodes and roles take turns. */
+/** From this column of `show vgroups` on, dnode ids and roles alternate. */
 const FIRST_DNODE = 4;
 
 async function withHosts(

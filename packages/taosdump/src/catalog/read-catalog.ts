@@ -1,4 +1,4 @@
-/** Databases, stables and normal tables of a cluster, as `show` and `describe` tell them. */
+/** Reads a cluster's databases, supertables and normal tables through `show` and `describe`. */
 import { SqlType, typeName, type Precision } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import { DumpError } from '../dump-error.ts';
@@ -6,7 +6,10 @@ import type { ColumnDef } from '../format/cell.ts';
 import type { DatabaseDef, DumpScope, TableSchemaDef } from '../format/manifest.ts';
 import type { CatalogReader, CatalogRow as Row } from './catalog-reader.ts';
 
-/** Heads of `show databases`, which root sees all of, and the words of `create database` that say the same. */
+/**
+ * Maps the columns of `show databases` (only root sees them all) to the options of
+ * `create database`.
+ */
 const OPTIONS: readonly (readonly [string, string])[] = [
   ['replica', 'replica'],
   ['quorum', 'quorum'],
@@ -26,7 +29,7 @@ const OPTIONS: readonly (readonly [string, string])[] = [
 
 const typesByName = new Map(Object.values(SqlType).map((type) => [typeName(type), type]));
 
-/** Reads what `scope` asks for; `withSystem`: the database `log` too. */
+/** Reads the schemas within `scope`. `withSystem` includes the database `log`. */
 export async function readCatalog(
   catalog: CatalogReader,
   scope: DumpScope,
@@ -78,7 +81,7 @@ async function readDatabase(
   return { name, precision, options, tables: schemas };
 }
 
-/** Stables and normal tables to be dumped, in the order of `show`. */
+/** Returns the supertables and normal tables to dump, in the order of `show`. */
 function wantedTables(
   db: string,
   { tables: asked }: DumpScope,
@@ -115,7 +118,10 @@ export function keepDays(row: Row): number | undefined {
   return days === null ? undefined : Math.max(...String(days).split(',').map(Number));
 }
 
-/** The words of `create database` that its user was not told; a restore takes the server's own. */
+/**
+ * Returns the `create database` options that the dumping user could not see. A restore uses the
+ * server's defaults for them.
+ */
 export function untoldOptions([database]: readonly DatabaseDef[]): readonly string[] {
   const told = new Set(database?.options.map(([word]) => word));
   return database === undefined ? [] : OPTIONS.map(([, word]) => word).filter((w) => !told.has(w));

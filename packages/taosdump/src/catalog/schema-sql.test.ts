@@ -42,7 +42,7 @@ test('the schema as statements', () => {
   );
 });
 
-test('tables are shared out among files', () => {
+test('tables are divided among files', () => {
   const scope = {
     databases: undefined,
     tables: undefined,

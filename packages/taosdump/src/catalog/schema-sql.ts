@@ -1,4 +1,7 @@
-/** `dbs.sql`: databases, stables and normal tables as statements, one a line, which the shell runs as well. */
+/**
+ * Generates `dbs.sql`: the DDL for databases, supertables and normal tables, one statement per
+ * line, which the shell can also run.
+ */
 import { declaredType } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import type { ColumnDef } from '../format/cell.ts';
@@ -13,7 +16,10 @@ export function schemaSql(databases: readonly DatabaseDef[], withoutProperties: 
   return lines.map((line) => `${line}\n`).join('');
 }
 
-/** `create database …`; without properties only the precision is said, which rows depend on. */
+/**
+ * Returns `create database …`. With `withoutProperties` it sets only the precision, on which the
+ * rows depend.
+ */
 export function createDatabase(
   { name, options, precision }: DatabaseDef,
   withoutProperties: boolean,
@@ -25,7 +31,7 @@ export function createDatabase(
   return ['create database if not exists', printName(name), ...said].join(' ');
 }
 
-/** `create table …` of a stable or a normal table. */
+/** Returns `create table …` for a supertable or a normal table. */
 export function createTable(
   db: string,
   { name, columns, tags, kind, keep }: TableSchemaDef,

@@ -1,4 +1,4 @@
-/** Continuous queries: read from the cluster for a dump, and taken up again by a restore. */
+/** Dumps and restores continuous queries. */
 import { answerRows, type ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import {
@@ -12,7 +12,10 @@ import type { Rename } from '../arguments.ts';
 import type { DatabaseDef, StreamDef } from '../format/manifest.ts';
 import { renamed } from '../selection.ts';
 
-/** Those that write into these databases. Who may not see them dumps none. */
+/**
+ * Returns the continuous queries that write into these databases; none if the user may not list
+ * them.
+ */
 export async function readStreams(
   client: ClusterClient,
   databases: readonly DatabaseDef[],
@@ -52,15 +55,16 @@ async function shownPairs(
   }
 }
 
-/** The database of a table that is written as SQL has it, `db.table`. */
+/** Returns the database of a qualified SQL name, `db.table`. */
 function databaseOf(table: string): string {
   const statement = parseStatement(`describe ${table}`);
   return (statement.kind === 'describe' && statement.table.db) || '';
 }
 
 /**
- * Creates them anew over their restored tables, behind whose last rows they go on. One that runs already stays. Returns a
- * sentence for each that could not be created, for example since what it reads is not there.
+ * Recreates the continuous queries over their restored tables; each resumes after its table's last
+ * row. Queries that are already running are kept. Returns a warning for each that could not be
+ * created, for example because its source is missing.
  */
 export async function restoreStreams(
   client: ClusterClient,
@@ -87,14 +91,17 @@ export async function restoreStreams(
   return sentences;
 }
 
-/** Stream names are unique in a cluster, so a query into a renamed table gets that table's name in front of its own. */
+/**
+ * Returns the statement up to `as`. Stream names are unique in a cluster, so a query into a renamed
+ * table is prefixed with that table's name.
+ */
 function headOf({ name, options = '', table: before }: StreamDef, table: string): string {
   if (name === undefined) return `create table ${table}`;
   const own = table === before ? name : `${table.replaceAll(/\W+/g, '_')}_${name}`;
   return `create stream ${printName(own)} ${options} into ${table}`;
 }
 
-/** The same query between the renamed tables. */
+/** Applies the renames to a query's source and destination tables. */
 function renameStream(stream: StreamDef, renames: readonly Rename[]): StreamDef {
   const statement = parseStatement(`create table ${stream.table} as ${stream.sql}`, {
     dialect: stream.dialect ?? 2,

@@ -1,6 +1,7 @@
 /**
- * Users, in `users.sql` of a dump of all databases: their passwords as hashes, what they may do, and no tokens, which nobody can
- * show again. Only root reads and writes them; the file is for its owner alone.
+ * Dumps and restores users as `users.sql`, which is part of a dump of all databases. It has
+ * password hashes and privileges, but no tokens, since those cannot be read back. Only root can
+ * dump or restore users, and only the file's owner can read it.
  */
 import * as fs from 'node:fs';
 import path from 'node:path';
@@ -11,10 +12,10 @@ import type { DumpFolder, DumpScope } from '../format/manifest.ts';
 
 const FILE = 'users.sql';
 
-/** Users that come with every cluster. */
+/** Users that every cluster has. */
 const OWN_USERS = new Set(['root', '_root', 'monitor']);
 
-/** Writes the file; returns a sentence where users are left out. */
+/** Writes the file. Returns a warning if users are omitted. */
 export async function dumpUsers(
   client: ClusterClient,
   folder: DumpFolder,
@@ -39,7 +40,10 @@ export async function dumpUsers(
   return undefined;
 }
 
-/** Makes the users anew; one who is there stays as he is. Returns a sentence for each line that could not be carried out. */
+/**
+ * Recreates the users, leaving existing ones unchanged. Returns a warning for each statement that
+ * failed.
+ */
 export async function restoreUsers(
   client: ClusterClient,
   folder: DumpFolder,

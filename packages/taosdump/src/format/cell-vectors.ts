@@ -35,7 +35,7 @@ function doublesOf(cells: readonly Cell[], from: number, to: number): Float64Arr
   return data;
 }
 
-/** Up to so many bytes a loop copies faster than a call. */
+/** Up to this length, a byte loop copies faster than a call. */
 const SHORT_BYTES = 32;
 
 function stringVector(cells: readonly (Uint8Array | null)[], from: number, to: number): StrVector {

@@ -1,6 +1,7 @@
 /**
- * Values between the cluster and a file: one plain array a column, whose cells are null, number, bigint, boolean or bytes.
- * Exact for every type: 64-bit integers and times are bigint, FLOAT and DOUBLE number, strings their bytes.
+ * The in-memory form of values between the cluster and a file: one array per column. It is exact
+ * for every type: 64-bit integers and timestamps are bigint, FLOAT and DOUBLE are number, and
+ * strings are bytes.
  */
 import {
   SqlType,
@@ -25,7 +26,7 @@ export function isSameCell(a: Cell, b: Cell): boolean {
   return true;
 }
 
-/** A column as `describe` has it. */
+/** A column as `describe` reports it. */
 export interface ColumnDef {
   readonly name: string;
   readonly type: SqlType;
@@ -58,7 +59,7 @@ function appendNumbers(into: Cell[], data: Float64Array, rows: number, type: Sql
   }
 }
 
-/** A batch as cells, a column each. */
+/** Converts a batch to one cell array per column. */
 export function cellsOf(batch: Batch, columns: readonly ColumnDef[]): Cell[][] {
   return columns.map(({ type }, c) => {
     const cells: Cell[] = [];

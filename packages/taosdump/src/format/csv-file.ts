@@ -1,6 +1,7 @@
 /**
- * The same rows as CSV (RFC 4180), for programs that read nothing else: a head, `tbname` first, NULL as an empty field, an
- * empty string as `""`, times as whole numbers of the database's precision. VARBINARY is `\x7F82`; in other strings, bytes that are no UTF-8 become U+FFFD.
+ * The CSV (RFC 4180) form of a data file: a header, `tbname` first, NULL as an empty field, the
+ * empty string as `""`, and timestamps as integers in the database's precision. VARBINARY is
+ * `\x7F82`; in other strings, invalid UTF-8 becomes U+FFFD.
  */
 import * as fs from 'node:fs';
 import { stringText, type SqlType } from '@tdnode/common';
@@ -40,7 +41,7 @@ export class CsvFile {
     const { size } = fs.fstatSync(this.#fd);
     fs.fsyncSync(this.#fd);
     fs.renameSync(`${this.#path}.part`, this.#path);
-    // Last: whoever abandons the file after an error closes it, and closes it once.
+    // Close last: after an error the caller calls `abandon`, which must find the descriptor open.
     fs.closeSync(this.#fd);
     return size;
   }

@@ -1,4 +1,7 @@
-/** Files are written and read back: every type at its extremes, NULL, empty, several row groups. */
+/**
+ * Round trips of data files: every type at its extremes, NULL, empty values, and several row
+ * groups.
+ */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -70,7 +73,7 @@ async function roundTrip(
   return read;
 }
 
-test('every type comes back as it was, with NULL', async () => {
+test('every type round-trips, including NULL', async () => {
   const rows = [
     { table: 'a', cells: [-5n, ...extremes.map(([least]) => least!)] },
     { table: 'a', cells: [0n, ...extremes.map(([, most]) => most!)] },
@@ -80,7 +83,7 @@ test('every type comes back as it was, with NULL', async () => {
 });
 
 test.each([true, false])(
-  'repeated values of every type come back; with NULL: %s',
+  'repeated values of every type round-trip; with NULL: %s',
   async (hasNull) => {
     const rows = Array.from({ length: 300 }, (_, i) => ({
       table: 't',
@@ -91,14 +94,14 @@ test.each([true, false])(
   },
 );
 
-test('a column of NULL alone, and no rows at all', async () => {
+test('an all-NULL column, and an empty file', async () => {
   const defs = [column('ts', SqlType.TIMESTAMP), column('v', SqlType.NCHAR)];
   const rows = Array.from({ length: 10 }, (_, i) => ({ table: 't', cells: [BigInt(i), null] }));
   expect(await roundTrip(defs, rows)).toEqual(rows);
   expect(await roundTrip(defs, [])).toEqual([]);
 });
 
-test('doubles keep their bits, minus nought too', async () => {
+test('doubles keep their bits, including negative zero', async () => {
   const defs = [column('ts', SqlType.TIMESTAMP), column('v', SqlType.DOUBLE)];
   await fc.assert(
     fc.asyncProperty(fc.array(fc.double({ noNaN: true }), { maxLength: 200 }), async (values) => {
@@ -148,7 +151,7 @@ test('wide strings make smaller row groups', async () => {
   ]);
 });
 
-test('what is not finished has no name, what is damaged is refused', async () => {
+test('an unfinished file lacks its final name, and a corrupt one is rejected', async () => {
   const defs = [column('ts', SqlType.TIMESTAMP)];
   const file = path.join(folder, 'y.parquet');
   const out = new DataFile({
@@ -165,7 +168,7 @@ test('what is not finished has no name, what is damaged is refused', async () =>
   await expect(readDataFile(file, defs).next()).rejects.toThrow(`${file} is not a Parquet file`);
 });
 
-test('CSV tells NULL from an empty string', () => {
+test('CSV distinguishes NULL from an empty string', () => {
   const defs = [column('ts', SqlType.TIMESTAMP), column('v', SqlType.NCHAR)];
   const file = path.join(folder, 'x.csv');
   const out = new CsvFile({ path: file, columns: defs, precision: 'ms', requiredAt: 0, notes: {} });

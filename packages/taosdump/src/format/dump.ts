@@ -8,7 +8,10 @@ export class Dump {
   readonly folder: DumpFolder;
   readonly manifest: Manifest;
   readonly records: readonly FileRecord[];
-  /** Files that were read although a checksum differs, for a reason that is known of their writer. */
+  /**
+   * Files that were accepted despite a checksum mismatch, because of a known defect in their
+   * writer.
+   */
   readonly unconfirmedFiles = new Set<string>();
 
   /** Throws DumpError unless the folder holds a complete dump. */

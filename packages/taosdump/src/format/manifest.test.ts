@@ -16,7 +16,7 @@ const record = (file: string): FileRecord => ({
   tables: [{ name: 't', rows: 2, crc: '00000001' }],
 });
 
-test('a line that a kill cut off does not count and is cut off', () => {
+test('a torn last line is ignored, and truncated on repair', () => {
   const folder = new DumpFolder(path.join(root, 'a'));
   folder.place('progress.jsonl');
   folder.addProgress(record('1'));
@@ -28,7 +28,7 @@ test('a line that a kill cut off does not count and is cut off', () => {
   expect(folder.readProgress()).toEqual([record('1'), record('3')]);
 });
 
-test('a damaged line, a damaged manifest and another version are named', () => {
+test('a corrupt line, a corrupt manifest and an unknown version are reported', () => {
   const folder = new DumpFolder(path.join(root, 'b'));
   expect(folder.readManifest()).toBeUndefined();
   fs.writeFileSync(folder.place('progress.jsonl'), '{}\nx\n');

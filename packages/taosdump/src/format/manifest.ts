@@ -1,6 +1,7 @@
 /**
- * What a dump folder holds: `manifest.json` says what was asked for and the schemas, `progress.jsonl` has a line for each
- * file that is whole, with rows and checksum of each table in it. A dump that was killed goes on from these.
+ * The metadata of a dump folder. `manifest.json` has the requested scope and the schemas.
+ * `progress.jsonl` has one line per completed file, with the row count and checksum of each table
+ * in it. An interrupted dump resumes from these two.
  */
 import * as fs from 'node:fs';
 import path from 'node:path';
@@ -8,15 +9,15 @@ import type { Precision, SqlDialect } from '@tdnode/common';
 import { DumpError } from '../dump-error.ts';
 import type { ColumnDef } from './cell.ts';
 
-/** The format's number; docs/format/dump.md says what each brought. */
+/** The format version; see docs/format/dump.md. */
 export const DUMP_VERSION = 1;
 
 const MANIFEST = 'manifest.json';
 const PROGRESS = 'progress.jsonl';
 
-/** A stable with its tags, or a normal table without. */
+/** The schema of a supertable, or of a normal table, which has no tags. */
 export interface TableSchemaDef {
-  /** Days that rows of the stable are kept; undefined: as long as the database's. */
+  /** The supertable's own retention in days; undefined if it uses the database's. */
   readonly keep?: number;
   readonly name: string;
   readonly kind: 'stable' | 'normal';
@@ -28,30 +29,30 @@ export interface TableSchemaDef {
 export interface DatabaseDef {
   readonly name: string;
   readonly precision: Precision;
-  /** Words of `create database`, as `show databases` has them. */
+  /** Options of `create database`, as `show databases` reports them. */
   readonly options: readonly (readonly [string, string | number])[];
   readonly tables: readonly TableSchemaDef[];
 }
 
-/** What was asked for; a dump is only continued under the same. */
+/** What the user asked to dump. A dump can be resumed only with the same scope. */
 export interface DumpScope {
   /** undefined: all. */
   readonly databases: readonly string[] | undefined;
-  /** undefined: all. Stables, child and normal tables. */
+  /** Supertables, child tables and normal tables; undefined means all. */
   readonly tables: readonly string[] | undefined;
   /** As given with -S and -E. */
   readonly from: string | undefined;
   readonly to: string | undefined;
   readonly schemaOnly: boolean;
   readonly withoutProperties: boolean;
-  /** 0: as the number of tables suggests. */
+  /** 0 chooses a value from the number of tables. */
   readonly tablesPerFile: number;
   readonly format: 'parquet' | 'csv';
   /** The URL of the REST API that was read, if any. */
   readonly rest?: string;
 }
 
-/** `manifest.json`. */
+/** The content of `manifest.json`. */
 export interface Manifest {
   readonly version: number;
   readonly server: string;
@@ -60,7 +61,7 @@ export interface Manifest {
   readonly ended: string | undefined;
   readonly scope: DumpScope;
   readonly databases: readonly DatabaseDef[];
-  /** Continuous queries; undefined in dumps that were made before there were any in them. */
+  /** Continuous queries; absent in older dumps. */
   readonly streams?: readonly StreamDef[];
   /** Lines of `progress.jsonl`; undefined until the dump is complete, and in dumps of release 0.1.0. */
   readonly files?: number;
@@ -68,16 +69,16 @@ export interface Manifest {
 
 /** A continuous query. */
 export interface StreamDef {
-  /** If `create stream` made it: its name, and its options as SQL. */
+  /** If `create stream` created it: its name, and its options as SQL. */
   readonly name?: string;
   readonly options?: string;
-  /** Of the table; bare names in `sql` belong to it. */
+  /** The destination table's database, which also resolves unqualified names in `sql`. */
   readonly db: string;
-  /** The table that it writes, as SQL has it: `db.table`. */
+  /** The destination table as a qualified SQL name, `db.table`. */
   readonly table: string;
   /** The select. */
   readonly sql: string;
-  /** The dialect of `sql`; left out: 2. */
+  /** The dialect of `sql`. Default: 2. */
   readonly dialect?: SqlDialect;
 }
 
@@ -91,17 +92,17 @@ export interface TableRecord {
 
 /** A line of `progress.jsonl`. */
 export interface FileRecord {
-  /** From the dump's folder. */
+  /** Relative to the dump folder. */
   readonly file: string;
   readonly db: string;
-  /** The stable or the normal table. */
+  /** The name of the supertable or normal table. */
   readonly schema: string;
   readonly kind: 'rows' | 'tags';
   readonly bytes: number;
   readonly tables: readonly TableRecord[];
 }
 
-/** The folder of a dump. */
+/** Reads and writes the metadata files of a dump folder. */
 export class DumpFolder {
   readonly path: string;
 
@@ -109,14 +110,14 @@ export class DumpFolder {
     this.path = folder;
   }
 
-  /** A file of the dump, whose folder is made. */
+  /** Returns the full path of a file in the dump, creating its parent folder. */
   place(file: string): string {
     const place = path.join(this.path, file);
     fs.mkdirSync(path.dirname(place), { recursive: true });
     return place;
   }
 
-  /** undefined: there is no dump. */
+  /** Returns undefined if the folder holds no dump. */
   readManifest(): Manifest | undefined {
     const file = path.join(this.path, MANIFEST);
     if (!fs.existsSync(file)) return undefined;
@@ -135,7 +136,7 @@ export class DumpFolder {
     fs.renameSync(`${file}.part`, file);
   }
 
-  /** Files that are whole, in the order they were finished. A line that a kill cut off does not count. */
+  /** Returns the completed files in order of completion, ignoring a torn last line. */
   readProgress(): readonly FileRecord[] {
     const file = path.join(this.path, PROGRESS);
     if (!fs.existsSync(file)) return [];
@@ -144,7 +145,7 @@ export class DumpFolder {
     return lines.map((line, i) => parse(line, `${file}:${i + 1}`) as FileRecord);
   }
 
-  /** Cuts off a line that a kill left half written, so that the next one begins where it should. */
+  /** Truncates a torn last line, so that the next append starts on a line boundary. */
   repairProgress(): void {
     const file = path.join(this.path, PROGRESS);
     if (!fs.existsSync(file)) return;
@@ -152,7 +153,7 @@ export class DumpFolder {
     fs.truncateSync(file, bytes.lastIndexOf(10) + 1);
   }
 
-  /** Notes that a file is whole. */
+  /** Durably records that a file is complete. */
   addProgress(record: FileRecord): void {
     const line = `${JSON.stringify(record)}\n`;
     fs.appendFileSync(path.join(this.path, PROGRESS), line, { flush: true });

@@ -1,4 +1,4 @@
-/** Reads a data file back, a row group at a time: names of tables and columns of cells as they were written. */
+/** Reads a data file one row group at a time, as table names and columns of cells. */
 import * as fs from 'node:fs';
 import {
   parquetMetadataAsync,
@@ -20,17 +20,17 @@ export interface TableRun {
   readonly before: number;
 }
 
-/** Rows of a row group. */
+/** The rows of one row group. */
 export interface RowGroup {
   readonly rows: number;
   readonly runs: readonly TableRun[];
-  /** A column each, in the order that was asked for. */
+  /** In the requested column order. */
   readonly columns: readonly Cells[];
 }
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Yields the row groups of `path`; throws DumpError where the file is not what it should be. */
+/** Yields the row groups of `path`. Throws DumpError if the file is missing or corrupt. */
 export async function* readDataFile(
   path: string,
   columns: readonly ColumnDef[],

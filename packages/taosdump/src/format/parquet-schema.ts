@@ -1,14 +1,16 @@
-/** SQL types as Parquet types; docs/format/dump.md has the table. */
+/** Maps SQL types to Parquet types; see docs/format/dump.md. */
 import { SqlType, type Precision } from '@tdnode/common';
 import type { SchemaElement } from 'hyparquet';
 import type { ColumnDef } from './cell.ts';
 
-/** The first column of a file of child tables; no column of a table can have this name. */
+/**
+ * The first column of every data file. It cannot collide, since no table column can have this name.
+ */
 export const TABLE_COLUMN = 'tbname';
 
 const UNITS = { ms: 'MILLIS', us: 'MICROS', ns: 'NANOS' } as const;
 
-/** The schema of a file: `columns` behind `tbname`; the one at `requiredAt` is never NULL. */
+/** Returns a file's schema: `tbname`, then `columns`. The column at `requiredAt` is never NULL. */
 export function parquetSchema(
   columns: readonly ColumnDef[],
   precision: Precision,

@@ -1,7 +1,3 @@
-/**
- * A data file in the making: rows of tables one after the other, in row groups of about 64k rows or 32 MiB of strings. Written beside its name
- * (`.part`), synced and renamed when it is whole, so that a file with its name is whole.
- */
 import * as fs from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import type { Precision } from '@tdnode/common';
@@ -9,25 +5,31 @@ import { ByteWriter, ParquetWriter } from 'hyparquet-writer';
 import type { Cell, ColumnDef } from './cell.ts';
 import { TABLE_COLUMN, parquetSchema } from './parquet-schema.ts';
 
-/** Rows that are put together to a row group. */
+/** A row group is written once it has this many rows. */
 export const ROWS_PER_GROUP = 65_536;
-/** Strings that are put together, in bytes: a row group is held in memory, here and by its readers. */
+/**
+ * A row group is also written once its strings reach this size, since the writer and readers hold a
+ * whole group in memory.
+ */
 const STRING_BYTES_PER_GROUP = 32 << 20;
-/** Levels above pay little and cost much. */
+/** Higher levels cost much time for little gain. */
 const GZIP_LEVEL = 3;
 
-/** What a file is of. */
+/** The path, schema and metadata of a data file. */
 export interface FileOptions {
   readonly path: string;
   readonly columns: readonly ColumnDef[];
   readonly precision: Precision;
-  /** Of the column that is never NULL: the time; -1: none. */
+  /** Index of the timestamp column, which is never NULL; -1 if there is none. */
   readonly requiredAt: number;
-  /** Texts in the file's footer. */
+  /** Key-value metadata for the file's footer. */
   readonly notes: Readonly<Record<string, string>>;
 }
 
-/** Writes one Parquet file. */
+/**
+ * Writes one Parquet file, table after table, in row groups of about 64k rows or 32 MiB of strings.
+ * It is written as `.part`, then synced and renamed, so a file with its final name is complete.
+ */
 export class DataFile {
   readonly #options: FileOptions;
   readonly #fd: number;
@@ -53,7 +55,7 @@ export class DataFile {
     this.#cells = columns.map(() => []);
   }
 
-  /** Adds rows of `table`; the arrays may be used again. */
+  /** Adds rows of `table`. The caller may reuse the arrays. */
   add(table: string, columns: readonly (readonly Cell[])[], rows: number): void {
     for (let i = 0; i < rows; i++) this.#names.push(table);
     this.#cells.forEach((into, c) => {
@@ -69,7 +71,7 @@ export class DataFile {
     if (isFull) this.#writeGroup();
   }
 
-  /** Writes what is left and gives the file its name; returns its size. */
+  /** Writes the remaining rows, then syncs and renames the file. Returns its size. */
   finish(): number {
     if (this.#names.length > 0) this.#writeGroup();
     void this.#writer.finish();
@@ -77,12 +79,12 @@ export class DataFile {
     const size = fs.fstatSync(this.#fd).size;
     fs.fsyncSync(this.#fd);
     fs.renameSync(partOf(this.#options.path), this.#options.path);
-    // Last: whoever abandons the file after an error closes it, and closes it once.
+    // Close last: after an error the caller calls `abandon`, which must find the descriptor open.
     fs.closeSync(this.#fd);
     return size;
   }
 
-  /** Removes what was written. */
+  /** Closes and deletes the partial file. */
   abandon(): void {
     fs.closeSync(this.#fd);
     fs.rmSync(partOf(this.#options.path), { force: true });

@@ -23,7 +23,7 @@ function digestOf(cells: readonly Cell[], cuts: readonly number[]): string {
   return digest.hex();
 }
 
-test('it does not depend on how rows come', () => {
+test('the checksum does not depend on batch boundaries', () => {
   fc.assert(
     fc.property(fc.array(cell, { maxLength: 300 }), fc.array(fc.nat(300)), (cells, cuts) => {
       expect(digestOf(cells, cuts)).toBe(digestOf(cells, []));

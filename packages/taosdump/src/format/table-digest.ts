@@ -1,18 +1,18 @@
 /**
- * The checksum of a table's rows: CRC-32 of each column's cells in the order of their times, and CRC-32 of those. It
- * does not depend on how rows came in batches, nor on row groups, nor on where the table lives. Layout of a cell:
- * docs/format/dump.md.
+ * The checksum of a table's rows: a CRC-32 of each column's cells in time order, then a CRC-32 of
+ * those. It is independent of batch and row group boundaries, and of where the table is stored.
+ * docs/format/dump.md defines the encoding of a cell.
  */
 import { crc32 } from 'node:zlib';
 import type { Cell, Cells } from './cell.ts';
 
 const CHUNK_BYTES = 16_384;
-/** Longer strings are summed where they are. */
+/** Longer strings are checksummed in place instead of copied into the chunk. */
 const SHORT_STRING_BYTES = 64;
-/** The most that a cell takes in the chunk. */
+/** Maximum bytes of one cell in the chunk. */
 const CELL_BYTES = 5 + SHORT_STRING_BYTES;
 
-/** Tags before a cell. */
+/** The type byte that precedes each cell. */
 const Tag = { null: 0, number: 1, integer: 2, boolean: 3, bytes: 4 } as const;
 
 /** Shared by all digests, and empty between calls. */
@@ -47,7 +47,7 @@ export class TableDigest {
     this.#rows += to - from;
   }
 
-  /** Eight hex digits. */
+  /** Returns the checksum as eight hex digits. */
   hex(): string {
     this.#columns.forEach((sum, c) => view.setUint32(4 * c, sum, true));
     return sumChunk(0, 4 * this.#columns.length)

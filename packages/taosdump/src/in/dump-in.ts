@@ -1,4 +1,6 @@
-/** A restore: schemas, child tables, rows, continuous queries and users. Every step may be repeated. */
+/**
+ * A restore: schemas, child tables, rows, continuous queries and users. Every step is idempotent.
+ */
 import type { ClusterClient } from '@tdnode/client';
 import type { InCommand } from '../arguments.ts';
 import { restoreStreams } from '../catalog/streams.ts';
@@ -15,7 +17,7 @@ import { restoreSchema } from './restore-schema.ts';
 import { restoreTags } from './restore-tags.ts';
 import { RowTally } from './row-sender.ts';
 
-/** Restores what the command chooses, or what is left of it. */
+/** Restores the selection, resuming an interrupted restore if there is one. */
 export async function dumpIn(
   client: ClusterClient,
   command: InCommand,
@@ -66,7 +68,7 @@ async function restoreChildren(
   progress.stop();
 }
 
-/** Returns the continuous queries that should have been restored and were not. */
+/** Restores the continuous queries, and returns the failures that count as problems. */
 async function restoreQueries(
   client: ClusterClient,
   { dump, databases, hasTableList, renames }: Selection,
@@ -81,7 +83,7 @@ async function restoreQueries(
   }
   const failures = await restoreStreams(client, chosen, renames);
   if (scope.tables === undefined) return failures;
-  // A dump of some tables lists the queries of the others too.
+  // A dump of selected tables also lists the queries of other tables, so failures are expected.
   for (const failure of failures) output.say(failure);
   return [];
 }

@@ -1,4 +1,7 @@
-/** Works out how the cluster must change to take a dump, and finds what would lose or change a value. Changes nothing. */
+/**
+ * Plans the schema changes that a restore needs, and detects anything that would lose or alter a
+ * value. It changes nothing in the cluster.
+ */
 import type { ClusterClient } from '@tdnode/client';
 import {
   COLUMNS_MAX,
@@ -32,13 +35,13 @@ export interface SchemaPlan {
 /** How a selection is restored. */
 export interface RestorePlan {
   readonly schemas: readonly SchemaPlan[];
-  /** What need not be created. */
+  /** Databases and schemas that already exist. */
   readonly existing: ReadonlySet<SelectedDatabase | SelectedSchema>;
   /** Why it cannot be restored exactly. */
   readonly conflicts: readonly string[];
 }
 
-/** What a plan is made from. */
+/** The inputs of `planRestore`. */
 export interface Planning {
   readonly client: ClusterClient;
   readonly selection: Selection;
@@ -148,7 +151,10 @@ function takenNames(schema: SelectedSchema, target: TargetDatabase | undefined):
   ];
 }
 
-/** The table's columns or tags with the dump's added. Strings get the dump's declared width if the row has room for that. */
+/**
+ * Returns the table's columns or tags, extended with the dump's. Strings get the dump's declared
+ * width if the row size limit allows it.
+ */
 function grow(
   present: readonly ColumnDef[],
   matches: readonly ColumnMatch[],

@@ -15,7 +15,7 @@ import type { SchemaPlan } from './plan-restore.ts';
 import { RestoreState, fingerprintOf } from './restore-state.ts';
 import { RowSender, RowTally, type FileWrite } from './row-sender.ts';
 
-/** What restoring rows works with. */
+/** The inputs of `restoreRows`. */
 export interface RowsRestore {
   readonly client: ClusterClient;
   readonly command: InCommand;

@@ -12,7 +12,7 @@ export async function restoreSchema(
   say: (line: string) => void,
 ): Promise<readonly SchemaPlan[]> {
   const { client, script } = planning;
-  // What other statements do to the cluster shows only after they have run.
+  // The effect of other statements is known only after they have run.
   let plan = script.hasOtherStatements ? undefined : await planRestore(planning);
   if (plan !== undefined) requireNoConflict(plan, 'nothing was changed');
   for (const { place, sql, creates } of script.statements)

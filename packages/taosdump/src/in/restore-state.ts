@@ -1,6 +1,7 @@
 /**
- * Which files an unfinished restore has written, one per line. Each has a fingerprint of its rows and of the very tables that
- * received them, so a line is void once a table or its database has been dropped.
+ * Records the files that an unfinished restore has written, one per line. Each has a fingerprint of
+ * its rows and of the identities of the destination tables, so dropping a table or its database
+ * invalidates the line.
  */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -12,7 +13,7 @@ export function fingerprintOf(parts: readonly string[]): string {
   return createHash('sha256').update(parts.join('\0')).digest('hex').slice(0, 32);
 }
 
-/** The state file. A restore that cannot write it goes on, but cannot be resumed. */
+/** The state file. A restore that cannot write it continues, but cannot be resumed. */
 export class RestoreState {
   readonly #file: string;
   readonly #lines: ReadonlySet<string>;
@@ -38,7 +39,7 @@ export class RestoreState {
     this.#change(() => fs.appendFileSync(this.#file, `${file} ${fingerprint}\n`));
   }
 
-  /** The restore has reached its end. */
+  /** Deletes the state file once the restore is complete. */
   remove(): void {
     if (this.#isFile()) this.#change(() => fs.unlinkSync(this.#file));
   }

@@ -15,7 +15,7 @@ import type { SchemaPlan } from './plan-restore.ts';
 const TABLES_PER_WRITE = 2000;
 const BYTES_PER_WRITE = 1 << 20;
 
-/** What restoring tags works with. */
+/** The inputs of `restoreTags`. */
 export interface TagsRestore {
   readonly client: ClusterClient;
   readonly dump: Dump;

@@ -1,4 +1,4 @@
-/** Packs rows of many tables and files into typed writes, and counts what became of them. */
+/** Packs rows of many tables and files into typed writes, and tallies the outcomes. */
 import type { RowRefusal, RowSet, RowSetTable, RowWrite, RowsWritten } from '@tdnode/contracts';
 import { printTableName } from '@tdnode/sql';
 import { rowSizes, vectorOf } from '../format/cell-vectors.ts';
@@ -7,10 +7,10 @@ import type { RowGroup } from '../format/parquet-reader.ts';
 
 const TABLES_PER_WRITE = 2000;
 const REFUSALS_KEPT = 15;
-/** About what the name and the header of a column add to a write. */
+/** Approximate overhead of a column's name and header in a write. */
 const COLUMN_BYTES = 32;
 
-/** What became of the rows of a restore. */
+/** Counts of the written, expired and refused rows of a restore. */
 export class RowTally {
   rows = 0;
   expired = 0;
@@ -25,15 +25,15 @@ export interface WriteLimits {
   readonly bytes: number;
 }
 
-/** The rows of one file on their way. */
+/** The destination and completion callback for the rows of one file. */
 export interface FileWrite extends Pick<RowSet, 'db' | 'precision' | 'columns'> {
-  /** From names in the file to names in the cluster; other tables are left out. */
+  /** Maps names in the file to names in the cluster; other tables are skipped. */
   readonly tables: ReadonlyMap<string, string>;
-  /** Called when all its rows are answered for, with whether each is stored. */
+  /** Called once all writes with its rows have completed, with whether every row was stored. */
   readonly onDone: (isStored: boolean) => void;
 }
 
-/** Rows of one table in a write, with what a refusal needs to name one. */
+/** The rows of one table in a write, with enough context to identify a refused row. */
 interface Piece extends RowSetTable {
   readonly file: FileWrite;
   readonly times: Cells;
@@ -101,18 +101,21 @@ export class RowSender {
     endSet();
   }
 
-  /** All row groups of the file have been added. */
+  /** Marks that all row groups of the file have been added. */
   endFile(file: FileWrite): void {
     this.#draft.finishedFiles.push(file);
   }
 
-  /** Sends what is left, and waits for it. */
+  /** Sends the remaining rows and waits for the write. */
   async finish(): Promise<void> {
     await this.#send();
     await this.#inFlight;
   }
 
-  /** Counts as many of the rows `[from, to)` into the draft as fit, and returns their number. */
+  /**
+   * Reserves space in the draft for as many of the rows `[from, to)` as fit, and returns their
+   * number.
+   */
   #take(sizes: Uint32Array, from: number, to: number): number {
     const draft = this.#draft;
     if (draft.pieces.length === TABLES_PER_WRITE) return 0;

@@ -1,4 +1,7 @@
-/** Reads a dump's values before a restore, where they decide whether a table can take them. */
+/**
+ * Scans a dump's values before a restore, where the types alone do not show that they fit the
+ * table.
+ */
 import { SqlType, isStringType, type Precision } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import type { Cell, Cells } from '../format/cell.ts';
@@ -16,14 +19,14 @@ export interface Scan {
   readonly schema: SelectedSchema;
   readonly kind: FileRecord['kind'];
   readonly matches: readonly ColumnMatch[];
-  /** Of the target database. */
+  /** The precision of the target database. */
   readonly precision: Precision;
   readonly progress: Progress;
 }
 
 /** What a scan has found. */
 export interface ScanResult {
-  /** For each match, the width that its longest string needs; 0 if it surely fits. */
+  /** For each match, the width that its longest string needs; 0 if it is certain to fit. */
   readonly widths: readonly number[];
   /** For each column with values that do not fit: the first, and their number. */
   readonly misfits: readonly string[];

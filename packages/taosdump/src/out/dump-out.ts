@@ -1,4 +1,3 @@
-/** A dump out: schema, tags, rows; each file by one worker, whole or not there. */
 import * as fs from 'node:fs';
 import type { OutCommand } from '../arguments.ts';
 import type { LostTables } from '../catalog/left-out.ts';
@@ -23,7 +22,10 @@ import { dumpUnit } from './dump-unit.ts';
 import type { OutRun } from './out-run.ts';
 import { planUnits, type Unit } from './plan-units.ts';
 
-/** Does all of it, or what is left of it. */
+/**
+ * Dumps schemas, tags and rows, resuming an interrupted dump if there is one. Each data file is
+ * written atomically by one worker.
+ */
 export async function dumpOut(
   source: DumpSource,
   command: OutCommand,
@@ -65,7 +67,7 @@ export async function dumpOut(
   };
 }
 
-/** Files without the tables that cannot be read; one that would have none is not written. */
+/** Removes unreachable tables from the units, and drops units that become empty. */
 function reachable(units: readonly Unit[], lost: LostTables): Unit[] {
   return units.flatMap((unit) => {
     const { name } = unit.database;
@@ -133,7 +135,7 @@ function scopeOf(command: OutCommand): DumpScope {
   };
 }
 
-/** What files hold. */
+/** Counts the contents of the written files. */
 function totalsOf(databases: readonly DatabaseDef[], records: readonly FileRecord[]): Totals {
   const schemas = databases.flatMap(({ tables }) => tables);
   const count = (kind: 'rows' | 'tags', of: (record: FileRecord) => number): number =>

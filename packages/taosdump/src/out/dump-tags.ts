@@ -1,4 +1,4 @@
-/** The child tables of a stable and their tags, as a file of their own. */
+/** Dumps the child tables of a supertable and their tags to a tags file. */
 import type { LostTables } from '../catalog/left-out.ts';
 import { DataFile } from '../format/parquet-writer.ts';
 import { readDataFile } from '../format/parquet-reader.ts';
@@ -14,7 +14,7 @@ import { TableDigest } from '../format/table-digest.ts';
 import type { DumpSource } from '../source/dump-source.ts';
 import { tagsFile } from './plan-units.ts';
 
-/** What these functions stand on. */
+/** The inputs of `dumpTags` and `dumpedChildren`. */
 export interface TagsRun {
   readonly source: DumpSource;
   readonly folder: DumpFolder;
@@ -22,7 +22,7 @@ export interface TagsRun {
   readonly lost: LostTables;
 }
 
-/** The child tables of a file that is whole; undefined: there is none yet. */
+/** Returns the child tables in a completed tags file, or undefined if it has not been written. */
 export async function knownChildren(
   { folder }: TagsRun,
   { name: db }: DatabaseDef,
@@ -36,7 +36,7 @@ export async function knownChildren(
   return names;
 }
 
-/** Writes the file; returns the names of the child tables. */
+/** Writes the tags file and returns the names of the child tables. */
 export async function dumpTags(
   { source, folder, manifest, lost }: TagsRun,
   database: DatabaseDef,
@@ -78,7 +78,7 @@ export async function dumpTags(
   return tables.map(({ name }) => name);
 }
 
-/** Of a stable that is named all child tables are asked for. */
+/** Naming a supertable selects all its child tables. */
 function isAsked(table: string, stable: string, { tables }: DumpScope): boolean {
   return tables === undefined || tables.includes(stable) || tables.includes(table);
 }

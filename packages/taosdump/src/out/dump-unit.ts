@@ -1,4 +1,7 @@
-/** One file of rows: table after table, with its rows counted and summed. What breaks off is begun again. */
+/**
+ * Writes one file of rows, table by table, with row counts and checksums. After a network error the
+ * file is restarted on the next dnode.
+ */
 import { NetworkError } from '@tdnode/contracts';
 import { CsvFile } from '../format/csv-file.ts';
 import { DataFile } from '../format/parquet-writer.ts';
@@ -8,7 +11,7 @@ import type { Unit } from './plan-units.ts';
 
 const ATTEMPTS = 5;
 
-/** Writes the file and notes it. */
+/** Writes the unit's file and records it in the progress file. */
 export async function dumpUnit(unit: Unit, run: OutRun, worker: number): Promise<void> {
   for (let attempt = 1; ; attempt++) {
     try {

@@ -1,10 +1,9 @@
-/** What the parts of a dump out share. */
 import type { OutCommand } from '../arguments.ts';
 import type { DumpFolder, Manifest } from '../format/manifest.ts';
 import type { Progress } from '../report/progress.ts';
 import type { DumpSource } from '../source/dump-source.ts';
 
-/** What a dump out stands on. */
+/** The state shared by the workers of a dump. */
 export interface OutRun {
   readonly source: DumpSource;
   readonly command: OutCommand;

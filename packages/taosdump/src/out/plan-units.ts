@@ -1,14 +1,18 @@
-/** Which tables go to which file. A function of the manifest and the lists of child tables, so that a resumed dump plans the same. */
+/**
+ * Assigns tables to files. The plan depends only on the manifest and the lists of child tables, so
+ * a resumed dump computes the same one.
+ */
 import { createHash } from 'node:crypto';
 import type { DatabaseDef, DumpScope, TableSchemaDef } from '../format/manifest.ts';
 
-/** Bytes of a file's or folder's name that file systems take, with room for endings. */
+/** Maximum bytes of a file or folder name, leaving space for extensions. */
 const FILE_NAME_BYTES_MAX = 200;
 const KEPT_CHARACTERS = 40;
 
 /**
- * A name of SQL as one of a file or folder: percent codes for dots and for what some file system takes for more than a
- * character, so that no name leads out of the dump. A name that is too long then keeps its beginning, and a hash.
+ * Encodes an SQL name as a file name. Dots and characters that are special in some file system are
+ * percent-encoded, so no name can escape the dump folder. A name that is too long becomes a prefix
+ * plus a hash.
  */
 export function fileName(name: string): string {
   const encoded = name.replaceAll(/[%./\\:*?"<>|]/g, (character) => {
@@ -24,7 +28,7 @@ export function fileName(name: string): string {
 
 /** One file to be written. */
 export interface Unit {
-  /** From the dump's folder. */
+  /** Relative to the dump folder. */
   readonly file: string;
   readonly database: DatabaseDef;
   readonly schema: TableSchemaDef;
@@ -32,16 +36,19 @@ export interface Unit {
 }
 
 const DIGITS = 6;
-/** Unless told: files enough for workers to share, and not so many that a million tables make a million. */
+/**
+ * The default number of files per supertable: enough to share among workers. More are used beyond
+ * `MAX_TABLES_PER_FILE`.
+ */
 const FILES = 16;
 const TABLES_MOST = 1000;
 
-/** Where the tags of a stable's child tables are. */
+/** Returns the path of a supertable's tags file. */
 export function tagsFile(db: string, stable: string): string {
   return `${fileName(db)}/stable/${fileName(stable)}/tags.parquet`;
 }
 
-/** Files for a stable's child tables, or one for a normal table. */
+/** Plans the files for a supertable's child tables, or the single file of a normal table. */
 export function planUnits(
   database: DatabaseDef,
   schema: TableSchemaDef,

@@ -1,6 +1,6 @@
 /**
- * A table's rows from the cluster, in the order of their times. One select of one table reads from one cursor, which sees
- * the rows that were there when it was opened and no later ones: what comes is the table at one moment.
+ * Reads a table's rows from the cluster in time order. A select of one table uses one cursor, which
+ * sees only the rows that existed when it was opened, so the result is a snapshot of the table.
  */
 import { answerRows, type ClusterClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
@@ -16,7 +16,7 @@ export interface Rows {
   readonly columns: readonly (readonly Cell[])[];
 }
 
-/** What is read of each table. */
+/** The table, columns and time range to read. */
 export interface TableQuery {
   readonly db: string;
   readonly table: string;
@@ -24,7 +24,7 @@ export interface TableQuery {
   readonly scope: Pick<DumpScope, 'from' | 'to'>;
 }
 
-/** Asks for the rows; yields a batch a time. `turn` chooses the dnode. */
+/** Yields a table's rows batch by batch. `dnodeIndex` selects the dnode to try first. */
 export async function* tableRows(
   client: ClusterClient,
   { db, table, columns, scope }: TableQuery,
@@ -44,7 +44,7 @@ export async function* tableRows(
   }
 }
 
-/** Throws DumpError unless a result has the columns that the table had at first. */
+/** Throws DumpError unless a result has the columns that the table had when the dump began. */
 export function requireColumns(
   table: string,
   names: readonly string[],
@@ -57,7 +57,7 @@ export function requireColumns(
   );
 }
 
-/** Names in one statement. */
+/** Maximum table names per statement. */
 const NAMES_TOGETHER = 1000;
 
 /** Child tables, and a column of cells for each tag. */
@@ -66,7 +66,10 @@ export interface Children {
   readonly tags: readonly Cell[][];
 }
 
-/** Child tables of a stable with their tags; where some cannot be reached, the others are asked for by name. */
+/**
+ * Yields the child tables of a supertable with their tags. If some are unreachable, the others are
+ * queried by name.
+ */
 export async function* childTables(
   client: ClusterClient,
   db: string,
@@ -131,7 +134,7 @@ async function* childrenWhere(
   }
 }
 
-/** Whether an error says that the table is gone. */
+/** Whether an error means that the table does not exist. */
 export function isGone(error: unknown): boolean {
   return (
     error instanceof TaosError &&
@@ -140,13 +143,16 @@ export function isGone(error: unknown): boolean {
   );
 }
 
-/** A table's name in a list that `tbname` is compared with: a text finds the name in lower case as well. */
+/**
+ * Formats a table name for `tbname in (…)`. A name that needs backquotes keeps them, since a string
+ * literal would also match its lower-case form.
+ */
 export function tbnameIs(name: string): string {
   const printed = printName(name);
   return printed === name ? `'${name}'` : printed;
 }
 
-/** The bounds of a dump as conditions on the time column. */
+/** Returns a dump's time bounds as conditions on the timestamp column. */
 export function timeConditions(
   timeColumn: string,
   { from, to }: Pick<DumpScope, 'from' | 'to'>,

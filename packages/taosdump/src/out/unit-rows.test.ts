@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { bySize } from './unit-rows.ts';
 
-test('every table is read once; what is read together is small', () => {
+test('every table is read once, and only small ones are grouped', () => {
   const count = fc.oneof(fc.nat(100), fc.nat(3000));
   fc.assert(
     fc.property(fc.array(count, { maxLength: 500 }), (counts) => {
@@ -21,7 +21,7 @@ test('every table is read once; what is read together is small', () => {
   );
 });
 
-test('of wide rows fewer are read together', () => {
+test('groups of wide rows have fewer rows', () => {
   const counts = new Map([
     ['a', 60],
     ['b', 50],

@@ -1,6 +1,7 @@
 /**
- * The rows of a file's tables, table after table. Small child tables are asked for together, since a statement costs more than
- * their rows; large ones one by one. Either way each table is read by one cursor, and so at one moment.
+ * Reads the rows of a file's tables, table by table. Small child tables are queried in groups,
+ * since a statement costs more than their rows; large ones are queried individually. Either way,
+ * each table is read by one cursor, and so is a snapshot.
  */
 import { answerRows, type ClusterClient } from '@tdnode/client';
 import { SqlType } from '@tdnode/common';
@@ -9,17 +10,20 @@ import { cellsOf, type Cell, type ColumnDef } from '../format/cell.ts';
 import type { DumpScope, TableSchemaDef } from '../format/manifest.ts';
 import { isGone, tableRows, tbnameIs, timeConditions } from './table-rows.ts';
 
-/** Tables with so many rows or fewer are small. */
+/** Tables with at most this many rows are grouped. */
 const SMALL_ROWS = 2_000;
-/** What is asked for together is held in memory: so many rows, and fewer where rows are wide. */
+/** A group is buffered in memory, so it is limited in both rows and bytes. */
 const ROWS_TOGETHER = 100_000;
 const BYTES_TOGETHER = 32 << 20;
-/** UTF-8 bytes of a character. */
+/** Maximum UTF-8 bytes per character. */
 const CHARACTER_BYTES = 4;
-/** Names in one statement: 200 KB at their longest. The server looks at each table's name for each statement, so that few are better. */
+/**
+ * Maximum names per statement, at most 200 KB. The server scans all table names for each statement,
+ * so fewer statements are better.
+ */
 const TABLES_TOGETHER = 1000;
 
-/** What is read of which tables. */
+/** The tables and time range to read for one file. */
 export interface UnitQuery {
   readonly db: string;
   readonly schema: TableSchemaDef;
@@ -34,14 +38,17 @@ export interface TableRows {
   readonly columns: readonly (readonly Cell[])[];
 }
 
-/** Who reads a file's tables. */
+/** How a file's tables are read. */
 export interface UnitReading {
-  /** Chooses the dnode. */
+  /** Selects the dnode to try first. */
   readonly turn: number;
   readonly onGone: (table: string) => void;
 }
 
-/** Tables are left out that are gone, after `onGone` was told. */
+/**
+ * Yields the rows of a file's tables. A table found to be dropped is reported to `onGone` and
+ * skipped.
+ */
 export async function* unitRows(
   client: ClusterClient,
   query: UnitQuery,
@@ -66,7 +73,7 @@ export async function* unitRows(
   }
 }
 
-/** Groups of small tables, and those that are read one by one. */
+/** Partitions tables into groups of small ones, and large ones to read individually. */
 export function bySize(
   tables: readonly string[],
   counts: ReadonlyMap<string, number>,
@@ -93,7 +100,7 @@ export function bySize(
   return { together, alone };
 }
 
-/** Rows that are held in memory at a time, by their declared width. */
+/** Returns the maximum rows of a group, from the declared row width. */
 function rowsTogetherMost(columns: readonly ColumnDef[]): number {
   const width = columns.reduce(
     (sum, { type, bytes }) => sum + (type === SqlType.NCHAR ? CHARACTER_BYTES * bytes : bytes),
@@ -102,7 +109,7 @@ function rowsTogetherMost(columns: readonly ColumnDef[]): number {
   return Math.min(ROWS_TOGETHER, Math.floor(BYTES_TOGETHER / width));
 }
 
-/** Rows of each table that has some, as far as the metadata and statistics know. */
+/** Returns the row count of each non-empty table. */
 async function rowCounts(
   client: ClusterClient,
   query: UnitQuery,
@@ -118,7 +125,7 @@ async function rowCounts(
   return counts;
 }
 
-/** All rows of small tables, brought together table by table. */
+/** Reads a group of small tables with one query, and yields their rows table by table. */
 async function* rowsTogether(
   client: ClusterClient,
   query: UnitQuery,

@@ -1,9 +1,7 @@
-/** How far a dump is: one line that is drawn again on a terminal, a line every five seconds on a pipe. */
-
 const FRAME_MS = 200;
 const LINE_MS = 5_000;
 
-/** Counts what is done and says so. */
+/** Reports progress: one redrawn line on a terminal, or a new line every five seconds on a pipe. */
 export class Progress {
   readonly #what: string;
   readonly #files: number;
@@ -14,7 +12,7 @@ export class Progress {
   #rows = 0;
   #done = 0;
 
-  /** `files`: how many there are to be done. */
+  /** `files` is the total to process. */
   constructor(what: string, files: number, unit = 'files') {
     this.#unit = unit;
     this.#what = what;
@@ -36,12 +34,12 @@ export class Progress {
     this.#show();
   }
 
-  /** Ends the line. */
+  /** Clears the progress line. */
   stop(): void {
     if (this.#isTty) process.stdout.write('\r\u001B[K');
   }
 
-  /** Rows a second since the beginning. */
+  /** Rows per second since the start. */
   get rate(): number {
     const seconds = (performance.now() - this.#started) / 1000;
     return seconds > 0 ? Math.round(this.#rows / seconds) : 0;

@@ -1,8 +1,8 @@
-/** `dump_result.txt`: what each run did, appended, in the words of 2.1.2. */
+/** Appends a summary of each run to `dump_result.txt`, in 2.1.2's format. */
 import { appendFileSync } from 'node:fs';
 import { DumpError } from '../dump-error.ts';
 
-/** What a run counted. */
+/** The totals of a run. */
 export interface Totals {
   databases: number;
   stables: number;
@@ -10,7 +10,7 @@ export interface Totals {
   rows: number;
   /** Rows of the dump that are older than `keep`, and so not among `rows`. */
   expired?: number;
-  /** Rows that the cluster did not take for another reason. */
+  /** Rows that the cluster refused for another reason. */
   refused?: number;
 }
 
@@ -48,7 +48,7 @@ export function appendResult(
   }
 }
 
-/** The counts, a line each. */
+/** Formats the totals, one per line. */
 export function totalLines(totals: Totals): readonly string[] {
   const { databases, stables, tables, rows, expired = 0, refused = 0 } = totals;
   return [

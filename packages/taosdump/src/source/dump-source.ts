@@ -17,7 +17,7 @@ import { unitRows, type TableRows, type UnitQuery, type UnitReading } from '../o
 /** Everything that a dump reads. */
 export interface DumpSource {
   readonly catalog: CatalogReader;
-  /** What the user must know about a dump from here. */
+  /** Caveats of this source, printed at the start of a dump. */
   readonly notes: readonly string[];
   findLost(databases: readonly DatabaseDef[]): Promise<LostTables>;
   childTables(db: string, schema: TableSchemaDef, lost: LostTables): AsyncIterable<Children>;

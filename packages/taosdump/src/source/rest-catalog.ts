@@ -1,6 +1,7 @@
 /**
- * The catalog over REST. `show` cannot be paged and is cut silently at `restfulRowLimit`, so each list is checked against a count
- * that the server reports elsewhere, and a list that was cut is fetched again in parts, by name patterns.
+ * The catalog over REST. `show` cannot be paged and is silently truncated at `restfulRowLimit`, so
+ * each list is checked against a count that the server reports elsewhere, and a truncated list is
+ * fetched again in parts, by name patterns.
  */
 import { printName } from '@tdnode/sql';
 import {
@@ -26,8 +27,8 @@ export function cutList(what: string, found: number): DumpError {
 }
 
 /**
- * Calls `fetch` with ever narrower `like` patterns until `isDone`, or until it gives up. `fetch` returns the number of rows, and a
- * result with `limit` rows counts as cut.
+ * Calls `fetch` with ever narrower `like` patterns until `isDone`, or until it gives up. `fetch`
+ * returns the number of rows, and a result with `limit` rows counts as truncated.
  */
 export async function searchByName(
   fetch: (pattern: string) => Promise<number>,

@@ -10,17 +10,17 @@ const ATTEMPTS = 3;
 const PAUSE_MS = 500;
 const SQL_SHOWN = 120;
 
-/** The result of a query. TDengine cuts it at `restfulRowLimit` without saying so. */
+/** The result of a query. TDengine silently truncates it at `restfulRowLimit`. */
 export interface RestResult {
   readonly names: readonly string[];
   readonly rows: readonly (readonly RestValue[])[];
-  /** Whether the server says that it has cut the result, as TDnode does. */
+  /** Whether the server reported truncation, as TDnode does. */
   readonly isTruncated: boolean;
 }
 
 /** A server's REST API, as one user. */
 export class RestClient {
-  /** Whether the server has answered as TDnode does, with a `code` beside the status `succ`. */
+  /** Whether the server has responded as TDnode does, with a `code` beside the status `succ`. */
   isTdnode = false;
   readonly #url: URL;
   readonly #pool: Pool;

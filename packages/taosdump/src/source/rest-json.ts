@@ -3,7 +3,7 @@
  * encoding, and its integers have 64 bits. Pure.
  */
 
-/** Strings are their bytes. Numbers are their text, which the column's type gives a meaning. */
+/** Strings are kept as bytes, and numbers as text, to be interpreted by the column's type. */
 export type RestValue = null | boolean | string | Buffer | RestValue[] | Map<string, RestValue>;
 
 const MAX_DEPTH = 8;
@@ -20,7 +20,7 @@ export function parseRestJson(bytes: Buffer): RestValue {
   return value;
 }
 
-/** A value as JSON again. */
+/** Serializes a value as JSON. */
 export function jsonText(value: RestValue): string {
   if (value instanceof Map)
     return `{${Array.from(value, ([key, one]) => `${JSON.stringify(key)}:${jsonText(one)}`).join()}}`;

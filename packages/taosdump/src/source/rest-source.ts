@@ -133,7 +133,7 @@ async function* tablePages(
     );
 }
 
-/** A count of nothing has no row. */
+/** A count over no rows returns no row. */
 async function count(client: RestClient, sql: string): Promise<number> {
   return Number(textOf((await client.query(sql)).rows[0]?.[0]));
 }

@@ -1,6 +1,7 @@
 /**
- * Compares tables of the cluster with the files of a dump. The cluster's values are converted back to the dump's types, precision
- * and column order, and summed in the same way. Columns that the dump lacks and rows older than `keep` are not compared.
+ * Compares tables of the cluster with the files of a dump. The cluster's values are converted back
+ * to the dump's types, precision and column order, and checksummed in the same way. Columns that
+ * the dump lacks and rows older than `keep` are not compared.
  */
 import type { ClusterClient } from '@tdnode/client';
 import { ticksPerSecond, type Precision } from '@tdnode/common';

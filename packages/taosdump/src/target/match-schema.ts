@@ -18,7 +18,7 @@ export interface ColumnMatch {
 export interface SchemaMatch {
   readonly columns: readonly ColumnMatch[];
   readonly tags: readonly ColumnMatch[];
-  /** Why the table cannot take the dump's rows, whatever their values. */
+  /** Why the table cannot accept the dump's rows, whatever their values. */
   readonly conflicts: readonly string[];
 }
 

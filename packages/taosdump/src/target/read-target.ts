@@ -1,4 +1,4 @@
-/** What the cluster has under the names of a dump. */
+/** Reads the cluster's databases and tables that have the names in a dump. */
 import type { ClusterClient } from '@tdnode/client';
 import type { Precision } from '@tdnode/common';
 import { printName } from '@tdnode/sql';

@@ -35,7 +35,7 @@ export interface ScriptStatement {
 /** The statements of `dbs.sql` that concern a selection. Throws DumpError for an edit that cannot be carried out. */
 export class SchemaScript {
   readonly statements: ScriptStatement[] = [];
-  /** Whether a table is defined otherwise than in the manifest. */
+  /** Whether a table's definition differs from the manifest's. */
   hasEditedTables = false;
   /** Whether it has statements that do not just create something. */
   hasOtherStatements = false;
@@ -141,7 +141,10 @@ export class SchemaScript {
     this.statements.push({ place, sql, creates: schema });
   }
 
-  /** A statement for an unknown name in the place of a known one looks like a rename, but the rows would not follow it. */
+  /**
+   * A statement that replaces a known name with an unknown one looks like a rename, but the rows
+   * would not follow it.
+   */
   #refuseRenames(): void {
     const { databases, schemas } = this.#selection;
     const database = databases.find((one) => !this.#precisions.has(one));
@@ -173,7 +176,7 @@ function parse(sql: string, place: string): Statement {
   }
 }
 
-/** A new name in the place of a column renames it. */
+/** A new name at a column's position renames that column. */
 function namedAs(
   dumped: readonly ColumnDef[],
   defined: readonly ColumnDefinition[],
