@@ -1,6 +1,6 @@
 import type { WebRoute } from './web-route.ts';
 
-/** Renders one scrape for `user`, who is undefined for a local client. */
+/** Renders one scrape for `user`, which is undefined for a local client. */
 export type MetricsSource = (
   user?: string,
 ) => Promise<{ readonly contentType: string; readonly text: string }>;

@@ -2,7 +2,7 @@ import { PointBatch, writeSeriesKey } from '@tdnode/taosc';
 import { expect, test } from 'vitest';
 import { addPoint } from './add-point.ts';
 
-test('no two series are one, whatever stands in their tags', () => {
+test('distinct series never collide, whatever their tags contain', () => {
   const batch = new PointBatch();
   const tagged = [
     [
@@ -19,7 +19,7 @@ test('no two series are one, whatever stands in their tags', () => {
   expect(new Set(Array.from(batch.newSeries.values(), writeSeriesKey)).size).toBe(3);
 });
 
-test('a point of a known series is no new one; doubled tags and another type are refused', () => {
+test('a known series is reused; duplicate tags and type conflicts are refused', () => {
   const batch = new PointBatch();
   const point = { measurement: 'm', tags: [['a', '1']] as const, time: 1500.25 };
   addPoint(batch, { ...point, fields: [['v', 1]] }, 1);

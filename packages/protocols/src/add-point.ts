@@ -1,4 +1,7 @@
-/** Points as objects, for the protocols that are JSON or have few lines. They go into the same columns as all others. */
+/**
+ * Points as objects, for protocols that use JSON or send few lines. They are added to the same
+ * columnar batch as all others.
+ */
 import { TAGS_MAX } from '@tdnode/common';
 import {
   SERIES_KEY_MAX,
@@ -10,17 +13,26 @@ import {
   type SeriesKey,
 } from '@tdnode/taosc';
 
-/** A field's value. These protocols do not tell integers from floats, so a number goes into any numeric column that holds it. */
+/**
+ * A field's value. These protocols do not distinguish integers from floats, so a number goes into
+ * any numeric column that can hold it.
+ */
 export type FieldValue = number | bigint | string | boolean | null;
 
-/** One point. */
+/** A point before it is added to a batch. */
 export interface Point extends SeriesKey {
   readonly fields: readonly (readonly [name: string, value: FieldValue])[];
-  /** Since 1970: milliseconds as a number, exact to the microsecond, or nanoseconds as a bigint that is not negative. */
+  /**
+   * Unix time: milliseconds as a number, exact to the microsecond, or nanoseconds as a non-negative
+   * bigint.
+   */
   readonly time: number | bigint;
 }
 
-/** Reads a list in which a string is the reason why there is no point, and undefined is skipped. */
+/**
+ * Returns a reader for a list of points, in which a string is the reason for an invalid point and
+ * undefined is skipped.
+ */
 export function readPoints(points: readonly (Point | string | undefined)[]): ReadPoints {
   return (batch) => {
     for (const [i, point] of points.entries())
@@ -35,7 +47,7 @@ export function addPoint(batch: PointBatch, point: Point | string, line: number)
   if (reason !== undefined) batch.refuse(line, reason);
 }
 
-/** Half a surrogate pair, which JSON can spell and UTF-8 cannot. */
+/** Half a surrogate pair, which JSON can encode and UTF-8 cannot. */
 const LONE_SURROGATE = /\p{Cs}/u;
 
 /** Checked before the key is built, since points may share one long list of tags. */
@@ -51,7 +63,7 @@ function keyProblem({ measurement, tags, fields }: Point): string | undefined {
 
 function addRow(batch: PointBatch, point: Point, line: number): string | undefined {
   const { measurement, tags, table, time } = point;
-  // No line of line protocol begins so, and no labels of Prometheus.
+  // The leading newline prevents collisions with series keys from line protocol and Prometheus.
   const name = Buffer.from(`\n${JSON.stringify([measurement, tags, table])}`);
   const series = batch.seriesOf(name, 0, name.length, () => {
     if ([measurement, ...tags.flat()].some((text) => LONE_SURROGATE.test(text)))

@@ -1,6 +1,6 @@
 /**
- * Whatever bytes come, each parser gives points, or says what is wrong; nothing else is thrown, and nothing is read beyond them. From valid
- * texts with some bytes changed, cut or doubled.
+ * Fuzzes each parser with valid inputs whose bytes are changed, cut or duplicated. It must return
+ * points or a reason, throw nothing unexpected, and never read out of bounds.
  */
 import fc from 'fast-check';
 import { PbfWriter } from 'pbf';
@@ -20,7 +20,7 @@ import { readPacket } from './statsd/packet.ts';
 
 const batch = new PointBatch();
 
-/** Adds what a reader of single points made. */
+/** Adds the result of a single-point parser to the batch. */
 function add(point: Point | string | undefined): void {
   batch.clear();
   if (typeof point === 'object') addPoint(batch, point, 1);
@@ -74,7 +74,7 @@ const collectd = {
   type: 'octets',
 };
 
-/** A valid text of each protocol, and what reads it. */
+/** A valid input for each protocol, and its parser. */
 const parsers: Readonly<
   Record<string, readonly [valid: string | Uint8Array, read: (bytes: Buffer) => void]>
 > = {

@@ -4,7 +4,7 @@ import { TextEncodingError, decodeText, encodingName } from '@tdnode/common';
 import type { WebRequest } from '@tdnode/http';
 import { BadRequestError } from './failure.ts';
 
-/** Why bytes that are not UTF-8 are refused, and what to do. */
+/** The error message for invalid UTF-8. */
 export const NOT_UTF8 =
   'not valid UTF-8: send UTF-8, or name the encoding, as in Content-Type: text/plain; charset=gbk';
 
@@ -59,7 +59,10 @@ function withLongIntegersQuoted(json: string): string {
   });
 }
 
-/** The number in a JSON value or a word: exact if it is a long integer. undefined if there is none. */
+/**
+ * Returns the number in a JSON value or string, as a bigint if it is a long integer; undefined if
+ * there is none.
+ */
 export function numberIn(value: unknown): number | bigint | undefined {
   if (typeof value === 'number') return value;
   if (typeof value !== 'string' || value.trim() === '') return undefined;

@@ -2,7 +2,10 @@
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { WebRequest } from '@tdnode/http';
 
-/** The database after `prefix`, or of `db=`, or the default one; throws when there is none. */
+/**
+ * Returns the database after `prefix` in the path, else from `db=`, else the default. Throws if
+ * there is none.
+ */
 export function databaseOf(
   { path, query }: Pick<WebRequest, 'path' | 'query'>,
   prefix: string,

@@ -1,17 +1,17 @@
 /**
- * Failures as senders of other protocols are told of them. After a 4xx they discard their data, after a 503 they keep it and
- * retry: so only what a retry cannot help is a 4xx.
+ * Maps errors to HTTP statuses for other tools' protocols. Senders discard their data after a 4xx
+ * and retry after a 503, so a 4xx is used only where a retry cannot succeed.
  */
 import { ErrorCode, TaosError, sentenceOf } from '@tdnode/common';
 import { isFromBrowser, type WebRequest, type WebResponse } from '@tdnode/http';
 import { isPermanent } from '@tdnode/taosc';
 
-/** A request that its protocol does not allow. */
+/** A request that violates its protocol. */
 export class BadRequestError extends Error {
   override readonly name = 'BadRequestError';
 }
 
-/** The response to a failure, whatever form its message takes. */
+/** The status, headers and message of an error response, independent of its body format. */
 export interface Failure {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -27,7 +27,7 @@ const statuses: ReadonlyMap<number, number> = new Map([
   [ErrorCode.HTTP_REQUSET_TOO_BIG, 413],
 ]);
 
-/** undefined for a bug, which `http` logs and answers with 500. */
+/** Classifies an error. Returns undefined for a bug, which `http` logs and reports as 500. */
 export function failureOf(error: unknown, { headers }: WebRequest): Failure | undefined {
   if (error instanceof BadRequestError) return { status: 400, headers: {}, message: error.message };
   if (!(error instanceof TaosError)) return undefined;
@@ -49,7 +49,7 @@ export function plainFailure(error: unknown, request: WebRequest): WebResponse |
   return failure && plainResponse(failure.status, failure.message, failure.headers);
 }
 
-/** One line of text. */
+/** Returns a response with one line of plain text. */
 export function plainResponse(
   status: number,
   message: string,

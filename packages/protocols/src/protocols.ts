@@ -65,7 +65,7 @@ export class Protocols {
     return { ...this.#coordinator.pointCounts, unstoredItems: this.#unstoredItems };
   }
 
-  /** Opens the ports that are given; rejects when one is taken. */
+  /** Opens the configured ports. Rejects if one is in use. */
   async listen({ host, statsd, telnet }: OpenPorts): Promise<void> {
     const shared = { ...this.#services, host, user: ROOT_USER };
     if (statsd > 0)
@@ -82,7 +82,7 @@ export class Protocols {
       );
   }
 
-  /** Closes the ports; what was collected is written first. */
+  /** Closes the ports, after writing the values collected so far. */
   async close(): Promise<void> {
     for (const listener of this.#listeners) await listener.close();
   }

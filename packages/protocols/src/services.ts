@@ -1,4 +1,4 @@
-/** What every protocol adapter works with. */
+/** The dependencies of the protocol adapters. */
 import type { Clock, Logger } from '@tdnode/common';
 import type { DataService } from '@tdnode/taosc';
 
@@ -7,7 +7,10 @@ export interface ProtocolServices {
   readonly data: DataService;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Counts and logs parts of a request that have no place in a table, such as exemplars. `what` is a plural. */
+  /**
+   * Counts and logs parts of a request that cannot be stored, such as exemplars. `what` is a plural
+   * noun.
+   */
   readonly noteUnstored: (what: string, count: number) => void;
 }
 

@@ -1,8 +1,11 @@
-/** What collectd's write_http sends, as points: one supertable per plugin and type, one column per value. Pure. */
+/**
+ * Converts the JSON of collectd's write_http plugin to points: one supertable per plugin and type,
+ * one column per value. Pure.
+ */
 import type { Point } from '../add-point.ts';
 import { numberIn } from '../body-text.ts';
 
-/** A point, or the reason why there is none. */
+/** Returns the point of a value list, or the reason why it is invalid. */
 export function pointOfValueList(value: unknown): Point | string {
   if (typeof value !== 'object' || value === null) return 'a value list is a JSON object';
   const list = value as Readonly<Record<string, unknown>>;

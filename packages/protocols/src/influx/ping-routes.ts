@@ -1,8 +1,8 @@
-/** What clients ask before they write: whether somebody is there, and which protocol it speaks. */
+/** The endpoints that clients probe before writing, for liveness and the protocol version. */
 import type { WebRoute } from '@tdnode/http';
 import { influxResponse } from './responses.ts';
 
-/** `/ping`, and `/settings` of QuestDB, whose client then sends plain lines. */
+/** `/ping`, and QuestDB's `/settings`, which makes its client use the text line protocol. */
 export function pingRoutes(): WebRoute[] {
   const settings = JSON.stringify({ config: { 'line.proto.support.versions': [1] } });
   return [

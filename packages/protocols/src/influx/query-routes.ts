@@ -1,4 +1,7 @@
-/** `/query` of InfluxDB 1: what its clients, Telegraf and Grafana's own data source ask (docs/protocol/influx.md). */
+/**
+ * InfluxDB 1's `/query`, as used by its clients, Telegraf and Grafana's InfluxDB data source
+ * (docs/protocol/influx.md).
+ */
 import { finished } from 'node:stream';
 import { nextTurn } from '@tdnode/common';
 import type { WebRequest, WebResponse, WebRoute } from '@tdnode/http';
@@ -43,7 +46,10 @@ export function queryRoute(services: ProtocolServices): WebRoute {
   };
 }
 
-/** An image on any page is a GET, and browsers attach the passwords that they remember, so a GET may not delete anything. */
+/**
+ * Any page can trigger a GET through an image, and browsers attach cached passwords, so a GET must
+ * not delete anything.
+ */
 function isDestructive({ kind }: InfluxStatement): boolean {
   return kind === 'delete' || kind.startsWith('drop');
 }
@@ -80,7 +86,7 @@ async function query(request: WebRequest, { data, clock }: ProtocolServices): Pr
         ? 'pretty'
         : 'plain';
   const parts = resultsJson(results, style);
-  // Ends the running query also if the client leaves before the response is complete.
+  // Ends the running query, also if the client disconnects before the response is complete.
   finished(request.response, () => void parts.return(undefined).finally(() => memory.release()));
   const first = await nextPiece(parts);
   return influxResponse(first.length < PIECE_LENGTH ? first : piecesOf(first, parts));

@@ -1,9 +1,14 @@
-/** Responses in the form of InfluxDB 1: its headers, statuses and messages, which clients look for. */
+/**
+ * Responses in InfluxDB 1's format, with the headers, statuses and messages that its clients check.
+ */
 import { MissingLoginError, type WebRequest, type WebResponse } from '@tdnode/http';
 import type { Refusal } from '@tdnode/taosc';
 import { failureOf } from '../failure.ts';
 
-/** The version whose protocol this is; clients take a host without it for dead. */
+/**
+ * The InfluxDB version whose protocol is implemented. Clients treat a host without this header as
+ * down.
+ */
 const VERSION = { 'X-Influxdb-Version': '1.8.10', 'X-Influxdb-Build': 'TDnode' };
 
 /** 204, or 200 with JSON. */

@@ -11,9 +11,12 @@ import { timeUnitOf } from '../line-protocol/time-unit.ts';
 import type { ProtocolServices } from '../services.ts';
 import { influxError, influxFailure, influxResponse } from './responses.ts';
 
-/** Refused lines that a response names. */
+/** Maximum refused lines listed in a response. */
 const MAX_NAMED = 20;
-/** QuestDB's client names no database, and is told by that and by its precision: `n`. */
+/**
+ * The database for QuestDB's client, which is recognized by naming no database and sending the
+ * precision `n`.
+ */
 const QUESTDB = 'qdb';
 
 /** The route of line protocol. */
@@ -58,7 +61,9 @@ function questDatabase(query: URLSearchParams): string | undefined {
   return query.get('precision') === 'n' ? QUESTDB : undefined;
 }
 
-/** Some lines are stored and some are not. As in InfluxDB the status is 400, and the message says so. */
+/**
+ * Reports a partial write. As in InfluxDB, the status is 400 although the other lines are stored.
+ */
 function partialWrite({ refusals }: PointsWritten): WebResponse {
   const refused = refusals.slice(0, MAX_NAMED);
   const reasons = refused.map(({ reason }) => reason);

@@ -8,7 +8,7 @@ const read = (text: string) => {
   return readSeriesKey(bytes, 1, bytes.length - 1);
 };
 
-test('a series has one text, however its key was sent', () => {
+test('a series has one canonical text, however its key was written', () => {
   const one = writeSeriesKey({
     measurement: 'm=1',
     tags: [
@@ -22,9 +22,9 @@ test('a series has one text, however its key was sent', () => {
   }
 });
 
-test('keys without backslashes are read as those with', () => {
+test('the fast path and the escape path parse keys alike', () => {
   const piece = fc.constantFrom('m', 'a', 'b', ',', ',', '=', '=', 'é', 'time');
-  // `\q` stands for itself: as long as it is there, every key is read with care.
+  // `\q` is not an escape, but its backslash forces the escape path.
   const careful = (text: string) => {
     const key = read(String.raw`\q${text}`);
     return typeof key === 'string' ? key : { ...key, measurement: key.measurement.slice(2) };

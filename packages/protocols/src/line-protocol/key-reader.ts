@@ -1,28 +1,30 @@
 /**
- * The series key of a line, which ends at the first space:
+ * Parses the series key of a line, which ends at the first space:
  *
- *   key := name (',' tag '=' value)*      `\,`, `\=` and `\ ` stand for the character itself
+ *   key := name (',' tag '=' value)*
+ *
+ * `\,`, `\=` and `\ ` are escapes for the character itself.
  */
 import { seriesKey, type SeriesKey } from '@tdnode/taosc';
 
-/** The byte between tags and between fields. */
+/** Separates tags, and fields. */
 export const COMMA = 44;
-/** The byte between a name and its value. */
+/** Separates a name from its value. */
 export const EQUALS = 61;
-/** The byte between the parts of a line. */
+/** The space that separates the key, the fields and the timestamp. */
 export const BLANK = 32;
-/** The byte that escapes the others. */
+/** Escapes a separator. */
 export const BACKSLASH = 92;
 
 const decoder = new TextDecoder();
 
-/** Reads a key; a string says what is wrong with it. */
+/** Parses a key, or returns the reason why it is invalid. */
 export function readSeriesKey(bytes: Uint8Array, from: number, to: number): SeriesKey | string {
   const text = decoder.decode(bytes.subarray(from, to));
   return text.includes('\\') ? readEscapedKey(bytes, from, to) : readPlainKey(text);
 }
 
-/** A key without backslashes. */
+/** The fast path for a key without backslashes. */
 function readPlainKey(text: string): SeriesKey | string {
   let comma = text.indexOf(',');
   const measurement = comma < 0 ? text : text.slice(0, comma);
@@ -64,7 +66,7 @@ function readEscapedKey(bytes: Uint8Array, from: number, to: number): SeriesKey 
   return seriesKey(measurement, tags);
 }
 
-/** Where a name or value ends: at a comma, and of tags at an equals sign. */
+/** Returns the end of a name or value: the next unescaped comma or, in a tag, equals sign. */
 function endOfPart(bytes: Uint8Array, from: number, to: number, isTag: boolean): number {
   let at = from;
   while (at < to) {
@@ -75,7 +77,7 @@ function endOfPart(bytes: Uint8Array, from: number, to: number, isTag: boolean):
   return to;
 }
 
-/** A name without the backslashes that belong to the protocol. */
+/** Decodes a name and removes the protocol's escapes. */
 export function unescaped(bytes: Uint8Array, from: number, to: number): string {
   const text = decoder.decode(bytes.subarray(from, to));
   return text.includes('\\') ? text.replaceAll(/\\([,= ])/gu, '$1') : text;

@@ -36,7 +36,7 @@ function read(text: string | Buffer, unit: TimeUnit = 'ns', batch = new PointBat
   return [...rows, ...batch.refusals.map(({ line, reason }) => `${line}: ${reason}`)];
 }
 
-describe('lines that are taken', () => {
+describe('accepted lines', () => {
   test('every type of value, comments, blank lines, a line without a time', () => {
     const text = `# head\n\n  cpu,host=a f=1.5,g=-2e3,i=3i,u=4u,b=t,s="x" 1500000000000000000\r\ncpu,host=b f=2`;
     expect(read(text)).toEqual([
@@ -60,7 +60,7 @@ m n=2 2`;
     ]);
   });
 
-  test('units of time, before 1970 too', () => {
+  test('timestamp units, including times before 1970', () => {
     const time = (unit: TimeUnit, value: string): unknown =>
       (read(`m v=1 ${value}`, unit)[0] as unknown[])[2];
     expect(time('ns', '5')).toBe(5e-9);
@@ -70,20 +70,20 @@ m n=2 2`;
     expect(time('h', '1')).toBe(3600);
   });
 
-  test('whole numbers to their last digit', () => {
+  test('integers are exact', () => {
     const [[, fields]] = read(
       'm a=9223372036854775807i,b=-9223372036854775808i,c=18446744073709551615u',
     ) as [unknown[]];
     expect(fields).toEqual({ a: 2n ** 63n - 1n, b: -(2n ** 63n), c: 2n ** 64n - 1n });
   });
 
-  test("numbers and texts as TDengine's clients write them", () => {
+  test("numbers and strings as TDengine's clients write them", () => {
     expect(read('m a=3i64,b=-5i8,c=255u8,d=1.5f32,e=2f64,f=L"é",g=1e3f64')).toEqual([
       ['m', { a: 3, b: -5, c: 255, d: 1.5, e: 2, f: 'é', g: 1000 }, 1_600_000_000.123, 1],
     ]);
   });
 
-  test('a doubled field counts as sent last, and what one row lacks is NULL there', () => {
+  test('the last of duplicate fields wins, and a missing field is NULL', () => {
     expect(read('m a=1,a=2 1\nm b=3 2\nm a=4 3', 's')).toEqual([
       ['m', { a: 2 }, 1, 1],
       ['m', { b: 3 }, 2, 2],
@@ -92,7 +92,7 @@ m n=2 2`;
   });
 });
 
-test('a line that is refused says why and costs its neighbours nothing', () => {
+test('a refused line has a reason and does not affect other lines', () => {
   const bad = [
     ['cpu', 'missing fields'],
     ['cpu v=abc', 'invalid boolean'],
@@ -124,7 +124,7 @@ test('a line that is refused says why and costs its neighbours nothing', () => {
   ]);
 });
 
-test('a line like the one before is read as carefully', () => {
+test('the fast path validates numbers and timestamps like the general path', () => {
   const spelling = fc.oneof(
     fc.double({ noNaN: true, noDefaultInfinity: true }).map(String),
     fc.tuple(fc.integer(), fc.nat(1e6)).map(([whole, part]) => `${whole}.${part}`),
@@ -159,7 +159,7 @@ test('a line like the one before is read as carefully', () => {
   );
 });
 
-test('texts and booleans behind a line like theirs are read as carefully', () => {
+test('the fast path validates strings and booleans like the general path', () => {
   const texts = [
     '""',
     '"x, =é"',
@@ -185,7 +185,7 @@ test('texts and booleans behind a line like theirs are read as carefully', () =>
   for (const value of [...words, ...others]) check('t', value);
 });
 
-test('any point is read as it was written, and any bytes at all end in rows or refusals', () => {
+test('any point round-trips, and arbitrary bytes yield rows or refusals', () => {
   const name = fc
     .string({ minLength: 1, maxLength: 8 })
     .filter((text) => !/[\n\r\t\\#"]/u.test(text));
@@ -226,6 +226,6 @@ test('a line that is not UTF-8 is refused, and its neighbours are kept', () => {
   ]);
 });
 
-test('a message quotes its line as it is', () => {
+test('an error message quotes its line verbatim', () => {
   expect(read('m$& 5%=$`')).toEqual(["1: unable to parse 'm$& 5%=$`': invalid boolean"]);
 });

@@ -1,13 +1,13 @@
 /**
- * Line protocol, from the request's bytes to columns:
+ * A parser from line protocol bytes to columns:
  *
  *   line := series ' '+ field (',' field)* [' '+ time]        '#' opens a comment
- *   field := name '=' (float | integer 'i' | integer 'u' | 't' | 'true' | 'f' | 'false' | … | '"' text '"')
+ *   field := name '=' (float | integer 'i' | integer 'u' | boolean | '"' string '"')
  *
- * TDengine's clients also send `3i64`, `5u8`, `1.5f32` and `L"text"`; a stored column is as wide as its kind can be.
- *
- * A line that is refused costs its neighbours nothing. What InfluxDB 1.6.7 was seen to take is taken, with its sentences
- * for what it refuses; carriage returns before the end of a line and unsigned numbers are taken too.
+ * TDengine's clients also send `3i64`, `5u8`, `1.5f32` and `L"text"`; columns are always stored in
+ * the widest type of their kind. A refused line does not affect other lines. The parser accepts
+ * what InfluxDB 1.6.7 was observed to accept and uses its error messages. It also accepts CRLF line
+ * ends and unsigned integers.
  */
 import { isUtf8 } from 'node:buffer';
 import type { FieldColumn, MeasurementRows, PointBatch } from '@tdnode/taosc';
@@ -26,7 +26,10 @@ const LETTER_I = 105;
 const LETTER_U = 117;
 const LETTER_L = 76;
 
-/** How many of the last digits are parts of a second, nanoseconds of one of these parts, seconds of the whole. */
+/**
+ * How to split a timestamp: its last `digits` digits are the fraction, in units of `nanoseconds`,
+ * and the rest is in units of `seconds`.
+ */
 interface Unit {
   readonly digits: number;
   readonly nanoseconds: number;
@@ -42,42 +45,45 @@ const UNITS: { readonly [U in TimeUnit]: Unit } = {
   h: { digits: 0, nanoseconds: 0, seconds: 3600 },
 };
 
-/** Seconds beyond which no database has a time. */
+/** An upper bound on the timestamps of any database, in seconds. */
 const SECONDS_END = 2 ** 43;
 
-/** Memory that is kept for the next request. */
+/** The largest copy buffer retained between requests. */
 const KEPT_BYTES = 1024 * 1024;
 
 const decoder = new TextDecoder();
 
-/** Parses requests; keeps nothing between them but memory. */
+/** Parses line protocol requests. Only a scratch buffer is carried from one request to the next. */
 export class LineParser {
-  /** The request; a newline is the last byte. */
+  /** The request body; always ends with a newline. */
   #bytes: Buffer = Buffer.alloc(0);
   #view: DataView = new DataView(new ArrayBuffer(0));
-  /** Memory for requests that do not end with a newline. */
+  /** Scratch buffer for requests that do not end with a newline. */
   #copy: Buffer = Buffer.alloc(0);
   #unit: Unit = UNITS.ns;
   #nowSeconds = 0;
   #nowNanoseconds = 0;
-  /** The series of the line before, and where its key lies, with the blank behind it. */
+  /**
+   * The previous line's series, and the position and length of its key, including the space after
+   * it.
+   */
   #series = -1;
   #keyAt = 0;
   #keyLength = 0;
-  /** Where the name of the field at hand lies. */
+  /** The position of the current field's name. */
   #nameFrom = 0;
   #nameTo = 0;
   #nameHasEscape = false;
   /** Newlines within strings. */
   #innerLines = 0;
-  /** Why the line at hand is refused, and whether it is malformed, so that the message quotes it. */
+  /** Why the current line is refused. If it is malformed, the message quotes it. */
   #reason = '';
   #isMalformed = false;
   /** Whether the whole request is UTF-8, so that no line needs checking. */
   #isUtf8 = true;
   #rewrite: KeyRewrite | undefined;
 
-  /** Reads the whole body into `batch`; `nowMs` is the time of lines without one. */
+  /** Parses the whole body into `batch`. `nowMs` is the time of lines without a timestamp. */
   parse(
     body: Uint8Array,
     unit: TimeUnit,
@@ -123,7 +129,10 @@ export class LineParser {
     }
   }
 
-  /** The end of a refused line. Line breaks in its well-formed strings do not end it: what follows them is text, not a point. */
+  /**
+   * Returns the end of a refused line. It skips line breaks inside well-formed strings, so that
+   * string content is never parsed as a point.
+   */
   #endOfRefused(start: number): number {
     const bytes = this.#bytes;
     this.#innerLines = 0;
@@ -139,7 +148,7 @@ export class LineParser {
     return at;
   }
 
-  /** The position of the quote that closes a string, or the end of the request. */
+  /** Returns the position of a string's closing quote, or the end of the request. */
   #endOfString(start: number): number {
     const bytes = this.#bytes;
     let at = start;
@@ -150,7 +159,7 @@ export class LineParser {
     return at;
   }
 
-  /** One line into the batch; its end, or -1 with a reason. */
+  /** Parses one line into the batch. Returns its end, or -1 after setting `#reason`. */
   #readLine(start: number, line: number, batch: PointBatch): number {
     const bytes = this.#bytes;
     const length = this.#keyLength;
@@ -172,7 +181,10 @@ export class LineParser {
     return at;
   }
 
-  /** The series whose key is at `start`; the position of the blank behind it, or -1. */
+  /**
+   * Resolves the series whose key is at `start`. Returns the position of the space after the key,
+   * or -1.
+   */
   #readKey(start: number, batch: PointBatch): number {
     const rewrite = this.#rewrite;
     const known = rewrite === undefined ? this.#behindKnownKey(start, batch) : -1;
@@ -195,7 +207,10 @@ export class LineParser {
     return at;
   }
 
-  /** The end of the key at `start` if it is that of a likely series, whose table is known; else -1. */
+  /**
+   * Returns the end of the key at `start` if it matches the predicted series and that series' table
+   * is known; otherwise -1.
+   */
   #behindKnownKey(start: number, { series }: PointBatch): number {
     const at = series.follow(this.#bytes, start);
     if (at < 0 || this.#bytes[at] !== BLANK) return -1;
@@ -205,7 +220,7 @@ export class LineParser {
     return at;
   }
 
-  /** Fields from `start`; the position behind them, or -1. */
+  /** Parses the fields at `start`. Returns the position after them, or -1. */
   #readFields(rows: MeasurementRows, row: number, start: number): number {
     const bytes = this.#bytes;
     const view = this.#view;
@@ -239,7 +254,7 @@ export class LineParser {
     }
   }
 
-  /** One value; the position behind it, or -1. */
+  /** Parses one value. Returns the position after it, or -1. */
   #readValue(rows: MeasurementRows, row: number, guess: number, start: number): number {
     const bytes = this.#bytes;
     if (bytes[start] === QUOTE) return this.#readString(rows, row, guess, start + 1);
@@ -280,7 +295,10 @@ export class LineParser {
     return field !== undefined;
   }
 
-  /** The integer whose digits are in `[start, end)`; undefined, with a reason, where there is none of so many bits. */
+  /**
+   * Parses the integer in `[start, end)`. Returns undefined after setting `#reason` if it is
+   * invalid or does not fit in `bits` bits.
+   */
   #wholeOf(
     start: number,
     end: number,
@@ -297,7 +315,7 @@ export class LineParser {
     return undefined;
   }
 
-  /** TDengine's spellings with a width: `3i64`, `5u8`, `1.5f32`. */
+  /** Parses TDengine's numbers with a width suffix: `3i64`, `5u8`, `1.5f32`. */
   #readSized(
     rows: MeasurementRows,
     row: number,
@@ -337,7 +355,7 @@ export class LineParser {
     return to;
   }
 
-  /** Text up to the next quote that has no backslash; it may hold newlines. */
+  /** Parses a string up to the next unescaped quote; it may contain newlines. */
   #readString(rows: MeasurementRows, row: number, guess: number, start: number): number {
     const bytes = this.#bytes;
     const at = this.#endOfString(start);
@@ -355,7 +373,10 @@ export class LineParser {
     return at + 1;
   }
 
-  /** The column of a field; undefined, with a reason, where it holds something else. */
+  /**
+   * Returns the current field's column, or undefined after setting `#reason` if the name is invalid
+   * or the column has another type.
+   */
   #fieldOf(
     rows: MeasurementRows,
     guess: number,
@@ -374,7 +395,7 @@ export class LineParser {
     return undefined;
   }
 
-  /** The time, or now; the end of the line, or -1. */
+  /** Parses the timestamp, which defaults to now. Returns the end of the line, or -1. */
   #readTime(rows: MeasurementRows, row: number, start: number): number {
     const bytes = this.#bytes;
     let at = start;
@@ -410,7 +431,7 @@ export class LineParser {
     return behind;
   }
 
-  /** The end of the line, if nothing but blanks comes before it; else -1. */
+  /** Returns the end of the line if only white space precedes it; otherwise -1. */
   #endOfTime(start: number): number {
     const bytes = this.#bytes;
     let at = start;
@@ -423,7 +444,7 @@ export class LineParser {
     return end < 0 ? this.#bytes.length : end;
   }
 
-  /** The bytes with a newline at their end, where all scans stop. */
+  /** Returns the body with a trailing newline, the sentinel that stops every scan. */
   #withNewline(body: Uint8Array): Buffer {
     const { buffer, byteOffset, length } = body;
     if (body[length - 1] === NEWLINE) return Buffer.from(buffer, byteOffset, length);
@@ -442,7 +463,7 @@ export class LineParser {
 }
 
 function fits(value: number | bigint, isSigned: boolean, bits: number): boolean {
-  if (typeof value === 'number' && bits === 64) return isSigned || value >= 0; // few digits
+  if (typeof value === 'number' && bits === 64) return isSigned || value >= 0; // a `number` is a safe integer
   if (!isSigned) return value >= 0 && value < 2 ** bits;
   return value >= -(2 ** (bits - 1)) && value < 2 ** (bits - 1);
 }

@@ -1,17 +1,20 @@
-/** Numbers from bytes without a string a number, as far as a double holds them exactly; the rest goes by text. */
+/**
+ * Parses numbers from bytes without creating strings, falling back to text for values that a double
+ * cannot hold exactly.
+ */
 import { POWERS_OF_TEN, SAFE_DIGITS, readDecimal } from '@tdnode/common';
 
-/** The byte of the digit 0; the others follow it. */
+/** ASCII `0`. */
 export const ZERO = 48;
-/** The byte of the decimal point. */
+/** ASCII `.`. */
 export const POINT = 46;
-/** The byte of a sign. */
+/** ASCII `-`. */
 export const MINUS = 45;
 const PLUS = 43;
 
 const decoder = new TextDecoder('latin1');
 
-/** A decimal number in `[from, to)`, as InfluxDB takes it; NaN where it is none. */
+/** Parses the decimal number in `[from, to)` as InfluxDB does. Returns NaN if it is invalid. */
 export function readFloat(bytes: Uint8Array, from: number, to: number): number {
   const first = bytes[from]!;
   const isNegative = first === MINUS;
@@ -41,7 +44,10 @@ function readByText(bytes: Uint8Array, from: number, to: number): number {
   return Number.isFinite(value) ? value : NaN;
 }
 
-/** A whole number in `[from, to)`: a bigint where a double may round it; undefined where it is none. */
+/**
+ * Parses the integer in `[from, to)`, as a bigint if a double might round it. Returns undefined if
+ * it is invalid.
+ */
 export function readInteger(
   bytes: Uint8Array,
   from: number,

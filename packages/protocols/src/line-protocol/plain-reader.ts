@@ -1,8 +1,9 @@
 /**
- * What nearly all lines are made of, read in one go: the field that the line before had at this place with a value of its kind, and
- * a time. Each function says -1 for anything else, which `LineParser` then reads with care.
+ * Fast paths for the common case: a field with the same name and type as in the previous line, and
+ * a timestamp. The readers return -1 for anything else, and `LineParser` falls back to its general
+ * path.
  *
- * Invariant: the last byte is a newline, so that no scan leaves the bytes.
+ * The last byte must be a newline, so that no scan runs past the end.
  */
 import { POWERS_OF_TEN, SAFE_DIGITS, readDecimal } from '@tdnode/common';
 import type { FieldColumn, MeasurementRows } from '@tdnode/taosc';
@@ -16,23 +17,25 @@ const COMMA = 44;
 const BACKSLASH = 92;
 const LETTER_I = 105;
 
-/** Digits whose value an integer of 32 bits holds for certain. */
+/** Digits that always fit in a 32-bit integer. */
 const SMALL_DIGITS = 9;
-/** Digits of the seconds since 1970 from 2001 to 2286. */
+/** Digits of Unix seconds between 2001 and 2286. */
 const SECONDS_DIGITS = 10;
 
-/** Whether the bytes at `from` stand at `at` once more; false for fewer than four. */
+/**
+ * Whether the `length` bytes at `at` equal those at `from`. Always false for fewer than four bytes.
+ */
 export function isRepeated(view: DataView, from: number, at: number, length: number): boolean {
   const last = length - 4;
   if (last < 0 || at + length > view.byteLength) return false;
-  // Keys that differ do so near their ends more often than at their beginnings.
+  // Keys tend to differ near the end, so that is compared first.
   if (view.getInt32(from + last, true) !== view.getInt32(at + last, true)) return false;
   for (let i = 0; i < last; i += 4)
     if (view.getInt32(from + i, true) !== view.getInt32(at + i, true)) return false;
   return true;
 }
 
-/** The field at `start` into its column; the position behind it, or -1. */
+/** Parses the field at `start` into its column. Returns the position after it, or -1. */
 export function readPlainField(
   field: FieldColumn,
   row: number,
@@ -89,7 +92,7 @@ export function readPlainField(
   return at;
 }
 
-/** Text in quotes, without a backslash or a newline. */
+/** Parses a quoted string without backslashes or newlines. */
 function readPlainText(field: FieldColumn, row: number, bytes: Buffer, start: number): number {
   if (bytes[start] !== QUOTE) return -1;
   let end = start + 1;
@@ -103,7 +106,7 @@ function readPlainText(field: FieldColumn, row: number, bytes: Buffer, start: nu
 const TRUE = [...Buffer.from('true')];
 const FALSE = [...Buffer.from('false')];
 
-/** `true`, `false`, or their first letter, small or large. */
+/** Parses `true`, `false`, or their first letter in either case. */
 function readPlainBoolean(field: FieldColumn, row: number, bytes: Buffer, start: number): number {
   const letter = bytes[start]! | 0x20;
   const word = letter === TRUE[0] ? TRUE : FALSE;
@@ -122,7 +125,10 @@ function isEndOfValue(byte: number): boolean {
   return byte === COMMA || byte === BLANK || byte === NEWLINE || byte === RETURN;
 }
 
-/** A time of `digits` behind its ten digits of seconds, which ends the line; the position of the newline, or -1. */
+/**
+ * Parses a timestamp of ten digits of seconds plus `digits` fractional digits, which must end the
+ * line. Returns the position of the newline, or -1.
+ */
 export function readPlainTime(
   rows: MeasurementRows,
   row: number,
@@ -154,16 +160,16 @@ export function readPlainTime(
   return end;
 }
 
-/** The number of four digits that were read as a little-endian word, or -1. */
+/** Converts four ASCII digits in a little-endian word to their value; -1 if any is not a digit. */
 function fourDigits(word: number): number {
   const digits = word ^ 0x30303030;
-  // A byte above 9 has, or gets, its highest bit.
+  // The high bit ends up set in every byte above 9.
   if (((digits | (digits + 0x76767676)) & 0x80808080) !== 0) return -1;
   const pairs = Math.imul(digits, 10) + (digits >>> 8);
   return (pairs & 0xff) * 100 + ((pairs >>> 16) & 0xff);
 }
 
-/** As `fourDigits`, of two. */
+/** Like `fourDigits`, for two digits. */
 function twoDigits(word: number): number {
   const first = (word & 0xff) - ZERO;
   const second = (word >>> 8) - ZERO;

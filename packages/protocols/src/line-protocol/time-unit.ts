@@ -1,10 +1,13 @@
 /** The unit of a request's timestamps. */
 import { BadRequestError } from '../failure.ts';
 
-/** The units that line protocol knows. */
+/** The timestamp units of line protocol. */
 export type TimeUnit = 'ns' | 'us' | 'ms' | 's' | 'm' | 'h';
 
-/** InfluxDB's shell sends an empty precision. Microseconds come with the micro sign and with the Greek letter. */
+/**
+ * InfluxDB's shell sends an empty precision. Microseconds may be spelled with the micro sign or the
+ * Greek letter mu.
+ */
 const SPELLINGS: { readonly [U in TimeUnit]: readonly string[] } = {
   ns: ['', 'n', 'ns'],
   us: ['u', 'us', '\u00b5', '\u00b5s', '\u03bc', '\u03bcs'],

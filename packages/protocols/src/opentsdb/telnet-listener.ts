@@ -1,7 +1,3 @@
-/**
- * OpenTSDB's telnet protocol: lines over TCP, without a password, so it is off unless a port is given, and on loopback unless
- * told otherwise. Lines of a moment are stored together; a client that is faster than the disk is made to wait.
- */
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { sentenceOf } from '@tdnode/common';
@@ -10,17 +6,21 @@ import { readPoints, type Point } from '../add-point.ts';
 import type { ListenerOptions } from '../services.ts';
 import { INVALID_LINE, linesOf, pointOfLine } from './put.ts';
 
-/** Bytes that a line may have. */
+/** Maximum bytes of a line. */
 const LINE_MAX = 16_384;
-/** Characters of a line that tells of a bad one. */
+/** Maximum characters of an error reply. */
 const REPLY_MAX = 200;
 const CONNECTIONS_MAX = 1000;
-/** What part of the process' open files these may be, where there are few. */
+/** The fraction of the open file limit that these connections may use. */
 const SHARE_OF_FILES = 1 / 16;
-/** Points that a client may be ahead of the store. */
+/** Maximum points buffered before they are written. */
 const WAITING_MAX = 5000;
 
-/** An open port for `put` lines. */
+/**
+ * The listener for OpenTSDB's telnet protocol: `put` lines over TCP. It has no authentication, so
+ * it is off by default and binds to loopback unless configured otherwise. Lines that arrive
+ * together are written together, with back-pressure on the client.
+ */
 export class TelnetListener {
   readonly #options: ListenerOptions;
   readonly #server: Server;
@@ -28,12 +28,12 @@ export class TelnetListener {
 
   constructor(options: ListenerOptions) {
     this.#options = options;
-    // A client that has sent everything, as `nc` does, still hears what was wrong.
+    // A client that half-closes after sending, as `nc` does, still receives the error replies.
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#serve(socket));
     this.#server.maxConnections = socketsWithin(CONNECTIONS_MAX, SHARE_OF_FILES);
   }
 
-  /** Opens the port; rejects when it is taken. Resolves with its number. */
+  /** Opens the port and resolves with its number. Rejects if it is in use. */
   async listen(): Promise<number> {
     const { port, host } = this.#options;
     await new Promise<void>((resolve, reject) => {
@@ -56,7 +56,7 @@ export class TelnetListener {
     void this.#read(socket); // never rejects
   }
 
-  /** Reads as fast as points are stored: the loop takes the next piece when the last one is done. */
+  /** Reads the next chunk only after the previous one is stored. */
   async #read(socket: Socket): Promise<void> {
     let rest: Buffer = Buffer.alloc(0);
     try {
@@ -93,7 +93,7 @@ export class TelnetListener {
     await reply(socket, replies);
   }
 
-  /** Stores points and says what is wrong with some. */
+  /** Writes points and returns an error reply for each refused one. */
   async #store(points: readonly Point[]): Promise<readonly string[]> {
     const { data, db, user } = this.#options;
     const { refusals } = await data.writePoints(db, readPoints(points), { user });
@@ -101,7 +101,10 @@ export class TelnetListener {
   }
 }
 
-/** A client that does not read what is wrong with its lines is not read either, instead of filling the memory. */
+/**
+ * Sends replies and waits for the socket to drain, so that a client that does not read them cannot
+ * exhaust memory.
+ */
 async function reply(socket: Socket, lines: readonly string[]): Promise<void> {
   if (lines.length === 0 || socket.destroyed) return;
   const text = lines.map((line) => `${line.slice(0, REPLY_MAX)}\n`).join('');

@@ -1,6 +1,7 @@
 /**
- * `ExportMetricsServiceRequest` of OpenTelemetry's protocol, from protobuf to the shape that its JSON form has, so that one reader
- * serves both. The tables below are the fields of opentelemetry/proto/metrics/v1 that are stored or counted; all others are skipped. Pure.
+ * Decodes OTLP's `ExportMetricsServiceRequest` from protobuf into the shape of its JSON form, so
+ * that one reader serves both. The tables below list the fields of opentelemetry/proto/metrics/v1
+ * that are stored or counted; all others are skipped. Pure.
  */
 import { isUtf8 } from 'node:buffer';
 import { PbfReader } from 'pbf';
@@ -8,7 +9,7 @@ import { BadRequestError } from '../failure.ts';
 
 type Scalar = 'string' | 'bytes' | 'double' | 'fixed64' | 'sfixed64' | 'int64' | 'uint32' | 'bool';
 
-/** A field: its name in JSON, and what it holds; `[…]`: any number of them. */
+/** A field's JSON name and type; `[…]` means repeated. */
 type Field = readonly [name: string, type: Scalar | Message | readonly [Message]];
 interface Message {
   readonly [number: number]: Field;
@@ -84,13 +85,13 @@ const resource: Message = { 1: ['attributes', [keyValue]] };
 const resourceMetrics: Message = { 1: ['resource', resource], 2: ['scopeMetrics', [scopeMetrics]] };
 const request: Message = { 1: ['resourceMetrics', [resourceMetrics]] };
 
-/** Fields that come many at once, packed. */
+/** Repeated scalar fields, which may be packed. */
 const packed: ReadonlySet<string> = new Set(['bucketCounts', 'explicitBounds']);
 const LENGTH_DELIMITED = 2;
-/** Messages within each other; attribute values may nest. */
+/** Maximum nesting of messages; attribute values are recursive. */
 const MAX_DEPTH = 100;
 
-/** Reads a body; throws BadRequestError. */
+/** Decodes a request body. Throws BadRequestError. */
 export function decodeRequest(bytes: Uint8Array): unknown {
   try {
     return readMessage(new PbfReader(bytes), request, bytes.length, 0);
@@ -173,7 +174,10 @@ function scalar(reader: PbfReader, type: Scalar): string | number | boolean {
   }
 }
 
-/** Invalid UTF-8 ends in half a surrogate pair, which refuses the points that would store it, and no others. */
+/**
+ * Marks invalid UTF-8 with a lone surrogate, so that only the points that would store the string
+ * are refused.
+ */
 function textOf(bytes: Uint8Array): string {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
   return isUtf8(bytes) ? text : `${text}\udcff`;

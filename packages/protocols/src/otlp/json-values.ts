@@ -1,14 +1,14 @@
-/** Reads parsed JSON of unknown shape: what is not of the expected kind counts as empty. */
+/** Accessors for parsed JSON of unknown shape. A value of the wrong type is treated as empty. */
 
 /** The members of an object. */
 export type Members = Readonly<Record<string, unknown>>;
 
-/** An object's members; of anything else none. */
+/** Returns an object's members, or none for any other value. */
 export function membersOf(value: unknown): Members {
   return typeof value === 'object' && value !== null ? (value as Members) : {};
 }
 
-/** An array's items; of anything else none. */
+/** Returns an array's items, or none for any other value. */
 export function arrayOf(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? (value as unknown[]) : [];
 }

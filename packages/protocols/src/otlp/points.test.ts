@@ -64,7 +64,7 @@ const request = {
   ],
 };
 
-test('gauges and sums are values, histograms and summaries what Prometheus makes of them', () => {
+test('gauges and sums become values, and histograms and summaries follow Prometheus conventions', () => {
   const shop: [string, string] = ['service_name', 'shop'];
   const at = BigInt(time);
   const point = (
@@ -115,7 +115,7 @@ test('protobuf is read as its JSON form', () => {
   expect(pointsOfRequest(decodeRequest(packed()))).toEqual(points);
 });
 
-test('any bytes at all are points or refused, and any JSON', () => {
+test('arbitrary bytes and arbitrary JSON yield points or refusals', () => {
   const valid = packed();
   const change = fc.tuple(fc.nat(valid.length - 1), fc.nat(255));
   fc.assert(

@@ -9,10 +9,13 @@ import { IS_NAN, VALUE } from '../prometheus/samples.ts';
 import { plainName, scopeTags, tagsOf, withTags, type Tags } from './attributes.ts';
 import { arrayOf, listOf, membersOf, type Members } from './json-values.ts';
 
-/** Takes a point, or the reason why there is none, with the position of its data point in the request, counted from 1. */
+/**
+ * Receives a point, or the reason why it is invalid, with the 1-based position of its data point in
+ * the request.
+ */
 export type PointSink = (point: Point | string, position: number) => void;
 
-/** What a request holds that has no place in a table. */
+/** Counts of the parts of a request that cannot be stored. */
 export interface Unstored {
   exemplars: number;
   /** Data points whose count, sum and extremes are stored, but not their buckets. */
@@ -28,7 +31,7 @@ type Value = readonly [suffix: string, value: unknown, tag?: readonly [string, s
 /** The flag of a data point that marks the end of its series. */
 const NO_RECORDED_VALUE = 1;
 
-/** Passes on the points of a request in the protocol's JSON form. */
+/** Sends the points of a request in OTLP's JSON form to `sink`. */
 export function readRequest(request: unknown, sink: PointSink): Unstored {
   const unstored = { exemplars: 0, exponentialHistograms: 0 };
   let position = 0;
@@ -101,7 +104,7 @@ function* valuesOf(kind: Kind, dataPoint: Members): Generator<Value> {
     yield ['', doubleOf(dataPoint['asDouble']) ?? dataPoint['asInt']];
     return;
   }
-  // A bucket of Prometheus also counts those below it.
+  // Prometheus buckets are cumulative.
   const bounds = arrayOf(dataPoint['explicitBounds']);
   let below = 0n;
   for (const [i, given] of (kind === 'histogram'
@@ -124,7 +127,10 @@ function* valuesOf(kind: Kind, dataPoint: Members): Generator<Value> {
   yield ['_count', dataPoint['count'] ?? 0];
 }
 
-/** A double may be a string in JSON. What is no number is returned as it is, for the message. */
+/**
+ * A double may be a string in JSON. A non-numeric value is returned unchanged, for the error
+ * message.
+ */
 function doubleOf(given: unknown): unknown {
   const number = numberIn(given);
   return number === undefined ? given : Number(number);

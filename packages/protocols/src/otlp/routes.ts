@@ -14,7 +14,7 @@ import { readRequest, type Unstored } from './points.ts';
 /** Exporters add `/v1/metrics` to the address that they are given. */
 const PATH = '/otlp/';
 const SUFFIX = /\/v1\/metrics$/u;
-/** The database of those who name none. */
+/** The default database. */
 const DATABASE = 'otlp';
 
 /** `ExportMetricsPartialSuccess`. With no rejected points, its message is a warning. */
@@ -81,7 +81,7 @@ function typeOf(asJson: boolean): Readonly<Record<string, string>> {
   return { 'Content-Type': asJson ? 'application/json' : 'application/x-protobuf' };
 }
 
-/** Exporters must not send refused points again, so those are no failure. */
+/** Exporters must not resend refused points, so those are reported as a partial success. */
 function success(asJson: boolean, partialSuccess: PartialSuccess | undefined): WebResponse {
   const writer = new PbfWriter();
   if (partialSuccess !== undefined) writer.writeMessage(1, writePartialSuccess, partialSuccess);

@@ -15,7 +15,7 @@ export function compileMatcher(matcher: Matcher): LabelMatcher {
   const { operator, value } = matcher;
   if (operator === '=' || operator === '!=')
     return { ...matcher, takes: (text) => (text === value) === (operator === '=') };
-  compileRe2(value); // alone too, so that a stray parenthesis cannot leave the anchors
+  compileRe2(value); // compiled alone too, so that a stray parenthesis cannot escape the anchors
   const pattern = compileRe2(anchored(value));
   return { ...matcher, takes: (text) => pattern.test(text) === (operator === '=~') };
 }
@@ -34,7 +34,10 @@ export function labelsOf({ tags }: Schema): Map<string, Column> {
   );
 }
 
-/** The condition on a tag; undefined for a tag that is not text, whose values the caller must test. */
+/**
+ * Returns the SQL condition on a tag; undefined for a non-string tag, whose values the caller must
+ * test.
+ */
 export function matcherSql(
   { operator, value, takes }: LabelMatcher,
   tag: Column,

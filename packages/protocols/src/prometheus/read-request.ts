@@ -16,15 +16,15 @@ export interface Matcher {
   readonly value: string;
 }
 
-/** Samples that are asked for. */
+/** One query of a `ReadRequest`. */
 export interface ReadQuery {
-  /** Milliseconds since 1970, both ends included. */
+  /** Unix time in ms; both bounds are inclusive. */
   readonly from: number;
   readonly to: number;
   readonly matchers: readonly Matcher[];
 }
 
-/** Samples of one series, by time. */
+/** The samples of one series, in time order. */
 export interface SampleSeries {
   readonly labels: readonly (readonly [name: string, value: string])[];
   readonly times: readonly number[];
@@ -34,7 +34,7 @@ export interface SampleSeries {
 
 const operators = ['=', '!=', '=~', '!~'] as const;
 
-/** Reads an unpacked body; throws BadRequestError. */
+/** Parses a decompressed body. Throws BadRequestError. */
 export function readReadRequest(bytes: Uint8Array): ReadQuery[] {
   try {
     const queries: ReadQuery[] = [];
@@ -75,7 +75,7 @@ function readMatcher(
   else if (tag === 3) matcher.value = reader.readString();
 }
 
-/** The answer: the series of each query, in the order of the queries. */
+/** Encodes the response: the series of each query, in query order. */
 export function writeReadResponse(results: readonly (readonly SampleSeries[])[]): Uint8Array {
   const response = new PbfWriter();
   for (const series of results) response.writeMessage(1, writeResult, series);
@@ -113,7 +113,7 @@ function writeSeries({ labels, times, values }: SampleSeries, writer: PbfWriter)
 /** The NaN that Prometheus itself uses as a value. */
 const NORMAL_NAN = 0x7ff8000000000001n;
 
-/** A number of JavaScript does not keep the bits of a NaN for certain. */
+/** Writes the bits directly, since a JavaScript number may not preserve a NaN's payload. */
 function writeBits(writer: PbfWriter, bits: bigint): void {
   writer.writeTag(1, 1);
   writer.realloc(8);

@@ -19,9 +19,9 @@ import { compileMatcher, labelsOf, matcherSql, type LabelMatcher } from './match
 import type { ReadQuery, SampleSeries } from './read-request.ts';
 import { IS_NAN, NAME, VALUE } from './samples.ts';
 
-/** Samples that a response may hold. */
+/** Maximum samples per response. */
 const MAX_SAMPLES = 5_000_000;
-/** Bytes of a sample and of a series until the response is sent, apart from the text of its labels. */
+/** Memory held per sample and per series until the response is sent, excluding label text. */
 const SAMPLE_BYTES = 72;
 const SERIES_BYTES = 512;
 

@@ -1,10 +1,10 @@
 /**
- * Series and samples, which both versions of remote write spell alike:
+ * Labels and samples, which both versions of remote write encode alike:
  *
  *   Label { 1: string name, 2: string value }   Sample { 1: double value, 2: int64 milliseconds }
  *
- * A metric is a supertable with the column `value` and one tag per label. A staleness marker is stored as NULL. So is any other NaN,
- * and the column `_nan` is then true.
+ * A metric is a supertable with the column `value` and one tag per label. A staleness marker is
+ * stored as NULL. So is any other NaN, and the column `_nan` is then true.
  */
 import { isUtf8 } from 'node:buffer';
 import type { PointBatch, SeriesKey } from '@tdnode/taosc';
@@ -16,7 +16,7 @@ import { BadRequestError } from '../failure.ts';
 export const NAME = '__name__';
 /** The column of all samples. */
 export const VALUE = 'value';
-/** The column that tells a NaN from a staleness marker. */
+/** The column that distinguishes a NaN from a staleness marker. */
 export const IS_NAN = '_nan';
 /** The bits of the NaN by which Prometheus marks the end of a series. */
 export const STALE_MARKER = 0x7ff0000000000002n;
@@ -28,10 +28,13 @@ export const SAMPLE_TAG = 0x12;
 /** The first bytes of a sample's value and of its time. */
 const VALUE_TAG = 0x09;
 const TIME_TAG = 0x10;
-/** Bytes of a sample as everybody writes it: a value, and a time between 1971 and 2109, which takes six bytes. */
+/**
+ * The size of a typical sample: a value, and a time between 1971 and 2109, whose varint takes six
+ * bytes.
+ */
 const PLAIN_BYTES = 1 + 8 + 1 + 6;
 
-/** What a request holds that is not stored, apart from refused samples. */
+/** Counts of the parts of a request that are not stored, apart from refused samples. */
 export interface Unstored {
   exemplars: number;
 }
@@ -61,7 +64,10 @@ export class SampleReader {
     this.#batch = batch;
   }
 
-  /** Reads a sample in its usual form, tag and all; returns false if the reader is at anything else. */
+  /**
+   * Fast path: reads a typical sample, including its tag. Returns false if the reader is at
+   * anything else.
+   */
   readPlain(series: number, line: number, end: number): boolean {
     const { buf, pos, dataView } = this.#reader;
     const next = pos + 2 + PLAIN_BYTES;
@@ -115,7 +121,7 @@ export class SampleReader {
     const seconds = Math.floor(milliseconds / 1000);
     rows.seconds[row] = seconds;
     rows.nanoseconds[row] = (milliseconds - seconds * 1000) * 1e6;
-    const first = rows.fields[0]; // mostly the only one
+    const first = rows.fields[0]; // usually the only one
     if (value === value && first?.name === VALUE && first.kind === 'float') {
       first.setNumber(row, value);
       return;
@@ -129,7 +135,10 @@ export class SampleReader {
   }
 }
 
-/** The key of a series from its `Label` messages in `[from, to)`. A label with an empty value is none. */
+/**
+ * Builds a series key from the `Label` messages in `[from, to)`. Labels with empty values are
+ * ignored.
+ */
 export function readLabels(bytes: Uint8Array, from: number, to: number): SeriesKey | string {
   const reader = new PbfReader(bytes);
   reader.pos = from;

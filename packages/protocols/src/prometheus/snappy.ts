@@ -1,7 +1,7 @@
 /** Snappy's block format, which Prometheus uses for remote write and remote read. */
 import { BadRequestError } from '../failure.ts';
 
-/** Bytes of a decompressed body. Its first bytes say how many there will be, so it is checked before any work. */
+/** Maximum decompressed size. It is checked against the block's header before decompressing. */
 const MAX_UNPACKED_BYTES = 32 * 1024 * 1024;
 
 /**
@@ -11,7 +11,7 @@ const MAX_UNPACKED_BYTES = 32 * 1024 * 1024;
 export const snappy = import('snappy');
 snappy.catch(() => undefined); // reported to each request that awaits it
 
-/** Undoes snappy's block format; throws BadRequestError. */
+/** Decompresses a snappy block. Throws BadRequestError. */
 export async function unpacked(body: Uint8Array): Promise<Uint8Array> {
   if (unpackedLength(body) > MAX_UNPACKED_BYTES)
     throw new BadRequestError(
@@ -20,14 +20,14 @@ export async function unpacked(body: Uint8Array): Promise<Uint8Array> {
   const { uncompress } = await snappy;
   try {
     const packed = Buffer.from(body.buffer, body.byteOffset, body.length);
-    // Memory of its own, instead of the library's, costs half.
+    // Copying the output costs half as much as keeping the library's buffer.
     return (await uncompress(packed, { copyOutputData: true })) as Uint8Array;
   } catch (error) {
     throw new BadRequestError('the body is not snappy-compressed, or is corrupt', { cause: error });
   }
 }
 
-/** What the block says of its own length: a varint at its beginning. */
+/** Reads the decompressed length from the varint that starts the block. */
 function unpackedLength(body: Uint8Array): number {
   let length = 0;
   for (let i = 0; i < 5; i++) {

@@ -2,9 +2,10 @@
  * The request of remote write 2.0, in which labels refer to a table of strings:
  *
  *   Request { 4: repeated string symbols, 5: repeated TimeSeries }
- *   TimeSeries { 1: repeated uint32 labels_refs, 2: repeated Sample, 3: repeated Histogram, 4: repeated Exemplar }
+ *   TimeSeries { 1: repeated uint32 labels_refs, 2: repeated Sample,
+ *                3: repeated Histogram, 4: repeated Exemplar }
  *
- * Labels are written out as version 1.0 has them, so that both versions find the same cached series. Pure.
+ * Labels are re-encoded as in version 1.0, so that both versions share the series cache. Pure.
  */
 import { SERIES_KEY_MAX, type PointBatch } from '@tdnode/taosc';
 import { PbfReader, PbfWriter } from 'pbf';

@@ -2,9 +2,10 @@
  * The request of remote write 1.0:
  *
  *   WriteRequest { 1: repeated TimeSeries }
- *   TimeSeries { 1: repeated Label, 2: repeated Sample, 3: repeated Exemplar, 4: repeated Histogram }
+ *   TimeSeries { 1: repeated Label, 2: repeated Sample,
+ *                3: repeated Exemplar, 4: repeated Histogram }
  *
- * A series is remembered by the bytes of its labels, so that a known one costs no string. Pure.
+ * Series are cached by the bytes of their labels, so a known series needs no string decoding. Pure.
  */
 import type { PointBatch } from '@tdnode/taosc';
 import { PbfReader } from 'pbf';
@@ -56,7 +57,7 @@ function readSeries(
   let series: number | string | undefined;
   let exemplars = 0;
   let to = batch.series.follow(bytes, from);
-  // The labels of the predicted series are all of this one's if a sample follows them.
+  // The prediction is right only if a sample follows its labels; otherwise this series has more.
   if (
     to > 0 &&
     to < end &&

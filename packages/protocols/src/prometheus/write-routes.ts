@@ -10,7 +10,7 @@ import { unpacked } from './snappy.ts';
 import { readWriteRequest2 } from './write-request-2.ts';
 import { readWriteRequest } from './write-request.ts';
 
-/** The database of senders that name none. */
+/** The default database. */
 export const DATABASE = 'prometheus';
 /** The path before the name of the database. */
 const PATH = '/prometheus/v1/remote_write/';
@@ -64,7 +64,8 @@ async function write(
       `${refusals.length} samples are refused, the others are stored: series ${first.line}: ${first.reason}`,
       headers,
     );
-  // Version 2.0 forbids a success status here. Senders of 1.0 would take a failure for the loss of their samples.
+  // Version 2.0 forbids a success status here. Senders of 1.0 would treat a failure as the loss of
+  // their samples.
   if (exemplars > 0 && message === VERSION_2)
     return plainResponse(
       400,

@@ -1,4 +1,7 @@
-/** What StatsD's lines add up to at a flush, as StatsD's source and the DogStatsD datagram format define it. */
+/**
+ * Aggregation of StatsD lines at a flush, as StatsD's source and the DogStatsD datagram format
+ * define it.
+ */
 import { expect, test } from 'vitest';
 import { StatsdCollector } from './collector.ts';
 import { readPacket } from './packet.ts';
@@ -44,7 +47,7 @@ test('a gauge outlasts a flush, and is written only when it was set', () => {
   expect(flushed('g:-2|g', collector)).toMatchObject([{ value: 3 }]);
 });
 
-test('what is no metric is reported', () => {
+test('lines that are not metrics are reported', () => {
   expect(readPacket(Buffer.from('a:x|c\n_e{1,1}:a|b\na:1|c|@0\n\xff:1|c', 'latin1'))).toEqual({
     values: [],
     events: 1,

@@ -10,10 +10,10 @@ interface Metric extends Pick<Point, 'measurement' | 'tags'> {
   readonly time: number | undefined;
   /** A counter's total, a gauge's value, or the sum of the timings received. */
   sum: number;
-  /** Of timings: how many were received, and how many they stand for at their sample rates. */
+  /** For timings: how many were received, and how many they represent at their sample rates. */
   received: number;
   count: number;
-  /** Of timings, by Welford's method: their mean, and their squared distances from it. */
+  /** For timings, by Welford's method: the mean, and the sum of squared deviations from it. */
   mean: number;
   squares: number;
   min: number;
@@ -23,11 +23,11 @@ interface Metric extends Pick<Point, 'measurement' | 'tags'> {
   silence: number;
 }
 
-/** Characters of keys and set members that are held at once, and what each counts for besides. */
+/** The memory budget for keys and set members in characters, and the overhead charged for each. */
 const MAX_LENGTH = 64 * 1024 * 1024;
 const METRIC_LENGTH = 512;
 const MEMBER_LENGTH = 32;
-/** Flushes after which a gauge that nobody sets is forgotten: an hour. */
+/** Flushes without a value after which a gauge is evicted: one hour. */
 const MAX_SILENCE = 720;
 
 /** The values since the last flush. */
@@ -35,7 +35,7 @@ export class StatsdCollector {
   readonly #metrics = new Map<string, Metric>();
   #length = 0;
 
-  /** Returns false if there is no room for another metric or set member before the next flush. */
+  /** Returns false if the budget allows no further metric or set member before the next flush. */
   add(given: StatsdValue): boolean {
     const metric = this.#metricOf(given);
     if (metric === undefined) return false;

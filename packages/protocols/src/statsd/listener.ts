@@ -1,4 +1,7 @@
-/** StatsD over UDP: values are aggregated and written every few seconds. The sender hears nothing, so refusals go to the log. */
+/**
+ * StatsD over UDP: values are aggregated and written every few seconds. The protocol has no
+ * replies, so refusals are logged.
+ */
 import { createSocket, type Socket } from 'node:dgram';
 import { sentenceOf } from '@tdnode/common';
 import { readPoints } from '../add-point.ts';
@@ -34,7 +37,7 @@ export class StatsdListener {
     });
   }
 
-  /** Opens the port; rejects when it is taken. Resolves with its number. */
+  /** Opens the port and resolves with its number. Rejects if it is in use. */
   async listen(): Promise<number> {
     const { port, host } = this.#options;
     await new Promise<void>((resolve, reject) => {

@@ -12,13 +12,13 @@ export interface StatsdValue {
   readonly type: 'counter' | 'gauge' | 'timing' | 'histogram' | 'set';
   /** The text of a set's member; a number for all others. */
   readonly value: number | string;
-  /** Of a gauge: `+1` and `-1` change it. */
+  /** For a gauge: a signed value such as `+1` adjusts it instead of setting it. */
   readonly isRelative: boolean;
-  /** Counts are divided by it. */
+  /** The sample rate, by which counts are divided. */
   readonly rate: number;
-  /** In the order of their names, each pair once. */
+  /** Sorted by name, without duplicate pairs. */
   readonly tags: readonly (readonly [name: string, value: string])[];
-  /** Milliseconds since 1970, where the sender has aggregated the value itself. */
+  /** Unix time in ms, if the sender has aggregated the value itself. */
   readonly time: number | undefined;
 }
 
@@ -36,7 +36,7 @@ export interface Packet {
   readonly values: StatsdValue[];
   /** Why lines could not be read. */
   readonly refusals: string[];
-  /** DogStatsD's events and service checks, which are no metrics. */
+  /** The number of DogStatsD events and service checks, which are not metrics. */
   events: number;
 }
 

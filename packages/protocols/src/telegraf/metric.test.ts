@@ -1,4 +1,4 @@
-/** Each way to get a metric wrong has the code that 2.1.2 was seen to answer. */
+/** Each kind of invalid metric gets the error code observed from 2.1.2. */
 import { TaosError } from '@tdnode/common';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -61,14 +61,14 @@ test.each([
   [4478, { ...good, tags: { host: 1 } }],
 ])('%d', (code, value) => expect(codeOf(() => read(value))).toBe(code));
 
-test('a database is named, and not too long', () =>
+test('the database name must be present and not too long', () =>
   expect(['', 'd'.repeat(33), 'd'].map((db) => codeOf(() => checkDatabase(db)))).toEqual([
     4448,
     4449,
     undefined,
   ]));
 
-test('any JSON at all is metrics or refused', () =>
+test('arbitrary JSON yields metrics or a refusal', () =>
   fc.assert(
     fc.property(fc.jsonValue(), fc.constantFrom(...Object.keys(good)), (value, key) => {
       for (const one of [value, { ...good, [key]: value }])

@@ -1,15 +1,17 @@
 /**
- * Metrics as Telegraf's JSON and TDengine 2.1's `/telegraf/<db>` have them, with that version's code for each way to get one wrong:
+ * Parses Telegraf's JSON for TDengine 2.1's `/telegraf/<db>`, with that version's error codes:
  *
- *   { "name", "timestamp", "tags": { "host": "h", … }, "fields": { … } }      or { "metrics": [ … ] }
+ *   { "name", "timestamp", "tags": { "host": "h", … }, "fields": { … } }
+ *   or { "metrics": [ … ] }
  *
- * A metric is a stable, its tags are `t_…`, its fields `f_…`; the table is named after the values of its tags, the host first. Pure.
+ * A metric is a supertable with tags `t_…` and fields `f_…`. The child table is named after the tag
+ * values, host first. Pure.
  */
 import { isUtf8 } from 'node:buffer';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { Point } from '../add-point.ts';
 
-/** A metric to store, and what the answer calls it. */
+/** A metric to store, with the names that the response reports for it. */
 export interface TelegrafMetric {
   readonly point: Point;
   readonly name: string;
@@ -19,22 +21,22 @@ export interface TelegrafMetric {
 }
 
 const MAX_METRICS = 1000;
-/** Bytes of names: a database's, a metric's, a table's. */
+/** Maximum bytes of a database, metric and table name. */
 const DATABASE_MAX = 32;
 const METRIC_MAX = 184;
 const TABLE_MAX = 191;
-/** Smaller times are seconds: Telegraf's own unit. */
+/** Smaller timestamps are in seconds, Telegraf's default unit. */
 const SECONDS_END = 2 ** 32;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Throws unless a database may have this name. */
+/** Throws if the database name is empty or too long. */
 export function checkDatabase(db: string): void {
   if (db === '') throw new TaosError(ErrorCode.HTTP_TG_DB_NOT_INPUT);
   if (Buffer.byteLength(db) > DATABASE_MAX) throw new TaosError(ErrorCode.HTTP_TG_DB_TOO_LONG);
 }
 
-/** The metrics of a body; throws TaosError. */
+/** Parses a request body. Throws TaosError. */
 export function readMetrics(body: Uint8Array): TelegrafMetric[] {
   if (!isUtf8(body))
     throw new TaosError(ErrorCode.HTTP_TG_INVALID_JSON, undefined, {
@@ -88,7 +90,7 @@ function timeOf(timestamp: unknown): number {
   return Math.trunc(timestamp);
 }
 
-/** By name, the host first. */
+/** Sorts by name, with the host first. */
 function sortedTags(tags: Fields): [string, string][] {
   const entries = Object.entries(tags);
   if (entries.length === 0) throw new TaosError(ErrorCode.HTTP_TG_TAGS_SIZE_0);
@@ -119,7 +121,7 @@ function valuesOf(fields: unknown): [string, number | string][] {
   });
 }
 
-/** The members of an object; of anything else none. */
+/** Returns an object's members, or none for any other value. */
 function fieldsOf(value: unknown): Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
     ? (value as Fields)

@@ -5,7 +5,7 @@ import { decodedSegment } from '../database-name.ts';
 import type { ProtocolServices } from '../services.ts';
 import { checkDatabase, readMetrics } from './metric.ts';
 
-/** The route. What is wrong with a request is answered as the REST port answers errors. */
+/** Returns the route. Invalid requests get the REST API's error responses. */
 export function telegrafRoute({ data }: ProtocolServices): WebRoute {
   const handle = async (request: WebRequest): Promise<WebResponse> => {
     const db = decodedSegment(request.path.split('/')[2] ?? '');
