@@ -1,4 +1,4 @@
-/** For tests of the wires: identities, servers on a port of their own, and the way back. */
+/** Test helpers that create RPC servers on loopback ports, and clients for them. */
 import { silentLogger, systemClock, type Clock, type Logger } from '@tdnode/common';
 import { BUILD_LEVEL } from '@tdnode/contracts';
 import { Authenticator, type NodeIdentity } from '../src/auth/authenticator.ts';
@@ -6,9 +6,9 @@ import type { TlsOptions } from '../src/auth/tls.ts';
 import { RpcClient } from '../src/client/rpc-client.ts';
 import { RpcServer } from '../src/server/rpc-server.ts';
 
-/** What a test may set of a node. */
+/** Overrides for a test server or client. */
 export interface NodeSettings {
-  /** Undefined, and there: none. */
+  /** An explicit undefined gives a client no key. */
   readonly key?: Uint8Array | undefined;
   readonly clusterId?: string;
   readonly clock?: Clock;
@@ -17,14 +17,14 @@ export interface NodeSettings {
   readonly maxSockets?: number;
   /** The cluster's feature level, as a client knows it. */
   readonly level?: number;
-  /** Instead of `127.0.0.1:port`. */
+  /** Overrides the node's own endpoint, which for a server is `127.0.0.1:port`. */
   readonly endPoint?: string;
 }
 
-/** A key for all nodes of a test: scrypt is slow by intention. */
+/** A fixed key, which spares tests the deliberately slow scrypt. */
 export const TEST_KEY = new Uint8Array(32).fill(7);
 
-/** A server whose end point is where it listens. */
+/** Starts a server whose endpoint is the address that it listens on. */
 export async function listeningServer(
   register: (server: RpcServer) => void,
   settings: NodeSettings = {},
@@ -32,7 +32,7 @@ export async function listeningServer(
 ): Promise<{
   readonly server: RpcServer;
   readonly endPoint: string;
-  /** `Authenticator.start` */
+  /** The server's incarnation (`Authenticator.start`). */
   readonly start: string;
 }> {
   const { clock = systemClock, logger = silentLogger, key = TEST_KEY, clusterId = 'c1' } = settings;
@@ -53,7 +53,7 @@ export async function listeningServer(
   return { server, endPoint, start: auth.start };
 }
 
-/** A client of the same cluster, unless the settings say otherwise. */
+/** Creates a client of the same cluster, unless the settings say otherwise. */
 export function newClient(settings: NodeSettings = {}): { client: RpcClient; auth: Authenticator } {
   const { clock = systemClock, clusterId = 'c1', level = BUILD_LEVEL } = settings;
   const key = 'key' in settings ? settings.key : TEST_KEY;

@@ -1,10 +1,11 @@
 /**
- * Who speaks on a wire between dnodes. A request is signed with HMAC-SHA256 over method, path, the end point that
- * was dialled, the caller's end point, cluster id, time, signer, sequence, the receiver's start and the hash of the body; the
- * answer carries a proof that its sender knows the key too. Page: docs/protocol/rpc.md, "Authentication".
+ * Authenticates RPC traffic between dnodes (docs/protocol/rpc.md, "Authentication"). A request is
+ * signed with HMAC-SHA256 over its method, path, dialled endpoint, caller endpoint, cluster id,
+ * time, signer id, sequence number, receiver incarnation and body hash. The response carries a
+ * proof that its sender knows the key too.
  *
- * Invariants: the signature is checked on the headers alone, before a byte of the body is read; comparisons take
- * constant time; what a stranger sent is never answered with more than "refused", and never remembered.
+ * Invariants: the signature is checked on the headers alone, before the body is read. Comparisons
+ * take constant time. An unauthenticated request gets only a refusal and leaves no state behind.
  */
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
@@ -12,7 +13,7 @@ import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import { MAX_CLOCK_SKEW_MS } from '../limits/limits.ts';
 import { ReplayGuard } from './replay-guard.ts';
 
-/** What identifies this dnode; functions, since a join changes the answers. */
+/** This dnode's identity. The cluster id is a function because it changes when the dnode joins. */
 export interface NodeIdentity {
   /** The cluster's id, empty before this dnode has joined one. */
   readonly clusterId: () => string;
@@ -21,45 +22,48 @@ export interface NodeIdentity {
 }
 
 /**
- * The keys of one wire at this moment: the first one signs, each of them is believed. None: this program has no secret yet, so
- * it signs nothing and believes nobody.
+ * Returns the current keys of one protocol. The first key signs, and all of them are accepted. The
+ * list is empty while this process has no secret, so it can neither sign nor verify.
  */
 export type WireKeys = () => readonly Uint8Array[];
 
 /** The verified sender of a request. */
 export interface Caller {
-  /** The key that the signature was made with; the answer is proved with it. */
+  /** The key that verified the signature, which also signs the response. */
   readonly key: Uint8Array;
-  /** Its end point, as it calls itself. */
+  /** The caller's own endpoint. */
   readonly from: string;
-  /** The cluster it belongs to, empty before it joined. */
+  /** The caller's cluster; empty before it has joined one. */
   readonly clusterId: string;
-  /** The end point it dialled: another one than ours when a name leads to the wrong host. */
+  /**
+   * The endpoint that the caller dialled. It differs from ours if a name resolves to the wrong
+   * host.
+   */
   readonly dialled: string;
-  /** The signature, which the proof of the answer takes up. */
+  /** The request's signature, which the response's proof covers. */
   readonly signature: string;
-  /** ms since 1970 by its clock. */
+  /** Epoch ms, on the caller's clock. */
   readonly time: number;
-  /** The running program that signed, and its number for the request. */
+  /** The incarnation of the signing process; `sequence` is its number for this request. */
   readonly signer: string;
   readonly sequence: number;
-  /** The start of the receiver that the caller knows; empty: it knows none yet. */
+  /** The receiver's incarnation as the caller knows it; empty if unknown. */
   readonly start: string;
 }
 
-/** A request as it is signed. */
+/** The parts of a request that the caller supplies for signing. */
 export interface SignedRequest {
   readonly method: string;
-  /** With the query string, if there is one. */
+  /** Includes the query string, if any. */
   readonly path: string;
-  /** The end point that is dialled. */
+  /** The dialled endpoint. */
   readonly to: string;
   readonly bodyHash: string;
-  /** `Authenticator.start` of the receiver, where it is known. */
+  /** The receiver's incarnation (`Authenticator.start`), if known. */
   readonly start?: string | undefined;
 }
 
-/** Headers that sign a request, its signature, and the key that made it. */
+/** The headers that sign a request, with the MAC and the key that produced it. */
 export interface Signature {
   readonly headers: Readonly<Record<string, string>>;
   readonly mac: string;
@@ -68,15 +72,16 @@ export interface Signature {
 
 const NAMES = ['to', 'from', 'cluster', 'time', 'signer', 'seq', 'start', 'body'] as const;
 
-/** Signs and verifies for one wire of one dnode. */
+/** Signs this process's RPC requests, and verifies those it receives. */
 export class Authenticator {
   readonly #keys: WireKeys;
   readonly #identity: NodeIdentity;
   readonly #clock: Clock;
   readonly #guard = new ReplayGuard();
   /**
-   * This running program. A restart is a new signer, whose numbers begin at 1, and a new receiver: requests name it, so that none
-   * that was recorded before counts after it.
+   * The incarnation: a random id of this process. After a restart it is a new signer, whose
+   * sequence starts at 1, and a new receiver. Requests name the receiver's incarnation, so one
+   * recorded before a restart cannot be replayed after it.
    */
   readonly start = randomBytes(12).toString('hex');
   #sequence = 0;
@@ -112,7 +117,10 @@ export class Authenticator {
     return { headers: { ...headers, 'x-td-mac': mac }, mac, key };
   }
 
-  /** The sender of a request with these headers; throws TaosError where the signature is none of this cluster's. */
+  /**
+   * Verifies the signature in the headers and returns the sender. Throws TaosError if no current
+   * key matches.
+   */
   verify(headers: IncomingHttpHeaders, method: string, path: string): Caller {
     const fields = NAMES.map((name) => headers[`x-td-${name}`]);
     const mac = headers['x-td-mac'];
@@ -145,15 +153,16 @@ export class Authenticator {
   }
 
   /**
-   * Lets a verified request in: it is fresh, came for the first time and, with `same`, is of this cluster and meant
-   * for this dnode (`any` is for knocking and joining). Throws TaosError with a sentence for both sides.
+   * Checks that a verified request is recent and not a replay. With `same`, it must also come from
+   * this cluster and be addressed to this dnode; `any` is for joining. Throws a TaosError that is
+   * meaningful on both sides.
    */
   admit(caller: Caller, cluster: 'same' | 'any'): void {
     this.#checkFresh(caller);
     if (cluster === 'same') this.#checkPlace(caller);
   }
 
-  /** Why a signature is wrong, as far as the words of one can tell who proves nothing. */
+  /** Explains a bad signature, based on the sender's unverified claims. */
   #unproved(who: string, clusterId: string): string {
     const own = this.#identity.clusterId();
     return own === '' || clusterId === '' || clusterId === own
@@ -201,18 +210,21 @@ export class Authenticator {
   }
 }
 
-/** A keyed hash of some words; the first names the purpose. No word may hold a line break. */
+/**
+ * Returns the hex HMAC-SHA256 of `words`, domain-separated by `purpose`. No word may contain a line
+ * break.
+ */
 export function proofOf(key: Uint8Array, purpose: string, ...words: readonly string[]): string {
   const text = `TDnode-1 ${purpose}\n${words.join('\n')}`;
   return createHmac('sha256', key).update(text).digest('hex');
 }
 
-/** SHA-256 in hex: how a body enters its signature. */
+/** Returns the hex SHA-256 of a body, as signatures cover it. */
 export function hashOf(body: Uint8Array): string {
   return createHash('sha256').update(body).digest('hex');
 }
 
-/** Whether two texts are equal, in time that depends on the length only. */
+/** Compares two strings in a time that depends only on their length. */
 export function sameText(a: string, b: string): boolean {
   const left = Buffer.from(a);
   const right = Buffer.from(b);
@@ -223,7 +235,7 @@ function refusal(code: number, detail: string): TaosError {
   return new TaosError(code, undefined, { detail });
 }
 
-/** A stranger's word, short and without surprises, for the log; empty stays empty. */
+/** Truncates and sanitizes untrusted input for the log. */
 function printable(word: string): string {
   return word.slice(0, 100).replaceAll(/[^\x21-\x7e]/g, '?');
 }

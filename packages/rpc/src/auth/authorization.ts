@@ -1,14 +1,19 @@
-/** The `Authorization` header, on every port. Whether the password is right is for the mnode to say. */
+/** Parses the `Authorization` header for all ports. The mnode checks the password. */
 import { loginAs, tokenOwner } from '@tdnode/common';
 import { decodeToken } from './taosd-token.ts';
 
-/** Who a client says it is. With an API token, `password` is the token and `user` its owner. */
+/**
+ * Unverified client credentials. With an API token, `password` is the token and `user` its owner.
+ */
 export interface Login {
   readonly user: string;
   readonly password: string;
 }
 
-/** A header's scheme, in lower case, and the login in it; undefined if the scheme is unknown or its content unusable. */
+/**
+ * A header's lower-case scheme and its login, which is undefined if the scheme is unknown or the
+ * content malformed.
+ */
 export interface Authorization {
   readonly scheme: string;
   readonly login: Login | undefined;

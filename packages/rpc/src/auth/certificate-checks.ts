@@ -1,16 +1,16 @@
-/** When certificates expire, and whether new ones may replace those in use. */
+/** Checks of certificate expiry, and of whether new certificates may replace those in use. */
 import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { TlsPem } from './tls.ts';
 
-/** The validity period of what one parameter names, in milliseconds since 1970. */
+/** The validity period of the certificate that a parameter names, in epoch ms. */
 export interface CertificateValidity {
   readonly parameter: 'tlsCert' | 'tlsCa';
   readonly notBefore: number;
   readonly notAfter: number;
 }
 
-/** Parses every certificate of a PEM file; throws if one is damaged or cut off. */
+/** Parses every certificate of a PEM file; throws if one is damaged or truncated. */
 function certificatesIn(pem: string): X509Certificate[] {
   return pem
     .split(/(?=-----BEGIN )/u)

@@ -1,4 +1,4 @@
-/** Reloads and expiry warnings, on real files and a clock that the test sets. */
+/** Tests reloads and expiry warnings, with real files and a controlled clock. */
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -104,7 +104,7 @@ test('an expired certificate is logged at the start; an unrelated authority is n
   ]);
 });
 
-test('without TLS a reload says so', () => {
+test('a reload without TLS logs that TLS is off', () => {
   open({ tlsCert: '', tlsKey: '', tlsCa: '' }).reload();
   expect(lines).toEqual(['info certificate reload requested: TLS is off']);
 });

@@ -1,7 +1,3 @@
-/**
- * Keeps a server's TLS settings equal to the files that taos.cfg names, and warns before a certificate expires.
- * The files are compared by content at intervals, which also sees renames and swapped symbolic links (Kubernetes secrets).
- */
 import { readFileSync } from 'node:fs';
 import {
   ErrorCode,
@@ -27,7 +23,11 @@ const WARNING_SHARE = 1 / 4;
 
 type CertificateConfig = TlsConfig & Pick<Config, 'fqdn'>;
 
-/** The certificate files of one server process. */
+/**
+ * Keeps a server's TLS settings in sync with the files that taos.cfg names, and warns before a
+ * certificate expires. The files are polled and compared by content, which also detects renames and
+ * swapped symbolic links (Kubernetes secrets).
+ */
 export class CertificateFiles {
   /** Undefined if TLS is off. */
   readonly tls: ReloadableTls | undefined;
@@ -53,12 +53,12 @@ export class CertificateFiles {
     this.#timer = setInterval(() => this.poll(), POLL_MS).unref();
   }
 
-  /** Of the certificates in use; empty if TLS is off. */
+  /** The validity periods of the certificates in use; empty if TLS is off. */
   get validities(): readonly CertificateValidity[] {
     return this.#validities;
   }
 
-  /** Reads the files now and logs the outcome, even if nothing has changed: the answer to SIGHUP. */
+  /** Handles SIGHUP: reads the files now and logs the outcome, even if nothing has changed. */
   reload(): void {
     this.#lastFailure = '';
     const outcome = this.tls === undefined ? 'TLS is off' : this.poll();
@@ -113,10 +113,11 @@ export class CertificateFiles {
     return true;
   }
 
-  /** Builds a secure context on trial, so that no port can fail later on the same files. */
+  /** Builds a trial secure context, so that no port can fail on these files later. */
   #validate(pem: TlsPem): CertificateValidity[] {
     try {
-      // Loaded here, because threads that import this package only for its codecs do without TLS.
+      // Loaded lazily, because threads that import this package only for its codecs do not need
+      // TLS.
       process.getBuiltinModule('node:tls').createSecureContext(secureContextOptions(pem));
       return validitiesOf(pem);
     } catch (cause) {

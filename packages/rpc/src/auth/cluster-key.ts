@@ -1,12 +1,11 @@
-/**
- * Keys from the cluster's secret. The secret is a word that people choose, so scrypt makes guessing dear, once a
- * start; HKDF then gives each wire a key of its own, so that a proof for one is none for the other.
- */
 import { hkdfSync, scryptSync } from 'node:crypto';
 
-/** scrypt: 16 MiB and about 40 ms, once. */
+/** Costs 16 MiB and about 40 ms. */
 const COST = { N: 16_384, r: 8, p: 1 } as const;
-/** Constant, since all dnodes must get the same key from the same secret before they know each other. */
+/**
+ * Constant, because all dnodes must derive the same key from the secret before they can
+ * communicate.
+ */
 const SALT = 'tdnode cluster secret 1';
 const KEY_BYTES = 32;
 
@@ -14,11 +13,15 @@ const KEY_BYTES = 32;
 export interface ClusterKeys {
   /** Signs calls on serverPort. */
   readonly rpc: Uint8Array;
-  /** Signs the opening of replication connections on serverPort + 10. */
+  /** Signs the handshake of replication connections on serverPort + 10. */
   readonly transport: Uint8Array;
 }
 
-/** Derives the keys; slow by intention, call it once. */
+/**
+ * Derives the keys from the cluster secret. The secret may be a human-chosen password, so scrypt
+ * makes guessing expensive; call this once per start. HKDF then gives each protocol its own key, so
+ * that a proof for one is not valid for the other.
+ */
 export function deriveClusterKeys(secret: string): ClusterKeys {
   const root = scryptSync(secret, SALT, KEY_BYTES, COST);
   const key = (purpose: string): Uint8Array =>

@@ -1,4 +1,7 @@
-/** Aim: one secret at a time, on disk, and never two neighbours that do not understand each other while the public one is replaced. */
+/**
+ * Tests that the secret is unique and durable, and that dnodes stay compatible while the public one
+ * is replaced.
+ */
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ClusterSecret, PUBLIC_SECRET, SECRET_STAGES } from './cluster-secret.ts';
@@ -14,11 +17,11 @@ function disk(): MemoryFileSystem {
 const open = (fs: MemoryFileSystem, isMember = false, preset = ''): ClusterSecret =>
   new ClusterSecret({ fs, file: FILE, preset, isMember });
 
-/** Whether what one signs is believed by the other. */
+/** Whether `other` accepts the signatures of `signer`. */
 const believes = (signer: ClusterSecret, other: ClusterSecret): boolean =>
   other.rpc().some((key) => Buffer.compare(key, signer.rpc()[0]!) === 0);
 
-test('a founder makes a random secret, which a restart finds again', () => {
+test('a founder generates a random secret, which survives a restart', () => {
   const fs = disk();
   const founder = open(fs);
   expect([founder.isMissing, founder.forMembers]).toEqual([true, undefined]);
@@ -33,7 +36,7 @@ test('a founder makes a random secret, which a restart finds again', () => {
   );
 });
 
-test('taos.cfg rules over the file; the public secret in it counts as none', () => {
+test('taos.cfg overrides the file, unless it sets the public secret', () => {
   const fs = disk();
   const preset = open(fs, false, 'plum-lantern');
   preset.found();
@@ -42,7 +45,7 @@ test('taos.cfg rules over the file; the public secret in it counts as none', () 
   expect(open(fs, true, PUBLIC_SECRET).isPublic).toBe(true);
 });
 
-test('the public secret is replaced in stages: neighbours understand each other, at the end nobody believes it', () => {
+test('the public secret is replaced in compatible stages, and rejected at the end', () => {
   const files = [disk(), disk(), disk()];
   let dnodes = files.map((fs) => open(fs, true));
   const public_ = open(disk(), true);
@@ -62,12 +65,12 @@ test('the public secret is replaced in stages: neighbours understand each other,
   for (const dnode of dnodes) {
     expect([dnode.isPublic, dnode.forMembers]).toEqual([false, text]);
     expect(believes(public_, dnode)).toBe(false);
-    dnode.take(text, 'offered'); // a master that begins anew turns nothing back
+    dnode.take(text, 'offered'); // a new leader cannot undo a stage
     expect(dnode.isPublic).toBe(false);
   }
 });
 
-test('of two masters the later one offers; what is in use stays', () => {
+test('a later offer replaces an earlier one, but not a secret in use', () => {
   const dnode = open(disk(), true);
   dnode.take('first', 'offered');
   dnode.take('second', 'offered');
@@ -77,7 +80,7 @@ test('of two masters the later one offers; what is in use stays', () => {
 });
 
 test.each(['', '{}', '{"secret":7}', '{"secret":"a","stage":"some"}'])(
-  'a damaged file is said, not replaced: %j',
+  'a damaged file is reported and not replaced: %j',
   (text) => {
     const fs = disk();
     const file = fs.open(FILE, 'create');

@@ -1,32 +1,28 @@
-/**
- * The secret of this program's cluster: what taos.cfg says, else what a file of its own has, which nobody but its owner may read
- * (docs/protocol/joining.md).
- *
- * Clusters from before there were such files ran on a secret that everybody knows. They replace it while they run, in stages
- * that neighbours understand: all have the new one, then all sign with it, then nobody believes the old one any more.
- */
 import { randomBytes } from 'node:crypto';
 import { ErrorCode, TaosError, replaceFile, type FileSystem } from '@tdnode/common';
 import type { WireKeys } from './authenticator.ts';
 import { deriveClusterKeys, type ClusterKeys } from './cluster-key.ts';
 
-/** Of clusters that never set one, until they have one of their own. */
+/** The well-known default of older clusters that never set a secret, used until it is replaced. */
 export const PUBLIC_SECRET = 'tdnode';
 
 const SECRET_BYTES = 24;
 const OWNER_ONLY = 0o600;
 
-/** How far a secret has replaced the public one. */
+/**
+ * The stages of replacing the public secret, in order: the new secret is accepted, it signs, and it
+ * is the only one accepted.
+ */
 export const SECRET_STAGES = ['offered', 'used', 'only'] as const;
 export type SecretStage = (typeof SECRET_STAGES)[number];
 
-/** Where a secret is looked for. */
+/** The sources of the secret. */
 export interface SecretPlace {
   readonly fs: FileSystem;
   readonly file: string;
-  /** `clusterSecret` of taos.cfg; empty: not set. */
+  /** `clusterSecret` from taos.cfg; empty if not set. */
   readonly preset: string;
-  /** Whether this program belongs to a cluster already. */
+  /** Whether this process already belongs to a cluster. */
   readonly isMember: boolean;
 }
 
@@ -35,61 +31,77 @@ interface Stored {
   readonly stage: SecretStage;
 }
 
-/** See the head of this file. */
+/**
+ * This process's cluster secret: from taos.cfg if it is set there, otherwise from a file that only
+ * its owner can read (docs/protocol/joining.md).
+ *
+ * A member without either uses the public default secret. A cluster replaces that online, in stages
+ * whose neighbours are compatible: all dnodes accept the new secret, then all sign with it, then
+ * all reject the old one.
+ */
 export class ClusterSecret {
   readonly #place: SecretPlace;
   #stored: Stored | undefined;
   #rpc: readonly Uint8Array[] = [];
   #transport: readonly Uint8Array[] = [];
   #public: ClusterKeys | undefined;
-  /** Of the stored secret: they are dear to make, and stay the same from stage to stage. */
+  /** The keys of the stored secret, cached across stages because they are expensive to derive. */
   #own: ClusterKeys | undefined;
 
-  /** Throws TaosError when the file is there and cannot be read. */
+  /** Throws TaosError if the file exists but cannot be read. */
   constructor(place: SecretPlace) {
     this.#place = place;
     if (this.isPreset) this.#believe([deriveClusterKeys(place.preset)]);
     else this.#use(this.#read());
   }
 
-  /** Sign and check calls on serverPort. */
+  /** The keys for calls on serverPort. */
   readonly rpc: WireKeys = () => this.#rpc;
-  /** Sign and check replication. */
+  /** The keys for replication. */
   readonly transport: WireKeys = () => this.#transport;
 
-  /** Whether taos.cfg rules. */
+  /** Whether taos.cfg sets the secret, which overrides the file. */
   get isPreset(): boolean {
     const { preset } = this.#place;
     return preset !== '' && preset !== PUBLIC_SECRET;
   }
 
-  /** Whether there is none: this program may be given one. */
+  /** Whether this process has no secret yet, and so may receive one. */
   get isMissing(): boolean {
     return this.#rpc.length === 0;
   }
 
-  /** Whether everybody who knows the public secret is still believed. */
+  /** Whether the public secret is still accepted. */
   get isPublic(): boolean {
     return !this.isPreset && !this.isMissing && this.#stored?.stage !== 'only';
   }
 
-  /** What a new member needs; undefined while there is none, or it is the public one. */
+  /**
+   * The secret to send to a new member; undefined while it is missing or the public one is still
+   * accepted.
+   */
   get forMembers(): string | undefined {
     if (this.isPreset) return this.#place.preset;
     return this.isPublic ? undefined : this.#stored?.secret;
   }
 
-  /** The one that is to replace the public one, made now where there is none. */
+  /**
+   * Returns the secret that is to replace the public one: the stored secret, or else a new random
+   * one.
+   */
   replacement(): string {
     return this.#stored?.secret ?? newSecret();
   }
 
-  /** A cluster of one dnode begins, or goes on with a secret of its own. */
+  /** Gives a single-dnode cluster its own secret, unless taos.cfg sets one. */
   found(): void {
     if (!this.isPreset) this.take(this.replacement(), 'only');
   }
 
-  /** From now on this is the secret; it is on disk when this returns. Throws TaosError where another one is in use. */
+  /**
+   * Stores the secret durably and starts using it at `stage`; a stage never moves backwards. Throws
+   * TaosError if a different secret is past the `offered` stage.
+   */
   take(secret: string, stage: SecretStage = 'only'): void {
     const known = this.#stored;
     if (known !== undefined && known.secret !== secret && known.stage !== 'offered')
@@ -115,7 +127,7 @@ export class ClusterSecret {
     this.#believe(stored?.stage === 'used' ? [...own, this.#public] : [this.#public, ...own]);
   }
 
-  /** The first one signs. */
+  /** Sets the accepted keys. The first one signs. */
   #believe(keys: readonly ClusterKeys[]): void {
     this.#rpc = keys.map(({ rpc }) => rpc);
     this.#transport = keys.map(({ transport }) => transport);

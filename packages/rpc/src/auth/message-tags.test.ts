@@ -1,4 +1,4 @@
-/** Aim: a message that was changed, left out, repeated or sent back is noticed. Method: both ends of a connection, and what a man in the middle can do. */
+/** Tests that modified, dropped, repeated and reflected messages are detected. */
 import { expect, test } from 'vitest';
 import { MessageTags } from './message-tags.ts';
 
@@ -6,7 +6,7 @@ const key = new Uint8Array(32).fill(7);
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const ends = (): MessageTags[] => [1, 2].map(() => new MessageTags(key, 'c1', 'there'));
 
-test('messages in order are known, whatever parts they come in', () => {
+test('messages in order are accepted, however they are split into parts', () => {
   const [sender, receiver] = ends();
   for (const text of ['valve=closed', '', 'valve=closed']) {
     const tag = sender!.next(bytes(text.slice(0, 3)), bytes(text.slice(3)));
@@ -14,7 +14,7 @@ test('messages in order are known, whatever parts they come in', () => {
   }
 });
 
-test('a changed, a repeated, a missing message and one of another connection are not', () => {
+test('modified, repeated and out-of-sequence messages, and those of another connection, are rejected', () => {
   const tagOf = (): Uint8Array => ends()[0]!.next(bytes('valve=closed'));
   expect(ends()[1]!.isNext(tagOf(), bytes('valve=opened'))).toBe(false);
   expect(ends()[1]!.isNext(tagOf().subarray(1), bytes('valve=closed'))).toBe(false);

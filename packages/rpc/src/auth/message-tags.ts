@@ -1,32 +1,34 @@
-/**
- * Tags for the messages that go one way on one connection without TLS: a tag proves that the message was written by one who knows
- * the key, and that it is the one that comes next. Poly1305 with a key of its own for each message, as ChaCha20 derives it from the
- * message's number (RFC 8439, 2.6): some µs a message, a tenth of a millisecond a megabyte.
- *
- * Invariant: a key is used in one direction of one connection only; its numbers never come again.
- */
 import { createCipheriv, hkdfSync, timingSafeEqual } from 'node:crypto';
 
-/** Bytes of a tag. */
+/** The size of a Poly1305 tag. */
 export const TAG_BYTES = 16;
 
 const KEY_BYTES = 32;
 const NONCE_BYTES = 12;
 
-/** See the head of this file. Both ends have one, and each message moves both on by one. */
+/**
+ * Authenticates the messages in one direction of a connection without TLS. A tag proves that the
+ * sender knows the key and that the message is the next in sequence. Both ends keep an instance,
+ * and each message advances both.
+ *
+ * Tags are Poly1305 with a one-time key that ChaCha20 derives from the message number (RFC 8439,
+ * 2.6). They cost a few µs per message and 0.1 ms per megabyte.
+ *
+ * Invariant: a key is used for only one direction of one connection, so no nonce repeats.
+ */
 export class MessageTags {
   readonly #key: Uint8Array;
   readonly #nonce = new Uint8Array(NONCE_BYTES);
   readonly #number = new DataView(this.#nonce.buffer);
   #count = 0;
 
-  /** `connection` and `direction` name the only use of the key that is derived from `key`. */
+  /** Derives a key from `key` that is unique to `connection` and `direction`. */
   constructor(key: Uint8Array, connection: string, direction: string) {
     const purpose = `TDnode-1 tags ${direction}`;
     this.#key = new Uint8Array(hkdfSync('sha256', key, connection, purpose, KEY_BYTES));
   }
 
-  /** The tag of the next message, given in parts. */
+  /** Returns the tag of the next message, which is the concatenation of `parts`. */
   next(...parts: readonly Uint8Array[]): Uint8Array {
     this.#number.setFloat64(0, ++this.#count, true);
     const cipher = createCipheriv('chacha20-poly1305', this.#key, this.#nonce, {
@@ -37,7 +39,7 @@ export class MessageTags {
     return cipher.getAuthTag();
   }
 
-  /** Whether `tag` is that of the next message. */
+  /** Verifies the tag of the next message, and advances the sequence. */
   isNext(tag: Uint8Array, ...parts: readonly Uint8Array[]): boolean {
     const wanted = this.next(...parts);
     return tag.length === TAG_BYTES && timingSafeEqual(tag, wanted);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { MAX_CLOCK_SKEW_MS, MAX_SIGNERS, REPLAY_WINDOW } from '../limits/limits.ts';
 import { ReplayGuard } from './replay-guard.ts';
 
-test('each number is good once, in any order within the window', () => {
+test('each number is accepted once, in any order within the window', () => {
   const random = seededRandom(5);
   const guard = new ReplayGuard();
   const seen = new Set<number>();
@@ -21,7 +21,7 @@ test('each number is good once, in any order within the window', () => {
   expect(highest).toBeGreaterThan(REPLAY_WINDOW);
 });
 
-test('a leap beyond the window forgets nothing that it should know', () => {
+test('a jump beyond the window still rejects old numbers', () => {
   const guard = new ReplayGuard();
   for (const number of [1, REPLAY_WINDOW, 10 * REPLAY_WINDOW])
     expect(guard.accept('a', number, 0)).toBe('new');
@@ -31,7 +31,7 @@ test('a leap beyond the window forgets nothing that it should know', () => {
   expect(guard.accept('b', 1, 0)).toBe('new');
 });
 
-test('signers are bounded, and forgotten when all they signed is too old', () => {
+test('the number of signers is bounded, and expired ones are evicted', () => {
   const guard = new ReplayGuard();
   for (let i = 0; i < MAX_SIGNERS; i++) expect(guard.accept(`s${i}`, 1, 0)).toBe('new');
   expect(guard.accept('one more', 1, 2 * MAX_CLOCK_SKEW_MS)).toBe('too many signers');

@@ -1,10 +1,3 @@
-/**
- * Every signed request is good once. A signer numbers its requests 1, 2, 3, …; the guard keeps per signer the
- * highest number seen and a bit for each of the `REPLAY_WINDOW` numbers up to it (as IPsec does, RFC 4303,
- * 3.4.3). A number below the window is refused. A signer is forgotten once all it may have signed is too old.
- *
- * Invariant: only verified requests reach the guard, so strangers take no memory.
- */
 import { MAX_CLOCK_SKEW_MS, MAX_SIGNERS, REPLAY_WINDOW } from '../limits/limits.ts';
 
 interface Signer {
@@ -13,14 +6,21 @@ interface Signer {
   lastSeenMs: number;
 }
 
-/** What the guard says to a request. */
+/** The outcome of a replay check. */
 export type ReplayVerdict = 'new' | 'replayed' | 'too many signers';
 
-/** See the head of this file. */
+/**
+ * Accepts each signed request once. A signer numbers its requests from 1. Per signer, the guard
+ * keeps the highest number seen and a bit for each of the last `REPLAY_WINDOW` numbers, as IPsec
+ * does (RFC 4303, 3.4.3). Numbers below the window are refused. A signer may be forgotten once all
+ * its requests would fail the time check.
+ *
+ * Invariant: only verified requests reach the guard, so unauthenticated clients use no memory.
+ */
 export class ReplayGuard {
   readonly #signers = new Map<string, Signer>();
 
-  /** Takes the number if it is new. `nowMs` is monotonic. */
+  /** Records the sequence number if it is new. `nowMs` is monotonic time. */
   accept(name: string, sequence: number, nowMs: number): ReplayVerdict {
     let signer = this.#signers.get(name);
     if (signer === undefined) {
@@ -32,7 +32,10 @@ export class ReplayGuard {
     return take(signer, sequence) ? 'new' : 'replayed';
   }
 
-  /** A signer's requests are refused by their time once they are twice the skew old, seen from here. */
+  /**
+   * Evicts signers that have been idle for twice the allowed skew, whose requests fail the time
+   * check anyway. Returns whether a slot is free.
+   */
   #forgetOld(nowMs: number): boolean {
     for (const [name, { lastSeenMs }] of this.#signers) {
       if (nowMs - lastSeenMs > 2 * MAX_CLOCK_SKEW_MS) this.#signers.delete(name);
@@ -54,7 +57,7 @@ function take(signer: Signer, sequence: number): boolean {
   return (byte & bit) === 0;
 }
 
-/** Clears the bits of numbers `[from, to]`, which now stand for new numbers. */
+/** Clears the bits of the numbers `[from, to]`, whose slots are being reused. */
 function clear(seen: Uint8Array, from: number, to: number): void {
   if (to - from + 1 >= REPLAY_WINDOW) {
     seen.fill(0);

@@ -1,10 +1,10 @@
-/** Aim: only the one who waits reads the letter, and only as it was written. Method: the two ends, and a third with a key of its own. */
+/** Tests that only the recipient can open a sealed secret, and only if it is unmodified. */
 import { expect, test } from 'vitest';
 import { LetterBox, fingerprintOf, sealLetter } from './secret-letter.ts';
 
 const ABOUT = 'c1 hadoop2:6030';
 
-test('a secret arrives, and nothing of it can be seen on the way', () => {
+test('a secret round-trips, and the ciphertext does not reveal it', () => {
   const box = new LetterBox();
   const letter = sealLetter('plum-lantern', box.address, ABOUT);
   expect(box.open(letter, ABOUT)).toBe('plum-lantern');
@@ -13,7 +13,7 @@ test('a secret arrives, and nothing of it can be seen on the way', () => {
   expect(again.sealed).not.toEqual(letter.sealed);
 });
 
-test('another key, another purpose, a changed byte and nonsense are refused', () => {
+test('a wrong key, a wrong context, a modified byte and malformed input are rejected', () => {
   const box = new LetterBox();
   const letter = sealLetter('plum-lantern', box.address, ABOUT);
   const refused = /encrypted for another key/u;
@@ -22,7 +22,7 @@ test('another key, another purpose, a changed byte and nonsense are refused', ()
     [letter, 'c2 hadoop2:6030'],
     [{ ...letter, sealed: letter.sealed.map((byte, i) => (i === 3 ? byte ^ 1 : byte)) }, ABOUT],
     [{ ...letter, sealed: new Uint8Array(3) }, ABOUT],
-    [{ ...letter, from: 'AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA' }, ABOUT], // no common secret at all
+    [{ ...letter, from: 'AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA' }, ABOUT], // low-order point
     [{ ...letter, from: '' }, ABOUT],
   ] as const)
     expect(() => box.open(wrong, about)).toThrow(
@@ -30,7 +30,7 @@ test('another key, another purpose, a changed byte and nonsense are refused', ()
     );
 });
 
-test('a fingerprint is one as ssh prints it', () => {
+test('a fingerprint has the format of ssh', () => {
   const { address } = new LetterBox();
   expect(fingerprintOf(address)).toMatch(/^SHA256:[A-Za-z0-9+/]{43}$/u);
   expect(fingerprintOf(new LetterBox().address)).not.toBe(fingerprintOf(address));

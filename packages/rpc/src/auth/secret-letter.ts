@@ -1,8 +1,11 @@
 /**
- * How a secret travels to somebody who has none yet, over a wire on which others may listen: who waits shows the public half
- * of a key that is made for this start only; the sender makes a key for this one letter, and both halves together (X25519,
- * HKDF-SHA256) seal it (ChaCha20-Poly1305). A listener learns nothing. Somebody who stands in the way and answers in the other's place
- * would: that is what fingerprints are for, which both logs show (docs/protocol/joining.md).
+ * Encrypts the cluster secret for a process that shares no key with the sender
+ * (docs/protocol/joining.md). The recipient publishes a public key that lasts for one process. The
+ * sender generates an ephemeral key per message, derives a shared key (X25519, HKDF-SHA256) and
+ * encrypts with ChaCha20-Poly1305.
+ *
+ * This defeats eavesdropping but not a man in the middle, which only comparing the fingerprints in
+ * both logs reveals.
  */
 import {
   createCipheriv,
@@ -19,17 +22,20 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 const CIPHER = 'chacha20-poly1305';
 const TAG_BYTES = 16;
 const KEY_BYTES = 32;
-/** Each letter has a key of its own, so one nonce is enough. */
+/** Each message has its own key, so a constant nonce is safe. */
 const NONCE = new Uint8Array(12);
 
-/** A sealed secret. */
+/** An encrypted secret. */
 export interface SecretLetter {
-  /** Public half of the sender's key, base64url. */
+  /** The sender's ephemeral public key, in base64url. */
   readonly from: string;
   readonly sealed: Uint8Array;
 }
 
-/** Seals `secret` for the holder of `to`, a public half; `about` must be the same when it is opened. */
+/**
+ * Encrypts `secret` for the public key `to`. `context` is authenticated, and must be the same when
+ * the secret is opened.
+ */
 export function sealLetter(secret: string, to: string, about: string): SecretLetter {
   const { privateKey, publicKey } = generateKeyPairSync('x25519');
   const from = halfOf(publicKey);
@@ -40,13 +46,16 @@ export function sealLetter(secret: string, to: string, about: string): SecretLet
   return { from, sealed: new Uint8Array(Buffer.concat([text, cipher.getAuthTag()])) };
 }
 
-/** The key of one who waits for a secret; it lives as long as the program. */
+/** The key pair of a process that is waiting for a secret. It is kept only in memory. */
 export class LetterBox {
   readonly #pair = generateKeyPairSync('x25519');
-  /** The public half, base64url. */
+  /** In base64url. */
   readonly address: string = halfOf(this.#pair.publicKey);
 
-  /** The secret in a letter; throws TaosError where it is sealed for another key, or was changed. */
+  /**
+   * Decrypts a secret; throws TaosError if it was sealed for another key or context, or was
+   * modified.
+   */
   open({ from, sealed }: SecretLetter, about: string): string {
     try {
       const key = commonKey(this.#pair.privateKey, from, { from, to: this.address });
@@ -64,12 +73,12 @@ export class LetterBox {
   }
 }
 
-/** What a letter that brings a cluster's secret is good for: `about` at both ends. */
+/** Returns the context that binds a sealed secret to a cluster and a recipient's endpoint. */
 export function letterPurpose(clusterId: string, to: string): string {
   return `${clusterId} ${to.toLowerCase()}`;
 }
 
-/** What people compare, as ssh prints it. */
+/** Returns the fingerprint of a public key, in the format of ssh. */
 export function fingerprintOf(address: string): string {
   const hash = createHash('sha256').update(Buffer.from(address, 'base64url')).digest('base64');
   return `SHA256:${hash.replace(/=+$/, '')}`;

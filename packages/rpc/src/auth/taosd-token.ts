@@ -1,7 +1,7 @@
 /**
- * The `Taosd` token: base64 of single DES (ECB, no padding) over 24 bytes of user name and 24 bytes of password,
- * both filled with zeros. The key is public, so the token is a password in a wrapping that everybody can open.
- * Node has no single DES; triple DES with three equal keys is the same.
+ * The `Taosd` token: base64 of single DES (ECB, no padding) over a 24-byte user name and a 24-byte
+ * password, both zero-padded. The key is public, so the token is as sensitive as the password.
+ * Node.js has no single DES, but triple DES with three equal keys is equivalent.
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 
@@ -9,7 +9,7 @@ const FIELD_BYTES = 24;
 const desKey = Buffer.from([64, 182, 122, 48, 86, 115, 253, 68]);
 const tripleKey = Buffer.concat([desKey, desKey, desKey]);
 
-/** The token of a user, as `/rest/login` answers it. */
+/** Returns a user's token, as `/rest/login` does. */
 export function encodeToken(user: string, password: string): string {
   const plain = Buffer.alloc(2 * FIELD_BYTES);
   plain.write(user, 0, FIELD_BYTES - 1);
@@ -18,7 +18,7 @@ export function encodeToken(user: string, password: string): string {
   return Buffer.concat([cipher.update(plain), cipher.final()]).toString('base64');
 }
 
-/** User and password of a token; undefined when it cannot be one. */
+/** Returns the user and password in a token, or undefined if it is malformed. */
 export function decodeToken(token: string): { user: string; password: string } | undefined {
   const sealed = Buffer.from(token, 'base64');
   if (sealed.length !== 2 * FIELD_BYTES) return undefined;
@@ -29,7 +29,7 @@ export function decodeToken(token: string): { user: string; password: string } |
   return user === '' || password === '' ? undefined : { user, password };
 }
 
-/** The text up to the first zero byte, as C reads it. */
+/** Decodes a NUL-terminated string. */
 function zeroEnded(bytes: Buffer): string {
   const end = bytes.indexOf(0);
   return bytes.toString('utf8', 0, end < 0 ? bytes.length : end);

@@ -1,18 +1,18 @@
-/**
- * A dnode that comes with TLS to a port without it, or without it to a port with it, sees no more than a broken
- * connection. The port knows better, and says so.
- */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { hostOf } from '../server/client-address.ts';
 
-/** First byte of a TLS record that opens a connection (RFC 8446, 5.1). */
+/** First byte of a TLS handshake record (RFC 8446, 5.1). */
 const TLS_HANDSHAKE = 0x16;
 
-/** Node's code for a request without TLS on a port with it. */
+/** The Node.js error code for a plain HTTP request to a TLS port. */
 const NO_TLS = 'ERR_SSL_HTTP_REQUEST';
 
-/** Calls back with a sentence for each connection that fails so; other noise is answered as Node does by itself. */
+/**
+ * Reports connections that fail because only one side uses TLS, or during the handshake. The client
+ * sees just a broken connection, so the server must explain. Other malformed requests get a 400, as
+ * they do by default.
+ */
 export function watchTls(
   server: Server,
   hasTls: boolean,

@@ -1,13 +1,13 @@
 /**
- * TLS between dnodes, on serverPort and serverPort + 10. The certificate proves the host's name; that the dnode
- * belongs to the cluster is still proved by the secret.
+ * TLS between dnodes, on serverPort and serverPort + 10. The certificate proves the host name;
+ * cluster membership is still proved by the secret.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { ErrorCode, TaosError, type Config } from '@tdnode/common';
 
-/** What a client needs, as PEM. */
+/** A client's TLS settings, as PEM. */
 export interface ClientTls {
-  /** Who signs the certificates of dnodes; undefined: the authorities that Node knows. */
+  /** The authorities that sign the dnodes' certificates; undefined for the Node.js defaults. */
   readonly ca?: string | undefined;
 }
 
@@ -17,9 +17,12 @@ export interface TlsPem extends ClientTls {
   readonly key: string;
 }
 
-/** What a port needs. The fields may change, so they are read at each use. */
+/** A server's TLS settings. The fields may change, so they are read at each use. */
 export interface TlsOptions extends TlsPem {
-  /** Calls back after the fields have changed and returns a function that unsubscribes. Left out: they never change. */
+  /**
+   * Registers a listener for changes of the fields, and returns a function that unsubscribes. If
+   * omitted, the fields never change.
+   */
   onChange?(listener: () => void): () => void;
 }
 
@@ -27,8 +30,9 @@ export interface TlsOptions extends TlsPem {
 export type TlsConfig = Pick<Config, 'tlsCert' | 'tlsKey' | 'tlsCa'>;
 
 /**
- * TLS of a client: on where taos.cfg names any of the files; undefined: off. A user's shell may not read the key of the dnode
- * whose taos.cfg it shares, and needs none. Throws TaosError where tlsCa cannot be read.
+ * Loads a client's TLS settings, or returns undefined if taos.cfg names none of the files. Only
+ * tlsCa is read: a shell that shares a dnode's taos.cfg does not need its key and may lack
+ * permission to read it. Throws TaosError if tlsCa is unusable.
  */
 export function loadClientTls(
   { tlsCert, tlsKey, tlsCa }: TlsConfig,
@@ -39,8 +43,8 @@ export function loadClientTls(
 }
 
 /**
- * Reads the files that the configuration of a server names; undefined: TLS is off. Throws TaosError with a sentence where one is
- * missing or is not what it should be, and where certificate and key do not belong together.
+ * Reads a server's TLS files, or returns undefined if TLS is off. Throws TaosError if a file is
+ * missing or invalid, or if the certificate and key do not match.
  */
 export function loadTls(
   { tlsCert, tlsKey, tlsCa }: TlsConfig,
@@ -75,7 +79,10 @@ function read(parameter: string, file: string, readFile: (path: string) => strin
   return parsed(`${parameter} ${file} cannot be read`, () => readFile(file));
 }
 
-/** What `make` gives; what it throws becomes the cause of a sentence. */
+/**
+ * Returns `make()`. An exception becomes the cause of a configuration error that starts with
+ * `otherwise`.
+ */
 function parsed<T>(otherwise: string, make: () => T): T {
   try {
     return make();

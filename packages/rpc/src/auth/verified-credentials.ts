@@ -1,24 +1,26 @@
-/**
- * Passwords that were right lately, so that a request costs no scrypt. One counts as long as its user's `passwordId` is the
- * same: it outlives a change of the mnode's master, and not a change of the password.
- *
- * In memory only, bounded, and plain, as the doors keep the headers that they come in. The map compares its own seeded hash
- * before it compares characters, so that the time a guess takes says nothing about it.
- */
 import { systemClock, tokenOwner, type Clock } from '@tdnode/common';
 
 const ENTRIES_MAX = 10_000;
-/** A token may expire, which is no change: after so long it is asked for again, ms. */
+/** Tokens are verified again after this time, because their expiry produces no catalog change. */
 const TOKEN_MS = 30_000;
 
 interface Verified {
   readonly passwordId: string;
-  /** By the monotonic clock. */
+  /** Expiry, on the monotonic clock. */
   readonly until: number;
 }
 
+/**
+ * A bounded cache of verified passwords, which saves a scrypt per request. An entry is valid while
+ * its user's `passwordId` is unchanged, so it survives a change of the mnode leader but not of the
+ * password.
+ *
+ * Passwords are kept only in memory, in plain text, as the endpoints already keep the headers that
+ * carry them. A `Map` compares its seeded hash before any characters, so lookup time reveals
+ * nothing about a guess.
+ */
 export class VerifiedCredentials {
-  /** By user and password: the user's `passwordId` then. In order of insertion, so that the oldest goes first. */
+  /** By user and password. Insertion order makes the oldest entry the first to be evicted. */
   readonly #entries = new Map<string, Verified>();
   readonly #clock: Pick<Clock, 'monotonic'>;
 
@@ -26,7 +28,7 @@ export class VerifiedCredentials {
     this.#clock = clock;
   }
 
-  /** Whether this was right while the user's password was `passwordId`; left out: at any time. */
+  /** Whether the password was verified under `passwordId`, or under any id if that is omitted. */
   has(user: string, password: string, passwordId?: string): boolean {
     const known = this.#entries.get(keyOf(user, password));
     if (known === undefined) return false;
@@ -44,7 +46,7 @@ export class VerifiedCredentials {
   }
 }
 
-/** Names hold no NUL. */
+/** User names cannot contain NUL, so keys are unambiguous. */
 function keyOf(user: string, password: string): string {
   return `${user}\0${password}`;
 }

@@ -1,8 +1,3 @@
-/**
- * Sockets to other dnodes: one pool per endpoint and lane, so that heartbeats never queue behind data, nor data behind subscribers. undici
- * is loaded by the first request, so that engine threads, which import this package for its codecs, do not carry it.
- * A name is resolved again for every new socket.
- */
 import type * as Undici from 'undici';
 import type { ClientTls } from '../auth/tls.ts';
 import {
@@ -16,10 +11,16 @@ import {
 
 const SOCKETS = { control: MAX_CONTROL_SOCKETS, data: MAX_DATA_SOCKETS, feed: MAX_FEED_SOCKETS };
 
-/** Which sockets a request takes. */
+/** A class of traffic with its own socket pool. */
 export type Lane = keyof typeof SOCKETS;
 
-/** See the head of this file. */
+/**
+ * Socket pools to other dnodes, one per endpoint and lane, so that heartbeats never queue behind
+ * data, nor data behind subscribers. Names are resolved again for every new socket.
+ *
+ * undici is loaded by the first request, so that engine threads, which import this package for its
+ * codecs, do not pay for it.
+ */
 export class Connections {
   readonly #tls: ClientTls | undefined;
   readonly #pools = new Map<string, Undici.Pool>();
@@ -30,7 +31,7 @@ export class Connections {
     this.#tls = tls;
   }
 
-  /** Sends one request to `fqdn:port`. Timeouts are the caller's, by the signal. */
+  /** Sends one request to `fqdn:port`. The caller enforces timeouts through the signal. */
   async request(
     endPoint: string,
     lane: Lane,
@@ -42,7 +43,10 @@ export class Connections {
     return this.#pool(undici, endPoint, lane).request(options);
   }
 
-  /** Breaks all sockets to an end point: what waits for it fails at once, later requests connect anew. */
+  /**
+   * Destroys all sockets to an endpoint. Pending requests fail immediately, and later ones
+   * reconnect.
+   */
   drop(endPoint: string, reason: Error): void {
     for (const lane of Object.keys(SOCKETS)) {
       const key = `${lane} ${endPoint}`;
@@ -52,7 +56,7 @@ export class Connections {
     }
   }
 
-  /** Breaks all sockets. */
+  /** Destroys all sockets; later requests fail. */
   async close(): Promise<void> {
     this.#isClosed = true;
     const pools = [...this.#pools.values()];
@@ -80,7 +84,7 @@ export class Connections {
     return pool;
   }
 
-  /** Opens sockets with the authorities that are current then: a pool outlives a reload of tlsCa. */
+  /** Opens each socket with the current authorities, because a pool outlives a reload of tlsCa. */
   #connector(undici: typeof Undici): Undici.buildConnector.connector {
     let ca: string | undefined;
     let connect: Undici.buildConnector.connector | undefined;

@@ -1,8 +1,10 @@
-/** What a broken request means: which code, and whether the other side may have done what was asked. */
+/**
+ * Maps transport failures to NetworkErrors, which say whether the request may have been executed.
+ */
 import { ErrorCode } from '@tdnode/common';
 import { NetworkError } from '@tdnode/contracts';
 
-/** Failures before a byte left. */
+/** Errors that occur before any byte of the request is sent. */
 const NEVER_SENT = new Set([
   'ECONNREFUSED',
   'EHOSTUNREACH',
@@ -21,7 +23,7 @@ const NEVER_SENT = new Set([
   'ERR_SSL_PACKET_LENGTH_TOO_LONG',
 ]);
 
-/** The error for a request to `endPoint` that got no answer. */
+/** The error for a request to `endPoint` that got no response. */
 export function networkFailure(endPoint: string, cause: unknown): NetworkError {
   if (cause instanceof NetworkError) return cause;
   const code = codeOf(cause);
@@ -37,7 +39,7 @@ function isNameError(code: string): boolean {
   return code === 'ENOTFOUND' || code === 'EAI_AGAIN';
 }
 
-/** What happened, and what to look at. */
+/** Describes the failure and what to check. */
 function sentenceOf(endPoint: string, code: string): string {
   if (isNameError(code))
     return `the name in ${endPoint} cannot be resolved (${code}): check DNS or the hosts file`;
@@ -54,7 +56,7 @@ function sentenceOf(endPoint: string, code: string): string {
   return `${endPoint} does not answer: ${code}`;
 }
 
-/** The error for a request that took too long. */
+/** The error for a request that exceeded its deadline. */
 export function tooSlow(endPoint: string, name: string, deadlineMs: number): NetworkError {
   return new NetworkError(
     ErrorCode.RPC_TOO_SLOW,

@@ -1,7 +1,3 @@
-/**
- * The reader's end of a streamed answer. Bytes are taken from the socket only as items are asked for, so the
- * sender waits for the reader; leaving the loop, or `cancel`, closes the socket, which cancels the other end.
- */
 import { decode, malformed } from '@tdnode/codec';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { NetworkError, errorOf, failureShape, type ResponseStream } from '@tdnode/contracts';
@@ -10,14 +6,18 @@ import { MAX_STREAM_FRAME_BYTES } from '../limits/limits.ts';
 import { FrameKind, FrameReader, type Frame } from '../wire/stream-frame.ts';
 import { networkFailure } from './network-failure.ts';
 
-/** An answer that has begun. */
+/** A streamed response whose headers have arrived. */
 export interface OpenedStream {
   readonly body: AsyncIterable<Uint8Array>;
-  /** Of its frames; undefined: they have none. */
+  /** Verifies the frames; undefined if they carry no tags. */
   readonly tags: MessageTags | undefined;
 }
 
-/** See the head of this file. */
+/**
+ * The reading end of a streamed response. Bytes are read from the socket only as items are
+ * consumed, which applies back-pressure to the sender. Leaving the loop or calling `cancel` closes
+ * the socket, which cancels the sender.
+ */
 export class RemoteStream implements ResponseStream {
   readonly #endPoint: string;
   readonly #opening: Promise<OpenedStream>;
@@ -28,7 +28,7 @@ export class RemoteStream implements ResponseStream {
     this.#endPoint = endPoint;
     this.#opening = opening;
     this.#controller = controller;
-    opening.catch(() => undefined); // the reader gets it
+    opening.catch(() => undefined); // rethrown to the reader
   }
 
   cancel(): void {
@@ -53,7 +53,10 @@ export class RemoteStream implements ResponseStream {
   }
 }
 
-/** Whole frames up to `end`, that one too; a failure frame, and an end without one, throw. */
+/**
+ * Yields complete frames up to and including `end`. Throws on a failure frame, or if the body ends
+ * early.
+ */
 export async function* framesOf(
   body: AsyncIterable<Uint8Array>,
   tags?: MessageTags,

@@ -1,8 +1,3 @@
-/**
- * Calls to other dnodes. A call ends with its answer, with the error that the other side threw, or with a
- * NetworkError that says whether the request may have arrived. Only an idempotent call is sent again by itself,
- * once, when the socket broke under it; everything else is the caller's decision.
- */
 import { decode, encode, levelNotReached, malformed } from '@tdnode/codec';
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 import {
@@ -43,7 +38,7 @@ import { Connections } from './connections.ts';
 import { networkFailure, tooSlow } from './network-failure.ts';
 import { RemoteStream, type OpenedStream } from './remote-stream.ts';
 
-/** What a client stands on. */
+/** Dependencies of `RpcClient`. */
 export interface RpcClientOptions {
   readonly auth: Authenticator;
   readonly clock: Clock;
@@ -58,17 +53,24 @@ interface Message {
   readonly body: Uint8Array;
 }
 
-/** Of requests and answers; another program's refusals have another one. */
+/**
+ * The content type of requests and responses, which distinguishes a dnode's refusal from another
+ * program's.
+ */
 const CONTENT_TYPE = 'application/octet-stream';
 
 type Body = Dispatcher.ResponseData['body'];
 
-/** An answer, and what signed the request; undefined: a call that nobody signs. */
+/** A response and the signature of its request, which is undefined for an unsigned call. */
 type Answer = Pick<Dispatcher.ResponseData, 'statusCode' | 'headers' | 'body'> & {
   readonly signature: Signature | undefined;
 };
 
-/** See the head of this file. */
+/**
+ * Makes calls to other dnodes. A call ends with its response, with the error that the remote
+ * handler threw, or with a NetworkError that says whether the request may have arrived. An
+ * idempotent call is retried once if its socket broke; all other retries are up to the caller.
+ */
 export class RpcClient implements CallClient {
   readonly #auth: Authenticator;
   readonly #clock: Clock;
@@ -76,9 +78,11 @@ export class RpcClient implements CallClient {
   readonly #inFlight = new Map<string, number>();
   readonly #hasTls: boolean;
   readonly #level: () => number;
-  /** The start of each dnode that answered, which requests name (`Authenticator.start`). */
+  /**
+   * The last known incarnation (`Authenticator.start`) of each endpoint, which requests must name.
+   */
   readonly #starts = new Map<string, string>();
-  /** What calls failed with because their dnode is known to be gone: it is not asked again. */
+  /** The errors created by `drop`. Calls that fail with one are not retried. */
   readonly #gone = new WeakSet<Error>();
 
   constructor({ auth, clock, tls, level = () => Level.base }: RpcClientOptions) {
@@ -89,7 +93,7 @@ export class RpcClient implements CallClient {
     this.#hasTls = tls !== undefined;
   }
 
-  /** Asks `fqdn:port` and resolves to its answer. */
+  /** Calls `fqdn:port` and resolves with the response. */
   async call<Q, R>(
     endPoint: string,
     call: Call<Q, R>,
@@ -112,7 +116,7 @@ export class RpcClient implements CallClient {
     }
   }
 
-  /** Starts a stream at once; its errors come to the one who reads it. */
+  /** Opens a stream immediately; its errors are thrown to the reader. */
   stream<Q>(
     endPoint: string,
     call: StreamCall<Q>,
@@ -133,7 +137,10 @@ export class RpcClient implements CallClient {
     });
   }
 
-  /** Breaks all sockets to a dnode that is known to be gone: calls that wait for it fail at once. */
+  /**
+   * Destroys all sockets to a dnode that is known to be down, so that pending calls fail
+   * immediately.
+   */
   drop(endPoint: string): void {
     const reason = new NetworkError(
       ErrorCode.RPC_NETWORK_UNAVAIL,
@@ -144,7 +151,7 @@ export class RpcClient implements CallClient {
     this.#connections.drop(endPoint, reason);
   }
 
-  /** Breaks all sockets; calls that wait fail. */
+  /** Destroys all sockets; pending calls fail. */
   close(): Promise<void> {
     return this.#connections.close();
   }
@@ -221,7 +228,10 @@ export class RpcClient implements CallClient {
     }
   }
 
-  /** Sends a request; once more where its receiver was started anew since it was last heard, and has not taken it. */
+  /**
+   * Sends a request, and resends it once if the receiver rejected it for not naming its current
+   * incarnation.
+   */
   async #send(
     endPoint: string,
     call: AnyCall,
@@ -233,8 +243,8 @@ export class RpcClient implements CallClient {
     if (answer.statusCode !== 401 || typeof start !== 'string') return answer;
     const bytes = await this.#readProved(endPoint, answer, MAX_SMALL_BYTES);
     const refusal = errorOf(decode(failureShape, bytes));
-    // Only the dnode itself may say that nothing was done, and by this code only, which the proof covers: else somebody on the
-    // way could have a request done twice.
+    // Resend only on this error code, and only if the proof covers it. Otherwise a man in the
+    // middle could have a request executed twice.
     const isProved = answer.headers['x-td-proof'] !== undefined;
     if (!isProved || refusal.code !== ErrorCode.RPC_INVALID_SESSION_ID) throw refusal;
     this.#starts.set(endPoint, start);
@@ -272,7 +282,10 @@ export class RpcClient implements CallClient {
     return bytes;
   }
 
-  /** An answer without a proof is believed only where it refuses us, as a stranger can do anyway, or nobody signs the call. */
+  /**
+   * Throws unless the response is authentic. A proof may be absent only for an unsigned call, or
+   * for a refusal, which an attacker could cause anyway.
+   */
   #checkProof(endPoint: string, { signature, statusCode, headers }: Answer, content: string): void {
     if (signature === undefined) {
       if (headers['content-type'] === CONTENT_TYPE) return;
@@ -289,7 +302,7 @@ export class RpcClient implements CallClient {
     });
   }
 
-  /** Whether the socket broke: a second try on a fresh one may succeed at once. */
+  /** Whether the socket broke, in which case a retry on a new one may succeed immediately. */
   #isBroken(error: unknown): boolean {
     if (!(error instanceof NetworkError) || this.#gone.has(error)) return false;
     return error.code === ErrorCode.RPC_NETWORK_UNAVAIL && error.wasSent;
@@ -314,10 +327,10 @@ export class RpcClient implements CallClient {
   }
 }
 
-/** Refusals that come before the sender is verified. */
+/** Statuses of refusals that precede verification of the sender, and so carry no proof. */
 const UNPROVED = new Set([401, 404, 426, 431, 503]);
 
-/** The whole body, with no memory above the limit. */
+/** Reads the whole body; throws as soon as it exceeds `maxBytes`. */
 async function readAnswer(body: Body, maxBytes: number): Promise<Uint8Array> {
   const pieces: Buffer[] = [];
   let size = 0;

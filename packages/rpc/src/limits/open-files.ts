@@ -1,12 +1,15 @@
 /**
- * How many files and connections the system lets this process have. Ports share them: whoever fills one with connections takes
- * neither the files of the databases nor the other ports.
+ * Divides the process's file descriptor limit among its ports, so that a connection flood on one
+ * port starves neither the database files nor the other ports.
  */
 import { existsSync, readFileSync } from 'node:fs';
 
 const LIMITS = '/proc/self/limits';
 
-/** Infinity: as many as it likes, or nobody says. The runtime has raised the soft limit to the hard one. */
+/**
+ * Returns the hard limit of open files, to which the runtime has raised the soft limit; Infinity if
+ * it is unlimited or unknown.
+ */
 export function openFilesMax(limits = readLimits()): number {
   return Number(/^Max open files +\S+ +(\d+)/mu.exec(limits)?.[1] ?? Infinity);
 }
@@ -15,7 +18,7 @@ function readLimits(): string {
   return existsSync(LIMITS) ? readFileSync(LIMITS, 'utf8') : '';
 }
 
-/** Connections that a port may have: as many as it wants, within its share of what there is. */
+/** Returns a port's connection limit: `wanted`, capped at `share` of the open file limit. */
 export function socketsWithin(wanted: number, share: number, openFiles = openFilesMax()): number {
   return Math.min(wanted, Math.max(1, Math.floor(openFiles * share)));
 }

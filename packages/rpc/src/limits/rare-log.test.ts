@@ -3,7 +3,7 @@ import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { RareLog } from './rare-log.ts';
 
-test('a kind is logged once in ten seconds, with the number left out', () => {
+test('a kind is logged once in ten seconds, with the number suppressed', () => {
   const lines: string[] = [];
   const clock = new ManualClock();
   const log = new RareLog(
@@ -18,7 +18,7 @@ test('a kind is logged once in ten seconds, with the number left out', () => {
   expect(lines).toEqual(['refused', 'other', 'refused (4 more like it)']);
 });
 
-test('a flood of kinds is bounded', () => {
+test('the number of kinds is bounded', () => {
   let count = 0;
   const clock = new ManualClock();
   const log = new RareLog({ ...silentLogger, warn: () => count++ }, 'DND', clock);

@@ -1,13 +1,13 @@
-/**
- * Log lines that anybody on the network can cause: the first of a kind is written, then at most one in ten
- * seconds, with the number of those left out. Kinds are bounded too, so that a flood of names takes no memory.
- */
 import type { Clock, Logger, LogModule } from '@tdnode/common';
 
 const INTERVAL_MS = 10_000;
 const MAX_KINDS = 256;
 
-/** See the head of this file. */
+/**
+ * Rate-limits warnings that remote hosts can trigger. Each kind is logged at most once in ten
+ * seconds, with the number of suppressed lines. The number of kinds is bounded too, so a flood of
+ * distinct names cannot exhaust memory.
+ */
 export class RareLog {
   readonly #logger: Logger;
   readonly #module: LogModule;

@@ -1,24 +1,26 @@
-/**
- * The connections of a port. One address may have them all as long as nobody else comes; when the port is full, a
- * newcomer takes the place of an idle or half-sent request's connection of the address that has most. So nobody shuts others out
- * by opening sockets, and no request in work is cut off.
- */
 import type { Socket } from 'node:net';
 import { hostOf } from '../server/client-address.ts';
 
-/** What decides besides addresses. */
+/** The limit and callbacks of a `ConnectionLimiter`. */
 export interface SocketSharesOptions {
   readonly max: number;
-  /** Whether a whole request of this connection is being worked on. */
+  /** Whether a fully received request of this connection is being processed. */
   readonly isWorking: (socket: Socket) => boolean;
-  /** A connection was refused, or ended for another; `address` has most of them. */
+  /**
+   * Called when a connection is refused or evicted, with the address that has the most connections.
+   */
   readonly onFull: (address: string) => void;
 }
 
-/** See the head of this file. */
+/**
+ * Limits the connections of a port and shares them fairly. One address may use all of them while
+ * there is no competition. When the port is full, a new connection evicts an idle one, or one with
+ * an incomplete request, of the address that has the most. So no client can lock out others by
+ * opening sockets, and no running request is interrupted.
+ */
 export class SocketShares {
   readonly #options: SocketSharesOptions;
-  /** By address; the longest open first. */
+  /** By address, oldest first. */
   readonly #sockets = new Map<string, Set<Socket>>();
   #count = 0;
   #onEmpty: (() => void) | undefined;
@@ -27,10 +29,10 @@ export class SocketShares {
     this.#options = options;
   }
 
-  /** Counts a new connection; it, or one that has to give way, is ended when there are too many. */
+  /** Registers a new connection. At the limit, either it or an evicted one is destroyed. */
   enter(socket: Socket): void {
     const address = hostOf(socket);
-    if (this.#sockets.get(address)?.has(socket) === true) return; // it comes back from an upgrade
+    if (this.#sockets.get(address)?.has(socket) === true) return; // returning from an upgrade
     if (this.#count >= this.#options.max && !this.#makeRoom(address)) {
       socket.destroy();
       return;
@@ -42,7 +44,10 @@ export class SocketShares {
     socket.once('close', () => this.#leave(address, socket));
   }
 
-  /** Ends connections that browsers open ahead and on which nothing was ever sent: nothing else would, before its time is up. */
+  /**
+   * Destroys connections that never sent a byte, such as those that browsers open in advance. They
+   * would otherwise stay open until they time out.
+   */
   endUnused(): void {
     for (const sockets of this.#sockets.values())
       for (const socket of sockets) if (socket.bytesRead === 0) socket.destroy();
@@ -62,8 +67,9 @@ export class SocketShares {
   }
 
   /**
-   * False where nobody gives way: all are at work, or the newcomer's own address has most. There only connections go on which nothing
-   * was ever sent: a client that keeps used ones open counts on them.
+   * Evicts a connection of the address that has the most, and returns false if none qualifies. If
+   * that is the new connection's own address, only never-used connections qualify, because a client
+   * relies on its keep-alive connections.
    */
   #makeRoom(newcomer: string): boolean {
     const own = this.#sockets.get(newcomer)?.size ?? 0;

@@ -1,8 +1,3 @@
-/**
- * A streamed answer: frames leave as the reader takes them, and what makes them is cancelled when it goes away
- * or takes nothing for two minutes. An error behind the first frame is a failure frame; a stream that ends
- * without `end` or `failure` broke.
- */
 import type { ServerResponse } from 'node:http';
 import { encode } from '@tdnode/codec';
 import { failureOf, failureShape, type ResponseStream } from '@tdnode/contracts';
@@ -10,15 +5,20 @@ import type { MessageTags } from '../auth/message-tags.ts';
 import { STALLED_READER_MS } from '../limits/limits.ts';
 import { FrameKind, frameHeader } from '../wire/stream-frame.ts';
 
-/** What a stream has besides items. */
+/** The optional parts of a stream. */
 export interface StreamParts {
-  /** The first frame. */
+  /** The payload of a header frame that precedes the items. */
   readonly head?: Uint8Array;
-  /** Each frame is followed by its tag. */
+  /** If set, each frame is followed by its tag. */
   readonly tags?: MessageTags;
 }
 
-/** Sends all items; resolves when the answer ended, also when it broke. */
+/**
+ * Sends `items` as a streamed response, under back-pressure. The source is cancelled if the reader
+ * disconnects or stalls for `STALLED_READER_MS`. An error from the source is sent as a failure
+ * frame; a stream that ends without `end` or `failure` is broken. Resolves when the response has
+ * ended, successfully or not.
+ */
 export async function sendStream(
   response: ServerResponse,
   items: ResponseStream,
@@ -64,7 +64,7 @@ async function writeFrame(
   if (!hasRoom) await roomIn(response);
 }
 
-/** Resolves when the socket takes more, or closed. */
+/** Resolves when the socket drains or closes. Destroys the response if the reader stalls. */
 function roomIn(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => response.destroy(), STALLED_READER_MS);

@@ -1,11 +1,11 @@
-/** Where a client calls from, as logs and lists name it. */
+/** Client addresses, as logs and listings show them. */
 import type { IncomingMessage } from 'node:http';
 import type { LoginClient } from '@tdnode/contracts';
 
-/** What a socket for both protocols writes before the addresses of the older one. */
+/** The prefix that a dual-stack socket puts before IPv4 addresses. */
 const MAPPED_IPV4 = '::ffff:';
 
-/** The address of the host that called; empty where the connection has gone. */
+/** Returns the peer's IP address; empty if the connection is closed. */
 export function hostOf({
   remoteAddress = '',
 }: {
@@ -16,12 +16,12 @@ export function hostOf({
     : remoteAddress;
 }
 
-/** `ip:port` */
+/** Returns the peer of a request as `ip:port`. */
 export function addressOf({ socket }: Pick<IncomingMessage, 'socket'>): string {
   return `${hostOf(socket)}:${socket.remotePort ?? 0}`;
 }
 
-/** Who waits for a login. */
+/** Describes the client of a request for the authentication call. */
 export function loginOf(request: IncomingMessage): LoginClient {
   return { address: addressOf(request), isGone: () => request.socket.destroyed };
 }

@@ -1,11 +1,12 @@
-/** Checks a login again and again while a long response is being sent. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 
 const CHECK_MS = 1000;
 
 /**
- * Calls `onRefused` once, when `authenticate` rejects the login: after a new password, or a dropped user or token. Other failures, such
- * as an mnode without a leader, say nothing about the login, and the next check follows. The result stops the checks.
+ * Rechecks a login every `CHECK_MS` during a long response. Calls `onRefused` once if
+ * `authenticate` rejects it, as after a password change or a dropped user or token. Other failures,
+ * such as an mnode without a leader, are ignored until the next check. Returns a function that
+ * stops the checks.
  */
 export function watchLogin(
   authenticate: () => Promise<unknown>,

@@ -1,11 +1,11 @@
-/**
- * The body of a request whose sender is known by now. It must say its length; no memory is taken above the limit,
- * and what comes beyond the said length ends the request.
- */
 import type { IncomingMessage } from 'node:http';
 import { ErrorCode, TaosError } from '@tdnode/common';
 
-/** The whole body, in a buffer of its own. */
+/**
+ * Reads the body of an authenticated request into a new buffer. Throws TaosError, before
+ * allocating, if Content-Length is missing or above `maxBytes`, and also if the body is shorter
+ * than declared.
+ */
 export async function readBody(request: IncomingMessage, maxBytes: number): Promise<Uint8Array> {
   const said = request.headers['content-length'];
   const length = said === undefined ? Number.NaN : Number(said);

@@ -1,4 +1,4 @@
-/** Calls over real sockets on loopback: what comes back, what is refused, and what happens when one side goes. */
+/** Tests calls over loopback sockets: responses, refusals and disconnects. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
@@ -19,7 +19,7 @@ afterEach(async () => {
   for (const close of closing.splice(0).reverse()) await close();
 });
 
-/** Of the servers of a test, which requests by hand have to name. */
+/** The incarnation of each test server, which raw requests must name. */
 const starts = new Map<string, string>();
 
 async function serve(
@@ -63,14 +63,14 @@ function refusalOf(promise: Promise<unknown>): Promise<TaosError> {
   );
 }
 
-test('a call brings its answer, many at once too', async () => {
+test('concurrent calls each get their response', async () => {
   const endPoint = await serve((server) => server.handle(echo, async (request) => request));
   const { client: asker } = client();
   const words = Array.from({ length: 300 }, (_, i) => ({ word: `w${i}` }));
   expect(await Promise.all(words.map((w) => asker.call(endPoint, echo, w)))).toEqual(words);
 });
 
-test('an error travels whole, and a redirect says where', async () => {
+test('errors and redirect targets arrive unchanged', async () => {
   const endPoint = await serve((server) =>
     server.handle(echo, async ({ word: what }) => {
       if (what === 'redirect') throw new RedirectError(['h2:6030', 'h3:6030']);
@@ -114,7 +114,7 @@ test('a wrong secret is refused on both sides, with one line in the log', async 
   expect(lines[0]).toContain('clusterSecret must be equal on all dnodes');
 });
 
-test('a server that does not know the secret is not believed', async () => {
+test('a response from a server without the secret is rejected', async () => {
   const endPoint = await serve((server) =>
     server.handleRaw('/rpc/test.echo', async (_q, response) => {
       response.end(encode(word, { word: 'trust me' }));
@@ -125,7 +125,7 @@ test('a server that does not know the secret is not believed', async () => {
   expect(error).toMatchObject({ code: 3, detail: expect.stringContaining(endPoint) });
 });
 
-test('a foreign cluster is refused, but may knock', async () => {
+test('a foreign cluster is refused, except for join requests', async () => {
   const endPoint = await serve((server) => {
     server.handle(echo, async (request) => request);
     server.handle(knock, async (_request, { caller }) => ({ word: caller.clusterId }));
@@ -136,7 +136,7 @@ test('a foreign cluster is refused, but may knock', async () => {
   expect(await foreign.call(endPoint, knock, { word: '' })).toEqual({ word: 'c2' });
 });
 
-test('a name that leads to the wrong host is said so', async () => {
+test('a name that resolves to the wrong host is reported', async () => {
   const endPoint = await serve((server) => server.handle(echo, async (request) => request), {
     endPoint: 'h1:6030',
   });
@@ -146,7 +146,7 @@ test('a name that leads to the wrong host is said so', async () => {
   );
 });
 
-test('clocks may differ by five minutes, not more', async () => {
+test('clocks may differ by at most five minutes', async () => {
   const clock = new ManualClock();
   const endPoint = await serve((server) => server.handle(echo, async (request) => request), {
     clock,
@@ -164,7 +164,7 @@ test('clocks may differ by five minutes, not more', async () => {
   expect(await refusalOf(at(-MAX_CLOCK_SKEW_MS - 1000))).toMatchObject({ code: 19 });
 });
 
-/** Sends a request by hand; what `change` does to it happens on the way. */
+/** Sends a signed request over a raw socket, after `change` has tampered with its header lines. */
 function byHand(
   endPoint: string,
   change: (lines: string[]) => void,
@@ -202,7 +202,7 @@ function raw(endPoint: string, bytes: Uint8Array): Promise<string> {
   });
 }
 
-test('a request counts once, and nothing in it can be changed', async () => {
+test('a request cannot be replayed or modified', async () => {
   const endPoint = await serve((server) => server.handle(echo, async (request) => request));
   let first: string[] = [];
   expect(await byHand(endPoint, (lines) => (first = [...lines]))).toContain('200');
@@ -242,7 +242,7 @@ test('a request counts once, and nothing in it can be changed', async () => {
   expect(await byHand(endPoint, signedForA, otherBody)).toContain('401');
 });
 
-test('a request that was recorded before a restart does not count after it; clients do not notice', async () => {
+test('a request recorded before a restart is rejected after it, and clients recover transparently', async () => {
   const handler = vi.fn(async (request: { word: string }) => request);
   const before = await listeningServer((server) => server.handle(echo, handler));
   starts.set(before.endPoint, before.start);
@@ -263,7 +263,7 @@ test('a request that was recorded before a restart does not count after it; clie
   expect(handler).toHaveBeenCalledTimes(1);
 });
 
-test('somebody on the way cannot have a request done twice by pretending that it was not taken', async () => {
+test('a man in the middle cannot have a request executed twice by faking a rejection', async () => {
   const handler = vi.fn(async (request: { word: string }) => request);
   let isHostile = false;
   let real = '';
@@ -274,7 +274,7 @@ test('somebody on the way cannot have a request done twice by pretending that it
       const send = (): Promise<Response> =>
         fetch(`http://${real}${request.url}`, { method: 'POST', headers: headers as [], body });
       let answer = await send();
-      if (isHostile) answer = await send(); // refused, with a proof: it came a second time
+      if (isHostile) answer = await send(); // the replay gets a signed refusal
       response.writeHead(answer.status, {
         'content-type': 'application/octet-stream',
         'x-td-proof': answer.headers.get('x-td-proof')!,
@@ -295,7 +295,7 @@ test('somebody on the way cannot have a request done twice by pretending that it
   expect(handler).toHaveBeenCalledTimes(1);
 });
 
-test('strangers may make the calls that are meant for them, and no others', async () => {
+test('unauthenticated clients can make only unsigned calls', async () => {
   const open = call({ ...echo, name: 'test.open', cluster: 'unsigned' });
   const endPoint = await serve((server) => {
     server.handle(echo, async (request) => request);
@@ -308,7 +308,7 @@ test('strangers may make the calls that are meant for them, and no others', asyn
   });
 });
 
-test('another protocol, an unknown call and a body without or beyond its length are refused', async () => {
+test('a wrong protocol version, an unknown call, and a missing or excessive length are refused', async () => {
   const endPoint = await serve((server) => {
     server.handle(echo, async (request) => request);
     server.handle(small, async () => ({ word: '' }));
@@ -338,7 +338,7 @@ test('another protocol, an unknown call and a body without or beyond its length 
   ).toContain('400');
 });
 
-test('a request that stops half-way takes no handler and no other request down', async () => {
+test('an incomplete request reaches no handler and does not affect other requests', async () => {
   const handler = vi.fn(async (request: { word: string }) => request);
   const endPoint = await serve((server) => server.handle(echo, handler));
   const half = connect(Number(endPoint.split(':')[1]), '127.0.0.1');
@@ -348,7 +348,7 @@ test('a request that stops half-way takes no handler and no other request down',
   expect(handler).toHaveBeenCalledTimes(1);
 });
 
-test('a call that takes too long ends, and the handler hears of it', async () => {
+test("a call times out, and its handler's signal is aborted", async () => {
   const { promise: gone, resolve } = deferred();
   const endPoint = await serve((server) =>
     server.handle(echo, (request, { signal }) => {
@@ -363,7 +363,7 @@ test('a call that takes too long ends, and the handler hears of it', async () =>
   await gone;
 });
 
-test('no server: surely not sent. A socket that breaks: perhaps', async () => {
+test('a refused connection is reported as not sent, and a broken socket as possibly sent', async () => {
   const { client: asker } = client();
   const { server, endPoint } = await listeningServer(() => {});
   await server.close();
@@ -378,7 +378,7 @@ test('no server: surely not sent. A socket that breaks: perhaps', async () => {
   expect(error).toMatchObject({ wasSent: true });
 });
 
-test('an idempotent call is asked again when its socket breaks, another is not', async () => {
+test('only an idempotent call is retried when its socket breaks', async () => {
   let asked = 0;
   const endPoint = await serve((server) => {
     for (const name of ['echo', 'small'])
@@ -394,7 +394,7 @@ test('an idempotent call is asked again when its socket breaks, another is not',
   expect(asked).toBe(3);
 });
 
-test('drop breaks the calls that wait', async () => {
+test('drop fails the pending calls', async () => {
   const { promise: reached, resolve } = deferred();
   const endPoint = await serve((server) =>
     server.handle(echo, () => {
@@ -409,7 +409,7 @@ test('drop breaks the calls that wait', async () => {
   expect(await answer).toBeInstanceOf(NetworkError);
 });
 
-/** A stream of frames that counts what was drawn. */
+/** A stream that counts the frames read from it. */
 function counted(
   size: number,
   limit: number,
@@ -429,7 +429,7 @@ function counted(
   return { items, drawn: () => drawn, cancelled: promise };
 }
 
-test('a stream comes in order, in aligned buffers, and ends', async () => {
+test('a stream delivers its frames in order, in aligned buffers', async () => {
   const { items } = counted(100_003, 50);
   const endPoint = await serve((server) => server.handleStream(rows, () => items));
   let i = 0;
@@ -441,7 +441,7 @@ test('a stream comes in order, in aligned buffers, and ends', async () => {
   expect(i).toBe(50);
 });
 
-test('a reader that does not read holds the sender back, and leaving cancels it', async () => {
+test('a slow reader applies back-pressure, and leaving the loop cancels the sender', async () => {
   const { items, drawn, cancelled } = counted(1_000_000, 1000);
   const endPoint = await serve((server) => server.handleStream(rows, () => items));
   const stream = client().client.stream(endPoint, rows, { word: '' });
@@ -453,7 +453,7 @@ test('a reader that does not read holds the sender back, and leaving cancels it'
   expect(drawn()).toBeLessThan(100);
 });
 
-test('an error in mid-stream reaches the reader, a broken one is no end', async () => {
+test('errors before and during a stream reach the reader', async () => {
   const failing = {
     async *[Symbol.asyncIterator]() {
       yield new Uint8Array(3);
@@ -475,20 +475,20 @@ test('an error in mid-stream reaches the reader, a broken one is no end', async 
   expect(await refusalOf(read('test.refused'))).toBeInstanceOf(RedirectError);
 });
 
-test('the same key on both sides is what counts, not its object', async () => {
+test('keys are compared by value', async () => {
   const endPoint = await serve((server) => server.handle(echo, async (request) => request));
   const { client: asker } = client({ key: new Uint8Array(TEST_KEY) });
   expect(await asker.call(endPoint, echo, { word: 'ä' })).toEqual({ word: 'ä' });
 });
 
-test('idle connections of one address shut nobody else out', async () => {
+test('idle connections of one address do not lock out other addresses', async () => {
   const endPoint = await serve((server) => server.handle(echo, async (request) => request), {
     maxSockets: 4,
   });
   const port = Number(endPoint.split(':')[1]);
   const crowd = Array.from({ length: 4 }, () => connect(port, '127.0.0.1'));
   for (const socket of crowd) {
-    socket.on('error', () => {}); // cut off
+    socket.on('error', () => {}); // may be evicted
     if (socket.connecting) await once(socket, 'connect');
   }
   const other = connect({ port, host: '127.0.0.1', localAddress: '127.0.0.2' });

@@ -1,10 +1,3 @@
-/**
- * The server on serverPort: signed calls of other dnodes and, by a door of its own, the SQL of shells. A call is
- * answered by the handler that `handle` or `handleStream` gave it. Node's own server holds the sockets: a framework would
- * read bodies before the sender is verified on the headers, and costs 16 MiB that a dnode alone has no use for.
- *
- * Pages: docs/protocol/rpc.md.
- */
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { decode, encode } from '@tdnode/codec';
@@ -56,25 +49,27 @@ import { sendStream } from './answer-stream.ts';
 import { hostOf } from './client-address.ts';
 import { readBody } from './request-body.ts';
 
-/** What a server stands on. */
+/** Dependencies of `RpcServer`. */
 export interface RpcServerOptions {
   readonly auth: Authenticator;
   readonly clock: Clock;
-  /** Connections that are open at a time; left out: MAX_SERVER_SOCKETS. */
+  /**
+   * The limit of open connections. Defaults to `MAX_SERVER_SOCKETS`, within the open file limit.
+   */
   readonly maxSockets?: number;
   readonly logger: Logger;
-  /** Undefined: plain HTTP. */
+  /** Undefined for plain HTTP. */
   readonly tls?: TlsOptions | undefined;
 }
 
-/** What a handler knows besides the request. */
+/** The context that a handler receives with its request. */
 export interface CallContext {
   readonly caller: Caller;
-  /** Aborted when the caller went away. */
+  /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** A door that does its own authentication; it answers whatever happens. */
+/** An HTTP handler that does its own authentication. It must always respond. */
 export type RawDoor = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
 /** A call at one level of its request. */
@@ -87,18 +82,23 @@ interface Entry extends Route {
   readonly serve: (request: unknown, exchange: Exchange) => Promise<void>;
 }
 
-/** A verified request and where its answer goes. */
+/** A verified request's context and its response. */
 interface Exchange extends CallContext {
   readonly response: ServerResponse;
 }
 
-/** A call that nobody signs. */
+/** The route of an unsigned call. */
 interface OpenEntry extends Route {
   readonly call: Call<unknown, unknown>;
   readonly answer: (request: unknown, address: string) => Promise<unknown>;
 }
 
-/** See the head of this file. */
+/**
+ * The server on serverPort (docs/protocol/rpc.md). It serves the calls of other dnodes and, through
+ * raw handlers, SQL clients. It uses the Node.js HTTP server directly: a framework would read
+ * bodies before the sender is verified on the headers, and would cost a single dnode 16 MiB for
+ * nothing.
+ */
 export class RpcServer implements CallServer {
   readonly #options: RpcServerOptions;
   readonly #entries = new Map<string, Entry>();
@@ -107,9 +107,12 @@ export class RpcServer implements CallServer {
   readonly #log: RareLog;
   #server: Server | undefined;
   #running = 0;
-  /** Ports of the clients whose requests run; of two hosts with the same one both count. */
+  /**
+   * The remote ports of connections with a running request. Two hosts that use the same port both
+   * count as busy.
+   */
   readonly #atWork = new Set<number>();
-  /** Called when nothing runs any more. */
+  /** Set by `close`; called when the last request finishes. */
   #onIdle: (() => void) | undefined;
 
   constructor(options: RpcServerOptions) {
@@ -117,7 +120,10 @@ export class RpcServer implements CallServer {
     this.#log = new RareLog(options.logger, 'DND', options.clock);
   }
 
-  /** Answers a call by what `handler` resolves to; a TaosError travels whole. */
+  /**
+   * Registers the handler of a signed call. A TaosError that it throws reaches the caller
+   * unchanged.
+   */
   handle<Q, R>(
     call: Call<Q, R>,
     handler: (request: Q, context: CallContext) => R | Promise<R>,
@@ -131,7 +137,7 @@ export class RpcServer implements CallServer {
     });
   }
 
-  /** Answers a call that strangers may make, whose address is all that is known of them. */
+  /** Registers the handler of an unauthenticated call, which learns only the caller's address. */
   handleUnsigned<Q, R>(
     call: Call<Q, R>,
     answer: (request: Q, address: string) => Promise<R>,
@@ -139,7 +145,9 @@ export class RpcServer implements CallServer {
     addRoutes(this.#openEntries, { call, answer: answer as OpenEntry['answer'] });
   }
 
-  /** Answers a call by the frames of a stream, which is cancelled when the caller goes away. */
+  /**
+   * Registers the handler of a streamed call. The stream is cancelled when the caller disconnects.
+   */
   handleStream<Q>(
     call: StreamCall<Q>,
     handler: (request: Q, context: CallContext) => ResponseStream,
@@ -160,12 +168,12 @@ export class RpcServer implements CallServer {
     });
   }
 
-  /** Gives a path to a door of its own. */
+  /** Registers a handler for a path, bypassing signature verification. */
   handleRaw(path: string, door: RawDoor): void {
     this.#doors.set(path, door);
   }
 
-  /** Opens the port (0: any) and returns its number. */
+  /** Listens on `port`, or on any free port if it is 0, and returns the port number. */
   async listen({ host, port }: { readonly host?: string; readonly port: number }): Promise<number> {
     const server = await openServer((request, response) => {
       this.#running++;
@@ -197,7 +205,7 @@ export class RpcServer implements CallServer {
     });
   }
 
-  /** Closes the port, lets what runs be answered for a moment, and closes every socket. */
+  /** Stops listening, waits up to `CLOSE_GRACE_MS` for running requests, and closes all sockets. */
   async close(): Promise<void> {
     const server = this.#server;
     if (server?.listening !== true) return;
@@ -212,7 +220,7 @@ export class RpcServer implements CallServer {
   }
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    response.on('error', () => undefined); // 'close' follows, and every exchange listens to that
+    response.on('error', () => undefined); // handled by the 'close' event that follows
     if (this.#onIdle !== undefined) response.setHeader('connection', 'close');
     const path = request.url ?? '/';
     const door = this.#doors.get(path);
@@ -226,7 +234,7 @@ export class RpcServer implements CallServer {
       checkRequest(request, entry);
       caller = auth.verify(request.headers, 'POST', path);
       if (caller.start !== auth.start) {
-        await readBody(request, entry.call.maxBytes); // its sender would take a closed socket for a failure
+        await readBody(request, entry.call.maxBytes); // an early close would look like a failure
         response.setHeader('x-td-start', auth.start);
         throw new TaosError(ErrorCode.RPC_INVALID_SESSION_ID, undefined, {
           detail: 'the request is for an earlier incarnation of this dnode',
@@ -290,7 +298,7 @@ export class RpcServer implements CallServer {
     }
     if (!request.complete) {
       response.setHeader('connection', 'close');
-      response.once('finish', () => request.destroy()); // the rest of the body is not read
+      response.once('finish', () => request.destroy()); // skips the rest of the body
     }
     this.#send(response, status, encode(failureShape, failure), caller);
   }
@@ -331,12 +339,15 @@ function addRoutes<R extends Route>(routes: Map<string, R>, route: Omit<R, 'leve
     routes.set(pathOf(route.call, level), { ...route, level } as R);
 }
 
-/** That this answer was made by one who knows the key, and for this request. */
+/** Proves that the response comes from a holder of the key and belongs to this request. */
 function proofOfAnswer({ key, signature }: Caller, status: number, body: string): string {
   return proofOf(key, 'answer', signature, String(status), body);
 }
 
-/** Listens on `host`; without one on all addresses, of IPv6 and IPv4, or of IPv4 where the host has no IPv6. */
+/**
+ * Listens on `host`. Without one, listens on all IPv6 and IPv4 addresses, or only IPv4 if IPv6 is
+ * unavailable.
+ */
 async function listenEverywhere(
   host: string | undefined,
   listen: (host: string) => Promise<unknown>,
@@ -360,7 +371,9 @@ function listening(server: Server, port: number, host: string): Promise<void> {
   });
 }
 
-/** Node's servers are loaded here and not before: threads that only know this package's types do without them. */
+/**
+ * Loads the Node.js server modules lazily, so that threads that never listen do not pay for them.
+ */
 async function openServer(listener: RequestListener, tls: TlsOptions | undefined): Promise<Server> {
   const options = {
     maxHeaderSize: MAX_HEADER_BYTES,
@@ -393,7 +406,7 @@ function checkRequest<E extends Pick<Entry, 'call'>>(
   });
 }
 
-/** HTTP's word for a failure. 422: the handler's own error; 421: ask another dnode. */
+/** Returns the HTTP status for a failure: 421 for a redirect, 422 for a handler's own error. */
 function statusOf(error: unknown): number {
   if (error instanceof RedirectError) return 421;
   if (!(error instanceof TaosError)) return 422;

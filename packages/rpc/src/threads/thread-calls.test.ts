@@ -1,4 +1,7 @@
-/** Aim: calls between threads behave as those between dnodes. Method: two ends in one thread, whose parcels are cloned on the way. */
+/**
+ * Tests that calls between threads behave like calls between dnodes. Both ends run in one thread,
+ * and their messages are cloned in transit.
+ */
 import { count, text } from '@tdnode/codec';
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { NetworkError, call, stream, vnodeWrite, type ResponseStream } from '@tdnode/contracts';
@@ -20,7 +23,7 @@ const fail = call({
 });
 const listing = stream({ name: 'test.items', request: count, isIdempotent: true });
 
-/** Two ends, and what one posts to the other. */
+/** Two connected ends, and a record of the batches that they post. */
 function pair(): { asker: ThreadCalls; answerer: ThreadCalls; posted: (readonly Parcel[])[] } {
   const posted: (readonly Parcel[])[] = [];
   const ends: ThreadCalls[] = [];
@@ -37,7 +40,7 @@ function pair(): { asker: ThreadCalls; answerer: ThreadCalls; posted: (readonly 
   return { asker: ends[0]!, answerer: ends[1]!, posted };
 }
 
-/** A source of so many items of one byte. */
+/** A stream of `items` one-byte items, which records in `taken` those it has produced. */
 function source(items: number, taken: number[], onCancel: () => void = () => {}): ResponseStream {
   return {
     cancel: onCancel,
@@ -52,7 +55,7 @@ function source(items: number, taken: number[], onCancel: () => void = () => {})
 
 const turn = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
 
-test('what is asked in one turn leaves as one message, and is answered by one', async () => {
+test('the calls of one event loop iteration are posted together, as are their responses', async () => {
   const { asker, answerer, posted } = pair();
   answerer.handle(double, async (value) => value * 2);
   const answers = await Promise.all([1, 2, 3].map((value) => asker.call('', double, value)));
@@ -60,7 +63,7 @@ test('what is asked in one turn leaves as one message, and is answered by one', 
   expect(posted.map((parcels) => parcels.length)).toEqual([3, 3]);
 });
 
-test('a write keeps its bytes, whatever else lies in their memory', async () => {
+test('a payload that is a view into a larger buffer arrives intact and leaves that buffer usable', async () => {
   const { asker, answerer } = pair();
   const written: string[] = [];
   answerer.handle(vnodeWrite, async ({ payload }) => {
@@ -73,7 +76,7 @@ test('a write keeps its bytes, whatever else lies in their memory', async () => 
   expect([written, memory.toString()]).toEqual([['rows'], '..rows..']);
 });
 
-test('an error travels whole; an unknown call is one', async () => {
+test('an error arrives unchanged, and an unknown call fails', async () => {
   const { asker, answerer } = pair();
   answerer.handle(fail, async (why) => {
     throw new TaosError(ErrorCode.VND_IS_FULL, undefined, { detail: why });
@@ -97,7 +100,7 @@ test('a stream runs ahead of its reader by a bounded number of items', async () 
   expect(read).toEqual(Array.from({ length: 30 }, (_, i) => i));
 });
 
-test('a reader that leaves ends the source', async () => {
+test('a reader that stops cancels the source', async () => {
   const { asker, answerer } = pair();
   let isCancelled = false;
   const taken: number[] = [];
@@ -107,7 +110,7 @@ test('a reader that leaves ends the source', async () => {
   expect([isCancelled, taken.length < 100]).toEqual([true, true]);
 });
 
-test('a stream that fails behind its first items tells its reader why', async () => {
+test('an error after the first items reaches the reader', async () => {
   const { asker, answerer } = pair();
   answerer.handleStream(listing, () => ({
     cancel: () => {},
@@ -124,7 +127,7 @@ test('a stream that fails behind its first items tells its reader why', async ()
   expect(read).toEqual([1]);
 });
 
-test('a call that is given up is known to its handler', async () => {
+test("aborting a call aborts its handler's signal", async () => {
   const { asker, answerer } = pair();
   let gone: AbortSignal | undefined;
   answerer.handle(double, (_value, { signal }) => {
@@ -140,7 +143,7 @@ test('a call that is given up is known to its handler', async () => {
   expect(gone?.aborted).toBe(true);
 });
 
-test('when the other thread has ended, whoever waits and whoever asks later is told', async () => {
+test('pending and later calls fail once the other thread has exited', async () => {
   const { asker, answerer } = pair();
   answerer.handle(double, () => new Promise<number>(() => {}));
   answerer.handleStream(listing, () => source(1, []));

@@ -1,10 +1,3 @@
-/**
- * Calls between two threads of one program: the same ones as between dnodes, by messages that leave together at the end of an
- * event loop's turn. Either end asks and answers.
- *
- * There are no deadlines: a thread answers, or it has ended. Invariants: a call ends with its answer or, when the other thread has ended, with a NetworkError that says that it may have
- * been carried out; at most STREAM_CREDIT items of a stream are on the way.
- */
 import { decode, encode } from '@tdnode/codec';
 import { ErrorCode, InFlightMap, TaosError } from '@tdnode/common';
 import {
@@ -23,7 +16,7 @@ import {
 } from '@tdnode/contracts';
 import { STREAM_CREDIT, ThreadStream, sendItems } from './thread-stream.ts';
 
-/** One thing that an end says. `id` is the asker's number for its call. */
+/** One message between the threads. `id` is the caller's id for the call. */
 export type Parcel =
   | {
       readonly kind: 'call' | 'open';
@@ -32,19 +25,19 @@ export type Parcel =
       readonly bytes: Uint8Array;
     }
   | { readonly kind: 'cancel'; readonly id: number }
-  /** The reader of a stream has taken so many items. */
+  /** The reader of a stream has consumed `count` items. */
   | { readonly kind: 'taken'; readonly id: number; readonly count: number }
-  /** `end` has no bytes; `failure` has a failure's. */
+  /** `bytes` is empty for `end`, and an encoded failure for `failure`. */
   | {
       readonly kind: 'answer' | 'failure' | 'item' | 'end';
       readonly id: number;
       readonly bytes: Uint8Array;
     };
 
-/** The way to the other thread. */
+/** The channel to the other thread. */
 export interface ThreadPort {
   post(parcels: readonly Parcel[], transfer: readonly ArrayBuffer[]): void;
-  /** Runs `task` after the I/O events that are waiting now. */
+  /** Runs `task` after the pending I/O events. */
   soon(task: () => void): void;
 }
 
@@ -57,13 +50,13 @@ interface Waiting {
 type Handler = (request: unknown, context: HandlerContext) => unknown;
 type StreamHandler = (request: unknown, context: HandlerContext) => ResponseStream;
 
-/** A call of the other end that runs here; its signal is made when somebody asks for it. */
+/** A call from the other thread that is running here. Its abort signal is created lazily. */
 class Asked implements HandlerContext {
   #controller: AbortController | undefined;
   #isGone = false;
-  /** Of a stream: how many items may be sent now. */
+  /** For a stream, how many more items may be sent. */
   credit = STREAM_CREDIT;
-  /** Told of more credit, and of the end. */
+  /** Called when credit is added or the call is cancelled. */
   wake: () => void = () => undefined;
 
   get signal(): AbortSignal {
@@ -85,7 +78,14 @@ class Asked implements HandlerContext {
 
 const NOTHING = new Uint8Array(0);
 
-/** See the head of this file. */
+/**
+ * Carries the same calls as RPC between two threads of one process. Both ends are client and
+ * server, and the messages of one event loop iteration are posted together.
+ *
+ * There are no deadlines: a thread either responds or has exited. In the latter case the call fails
+ * with a NetworkError that says it may have been executed. At most `STREAM_CREDIT` items of a
+ * stream are in flight.
+ */
 export class ThreadCalls implements CallClient, CallServer {
   readonly #port: ThreadPort;
   #parcels: Parcel[] = [];
@@ -95,7 +95,7 @@ export class ThreadCalls implements CallClient, CallServer {
   readonly #handlers = new Map<string, { readonly call: Call<unknown, unknown>; run: Handler }>();
   readonly #sources = new Map<string, { readonly call: StreamCall<unknown>; run: StreamHandler }>();
   readonly #asked = new InFlightMap<Asked>();
-  /** Why the other end answers no more. */
+  /** The error for all calls once the other thread has exited. */
   #ended: NetworkError | undefined;
 
   constructor(port: ThreadPort) {
@@ -180,12 +180,15 @@ export class ThreadCalls implements CallClient, CallServer {
     });
   }
 
-  /** What the other end has said. */
+  /** Handles messages from the other thread. */
   receive(parcels: readonly Parcel[]): void {
     for (const parcel of parcels) this.#take(parcel);
   }
 
-  /** The other thread has ended: whoever waits for it, or asks it from now on, is told. */
+  /**
+   * Called when the other thread has exited. Fails all pending and future calls, and cancels the
+   * running handlers.
+   */
   end(why: string): void {
     const error = new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, true, why);
     this.#ended = error;
@@ -279,7 +282,10 @@ export class ThreadCalls implements CallClient, CallServer {
     if (this.#parcels.push(parcel) === 1) this.#port.soon(() => this.#flush());
   }
 
-  /** Bytes change their owner where they have their memory to themselves. */
+  /**
+   * Posts the queued messages. Their buffers are transferred, so each `bytes` must own its whole
+   * buffer.
+   */
   #flush(): void {
     const parcels = this.#parcels;
     this.#parcels = [];

@@ -1,17 +1,20 @@
-/** A streamed answer between threads: the reader's end, and how its items are sent as the reader takes them. */
+/** Both ends of a streamed response between threads, with credit-based flow control. */
 import type { ResponseStream } from '@tdnode/contracts';
 
-/** Items on the way that the reader has not taken. */
+/** The number of items that may be sent before the reader has consumed any. */
 export const STREAM_CREDIT = 8;
 
-/** Whom a reader tells. */
+/** The callbacks by which a reader informs the sender. */
 export interface ReaderEvents {
   readonly taken: (count: number) => void;
-  /** Nobody reads any more; called once. */
+  /** Called once, when the reader stops reading. */
   readonly left: () => void;
 }
 
-/** See the head of this file. */
+/**
+ * The reading end. It buffers the items that arrive and returns one credit for each that is
+ * consumed.
+ */
 export class ThreadStream implements ResponseStream {
   readonly #events: ReaderEvents;
   readonly #items: Uint8Array[] = [];
@@ -24,13 +27,13 @@ export class ThreadStream implements ResponseStream {
     this.#events = events;
   }
 
-  /** One more item. */
+  /** Appends a received item. */
   push(item: Uint8Array): void {
     this.#items.push(item);
     this.#wake();
   }
 
-  /** The last item has come, or none will come for this reason. */
+  /** Ends the stream. The reader gets `error`, if any, after the buffered items. */
   end(error: Error | undefined): void {
     this.#isOver = true;
     this.#error = error;
@@ -64,15 +67,15 @@ export class ThreadStream implements ResponseStream {
   }
 }
 
-/** How many items a reader still wants. */
+/** The sender's view of a reader: its remaining credit, and whether it has stopped. */
 export interface Demand {
   credit: number;
   readonly isGone: boolean;
-  /** To be called when either changes. */
+  /** Must be called when `credit` or `isGone` changes. */
   wake: () => void;
 }
 
-/** Sends all items as their reader takes them; resolves at the end, or when the reader has gone. */
+/** Sends items as credit allows. Resolves when the source ends or the reader has stopped. */
 export async function sendItems(
   items: ResponseStream,
   demand: Demand,
@@ -89,7 +92,7 @@ export async function sendItems(
       await new Promise<void>((resolve) => (wait = resolve));
     if (demand.isGone) return;
     demand.credit--;
-    // What shares its memory with others is copied: memory leaves as a whole.
+    // A view into a larger buffer is copied, because a transfer moves the whole buffer.
     send(item.byteLength === item.buffer.byteLength ? item : new Uint8Array(item));
   }
 }

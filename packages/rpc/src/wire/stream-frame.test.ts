@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FrameKind, FrameReader, frameHeader, type Frame } from './stream-frame.ts';
 
-test('frames come out whole however the bytes are cut', () => {
+test('frames are reassembled however the bytes are split', () => {
   const frames = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 8 });
   const cuts = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 40 });
   fc.assert(

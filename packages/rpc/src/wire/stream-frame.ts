@@ -1,36 +1,32 @@
 /**
- * Frames of a streamed answer: `u32 length, u8 kind, 3 zero bytes`, then `length` bytes. The last frame is `end`
- * or `failure`; a stream without one broke. Page: docs/protocol/rpc.md, "Streams".
- *
- * Between dnodes without TLS a tag follows each frame, and no frame is given before its tag was right.
- *
- * `FrameReader` takes the bytes in any pieces and gives whole frames, each in a buffer of its own, so that
- * batches start at a multiple of 8.
+ * The frames of a streamed response (docs/protocol/rpc.md, "Streams"):
+ * `u32 length, u8 kind, 3 zero bytes`, then `length` bytes. The last frame is `end` or `failure`; a
+ * stream without one is broken. Between dnodes without TLS, a tag follows each frame.
  */
 import { malformed } from '@tdnode/codec';
 import { TAG_BYTES, type MessageTags } from '../auth/message-tags.ts';
 
 export const FRAME_HEADER_BYTES = 8;
 
-/** Kinds of frames. */
+/** The values of the header's `kind` byte. */
 export const FrameKind = {
-  /** What the items are; first, and only where a call has a head. */
+  /** Describes the items. It comes first, and only in calls that have such a header. */
   head: 1,
   item: 2,
   end: 3,
   failure: 4,
 } as const;
 
-/** A kind's number. */
+/** One of the values of `FrameKind`. */
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 
-/** One frame. */
+/** A decoded frame. `kind` is not validated. */
 export interface Frame {
   readonly kind: number;
   readonly payload: Uint8Array<ArrayBuffer>;
 }
 
-/** The bytes that go before a payload. */
+/** Encodes the header that precedes a payload. */
 export function frameHeader(kind: FrameKind, length: number): Uint8Array {
   const header = new Uint8Array(FRAME_HEADER_BYTES);
   new DataView(header.buffer).setUint32(0, length, true);
@@ -38,7 +34,10 @@ export function frameHeader(kind: FrameKind, length: number): Uint8Array {
   return header;
 }
 
-/** See the head of this file. */
+/**
+ * Reassembles frames from arbitrary chunks. A frame is yielded only after its tag, if any, has been
+ * verified. Each payload has its own buffer, so batches are 8-byte aligned.
+ */
 export class FrameReader {
   readonly #maxBytes: number;
   readonly #header = new Uint8Array(FRAME_HEADER_BYTES);
@@ -55,12 +54,15 @@ export class FrameReader {
     this.#tag = new Uint8Array(tags === undefined ? 0 : TAG_BYTES);
   }
 
-  /** Whether the last frame given was whole and nothing is left of another. */
+  /** Whether no partial frame is buffered. */
   get isBetweenFrames(): boolean {
     return this.#headerUsed === 0;
   }
 
-  /** The frames that are whole with these bytes; throws on a frame above the limit. */
+  /**
+   * Yields the frames that these bytes complete. Throws on a frame above the limit or with a wrong
+   * tag.
+   */
   *feed(bytes: Uint8Array): Generator<Frame> {
     let at = 0;
     while (at < bytes.length || this.#isFull()) {

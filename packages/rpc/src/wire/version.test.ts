@@ -1,4 +1,4 @@
-/** Calls between a build that has a later level and one that has not. */
+/** Tests calls between builds with different feature levels. */
 import { advisory, count, since, string, struct } from '@tdnode/codec';
 import { Level, call } from '@tdnode/contracts';
 import { expect, onTestFinished, test } from 'vitest';
@@ -23,12 +23,12 @@ async function ask(served, level, sent, request) {
   return client.call(endPoint, sent, request);
 }
 
-test('at the new level all fields travel', async () => {
+test('at the new level all fields are sent', async () => {
   const request = { word: 'a', times: 2, hint: 'h' };
   expect(await ask(newEcho, NEXT, newEcho, request)).toEqual({ word: 'aa', hint: 'h' });
 });
 
-test('below it, an old server understands a new client, which leaves out advisory fields', async () => {
+test('below the new level, an old server understands a new client, which omits advisory fields', async () => {
   expect(await ask(oldEcho, Level.base, newEcho, { word: 'a', hint: 'h' })).toEqual({ word: 'a' });
 });
 
