@@ -1,4 +1,4 @@
-/** Batches there and back, from views of larger buffers too, and the page's example. */
+/** Tests batch round trips, including views of larger buffers, and the documented example. */
 import { pageDump } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -37,7 +37,7 @@ const batches: fc.Arbitrary<Batch> = fc
     fc.record({ rows: fc.constant(rows), columns: fc.array(columnOf(rows), { maxLength: 5 }) }),
   );
 
-test('a batch comes back as it was', () => {
+test('a batch round-trips', () => {
   fc.assert(
     fc.property(batches, (batch) => {
       const decoded = decodeBatch(encodeBatch(batch));
@@ -57,7 +57,7 @@ test('a batch comes back as it was', () => {
   );
 });
 
-test('strings that are a view into a larger buffer are cut out', () => {
+test('strings that are a view into a larger buffer are encoded without the rest', () => {
   const whole = strings(['aa', 'bb', null, 'cc']);
   const view: StrVector = {
     ...whole,

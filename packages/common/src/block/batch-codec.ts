@@ -1,17 +1,18 @@
 /**
- * Batches on the wire: how results of a fragment travel from an engine (or another dnode) to the
- * coordinator. Page: docs/protocol/batch.md.
+ * Encodes the batches that carry a fragment's results from an engine or another dnode to the
+ * coordinator (docs/protocol/batch.md). Every column starts at a multiple of 8.
  *
- *   batch  := u32 rows  u32 columns  column[columns]           every column starts at a multiple of 8
- *   column := u8 kind (0 f64, 1 i64, 2 i64 unsigned, 3 str)  u8 hasNulls (str)  u16 0  i32 nullCount
+ *   batch  := u32 rows  u32 columns  column[columns]
+ *   column := u8 kind (0 f64, 1 i64, 2 unsigned i64, 3 str)  u8 hasNulls  u16 0  i32 nullCount
  *             f64, i64: rows × 8 bytes
- *             str: u32 byteLength  u32 0  u32 offsets[rows + 1] (padded to 8)  nulls[ceil(rows / 8)] (padded to 8, if hasNulls)  bytes (padded to 8)
+ *             str: u32 byteLength  u32 0  u32 offsets[rows + 1]
+ *                  nulls[ceil(rows / 8)] (if hasNulls)  bytes; each array padded to 8
  */
 import type { Batch, StrVector, Vector } from './vector.ts';
 
 const pad8 = (n: number): number => (n + 7) & ~7;
 
-/** Encodes a batch into a buffer of its own, ready to be transferred. */
+/** Encodes a batch into a new buffer, which can be transferred. */
 export function encodeBatch(batch: Batch): Uint8Array<ArrayBuffer> {
   let size = 8;
   for (const column of batch.columns) size += columnBytes(column, batch.rows);
@@ -72,15 +73,19 @@ function writeStrings(
   return to + pad8(length);
 }
 
-/** As `decodeBatch`, of bytes that nobody else has or will have. */
+/**
+ * Like `decodeBatch`, but the batch takes ownership of `bytes`, so that its last user can free
+ * them.
+ */
 export function decodeOwnBatch(bytes: Uint8Array): Batch {
   const { rows, columns } = decodeBatch(bytes);
   return { rows, columns, memory: bytes };
 }
 
 /**
- * Decodes a batch as views into `bytes`, which must start at a multiple of 8 in its ArrayBuffer. The
- * sender is one of us and the transport checks integrity: a malformed batch throws RangeError.
+ * Decodes a batch as views into `bytes`, which must be 8-byte aligned. The sender is trusted and
+ * the transport checks integrity, so the only validation is the RangeError for a view out of
+ * bounds.
  */
 export function decodeBatch(bytes: Uint8Array): Batch {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);

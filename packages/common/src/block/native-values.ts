@@ -1,4 +1,3 @@
-/** Numbers as doubles into the width in which a submit payload has them (docs/format/submit.md). */
 import {
   NULL_BOOL,
   NULL_INT,
@@ -10,7 +9,10 @@ import {
   SqlType,
 } from '../types/sql-type.ts';
 
-/** Values in their type's own width, NaN as its NULL; 64-bit integers and DOUBLE stay as they are. */
+/**
+ * Converts doubles to the type's native width in a submit payload (docs/format/submit.md), with NaN
+ * as the type's NULL. 64-bit types are returned unchanged.
+ */
 export function nativeValues(type: SqlType, values: Float64Array): ArrayBufferView {
   switch (type) {
     case SqlType.BOOL:

@@ -1,12 +1,12 @@
-/** Searching among regular times, which needs none of them. */
+/** Binary search is unnecessary for evenly spaced timestamps: a row's position can be computed. */
 
-/** Times of rows: that of row i is `first + i · stride`, `stride` above 0. */
+/** Evenly spaced timestamps: row i has the time `first + i * stride`, with `stride` > 0. */
 export interface RegularTimes {
   readonly first: number;
   readonly stride: number;
 }
 
-/** The first row in `[from, to)` at or after a time, or `to`. */
+/** Returns the first row in `[from, to)` at or after `time`, or `to` if there is none. */
 export function firstRegularRow(
   { first, stride }: RegularTimes,
   time: number,
@@ -14,7 +14,7 @@ export function firstRegularRow(
   to: number,
 ): number {
   let row = Math.min(to, Math.max(from, Math.ceil((time - first) / stride)));
-  // The quotient is rounded.
+  // Correct for rounding in the division.
   while (row > from && first + (row - 1) * stride >= time) row--;
   while (row < to && first + row * stride < time) row++;
   return row;

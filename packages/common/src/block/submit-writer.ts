@@ -1,6 +1,6 @@
 /**
- * The encoder of submit payloads (docs/format/submit.md), for every way of writing rows. Small columns are copied by loops,
- * which for a few rows is much faster than `set(subarray())`.
+ * The encoder of submit payloads (docs/format/submit.md), shared by all write paths. Small columns
+ * are copied by loops, which for a few rows is much faster than `set(subarray())`.
  */
 import type { Column } from '../types/schema.ts';
 import { SqlType, isWideType, sqlTypes, typeWidth } from '../types/sql-type.ts';
@@ -17,13 +17,13 @@ export interface TableRuns {
   readonly rowFrom: ArrayLike<number>;
 }
 
-/** Which source row comes at each position; undefined: the row of the same number. */
+/** The source row for each output position; undefined means the identity. */
 export type SourceOrder = Uint32Array | undefined;
 
 /** What a payload records of a column. */
 export type ColumnId = Pick<Column, 'colId' | 'type'>;
 
-/** Up to this many elements a loop copies faster than a call. */
+/** Up to this many elements, a loop copies faster than `set`. */
 const SMALL_COPY = 48;
 const FIRST_BYTES = 4096;
 
@@ -49,13 +49,16 @@ export class SubmitWriter {
     return this.#end;
   }
 
-  /** Starts again, and gives up a buffer of more than `keptBytes`. Earlier views are overwritten by the next group. */
+  /**
+   * Empties the writer, and releases its buffer if that exceeds `keptBytes`. The next group
+   * overwrites earlier views.
+   */
   clear(keptBytes: number): void {
     this.#end = 0;
     if (this.#u8.length > keptBytes) this.#allocate(FIRST_BYTES);
   }
 
-  /** What was written since the position `from`. */
+  /** Returns a view of the bytes written since position `from`. */
   view(from = 0): Uint8Array<ArrayBuffer> {
     return new Uint8Array(this.#u8.buffer, from, this.#end - from);
   }
@@ -91,7 +94,7 @@ export class SubmitWriter {
     words[(this.#end >> 2) - 1] = 0;
   }
 
-  /** The primary timestamp column, from stored times. */
+  /** Appends the primary timestamp column, from stored times. */
   times(column: ColumnId, times: Float64Array, order: SourceOrder): void {
     const rows = this.#rows;
     const from = this.#from;
@@ -110,7 +113,10 @@ export class SubmitWriter {
     this.#endColumn(column, ColumnForm.WIDE_AS_DOUBLE, rows * 8);
   }
 
-  /** A fixed-width column whose values already have the given form. `bytes` and `words` view the same memory. */
+  /**
+   * Appends a fixed-width column whose values already have the given form. `bytes` and `words` view
+   * the same memory.
+   */
   fixed(
     column: ColumnId,
     form: ColumnForm,
@@ -131,7 +137,10 @@ export class SubmitWriter {
     this.#endColumn(column, form, rows * width);
   }
 
-  /** A fixed-width column from doubles that are within its type's range (64-bit integers: within ±2⁵³). NaN is NULL. */
+  /**
+   * Appends a fixed-width column from doubles within its type's range (±2⁵³ for 64-bit integers).
+   * NaN is NULL.
+   */
   numbers(column: ColumnId, values: Float64Array, order: Uint32Array): void {
     const rows = this.#rows;
     const from = this.#from;
@@ -152,7 +161,10 @@ export class SubmitWriter {
     this.#endColumn(column, form, rows * width);
   }
 
-  /** A string column: row i is `text[offsets[i], offsets[i + 1])`, and NULL if bit i of `nulls` is set. */
+  /**
+   * Appends a string column. Row i is `text[offsets[i], offsets[i + 1])`, or NULL if bit i of
+   * `nulls` is set.
+   */
   strings(
     column: ColumnId,
     offsets: Uint32Array,
@@ -188,7 +200,7 @@ export class SubmitWriter {
     this.#endColumn(column, ColumnForm.NATIVE, headBytes + textBytes);
   }
 
-  /** A column that is already laid out as the format says, in pieces. */
+  /** Appends an already encoded column, given in pieces. */
   encoded(column: ColumnId, form: ColumnForm, pieces: readonly Uint8Array[]): void {
     const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
     let at = this.#reserve(length);
@@ -231,7 +243,7 @@ export class SubmitWriter {
     words[this.#group >> 2] = end - this.#group;
   }
 
-  /** Makes room for `bytes` more, padded, and returns where they begin. */
+  /** Ensures capacity for `bytes` more, plus padding, and returns their offset. */
   #reserve(bytes: number): number {
     const needed = this.#end + pad8(bytes);
     if (needed > this.#u8.length) {
@@ -271,7 +283,7 @@ export interface SubmitColumnSource extends ColumnId {
   readonly data: readonly Uint8Array[];
 }
 
-/** A payload with a buffer of its own. */
+/** Encodes groups as a payload in a new buffer. */
 export function encodeSubmit(...groups: readonly SubmitGroupSource[]): Uint8Array<ArrayBuffer> {
   const writer = new SubmitWriter();
   for (const { schemaUid, schemaVersion, rows, uids, rowCounts, segments, columns } of groups) {
@@ -289,7 +301,8 @@ export function encodeSubmit(...groups: readonly SubmitGroupSource[]): Uint8Arra
 
 const pad8 = (n: number): number => (n + 7) & ~7;
 
-// Values are copied by their width: one loop over arrays of eight types takes ten times as long.
+// Values are copied by width, not by type: one polymorphic loop over eight array types is ten times
+// slower.
 
 function copyWords(
   into: Int32Array,

@@ -1,4 +1,4 @@
-/** Submit payloads there and back, and the page's example. */
+/** Tests submit payload round trips and the documented example. */
 import { pageDump } from '@tdnode/testkit';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -36,7 +36,7 @@ const tables = fc.array(
   { minLength: 1, maxLength: 6 },
 );
 
-test('groups come back as views of what was written', () => {
+test('groups are read back as views of the payload', () => {
   fc.assert(
     fc.property(fc.array(tables, { minLength: 1, maxLength: 3 }), (lists) => {
       const sources = lists.map(groupOf);

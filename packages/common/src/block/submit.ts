@@ -1,26 +1,26 @@
 /**
- * The submit payload: rows as columns, from the insert parser through the log and the replicas into the
- * memory table, without being taken apart. Page: docs/format/submit.md.
+ * The submit payload: columnar rows that pass unchanged from the insert parser through the WAL and
+ * replication into the memtable. docs/format/submit.md describes each field.
  *
- * A payload is a sequence of groups; a group holds rows of one schema (all child tables of one stable, or
- * one normal table) with the same set of columns:
+ * A payload is a sequence of groups. A group holds rows of one schema (the child tables of one
+ * supertable, or one normal table) with the same set of columns:
  *
- *   group := u32 groupBytes (whole group, multiple of 8)   u32 rows   u32 segments   u16 columns   u16 schemaVersion
- *            f64 schemaUid (stable's uid for child tables, else the table's own)
- *            f64 uid[segments]                      which table each segment belongs to
- *            f64 tsMin, f64 tsMax                   over all rows, stored times (stored-time.ts)
- *            u32 rowFrom[segments + 1]  (padded to 8)   rows of segment i are [rowFrom[i], rowFrom[i + 1])
- *            directory: columns × { u16 colId, u8 type, u8 form, u32 offset, u32 byteLength }  (padded to 8)
- *            column data, each starting at a multiple of 8 from the group's start
+ *   group := u32 groupBytes  u32 rows  u32 segments  u16 columns  u16 schemaVersion
+ *            f64 schemaUid              the supertable's uid, or a normal table's own
+ *            f64 tsMin  f64 tsMax       stored times (stored-time.ts), over all rows
+ *            f64 uid[segments]          the table of each segment
+ *            u32 rowFrom[segments + 1]  segment i has the rows [rowFrom[i], rowFrom[i + 1])
+ *            columns × { u16 colId, u8 type, u8 form, u32 offset, u32 byteLength }
+ *            the data of each column
  *
- *   form 0: native width, NULL is the type's reserved value. BINARY, NCHAR: u32 offsets[rows + 1],
- *           u8 nulls[ceil(rows / 8)], bytes (UTF-8; `offsets` count from the first of these bytes).
- *   form 1: 64-bit integers as doubles (all values within ±2⁵³); NULL is NaN.
+ * Each array and each column's data is padded to a multiple of 8. A column has one of two forms:
+ * - 0: native width, with the type's reserved value as NULL. Strings are u32 offsets[rows + 1], u8
+ *   nulls[ceil(rows / 8)], and the bytes that the offsets index.
+ * - 1: 64-bit integers as doubles (all within ±2⁵³), with NaN as NULL.
  *
- * Invariants: column 0 is the time column in form 1 without NULL; the rows of a segment are strictly
- * ascending by time (see time-order.ts); no segment is empty; a
- * payload starts at a multiple of 8 in its ArrayBuffer. A column that is not in the directory is NULL in
- * every row.
+ * Invariants: column 0 is the timestamp, in form 1 and without NULL. A segment is not empty, and
+ * its rows strictly ascend in time (time-order.ts). A payload is 8-byte aligned in its ArrayBuffer.
+ * A column that is absent from the directory is NULL in every row.
  */
 import { assert } from '../errors/assert.ts';
 import type { SqlType } from '../types/sql-type.ts';
@@ -30,12 +30,12 @@ export const SUBMIT_GROUP_HEADER_BYTES = 40;
 /** Bytes of one column in the directory. */
 export const SUBMIT_DIRECTORY_ENTRY_BYTES = 12;
 
-/** How a column's data is laid out: the page's forms. */
+/** The encodings of a column's data (docs/format/submit.md). */
 export const ColumnForm = { NATIVE: 0, WIDE_AS_DOUBLE: 1 } as const;
-/** One of the forms. */
+/** One of the values of `ColumnForm`. */
 export type ColumnForm = (typeof ColumnForm)[keyof typeof ColumnForm];
 
-/** Where one column of a group lies. */
+/** The location and encoding of one column of a group. */
 export interface SubmitColumn {
   readonly colId: number;
   readonly type: SqlType;
@@ -79,8 +79,8 @@ export function submitPrefixBytes(segments: number, columns: number): number {
 }
 
 /**
- * Reads the groups of a payload. The caller has checked the record's checksum: a malformed payload is a
- * programmer's error. `payload.byteOffset` must be a multiple of 8.
+ * Returns views of a payload's groups. The caller must have verified the record's checksum, so a
+ * malformed payload is a bug. `payload.byteOffset` must be a multiple of 8.
  */
 export function readSubmit(payload: Uint8Array): SubmitGroup[] {
   assert(payload.byteOffset % 8 === 0, 'a submit payload starts at a multiple of 8');

@@ -1,9 +1,10 @@
 /**
- * The order of rows in a submit payload: ascending by time within a table, with one row per timestamp. The database's `update` option
- * decides what becomes of rows of one write that share a timestamp, as it does between writes.
+ * Orders the rows of a submit payload: ascending by time within a table, with one row per
+ * timestamp. The database's `update` option resolves duplicate timestamps within a write, as it
+ * does between writes.
  */
 
-/** By row: the previous row of the same table and timestamp, or -1. */
+/** For each row, the previous row of the same table and timestamp, or -1. */
 export type EarlierRows = Int32Array;
 
 /**
@@ -57,7 +58,10 @@ function sortTables(
   return hasSorted;
 }
 
-/** The positions `[from, to)` of `order` for one column: of merged rows, the last that has a value. */
+/**
+ * Returns the source rows of one column for the positions `[from, to)` of `order`. Of rows with the
+ * same timestamp, it picks the last that is not NULL.
+ */
 export function mergedOrder(
   order: Uint32Array,
   from: number,

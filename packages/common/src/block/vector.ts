@@ -1,16 +1,19 @@
 /**
- * Column vectors: how a column's values look between storage and the edge of a query.
+ * Column vectors, the representation of values inside a query. There are only three kinds, so that
+ * loops over them stay monomorphic:
+ * - `f64`: numeric values that a double represents exactly (BOOL as 0 or 1, integers within ±2⁵³,
+ *   FLOAT, DOUBLE, TIMESTAMP). NULL is NaN.
+ * - `i64`: 64-bit integer columns with some value outside ±2⁵³. NULL is the type's reserved value
+ *   (`NULL_BIGINT`, or `NULL_UBIGINT` if the bits are unsigned).
+ * - `str`: NCHAR and JSON as UTF-8, BINARY and VARBINARY as arbitrary bytes. A NULL has its bit set
+ *   in `nulls`.
  *
- * Three forms only, so that the loops over them stay monomorphic:
- *   - `f64`: every numeric type whose values fit a double exactly (BOOL as 0/1, all integers within ±2⁵³,
- *     FLOAT, DOUBLE, TIMESTAMP). NULL is NaN.
- *   - `i64`: 64-bit integer columns of which some value leaves ±2⁵³. NULL is the type's reserved value
- *     (`NULL_BIGINT`, or `NULL_UBIGINT` with the bits read as unsigned).
- *   - `str`: NCHAR and JSON as UTF-8, BINARY and VARBINARY as any bytes. NULL has its bit set in `nulls`.
+ * Invariants: arrays have at least `rows` elements, and those beyond are undefined. `nullCount` is
+ * exact, or -1 if not counted. A vector returned by a scan belongs to the scan and is valid until
+ * its next step.
  *
- * Invariants: arrays are at least `rows` long, values beyond `rows` mean nothing; `nullCount` is exact or
- * -1 for "not counted"; a vector handed out by a scan belongs to the scan and holds until its next step.
- * Storage keeps the native widths and reserved values instead (architecture, decision 2); decoders produce vectors.
+ * Storage keeps native widths and reserved values instead, and decoders convert them to vectors
+ * (docs/decisions/0002-three-vectors.md).
  */
 export interface F64Vector {
   readonly kind: 'f64';
@@ -18,7 +21,7 @@ export interface F64Vector {
   readonly nullCount: number;
 }
 
-/** 64-bit integers of which some value leaves ±2⁵³. */
+/** 64-bit integers, of which at least one is outside ±2⁵³. */
 export interface I64Vector {
   readonly kind: 'i64';
   readonly data: BigInt64Array;
@@ -27,13 +30,13 @@ export interface I64Vector {
   readonly nullCount: number;
 }
 
-/** Strings as one run of bytes. */
+/** Strings, concatenated in one byte array. */
 export interface StrVector {
   readonly kind: 'str';
   /** rows + 1 offsets into `bytes`; row i is `[offsets[i], offsets[i+1])`. */
   readonly offsets: Uint32Array;
   readonly bytes: Uint8Array;
-  /** Bit i (`nulls[i >> 3] & (1 << (i & 7))`) set: row i is NULL. Undefined: no NULL at all. */
+  /** Row i is NULL if `nulls[i >> 3] & (1 << (i & 7))` is set. Undefined if no row is NULL. */
   readonly nulls: Uint8Array | undefined;
   readonly nullCount: number;
 }
@@ -45,26 +48,26 @@ export type Vector = F64Vector | I64Vector | StrVector;
 export interface Batch {
   readonly rows: number;
   readonly columns: readonly Vector[];
-  /** The bytes that the columns are views of, where nobody else has them: whoever needs the batch last may free them. */
+  /** The buffer behind the columns, if the batch owns it. The batch's last user may free it. */
   readonly memory?: Uint8Array;
 }
 
-/** Most rows of a batch: a column of doubles then takes 32 KiB and stays in the first cache. */
+/** The row limit of a batch. A column of doubles then takes 32 KiB and fits the L1 cache. */
 export const MAX_BATCH_ROWS = 4096;
 
-/** Bytes of a batch, about. */
+/** The target size of a batch. */
 export const BATCH_BYTES = 1024 * 1024;
 
 /**
- * Most rows of a batch with so many columns, and so many bytes of texts in each row: wide ones are short, so that each is little work and
- * memory.
+ * Returns the row limit for a batch with `columns` columns and `textBytes` of strings per row. Wide
+ * batches have fewer rows, which bounds the work and memory per batch.
  */
 export function batchRows(columns: number, textBytes = 0): number {
   const rowBytes = columns * 8 + textBytes;
   return Math.min(MAX_BATCH_ROWS, Math.max(1, Math.floor(BATCH_BYTES / rowBytes)));
 }
 
-/** A vector over `data`, which is not copied; `nullCount` -1: not counted. */
+/** Wraps `data` without copying it. A `nullCount` of -1 means not counted. */
 export function f64Vector(data: Float64Array, nullCount = -1): F64Vector {
   return { kind: 'f64', data, nullCount };
 }

@@ -1,11 +1,10 @@
-/**
- * Reads what `ByteWriter` wrote, with a sticky error: read all fields, then ask `error` once. After the
- * first overrun every read returns zero or an empty value and moves nothing.
- */
-/** By default a leading U+FEFF would be dropped, and a name would not come back as it was written. */
+/** Keeps a leading U+FEFF, so that every string round-trips. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** Reads fields one after the other; see the head of this file for errors. */
+/**
+ * Reads the fields that `ByteWriter` wrote. Errors are sticky: read all fields, then check `error`
+ * once. After the first error, every read returns zero or an empty value and does not advance.
+ */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
@@ -17,7 +16,7 @@ export class ByteReader {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
-  /** The first thing that went wrong, or undefined. */
+  /** The first error, if any. */
   get error(): string | undefined {
     return this.#error;
   }
@@ -31,7 +30,7 @@ export class ByteReader {
     return this.#bytes.length - this.#offset;
   }
 
-  /** Records a value that is invalid, unless there is an error already. */
+  /** Records a validation error, unless there is an earlier one. */
   fail(error: string): void {
     this.#error ??= error;
   }

@@ -1,7 +1,6 @@
-/** A growing little-endian byte buffer: the one place that lays out bytes. */
 const encoder = new TextEncoder();
 
-/** Appends fields to memory of its own, which grows; little-endian. */
+/** Appends little-endian fields to a buffer that grows as needed. */
 export class ByteWriter {
   #bytes: Uint8Array;
   #view: DataView;
@@ -17,12 +16,15 @@ export class ByteWriter {
     return this.#length;
   }
 
-  /** Forget everything, keep the memory. */
+  /** Empties the writer and keeps its buffer. */
   reset(): void {
     this.#length = 0;
   }
 
-  /** Makes room for `extra` more bytes and returns the whole buffer, for callers that fill it themselves. */
+  /**
+   * Ensures capacity for `extra` more bytes and returns the whole buffer, for callers that fill it
+   * directly.
+   */
   reserve(extra: number): Uint8Array {
     const needed = this.#length + extra;
     if (needed > this.#bytes.length) {
@@ -61,7 +63,9 @@ export class ByteWriter {
     this.#length += 4;
   }
 
-  /** An integer of up to 2⁵³ (versions, uids, times): eight bytes, as a double. */
+  /**
+   * Appends a double, which is also how integers of up to 2⁵³ (versions, uids, times) are stored.
+   */
   f64(value: number): void {
     this.reserve(8);
     this.#view.setFloat64(this.#length, value, true);
@@ -90,7 +94,7 @@ export class ByteWriter {
     this.#length += source.length;
   }
 
-  /** UTF-8 with its length before it (varint). */
+  /** Appends a varint length and the UTF-8 bytes. */
   string(text: string): void {
     if (this.#name(text)) return;
     const encoded = encoder.encode(text);
@@ -98,7 +102,10 @@ export class ByteWriter {
     this.bytes(encoded);
   }
 
-  /** A short text of ASCII, by hand: for names many times faster than the encoder. False: it is none. */
+  /**
+   * Fast path for short ASCII strings, many times faster than the encoder. Returns false, having
+   * appended nothing, for any other string.
+   */
   #name(text: string): boolean {
     const { length } = text;
     if (length > 127) return false;
@@ -131,7 +138,7 @@ export class ByteWriter {
     return this.#bytes.subarray(0, this.#length);
   }
 
-  /** The bytes so far, as a copy with a buffer of its own. */
+  /** Returns a copy of the bytes so far. */
   copy(): Uint8Array<ArrayBuffer> {
     return new Uint8Array(this.#bytes.subarray(0, this.#length));
   }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 
-test('what is written is read', () => {
+test('every field type round-trips', () => {
   const field = fc.oneof(
     fc.record({ k: fc.constant('u8' as const), v: fc.nat(255) }),
     fc.record({ k: fc.constant('u16' as const), v: fc.nat(65535) }),
@@ -29,7 +29,7 @@ test('what is written is read', () => {
   );
 });
 
-test('an overrun sticks: later reads give nothing and move nothing', () => {
+test('an overrun is sticky: later reads return nothing and do not advance', () => {
   const reader = new ByteReader(new Uint8Array([1, 2, 3]));
   expect(reader.u8()).toBe(1);
   expect(reader.u32()).toBe(0);
@@ -39,7 +39,7 @@ test('an overrun sticks: later reads give nothing and move nothing', () => {
   expect(reader.offset).toBe(1);
 });
 
-test('bytes that are not UTF-8 are an error, and so is an endless varint', () => {
+test('invalid UTF-8 and an overlong varint are errors', () => {
   const text = new ByteReader(new Uint8Array([2, 0xff, 0xfe]));
   expect(text.string()).toBe('');
   expect(text.error).toMatch(/not UTF-8/);

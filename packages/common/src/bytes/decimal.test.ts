@@ -2,10 +2,10 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readDecimal } from './decimal.ts';
 
-test('decimals are the nearest doubles, with as many digits as programs print', () => {
+test('decimals parse to the nearest double', () => {
   const digits = (from: number, to: number): fc.Arbitrary<string> =>
     fc.stringMatching(new RegExp(String.raw`^\d{${from},${to}}$`, 'u'));
-  // Half-way between two doubles, and one digit beside it.
+  // Ties between two doubles, and their neighbours in the last digit.
   const middle = fc
     .tuple(fc.bigInt({ min: 2n ** 52n, max: 2n ** 53n - 1n }), fc.constantFrom(-1n, 0n, 1n))
     .map(([whole, off]) => String((whole * 2n + 1n) * 125n + off).replace(/\d{3}$/u, '.$&'));
@@ -24,7 +24,7 @@ test('decimals are the nearest doubles, with as many digits as programs print', 
   );
 });
 
-test('so are those with an exponent', () => {
+test('decimals with an exponent parse to the nearest double', () => {
   const power = fc.integer({ min: -40, max: 40 });
   const value = fc.double({ min: 1, max: 10, noNaN: true });
   const places = fc.integer({ min: 0, max: 17 });

@@ -1,23 +1,25 @@
-/** Decimal numbers from bytes, as the nearest double, without a string a number. */
+/** Parses decimal numbers from bytes to the nearest double, usually without creating a string. */
 
 const ZERO = 48;
 const POINT = 46;
 
-/** Digits whose value a double holds for certain. */
+/** A double represents every integer with this many digits exactly. */
 export const SAFE_DIGITS = 15;
 /** 10ⁿ as doubles: exact up to 22. */
 export const POWERS_OF_TEN = Float64Array.from({ length: 23 }, (_, i) => Number(`1e${i}`));
 
 const decoder = new TextDecoder('latin1');
 
-/** Digits of a mantissa that `nearestQuotient` takes beside the first `SAFE_DIGITS`. */
+/** Mantissa digits that `nearestQuotient` accepts beyond the first `SAFE_DIGITS`. */
 const MORE_DIGITS = 4;
-/** Splits a double into halves whose products are exact. */
+/** Veltkamp's constant, which splits a double into halves whose products are exact. */
 const HALVES = 2 ** 27 + 1;
 
 /**
- * The double nearest to (head · 10^more + tail) / 10^fraction, for up to 15 digits in `head`, 4 in `tail` and 22 behind the point; NaN
- * where two doubles are too close to tell. The division leaves a rest, which is computed exactly and divided again.
+ * Returns the double nearest to (head · 10^more + tail) / 10^fraction, for up to 15 digits in
+ * `head`, 4 in `tail` and a `fraction` of up to 22. The remainder of the rounded division is
+ * computed exactly (Dekker's product), divided again and added as a correction. Returns NaN if the
+ * result is too close to a tie between two doubles to decide.
  */
 function nearestQuotient(head: number, tail: number, more: number, fraction: number): number {
   const scale = POWERS_OF_TEN[more]!;
@@ -45,8 +47,9 @@ function nearestQuotient(head: number, tail: number, more: number, fraction: num
 }
 
 /**
- * The number in `[from, to)`, which is digits, at least one, and at most one point, times 10^exponent: what programs print of a double. `end`: where
- * its text ends, behind the exponent.
+ * Returns the number in `[from, to)` times 10^exponent, correctly rounded. The range must consist
+ * of at least one digit and at most one point. `end` is the end of the whole literal including its
+ * exponent, which the slow path parses.
  */
 export function readDecimal(
   bytes: Uint8Array,

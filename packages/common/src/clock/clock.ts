@@ -1,12 +1,12 @@
-/** The seam to time. Pure parts take times as arguments; drivers take a `Clock`. */
+/** An injectable source of time. Pure code takes times as arguments; drivers take a `Clock`. */
 export interface Clock {
-  /** Wall clock, ms since 1970, whole. */
+  /** Wall-clock time, in whole epoch ms. */
   now(): number;
-  /** Monotonic, ms with fractions, from an arbitrary start. */
+  /** Monotonic time in fractional ms, from an arbitrary origin. */
   monotonic(): number;
 }
 
-/** The real clock; only programs and their entry points take it. */
+/** The real clock. Only programs and their entry points use it directly. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),

@@ -1,4 +1,4 @@
-/** `alertTarget` lines: they add up, and their URLs are never shown. */
+/** Tests that `alertTarget` lines accumulate, and that their URLs are never shown. */
 import { expect, test } from 'vitest';
 import { alertTargetsOf } from './alert-targets.ts';
 import { dumpConfig, showVariables } from './dump.ts';
@@ -26,7 +26,7 @@ test.each([
   ['chat webhook ftp://u:s3cret@h1', 'http or https URL'],
   ['chat webhook http://u:s3cret#@h1', 'write # as %23'],
   ['OPS webhook http://u:s3cret@h1', 'an earlier line has this name'],
-])('alertTarget %s is an error that keeps the secret', (rest, reason) => {
+])('alertTarget %s is an error that does not reveal the secret', (rest, reason) => {
   const { problems } = load(`alertTarget ops webhook http://h1\nalertTarget ${rest}`);
   expect(problems).toMatchObject([{ level: 'error', line: 2 }]);
   expect(formatProblem(problems[0]!)).toContain(reason);

@@ -1,4 +1,7 @@
-/** The `alertTarget` lines of taos.cfg. `Config.alertTarget` holds the valid ones, a line each. A URL may hold secrets, so no message quotes it. */
+/**
+ * The `alertTarget` lines of taos.cfg. `Config.alertTarget` holds the valid ones, one per line. A
+ * URL may contain secrets, so no message quotes it.
+ */
 import type { Config } from './parameters.ts';
 import { alertParameters } from './table/alerts.ts';
 
@@ -26,7 +29,10 @@ export function alertTargetsOf({ alertTarget }: Pick<Config, 'alertTarget'>): Al
   });
 }
 
-/** `Config.alertTarget` with one more line, given as its words, or what is wrong with the line. */
+/**
+ * Validates the words of one line, and returns `Config.alertTarget` with the line appended, or the
+ * problem.
+ */
 export function withAlertTarget(
   alertTarget: string,
   words: readonly string[],

@@ -1,4 +1,4 @@
-/** `show variables` and `-C` against the real server's recorded list and log. */
+/** Compares `show variables` and `-C` with output recorded from TDengine. */
 import { expect, test } from 'vitest';
 import { dumpConfig, showVariables, timeZoneLabel } from './dump.ts';
 import { defaultConfig } from './load.ts';
@@ -27,7 +27,7 @@ test.each([
   ['Asia/Kolkata', 'Asia/Kolkata (IST, +0530)'],
 ])('zone %s prints as %s', (name, label) => expect(timeZoneLabel(name, 0)).toBe(label));
 
-test('-C lays names and values out as the real server does', () => {
+test('-C lays out names and values as TDengine does', () => {
   const lines = dumpConfig(defaultConfig({ fqdn: 'h' }));
   expect(lines.slice(0, 2)).toEqual(['taos global config:', '==================================']);
   expect(lines).toContain('taos local config:');

@@ -1,18 +1,24 @@
-/** The configuration as people read it: `show variables`, `taosd -C`, and the start of the log. */
+/** Formats the configuration for `show variables`, `taosd -C` and the startup log. */
 import type { Config, ParameterName } from './parameters.ts';
 import { hasFlag, parameterNames, parameters } from './parameters.ts';
 
-/** Longest name and value that `show variables` has room for (column_meta 24 and 41 count two more). */
+/**
+ * `show variables` truncates names and values to these lengths (`column_meta` reports 24 and 41,
+ * two more).
+ */
 const MAX_NAME = 22;
 const MAX_VALUE = 39;
 
 /** Column of the values in the dump. */
 const NAME_WIDTH = 23;
 
-/** Name and value rows in the order of the real server: the table backwards. `epochMs` decides the zone's offset. */
+/**
+ * Returns the rows in TDengine's order, which is the reverse of the parameter table. `epochMs`
+ * determines the time zone's offset.
+ */
 export function showVariables(config: Config, epochMs = 0): [name: string, value: string][] {
   return parameterNames
-    .filter((name) => hasFlag(name, 'show') && name !== 'serverPort') // 2.1.2 leaves the port out
+    .filter((name) => hasFlag(name, 'show') && name !== 'serverPort') // as in 2.1.2
     .map((name): [string, string] => [
       name.slice(0, MAX_NAME),
       shownValue(config, name, epochMs).slice(0, MAX_VALUE),
@@ -20,7 +26,7 @@ export function showVariables(config: Config, epochMs = 0): [name: string, value
     .reverse();
 }
 
-/** The lines of `taosd -C`: first what `show variables` shows, then the rest. */
+/** Returns the lines of `taosd -C`: first the parameters of `show variables`, then the rest. */
 export function dumpConfig(config: Config, epochMs = 0): string[] {
   const rule = '==================================';
   const shown = parameterNames.filter((name) => !hasFlag(name, 'hidden'));
@@ -36,7 +42,7 @@ export function dumpConfig(config: Config, epochMs = 0): string[] {
   ];
 }
 
-/** One line ` name:   value(unit)`, as the log prints it at the start too. */
+/** Formats one parameter as ` name:   value(unit)`, for the dump and the startup log. */
 export function dumpLine(config: Config, name: ParameterName, epochMs = 0): string {
   const unit = parameters[name].unit === '' ? ' ' : `(${parameters[name].unit})`;
   return ` ${`${name}:`.padEnd(NAME_WIDTH + 1)}${shownValue(config, name, epochMs)}${unit}`;

@@ -1,4 +1,7 @@
-/** Derives timers from `electionTimeout`. Ticks and heartbeats keep their length, so dnodes with different values still hear each other in time. */
+/**
+ * Derives timers from `electionTimeout`. Tick and heartbeat intervals are constant, so dnodes with
+ * different values still receive each other's heartbeats in time.
+ */
 import { parameters } from './parameters.ts';
 
 const DEFAULT_MS = parameters.electionTimeout.default;
@@ -8,7 +11,10 @@ export function electionTicksOf(tickMs: number, timeoutMs: number = DEFAULT_MS):
   return Math.round(timeoutMs / tickMs);
 }
 
-/** How long a request looks for a master: `leastMs`, or a full failover with one repeated election if that takes longer. */
+/**
+ * How long a request searches for a leader: `leastMs`, or a full failover with one repeated
+ * election if that takes longer.
+ */
 export function masterSearchMs(leastMs: number, timeoutMs: number = DEFAULT_MS): number {
   return Math.max(leastMs, 4 * timeoutMs);
 }

@@ -1,4 +1,4 @@
-/** taos.cfg: what is read, what is a warning, what refuses to start. */
+/** Tests the values, warnings and errors that parsing taos.cfg produces. */
 import { expect, test } from 'vitest';
 import { formatProblem, defaultConfig, parseConfig } from './load.ts';
 import { parameterNames, parameters } from './parameters.ts';
@@ -56,7 +56,7 @@ test('a value out of range keeps the default with a warning', () => {
 });
 
 test.each(['serverPort abc', 'days 1.5', 'ratioOfQueryCores much', 'timezone Mars/Base'])(
-  'the wrong type refuses to start: %s',
+  'a value of the wrong type is an error: %s',
   (text) => expect(load(text).problems.map((p) => p.level)).toEqual(['error']),
 );
 
@@ -74,10 +74,10 @@ test.each(parameterNames.map((name) => [name]))('%s has a default within its ran
   expect(config[name]).toBe(row.min);
 });
 
-test('overrides for tests', () =>
+test('defaultConfig applies overrides before deriving values', () =>
   expect(defaultConfig({ serverPort: 1 }).firstEp).toBe('localhost:1'));
 
-test('doorThreads is another name for httpWorkers, and the later line counts', () => {
+test('the legacy alias of httpWorkers is accepted, and the later line wins', () => {
   const machine = { fqdn: 'h', timezone: 'UTC', locale: 'C' };
   const loaded = ['doorThreads 3', 'DOORTHREADS 3\nhttpWorkers 4'].map((text) =>
     parseConfig(text, 'f', machine),
@@ -88,7 +88,7 @@ test('doorThreads is another name for httpWorkers, and the later line counts', (
   ]);
 });
 
-test('a choice is read in any case, and another word is an error', () => {
+test('a choice is case-insensitive, and any other word is an error', () => {
   const defaults = { fqdn: 'h', timezone: 'UTC', locale: 'C' };
   const { config, problems } = parseConfig('logFormat JSON\nrestfulTls yes', 'taos.cfg', defaults);
   expect(config).toMatchObject({ logFormat: 'json', restfulTls: 'allow' });

@@ -1,13 +1,14 @@
 /**
- * Reads taos.cfg: lines `name value…`, `#` starts a comment, names in any case, `@value with blanks@` keeps
- * blanks. Pure: text in, values and problems out.
+ * Parses taos.cfg, without any I/O. A line is `name value…`; names are case-insensitive, `#` starts
+ * a comment, and `@…@` quotes a value with spaces.
  *
- * What is wrong never goes by silently, and each problem names file, line, name, value and what is allowed:
- *   - a name that nobody knows: a warning with the nearest name;
- *   - a number or a text out of range: a warning, the default stays (as in 2.1.2);
- *   - a value of the wrong type: an error, the server refuses to start.
- * The last of two lines with the same name counts. All `dataDir` lines are returned too, because the server uses them all,
- * and `alertTarget` lines add up.
+ * Every problem is reported with its file, line, name, value and what is allowed:
+ * - An unknown name is a warning that suggests the nearest name.
+ * - A value out of range is a warning, and the default applies (as in 2.1.2).
+ * - A value of the wrong type is an error, and the server refuses to start.
+ *
+ * If a name is repeated, the last line wins. The exceptions are `dataDir`, whose lines are also
+ * returned as a list, and `alertTarget`, whose lines accumulate.
  */
 import { TextEncodingError, decodeText, hasInvalidBytes } from '../text/decode.ts';
 import { isTargetName, withAlertTarget } from './alert-targets.ts';
@@ -16,15 +17,15 @@ import { nearestName } from './nearest-name.ts';
 import type { Config, NumberParameter, Parameter, ParameterName } from './parameters.ts';
 import { hasFlag, parameterNames, parameters } from './parameters.ts';
 
-/** One finding about one line. */
+/** A warning or error about one line. */
 export interface ConfigProblem {
   readonly level: 'warning' | 'error';
   readonly file: string;
-  /** From 1. */
+  /** 1-based. */
   readonly line: number;
   readonly name: string;
   readonly value: string;
-  /** What is wrong, what is allowed, what happens now. */
+  /** Says what is wrong, what is allowed and what the consequence is. */
   readonly text: string;
 }
 
@@ -33,11 +34,11 @@ export interface DataDirLine {
   readonly file: string;
   readonly line: number;
   readonly folder: string;
-  /** Undefined if the line does not say. */
+  /** Undefined if the line has no primary flag. */
   readonly isPrimary: boolean | undefined;
 }
 
-/** What a file comes to. */
+/** The result of parsing taos.cfg. */
 export interface LoadedConfig {
   readonly config: Config;
   readonly problems: readonly ConfigProblem[];
@@ -49,7 +50,7 @@ export interface LoadedConfig {
 type Values = { -readonly [N in ParameterName]: string | number };
 
 const byLowerName = new Map(parameterNames.map((name) => [name.toLowerCase(), name]));
-// The former name keeps working.
+// A legacy alias.
 byLowerName.set('doorthreads', 'httpWorkers');
 
 /** Parses taos.cfg, given as text or as the file's bytes; `fileName` goes into the problems. */
@@ -76,7 +77,7 @@ export function parseConfig(
     if (name === undefined) continue;
     const known = byLowerName.get(name.toLowerCase());
     const first = rest[0] ?? '';
-    // What stands in place of a target's name may be its URL, which must not be shown.
+    // The first word may be a misplaced URL, which must not be shown.
     const value = known === 'alertTarget' && !isTargetName(first) ? '' : first;
     const problem = known === undefined ? unknownName(name) : readLine(values, known, rest);
     if (problem === undefined) set.add(known!);
@@ -97,18 +98,21 @@ export function defaultConfig(overrides: Partial<Config> = {}, host?: HostDefaul
   return completed(values, host ?? { fqdn: 'localhost', timezone: 'UTC', locale: 'C.UTF-8' });
 }
 
-/** One line as the log shows it, which has a column for the level. */
+/** Formats a problem for the log, which shows the level separately. */
 export function describeProblem(problem: ConfigProblem): string {
   const { file, line, name, value, text } = problem;
   return `${file}:${line}: ${name}${value === '' ? '' : ` ${value}`}: ${text}`;
 }
 
-/** One line as the terminal shows it. */
+/** Formats a problem for the terminal, with its level. */
 export function formatProblem(problem: ConfigProblem): string {
   return `${problem.level}: ${describeProblem(problem)}`;
 }
 
-/** A file that is not UTF-8 outside its comments is decoded as its own `charset` line says. */
+/**
+ * Decodes the file. If it is not UTF-8 outside its comments, its own `charset` line names the
+ * encoding.
+ */
 function decodeConfig(bytes: Uint8Array): string {
   const text = decodeText(bytes, { marksInvalid: true });
   const lines = text.split(/[\r\n]/).map(tokensOf);
@@ -119,7 +123,7 @@ function decodeConfig(bytes: Uint8Array): string {
     : decodeText(bytes, { encoding: charset, marksInvalid: true });
 }
 
-/** Words of a line: blanks part them, `#` ends the line, `@…@` is one word. */
+/** Splits a line at white space. `#` starts a comment, and `@…@` is one token. */
 function tokensOf(line: string): string[] {
   const tokens: string[] = [];
   const pattern = /@([^@]*)@|#.*|[^\s#@][^\s#]*/gu;
@@ -138,7 +142,7 @@ function unknownName(name: string): Finding {
   return { level: 'warning', text: `unknown parameter, the line is ignored${hint}` };
 }
 
-/** Stores what the words after a parameter's name say, or says why not. */
+/** Applies the words after a parameter's name, or returns the problem. */
 function readLine(
   values: Values,
   name: ParameterName,
@@ -151,7 +155,7 @@ function readLine(
   return undefined;
 }
 
-/** Stores the value, or says why not. */
+/** Validates and stores a value, or returns the problem. */
 function readValue(values: Values, name: ParameterName, value: string): Finding | undefined {
   const row: Parameter = parameters[name];
   if (hasFlag(name, 'fixed')) {
@@ -205,14 +209,17 @@ function readNumber(
   return undefined;
 }
 
-/** IANA as the runtime knows it, or `UTC` with hours (and minutes) in POSIX sign. */
+/**
+ * Whether the name is an IANA zone that the runtime knows, or `UTC` or `GMT` with an optional POSIX
+ * offset.
+ */
 function isZone(name: string): boolean {
   if (/^(UTC|GMT)([+-]\d{1,2}(:?[0-5]\d)?)?$/iu.test(name)) return true;
   try {
     Intl.DateTimeFormat('en', { timeZone: name });
     return true;
   } catch {
-    return false; // RangeError: the runtime's way of saying no
+    return false; // RangeError for an unknown zone
   }
 }
 
@@ -230,7 +237,7 @@ function completed(values: Values, host: HostDefaults): Config {
   const own = `${values.fqdn}:${values.serverPort}`;
   values.firstEp = endPoint(String(values.firstEp), values.serverPort) || own;
   values.secondEp = endPoint(String(values.secondEp), values.serverPort) || own;
-  return values as Config; // every value was checked against its row
+  return values as Config; // each value was validated by its row
 }
 
 function charsetOf(locale: string): string {
@@ -238,7 +245,7 @@ function charsetOf(locale: string): string {
   return /^utf-?8$/iu.test(name) ? 'UTF-8' : name;
 }
 
-/** A bare host name means the own port. */
+/** Appends `port` to a bare host name. */
 function endPoint(text: string, port: string | number): string {
   return text === '' || text.includes(':') ? text : `${text}:${port}`;
 }

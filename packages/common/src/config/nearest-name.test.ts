@@ -1,4 +1,4 @@
-/** Mistyped names find the right one; strangers find none. */
+/** Tests that mistyped names get a suggestion and unrelated ones do not. */
 import { expect, test } from 'vitest';
 import { editDistance, nearestName } from './nearest-name.ts';
 

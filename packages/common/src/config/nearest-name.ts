@@ -1,6 +1,6 @@
-/** The known name that a mistyped one probably means, by edit distance. */
+/** Suggestions for mistyped names, by edit distance. */
 
-/** Nearest of `names` within a third of the letters; undefined when nothing is near. */
+/** Returns the nearest of `names`, if it is within two edits or a third of the input's length. */
 export function nearestName<N extends string>(wrong: string, names: readonly N[]): N | undefined {
   const text = wrong.toLowerCase();
   let best: N | undefined;
@@ -15,7 +15,7 @@ export function nearestName<N extends string>(wrong: string, names: readonly N[]
   return best;
 }
 
-/** Insertions, deletions and replacements between two words (Levenshtein, one row at a time). */
+/** Returns the Levenshtein distance, computed one row at a time. */
 export function editDistance(a: string, b: string): number {
   let previous = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i++) {

@@ -1,6 +1,7 @@
 /**
- * Aim: every parameter that 2.1.2 has is ours, with its range and default. Method: the list that the real server's
- * table gives (`testdata/parameters-2.1.2.tsv`); what depends on host or build stands there in brackets.
+ * Checks that every parameter of TDengine 2.1.2 exists with the same range and default, as listed
+ * in `testdata/parameters-2.1.2.tsv`. Defaults that depend on the host or build are in parentheses
+ * there.
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
@@ -15,10 +16,10 @@ const rows = readFileSync(file, 'utf8')
   .map((line) => line.split('\t') as [string, string, string, string]);
 const ours: Readonly<Record<string, Parameter>> = parameters;
 
-/** Where we take more than 2.1.2 does: the greatest value. */
+/** The maximum of each parameter whose range is wider than in 2.1.2. */
 const wider: Readonly<Record<string, number>> = { update: 2 };
 
-test('the list is whole', () => expect(rows).toHaveLength(108));
+test('the list is complete', () => expect(rows).toHaveLength(108));
 
 test.each(rows)('%s', (name, standard, min, max) => {
   const row = ours[name]!;

@@ -1,12 +1,18 @@
 /**
- * Every parameter of taos.cfg, one row each, in the order in which 2.1.2 dumps them: name, type, default,
- * range, flags, meaning, unit. The loader, `show variables`, `taosd -C` and docs/reference/config.md all
- * come from this table. Our own parameters stand at the end.
+ * The table of all taos.cfg parameters, in the order in which TDengine 2.1.2 dumps them. The
+ * loader, `show variables`, `taosd -C` and docs/reference/config.md are all derived from it. An
+ * empty default of a string may be filled in from the host.
  *
- * Flags: `server`, `client` (who reads it), `show` (in `show variables`), `clusterWide` (must be equal on all
- * dnodes), `alterable` (`alter dnode` accepts it), `log`, `hidden` (not dumped), `secret` (dumped as stars),
- * `fixed` (of the build; a file cannot set it), `unused` (2.1.2 has it; checked and shown, read by nothing).
- * An empty default of a text is worked out from the host.
+ * Flags:
+ * - `server`, `client`: which programs read it
+ * - `show`: listed by `show variables`
+ * - `clusterWide`: must be equal on all dnodes
+ * - `alterable`: accepted by `alter dnode`
+ * - `log`: concerns logging
+ * - `hidden`: not dumped
+ * - `secret`: dumped as asterisks
+ * - `fixed`: set by the build, not by a file
+ * - `unused`: accepted and validated for compatibility with 2.1.2, but without effect
  */
 
 import { alertParameters } from './table/alerts.ts';
@@ -19,7 +25,7 @@ import type { NumberParameter } from './table/row.ts';
 
 export type { NumberParameter, Parameter, TextParameter } from './table/row.ts';
 
-/** The table. */
+/** All parameters, by name. */
 export const parameters = {
   ...clusterParameters,
   ...serviceParameters,
@@ -29,10 +35,10 @@ export const parameters = {
   ...alertParameters,
 } as const;
 
-/** A name in the table. */
+/** The name of a parameter. */
 export type ParameterName = keyof typeof parameters;
 
-/** All values, typed by their rows. */
+/** The value of every parameter. */
 export type Config = {
   readonly [N in ParameterName]: (typeof parameters)[N] extends NumberParameter ? number : string;
 };
@@ -40,7 +46,7 @@ export type Config = {
 /** All names, in the table's order. */
 export const parameterNames = Object.keys(parameters) as readonly ParameterName[];
 
-/** Whether a row carries a flag. */
+/** Whether a parameter has the given flag. */
 export function hasFlag(name: ParameterName, flag: string): boolean {
   return parameters[name].flags.split(' ').includes(flag);
 }

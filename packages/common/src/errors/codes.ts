@@ -1,9 +1,7 @@
 /**
- * The error codes of TDengine 2.1.2, one row a code, from the real server's table: REST code (the low
- * 16 bits), the text the running server prints, the HTTP status of the REST door.
- *
- * Data: this table is the source of `docs/reference/errors.md`. An empty text is what the real server
- * prints for that code.
+ * The error codes of TDengine 2.1.2. Each row has the REST code (the low 16 bits), the text that
+ * TDengine prints, and the HTTP status of the REST endpoint. Some texts are empty in TDengine too.
+ * docs/reference/errors.md is generated from this table.
  */
 type Row = readonly [code: number, text: string, httpStatus: number];
 
@@ -378,12 +376,12 @@ export const ErrorCode = Object.fromEntries(
 
 const byCode = new Map<number, Row>(Object.values(table).map((row) => [row[0], row]));
 
-/** The running server's text for a code; an unknown code gets an empty text. */
+/** Returns TDengine's text for a code, or an empty string for an unknown code. */
 export function errorText(code: number): string {
   return byCode.get(code)?.[1] ?? '';
 }
 
-/** The REST door's HTTP status for a code; 400 where the table has no row. */
+/** Returns the REST endpoint's HTTP status for a code, or 400 for an unknown code. */
 export function errorHttpStatus(code: number): number {
   return byCode.get(code)?.[2] ?? 400;
 }

@@ -1,4 +1,7 @@
-/** Bytes on disk that are not what was written. Only the holder of the file decides what follows. */
+/**
+ * Thrown when the bytes of a file are not what was written. The file's owner decides how to
+ * recover.
+ */
 export class CorruptionError extends Error {
   override readonly name = 'CorruptionError';
   readonly file: string;

@@ -1,27 +1,28 @@
-/**
- * The operating error of the whole system: a numeric code that clients match, the text that TDengine
- * records for it (`desc` of the REST answer), and, apart from that, the sentence that helps: what was
- * wrong with which name or value, and where (`X-Taos-Detail`, the shell and the log print it).
- */
+/** `TaosError` and constructors for its most common codes. */
 import { ErrorCode, errorText } from './codes.ts';
 
-/** What an error carries beside code and text. */
+/** The optional fields of a `TaosError`. */
 export interface TaosErrorOptions {
-  /** What was wrong with which name or value, in one sentence; never part of `desc`. */
+  /** One sentence that names the offending name or value. It is never part of `desc`. */
   readonly detail?: string;
-  /** Offset of the offending word in the statement, bytes or characters from 0. */
+  /** 0-based offset of the offending token in the statement, in bytes or characters. */
   readonly position?: number;
   readonly cause?: unknown;
 }
 
-/** Thrown for everything a user, a peer or a disk can do wrong. Matched by `code`, never by text. */
+/**
+ * The error for any failure that a user, a peer or a disk can cause. It has a numeric code,
+ * TDengine's text for it (the `desc` of a REST response), and optionally a detail that explains the
+ * particular cause (shown in `X-Taos-Detail`, the shell and the log). Match errors by `code`, never
+ * by text.
+ */
 export class TaosError extends Error {
   override readonly name = 'TaosError';
   readonly code: number;
   readonly detail: string | undefined;
   readonly position: number | undefined;
 
-  /** `text` is the REST `desc`; left out, it is the code's own text. */
+  /** `text` is the REST `desc`, and defaults to the code's standard text. */
   constructor(code: number, text?: string, options: TaosErrorOptions = {}) {
     super(
       text ?? errorText(code),
@@ -33,12 +34,12 @@ export class TaosError extends Error {
   }
 }
 
-/** The sentence that helps, for logs and for the detail of another error. */
+/** Returns the most specific message of an error, for logs and for the detail of another error. */
 export function sentenceOf(error: unknown): string {
   return error instanceof TaosError ? (error.detail ?? error.message) : String(error);
 }
 
-/** 534 `Syntax error in SQL`; the detail says which word, the position where. */
+/** Error 534, `Syntax error in SQL`. The detail names the token, and `position` locates it. */
 export function syntaxError(detail: string, position?: number): TaosError {
   return new TaosError(ErrorCode.TSC_SQL_SYNTAX_ERROR, undefined, {
     detail,
@@ -46,7 +47,10 @@ export function syntaxError(detail: string, position?: number): TaosError {
   });
 }
 
-/** 512 `invalid SQL: invalid operation: <reason>`: the statement parses but means nothing. */
+/**
+ * Error 512, `invalid SQL: invalid operation: <reason>`, for a statement that parses but is
+ * semantically invalid.
+ */
 export function invalidOperation(reason: string, detail?: string): TaosError {
   const text = `invalid SQL: invalid operation: ${reason}`;
   return new TaosError(
@@ -56,7 +60,10 @@ export function invalidOperation(reason: string, detail?: string): TaosError {
   );
 }
 
-/** 256 with `not supported yet: <what>`: parsed, known, and not executed by this version. */
+/**
+ * Error 256, `not supported yet: <what>`, for a recognized feature that this version does not
+ * implement.
+ */
 export function notSupportedYet(what: string): TaosError {
   return new TaosError(ErrorCode.COM_OPS_NOT_SUPPORT, `not supported yet: ${what}`);
 }

@@ -1,15 +1,17 @@
-/** The size and free space of the real file systems that hold some folders. */
 import { stat, statfs } from 'node:fs/promises';
 
-/** Bytes. */
+/** The combined size and free space of some file systems. */
 export interface DiskSpace {
   readonly totalBytes: number;
   readonly freeBytes: number;
-  /** Free on the file system that has most. */
+  /** The free space of the file system that has the most. */
   readonly mostFreeBytes: number;
 }
 
-/** Counts each file system once. One that fails has no space; rejects only if all fail. */
+/**
+ * Measures the file systems that hold `folders`, counting each once. A folder that cannot be read
+ * is skipped; rejects only if all fail.
+ */
 export async function readDiskSpace(folders: readonly string[]): Promise<DiskSpace> {
   const asked = folders.map(async (folder) => {
     const [{ dev }, space] = await Promise.all([stat(folder), statfs(folder)]);

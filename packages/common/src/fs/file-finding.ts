@@ -1,27 +1,30 @@
-/** What looking at a file found: one row of `taosd --check`. */
+/** The result of checking one file: one row of `taosd --check`. */
 export interface FileFinding {
-  /** What the file is, in a word or two: `log`, `meta`, `manifest`, `segment`, `config`, … */
+  /** The kind of file, such as `log`, `meta`, `manifest`, `segment` or `config`. */
   readonly part: string;
   readonly file: string;
   readonly bytes: number;
-  /** `torn`: the end of a log that a power cut left; the next start saves and cuts it, nothing known is lost. */
+  /**
+   * `torn` is a WAL tail left incomplete by a power failure. The next start saves and truncates it,
+   * and no synced data is lost.
+   */
   readonly state: 'ok' | 'torn' | 'damaged';
-  /** Bytes from the start of the file to the bad place; 0 where all is well. */
+  /** The offset of the damage; 0 if there is none. */
   readonly offset: number;
-  /** What is wrong there; empty where all is well. */
+  /** A description of the damage; empty if there is none. */
   readonly what: string;
-  /** What cannot be read because of it; empty where all is well. */
+  /** The data that the damage makes unreadable; empty if there is none. */
   readonly affected: string;
 }
 
-/** What a repair did, in sentences for the operator. */
+/** What a repair did, as messages for the operator. */
 export interface RepairReport {
-  /** Files that were made of what was taken away. */
+  /** The files that preserve what was removed. */
   readonly aside: readonly string[];
-  /** What is gone, one thing a line. */
+  /** The data that was lost, one item per line. */
   readonly lost: readonly string[];
-  /** What was done besides. */
+  /** Other actions taken. */
   readonly done: readonly string[];
-  /** What cannot be repaired; empty: it serves again. */
+  /** What could not be repaired. If this is empty, the replica can serve again. */
   readonly failed: readonly string[];
 }

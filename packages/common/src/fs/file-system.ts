@@ -1,40 +1,46 @@
 /**
- * The seam to the disk. Everything that writes or reads files goes through it, synchronously (engines
- * own their thread); the real one is `nodeFileSystem`, tests use fakes that fail, tear and forget.
- *
- * Errors are Node's own (`code` is ENOSPC, EIO, ENOENT, …). A write either stores all bytes or throws;
- * what a thrown write left in the file is unknown. What is promised after a crash: bytes before the last
- * `sync` of the file, names before the last `syncDir` of their folder, nothing else.
+ * An open file of a `FileSystem`. A write either stores all bytes or throws, and after a throw the
+ * contents of its range are unknown.
  */
 export interface FileHandle {
   /** Writes all of `bytes` at `position` (bytes from the start). */
   write(bytes: Uint8Array, position: number): void;
   /** Writes all of `parts`, one after the other, at `position`. */
   writev(parts: readonly Uint8Array[], position: number): void;
-  /** Fills `into` from `position`; returns the bytes read, fewer only at the end of the file. */
+  /**
+   * Fills `into` from `position` and returns the number of bytes read, which is smaller only at the
+   * end of the file.
+   */
   read(into: Uint8Array, position: number): number;
   size(): number;
   truncate(size: number): void;
-  /** Data (and size) reach the disk. */
+  /** Makes the data and the size durable. */
   sync(): void;
   /**
-   * As `sync`, off this thread; `done` is called from the event loop, unless the handle was closed before. The file
-   * still has the name that it was opened under.
-   * Left out where there is no other thread: callers then `sync`.
+   * Like `sync`, but on another thread. `done` is called from the event loop, unless the handle has
+   * been closed by then. The file must still have the name that it was opened under. If this method
+   * is absent, callers use `sync`.
    */
   syncLater?(done: (error: Error | undefined) => void): void;
-  /** From here on every other call throws EBADF; closing again does nothing. */
+  /** Closes the file. Closing again has no effect, and any other call throws EBADF. */
   close(): void;
 }
 
-/** What is to be done with the file; see `open`. */
+/** The access mode; see `FileSystem.open`. */
 export type OpenMode = 'read' | 'write' | 'create';
 
-/** A disk. Calls are synchronous and throw errors with Node's `code` (`ENOSPC`, `ENOENT`, …). */
+/**
+ * The injectable interface for all file access. The real one is `nodeFileSystem`; tests use fakes
+ * that fail, tear writes and lose unsynced data. Calls are synchronous, since an engine owns its
+ * thread, and throw errors with a Node.js `code` (`ENOSPC`, `EIO`, `ENOENT`).
+ *
+ * A crash preserves only the bytes written before a file's last `sync`, and the names created
+ * before their directory's last `syncFolder`.
+ */
 export interface FileSystem {
   /**
-   * `read`: must exist. `write`: read and write, must exist. `create`: read and write, made or emptied; a new file gets
-   * `permissions`, without them what the process gives to all.
+   * `read` and `write` (read-write) require an existing file. `create` opens for read-write and
+   * creates or truncates. A new file gets `permissions`, or the process's default.
    */
   open(path: string, mode: OpenMode, permissions?: number): FileHandle;
   /** The whole file; throws ENOENT. */
@@ -48,14 +54,14 @@ export interface FileSystem {
   rename(from: string, to: string): void;
   unlink(path: string): void;
   /**
-   * Gives a file a second name, which must not be there; the file ends with its last one. Left out, or throws (EPERM,
-   * ENOTSUP), where the disk has no such names.
+   * Creates a hard link; `to` must not exist. Absent, or throws EPERM or ENOTSUP, if the file
+   * system has no hard links.
    */
   link?(from: string, to: string): void;
-  /** Removes a folder with all that is in it; no error when there is none. */
+  /** Removes a folder recursively; a missing one is not an error. */
   removeFolder(path: string): void;
-  /** The folder's names reach the disk. */
+  /** Makes the folder's entries durable. */
   syncFolder(path: string): void;
-  /** Bytes that programs may still write where this folder lies; left out: nobody counts. */
+  /** Returns the bytes available on the folder's file system. If absent, space is not tracked. */
   freeBytes?(path: string): number;
 }

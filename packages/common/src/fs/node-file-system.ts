@@ -1,10 +1,10 @@
-/** The real disk, by Node's synchronous calls. */
+/** Implements `FileSystem` with the synchronous calls of `node:fs`. */
 import * as fs from 'node:fs';
 import type { FileHandle, FileSystem, OpenMode } from './file-system.ts';
 
 const flags: { readonly [M in OpenMode]: string } = { read: 'r', write: 'r+', create: 'w+' };
 
-/** writev takes at most this many parts a call (IOV_MAX on Linux). */
+/** The maximum number of parts per writev call (IOV_MAX on Linux). */
 const PARTS_PER_CALL = 1024;
 
 class NodeFileHandle implements FileHandle {
@@ -17,7 +17,10 @@ class NodeFileHandle implements FileHandle {
     this.#descriptor = descriptor;
   }
 
-  /** The system gives a closed descriptor's number to the next file or socket: it must never be used again. */
+  /**
+   * Throws after `close`, because the system reuses the descriptor's number for the next file or
+   * socket.
+   */
   get #fd(): number {
     if (this.#isClosed) throw closedError(this.#path);
     return this.#descriptor;
@@ -43,7 +46,7 @@ class NodeFileHandle implements FileHandle {
     for (const part of parts) total += part.length;
     let done = fs.writevSync(this.#fd, parts, position);
     if (done === total) return total;
-    // A short write: go on byte-exact, part by part.
+    // A short write: write the remainder part by part.
     let skipped = 0;
     for (const part of parts) {
       const from = Math.max(0, done - skipped);
@@ -80,8 +83,8 @@ class NodeFileHandle implements FileHandle {
   }
 
   /**
-   * Through a descriptor of its own: the system tells of a page that could not be written once a descriptor, and a
-   * `sync` that runs at the same time must hear of it too.
+   * Syncs through a separate descriptor. The kernel reports a writeback error once per descriptor,
+   * and a concurrent `sync` must see it too.
    */
   syncLater(done: (error: Error | undefined) => void): void {
     const answer = (error: Error | undefined): void => {
@@ -92,7 +95,7 @@ class NodeFileHandle implements FileHandle {
     try {
       fd = fs.openSync(this.#path, 'r');
     } catch {
-      // No descriptor is left, which says nothing about the data: this thread syncs.
+      // Running out of descriptors says nothing about the data, so sync on this thread instead.
       const error = failureOf(() => fs.fdatasyncSync(own));
       setImmediate(() => answer(error));
       return;
@@ -123,7 +126,7 @@ function failureOf(action: () => void): Error | undefined {
   }
 }
 
-/** The real disk; only programs and engine threads take it. */
+/** The real file system. Only programs and engine threads use it directly. */
 export const nodeFileSystem: FileSystem = {
   open: (path, mode, permissions) =>
     new NodeFileHandle(path, fs.openSync(path, flags[mode], permissions)),

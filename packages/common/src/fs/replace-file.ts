@@ -1,9 +1,9 @@
-/** A small file that is written whole each time. */
 import type { FileSystem } from './file-system.ts';
 
 /**
- * Puts `bytes` in the place of the file: after a crash at any moment the old or the new text is there, and the new one once this
- * returns. Throws what the disk throws; the old text is there then. `permissions` as in `FileSystem.open`.
+ * Replaces a small file atomically: after a crash it has either the old or the new contents, and
+ * the new ones are durable once this returns. Disk errors are thrown; those before the rename leave
+ * the old contents. `permissions` is as in `FileSystem.open`.
  */
 export function replaceFile(
   fs: FileSystem,

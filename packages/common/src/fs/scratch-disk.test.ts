@@ -1,4 +1,4 @@
-/** Files without a name: what they take is counted and bounded, and a refusal names its cause. */
+/** Tests the accounting, limits and error messages of scratch files. */
 import { FaultyFileSystem, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ErrorCode } from '../errors/codes.ts';
@@ -14,7 +14,7 @@ function diskOf(
   return new ScratchDisk({ fs, folder: '/data/tmp', pool, reserveBytes: MIB });
 }
 
-test('files share what there is, and have no name', () => {
+test('files share the budget and are unlinked', () => {
   const fs = new MemoryFileSystem();
   const pool = SharedPool.ofSize(MIB);
   const disk = diskOf(fs, pool);
@@ -38,7 +38,7 @@ test('files share what there is, and have no name', () => {
   assertNothingOpen(fs);
 });
 
-test('a disk that refuses is quoted', () => {
+test('a disk error is quoted in the detail', () => {
   const fs = new FaultyFileSystem(new MemoryFileSystem());
   const file = diskOf(fs).newFile();
   fs.fail({ operation: 'write', code: 'EIO' });

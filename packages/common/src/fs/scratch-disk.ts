@@ -1,38 +1,41 @@
-/**
- * Disk for what has no room in memory while it is worked on, such as the rows of a large sort. A file loses its name as soon as it is
- * open: whatever ends its thread or the program, the system takes the room back, and nothing is left to be cleaned up.
- */
 import { randomUUID } from 'node:crypto';
 import { ErrorCode } from '../errors/codes.ts';
 import { TaosError } from '../errors/taos-error.ts';
 import type { SharedPool } from '../threads/shared-pool.ts';
 import type { FileHandle, FileSystem } from './file-system.ts';
 
-/** A file that is written from its start to its end, and read anywhere. */
+/** An append-only temporary file with random reads. */
 export interface ScratchFile {
-  /** Returns where the bytes begin. Throws TaosError 702 where the disk has no room for them, or refuses. */
+  /**
+   * Returns the offset of the appended bytes. Throws `QRY_NO_DISKSPACE` if a space limit is reached
+   * or the write fails.
+   */
   append(bytes: Uint8Array): number;
-  /** Fills `into` with what lies from `position` on. */
+  /** Fills `into` from `position`. */
   read(into: Uint8Array, position: number): void;
-  /** Gives the room back. */
+  /** Closes the file and releases its space. */
   close(): void;
 }
 
-/** What a disk is made of. */
+/** The location and limits of a `ScratchDisk`. */
 export interface ScratchDiskOptions {
   readonly fs: FileSystem;
-  /** Made when it is missing. */
+  /** Created on demand. */
   readonly folder: string;
-  /** What all threads may have on it together. */
+  /** The space budget that all threads share. */
   readonly pool: SharedPool;
-  /** Bytes that are left free for everybody else. */
+  /** Bytes that must stay free on the disk. */
   readonly reserveBytes: number;
 }
 
-/** How much is written before somebody looks again at what is free. */
+/** Free space is checked each time a file has grown by this much. */
 const LOOK_BYTES = 16 * 1024 * 1024;
 
-/** See the head of this file. */
+/**
+ * Temporary files for data that does not fit in memory, such as the rows of a large sort. Each file
+ * is unlinked as soon as it is open, so the system reclaims its space however the thread or process
+ * ends.
+ */
 export class ScratchDisk {
   readonly #options: ScratchDiskOptions;
 
@@ -40,7 +43,7 @@ export class ScratchDisk {
     this.#options = options;
   }
 
-  /** An empty file; throws TaosError 702 where the folder takes none. */
+  /** Creates an empty file; throws `QRY_NO_DISKSPACE` if that fails. */
   newFile(): ScratchFile {
     const { fs, folder } = this.#options;
     const handle = trying(folder, () => {
@@ -83,7 +86,7 @@ class NamelessFile implements ScratchFile {
   }
 }
 
-/** A file of `size` bytes gets `more`. */
+/** Reserves `more` bytes for a file of `size` bytes, or throws. */
 function makeRoom(disk: ScratchDiskOptions, size: number, more: number): void {
   const { fs, folder, pool, reserveBytes } = disk;
   const isLook =

@@ -1,6 +1,6 @@
 /**
- * Keeping what a repair changes: beside the file, as `<file>.damaged-<n>`, n counting up. Nothing ever
- * removes such files but the operator (docs/recovery.md).
+ * Preserves files that a repair changes, as `<file>.damaged-<n>` with the first unused n. Only the
+ * operator removes such files (docs/recovery.md).
  */
 import type { FileSystem } from './file-system.ts';
 
@@ -13,14 +13,17 @@ export function setAside(fs: FileSystem, path: string): string {
   return aside;
 }
 
-/** Copies a file from byte `from` to its end, durably but for the name; the file stays as it is. */
+/**
+ * Copies a file from byte `from` on to a `.damaged-<n>` file, and returns that name. The caller
+ * syncs the folder.
+ */
 export function copyAside(fs: FileSystem, path: string, from = 0): string {
   const aside = freeName(fs, path);
   copyFile(fs, path, aside, from);
   return aside;
 }
 
-/** Copies a file from byte `from` to its end into a new file, durably but for the name. */
+/** Copies a file from byte `from` on to a new file, and syncs that. The caller syncs the folder. */
 export function copyFile(fs: FileSystem, path: string, to: string, from = 0): void {
   const source = fs.open(path, 'read');
   try {

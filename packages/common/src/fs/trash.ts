@@ -1,32 +1,35 @@
-/**
- * What was removed and may be wanted back: kept in a folder for some time, less when the disk needs the space.
- *
- * The time is uptime, summed over restarts, so that no wall clock can shorten it; it stands in the file `ages`, and what
- * that file does not know has just come. The oldest goes first when less than `reserveBytes` are free.
- */
 import type { Clock } from '../clock/clock.ts';
 import type { Logger } from '../log/logger.ts';
 import type { FileSystem } from './file-system.ts';
 
 const AGES = 'ages';
 const LOOK_MS = 60_000;
-/** The ages are written this often: a restart forgets no more of them. */
+/** Interval at which the ages are saved, which bounds how much of them a restart loses. */
 const SAVE_MS = 600_000;
 
-/** How things are kept. */
+/** The location and retention of a `Trash`. */
 export interface TrashOptions {
   readonly fs: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Made when something comes. */
+  /** Created on demand. */
   readonly folder: string;
   readonly keepMs: number;
   readonly reserveBytes: number;
-  /** What stays until somebody removes it by hand, by its name here; nothing. */
+  /**
+   * Selects the entries, by name, that are never removed automatically. By default there are none.
+   */
   readonly isPrecious?: (name: string) => boolean;
 }
 
-/** See the head of this file. One owner looks after a folder; anybody may put things there. */
+/**
+ * Keeps removed files and folders for `keepMs`, in case they are needed again. When less than
+ * `reserveBytes` are free, the oldest are deleted early.
+ *
+ * Age is uptime summed over restarts, so a jump of the wall clock cannot shorten it. Ages are
+ * stored in the file `ages`; an entry that is not listed there is new. Any number of instances may
+ * `put` into one folder, but only one may call `tick`.
+ */
 export class Trash {
   readonly #options: TrashOptions;
   readonly #ages = new Map<string, number>();
@@ -37,7 +40,10 @@ export class Trash {
     this.#options = options;
   }
 
-  /** Moves a file or folder here, in the place of one of its name; removes it at once when the disk is short of space. */
+  /**
+   * Moves a file or folder into the trash, replacing an entry of the same name. Deletes it instead
+   * if the disk is low on space.
+   */
   put(path: string): void {
     const { fs, folder } = this.#options;
     const from = path.slice(0, path.lastIndexOf('/'));
@@ -54,7 +60,10 @@ export class Trash {
     fs.syncFolder(from);
   }
 
-  /** Removes what was here for long enough, or is in the way. To be called often; what the disk refuses is tried again. */
+  /**
+   * Deletes expired entries, and more if space is low. May be called often, but scans only once a
+   * minute. Disk errors are logged, and the next scan retries.
+   */
   tick(): void {
     const { clock, folder, logger } = this.#options;
     const now = clock.monotonic();

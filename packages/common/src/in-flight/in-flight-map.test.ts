@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { InFlightMap } from './in-flight-map.ts';
 
-test('holds what a Map holds, whatever comes and goes', () => {
+test('behaves like a Map under any sequence of operations', () => {
   const steps = fc.array(
     fc.tuple(fc.constantFrom('set', 'take', 'get', 'clear'), fc.nat({ max: 40 })),
     { maxLength: 300 },
@@ -36,7 +36,10 @@ test('holds what a Map holds, whatever comes and goes', () => {
   );
 });
 
-/** Bytes that grow old while 20,000 entries of a kB come and go, eight at a time, in a map that is old itself. */
+/**
+ * Returns the growth of the old generation while 20,000 entries of 1 kB pass through an already
+ * promoted map, eight at a time.
+ */
 function agedBytes(
   map: { set(key: number, value: unknown): unknown },
   leave: (key: number) => void,
@@ -59,7 +62,7 @@ function agedBytes(
   return old() - before;
 }
 
-test('what has left is freed with the young, where a Map keeps a quarter until the next full collection', () => {
+test('removed entries are not promoted to the old generation', () => {
   const map = new InFlightMap<unknown>();
   expect(agedBytes(map, (key) => map.take(key))).toBeLessThan(1_000_000);
 });

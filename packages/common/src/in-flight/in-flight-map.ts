@@ -1,20 +1,21 @@
-/**
- * What is under way, by number: requests, queries, calls that wait for an answer.
- *
- * A `Map` would do the same, and keep much of what has left it until the next full collection: every few entries it takes new memory and
- * leaves in the old a pointer to the new, along which V8 moves iterators. Once one such piece has grown old, all later ones hang on it, each with
- * the entries that it had then. With sixteen requests at a time that was a quarter of them, with all that they held, and a tenth of the
- * main thread's time went into copying them.
- *
- * Here entries lie in two arrays for good, and one that is taken out leaves nothing behind: open addressing with linear
- * probing, where a deletion moves later entries of its run forward (Knuth, The Art of Computer Programming 3, 6.4, algorithm R).
- */
-
-/** Marks a free place; keys are not negative. */
+/** Marks an empty slot; keys are never negative. */
 const FREE = -1;
 const LEAST_PLACES = 16;
 
-/** A map from whole numbers from 0 on, in no order; see the head of this file. */
+/**
+ * An unordered map with non-negative integer keys, for short-lived entries such as pending
+ * requests.
+ *
+ * A `Map` would retain many of its deleted entries until the next full garbage collection. Under
+ * churn, V8 reallocates a map's table every few entries and leaves a pointer from the old table to
+ * the new one, for iterators to follow. Once one table has been promoted to the old generation, it
+ * keeps all its successors alive, with the entries that they held. With 16 concurrent requests this
+ * retains a quarter of them, and copying those costs a tenth of the main thread's time.
+ *
+ * This map keeps its entries in two long-lived arrays, and a deletion leaves nothing behind. It
+ * uses open addressing with linear probing and backward-shift deletion (Knuth, The Art of Computer
+ * Programming 3, 6.4, algorithm R).
+ */
 export class InFlightMap<V> {
   #keys: number[] = Array.from({ length: LEAST_PLACES }, () => FREE);
   #values: (V | undefined)[] = Array.from({ length: LEAST_PLACES }, () => undefined);
@@ -36,7 +37,7 @@ export class InFlightMap<V> {
     this.#values[place] = value;
   }
 
-  /** Takes an entry out and returns it; undefined: there was none. */
+  /** Removes an entry and returns its value, or undefined if there is none. */
   take(key: number): V | undefined {
     let free = this.#placeOf(key);
     const value = this.#values[free];
@@ -45,7 +46,7 @@ export class InFlightMap<V> {
     const last = this.#keys.length - 1;
     for (let place = (free + 1) & last; this.#keys[place] !== FREE; place = (place + 1) & last) {
       const home = homeOf(this.#keys[place]!, last);
-      if (((place - home) & last) < ((place - free) & last)) continue; // it would be sought behind the free place
+      if (((place - home) & last) < ((place - free) & last)) continue; // its home is after the gap
       this.#keys[free] = this.#keys[place]!;
       this.#values[free] = this.#values[place];
       free = place;
@@ -61,12 +62,12 @@ export class InFlightMap<V> {
     this.#size = 0;
   }
 
-  /** The values as they are now. */
+  /** Returns a snapshot of the values. */
   values(): V[] {
     return this.#values.filter((_, place) => this.#keys[place] !== FREE) as V[];
   }
 
-  /** Where a key is, or would be. */
+  /** Returns the slot that holds the key, or the empty slot where it belongs. */
   #placeOf(key: number): number {
     const last = this.#keys.length - 1;
     let place = homeOf(key, last);
@@ -85,7 +86,7 @@ export class InFlightMap<V> {
   }
 }
 
-/** Spreads keys that are multiples of something (Fibonacci hashing). */
+/** Returns a key's home slot. Fibonacci hashing spreads keys that share a stride. */
 function homeOf(key: number, last: number): number {
   return (Math.imul(key | 0, 0x9e3779b1) >>> 8) & last;
 }

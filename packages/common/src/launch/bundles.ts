@@ -1,6 +1,7 @@
 /**
- * Loads the CommonJS bundles that scripts/bundle.mjs writes to `dist`: programs at the top, `threads/` and `lib/` below.
- * A bundle is named by its path without the ending, such as `taosd` or `lib/fastify`.
+ * Loads the CommonJS bundles that scripts/bundle.mjs writes to `dist`: programs at the top,
+ * `threads/` and `lib/` below. A bundle is named by its path without the extension, such as `taosd`
+ * or `lib/fastify`.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -56,7 +57,9 @@ export class Bundles {
     return module.exports;
   }
 
-  /** Compiles a bundle, from its code cache if that is sound: `cachedDataRejected` is then false. */
+  /**
+   * Compiles a bundle, using its code cache if that is valid; `cachedDataRejected` is then false.
+   */
   compile(name: string): Script {
     const filename = this.#fileOf(name);
     const pinned = this.#pinned.get(name);

@@ -1,4 +1,7 @@
-/** Which TDnode this is. The TDengine version that it is compatible with is the parameter `version`. */
+/**
+ * The identity of this TDnode build. The TDengine version that it is compatible with is the
+ * parameter `version`.
+ */
 
 /** The identity of a build. */
 export interface Release {
@@ -19,5 +22,5 @@ export const release: Release =
     ? { version: 'development', commit: 'unknown', builtAt: 'unknown' }
     : TDNODE_RELEASE;
 
-/** This build as people read it: `TDnode 0.2.0 (commit 0123abcd)`. */
+/** This build's display name, such as `TDnode 0.2.0 (commit 0123abcd)`. */
 export const releaseName = `TDnode ${release.version} (commit ${release.commit})`;

@@ -5,7 +5,7 @@ import type { PinnedSources } from './bundles.ts';
 
 const KEY = 'tdnode:launch';
 
-/** What the main thread read at its start. Every thread started later inherits it. */
+/** The code that the main thread read at startup. Every thread started later inherits it. */
 export interface Launch {
   readonly folder: string;
   readonly sources: PinnedSources;

@@ -1,4 +1,4 @@
-/** The log's lines, files and filters, in a folder of the test's own. */
+/** Tests log formats, rotation and levels, in a temporary folder. */
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -42,7 +42,7 @@ const records = (name: string) =>
     .map((line) => JSON.parse(line) as Record<string, unknown>);
 const names = () => fs.readdirSync(path.join(folder, 'l')).sort();
 
-test("lines look as the real server's", async () => {
+test("lines have TDengine's format", async () => {
   const log = await open();
   micros = 219;
   log.info('DND', 'start to initialize TDengine');
@@ -134,7 +134,7 @@ test("a thread builds debug texts only while its module's flag is on", async () 
   expect(records('taosdlog.0')).toMatchObject([{ message: 'text 1', thread: 'engine-1' }]);
 });
 
-test('lines that come after the end go into no file that was opened since', async () => {
+test('lines logged after close do not reach a file that reuses the descriptor', async () => {
   const log = await open();
   await log.close();
   const other = path.join(folder, 'other');
@@ -148,7 +148,7 @@ test('lines that come after the end go into no file that was opened since', asyn
   expect(fs.readFileSync(other, 'utf8')).toBe('mine');
 });
 
-test('flags switch modules, and debugFlag all of them', async () => {
+test('flags control single modules, and debugFlag all of them', async () => {
   const say = async (overrides: Partial<Config>): Promise<string> => {
     const log = await open(overrides);
     log.debug('VND', () => 'vnode detail');
@@ -166,7 +166,7 @@ test('flags switch modules, and debugFlag all of them', async () => {
   expect(await say({ debugFlag: 129 })).not.toContain('news');
 });
 
-test('flags can change while it runs', async () => {
+test('flags can change at run time', async () => {
   const log = await open();
   log.setFlags(debugFlags(defaultConfig({ debugFlag: 129 })));
   log.info('MND', 'silent');
@@ -177,7 +177,7 @@ test('flags can change while it runs', async () => {
   expect(read('taosdlog.0')).not.toContain('silent');
 });
 
-test('the text of a silent level is never made', async () => {
+test('the text of a disabled level is never built', async () => {
   const log = await open({ debugFlag: 131 });
   log.debug('QRY', () => {
     throw new Error('made');
@@ -192,7 +192,7 @@ test('without asyncLog a line is in the file at once', async () => {
   await log.close();
 });
 
-test('a full file gives way to the other one, which starts empty', async () => {
+test('a full file rotates to the other one, which is truncated', async () => {
   const log = await open({ numOfLogLines: 10 });
   for (let i = 0; i < 25; i++) log.info('DND', `line ${i}`);
   await log.close();
@@ -218,7 +218,7 @@ test.each([1, -1])('logKeepDays %i keeps full files for a day', async (logKeepDa
   expect((logKeepDays < 0 ? gunzipSync(bytes) : bytes).toString()).toContain('line 9');
 });
 
-test('a restart goes on in the file written last', async () => {
+test('a restart continues in the file written last', async () => {
   const first = await open();
   first.info('DND', 'first run');
   await first.close();
@@ -229,7 +229,7 @@ test('a restart goes on in the file written last', async () => {
   expect(read('taosdlog.0')).toMatch(/first run[\s\S]*second run/u);
 });
 
-test('a log that is turned over goes on in the other file', async () => {
+test('a manual rotation continues in the other file', async () => {
   const log = await open();
   log.info('DND', 'before');
   log.turnOver();
@@ -239,11 +239,11 @@ test('a log that is turned over goes on in the other file', async () => {
   expect(read('taosdlog.1')).toMatch(/after\n$/u);
 });
 
-test('a folder that is gone loses lines, not the server, and the gap is told', async () => {
+test('a missing folder drops lines without throwing, and the gap is reported', async () => {
   const log = await open({ asyncLog: 0 });
   log.info('DND', 'before');
   fs.rmSync(path.join(folder, 'l'), { recursive: true });
-  nowMs += 60_000; // free space is looked at again
+  nowMs += 60_000; // triggers a new space check
   for (let i = 0; i < 3; i++) log.info('DND', 'nowhere');
   fs.mkdirSync(path.join(folder, 'l'));
   nowMs += 60_000;

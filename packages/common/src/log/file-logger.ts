@@ -13,7 +13,7 @@ import { shareDebugLevels } from './thread-logger.ts';
 export interface FileLogger extends Logger {
   /** Changes the levels in all threads (`alter dnode … debugFlag`). */
   setFlags(flags: DebugFlags): void;
-  /** The next line begins a new file (`resetlog`, SIGUSR2). */
+  /** Rotates the log, so that the next line begins a new file (`resetlog`, SIGUSR2). */
   turnOver(): void;
   /** Hands all buffered lines to the operating system. */
   flush(): void;
@@ -21,7 +21,7 @@ export interface FileLogger extends Logger {
   close(): Promise<void>;
 }
 
-/** What a file logger needs beside the configuration. */
+/** What a file logger needs besides the configuration. */
 export interface FileLoggerOptions {
   readonly clock: Clock;
   readonly zone: TimeZone;
@@ -34,8 +34,8 @@ const GIB = 1024 ** 3;
 const MAIN_THREAD = 'main';
 
 /**
- * Opens `logDir/taosdlog.0` or `.1`; rejects when the folder cannot be written. pino is loaded here, so that worker threads and
- * the tools do without it.
+ * Opens `logDir/taosdlog.0` or `.1`; rejects if the folder is not writable. pino is loaded lazily,
+ * so that worker threads and the tools do not pay for it.
  */
 export async function openFileLogger(
   config: Config,
@@ -101,7 +101,7 @@ export async function openFileLogger(
   };
 }
 
-/** The log's files; `noticeOf` makes the record of a line about the files themselves. */
+/** Opens the log files. `noticeOf` builds the record for a message about the files themselves. */
 function openFiles(
   config: Config,
   clock: Clock,

@@ -1,22 +1,10 @@
-/**
- * The two log files `<name>.0` and `<name>.1`, written in turn.
- *
- *   - A file is full after `maxLines` lines; the log goes on in the other one, which is emptied.
- *   - `keepDays` n > 0: the full file is kept as `<name>.<seconds>` and removed after n days; n < 0: the same,
- *     compressed to `.gz`; 0: it is overwritten when its turn comes.
- *   - A start continues in the file that was written last.
- *   - Lines wait in memory and are written together, at latest after FLUSH_MS, and before the process exits;
- *     with `isAsync` false each is written at once.
- *   - Below `minimalFreeBytes` of free space, and when a write fails, lines are dropped, never the server; the next
- *     line that is written says how many.
- */
 import fs from 'node:fs';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import type { Clock } from '../clock/clock.ts';
 
-/** Where and how to write. */
+/** The location, rotation and buffering of the log files. */
 export interface LogFilesOptions {
   readonly folder: string;
   /** Stem of the file names: `taosdlog`. */
@@ -26,23 +14,32 @@ export interface LogFilesOptions {
   readonly isAsync: boolean;
   readonly minimalFreeBytes: number;
   readonly clock: Clock;
-  /** What a new file begins with; may be empty. */
+  /** The first text of each new file; may be empty. */
   readonly banner: string;
   /** Formats the line that reports dropped lines. */
   readonly notice: (text: string) => string;
 }
 
-/** Old files that go when one is added. */
+/** The maximum number of expired files that one rotation removes. */
 const REMOVED_AT_ONCE = 2;
 const FLUSH_MS = 50;
 const FLUSH_BYTES = 64 * 1024;
-/** How often free space is looked at. */
+/** Interval between checks of the free space. */
 const SPACE_CHECK_MS = 5000;
-/** To guess how many lines a file has that an earlier run wrote. */
+/** Used to estimate the line count of a file from an earlier run. */
 const TYPICAL_LINE_BYTES = 100;
 const DAY_MS = 86_400_000;
 
-/** The open pair of files. */
+/**
+ * Writes the log alternately to `<name>.0` and `<name>.1`.
+ * - After `maxLines` lines, the other file is truncated and becomes the current one.
+ * - With `keepDays` n > 0, the full file is kept as `<name>.<seconds>` and removed after n days.
+ *   With n < 0 it is also compressed to `.gz`. With 0 the next rotation overwrites it.
+ * - A restart continues in the file that was written last.
+ * - Lines are buffered for at most `FLUSH_MS`, unless `isAsync` is false.
+ * - Below `minimalFreeBytes` of free space, or when a write fails, lines are dropped and the server
+ *   keeps running. The next successful write reports how many.
+ */
 export class LogFiles {
   readonly #options: LogFilesOptions;
   #turn: 0 | 1;
@@ -56,10 +53,10 @@ export class LogFiles {
   /** Lines dropped since the last one that was written. */
   #lost = 0;
   #packing: Promise<void> = Promise.resolve();
-  /** The descriptor's number may be somebody else's by now. */
+  /** Guards `#fd`, whose number may be reused after the close. */
   #isClosed = false;
 
-  /** Opens the file written last; throws when the folder cannot be written. */
+  /** Opens the most recently written file; throws if the folder is not writable. */
   constructor(options: LogFilesOptions) {
     this.#options = options;
     fs.mkdirSync(options.folder, { recursive: true });
@@ -81,7 +78,7 @@ export class LogFiles {
     else this.#timer ??= setTimeout(() => this.flush(), FLUSH_MS).unref();
   }
 
-  /** Everything said so far is with the operating system. */
+  /** Writes all buffered lines to the operating system. */
   flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -93,7 +90,7 @@ export class LogFiles {
     else this.#lost += lines.length;
   }
 
-  /** Goes on in the other file, as if this one were full. */
+  /** Switches to the other file, as if the current one were full. */
   turnOver(): void {
     if (!this.#isClosed) this.#flip();
   }
@@ -125,7 +122,8 @@ export class LogFiles {
       this.#turn = next;
       this.#archive(full);
     } catch {
-      // no second file, or the full one cannot be kept: the log goes on in the one that is open
+      // The other file cannot be opened, or the full one cannot be archived: continue in the open
+      // one.
     }
     this.#lines = 0;
     this.#addBanner();
@@ -141,10 +139,13 @@ export class LogFiles {
     const kept = path.join(folder, `${name}.${Math.floor(clock.now() / 1000)}`);
     fs.renameSync(full, kept);
     this.#removeOld(Math.abs(keepDays) * DAY_MS);
-    if (keepDays < 0) this.#packing = this.#packing.then(() => pack(kept)).catch(() => undefined); // stays unpacked
+    if (keepDays < 0) this.#packing = this.#packing.then(() => pack(kept)).catch(() => undefined); // keep it
   }
 
-  /** The oldest go first, and few at a time: a clock that is wrong for a moment must not cost all of them. */
+  /**
+   * Removes the oldest expired files, a few at a time, so that a briefly wrong clock cannot delete
+   * them all.
+   */
   #removeOld(ageMs: number): void {
     const { folder, name, clock } = this.#options;
     const pattern = new RegExp(`^${name}\\.(\\d{2,})(\\.gz)?$`, 'u');
@@ -166,7 +167,7 @@ export class LogFiles {
       fs.writeSync(this.#fd, gap + text);
       return true;
     } catch {
-      this.#hasSpace = false; // a full disk, a folder that is gone: the next check decides
+      this.#hasSpace = false; // retried at the next space check
       return false;
     }
   }

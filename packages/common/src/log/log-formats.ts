@@ -15,13 +15,13 @@ export interface LogRecord {
 
 /** One format. Every line ends with a line feed and has no other. */
 export interface LogFormat {
-  /** What a new file begins with. */
+  /** The first text of each new file. */
   readonly banner: string;
   /** The record's `time`, from microseconds since the epoch. */
   time(micros: number): string;
   /** The line of a record, which pino serialized as `json`. */
   line(record: LogRecord, json: string): string;
-  /** A line that the log says about itself, whatever the levels are. */
+  /** Formats a message about the log itself, which is written regardless of the levels. */
   notice(record: LogRecord): string;
 }
 

@@ -13,7 +13,10 @@ export interface LogEntry {
   readonly thread: string;
 }
 
-/** Returns a function that tells all threads started from now on whether a module logs debug lines. */
+/**
+ * Shares the debug levels with all threads started later. Returns the function that sets whether a
+ * module logs debug lines.
+ */
 export function shareDebugLevels(): (module: LogModule, isDebug: boolean) => void {
   const cells = new Uint8Array(new SharedArrayBuffer(logModules.length));
   setEnvironmentData(KEY, cells);

@@ -1,14 +1,15 @@
 /**
- * `like`: `%` any run, `_` one byte or one UTF-8 character, ASCII letters without regard to case.
+ * SQL `like`: `%` matches any sequence, `_` one byte or one UTF-8 character, and ASCII letters
+ * match regardless of case.
  *
- * A backslash is an ordinary character here. The parser turns dialect 3's `\%` and `\_` into two Unicode noncharacters, so a
- * parsed pattern means the same wherever it is sent or printed.
+ * A backslash is an ordinary character here. The parser turns dialect 3's `\%` and `\_` into two
+ * Unicode noncharacters, so a parsed pattern means the same wherever it is sent or printed.
  */
 const PERCENT = 37;
 const UNDERSCORE = 95;
 const LITERAL_PERCENT = '\uFDD0';
 const LITERAL_UNDERSCORE = '\uFDD1';
-/** Length of each of the two in UTF-8. */
+/** The UTF-8 length of each of these noncharacters. */
 const LITERAL_BYTES = 3;
 
 /** A pattern of dialect 3 in the form that `matchesLike` reads: a wildcard after a backslash matches only itself. */
@@ -24,8 +25,9 @@ export interface LikeText {
 }
 
 /**
- * Whether the text matches the pattern. `characters`: `_` stands for a whole UTF-8 character. Takes at most the product
- * of both lengths: only the last `%` is ever come back to.
+ * Whether the text matches the pattern. With `characters`, `_` matches a whole UTF-8 character
+ * instead of a byte. The time is at most the product of both lengths, because only the last `%` is
+ * backtracked to.
  */
 export function matchesLike(pattern: Uint8Array, text: LikeText, characters: boolean): boolean {
   const { bytes, to } = text;

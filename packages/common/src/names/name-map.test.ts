@@ -36,7 +36,7 @@ test('finds names byte for byte, folded ones whatever their case, inside a large
   expect(map.size).toBe(1);
 });
 
-test('room that is made at once is what the names would have made one by one', () => {
+test('reserve allocates the same capacity as inserting one by one', () => {
   const [grown, reserved] = [new NameMap(), new NameMap()];
   set(reserved, 'first', 0);
   reserved.reserve(2999);
@@ -58,7 +58,7 @@ test('visits names in order of insertion', () => {
   expect(seen).toEqual(['b=0', 'c=2']);
 });
 
-test('answers like a Map under any sequence of set, delete, deleteWhere and find', () => {
+test('behaves like a Map under any sequence of set, delete, deleteWhere and find', () => {
   const name = fc.stringMatching(/^[a-zA-Z0-9_]{0,6}$/);
   const step = fc.oneof(
     fc.record({ op: fc.constant('set' as const), name, value: fc.nat(1e6) }),
@@ -103,7 +103,7 @@ test('a hundred thousand names take few bytes each', () => {
   expect(map.byteSize / map.size).toBeLessThan(50);
 });
 
-test('names that come and go do not let it grow', () => {
+test('memory stays bounded under insertions and deletions', () => {
   const map = new NameMap();
   for (let i = 0; i < 200_000; i++) {
     set(map, `t${i}`, i);

@@ -1,36 +1,35 @@
-/**
- * A hash table from names (bytes) to small integers, for catalogs of millions of tables: no object, no
- * string and no closure a name. Names are compared byte for byte; a name that SQL has outside of backquotes is
- * folded to ASCII-lower-case while it is looked up, which costs no copy.
- *
- * Layout: names live one after the other in an arena; a slot table (open addressing, linear probing, load
- * ≤ 1/2) holds entry numbers; entries hold arena offset, length and value. Deleted entries leave a
- * tombstone; the table is rebuilt when tombstones and garbage pass a quarter.
- * About 9 + 16 to 24 bytes a name beyond the name itself.
- */
 const EMPTY = 0;
 const TOMBSTONE = 0xffffffff;
 
-/** What a byte of a name that is looked up stands for: itself, or folded: A to Z as a to z. */
+/** Byte translation tables for lookups: the identity, and ASCII lower-casing. */
 const EXACT = Uint8Array.from({ length: 256 }, (_, byte) => byte);
 const FOLDED = EXACT.map((byte) => (byte >= 65 && byte <= 90 ? byte + 32 : byte));
 
-/** From so many bytes on the runtime compares faster than a loop. */
+/** From this length on, a native comparison is faster than a loop. */
 const LONG = 64;
 // oxlint-disable-next-line typescript/unbound-method -- it is called on arrays that are no Buffers, which it takes
 const { compare } = Buffer.prototype;
 
-/** All names of a map at one moment, in order of insertion; those with a value below 0 were deleted. */
+/** A snapshot of a map's entries, in insertion order. Those with a negative value are deleted. */
 export interface NameList {
   readonly count: number;
-  /** Where each begins in `bytes`. */
+  /** The offset of each name in `bytes`. */
   readonly starts: Uint32Array;
   readonly lengths: Uint16Array;
   readonly values: Int32Array;
   readonly bytes: Uint8Array;
 }
 
-/** Name → whole number; see the head of this file for the layout. */
+/**
+ * A hash table from names (bytes) to non-negative integers, for catalogs of millions of tables. It
+ * allocates no object or string per name. Names are compared byte for byte; `findFolded`
+ * lower-cases an unquoted SQL name during the lookup, without copying it.
+ *
+ * Names are stored consecutively in an arena. A slot table (open addressing, linear probing, load
+ * at most 1/2) holds entry numbers, and an entry holds the hash, arena offset, length and value. A
+ * deletion leaves a tombstone, which counts towards the load until the next rebuild. The overhead
+ * is about 25 to 33 bytes per name.
+ */
 export class NameMap {
   #slots = new Uint32Array(64);
   #hashes = new Uint32Array(32);
@@ -58,7 +57,10 @@ export class NameMap {
     );
   }
 
-  /** Makes room at once for so many more names, as much as they would have made one by one. */
+  /**
+   * Preallocates for `count` more names, to the same capacity that inserting them one by one would
+   * reach.
+   */
   reserve(count: number): void {
     const entries = this.#entries + count;
     let capacity = this.#hashes.length;
@@ -72,7 +74,7 @@ export class NameMap {
     return this.#find(bytes, from, to, EXACT);
   }
 
-  /** As `find`, of the name with A to Z as a to z. */
+  /** Like `find`, with the given name converted to ASCII lower case. */
   findFolded(bytes: Uint8Array, from: number, to: number): number {
     return this.#find(bytes, from, to, FOLDED);
   }
@@ -84,8 +86,8 @@ export class NameMap {
   }
 
   /**
-   * Where the name that was set as number `nth` (from 0) ends if it stands at `from`, else -1; for maps of which nothing is
-   * deleted.
+   * If the `nth` inserted name (from 0) occurs in `bytes` at `from`, returns its end offset,
+   * otherwise -1. Valid only for maps without deletions.
    */
   endOfNth(nth: number, bytes: Uint8Array, from: number): number {
     const length = this.#lengths[nth]!;
@@ -93,7 +95,7 @@ export class NameMap {
     if (end > bytes.length) return -1;
     const arena = this.#arena;
     const start = this.#starts[nth]!;
-    // Names that differ do so near their ends more often than at their beginnings.
+    // Names more often differ at the end than at the start.
     if (length > 0 && arena[start + length - 1] !== bytes[end - 1]) return -1;
     if (length >= LONG)
       return compare.call(arena, bytes, from, end, start, start + length) === 0 ? end : -1;
@@ -115,7 +117,7 @@ export class NameMap {
     return -1;
   }
 
-  /** Forgets a name; returns the value it had, or -1. */
+  /** Removes a name and returns its value, or -1. */
   delete(bytes: Uint8Array, from: number, to: number): number {
     const slot = this.#slotOf(bytes, from, to, hashName(bytes, from, to));
     if (slot < 0) return -1;
@@ -127,7 +129,7 @@ export class NameMap {
     return value;
   }
 
-  /** Forgets all names whose value passes, in one pass over arrays: a million in some ten ms. */
+  /** Removes all names whose value matches, in one pass: tens of milliseconds for a million. */
   deleteWhere(isGone: (value: number) => boolean): void {
     const before = this.#live;
     for (let entry = 0; entry < this.#entries; entry++) {
@@ -147,7 +149,10 @@ export class NameMap {
     this.#arenaEnd = 0;
   }
 
-  /** The names and values of now, copied by the megabyte: the map may change while they are gone through in pieces. */
+  /**
+   * Returns a snapshot made by bulk copies, so that the map may change while the caller iterates in
+   * time slices.
+   */
   list(): NameList {
     return {
       count: this.#entries,
@@ -239,7 +244,10 @@ export class NameMap {
     this.#values = grow(this.#values, new Int32Array(capacity));
   }
 
-  /** Drops what was deleted, and makes slots for what lives and as much again, or for `wanted` names. */
+  /**
+   * Compacts the entries and rebuilds the slot table, sized for twice the live names or for
+   * `wanted` names.
+   */
   #rebuild(wanted = 0): void {
     let kept = 0;
     let end = 0;
@@ -270,7 +278,10 @@ function grow<A extends Uint32Array | Uint16Array | Int32Array>(from: A, into: A
   return into;
 }
 
-/** Four bytes at a time as MurmurHash 3, the rest as FNV-1a, with a final mix so that names that differ at the end spread. */
+/**
+ * Hashes four bytes at a time as in MurmurHash3 and the rest as in FNV-1a. A final mix spreads
+ * names that differ only at the end.
+ */
 function hashName(
   bytes: Uint8Array,
   from: number,

@@ -1,6 +1,6 @@
 /**
- * A table as one key of a map. Names may hold dots, quotes and blanks, but no control characters (the parser refuses
- * them), so that no two tables share a key.
+ * Returns a table's key for a map. Names may contain dots, quotes and spaces, but the parser
+ * rejects control characters, so keys are unique.
  */
 export function tableKey(db: string, name: string): string {
   return `${db}\0${name}`;

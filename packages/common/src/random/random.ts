@@ -1,9 +1,12 @@
-/** The seam to luck: a source of numbers in [0, 1). */
+/** An injectable source of random numbers in [0, 1). */
 export interface Random {
   next(): number;
 }
 
-/** A small seeded generator (mulberry32), for tests, simulation and anything that must repeat. */
+/**
+ * A small seeded generator (mulberry32), for tests, simulation and anything else that must be
+ * reproducible.
+ */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0;
   return {
@@ -17,5 +20,5 @@ export function seededRandom(seed: number): Random {
   };
 }
 
-/** The runtime's luck; only programs take it. */
+/** `Math.random`. Only programs use it directly. */
 export const systemRandom: Random = { next: () => Math.random() };

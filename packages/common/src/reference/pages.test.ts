@@ -1,4 +1,7 @@
-/** The manual's reference pages say what the tables say. When this fails: `npm run build && node scripts/gen-docs.mjs`. */
+/**
+ * Checks that the reference pages match the tables. If this fails, run `npm run build && node
+ * scripts/gen-docs.mjs`.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { configPage, errorsPage } from './pages.ts';
@@ -6,5 +9,5 @@ import { configPage, errorsPage } from './pages.ts';
 const page = (name: string): string =>
   readFileSync(new URL(`../../../../docs/reference/${name}`, import.meta.url), 'utf8');
 
-test('config.md is the table of parameters', () => expect(page('config.md')).toBe(configPage()));
-test('errors.md is the table of errors', () => expect(page('errors.md')).toBe(errorsPage()));
+test('config.md matches the parameter table', () => expect(page('config.md')).toBe(configPage()));
+test('errors.md matches the error table', () => expect(page('errors.md')).toBe(errorsPage()));

@@ -1,9 +1,9 @@
-/** The reference pages of the manual as text, from the tables that the program itself uses. */
+/** Generates the manual's reference pages from the tables that the program itself uses. */
 import type { Parameter, ParameterName } from '../config/parameters.ts';
 import { hasFlag, parameterNames, parameters } from '../config/parameters.ts';
 import { allErrors } from '../errors/codes.ts';
 
-/** docs/reference/config.md */
+/** Returns the text of docs/reference/config.md. */
 export function configPage(): string {
   const isUnused = (name: ParameterName): boolean => hasFlag(name, 'unused');
   const rows = parameterNames.filter((name) => !isUnused(name)).map(configRow);
@@ -70,7 +70,7 @@ function notesOf(name: ParameterName): string {
     .join(', ');
 }
 
-/** docs/reference/errors.md */
+/** Returns the text of docs/reference/errors.md. */
 export function errorsPage(): string {
   const rows = allErrors().map(
     ({ symbol, code, text, httpStatus }) =>

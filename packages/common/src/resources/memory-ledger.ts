@@ -1,6 +1,7 @@
 /**
- * What each engine thread holds and what all of them may hold, in memory that the threads of a dnode share. Every cell has one
- * writer: an engine writes its own row, and the main thread the limits. A restarted engine overwrites the row of its predecessor.
+ * The memory use of each engine thread and the limits for all of them, in a buffer that the threads
+ * of a dnode share. An engine writes only its own row, and the main thread the limits. A restarted
+ * engine overwrites the row of its predecessor.
  */
 
 /** The figures of one engine, or their sum. */
@@ -26,7 +27,10 @@ export interface EngineLimits {
   readonly writes: number;
 }
 
-/** The operating system caches the files, so an engine only has to keep what scans read again and again. It grows to this on demand. */
+/**
+ * The cache limit per engine, reached on demand. It can be small because the operating system
+ * caches the files, and an engine only needs to keep what scans read repeatedly.
+ */
 const CACHE_BYTES = 256 * 1024 ** 2;
 
 /** Sizes are kept in KiB, which lets 32 bits count 4 TiB. */
@@ -60,7 +64,7 @@ export class MemoryLedger {
   readonly engines: number;
   readonly #cells: Uint32Array;
 
-  /** A new ledger that limits only the caches, each to the most that is of use. */
+  /** Creates a ledger that limits only the caches, to `CACHE_BYTES` per engine. */
   static of(engines: number): MemoryLedger {
     const ledger = new MemoryLedger(new SharedArrayBuffer(4 * rowAt(engines)));
     ledger.limits = { memtables: Infinity, caches: engines * CACHE_BYTES, writes: Infinity };
@@ -121,7 +125,7 @@ export class MemoryLedger {
     return sum;
   }
 
-  /** Counts one event; any thread may. */
+  /** Counts one event. Any thread may call this. */
   note(event: MemoryEvent): void {
     Atomics.add(this.#cells, Head[event], 1);
   }

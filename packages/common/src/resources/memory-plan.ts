@@ -21,20 +21,23 @@ export interface MemoryCaps extends MemoryParts {
   readonly catalogs: number;
 }
 
-/** What the process holds now. */
+/** The process's current memory use, in bytes. */
 export interface MemoryUse {
   readonly resident: number;
   readonly queries: number;
 }
 
-/** Shares of the limit: from the first, garbage is collected early; between the others, memtables and caches shrink. */
+/**
+ * Fractions of the limit. Above `TIGHT_SHARE`, garbage is collected early; from `SHRINK_SHARE` to
+ * `FULL_SHARE`, memtables and caches shrink.
+ */
 const TIGHT_SHARE = 0.5;
 const SHRINK_SHARE = 0.7;
 const FULL_SHARE = 0.95;
-/** The share of its cap that a part keeps however full the process is, so that work goes on. */
+/** The fraction of its cap that a part always keeps, so that work can continue. */
 const FLOOR_SHARE = 1 / 8;
 
-/** `queryBytes` is `queryBufferSize`, if that is set. */
+/** Divides the limit `total` among the parts. `queryBytes` is `queryBufferSize`, if that is set. */
 export function memoryCaps(total: number, queryBytes?: number): MemoryCaps {
   const share = (fraction: number, most: number): number =>
     Math.min(most, Math.floor((total * fraction) / MIB) * MIB);
@@ -50,8 +53,9 @@ export function memoryCaps(total: number, queryBytes?: number): MemoryCaps {
 }
 
 /**
- * The limits that hold now. Memtables and caches shrink in proportion as the process fills up, whatever they hold: the allocator may keep
- * what they free for their reuse, and emptying them then hardly lowers the resident size. Queries map new memory, and get what is left.
+ * Returns the current limits. Memtables and caches shrink linearly as the process fills up,
+ * regardless of their own use: the allocator may keep the memory that they free, so emptying them
+ * hardly lowers the resident size. Queries map new memory, and get what is left.
  */
 export function partLimits(caps: MemoryCaps, { resident, queries }: MemoryUse): MemoryParts {
   const within = (cap: number, bytes: number): number =>

@@ -119,7 +119,7 @@ test.each([
   ]);
 });
 
-test('the memory limit is what was asked for, as far as the cgroup and the host have it', () => {
+test('the memory limit is the requested one, capped by the cgroup and the host', () => {
   const limited = resources(v2('/', { '/cg/memory.max': 2 * GIB }));
   const limits = [undefined, GIB, 3 * GIB].map((wanted) => limited.memoryLimitBytes(wanted));
   expect(limits).toEqual([2 * GIB, GIB, 2 * GIB]);

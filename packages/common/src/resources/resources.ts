@@ -19,7 +19,10 @@ export interface CpuTimes {
   readonly processMs: number;
 }
 
-/** A core brings an engine thread, half an HTTP worker and, by default, one vnode per database with a 96 MB write buffer. */
+/**
+ * Each core adds an engine thread, half an HTTP worker and, by default, one vnode per database with
+ * a 96 MB write buffer.
+ */
 const MEMORY_BYTES_PER_CORE = 128 * 1024 ** 2;
 
 /** The share of a host's memory that a dnode takes by default. The rest is for the system and its page cache. */

@@ -35,7 +35,7 @@ test.each<[string, UserRights, Access[], Access[]]>([
   for (const access of refused) expect(mayAccess(user, access), JSON.stringify(access)).toBe(false);
 });
 
-test('a refusal says which statement would help', () => {
+test('a denial names the statement that would grant access', () => {
   const user = u({ privilege: 'readable', grants: [power] });
   expect(() => requireAccess(user, [read('power'), write('b')])).toThrow(
     expect.objectContaining({

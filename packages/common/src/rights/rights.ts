@@ -1,19 +1,23 @@
 /**
- * What a user may do, by database: the one rule by which every statement is judged, wherever it runs. Pure.
+ * The authorization rule for all statements, wherever they run.
  *
- * Until somebody grants or revokes, a user has what TDengine 2.1 gives him, in all databases: `writable` everything, `readable`
- * no changes. From then on his grants are all he has.
+ * Until the first grant or revoke, a user has the privileges of TDengine 2.1 in all databases:
+ * `writable` allows everything, and `readable` only reads. From then on, only the user's grants
+ * apply.
  */
 import { ErrorCode } from '../errors/codes.ts';
 import { TaosError } from '../errors/taos-error.ts';
 
-/** What can be granted. */
+/** A privilege that can be granted on a database. */
 export type Right = 'read' | 'write';
 
-/** A grant's name for all databases, those to come too: no database has an empty one. */
+/**
+ * The database name of a grant on all databases, including future ones. No database has an empty
+ * name.
+ */
 export const ALL_DATABASES = '';
 
-/** Databases in which one user may have rights of his own. */
+/** The maximum number of per-database grants of one user. */
 export const GRANTS_MAX = 1000;
 
 /** Rights in one database, or in all. */
@@ -23,23 +27,23 @@ export interface Grant {
   readonly write: boolean;
 }
 
-/** What a statement does to a database. */
+/** The access that a statement needs to a database. */
 export interface Access {
-  /** `ALL_DATABASES`: it takes a right that holds everywhere. */
+  /** `ALL_DATABASES` requires a grant on all databases. */
   readonly db: string;
-  /** `any`: to know of its tables, which whoever writes has to. */
+  /** `any` is satisfied by either right. It covers table metadata, which writers need too. */
   readonly right: Right | 'any';
 }
 
-/** Who asks. */
+/** A user's privileges. */
 export interface UserRights {
   readonly name: string;
   readonly privilege: 'super' | 'writable' | 'readable';
-  /** Left out: nobody has granted or revoked anything yet. */
+  /** Absent until the first grant or revoke. */
   readonly grants?: readonly Grant[];
 }
 
-/** Whether a user may do that. */
+/** Whether the user is allowed the access. */
 export function mayAccess({ privilege, grants }: UserRights, { db, right }: Access): boolean {
   if (grants === undefined) return right !== 'write' || privilege !== 'readable';
   for (const grant of grants) {
@@ -49,7 +53,10 @@ export function mayAccess({ privilege, grants }: UserRights, { db, right }: Acce
   return false;
 }
 
-/** Throws 771, with the statement that would help, for the first thing that a user may not do. */
+/**
+ * Throws `MND_NO_RIGHTS` for the first access that is denied. The detail names the statement that
+ * would allow it.
+ */
 export function requireAccess(user: UserRights, accesses: readonly Access[]): void {
   const refused = accesses.find((access) => !mayAccess(user, access));
   if (refused === undefined) return;

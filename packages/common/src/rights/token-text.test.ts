@@ -3,7 +3,7 @@ import { loginAs, tokenOwner, tokenText } from './token-text.ts';
 
 const longest = 'u_of_23_characters_long';
 
-test('a token names its user, in any place where a password may stand', () => {
+test('a token names its user, is URL-safe, and works as a password', () => {
   for (const user of ['u', longest]) {
     const token = tokenText(user, new Uint8Array(24).fill(0xfb));
     expect(tokenOwner(token)).toBe(user);
@@ -14,6 +14,6 @@ test('a token names its user, in any place where a password may stand', () => {
 });
 
 test.each(['', 'taosdata', 'tdn.u.short', `tdn..${'x'.repeat(32)}`, `tdn.u.${'x'.repeat(33)}`])(
-  '%j is none',
+  '%j is not a token',
   (text) => expect(tokenOwner(text)).toBeUndefined(),
 );

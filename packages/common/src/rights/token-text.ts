@@ -1,20 +1,23 @@
 /**
- * The text of a token: `tdn.<user>.<secret>`. It says whose it is, so that it works where a client can give one text only, and
- * every character may stand in headers and addresses. Longer than any password, so that nobody's password looks like one.
+ * The format of an API token: `tdn.<user>.<secret>`. It includes the user, so that it works for
+ * clients that can send only one credential, and it is safe in headers and URLs. It is longer than
+ * any password, so the two cannot be confused.
  */
 const FORM = /^tdn\.([a-z_][a-z0-9_]{0,22})\.[\w-]{32}$/;
 
-/** `secret`: 24 random bytes. */
+/** Formats a token. `secret` is 24 random bytes. */
 export function tokenText(user: string, secret: Uint8Array): string {
   return `tdn.${user}.${Buffer.from(secret).toString('base64url')}`;
 }
 
-/** Whose token a text says to be; undefined: it is none. */
+/** Returns the user that a token names, unverified, or undefined if the string is not a token. */
 export function tokenOwner(text: string): string | undefined {
   return FORM.exec(text)?.[1];
 }
 
-/** Who logs in: a token speaks for itself, whatever user name a client sends along. */
+/**
+ * Returns the effective login. If the password is a token, its owner overrides the given user name.
+ */
 export function loginAs(user: string, password: string): { user: string; password: string } {
   return { user: tokenOwner(password) ?? user, password };
 }

@@ -1,6 +1,7 @@
 /**
- * Decodes the text files that users supply. A byte order mark decides the encoding, then the name that the user gave; otherwise the
- * text is UTF-16 if it begins like it, or UTF-8. Bytes that do not fit are never replaced silently. Runs in browsers too.
+ * Decodes the text files that users supply. A byte order mark decides the encoding, then the name
+ * that the user gave; otherwise the text is UTF-16 if it begins like it, or UTF-8. Invalid bytes
+ * are never replaced silently. Runs in browsers too.
  */
 
 /** A file is not in the expected encoding, or the encoding is unknown. */

@@ -1,22 +1,26 @@
 /**
- * A thread that has done its work gives back the memory that it needed for it. V8 collects garbage when new objects want room; where none
- * come, what a start or a large query has left stays for hours, a sixth of an idle server. It stops the thread for 10 to 30 ms: rows and names lie in
- * typed arrays, so that a million tables are no more objects than ten.
+ * Explicit garbage collection, for when a thread goes idle or memory is tight. V8 collects only
+ * under allocation pressure, so on an idle server the garbage of a startup or a large query would
+ * stay for hours, as a sixth of its memory. A collection pauses the thread for 10 to 30 ms
+ * regardless of the number of tables, because rows and names are in typed arrays.
  */
 import { performance } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 
-/** How often a thread is looked at, ms. */
+/** Interval at which the event loop utilization is sampled. */
 const LOOK_MS = 5000;
-/** Parts of its time for which a thread is at work, and at rest: between them nothing changes. */
+/**
+ * A thread is busy above `BUSY_UTILIZATION` and idle up to `IDLE_UTILIZATION`; in between, its
+ * state is unchanged.
+ */
 const WORKING = 0.1;
 const RESTING = 0.03;
 
-/** Says when garbage should be collected: once after each time of work. */
+/** Decides when to collect garbage: once after each busy period. */
 export class RestAfterWork {
   #hasWorked = true;
 
-  /** `share`: of the time since the last look, for how much of it the thread was at work. */
+  /** `utilization` is the fraction of the time since the last sample that the thread was busy. */
   isDue(share: number): boolean {
     if (share > WORKING) this.#hasWorked = true;
     if (!this.#hasWorked || share > RESTING) return false;
@@ -25,7 +29,10 @@ export class RestAfterWork {
   }
 }
 
-/** From now on collects this thread's garbage when it rests; never where V8 was not told `--expose-gc` before the thread began. Keeps no program alive. */
+/**
+ * Collects this thread's garbage whenever it becomes idle. Has no effect unless `--expose-gc` was
+ * set before the thread started. Does not keep the process alive.
+ */
 export function collectAtRest(): void {
   const { gc: collect } = globalThis;
   if (collect === undefined) return;
@@ -40,22 +47,24 @@ export function collectAtRest(): void {
   setInterval(look, LOOK_MS).unref();
 }
 
-/** How often a thread asks whether memory is tight, while it is not and while it is, ms. */
+/** Polling intervals, by whether memory is tight. */
 const TIGHT_LOOK_MS = { no: 500, yes: 100 } as const;
-/** After a collection the thread works this many times as long before the next one. */
+/** After a collection, the thread works this many times its duration before the next one. */
 const WORK_PER_COLLECTION = 15;
-/** A thread that has not grown by this much has no garbage worth a collection. */
+/** Less growth than this is not worth a collection. */
 const GROWTH_BYTES = 16 * 1024 ** 2;
 
-/** Buffers and old objects; V8 collects young objects often enough. */
+/**
+ * Returns the bytes of buffers and old-generation objects; V8 collects young objects often enough.
+ */
 function heldBytes(): number {
   const old = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space');
   return getHeapStatistics().external_memory + (old?.space_used_size ?? 0);
 }
 
 /**
- * From now on collects this thread's garbage early while `memory.isTight`. V8 knows nothing of the dnode's limit, and lets tens of
- * MiB of dead buffers pile up in each thread.
+ * Collects this thread's garbage early while `memory.isTight`. V8 is unaware of the dnode's limit,
+ * and lets tens of MiB of dead buffers accumulate in each thread.
  */
 export function collectWhenTight(memory: { readonly isTight: boolean }): void {
   const { gc: collect } = globalThis;

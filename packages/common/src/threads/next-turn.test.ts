@@ -1,8 +1,8 @@
-/** Long work goes on one slice at a time, and what takes several turns waits for one of them only. */
+/** Tests that long work runs one slice at a time, and delays short work by at most one slice. */
 import { expect, test } from 'vitest';
 import { TURNS_OF_SHORT, isTurnOver, nextTurn } from './next-turn.ts';
 
-test('a short statement of three turns passes between two slices of long work', async () => {
+test('a short statement of three iterations fits between two long slices', async () => {
   let slices = 0;
   const long = async (): Promise<void> => {
     for (let i = 0; i < 3; i++) {
@@ -20,7 +20,7 @@ test('a short statement of three turns passes between two slices of long work', 
   expect(slices).toBe(9);
 });
 
-test('the time of a turn is counted from its first work, and anew in the next one', async () => {
+test('a time slice is measured from the first call in each iteration', async () => {
   expect(isTurnOver(1000)).toBe(false);
   expect(isTurnOver(1003)).toBe(false);
   expect(isTurnOver(1005)).toBe(true);
@@ -28,7 +28,7 @@ test('the time of a turn is counted from its first work, and anew in the next on
   expect(isTurnOver(1005)).toBe(false);
 });
 
-test('whoever works for a moment waits for one long slice, however many stand there', async () => {
+test('a short task waits for one long slice, however many are queued', async () => {
   let slices = 0;
   const long = Array.from({ length: 20 }, async () => {
     await nextTurn(TURNS_OF_SHORT);

@@ -1,16 +1,22 @@
 /**
- * Turns of the event loop for long work: whoever waits goes on in a later turn, one after the other, in order, so that what the sockets
- * bring waits for one slice of one of them. A short statement takes several turns (it arrives, asks a disk or another thread, is answered):
- * after a slice of more than some ms the loop goes round for it so many times.
+ * Cooperative scheduling of long work on the event loop. Tasks that yield are resumed one at a time
+ * and in order, so I/O waits for at most one time slice.
+ *
+ * A short statement needs several iterations: it arrives, waits for a disk or another thread, and
+ * is answered. After a slice of more than a few ms, the scheduler therefore leaves that many
+ * iterations free.
  */
 
-/** Turns that a short statement takes. */
+/** The event loop iterations that a short statement needs. */
 export const TURNS_OF_SHORT = 3;
 
-/** Statements from so many bytes on take ms to parse, and to carry out: each of that is a slice of long work. */
+/**
+ * Statements of at least this size take milliseconds to parse and to execute, so each step is
+ * scheduled as a long slice.
+ */
 export const LONG_STATEMENT_BYTES = 16 * 1024;
 
-/** Longest work in one turn, ms. */
+/** The time budget for work in one event loop iteration. */
 const TURN_MS = 4;
 
 interface Waiting {
@@ -18,17 +24,20 @@ interface Waiting {
   readonly turnsAfter: number;
 }
 
-/** Those with long slices stand in a row of their own: the others wait for one of them, not for all. */
+/**
+ * Long and short slices have separate queues, served alternately, so a short slice waits for at
+ * most one long one.
+ */
 const rows: Record<'short' | 'long', Waiting[]> = { short: [], long: [] };
 let isGoingRound = false;
 let isTurnOfLong = false;
 
-/** When the work in this turn began (monotonic ms). */
+/** When work began in the current iteration, in monotonic ms. */
 let begunAt: number | undefined;
 
 /**
- * Whether the work in this turn of the event loop has taken its time, counted from the first call in the turn: whoever has more to do
- * then waits for the next one. `now`: monotonic ms.
+ * Whether the time slice of this event loop iteration is used up, counted from the first call in
+ * it. If so, the caller should yield. `now` is monotonic ms.
  */
 export function isTurnOver(now: number): boolean {
   if (begunAt === undefined) {
@@ -38,7 +47,10 @@ export function isTurnOver(now: number): boolean {
   return now - begunAt >= TURN_MS;
 }
 
-/** Resolves in a later turn; `turnsAfter` that slice so many turns are for everybody else. */
+/**
+ * Resolves in a later event loop iteration. After the caller's next slice, no other yielded task is
+ * resumed for `iterationsAfter` iterations.
+ */
 export function nextTurn(turnsAfter = 1): Promise<void> {
   return new Promise((wake) => {
     rows[turnsAfter > 1 ? 'long' : 'short'].push({ wake, turnsAfter });
@@ -56,7 +68,7 @@ function wakeOne(): void {
   setImmediate(goRound, turnsAfter);
 }
 
-/** Nobody else is woken until all others have had their turns. */
+/** Lets `left` iterations pass, then resumes the next task. */
 function goRound(left: number): void {
   if (left > 1) setImmediate(goRound, left - 1);
   else if (rows.short.length + rows.long.length > 0) wakeOne();

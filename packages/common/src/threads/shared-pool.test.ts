@@ -1,11 +1,11 @@
-/** What threads hold together never passes the pool's size, and what ends is free again. */
+/** Tests that reservations never exceed the pool's size, and are released when a thread exits. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SharedPool } from './shared-pool.ts';
 
 const MIB = 1024 * 1024;
 
-test('threads share one size, and leave nothing behind', () => {
+test('threads share one budget, and a released slot is reused', () => {
   const pool = SharedPool.ofSize(4 * MIB);
   const place = pool.newPlace();
   const other = new SharedPool(place);
@@ -18,7 +18,7 @@ test('threads share one size, and leave nothing behind', () => {
   expect(pool.newPlace()).toEqual(place);
 });
 
-test('a thread that ends takes those with it that it had started', () => {
+test('releasing a slot also releases those of its child threads', () => {
   const pool = SharedPool.ofSize(4 * MIB);
   const door = pool.newPlace();
   const merge = new SharedPool(door).newPlace();
@@ -28,7 +28,7 @@ test('a thread that ends takes those with it that it had started', () => {
   expect(pool.takenBytes).toBe(MIB);
 });
 
-test('whatever is taken and given back in whatever steps comes to nothing', () => {
+test('usage returns to zero after any sequence of reservations is released', () => {
   const sizes = fc.array(fc.nat(3 * MIB), { maxLength: 20 });
   fc.assert(
     fc.property(fc.array(sizes, { maxLength: 5 }), (holders) => {

@@ -1,30 +1,32 @@
-/**
- * Bytes that all threads of a program take from, of memory or disk, counted in a SharedArrayBuffer: what one holds the others
- * cannot have. Each thread has a place in it, so that what it held is free again when it ends in the middle.
- */
-
 const PAGE_BYTES = 64 * 1024;
-/** Cells: all that is taken, how much there is, how much may be taken at present, then a cell a place, all in pages; behind these, by whose place each was made. */
+/**
+ * Layout of the cells: the pages in use, the pool size, the current limit, the pages of each slot,
+ * and then the parent of each slot.
+ */
 const TAKEN = 0;
 const SIZE = 1;
 const LIMIT = 2;
 const FIRST_PLACE = 3;
 const PLACES = 1022;
-/** A place that nobody has. */
+/** Marks an unassigned slot. */
 const FREE = -1;
 
-/** One thread's hold of the pool; may be sent to the thread that it is meant for. */
+/** One thread's handle on the pool. It can be sent to that thread. */
 export interface PoolPlace {
   readonly cells: SharedArrayBuffer;
   readonly place: number;
 }
 
-/** See the head of this file. */
+/**
+ * A budget of bytes, of memory or disk, that all threads of a process share through a
+ * SharedArrayBuffer. Each thread has a slot that records its usage, so that the bytes can be
+ * reclaimed if it exits unexpectedly.
+ */
 export class SharedPool {
   readonly #cells: Int32Array;
   readonly #place: number;
 
-  /** The pool of a program, with its first place. */
+  /** Creates a pool, and gives the calling thread its first slot. */
   static ofSize(bytes: number): SharedPool {
     const cells = new SharedArrayBuffer((FIRST_PLACE + 2 * PLACES) * 4);
     const view = new Int32Array(cells);
@@ -39,17 +41,17 @@ export class SharedPool {
     this.#place = place;
   }
 
-  /** Bytes that all threads hold. */
+  /** The bytes reserved by all threads. */
   get takenBytes(): number {
     return Atomics.load(this.#cells, TAKEN) * PAGE_BYTES;
   }
 
-  /** Bytes that there are. */
+  /** The pool's capacity. */
   get sizeBytes(): number {
     return this.#cells[SIZE]! * PAGE_BYTES;
   }
 
-  /** Bytes that may be taken at present, at most `sizeBytes`. Lowering it takes nothing away from anyone. */
+  /** The current limit, at most `sizeBytes`. Lowering it does not affect existing reservations. */
   get limitBytes(): number {
     return Atomics.load(this.#cells, LIMIT) * PAGE_BYTES;
   }
@@ -59,8 +61,9 @@ export class SharedPool {
   }
 
   /**
-   * Holds `bytes` in place of `before`, each rounded up to pages; false, and nothing changes: so much is not there. `share`: how much
-   * of the pool may be taken afterwards, so that something is left for who asks for all of it.
+   * Resizes a reservation from `before` to `bytes`, each rounded up to pages. Returns false and
+   * changes nothing if growing it would exceed `share` of the limit. A share below 1 leaves
+   * headroom for other callers.
    */
   change(before: number, bytes: number, share = 1): boolean {
     const pages = Math.ceil(bytes / PAGE_BYTES) - Math.ceil(before / PAGE_BYTES);
@@ -74,7 +77,7 @@ export class SharedPool {
     return true;
   }
 
-  /** A place for another thread. */
+  /** Allocates a slot for a child thread. */
   newPlace(): PoolPlace {
     for (let place = FIRST_PLACE; place < FIRST_PLACE + PLACES; place++) {
       if (Atomics.compareExchange(this.#cells, place, FREE, 0) !== FREE) continue;
@@ -84,7 +87,7 @@ export class SharedPool {
     throw new RangeError(`more than ${PLACES} threads share memory`);
   }
 
-  /** The thread of a place has ended, and with it those that it had started: what they held is free. */
+  /** Frees the slot and reservations of a thread that has exited, and those of its descendants. */
   forget({ place }: Pick<PoolPlace, 'place'>): void {
     const pages = Atomics.exchange(this.#cells, place, FREE);
     if (pages > 0) Atomics.sub(this.#cells, TAKEN, pages);

@@ -1,25 +1,31 @@
-/** How long this thread had nothing to do, or no core to do it on: no piece of work is to blame for that. */
+/**
+ * Measures the time that a thread was idle or waiting for a CPU, which must not be attributed to
+ * its work.
+ */
 import { openSync, readSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 
 const buffer = Buffer.alloc(64);
 const NS_PER_MS = 1e6;
 
-/** A function that reads it, ms since the thread began. Call both in the thread itself. */
+/**
+ * Returns a function that reads this time, in ms since the thread started. Both must be called on
+ * the measured thread.
+ */
 export function timeOutside(): () => number {
   const waited = waitedForCore();
   return () => performance.eventLoopUtilization().idle + waited();
 }
 
-/** Linux tells it; elsewhere it is 0. */
+/** Returns a reader of the run queue wait in ms. It is always 0 except on Linux. */
 function waitedForCore(): () => number {
   let file: number;
   try {
     file = openSync('/proc/thread-self/schedstat', 'r');
   } catch {
-    return () => 0; // no Linux, or a kernel without these figures
+    return () => 0; // not Linux, or a kernel without schedstats
   }
-  // "<ns on a core> <ns waiting for one> <turns>"
+  // "<ns on a CPU> <ns waiting for one> <time slices>"
   return () => {
     const length = readSync(file, buffer, 0, buffer.length, 0);
     return Number(buffer.toString('latin1', 0, length).split(' ')[1]) / NS_PER_MS;

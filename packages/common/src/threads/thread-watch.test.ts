@@ -1,8 +1,10 @@
-/** Which piece of work held a thread, and how long: idle time and waiting for a core are nobody's. */
+/**
+ * Tests the attribution of stalls. Idle time and waiting for a CPU are not attributed to any work.
+ */
 import { expect, test } from 'vitest';
 import { ThreadWatch, type HeldThread } from './thread-watch.ts';
 
-test('only long pieces are told, with their name, without the time outside', () => {
+test('only long work is reported, with its name and without off-CPU time', () => {
   const told: HeldThread[] = [];
   let outside = 0;
   const watch = new ThreadWatch('main');

@@ -1,34 +1,35 @@
-/**
- * What a thread is at, so that whoever finds that it stood still can name the cause. A piece of work says when it begins, which
- * ends the one before it; `idle` ends the last one.
- */
-
 import { isMainThread } from 'node:worker_threads';
 
-/** Pieces from this length on are told, ms. */
+/** Work that blocks its thread for at least this long is reported. */
 export const HELD_MS = 25;
 
-/** How old a reading of the time outside may be, ms. */
+/** The maximum age of a reading of the off-CPU time. */
 const READ_MS = 20;
 
-/** Bytes of a statement that are kept. They are copied, because the request's buffer is freed or reused before its piece ends. */
+/**
+ * The bytes of a statement that are kept. They are copied, because the request's buffer is freed or
+ * reused before the work ends.
+ */
 const NAME_BYTES = 1024;
 
-/** A statement, as text or bytes, or in parentheses words for other work. */
+/** A statement as a string or bytes, or a parenthesized description of other work. */
 export type WorkName = string | Uint8Array;
 
-/** One piece of work that held its thread. */
+/** One unit of work that blocked its thread. */
 export interface HeldThread {
   readonly thread: 'main' | 'engine' | 'door';
   readonly ms: number;
-  /** '': nobody said. */
+  /** Empty if the work was not named. */
   readonly by: WorkName;
 }
 
-/** See the head of this file. */
+/**
+ * Tracks what a thread is working on, so that a stall can be attributed to its cause. Each `begin`
+ * ends the previous unit of work, and `idle` ends the last one.
+ */
 export class ThreadWatch {
   readonly #thread: HeldThread['thread'];
-  /** Undefined: the name is in `#bytes`. */
+  /** Undefined if the name is in `#bytes`. */
   #text: string | undefined = '';
   readonly #bytes = new Uint8Array(NAME_BYTES);
   #byteCount = 0;
@@ -42,31 +43,32 @@ export class ThreadWatch {
     this.#thread = thread;
   }
 
-  /** What is being worked on. */
+  /** The name of the current work. */
   get current(): WorkName {
     return this.#text ?? this.#bytes.slice(0, this.#byteCount);
   }
 
-  /** As `current`, but '' for a name that was given as bytes. */
+  /** Like `current`, but empty for a name that was given as bytes. */
   get currentText(): string {
     return this.#text ?? '';
   }
 
   /**
-   * `told` hears of pieces of HELD_MS and more. `outside` says how long the thread has been idle or without a core in its life, ms:
-   * no piece of work is to blame for that. It is read some fifty times a second.
+   * Calls `onStall` for work that takes `STALL_MS` or more. `offCpuMs` returns the total time that
+   * the thread has been idle or waiting for a CPU, which is subtracted. It is read about 50 times a
+   * second.
    */
   listen(told: (held: HeldThread) => void, outside: () => number): void {
     this.#told = told;
     this.#outside = outside;
   }
 
-  /** Passes on what another thread told. */
+  /** Forwards a stall that another thread has reported. */
   tell(held: HeldThread): void {
     this.#told(held);
   }
 
-  /** A piece of work begins, or goes on, `now` (monotonic ms). */
+  /** Marks the start or resumption of a unit of work at `now` (monotonic ms). */
   at(work: WorkName, now: number): void {
     if (now - this.#since >= HELD_MS) this.#end(now);
     if (now - this.#outsideAt >= READ_MS) {
@@ -80,7 +82,7 @@ export class ThreadWatch {
     this.#bytes.set(work.length > NAME_BYTES ? work.subarray(0, NAME_BYTES) : work);
   }
 
-  /** Nothing is worked on any more. */
+  /** Marks the end of the current work. */
   idle(now: number): void {
     this.at('', now);
   }
@@ -95,10 +97,13 @@ export class ThreadWatch {
 /** The watch of the thread that this code runs in. */
 export const threadWatch = new ThreadWatch(isMainThread ? 'main' : 'engine');
 
-/** Characters of a statement that other threads know it by. */
+/** The characters of a statement that are passed to other threads. */
 const NAME_CHARACTERS = 200;
 
-/** What this thread is at, for a thread that works for it: the beginning of the statement, or ''. */
+/**
+ * Returns the start of the current statement, or an empty string, to label work that another thread
+ * does for it.
+ */
 export function nameOfWork(): string {
   return threadWatch.currentText.slice(0, NAME_CHARACTERS);
 }

@@ -1,10 +1,13 @@
 /**
- * Civil calendar arithmetic with plain integers, proleptic Gregorian, without Date objects. Days count
- * from 1970-01-01. The year starts in March inside these formulas, so that the leap day comes last.
+ * Proleptic Gregorian calendar arithmetic on integers, without Date objects. Days count from
+ * 1970-01-01. In these formulas the year starts in March, so that the leap day comes last.
  */
 export const MS_PER_DAY = 86_400_000;
 
-/** Days from 1970-01-01 to a date. `month` 1..12; a `day` beyond its month runs on into the next one. */
+/**
+ * Returns the days from 1970-01-01 to a date. `month` is 1 to 12; a `day` beyond the month's end
+ * overflows into the next month.
+ */
 export function daysFromCivil(year: number, month: number, day: number): number {
   const y = month <= 2 ? year - 1 : year;
   const era = Math.floor(y / 400);
@@ -16,7 +19,10 @@ export function daysFromCivil(year: number, month: number, day: number): number 
   return era * 146_097 + dayOfEra - 719_468;
 }
 
-/** A date as one integer, `year * 512 + month * 32 + day`: `civilYear` and its sisters take it apart. */
+/**
+ * Returns a date packed as `year * 512 + month * 32 + day`, which `civilYear`, `civilMonth` and
+ * `civilDay` unpack.
+ */
 export function civilFromDays(days: number): number {
   const z = days + 719_468;
   const era = Math.floor(z / 146_097);
@@ -42,12 +48,12 @@ export function civilYear(civil: number): number {
   return Math.floor(civil / 512);
 }
 
-/** 1..12 */
+/** The month of a packed civil date, 1 to 12. */
 export function civilMonth(civil: number): number {
   return Math.floor(civil / 32) & 15;
 }
 
-/** 1..31 */
+/** The day of a packed civil date, 1 to 31. */
 export function civilDay(civil: number): number {
   return civil - Math.floor(civil / 32) * 32;
 }

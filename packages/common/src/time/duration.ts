@@ -1,6 +1,6 @@
 /**
- * Durations as SQL writes them: a whole number and a unit. b (ns), u (µs), a (ms), s, m, h, d, w have a
- * fixed length; n (month) and y (year) follow the calendar of a time zone.
+ * SQL durations: an integer and a unit. b (ns), u (µs), a (ms), s, m, h, d and w have a fixed
+ * length; n (month) and y (year) follow the calendar of a time zone.
  */
 import type { Precision } from '../types/schema.ts';
 import {
@@ -35,12 +35,15 @@ export function ticksPerSecond(precision: Precision): number {
   return precision === 'ms' ? 1e3 : precision === 'us' ? 1e6 : 1e9;
 }
 
-/** Is this a unit that follows the calendar? */
+/** Whether the unit's length depends on the calendar. */
 export function isCalendarUnit(unit: string): boolean {
   return unit === 'n' || unit === 'y';
 }
 
-/** Ticks of a duration of fixed length, cut off to whole ticks; NaN for calendar and unknown units. */
+/**
+ * Converts a fixed-length duration to ticks, truncating. Returns NaN for calendar and unknown
+ * units.
+ */
 export function durationTicks(amount: number, unit: string, precision: Precision): number {
   const length = nanoseconds[unit];
   if (length === undefined) return NaN;
@@ -49,8 +52,8 @@ export function durationTicks(amount: number, unit: string, precision: Precision
 }
 
 /**
- * A time plus `months` in the zone's calendar: the clock's time of day stays, and in place of a day that the month does
- * not have comes its last (a month after 31 January is 28 February).
+ * Adds months in the zone's calendar. The local time of day is kept, and the day is clamped to the
+ * month's end: a month after 31 January is 28 February.
  */
 export function addMonths(
   ticks: number,

@@ -1,4 +1,4 @@
-/** Printed times, and, at random, against the runtime's own calendar. */
+/** Tests timestamp formatting by examples, and at random against `Date`. */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MAX_TIMESTAMP_BYTES, TimestampFormatter, formatTimestamp } from './format.ts';
@@ -37,7 +37,7 @@ test('any time prints as the runtime prints it', () => {
   );
 });
 
-test('what a formatter remembers holds for no other time', () => {
+test("a formatter's cache is never used for a time that it does not cover", () => {
   const minutes = fc.integer({ min: -30, max: 30 });
   fc.assert(
     fc.property(

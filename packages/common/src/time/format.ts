@@ -1,10 +1,6 @@
 /**
- * Time stamps as REST and the shell print them: `2021-01-01 00:00:00.123` (local), or with `T` and zone
- * `2021-01-01T00:00:00.123+0800` (utc), or as RFC 3339 has it; 3, 6 or 9 digits by precision.
- *
- * The formatter writes bytes into the caller's buffer and remembers the text of the last hour: a run of ascending times
- * costs a few divisions each. Invariants: what is remembered holds for the times that it is remembered for (of days in which
- * the zone changes that is a single second); at least MAX_TIMESTAMP_BYTES are free at `at`.
+ * Formats timestamps as REST and the shell print them: `2021-01-01 00:00:00.123`,
+ * `2021-01-01T00:00:00.123+0800` or RFC 3339, with 3, 6 or 9 fractional digits by precision.
  */
 import type { Precision } from '../types/schema.ts';
 import { civilDay, civilFromDays, civilMonth, civilYear } from './civil.ts';
@@ -13,37 +9,46 @@ import type { TimeZone } from './time-zone.ts';
 /** `local`: `YYYY-MM-DD HH:MM:SS.mmm`; `utc`: with `T` and the zone's `+hhmm`; `rfc3339`: with `T` and `+hh:mm` or `Z`. */
 export type TimestampStyle = 'local' | 'utc' | 'rfc3339';
 
-/** Room that one time stamp may take: 7 digits of year, 9 of fraction, the zone, and some to spare. */
+/**
+ * The maximum length of a formatted timestamp: 7 digits of year, 9 of fraction, the zone, and a
+ * margin.
+ */
 export const MAX_TIMESTAMP_BYTES = 48;
 
 const DAY_SECONDS = 86_400;
 const HOUR_SECONDS = 3600;
 const ZERO = 48;
 
-/** Ticks a second and digits of the fraction, by precision. */
+/** Ticks per second and fractional digits, by precision. */
 const scales = {
   ms: { ticks: 1e3, digits: 3 },
   us: { ticks: 1e6, digits: 6 },
   ns: { ticks: 1e9, digits: 9 },
 } as const;
 
-/** Writes time stamps of one precision in one zone and style; keeps a cache, so one user at a time. */
+/**
+ * Writes timestamps of one precision, zone and style into the caller's buffer, which must have
+ * `MAX_TIMESTAMP_BYTES` free at the given offset.
+ *
+ * It caches the text of the last hour, so ascending times cost a few divisions each. On a day when
+ * the zone's offset changes, the cache covers only one second.
+ */
 export class TimestampFormatter {
   readonly #zone: TimeZone;
   readonly #ticks: number;
   readonly #digits: number;
   readonly #style: TimestampStyle;
-  /** `YYYY-MM-DD HH:` of the hour that is remembered. */
+  /** `YYYY-MM-DD HH:` of the cached hour. */
   readonly #text = new Uint8Array(24);
   #textBytes = 0;
   #localDay = Number.NaN;
-  /** When the last UTC day began, and whether the zone adds the same throughout. */
+  /** The start of the cached UTC day, and whether the zone's offset is constant throughout it. */
   #day = Number.NaN;
   #isSteady = false;
-  /** Seconds that it is remembered for; none at first. */
+  /** The range of epoch seconds for which the cache is valid; initially empty. */
   #from = 0;
   #to = 0;
-  /** When the hour begins, and what the zone adds in it. */
+  /** The start of the cached hour and the zone's offset in it, in seconds. */
   #start = 0;
   #offset = 0;
 
@@ -54,13 +59,13 @@ export class TimestampFormatter {
     this.#style = style;
   }
 
-  /** Writes the bytes of `ticks` (whole, within ±2⁵³) at `at`; returns the position behind them. */
+  /** Writes `ticks` (an integer within ±2⁵³) at offset `at`, and returns the end offset. */
   write(target: Uint8Array, at: number, ticks: number): number {
     const seconds = Math.floor(ticks / this.#ticks);
     return this.#writeParts(target, at, seconds, ticks - seconds * this.#ticks);
   }
 
-  /** As `write`, for ticks beyond ±2⁵³ (nanoseconds). */
+  /** Like `write`, for ticks beyond ±2⁵³ (nanoseconds). */
   writeWide(target: Uint8Array, at: number, ticks: bigint): number {
     const unit = BigInt(this.#ticks);
     const rest = ticks % unit;
@@ -86,7 +91,7 @@ export class TimestampFormatter {
     return putZone(target, end, this.#offset, this.#style === 'rfc3339');
   }
 
-  /** Remembers the hour of a time, as far as it lies in its UTC day. */
+  /** Caches the local hour that contains a time, clipped to its UTC day. */
   #rememberHour(seconds: number): void {
     const day = Math.floor(seconds / DAY_SECONDS) * DAY_SECONDS;
     if (day !== this.#day) {
@@ -107,7 +112,7 @@ export class TimestampFormatter {
     putPair(this.#text, this.#textBytes - 3, hour - localDay * 24);
   }
 
-  /** Writes the text of an hour of that day. */
+  /** Writes the date part of the cached text. */
   #rememberDate(localDay: number): void {
     const civil = civilFromDays(localDay);
     const year = civilYear(civil);
@@ -122,7 +127,7 @@ export class TimestampFormatter {
   }
 }
 
-/** One time stamp as text, for cold paths. */
+/** Formats one timestamp as a string, for cold paths. */
 export function formatTimestamp(
   ticks: number | bigint,
   precision: Precision,
@@ -144,7 +149,7 @@ function putPair(target: Uint8Array, at: number, value: number): void {
   target[at + 1] = ZERO + value - tens * 10;
 }
 
-/** Exactly `digits` digits. */
+/** Writes exactly `digits` digits, zero-padded. */
 function putFraction(target: Uint8Array, at: number, fraction: number, digits: number): number {
   let rest = fraction;
   for (let i = digits - 1; i >= 0; i--) {
@@ -155,7 +160,7 @@ function putFraction(target: Uint8Array, at: number, fraction: number, digits: n
   return at + digits;
 }
 
-/** `+hhmm`; of RFC 3339 `+hh:mm`, or `Z` for none. */
+/** Writes `+hhmm`, or for RFC 3339 `+hh:mm` or `Z`. */
 function putZone(
   target: Uint8Array,
   at: number,

@@ -60,13 +60,13 @@ describe('nanoseconds as doubles', () => {
     }
   });
 
-  test('beyond their bounds stand beyond all of them', () => {
+  test('saturate outside their range', () => {
     expect(storedNanoseconds(NS_TIME_MAX + 1n)).toBe(Number.MAX_SAFE_INTEGER);
     expect(storedNanoseconds(-NS_TIME_MAX - 1n)).toBe(Number.MIN_SAFE_INTEGER);
     expect(storedNanoseconds(NS_TIME_MAX)).toBeLessThan(1);
   });
 
-  test('move and measure as their ticks do', () => {
+  test('add and subtract as their ticks do', () => {
     const times = timeArithmetic('ns');
     const step = fc.integer({ min: -(2 ** 50), max: 2 ** 50 });
     fc.assert(
@@ -90,7 +90,7 @@ describe('nanoseconds as doubles', () => {
 });
 
 describe('ticks of ms and us', () => {
-  test('are numbers as always', () => {
+  test('use ordinary arithmetic', () => {
     const times = timeArithmetic('us');
     expect(times.add(5, -7)).toBe(-2);
     expect(times.between(5, 12)).toBe(7);
@@ -109,7 +109,7 @@ describe('ticks of ms and us', () => {
   });
 });
 
-test('literals of nanoseconds are read and printed to the last digit', () => {
+test('nanosecond literals are parsed and printed exactly', () => {
   const zone = timeZone('UTC');
   const literal = '2021-01-01 00:00:00.123456789';
   expect(parseNanoseconds(literal, zone)).toBe(1_609_459_200_123_456_789n);

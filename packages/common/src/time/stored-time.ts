@@ -1,13 +1,15 @@
 /**
- * Stored times: how the time of a row is one double from the parser to the answer (docs/decisions/0003-nanoseconds.md).
+ * Stored times: a row's time is one double all the way from the parser to the result
+ * (docs/decisions/0003-nanoseconds.md).
+ * - ms and us: the ticks since 1970, as integers within ±2⁵³.
+ * - ns: the double whose bit pattern is the ticks, in sign and magnitude. Such doubles are ordered
+ *   like their ticks, so comparing, searching, sorting and merging use the same exact code for
+ *   every precision.
  *
- *   ms, us: the ticks since 1970 themselves, whole numbers within ±2⁵³.
- *   ns:     the double whose bits are the ticks (sign and magnitude). Such doubles order as their ticks do, so
- *           that comparing, searching, sorting and merging times is the same code for every precision and exact.
- *
- * Invariants: a stored time in ns is 0 or within (-1, 1), which bounds it to 146 years around 1970 (NS_TIME_MAX); no
- * tick of ms or us but 0 lies there, so that a stored time tells by itself which kind it is. Of two neighbouring
- * doubles in ns nothing lies between: `nextTime` is one tick. Sums and differences go through `TimeArithmetic`.
+ * Invariants: a stored time in ns is within (-1, 1), which limits it to 146 years around 1970
+ * (`NS_TIME_MAX`). No ms or us tick except 0 is in that range, so a stored time identifies its own
+ * kind. In ns, adjacent doubles are one tick apart. Sums and differences must go through
+ * `TimeArithmetic`.
  */
 import type { Precision } from '../types/schema.ts';
 import { ticksPerSecond } from './duration.ts';
@@ -18,10 +20,16 @@ const halves = new Uint32Array(double.buffer);
 const TWO_16 = 2 ** 16;
 const TWO_32 = 2 ** 32;
 
-/** The largest magnitude of a time in an 'ns' database, ticks: 2115-12-30 20:53:38 UTC (the bits of 1.0, less one). */
+/**
+ * The largest magnitude of a time in an 'ns' database, in ticks: 2115-12-30 20:53:38 UTC (the bits
+ * of 1.0, minus one).
+ */
 export const NS_TIME_MAX = 0x3fefffffffffffffn;
 
-/** The stored time of nanoseconds since 1970; beyond ±NS_TIME_MAX ±(2⁵³ - 1), which no row has. */
+/**
+ * Converts epoch nanoseconds to a stored time. Values beyond ±`NS_TIME_MAX` saturate to ±(2⁵³ - 1),
+ * which no row has.
+ */
 export function storedNanoseconds(ticks: bigint): number {
   if (ticks < 0n) return -storedNanoseconds(-ticks);
   if (ticks > NS_TIME_MAX) return Number.MAX_SAFE_INTEGER;
@@ -29,20 +37,21 @@ export function storedNanoseconds(ticks: bigint): number {
   return double[0]!;
 }
 
-/** As `storedNanoseconds`, of a whole number within ±2⁵³, without a big integer. */
+/** Like `storedNanoseconds`, for an integer within ±2⁵³, without a bigint. */
 export function storedTicks(ticks: number): number {
   if (ticks < 0) return -storedTicks(-ticks);
   return ofHalves(Math.floor(ticks / TWO_32), ticks % TWO_32);
 }
 
 /**
- * The stored time of whole seconds since 1970 and nanoseconds within the second. Their ticks have more bits than a double holds: they are
- * computed in halves of 32 bits, the upper seconds apart from the lower ones.
+ * Returns the stored time of epoch seconds plus nanoseconds. The ticks have more bits than a double
+ * holds, so they are computed in 32-bit halves, with the upper and lower bits of the seconds
+ * multiplied separately.
  */
 export function storedSecond(seconds: number, nanosecondsOfIt: number): number {
   if (seconds < 0 || seconds >= SECONDS_END)
     return storedNanoseconds(BigInt(seconds) * 1_000_000_000n + BigInt(nanosecondsOfIt));
-  // Remainders by subtraction: the operator calls a function for doubles.
+  // Remainders use subtraction, because `%` on doubles is a function call.
   const upperSeconds = Math.floor(seconds / TWO_16);
   const upper = upperSeconds * 1e9; // times 2¹⁶
   const high = Math.floor(upper / TWO_16);
@@ -61,7 +70,7 @@ function ofHalves(high: number, low: number): number {
 /** Seconds of `NS_TIME_MAX`, rounded down. */
 const SECONDS_END = Number(NS_TIME_MAX / 1_000_000_000n);
 
-/** Whether a stored time other than 0 is one of nanoseconds. */
+/** Whether a stored time is a nonzero time in nanoseconds. */
 export function isStoredNanoseconds(time: number): boolean {
   return time > -1 && time < 1 && time !== 0;
 }
@@ -74,26 +83,26 @@ export function ticksOfStored(time: number): bigint {
 }
 
 /**
- * The double after a time (`direction` 1) or before it: no other time lies between them, whatever the
- * precision. For the ends of ranges; in ns it is the next tick.
+ * Returns the next double after (`direction` 1) or before a time, for turning open range bounds
+ * into closed ones. No time of any precision lies between the two; in ns they are one tick apart.
  */
 export function nextTime(time: number, direction: 1 | -1): number {
   if (time === 0) return direction * Number.MIN_VALUE;
   if (!Number.isFinite(time)) return time;
   double[0] = time;
   bits[0]! += BigInt(time > 0 ? direction : -direction);
-  return double[0] + 0; // 0 has no sign
+  return double[0] + 0; // normalizes -0
 }
 
-/** What must be known of a precision to move stored times and measure between them. */
+/** Arithmetic on the stored times of one precision. */
 export interface TimeArithmetic {
-  /** A time moved by whole ticks. */
+  /** Adds an integer number of ticks. */
   add(time: number, ticks: number): number;
-  /** Ticks from one time to another; exact where they are within ±2⁵³. */
+  /** Returns the ticks from one time to another, exact within ±2⁵³. */
   between(from: number, to: number): number;
-  /** The stored time of milliseconds since 1970 and some ticks more. */
+  /** Returns the stored time of epoch ms plus `ticks`. */
   fromMs(ms: number, ticks?: number): number;
-  /** Whole milliseconds since 1970, rounded down. */
+  /** Returns epoch ms, rounded down. */
   toMs(time: number): number;
 }
 
@@ -133,7 +142,7 @@ export function timeArithmetic(precision: Precision): TimeArithmetic {
   return precision === 'ms' ? milliseconds : precision === 'us' ? microseconds : nanoseconds;
 }
 
-/** The precision whose second has so many ticks, for those who were told no more. */
+/** The inverse of `ticksPerSecond`. */
 export function precisionOfTicks(perSecond: number): Precision {
   if (perSecond === ticksPerSecond('ms')) return 'ms';
   return perSecond === ticksPerSecond('us') ? 'us' : 'ns';

@@ -1,7 +1,10 @@
 /** A time zone: how far local time is ahead of UTC at an instant. */
 export interface TimeZone {
-  /** As the user wrote it, first token: an IANA name or `UTC-8` (POSIX sign: eight hours east). */
+  /**
+   * The first token of the name that the user gave: an IANA name or, for example, `UTC-8` (POSIX
+   * sign: eight hours east).
+   */
   readonly name: string;
-  /** Local time minus UTC, ms, at `epochMs` (ms since 1970). */
+  /** Returns local time minus UTC at `epochMs`. */
   offsetMs(epochMs: number): number;
 }

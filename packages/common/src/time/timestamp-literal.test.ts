@@ -73,7 +73,7 @@ test('literals are read', () => {
   expect(parseTimestamp('2021-01-01 00:00:06.1234567', 'us', utc)).toBe(1609459206123456);
 });
 
-test('without a zone the clock is the session’s', () => {
+test("a literal without a zone is in the session's zone", () => {
   expect(parseTimestamp('2021-01-01 08:00:00', 'ms', timeZone('Asia/Shanghai'))).toBe(
     1609459200000,
   );

@@ -1,15 +1,16 @@
 /**
- * Time literals, from bytes:
+ * Parses timestamp literals from bytes:
  *
- *   literal := YYYY-M-D ' ' h:m:s [ fraction ] [ blanks ] [ zone ]   without a zone: in the session's
- *            | YYYY-M-D 'T' h:m:s [ fraction ] [ blanks ] zone
- *            | YYYY-M-D                                            its midnight; the year has four digits
+ *   literal  := YYYY-M-D ' ' h:m:s [ fraction ] [ spaces ] [ zone ]
+ *             | YYYY-M-D 'T' h:m:s [ fraction ] [ spaces ] zone
+ *             | YYYY-M-D                  midnight; the year must have four digits
  *   fraction := ('.' | ':') digits
  *   zone     := 'Z' | 'z' | ('+' | '-') hh [':'] [mm]
  *
- * Fields may be shorter than written here (`2021-1-3 1:2:3`);
- * seconds 60 and 61 run on into the next minute; digits beyond the precision are cut off. Blanks around,
- * and quotation marks behind, are passed over. Everything else is NaN.
+ * A literal without a zone is in the session's zone. Fields need no leading zeros
+ * (`2021-1-3 1:2:3`), seconds 60 and 61 overflow into the next minute, and digits beyond the
+ * precision are truncated. Surrounding spaces and trailing quotes are ignored. Anything else gives
+ * NaN.
  */
 import type { Precision } from '../types/schema.ts';
 import { daysFromCivil, lastDayOf, MS_PER_DAY } from './civil.ts';
@@ -25,7 +26,10 @@ const COLON = 58;
 const DOT = 46;
 const UPPER_T = 84;
 
-/** Ticks of the literal in `bytes[from, to)`, or NaN. Beyond ±2⁵³ ticks (no stored time is) it is rounded. */
+/**
+ * Returns the ticks of the literal in `bytes[from, to)`, or NaN. The result is rounded beyond ±2⁵³;
+ * use `parseNanosecondsBytes` for exact nanoseconds.
+ */
 export function parseTimestampBytes(
   bytes: Uint8Array,
   range: { readonly from: number; readonly to: number },
@@ -38,13 +42,15 @@ export function parseTimestampBytes(
   return readTimestamp(cursor, precision, zone);
 }
 
-/** As `parseTimestampBytes`, of a string. */
+/** Like `parseTimestampBytes`, for a string. */
 export function parseTimestamp(text: string, precision: Precision, zone: TimeZone): number {
   const bytes = encoder.encode(text);
   return parseTimestampBytes(bytes, { from: 0, to: bytes.length }, precision, zone);
 }
 
-/** Nanoseconds of the literal in `bytes[from, to)`, exact; undefined where `parseTimestampBytes` says NaN. */
+/**
+ * Returns the exact nanoseconds of the literal in `bytes[from, to)`, or undefined if it is invalid.
+ */
 export function parseNanosecondsBytes(
   bytes: Uint8Array,
   range: { readonly from: number; readonly to: number },
@@ -54,7 +60,7 @@ export function parseNanosecondsBytes(
   return rounded === rounded ? BigInt(wholeMs) * 1_000_000n + BigInt(fractionTicks) : undefined;
 }
 
-/** As `parseNanosecondsBytes`, of a string. */
+/** Like `parseNanosecondsBytes`, for a string. */
 export function parseNanoseconds(text: string, zone: TimeZone): bigint | undefined {
   const bytes = encoder.encode(text);
   return parseNanosecondsBytes(bytes, { from: 0, to: bytes.length }, zone);
@@ -62,11 +68,11 @@ export function parseNanoseconds(text: string, zone: TimeZone): bigint | undefin
 
 const encoder = new TextEncoder();
 
-/** What the last literal was made of: milliseconds since 1970 of its seconds, and the ticks of its fraction. */
+/** The parts of the last literal: its whole seconds in epoch ms, and its fraction in ticks. */
 let wholeMs = 0;
 let fractionTicks = 0;
 
-/** Where we are in the literal; one reused object, since reading never suspends. */
+/** The read position. One object is reused, since parsing never suspends. */
 interface Cursor {
   bytes: Uint8Array;
   at: number;
@@ -97,7 +103,9 @@ function readTimestamp(c: Cursor, precision: Precision, zone: TimeZone): number 
 /** Whether the last `readCivil` found a `T` between date and time. */
 let isIso = false;
 
-/** Date, and time of day up to the seconds, as ms of a clock without zone, or NaN. */
+/**
+ * Reads the date and the time up to the seconds. Returns them as ms, as if they were UTC, or NaN.
+ */
 function readCivil(c: Cursor): number {
   while (peek(c) === SPACE) c.at++;
   const year = readField(c, 4);
@@ -119,7 +127,7 @@ function readCivil(c: Cursor): number {
   if (!take(c, COLON)) return NaN;
   const minute = readField(c, 2);
   if (!take(c, COLON)) return NaN;
-  // `00:12:000` is written by hand, and means no more than it says.
+  // Three digits are accepted, because users write `00:12:000`.
   const second = readField(c, 3);
   if (!(hour < 24 && minute < 60 && second <= 61)) return NaN;
   return midnight + ((hour * 60 + minute) * 60 + second) * 1000;
@@ -139,7 +147,9 @@ function readField(c: Cursor, most: number): number {
   return c.at === start ? NaN : value;
 }
 
-/** At least one digit; the first `digits` count. */
+/**
+ * Reads one or more digits, truncated or padded to `digits` places. Returns NaN if there is none.
+ */
 function readFraction(c: Cursor, digits: number): number {
   let value = 0;
   let count = 0;
@@ -156,7 +166,10 @@ function readFraction(c: Cursor, digits: number): number {
 
 const LOCAL = Infinity;
 
-/** East of UTC, ms; LOCAL where no zone follows; NaN for a bad one. */
+/**
+ * Returns the zone's offset in ms east of UTC, `LOCAL` if there is no zone, or NaN if it is
+ * invalid.
+ */
 function readOffset(c: Cursor): number {
   const sign = peek(c);
   if (sign === 90 || sign === 122) {
@@ -183,7 +196,7 @@ function restIsBlank(c: Cursor): boolean {
   return true;
 }
 
-/** The byte under the cursor; 0 behind the end. */
+/** Returns the byte at the cursor, or 0 at the end. */
 function peek(c: Cursor): number {
   return c.at < c.end ? c.bytes[c.at]! : 0;
 }

@@ -30,7 +30,7 @@ const names = [
   'Australia/Lord_Howe',
 ];
 
-test('offsets are those of Intl, at random instants and around every change of a decade', () => {
+test('offsets match Intl at random instants and around every transition of a decade', () => {
   const random = seededRandom(7);
   for (const name of names) {
     const zone = timeZone(name);
@@ -50,7 +50,7 @@ test('offsets are those of Intl, at random instants and around every change of a
   }
 });
 
-test('a local time leads back to an instant that shows it', () => {
+test('a local time converts back to an instant with that local time', () => {
   const random = seededRandom(8);
   for (const name of names) {
     const zone = timeZone(name);
@@ -64,13 +64,13 @@ test('a local time leads back to an instant that shows it', () => {
   }
 });
 
-test('clocks that go back give the earlier instant; a skipped hour counts on with the old offset', () => {
+test('an ambiguous time gives the earlier instant, and a skipped time uses the old offset', () => {
   const zone = timeZone('America/New_York');
   expect(localToUtcMs(zone, Date.UTC(2021, 10, 7, 1, 30))).toBe(Date.UTC(2021, 10, 7, 5, 30));
   expect(localToUtcMs(zone, Date.UTC(2021, 2, 14, 2, 30))).toBe(Date.UTC(2021, 2, 14, 7, 30));
 });
 
-test('POSIX forms have their sign turned round, and only the first token counts', () => {
+test('POSIX offsets have an inverted sign, and only the first token counts', () => {
   expect(timeZone('UTC-8').offsetMs(0)).toBe(8 * 3_600_000);
   expect(timeZone('UTC+8').offsetMs(0)).toBe(-8 * 3_600_000);
   expect(timeZone('IST-5:30').offsetMs(0)).toBe(5.5 * 3_600_000);

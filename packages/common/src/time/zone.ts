@@ -1,9 +1,9 @@
 /**
- * Time zones by name: IANA names through Intl, POSIX forms (`UTC-8` is eight hours EAST, `UTC+8` west),
- * and what TDengine prints, `Asia/Shanghai (CST, +0800)`, of which the first token counts.
+ * Resolves time zone names: IANA names through Intl, POSIX forms (`UTC-8` is eight hours east,
+ * `UTC+8` west), and TDengine's `Asia/Shanghai (CST, +0800)`, of which only the first token counts.
  *
- * Intl is slow, so an IANA zone keeps what it learnt: time is cut into slots of twelve days, and a slot
- * knows its offset at the start, at the end, and the instant between where it changes. No zone changes
+ * Intl is slow, so an IANA zone caches its offsets in slots of twelve days. A slot holds the
+ * offsets at its start and end, and the instant of the transition between them. No zone changes
  * twice within twelve days.
  */
 import { invalidOperation } from '../errors/taos-error.ts';
@@ -11,7 +11,7 @@ import { MS_PER_DAY } from './civil.ts';
 import type { TimeZone } from './time-zone.ts';
 
 const SLOT_MS = 12 * MS_PER_DAY;
-/** Slots kept for one zone: 130 years' worth; all are forgotten when a query asks for more. */
+/** The slots cached per zone, 130 years' worth. The cache is cleared when it is full. */
 const MAX_SLOTS = 4096;
 /** Intl refuses instants beyond this (ECMA-262, Time Range). */
 const MAX_INTL_MS = 8.64e15;
@@ -20,7 +20,7 @@ const zones = new Map<string, TimeZone>();
 /** Names come from requests, so the cache is bounded. */
 const MAX_ZONES = 1000;
 
-/** The zone of that name; throws TaosError when there is none. */
+/** Returns the zone with that name; throws TaosError if there is none. */
 export function timeZone(name: string): TimeZone {
   const known = zones.get(name);
   if (known !== undefined) return known;
@@ -32,8 +32,8 @@ export function timeZone(name: string): TimeZone {
 }
 
 /**
- * The instant (ms since 1970) of a local time (ms as if it were UTC). Where clocks go back, the earlier of
- * the two instants; in the hour that they skip, as if they had not been changed yet.
+ * Converts a local time (in ms, as if it were UTC) to epoch ms. An ambiguous time gives the earlier
+ * instant, and a skipped time uses the offset from before the transition.
  */
 export function localToUtcMs(zone: TimeZone, localMs: number): number {
   const before = zone.offsetMs(localMs - MS_PER_DAY);
@@ -88,7 +88,7 @@ class FixedZone implements TimeZone {
 
 interface Slot {
   readonly start: number;
-  /** The first instant with the offset `after`; the slot's end where nothing changes. */
+  /** The first instant with the offset `after`, or the slot's end if there is no transition. */
   readonly change: number;
   readonly before: number;
   readonly after: number;
@@ -134,7 +134,7 @@ class IntlZone implements TimeZone {
     return slot;
   }
 
-  /** What Intl says, as `GMT+08:00` or `GMT-04:56:02`. */
+  /** Gets the offset from Intl, which formats it as `GMT+08:00` or `GMT-04:56:02`. */
   #ask(epochMs: number): number {
     const instant = Math.max(-MAX_INTL_MS, Math.min(MAX_INTL_MS, epochMs));
     const match = /GMT(?:([+-])(\d\d):(\d\d)(?::(\d\d))?)?/.exec(this.#format.format(instant));

@@ -1,25 +1,33 @@
-/** Options of `create database`, as the mnode stores them and a vnode obeys them. */
 import type { Precision } from './schema.ts';
 
-/** The options of a database as all parts see them. */
+/** The options of `create database`, as the mnode stores them and vnodes apply them. */
 export interface DbOptions {
   readonly replica: number;
   readonly quorum: number;
   /** Days of data in one file partition. */
   readonly days: number;
-  /** keep0 ≤ keep1 ≤ keep2, days; 2.1.2's community build uses the last. */
+  /** keep0 ≤ keep1 ≤ keep2, in days. The community build of TDengine 2.1.2 uses the last. */
   readonly keep: readonly [number, number, number];
   /** Size of one memory block, MiB; `cache` × `blocks` is a vnode's write memory. */
   readonly cache: number;
   readonly blocks: number;
   readonly minRows: number;
   readonly maxRows: number;
-  /** 0: nothing that costs time to undo; 1: encodings; 2: and a general compressor where it pays. */
+  /**
+   * 0: nothing that is costly to decode; 1: column encodings; 2: also general-purpose compression
+   * where it helps.
+   */
   readonly comp: number;
-  /** 1: log without fsync; 2: log with fsync every `fsync` ms (0: each batch). */
+  /**
+   * The WAL is synced every `fsync` ms. With `fsync` 0, level 2 syncs before each acknowledgement,
+   * and level 1 every second.
+   */
   readonly walLevel: number;
   readonly fsync: number;
-  /** 0: the first row of a time stamp stays; 1: the last one replaces it whole. */
+  /**
+   * Handling of duplicate timestamps. 0: the first row stays; 1: the last one replaces it; 2: their
+   * non-NULL values are merged.
+   */
   readonly update: number;
   readonly cacheLast: number;
   readonly precision: Precision;

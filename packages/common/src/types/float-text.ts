@@ -1,4 +1,7 @@
-/** The fewest digits that read back as the same FLOAT: nine tell all of them apart, most need fewer. */
+/**
+ * Formats a FLOAT with the fewest digits that round-trip. Nine always suffice, and most values need
+ * fewer.
+ */
 export function shortestFloat(value: number): string {
   for (let digits = 6; digits < 9; digits++) {
     const rounded = Number(value.toPrecision(digits));

@@ -32,7 +32,7 @@ test.each([
   ['{"a":1e999}', 'outside the range'],
   [`{"${'k'.repeat(257)}":1}`, 'longer than 256 bytes'],
   [`{"k":"${'x'.repeat(4088)}"}`, 'has 4096 bytes'],
-])('refusal %#', (text, reason) => {
+])('invalid input %# is rejected', (text, reason) => {
   expect(canonical(text)).toContain(reason);
 });
 

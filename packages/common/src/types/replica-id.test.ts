@@ -5,13 +5,13 @@ test.each([
   [0, 1, 1],
   [1, 3, 65_539],
   [LAST_LIFE, 65_535, 2 ** 31 - 1],
-])('life %i on dnode %i is replica %i', (life, dnodeId, id) => {
+])('incarnation %i on dnode %i is replica %i', (life, dnodeId, id) => {
   expect(replicaIdOf(life, dnodeId)).toBe(id);
   expect(lifeOf(id)).toBe(life);
   expect(dnodeOf(id)).toBe(dnodeId);
 });
 
-test('lives follow one another, and no copy that is made anew has life 0', () => {
+test('incarnations wrap around in order, and a recreated replica never gets 0', () => {
   expect(nextLife(0)).toBe(1);
   expect(nextLife(LAST_LIFE - 1)).toBe(LAST_LIFE);
   expect(nextLife(LAST_LIFE)).toBe(1);
@@ -22,7 +22,7 @@ test('lives follow one another, and no copy that is made anew has life 0', () =>
   }
 });
 
-test('the arbitrator and nobody are on no dnode', () => {
+test('dnodeOf leaves the ids of the arbitrator and of no replica unchanged', () => {
   expect(dnodeOf(0)).toBe(0);
   expect(dnodeOf(-1)).toBe(-1);
 });

@@ -1,4 +1,4 @@
-/** The account that every new cluster has, as TDengine's has it: known to everybody until its password is changed. */
+/** The superuser that every new cluster has, as in TDengine. */
 export const ROOT_USER = 'root';
-/** See ROOT_USER. */
+/** The well-known initial password of `ROOT_USER`. */
 export const DEFAULT_PASSWORD = 'taosdata';

@@ -13,18 +13,21 @@ export const COLUMN_NAME_MAX = 64;
 /** Bytes of the name of a table. */
 export const TABLE_NAME_MAX = 192;
 
-/** Whether every table gives this name a meaning of its own, so that no column or tag may have it. */
+/** Whether the name is that of a pseudocolumn, which no column or tag may have. */
 export function isPseudoColumn(name: string): boolean {
   return name === 'tbname' || name === '_c0';
 }
 
-/** Bytes that a value counts for in a row: a string has a length of two bytes, and NCHAR four bytes per character. */
+/**
+ * Returns the bytes that a value counts towards the row limit. A string has a two-byte length, and
+ * NCHAR takes four bytes per character.
+ */
 export function widthInRow(type: SqlType, length: number): number {
   if (!isStringType(type)) return length;
   return (type === SqlType.NCHAR ? length * 4 : length) + 2;
 }
 
-/** Bytes that columns, or tags, count for together. */
+/** Returns the bytes that columns or tags count towards the row limit. */
 export function rowBytes(columns: readonly Pick<Column, 'type' | 'bytes'>[]): number {
   return columns.reduce((sum, column) => sum + widthInRow(column.type, column.bytes), 0);
 }

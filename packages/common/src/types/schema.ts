@@ -14,17 +14,20 @@ export interface Column {
   readonly colId: number;
 }
 
-/** Columns of a stable or of a normal table, as of one version. */
+/** The columns and tags of a supertable or normal table, at one version. */
 export interface Schema {
-  /** Grows by one with each change; blocks carry the version they were written under. */
+  /** Incremented by each change. Blocks record the version that they were written under. */
   readonly version: number;
   /** The first is the primary time column. */
   readonly columns: readonly Column[];
-  /** Tags of a stable; empty for a normal table. Ids are a sequence of their own. */
+  /**
+   * The tags of a supertable; empty for a normal table. Their ids are independent of the column
+   * ids.
+   */
   readonly tags: readonly Column[];
 }
 
-/** What a table may be. */
+/** The kinds of tables; `stable` is a supertable. */
 export type TableKind = 'normal' | 'child' | 'stable';
 
 /** One tag value: numbers and BOOL (0/1) as number, 64-bit values beyond ±2⁵³ as bigint, strings as bytes (UTF-8). */

@@ -1,7 +1,8 @@
 /**
- * SQL types, their numbers (as `column_meta` prints them), widths, and the values that mean NULL in
- * storage (architecture, decision 2): the minimum of signed integers and TIMESTAMP, the maximum of
- * unsigned ones, 2 for BOOL, NaN for FLOAT and DOUBLE. The string types carry a null bitmap instead.
+ * The SQL types and their numbers, as `column_meta` prints them. In storage, NULL is a reserved
+ * value (docs/decisions/0002-three-vectors.md): the minimum of signed integers and TIMESTAMP, the
+ * maximum of unsigned ones, 2 for BOOL, and NaN for FLOAT and DOUBLE. The string types have a null
+ * bitmap instead.
  */
 export const SqlType = {
   BOOL: 1,
@@ -24,7 +25,7 @@ export const SqlType = {
 /** The number of a type. */
 export type SqlType = (typeof SqlType)[keyof typeof SqlType];
 
-/** NULL of the integer types of up to 32 bits and BOOL, in storage. */
+/** NULL of BOOL. */
 export const NULL_BOOL = 2;
 /** NULL of TINYINT. */
 export const NULL_TINYINT = -128;
@@ -110,7 +111,7 @@ export const sqlTypes: { readonly [T in SqlType]: TypeInfo } = {
   [SqlType.VARBINARY]: { ...string('VARBINARY'), family: 'bytes' },
 };
 
-/** Whether a number from outside is that of a type. */
+/** Whether an untrusted number is a valid type. */
 export function isSqlType(type: number): type is SqlType {
   return Object.hasOwn(sqlTypes, type);
 }
@@ -161,7 +162,7 @@ export function isUnsignedType(type: SqlType): boolean {
   return sqlTypes[type].family === 'unsigned';
 }
 
-/** The 64-bit integer types: those whose values may leave ±2⁵³. */
+/** Whether this is a 64-bit integer type or TIMESTAMP, whose values may be outside ±2⁵³. */
 export function isWideType(type: SqlType): boolean {
   const { width, family } = sqlTypes[type];
   return width === 8 && family !== 'float';

@@ -8,7 +8,7 @@ const PAIRS = Array.from({ length: 256 }, (_, byte) =>
 );
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Why `varbinaryOf` has no result. */
+/** The error message for a literal that `varbinaryOf` rejects. */
 export const INVALID_HEX = 'invalid varbinary data (\\x must be followed by pairs of hex digits)';
 
 /** The bytes that a string literal stands for: those it spells after `\x`, or else its own. Undefined if the digits are invalid. */

@@ -1,7 +1,7 @@
 /** Parameters of alert rules. The mnode leader's values apply, so they should be equal on all dnodes. */
 import { int32, text } from './row.ts';
 
-/** Rows of the parameter table. */
+/** The rows of the parameter table for alerts. */
 export const alertParameters = {
   alertTarget: text(
     '',

@@ -1,7 +1,7 @@
 /** Parameters for undoing drops, backups and splits. The mnode leader's values apply, so they should be equal on all dnodes. */
 import { float, int32, int8, text } from './row.ts';
 
-/** Rows of the parameter table. */
+/** The rows of the parameter table for drops, splits and backups. */
 export const backupParameters = {
   dropGrace: int32(
     86_400,

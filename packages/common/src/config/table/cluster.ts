@@ -1,4 +1,4 @@
-/** The parameters of cluster, placement and storage, as far as 2.1.2 dumps them first. */
+/** The parameters of clustering, placement and storage, which come first in the dump of 2.1.2. */
 import { float, int16, int32, int8, text, uint16 } from './row.ts';
 
 /** Rows in the order of the dump. */

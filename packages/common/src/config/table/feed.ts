@@ -1,7 +1,7 @@
 /** Parameters of the change feed. The mnode leader's values apply, so they should be equal on all dnodes. */
 import { int32 } from './row.ts';
 
-/** Rows of the parameter table. */
+/** The rows of the parameter table for the change feed. */
 export const feedParameters = {
   feedKeep: int32(
     86_400,

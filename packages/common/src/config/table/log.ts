@@ -1,4 +1,4 @@
-/** The parameters of the log and the build, and at the end our own. */
+/** The parameters of logging and the build, followed by some that only TDnode has. */
 import { release } from '../../launch/release.ts';
 import { choice, float, int32, int8, text } from './row.ts';
 

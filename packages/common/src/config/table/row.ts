@@ -1,9 +1,9 @@
-/** What a row of the parameter table holds, and short ways to write one. */
+/** The row types of the parameter table, and their constructors. */
 
-/** Whole numbers by the width that 2.1.2 keeps them in, and floats. */
+/** The integer widths of TDengine 2.1.2, or a float. */
 export type NumberType = 'int8' | 'int16' | 'uint16' | 'int32' | 'float';
 
-/** A numeric parameter: `min` and `max` belong to the range. */
+/** A numeric parameter. `min` and `max` are inclusive. */
 export interface NumberParameter {
   readonly kind: 'number';
   readonly type: NumberType;
@@ -15,13 +15,13 @@ export interface NumberParameter {
   readonly meaning: string;
 }
 
-/** A text parameter, 1 to `maxLength` bytes long where it is set. */
+/** A string parameter, 1 to `maxLength` bytes long if it is set. */
 export interface TextParameter {
   readonly kind: 'text';
   readonly type: 'string' | 'folder';
   readonly default: string;
   readonly maxLength: number;
-  /** If present, the only values allowed, in any case. */
+  /** If present, the allowed values; case is ignored. */
   readonly choices?: readonly string[];
   readonly unit: string;
   readonly flags: string;
@@ -53,18 +53,18 @@ function numberRow(type: NumberType): NumberRow {
   });
 }
 
-/** A row of this type: default, min, max, flags, meaning, unit. */
+/** Declares an 8-bit integer parameter from its default, min, max, flags, description and unit. */
 export const int8 = numberRow('int8');
-/** As `int8`. */
+/** Like `int8`, for a 16-bit integer. */
 export const int16 = numberRow('int16');
-/** As `int8`. */
+/** Like `int8`, for an unsigned 16-bit integer. */
 export const uint16 = numberRow('uint16');
-/** As `int8`. */
+/** Like `int8`, for a 32-bit integer. */
 export const int32 = numberRow('int32');
-/** As `int8`. */
+/** Like `int8`, for a floating-point number. */
 export const float = numberRow('float');
 
-/** A row of text: default, longest value, flags, meaning. */
+/** Declares a string parameter from its default, maximum length, flags and description. */
 export function text(
   standard: string,
   maxLength: number,
@@ -75,7 +75,9 @@ export function text(
   return { kind: 'text', type, default: standard, maxLength, unit: '', flags, meaning };
 }
 
-/** A row whose value is one of some lower-case words; the first is the default. */
+/**
+ * Declares a parameter whose value is one of the lower-case `choices`. The first is the default.
+ */
 export function choice(
   choices: readonly [string, ...string[]],
   flags: string,
