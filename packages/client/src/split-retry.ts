@@ -1,12 +1,18 @@
-/** A split stops changes to the tables that it moves, for a moment. The vnode refuses them, and they are planned and sent again. */
+/**
+ * Retries during a vgroup split. The vnode briefly refuses changes to the tables that are being
+ * moved, so they are planned and sent again.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, TaosError } from '@tdnode/common';
 
 const PAUSE_MS = 25;
-/** 15 s of pauses: after a crash during a split, the next mnode leader must first give it up. */
+/** 15 s in total: after a crash during a split, the next mnode leader must first abort it. */
 const MAX_PAUSES = 600;
 
-/** Waits, and returns true, if `error` is such a refusal and the caller has not paused too often before. */
+/**
+ * If `error` is such a refusal and fewer than `MAX_PAUSES` pauses have been made, sleeps and
+ * returns true.
+ */
 export async function pausedForSplit(error: unknown, pauses: number): Promise<boolean> {
   const isRefusal = error instanceof TaosError && error.code === ErrorCode.TDB_TABLE_RECONFIGURE;
   if (!isRefusal || pauses >= MAX_PAUSES) return false;
@@ -14,7 +20,7 @@ export async function pausedForSplit(error: unknown, pauses: number): Promise<bo
   return true;
 }
 
-/** Runs `attempt`, which looks its tables up each time, until no split is in its way. */
+/** Runs `attempt`, which must look up its tables each time, until no split blocks it. */
 export async function retryAfterSplit<T>(attempt: () => Promise<T>): Promise<T> {
   for (let pauses = 0; ; pauses++) {
     try {

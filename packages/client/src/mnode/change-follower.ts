@@ -1,8 +1,3 @@
-/**
- * The caches' ear at the mnode on another dnode: waits for the next change while somebody listens, and takes up the
- * changes that answers bring along. Each change is told once; when some may have been missed, listeners hear
- * the change of database `''`, which means all of them.
- */
 import type { Random } from '@tdnode/common';
 import {
   catalogCalls,
@@ -15,17 +10,22 @@ import type { MasterFinder } from './master-finder.ts';
 const FIRST_PAUSE_MS = 100;
 const LAST_PAUSE_MS = 2_000;
 
-/** What a follower tells besides of changes. */
+/** Callbacks for the watcher's owner. */
 export interface FollowerEvents {
-  /** Hears each change before the listeners. */
+  /** Called with each change, before the listeners. */
   readonly onChange: (change: CatalogChange) => void;
-  /** All changes up to now are known. */
+  /** Called after each successful poll, when all changes so far are known. */
   readonly onHeard: () => void;
-  /** Changes are not followed any more. */
+  /** Called when the watcher stops polling. */
   readonly onClose: () => void;
 }
 
-/** See the head of this file. */
+/**
+ * Follows the catalog changes of a remote mnode, for cache invalidation. It long-polls while there
+ * are listeners, and also applies the changes that other responses carry. Each change is delivered
+ * once. If some may have been missed, listeners get a change of database `''`, which invalidates
+ * everything.
+ */
 export class ChangeFollower {
   readonly #finder: MasterFinder;
   readonly #random: Random;
@@ -44,12 +44,12 @@ export class ChangeFollower {
     this.#events = events;
   }
 
-  /** Up to where changes are known. */
+  /** The position up to which changes are known. */
   get place(): ChangePlace {
     return this.#place;
   }
 
-  /** Tells `listener` of every change from now on; returns the way to stop that. */
+  /** Registers a listener for future changes, and returns a function that removes it. */
   listen(listener: (change: CatalogChange) => void): () => void {
     const own = (change: CatalogChange): void => listener(change);
     this.#listeners.add(own);
@@ -63,11 +63,11 @@ export class ChangeFollower {
     };
   }
 
-  /** Takes up what an answer brought. */
+  /** Delivers the new changes of a response. */
   take(news: ChangeNews): void {
     const { epoch, sequence } = this.#place;
     if (news.epoch === epoch && news.sequence <= sequence) return;
-    // Two answers may overlap: of each, only what is behind the known place is new.
+    // Responses may overlap: only the changes after the known position are new.
     const isGap =
       news.isReset || news.epoch !== epoch || news.sequence - news.changes.length > sequence;
     this.#place = { epoch: news.epoch, sequence: news.sequence };
@@ -75,7 +75,7 @@ export class ChangeFollower {
     else for (const change of news.changes.slice(sequence - news.sequence)) this.#tell(change);
   }
 
-  /** Stops waiting. */
+  /** Stops polling. */
   close(): void {
     this.#stopping?.abort();
     this.#stopping = undefined;
@@ -95,7 +95,8 @@ export class ChangeFollower {
         if (!signal.aborted) this.#events.onHeard();
         pauseMs = FIRST_PAUSE_MS;
       } catch {
-        // No master at the moment: that is logged by whoever needs one. Here the next round tells what was missed.
+        // There is no leader at the moment, which callers that need one will log. The next poll
+        // returns the missed changes.
         if (signal.aborted) return;
         await pause(pauseMs * (0.5 + this.#random.next() / 2), signal);
         pauseMs = Math.min(pauseMs * 2, LAST_PAUSE_MS);

@@ -1,8 +1,3 @@
-/**
- * Calls to whichever mnode is the master: the one that answered last is asked first, redirects are followed, and
- * when one does not answer the next is asked, until the deadline. What is not idempotent is sent again only if
- * it surely did not arrive.
- */
 import { ErrorCode, TaosError, masterSearchMs, type Clock, type Random } from '@tdnode/common';
 import {
   NetworkError,
@@ -12,26 +7,33 @@ import {
   type CallLimits,
 } from '@tdnode/contracts';
 
-/** Pause before everybody is asked again; an election takes longer than the first. */
+/** Backoff between rounds, doubling from the first value to the maximum. */
 const FIRST_PAUSE_MS = 50;
 const LAST_PAUSE_MS = 500;
 
-/** What a finder stands on. */
+/** Dependencies of `LeaderFinder`. */
 export interface MasterFinderOptions {
   readonly client: Pick<CallClient, 'call'>;
-  /** End points of the mnodes, the likeliest master first; may change at any time. */
+  /** The mnodes' endpoints, the most likely leader first. They may change at any time. */
   readonly mnodes: () => readonly string[];
-  /** False where an end point surely does not answer: it is asked last. */
+  /** Returns false for an endpoint that is known to be unreachable, which is then deprioritized. */
   readonly mayAnswer?: (endPoint: string) => boolean;
   readonly clock: Clock;
   readonly random: Random;
-  /** How long a call may look for a master. Default 10 s, more for a long election timeout. */
+  /**
+   * How long a call may search for a leader. The default is 10 s, or more with a long election
+   * timeout.
+   */
   readonly searchMs?: number;
-  /** `electionTimeout` of taos.cfg; left out: its default. */
+  /** `electionTimeout` from taos.cfg; if omitted, its default. */
   readonly electionTimeoutMs?: number | undefined;
 }
 
-/** See the head of this file. */
+/**
+ * Sends calls to the mnode leader. It tries the last known leader first, follows redirects, and
+ * cycles through the other mnodes until the deadline. A call that is not idempotent is resent only
+ * if it certainly was not executed.
+ */
 export class MasterFinder {
   readonly #options: MasterFinderOptions;
   #master: string | undefined;
@@ -40,12 +42,12 @@ export class MasterFinder {
     this.#options = options;
   }
 
-  /** The end point that answered last as the master. */
+  /** The endpoint that last responded as the leader. */
   get master(): string | undefined {
     return this.#master;
   }
 
-  /** Asks the master. */
+  /** Calls the leader, searching for it if necessary. */
   async call<Q, R>(call: Call<Q, R>, request: Q, limits: CallLimits = {}): Promise<R> {
     const {
       clock,
@@ -66,8 +68,9 @@ export class MasterFinder {
   }
 
   /**
-   * Asks each mnode once, redirects first. Throws what asking again would not change. Early in a search nobody waits for
-   * one that is silent while one that answers may become master.
+   * Tries each mnode once, redirect targets first, and throws any error that a retry would not fix.
+   * In the first half of a search, the round ends at an unreachable mnode if another has responded,
+   * since that one may become the leader.
    */
   async #round<Q, R>(
     call: Call<Q, R>,
@@ -124,8 +127,9 @@ function isWorthAnother(error: unknown, isIdempotent: boolean): error is TaosErr
 }
 
 /**
- * Whether another mnode may answer what one has refused: it is not the master, or there was none, and nothing was done; or
- * (769) nobody knows what was done, and twice is once.
+ * Whether a failed call may be retried on another mnode. That is so if it was not executed because
+ * the mnode was not the leader or there was none, or if its outcome is unknown
+ * (`MND_ACTION_IN_PROGRESS`) and it is idempotent.
  */
 export function isBetweenMasters(error: unknown, isIdempotent: boolean): error is TaosError {
   if (error instanceof RedirectError) return true;

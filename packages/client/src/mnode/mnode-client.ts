@@ -1,4 +1,3 @@
-/** The metadata, wherever its master is: what coordinators on dnodes without an mnode, or with a slave, use. */
 import type { TagValue } from '@tdnode/common';
 import {
   catalogCalls,
@@ -23,7 +22,10 @@ import { MasterFinder, type MasterFinderOptions } from './master-finder.ts';
 import { isRepeatable } from './repeatable.ts';
 import { UserCache } from './user-cache.ts';
 
-/** Calls the mnode leader, caches its users, and follows its catalog changes. */
+/**
+ * The metadata service for coordinators that do not share a thread with the mnode leader. It calls
+ * the leader, caches users, and follows catalog changes.
+ */
 export class MnodeClient implements MnodeService {
   readonly feed: FeedService = implement(
     feedCalls,
@@ -33,7 +35,7 @@ export class MnodeClient implements MnodeService {
   readonly #changes: ChangeFollower;
   readonly #users: UserCache;
 
-  /** `verified`: where right passwords are remembered; left out: in a memory of its own. */
+  /** `verified` is a shared cache of verified passwords; by default the client has its own. */
   constructor(options: MasterFinderOptions & { readonly verified?: VerifiedCredentials }) {
     this.#finder = new MasterFinder(options);
     this.#users = new UserCache(options.clock, options.verified);
@@ -46,7 +48,7 @@ export class MnodeClient implements MnodeService {
     });
   }
 
-  /** The end point that answered last as the master, for heartbeats and the log. */
+  /** The endpoint that last responded as the leader, for heartbeats and the log. */
   get master(): string | undefined {
     return this.#finder.master;
   }
@@ -61,9 +63,10 @@ export class MnodeClient implements MnodeService {
   async authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta> {
     const known = this.#users.verified(user, password);
     if (known !== undefined) return known;
-    // After a change of master, say: whether the password is the same costs the mnode nothing, to check it does.
+    // After a cache reset, as on a leader change, comparing `passwordId` is much cheaper for the
+    // mnode than hashing the password.
     if (this.#users.wasRight(user, password)) {
-      const present = await this.user(user).catch(() => undefined); // the mnode says below why not
+      const present = await this.user(user).catch(() => undefined); // a failure recurs below
       if (present !== undefined && this.#users.isRight(present, password)) return present;
     }
     const { generation } = this.#users;
@@ -104,22 +107,31 @@ export class MnodeClient implements MnodeService {
     return [...this.#heard(await this.#finder.call(catalogCalls.ensureChildTables, request))];
   }
 
-  /** A change of database `''` means that some may have been missed: forget everything. */
+  /**
+   * A change of database `''` means that changes may have been missed, so listeners must invalidate
+   * everything.
+   */
   onChange(listener: (change: CatalogChange) => void): () => void {
     return this.#changes.listen(listener);
   }
 
-  /** Takes up news that came unasked; listeners have heard it when this returns. */
+  /**
+   * Applies changes that were pushed instead of polled. Listeners have been notified when this
+   * returns.
+   */
   hear(news: ChangeNews): void {
     this.#changes.take(news);
   }
 
-  /** Stops listening to changes. */
+  /** Stops following changes. */
   close(): void {
     this.#changes.close();
   }
 
-  /** Caches know of what an answer did before its asker does. */
+  /**
+   * Applies the changes of a response first, so that caches are current when the caller sees the
+   * result.
+   */
   #heard<T>({ value, news }: { readonly value: T; readonly news: ChangeNews }): T {
     this.#changes.take(news);
     return value;

@@ -1,4 +1,3 @@
-/** Which statements may come twice. */
 import { expect, test } from 'vitest';
 import { isRepeatable } from './repeatable.ts';
 
@@ -12,7 +11,7 @@ test.each([
   'drop database if exists d',
   "alter user u pass 'p'",
   'alter database d replica 3',
-])('%s may', (sql) => expect(isRepeatable(sql)).toBe(true));
+])('%s is repeatable', (sql) => expect(isRepeatable(sql)).toBe(true));
 
 test.each([
   'create database d',
@@ -20,4 +19,4 @@ test.each([
   'alter table t add column w int',
   "create user u pass 'create x if not exists'",
   'showing',
-])('%s may not', (sql) => expect(isRepeatable(sql)).toBe(false));
+])('%s is not repeatable', (sql) => expect(isRepeatable(sql)).toBe(false));

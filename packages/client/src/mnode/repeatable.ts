@@ -1,13 +1,14 @@
-/** Statements of the mnode that may be sent again though nobody knows whether they were executed: twice is once. */
-
 const REPEATABLE = [
   /^\s*(?:show|describe|desc|use)\b/i,
   /^\s*(?:create|drop)\s+\w+\s+if\s+(?:not\s+)?exists\b/i,
-  // They say what is to be, not what is to be added.
+  // These set absolute values, so repeating them changes nothing.
   /^\s*alter\s+(?:user|database)\b/i,
 ];
 
-/** See the head of this file. Other statements may be, too: this knows by their first words only. */
+/**
+ * Whether an mnode statement is idempotent, so that it may be resent when its outcome is unknown.
+ * Only the leading words are examined, so some idempotent statements are not recognized.
+ */
 export function isRepeatable(sql: string): boolean {
   return REPEATABLE.some((pattern) => pattern.test(sql));
 }

@@ -1,4 +1,4 @@
-/** What is remembered of users of another dnode's mnode, and for how long. */
+/** Tests what the cache keeps about users, and for how long. */
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { UserCache } from './user-cache.ts';
@@ -14,7 +14,7 @@ function cacheAt(clock: ManualClock): UserCache {
   return cache;
 }
 
-test('a right password is known, another is not', () => {
+test('only a verified password is accepted', () => {
   const cache = cacheAt(new ManualClock(0));
   expect(cache.verified('root', 'taosdata')).toEqual(root);
   expect(cache.verified('root', 'p')).toBeUndefined();
@@ -22,7 +22,7 @@ test('a right password is known, another is not', () => {
   expect(cache.user('r')).toEqual(reader);
 });
 
-test('rights that were asked for without a password do not make one right', () => {
+test('caching a user without a password does not verify one', () => {
   const cache = new UserCache(new ManualClock(0));
   cache.heard();
   cache.remember(cache.generation, root);
@@ -30,7 +30,7 @@ test('rights that were asked for without a password do not make one right', () =
   expect(cache.verified('root', '')).toBeUndefined();
 });
 
-test('a user that changed is forgotten, or all where nobody knows which', () => {
+test('an invalidation evicts one user, or all if none is named', () => {
   const cache = cacheAt(new ManualClock(0));
   cache.forget('root');
   expect(cache.verified('root', 'taosdata')).toBeUndefined();
@@ -39,9 +39,9 @@ test('a user that changed is forgotten, or all where nobody knows which', () => 
   expect(cache.user('r')).toBeUndefined();
 });
 
-test('a password outlives everything that is forgotten of its user, but not its change', () => {
+test('a verified password survives the eviction of its user, but not a password change', () => {
   const cache = cacheAt(new ManualClock(0));
-  cache.forget(undefined); // another mnode is the master
+  cache.forget(undefined); // as after a leader change
   expect(cache.verified('root', 'taosdata')).toBeUndefined();
   expect(cache.wasRight('root', 'taosdata')).toBe(true);
   cache.remember(cache.generation, root);
@@ -50,7 +50,7 @@ test('a password outlives everything that is forgotten of its user, but not its 
   expect(cache.verified('root', 'taosdata')).toBeUndefined();
 });
 
-test('an answer to a question from before a change is not remembered', () => {
+test('a response requested before an invalidation is not cached', () => {
   const cache = cacheAt(new ManualClock(0));
   const { generation } = cache;
   cache.forget('root');
@@ -58,7 +58,7 @@ test('an answer to a question from before a change is not remembered', () => {
   expect(cache.verified('root', 'taosdata')).toBeUndefined();
 });
 
-test('without news for 15 s, or without anybody who listens, nothing is trusted', () => {
+test('the cache is not trusted after 15 s without a poll, or without a listener', () => {
   const clock = new ManualClock(0);
   const cache = cacheAt(clock);
   clock.advance(14_999);

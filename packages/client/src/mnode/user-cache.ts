@@ -1,26 +1,25 @@
-/**
- * What the mnode's master, on another dnode, said of users lately, so that a request costs no question: right
- * passwords and rights.
- *
- * Trusted only while changes are heard: a changed or dropped user is forgotten when the change arrives, and where
- * nothing arrived for FRESH_MS, not even that nothing changed, the mnode is asked again.
- */
 import type { Clock } from '@tdnode/common';
 import { CHANGE_WAIT_MS, type UserMeta } from '@tdnode/contracts';
 import { VerifiedCredentials } from '@tdnode/rpc';
 
-/** A mnode says at least once in CHANGE_WAIT_MS that nothing changed. */
+/** A poll returns at least once per `CHANGE_WAIT_MS`, even without changes. */
 const FRESH_MS = CHANGE_WAIT_MS + 5_000;
 const MAX_USERS = 10_000;
 
-/** See the head of this file. */
+/**
+ * Caches the users and verified passwords of a remote mnode leader, so that a request needs no call
+ * to it.
+ *
+ * The cache is trusted only while catalog changes are being followed. A changed or dropped user is
+ * evicted when the change arrives, and lookups miss if no poll has succeeded for `FRESH_MS`.
+ */
 export class UserCache {
   readonly #clock: Clock;
   readonly #passwords: VerifiedCredentials;
   readonly #users = new Map<string, UserMeta>();
-  /** Grows with everything that is forgotten: an answer that was asked for before is not remembered. */
+  /** Incremented by each invalidation, so that a response requested before it is not cached. */
   #generation = 0;
-  /** When the last news came, by the monotonic clock. */
+  /** The time of the last successful poll, on the monotonic clock. */
   #heardAt = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, passwords = new VerifiedCredentials(clock)) {
@@ -32,38 +31,38 @@ export class UserCache {
     return this.#generation;
   }
 
-  /** All changes up to now are known. */
+  /** Records that all changes so far are known. */
   heard(): void {
     this.#heardAt = this.#clock.monotonic();
   }
 
-  /** Nobody listens to changes any more. */
+  /** Distrusts the cache, because changes are not being followed. */
   deafen(): void {
     this.#heardAt = Number.NEGATIVE_INFINITY;
   }
 
-  /** The user by name, if that is known. */
+  /** Returns the cached user, if the cache is fresh. */
   user(name: string): UserMeta | undefined {
     return this.#clock.monotonic() - this.#heardAt < FRESH_MS ? this.#users.get(name) : undefined;
   }
 
-  /** The user, if this is known to be his password. */
+  /** Returns the cached user, if the password has been verified for it. */
   verified(name: string, password: string): UserMeta | undefined {
     const user = this.user(name);
     return user !== undefined && this.isRight(user, password) ? user : undefined;
   }
 
-  /** Whether this was his password, if nothing has changed since. */
+  /** Whether the password was verified at some time. It may have been changed since. */
   wasRight(name: string, password: string): boolean {
     return this.#passwords.has(name, password);
   }
 
-  /** Whether this is known to be the password of a user as the mnode describes him now. */
+  /** Whether the password was verified under the user's current `passwordId`. */
   isRight({ name, passwordId }: UserMeta, password: string): boolean {
     return this.#passwords.has(name, password, passwordId);
   }
 
-  /** What the mnode answered to a question that was asked in `generation`. */
+  /** Caches a response, unless there was an invalidation since it was requested in `generation`. */
   remember(generation: number, user: UserMeta, password?: string): void {
     if (generation !== this.#generation) return;
     if (this.#users.size >= MAX_USERS) this.#users.clear();
@@ -71,7 +70,10 @@ export class UserCache {
     if (password !== undefined) this.#passwords.remember(user.name, password, user.passwordId);
   }
 
-  /** One user changed; undefined: nobody knows which. What is known of passwords holds for those that are the same. */
+  /**
+   * Evicts one user, or all if `name` is undefined. Verified passwords are kept, and stay valid
+   * while their `passwordId` is unchanged.
+   */
   forget(name: string | undefined): void {
     this.#generation++;
     if (name === undefined) this.#users.clear();

@@ -1,11 +1,19 @@
-/** Small answers as rows of JavaScript values, for the tools' looks at metadata; not for data. */
+/**
+ * Converts small results to rows of JavaScript values, for the tools' metadata queries. Not meant
+ * for bulk data.
+ */
 import { isStringType, vectorValue } from '@tdnode/common';
 import type { ResultColumn, SqlAnswer } from '@tdnode/contracts';
 
-/** One value: text for BINARY and NCHAR, bigint for whole numbers beyond ±2⁵³, times as whole numbers. */
+/**
+ * One cell: a string for the string types, a bigint for integers beyond ±2⁵³, and an integer for
+ * timestamps.
+ */
 export type AnswerValue = null | number | bigint | string;
 
-/** A whole answer in memory; a change has no rows and no columns. */
+/**
+ * A complete result in memory. A statement that returns only a count has no columns and no rows.
+ */
 export interface AnswerRows {
   readonly columns: readonly ResultColumn[];
   readonly rows: readonly (readonly AnswerValue[])[];
@@ -13,7 +21,7 @@ export interface AnswerRows {
 
 const decoder = new TextDecoder();
 
-/** Draws an answer to its end. */
+/** Reads a result to its end. */
 export async function answerRows(answer: SqlAnswer): Promise<AnswerRows> {
   if (answer.kind === 'affected') return { columns: [], rows: [] };
   const { columns } = answer;

@@ -1,59 +1,52 @@
-/**
- * A user's statements over all dnodes of a cluster, for the tools: it begins with one end point, learns the others from
- * `show dnodes`, and asks another when one does not answer.
- *
- * Every statement may arrive twice: callers send only what may be repeated (`if not exists`, rows with times of their
- * own, reads). Streams of rows are not repeated once their head has come.
- */
 import { ErrorCode, TaosError, type Clock, type SqlDialect } from '@tdnode/common';
 import { NetworkError, type RowWrite, type RowsWritten, type SqlAnswer } from '@tdnode/contracts';
 import type { ClientTls } from '@tdnode/rpc';
 import { answerRows } from './answer-rows.ts';
 import { SqlClient, type SqlSettings } from './sql-client.ts';
 
-/** Where to begin, and as whom. */
+/** The seed nodes, credentials and retry settings of a `ClusterClient`. */
 export interface ClusterClientOptions {
-  /** `fqdn:serverPort` of dnodes that may be asked first. */
+  /** The `fqdn:serverPort` of the dnodes to use until `discover` is called. */
   readonly endPoints: readonly string[];
   readonly user: string;
   readonly password: string;
-  /** As `show connections` names it. */
+  /** The program name that `show connections` lists. */
   readonly program: string;
   /** The dialect that the program's SQL is written for. */
   readonly dialect: SqlDialect;
   readonly clock: Clock;
   readonly tls?: ClientTls | undefined;
-  /** How long a statement looks for a dnode that can do it, in ms; 60,000 unless told. */
+  /** How long a statement is retried. Defaults to 60 s. */
   readonly patienceMs?: number;
-  /** Resolves after so many ms. */
+  /** Sleeps for `ms`. */
   readonly pause: (ms: number) => Promise<void>;
-  /** Called once for each dnode that stops answering while there are others. */
+  /** Called once for each dnode that becomes unreachable, if there are others. */
   readonly onSilent?: (endPoint: string, error: TaosError) => void;
 }
 
-/** What holds for one statement of a cluster. */
+/** Per-statement settings of a `ClusterClient`. */
 export interface ClusterSettings extends SqlSettings {
-  /** Which dnode is asked first, modulo their number; they take turns unless told. */
+  /** The index of the dnode to try first, modulo their number. Defaults to round-robin. */
   readonly turn?: number;
-  /** Instead of the client's. */
+  /** Overrides the client's setting. */
   readonly patienceMs?: number;
 }
 
 interface Member {
   readonly endPoint: string;
   readonly client: SqlClient;
-  /** Asked last before this time of the monotonic clock. */
+  /** Until this time on the monotonic clock, the dnode is tried last. */
   silentUntil: number;
 }
 
 const PATIENCE_MS = 60_000;
-/** Whoever starts a tool against a host that is not there wants to know it soon. */
+/** Short, so that a tool started against an unreachable host fails quickly. */
 const FIRST_PATIENCE_MS = 3_000;
-/** A dnode that did not answer is left alone so long. */
+/** How long an unreachable dnode is tried last. */
 const SILENCE_MS = 2_000;
 const PAUSE_MS = 200;
 
-/** Failures of a cluster in motion: the same statement may succeed a moment later. */
+/** Errors during a failover or move, after which the same statement may succeed. */
 const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.RPC_NOT_READY,
   ErrorCode.RPC_REDIRECT,
@@ -70,7 +63,15 @@ const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.SYN_CONFIRM_EXPIRED,
 ]);
 
-/** Runs statements and typed writes on whichever dnode answers, and retries them while the cluster fails over. */
+/**
+ * Spreads a tool's statements and typed writes over the dnodes of a cluster, and retries them while
+ * the cluster fails over. It starts from the given endpoints and discovers the others with
+ * `show dnodes`.
+ *
+ * Any statement may be executed twice, so callers must send only idempotent ones: `if not exists`,
+ * rows with explicit timestamps, and reads. A result stream is not retried once its header has
+ * arrived.
+ */
 export class ClusterClient {
   readonly #options: ClusterClientOptions;
   #members: Member[];
@@ -81,14 +82,14 @@ export class ClusterClient {
     this.#members = options.endPoints.map((endPoint) => this.#member(endPoint));
   }
 
-  /** The dnodes that are asked. */
+  /** The dnodes in use. */
   get endPoints(): readonly string[] {
     return this.#members.map(({ endPoint }) => endPoint);
   }
 
   /**
-   * Asks for the dnodes of the cluster and keeps those that answer from here; names that do not lead to them stay out.
-   * Returns what was left out.
+   * Lists the cluster's ready dnodes and switches to those that are reachable from here, if there
+   * are any. Returns the endpoints of the unreachable ones.
    */
   async discover(): Promise<readonly string[]> {
     const answer = await this.execute('show dnodes', { patienceMs: FIRST_PATIENCE_MS });
@@ -116,12 +117,12 @@ export class ClusterClient {
     return left;
   }
 
-  /** Runs a statement that may be repeated; throws what stays wrong for `patienceMs`. */
+  /** Runs an idempotent statement, retrying transient errors for `retryTimeoutMs`. */
   execute(sql: string | Uint8Array, settings: ClusterSettings = {}): Promise<SqlAnswer> {
     return this.#retry(settings, (client) => client.execute(sql, settings));
   }
 
-  /** Writes typed rows, which may be sent twice; throws what stays wrong for `patienceMs`. */
+  /** Writes typed rows, which may be sent twice, retrying transient errors for `retryTimeoutMs`. */
   writeRows(write: RowWrite, settings: ClusterSettings = {}): Promise<RowsWritten> {
     return this.#retry(settings, (client) => client.writeRows(write, settings.signal));
   }
@@ -146,7 +147,7 @@ export class ClusterClient {
     }
   }
 
-  /** Breaks all connections. */
+  /** Closes all connections. */
   async close(): Promise<void> {
     await Promise.all(this.#members.map(({ client }) => client.close()));
   }
@@ -157,7 +158,7 @@ export class ClusterClient {
     return { endPoint, client, silentUntil: 0 };
   }
 
-  /** Whose turn it is first, silent ones last. */
+  /** Returns the dnodes in round-robin order, with the unreachable ones last. */
   #inOrder(turn: number): readonly Member[] {
     const members = this.#members;
     if (members.length === 1) return members;
@@ -167,7 +168,10 @@ export class ClusterClient {
     return turned.sort((a, b) => Number(a.silentUntil > now) - Number(b.silentUntil > now));
   }
 
-  /** Notes that a dnode was silent; throws what another dnode would not mend. */
+  /**
+   * Returns a transient error, after marking the dnode unreachable if it is a network error. Throws
+   * any other error.
+   */
   #passing(member: Member, error: unknown): TaosError {
     if (!(error instanceof TaosError) || !PASSING.has(error.code)) throw error;
     if (error instanceof NetworkError) {

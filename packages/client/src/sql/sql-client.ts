@@ -1,10 +1,3 @@
-/**
- * A user's connection to the cluster by `/rpc/sql`, for the taos shell and the tools. It has a database in use, a zone
- * and a line in `show connections`; all of that lives here and travels with each statement, so that another dnode goes
- * on where one went away.
- *
- * Statements may run side by side. One is asked of another dnode only if it surely did not arrive, or only reads.
- */
 import { randomBytes } from 'node:crypto';
 import { decode, encode, malformed } from '@tdnode/codec';
 import { ErrorCode, TaosError, decodeBatch, type Batch, type SqlDialect } from '@tdnode/common';
@@ -36,60 +29,70 @@ import {
   type Frame,
 } from '@tdnode/rpc';
 
-/** Where and as whom. */
+/** The endpoint, credentials and session defaults of a `SqlClient`. */
 export interface SqlClientOptions {
   /** `fqdn:serverPort` of any dnode. */
   readonly endPoint: string;
   readonly user: string;
   readonly password: string;
   readonly tls?: ClientTls | undefined;
-  /** As `show connections` names it. Default `taos`. */
+  /** The program name that `show connections` lists. Defaults to `taos`. */
   readonly program?: string;
-  /** In use from the beginning. */
+  /** The initial database. */
   readonly db?: string;
-  /** The client's zone: of literals without one, and of calendar windows. Default: the server's. */
+  /** The time zone of calendar windows and of literals without a zone. Defaults to the server's. */
   readonly timezone?: string;
-  /** The dialect of its statements; undefined: the user's, or else the server's. A program that writes its own SQL names one. */
+  /**
+   * If undefined, the user's dialect applies, or else the server's. A program that generates SQL
+   * must name one.
+   */
   readonly dialect: SqlDialect | undefined;
 }
 
-/** What holds for one statement. */
+/** Per-statement settings of a `SqlClient`. */
 export interface SqlSettings {
-  /** Instead of the database in use. */
+  /** Overrides the current database. */
   readonly db?: string;
   readonly timezone?: string;
-  /** Instead of the client's. */
+  /** Overrides the client's dialect. */
   readonly dialect?: SqlDialect | undefined;
-  /** Gives the statement up with `Query terminated`; the server cancels it. */
+  /** Aborts the statement with `Query terminated`, and the server cancels it. */
   readonly signal?: AbortSignal;
 }
 
 type Body = AsyncIterable<Uint8Array> & { arrayBuffer(): Promise<ArrayBuffer> };
 
-/** How often a connection says that it is still there; silent for a minute, it is no longer listed. */
+/** Heartbeat interval. A connection that is silent for a minute is no longer listed. */
 const HELLO_MS = 20_000;
 /**
- * How long a connection waits for a sign of life. A dnode looks for the mnode's master for up to 10 s before it says that there
- * is none: who gives up earlier reads of a broken connection.
+ * Longer than the 10 s for which a dnode searches for the mnode leader, so that the user sees that
+ * error instead of a broken connection.
  */
 const HELLO_DEADLINE_MS = 15_000;
 
-/** Statements that may come twice. */
+/** Read-only statements, which are safe to repeat. */
 const READS = /^\s*(select|with|show|describe|desc|explain|use|subscribe)\b/i;
 
-/** Where their first word ends. */
+/** Only this many leading bytes are matched against `READS`. */
 const READS_BYTES = 32;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Runs statements and writes typed rows as one user, failing over between the cluster's dnodes. */
+/**
+ * A user's connection to the cluster through `/rpc/sql`, for the taos shell and the tools. The
+ * session state (database, time zone, and identity in `show connections`) is kept here and sent
+ * with each statement, so the client can fail over to any dnode.
+ *
+ * Statements may run concurrently. One is retried on another dnode only if it is read-only or
+ * certainly did not arrive.
+ */
 export class SqlClient {
   readonly #options: SqlClientOptions;
   readonly #connections: Connections;
   readonly #connection: SqlConnection;
   #db: string | undefined;
-  /** The dnode in use first; all that are known. */
+  /** All known dnodes, the current one first. */
   #endPoints: readonly string[];
   #timer: NodeJS.Timeout | undefined;
 
@@ -102,31 +105,31 @@ export class SqlClient {
     this.#endPoints = [endPoint];
   }
 
-  /** The database in use: what `use` said last. */
+  /** The current database, as last set by `use`. */
   get db(): string | undefined {
     return this.#db;
   }
 
-  /** serverPorts of the cluster's dnodes as far as they are known, the one in use first. */
+  /** The `fqdn:serverPort` of the known dnodes, the current one first. */
   get endPoints(): readonly string[] {
     return this.#endPoints;
   }
 
   /**
-   * Checks user and password, learns the other dnodes, and stays listed in `show connections` until `close`. Not
-   * necessary before `execute`, which works without, but knows one dnode only.
+   * Checks the credentials, discovers the other dnodes, and stays listed in `show connections`
+   * until `close`. Without it `execute` works too, but cannot fail over.
    */
   async connect(): Promise<SqlWelcome> {
     const welcome = await this.#hello(false);
     this.#timer ??= setInterval(() => {
-      this.#hello(false).catch(() => undefined); // the next statement says what is wrong
+      this.#hello(false).catch(() => undefined); // the next statement reports it
     }, HELLO_MS).unref();
     return welcome;
   }
 
   /**
-   * Runs a statement, given as text or as its UTF-8. Batches come as they are drawn; leaving their loop cancels the
-   * statement.
+   * Runs a statement, given as a string or as UTF-8. Batches are streamed on demand, and leaving
+   * their loop cancels the statement.
    */
   async execute(sql: string | Uint8Array, settings: SqlSettings = {}): Promise<SqlAnswer> {
     const bytes = typeof sql === 'string' ? encoder.encode(sql) : sql;
@@ -138,7 +141,10 @@ export class SqlClient {
     });
   }
 
-  /** Writes typed rows, at most MAX_ROW_WRITE_BYTES when encoded. Like an insert, it is not sent twice. */
+  /**
+   * Writes typed rows, at most `MAX_ROW_WRITE_BYTES` when encoded. Like an insert, it is never sent
+   * twice.
+   */
   async writeRows(write: RowWrite, signal?: AbortSignal): Promise<RowsWritten> {
     const request = encode(rowWrite, write);
     return this.#anywhere(false, async (endPoint) => {
@@ -154,16 +160,16 @@ export class SqlClient {
     });
   }
 
-  /** Says goodbye and breaks the connection. */
+  /** Deregisters from the server and closes the connections. */
   async close(): Promise<void> {
     const isListed = this.#timer !== undefined;
     clearInterval(this.#timer);
     this.#timer = undefined;
-    if (isListed) await this.#hello(true).catch(() => undefined); // it is forgotten anyway
+    if (isListed) await this.#hello(true).catch(() => undefined); // the listing expires anyway
     await this.#connections.close();
   }
 
-  /** Asks the dnode in use, and the others while none answers. */
+  /** Runs a request on the current dnode, and on the others in order after network errors. */
   async #anywhere<T>(canRepeat: boolean, ask: (endPoint: string) => Promise<T>): Promise<T> {
     for (const endPoint of this.#endPoints) {
       try {
@@ -230,7 +236,7 @@ export class SqlClient {
     }
   }
 
-  /** The body of a good answer; throws what the server answered instead. */
+  /** Returns the body of a successful response; throws the server's error otherwise. */
   async #post(
     endPoint: string,
     path: string,
@@ -250,7 +256,7 @@ export class SqlClient {
   }
 }
 
-/** How a statement ends before its answer does. */
+/** Links one request to the caller's abort signal, and translates its failures. */
 class Ending {
   readonly #endPoint: string;
   readonly #controller = new AbortController();
@@ -268,18 +274,18 @@ class Ending {
     return this.#controller.signal;
   }
 
-  /** The answer is whole. */
+  /** Called when the response is complete. */
   done(): void {
     this.#outer?.removeEventListener('abort', this.#onAbort);
   }
 
-  /** Breaks the connection: the server cancels. */
+  /** Aborts the request, which makes the server cancel the statement. */
   cancel(): void {
     this.done();
     this.#controller.abort();
   }
 
-  /** What a failure is to be told as. */
+  /** Returns the error to report for a failure. */
   failure(error: unknown): TaosError {
     const isGivenUp = this.#outer?.aborted === true;
     this.done();
