@@ -1,7 +1,7 @@
 /** The metrics of alert rules and their targets. */
 import { Counter, Gauge, type Registry } from 'prom-client';
 
-/** What the mnode leader knows of alerts. Counts begin with its leadership. */
+/** The mnode leader's alert statistics. Counters start when it becomes the leader. */
 export interface AlertFigures {
   readonly rules: readonly {
     readonly db: string;
@@ -18,7 +18,7 @@ export interface AlertFigures {
   }[];
 }
 
-/** Registers the metrics; the result sets them for one scrape. */
+/** Registers the metrics, and returns a function that sets them for one scrape. */
 export function registerAlerts(registry: Registry): (figures: AlertFigures) => void {
   const registers = [registry];
   const gauge = (name: string, help: string, ...labelNames: string[]): Gauge =>

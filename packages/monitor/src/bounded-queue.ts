@@ -1,4 +1,7 @@
-/** What waits to be written into the log database: bounded, the oldest go first, and how many went is said. */
+/**
+ * A bounded queue of rows for the `log` database. When full, it drops the oldest item and counts
+ * the loss.
+ */
 export class BoundedQueue<Item> {
   readonly #limit: number;
   #items: Item[] = [];
@@ -17,7 +20,7 @@ export class BoundedQueue<Item> {
     this.#items.push(item);
   }
 
-  /** All that waits, and how many were lost since the last time; empties the queue. */
+  /** Empties the queue. Returns its items and the number dropped since the last call. */
   take(): { readonly items: Item[]; readonly lost: number } {
     const taken = { items: this.#items, lost: this.#lost };
     this.#items = [];

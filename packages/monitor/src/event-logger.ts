@@ -1,4 +1,3 @@
-/** A logger that hands on what it is told and remembers what happened to the cluster, for `log.log`. */
 import type { Clock, Logger, LogModule } from '@tdnode/common';
 import type { BoundedQueue } from './bounded-queue.ts';
 import type { LogEvent } from './log-tables.ts';
@@ -7,13 +6,15 @@ const ERROR = 1;
 const WARNING = 2;
 const INFORMATION = 4;
 
-/** Whose information is an event: dnodes that come and go, roles, databases. */
+/**
+ * The modules whose info lines are cluster events: dnodes joining and leaving, roles, databases.
+ */
 const TELLING: ReadonlySet<LogModule> = new Set<LogModule>(['MND', 'DND']);
 
-/** What this package says is not an event of its own: a failing insert would feed itself. */
+/** The monitor's own lines are not recorded, or a failing insert would feed itself. */
 const SILENT: LogModule = 'MON';
 
-/** The logger for everybody but the monitor. */
+/** Wraps a logger so that errors, warnings and cluster events are also queued for `log.log`. */
 export function eventLogger(logger: Logger, events: BoundedQueue<LogEvent>, clock: Clock): Logger {
   const note = (level: number, module: LogModule, text: string): void => {
     if (module !== SILENT) events.add({ atMs: clock.now(), level, text: `${module} ${text}` });

@@ -1,25 +1,27 @@
-/** Counts how often and how long a thread was held by one piece of work, and writes into the log by what. */
 import type { Clock, HeldThread, Logger } from '@tdnode/common';
 import { RareLog } from '@tdnode/rpc';
 import { recordedText } from '@tdnode/taosc';
 
-/** Upper bounds of the buckets, seconds; what is longer is in the last, unbounded one. */
+/** Upper bounds of the histogram buckets, in seconds. A last, unbounded bucket follows. */
 export const heldBounds = [0.05, 0.1, 0.25, 0.5, 1, 2.5, 5] as const;
 
-/** From here on the log names the work, ms. */
+/** Stalls of at least this length are logged. */
 const LOGGED_MS = 50;
-/** Bytes of a statement that are quoted. */
+/** The bytes of a statement that the log quotes. */
 const QUOTED_BYTES = 200;
 
-/** The counts of one kind of thread since the start. */
+/** The stall histogram of one kind of thread, since startup. */
 export interface HeldCounts {
   readonly thread: HeldThread['thread'];
   readonly seconds: number;
-  /** Pieces up to each bound, cumulated; the last entry has all. */
+  /** Cumulative counts per bound; the last entry is the total. */
   readonly buckets: readonly number[];
 }
 
-/** See the head of this file. */
+/**
+ * Records how often and how long one unit of work blocked a thread, and logs the cause of long
+ * stalls.
+ */
 export class HeldMeter {
   readonly #log: RareLog;
   readonly #counts = {
@@ -32,7 +34,7 @@ export class HeldMeter {
     this.#log = new RareLog(logger, 'DND', clock);
   }
 
-  /** Counts one piece of work. */
+  /** Records one stall. */
   note({ thread, ms, by }: HeldThread): void {
     const counts = this.#counts[thread];
     const seconds = ms / 1000;
@@ -51,7 +53,7 @@ export class HeldMeter {
     this.#log.warn(thread, `${which} was blocked for ${Math.round(ms)} ms by ${what}`);
   }
 
-  /** The counts of both kinds of threads. */
+  /** Returns the histogram of each kind of thread. */
   counts(): HeldCounts[] {
     return (['main', 'engine', 'door'] as const).map((thread) => {
       const { seconds, buckets } = this.#counts[thread];
@@ -61,7 +63,7 @@ export class HeldMeter {
   }
 }
 
-/** Statements may hold passwords; other work has a name of our own. */
+/** Describes the work for the log. Statements are redacted, because they may contain passwords. */
 function wordsOf(by: HeldThread['by']): string {
   if (by === '') return 'work between statements';
   if (typeof by !== 'string') return recordedText(by, QUOTED_BYTES);

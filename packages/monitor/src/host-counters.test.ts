@@ -1,4 +1,4 @@
-/** Aim: /proc is read as Linux writes it. Method: texts of real hosts, then this host. */
+/** Tests the /proc parsers on samples from real hosts, and on this host. */
 import { expect, test } from 'vitest';
 import {
   field,
@@ -8,12 +8,12 @@ import {
   readHostCounters,
 } from './host-counters.ts';
 
-test('all CPUs: idle and waiting are not busy, guests are not counted twice', () => {
+test('CPU ticks: idle and iowait are not busy, and guest time is not counted twice', () => {
   const stat = 'cpu  100 20 30 800 50 1 2 3 40 0\ncpu0 1 2 3 4\n';
   expect(parseCpuTicks(stat)).toEqual({ totalTicks: 1006, busyTicks: 156 });
 });
 
-test('this process: a name with blanks and brackets does not shift the fields', () => {
+test('process ticks: a name with spaces and parentheses does not shift the fields', () => {
   const stat = '42 (a (b) c) S 1 42 42 0 -1 4194560 1000 0 0 0 77 33 0 0 20 0 11 0 500 1 2';
   expect(parseProcessTicks(stat)).toBe(110);
 });
@@ -29,12 +29,12 @@ test('network: received and sent bytes of all interfaces but loopback', () => {
   expect(parseNetworkBytes(text)).toBe(127);
 });
 
-test('fields by name; 0 where there is none', () => {
+test('a field is found by name, and is 0 if absent', () => {
   expect(field('VmPeak:\t 9 kB\nVmRSS:\t   512 kB\n', 'VmRSS')).toBe(512);
   expect(field('', 'read_bytes')).toBe(0);
 });
 
-test('this host has a memory, a disk and a process', async () => {
+test('this host reports memory, disk and process counters', async () => {
   const counters = await readHostCounters(['/']);
   expect(counters.cores).toBeGreaterThan(0);
   expect(counters.processMemoryBytes).toBeGreaterThan(1e6);

@@ -1,15 +1,15 @@
 /**
- * What Linux says of this process and its host (proc(5)): counters that only grow, and amounts. Parsing is apart from reading;
- * what the difference of two readings means is `sample.ts`'s.
+ * Reads the counters and gauges that Linux keeps for this process and its host (proc(5)).
+ * `sample.ts` turns two readings into rates.
  */
 import { readFile } from 'node:fs/promises';
 import { readDiskSpace, systemResources } from '@tdnode/common';
 
-/** One reading; bytes and clock ticks. */
+/** One reading, in bytes and clock ticks. */
 export interface HostCounters {
   /** Ticks of this process, user and system. */
   readonly processTicks: number;
-  /** Ticks of all CPUs, and those of them that were not idle. */
+  /** Ticks of all CPUs; `busyTicks` excludes idle and iowait. */
   readonly totalTicks: number;
   readonly busyTicks: number;
   readonly cores: number;
@@ -18,23 +18,23 @@ export interface HostCounters {
   readonly memoryAvailableBytes: number;
   readonly diskTotalBytes: number;
   readonly diskFreeBytes: number;
-  /** Through all interfaces but loopback, both ways. */
+  /** Received plus sent, on all interfaces except loopback. */
   readonly networkBytes: number;
-  /** By this process, from and to storage. */
+  /** Storage I/O of this process. */
   readonly readBytes: number;
   readonly writtenBytes: number;
 }
 
 const KIB = 1024;
 
-/** Reads all counters. `dataDirs` name the file systems that count. */
+/** Reads all counters. Disk space is that of the file systems of `dataDirs`. */
 export async function readHostCounters(dataDirs: readonly string[]): Promise<HostCounters> {
   const [stat, processStat, processStatus, network, io, disk] = await Promise.all([
     readFile('/proc/stat', 'utf8'),
     readFile('/proc/self/stat', 'utf8'),
     readFile('/proc/self/status', 'utf8'),
     readFile('/proc/net/dev', 'utf8'),
-    // A container may forbid it: then nothing is known of this process's reading and writing.
+    // A container may forbid this file; the I/O counters are then 0.
     readFile('/proc/self/io', 'utf8').catch(() => ''),
     readDiskSpace(dataDirs),
   ]);
@@ -54,17 +54,17 @@ export async function readHostCounters(dataDirs: readonly string[]): Promise<Hos
   };
 }
 
-/** The number behind `name:` at the begin of a line; 0 without one. */
+/** Returns the number after `name:` at the start of a line, or 0 if there is none. */
 export function field(text: string, name: string): number {
   const match = new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(text);
   return match === null ? 0 : Number(match[1]);
 }
 
-/** The first line of /proc/stat: user nice system idle iowait irq softirq steal … */
+/** Parses the first line of /proc/stat: user nice system idle iowait irq softirq steal … */
 export function parseCpuTicks(stat: string): { totalTicks: number; busyTicks: number } {
   const IDLE = 3;
   const IOWAIT = 4;
-  const GUEST = 8; // from here on: counted in user and nice already
+  const GUEST = 8; // guest time is included in user and nice
   const ticks = stat
     .slice(0, stat.indexOf('\n'))
     .trim()
@@ -75,14 +75,16 @@ export function parseCpuTicks(stat: string): { totalTicks: number; busyTicks: nu
   return { totalTicks, busyTicks: totalTicks - (ticks[IDLE] ?? 0) - (ticks[IOWAIT] ?? 0) };
 }
 
-/** Fields 14 and 15 of /proc/self/stat; the name in field 2 may have blanks and brackets. */
+/**
+ * Sums fields 14 and 15 of /proc/self/stat. The name in field 2 may contain spaces and parentheses.
+ */
 export function parseProcessTicks(stat: string): number {
-  const UTIME = 11; // counted behind the name
+  const UTIME = 11; // index after the name
   const words = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return Number(words[UTIME]) + Number(words[UTIME + 1]);
 }
 
-/** The received (1st) and sent (9th) bytes of each interface but loopback. */
+/** Sums the received (1st) and sent (9th) bytes of each interface except loopback. */
 export function parseNetworkBytes(text: string): number {
   const SENT = 8;
   let bytes = 0;

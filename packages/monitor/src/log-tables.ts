@@ -1,6 +1,7 @@
 /**
- * The statements of the `log` database, with 2.1.2's tables and columns: `dn` (a row a dnode and interval), `log` (events),
- * `slowquery`; `acct` exists and stays empty, as in the community build. Times are microseconds.
+ * The statements for the `log` database, with the tables and columns of TDengine 2.1.2: `dn` (one
+ * row per dnode and interval), `log` (events) and `slowquery`. `acct` exists but stays empty, as in
+ * the community build. Timestamps are microseconds.
  */
 import type { DnodeSample } from './sample.ts';
 
@@ -21,7 +22,7 @@ export interface SlowQuery {
   readonly sql: string;
 }
 
-/** Who writes: its number, 0 before it has one, and its end point. */
+/** The identity of the dnode that writes the rows. */
 export interface Writer {
   readonly dnodeId: number;
   readonly endPoint: string;
@@ -33,7 +34,7 @@ const CONTENT_BYTES = 256;
 const ADDRESS_BYTES = 128;
 const US_PER_MS = 1000;
 
-/** What makes database and tables, each harmless when it is there already. */
+/** Returns the idempotent statements that create the database and its tables. */
 export function schemaStatements({ dnodeId, endPoint }: Writer): string[] {
   return [
     "create database if not exists log replica 1 days 10 keep 30 cache 3 blocks 3 precision 'us'",
@@ -56,7 +57,7 @@ export function schemaStatements({ dnodeId, endPoint }: Writer): string[] {
   ];
 }
 
-/** The row of one interval. */
+/** Returns the insert for one interval's sample. */
 export function sampleStatement({ dnodeId }: Writer, atMs: number, sample: DnodeSample): string {
   const s = sample;
   const values = [
@@ -74,7 +75,10 @@ export function sampleStatement({ dnodeId }: Writer, atMs: number, sample: Dnode
   return `insert into log.dn${dnodeId} values (${atMs * US_PER_MS}, ${values.join(', ')})`;
 }
 
-/** Events in one statement; each a microsecond after the one before, so that none replaces another. */
+/**
+ * Returns one insert for all events. Each is offset by another microsecond, so that none replaces
+ * another.
+ */
 export function eventStatement({ endPoint }: Writer, events: readonly LogEvent[]): string {
   const rows = events.map(
     ({ atMs, level, text }, i) =>
@@ -83,7 +87,7 @@ export function eventStatement({ endPoint }: Writer, events: readonly LogEvent[]
   return `insert into log.log values ${rows.join(' ')}`;
 }
 
-/** Slow queries in one statement. */
+/** Returns one insert for all slow queries. */
 export function slowQueryStatement(queries: readonly SlowQuery[]): string {
   const rows = queries.map(
     ({ atMs, user, createdAtMs, elapsedMs, sql }, i) =>
@@ -97,7 +101,7 @@ function float(value: number): string {
   return value.toFixed(3);
 }
 
-/** A literal that fits a BINARY of so many bytes: cut between characters, quotes and backslashes kept whole. */
+/** Returns an escaped literal that fits `BINARY(maxBytes)`, truncated at a character boundary. */
 function quoted(text: string, maxBytes: number): string {
   let bytes = 0;
   let fitting = '';

@@ -2,7 +2,7 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
 import type { MemoryReport } from './memory-report.ts';
 
-/** Name after `tdnode_memory_`, help, and the field of the report. */
+/** Each counter's name after `tdnode_memory_`, its help text, and its field in the report. */
 const COUNTERS = [
   ['early_flushes_total', 'Flushes started to stay within memoryLimit', 'earlyFlushes'],
   ['delayed_writes_total', 'Writes to a vnode that had to wait for a flush', 'delayedWrites'],
@@ -13,7 +13,10 @@ const COUNTERS = [
   ],
 ] as const;
 
-/** Registers them; the result sets them from one report, so that the parts add up. */
+/**
+ * Registers the metrics, and returns a function that sets them all from one report, so that the
+ * parts add up.
+ */
 export function registerMemory(registry: Registry): (report: MemoryReport) => void {
   const registers = [registry];
   const gauge = (name: string, help: string, ...labelNames: string[]): Gauge =>

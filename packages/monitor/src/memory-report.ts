@@ -3,7 +3,9 @@
 /** One part of the resident memory. */
 export interface MemoryPart {
   readonly usedBytes: number;
-  /** What it may hold now; omitted for `other`, which is whatever the other parts do not account for. */
+  /**
+   * The current limit. Omitted for `other`, which is whatever the other parts do not account for.
+   */
   readonly limitBytes?: number;
 }
 

@@ -1,4 +1,4 @@
-/** Aim: the page says what the sources say, in the text format. Method: known sources, lines of the page. */
+/** Tests that the page shows the values of known sources in the text format. */
 import { silentLogger, type Logger } from '@tdnode/common';
 import type { VnodeStats } from '@tdnode/contracts';
 import { ManualClock } from '@tdnode/testkit';
@@ -100,7 +100,7 @@ test('a vnode: role, versions, lag, sizes', async () => {
     expect(text.split('\n')).toContain(line);
 });
 
-test('a vnode that has gone is not on the next page', async () => {
+test('a removed vnode is not on the next page', async () => {
   const vnodes = [{ vgId: 5, stats }];
   const scrape = page(vnodes);
   await scrape();
@@ -127,7 +127,7 @@ test('statements: a histogram whose count is its last bucket', async () => {
     expect(text.split('\n')).toContain(line);
 });
 
-test('what held a thread is counted, and named without passwords', async () => {
+test('a stall is counted, and logged without passwords', async () => {
   const lines: string[] = [];
   const logger: Logger = { ...silentLogger, warn: (_module, text) => void lines.push(text) };
   const held = new HeldMeter(logger, new ManualClock());

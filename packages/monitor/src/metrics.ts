@@ -1,6 +1,6 @@
 /**
- * `/metrics`: what this dnode knows of itself, in Prometheus' text format (docs/operations/monitoring.md has the list).
- * The library formats; the counts are read when somebody asks. Loaded at the first request.
+ * The `/metrics` page of this dnode, in the Prometheus text format (docs/operations/monitoring.md
+ * lists the metrics). Values are read at each scrape, and this module is loaded at the first.
  */
 import { release } from '@tdnode/common';
 import type { VnodeStats } from '@tdnode/contracts';
@@ -23,7 +23,7 @@ import { latencyBounds, type StatementMeter } from './statement-meter.ts';
 export interface VnodeGauges {
   readonly vgId: number;
   readonly db: string;
-  /** Undefined: it is quarantined. */
+  /** Undefined if the vnode is quarantined. */
   readonly stats: VnodeStats | undefined;
 }
 
@@ -42,7 +42,7 @@ export interface BackupGauges {
   readonly restoreSeconds: number;
 }
 
-/** Where the figures come from; all asked at a request. */
+/** The sources of the metrics, which are read at each scrape. */
 export interface MetricsSources {
   readonly version: string;
   readonly meter: StatementMeter;
@@ -50,30 +50,34 @@ export interface MetricsSources {
   dnodeId(): number;
   featureLevel(): number;
   memory(): MemoryReport;
-  /** Those of databases that the user may know of; undefined: all. */
+  /** The vnodes of the databases that `user` may see, or all if it is undefined. */
   vnodes(user: string | undefined): Promise<readonly VnodeGauges[]>;
-  /** Likewise. */
+  /** Filtered like `vnodes`. */
   streams(user: string | undefined): Promise<readonly StreamGauges[]>;
   /** 0 on a dnode without an mnode. */
   mnodeDamagedFiles(): number;
-  /** Of the databases that the user may know of; empty unless the mnode leader is here. */
+  /** Filtered like `vnodes`; empty unless the mnode leader is here. */
   backups(user: string | undefined): Promise<readonly BackupGauges[]>;
   /** With the rules that the user may see; empty unless the mnode leader is here. */
   alerts(user: string | undefined): Promise<AlertFigures>;
   /** The TLS certificates in use; empty without TLS. */
   certificates(): readonly CertificateValidity[];
-  /** Since the start. */
+  /** Since startup. */
   refusedLogins(): number;
-  /** What came by protocols other than SQL, since the start. */
+  /** Counters of the schemaless protocols, since startup. */
   doors(): {
     readonly points: number;
     readonly refusedPoints: number;
     readonly refusedSeries: number;
     readonly unstoredItems: number;
   };
-  /** Open REST connections of each door thread, the main thread's first; empty where it is the only one. */
+  /**
+   * Open REST connections per HTTP worker, the main thread first; empty if that is the only one.
+   */
   doorConnections(): readonly number[];
-  /** Clients that were heard of lately, queries that run, and what these have taken. */
+  /**
+   * The recently active clients, the running queries, and the memory and disk space that those use.
+   */
   work(): Promise<{
     readonly connections: number;
     readonly queries: number;
@@ -82,15 +86,15 @@ export interface MetricsSources {
   }>;
 }
 
-/** An answer to a scrape. */
+/** The response to a scrape. */
 export interface MetricsPage {
   readonly contentType: string;
   readonly text: string;
 }
 
 /**
- * A histogram over counts that somebody else keeps: the library's own counts observation by observation. The registry asks a
- * metric for its name and `get`, no more.
+ * Adapts externally kept bucket counts to a histogram metric. The library's own class needs each
+ * observation, but the registry uses only a metric's name and `get`.
  */
 function histogram(name: string, help: string, read: () => readonly Series[]): Metric {
   const shape = { name, help, type: 'histogram', aggregator: 'sum' };
@@ -105,7 +109,7 @@ function histogram(name: string, help: string, read: () => readonly Series[]): M
 interface Series {
   readonly label: Readonly<Record<string, string>>;
   readonly seconds: number;
-  /** Cumulated; one more than `bounds`. */
+  /** Cumulative; one more than `bounds`. */
   readonly buckets: readonly number[];
   readonly bounds: readonly number[];
 }
@@ -123,13 +127,13 @@ function valuesOf(name: string, series: Series): MetricValueWithName<string>[] {
   ];
 }
 
-/** Gauges of prom-client with the names of counters, which `promtool check metrics` refuses. */
+/** Gauges of prom-client that are named like counters, which `promtool check metrics` rejects. */
 const MISNAMED = ['handles', 'requests', 'resources'].map((what) => `nodejs_active_${what}_total`);
 
-/** Makes the page of one scrape, for a user; undefined: for whoever may know everything. */
+/** Renders the page for a user, or unfiltered if `user` is undefined. */
 export type MetricsScrape = (user?: string) => Promise<MetricsPage>;
 
-/** Makes the page; call the result for each scrape. */
+/** Registers all metrics, and returns the function to call for each scrape. */
 export function metricsPage(sources: MetricsSources): MetricsScrape {
   const registry = new Registry();
   collectDefaultMetrics({ register: registry });
@@ -253,7 +257,7 @@ function registerDnode(registry: Registry, sources: MetricsSources): void {
     );
 }
 
-/** Name behind `tdnode_`, help, and which figure it is. */
+/** Each gauge's name after `tdnode_`, its help text, and its field. */
 const workGauges = [
   ['connections', 'Recently active clients of this dnode', 'connections'],
   ['queries_running', 'Running queries coordinated by this dnode', 'queries'],
@@ -319,7 +323,7 @@ function registerDoorThreads(registry: Registry, sources: MetricsSources): void 
   );
 }
 
-/** Name behind `tdnode_`, help, and which count it is. */
+/** Each counter's name after `tdnode_`, its help text, and its field. */
 const doorCounters = [
   ['points_total', 'Points stored by line protocol and the other schemaless protocols', 'points'],
   ['points_refused_total', 'Points rejected by the schemaless protocols', 'refusedPoints'],
@@ -385,7 +389,10 @@ function registerStatements(registry: Registry, meter: StatementMeter): void {
   );
 }
 
-/** Name behind `tdnode_vnode_`, help, and the figure of a vnode; undefined: this vnode has none. */
+/**
+ * Each gauge's name after `tdnode_vnode_`, its help text, and its value, which is undefined if the
+ * vnode has none.
+ */
 const vnodeGauges: readonly (readonly [
   name: string,
   help: string,

@@ -1,6 +1,6 @@
 /**
- * Aim: each interval writes one row, all events and slow queries; what cannot be written is said once and does not end the
- * monitor. Method: a service that keeps the statements, a clock of the test's own.
+ * Tests what each interval writes and how failures are handled, with a service that records
+ * statements and a controlled clock.
  */
 import { ErrorCode, silentLogger, TaosError, type Logger } from '@tdnode/common';
 import { ManualClock } from '@tdnode/testkit';
@@ -29,7 +29,7 @@ class Bench {
   readonly statements: string[] = [];
   readonly warnings: string[] = [];
   failure: TaosError | undefined;
-  /** While it is there nothing is answered. */
+  /** While this is set, statements do not complete. */
   hanging: Promise<void> | undefined;
   readonly monitor: Monitor;
 
@@ -51,7 +51,7 @@ class Bench {
     });
   }
 
-  /** What one interval writes. */
+  /** Runs one interval and returns its statements. */
   async interval(): Promise<string[]> {
     this.statements.length = 0;
     this.clock.advance(30_000);
@@ -64,13 +64,13 @@ const slow: StatementEvent = {
   kind: 'select',
   user: 'root',
   sql: new TextEncoder().encode("select it's"),
-  createdAt: 1_600_000_000_000 + 2 ** -12, // of an insert it is reckoned back, and has a fraction
+  createdAt: 1_600_000_000_000 + 2 ** -12, // fractional, as for an insert
   elapsedMs: 3500.25,
   code: 0,
   rows: 1,
 };
 
-test('tables first, then a row an interval', async () => {
+test('the tables are created first, then one row is written per interval', async () => {
   const bench = new Bench();
   const first = await bench.interval();
   expect(first.every((sql) => sql.startsWith('create '))).toBe(true);
@@ -81,7 +81,7 @@ test('tables first, then a row an interval', async () => {
   await bench.monitor.close();
 });
 
-test('statements are counted into the row, slow ones are kept with their text', async () => {
+test('statements are counted in the row, and slow ones are stored with their text', async () => {
   const bench = new Bench();
   await bench.interval();
   bench.monitor.note(slow);
@@ -95,7 +95,7 @@ test('statements are counted into the row, slow ones are kept with their text', 
   await bench.monitor.close();
 });
 
-test('errors and what happens to the cluster are events; debug and other information are not', async () => {
+test('errors and cluster changes are events; debug and other info lines are not', async () => {
   const bench = new Bench();
   await bench.interval();
   bench.monitor.logger.error('VND', 'vgroup 2 is gone');
@@ -109,7 +109,7 @@ test('errors and what happens to the cluster are events; debug and other informa
   await bench.monitor.close();
 });
 
-test('a cluster that does not answer is said once; later all is made again', async () => {
+test('a failure is logged once, and the schema is recreated afterwards', async () => {
   const bench = new Bench();
   bench.failure = new TaosError(ErrorCode.MND_NOT_READY);
   await bench.interval();
@@ -120,7 +120,7 @@ test('a cluster that does not answer is said once; later all is made again', asy
   await bench.monitor.close();
 });
 
-test('events that are too many are counted, not kept', async () => {
+test('events beyond the limit are counted and dropped', async () => {
   const bench = new Bench();
   await bench.interval();
   for (let i = 0; i < 250; i++) bench.monitor.logger.error('VND', `event ${i}`);
@@ -131,7 +131,7 @@ test('events that are too many are counted, not kept', async () => {
   await bench.monitor.close();
 });
 
-test('a monitor that gets no answer says so until it has one', async () => {
+test('a stuck statement is reported until it completes', async () => {
   const bench = new Bench();
   let answer = (): void => undefined;
   bench.hanging = new Promise((resolve) => (answer = resolve));

@@ -1,8 +1,3 @@
-/**
- * The monitor of one dnode (`monitor 1`): a row of the host's figures every `monitorInterval`, events and slow queries as they
- * come, written by ordinary statements into the database `log`. What cannot be written waits, bounded, for the next interval;
- * a cluster that does not answer is said once, not every time.
- */
 import { sentenceOf, type Clock, type Logger } from '@tdnode/common';
 import type { SqlService, StatementEvent } from '@tdnode/taosc';
 import { BoundedQueue } from './bounded-queue.ts';
@@ -22,19 +17,22 @@ import { HeldMeter } from './held-meter.ts';
 import { noteSlow } from './slow-queries.ts';
 import { StatementMeter } from './statement-meter.ts';
 
-/** Events and slow queries that wait at most, each. */
+/** The capacity of each of the two queues, for events and slow queries. */
 const QUEUE_LIMIT = 200;
 
 const MS_PER_SECOND = 1000;
-/** Whoever turns the monitor on sees its first row soon. */
+/**
+ * The interval until the first row is written, so that it appears soon after the monitor is
+ * enabled.
+ */
 const LOOK_MS = 300;
 
-/** Every way to an answer has shorter limits: a statement that waits for longer hangs. */
+/** Longer than any timeout on a statement's path, so a statement that takes this long is stuck. */
 const HANGS_MS = 120_000;
-/** Of such a statement, in the log. */
+/** The characters of a stuck statement that are logged. */
 const NAMED_CHARACTERS = 100;
 
-/** What a monitor stands on. */
+/** Dependencies of `Monitor`. */
 export interface MonitorOptions {
   readonly logger: Logger;
   readonly clock: Clock;
@@ -45,17 +43,25 @@ export interface MonitorOptions {
 /** Where a monitor writes. */
 export interface MonitorTarget {
   readonly service: SqlService;
-  /** Number and end point of this dnode; undefined before it has joined a cluster. */
+  /**
+   * This dnode's id and endpoint; undefined while nothing is to be written, as before it has joined
+   * a cluster.
+   */
   readonly writer: () => Writer | undefined;
-  /** Seconds; asked before each interval, so that `alter dnode` rules at once. */
+  /** Read before each interval, so that `alter dnode` takes effect immediately. */
   readonly intervalSeconds: () => number;
 }
 
-/** See the head of this file. */
+/**
+ * The monitor of one dnode (`monitor 1`). Every `monitorInterval` it writes a row of host
+ * statistics, and the queued events and slow queries, to the database `log` with ordinary
+ * statements. The queues are bounded and keep filling while the database is unavailable. A repeated
+ * failure is logged only once.
+ */
 export class Monitor {
   readonly meter = new StatementMeter();
   readonly held: HeldMeter;
-  /** For everybody whose messages are events. */
+  /** A logger that also records events; all other components should log through it. */
   readonly logger: Logger;
   readonly #options: MonitorOptions;
   readonly #events = new BoundedQueue<LogEvent>(QUEUE_LIMIT);
@@ -68,9 +74,9 @@ export class Monitor {
   #complained = '';
   #running: Promise<void> | undefined;
   #isClosed = false;
-  /** It was off, and no row has been written since. */
+  /** True if no row has been written since the monitor was last off. */
   #isNew = false;
-  /** Since when it waits for an answer, monotonic ms. */
+  /** When the running statement began, in monotonic ms. */
   #waitsSince: number | undefined;
 
   constructor(options: MonitorOptions) {
@@ -79,39 +85,42 @@ export class Monitor {
     this.logger = eventLogger(options.logger, this.#events, options.clock);
   }
 
-  /** Hears of one statement that is over. */
+  /** Records a finished statement. */
   note(event: StatementEvent): void {
     this.meter.note(event);
     this.noteSlow(event);
   }
 
-  /** Keeps a statement that was slow, whoever has counted it. */
+  /** Records a statement if it was slow, without counting it. */
   noteSlow(event: StatementEvent): void {
     const { logger, clock } = this.#options;
     noteSlow(event, { queue: this.#slow, logger, clock });
   }
 
-  /** Begins to write into the log database. */
+  /** Starts writing to the `log` database. */
   start(target: MonitorTarget): void {
     this.#target = target;
     this.#schedule();
   }
 
-  /** Stops; a statement under way ends first. */
+  /** Stops, after the write in progress. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
     await this.#running;
   }
 
-  /** Throws while a statement of its own hangs: it writes nothing then, and nor may others. */
+  /**
+   * Throws while one of the monitor's statements is stuck, which suggests that other writes are
+   * stuck too.
+   */
   demandAnswers(): void {
     const waitedMs = this.#options.clock.monotonic() - (this.#waitsSince ?? Infinity);
     if (waitedMs >= HANGS_MS)
       throw new Error(`the monitor has had no answer for ${Math.round(waitedMs / 1000)} s`);
   }
 
-  /** One interval's work, now; never rejects. */
+  /** Does one interval's writes now. Never rejects. */
   async write(): Promise<void> {
     const writer = this.#target?.writer();
     if (writer === undefined) return;
@@ -167,7 +176,7 @@ export class Monitor {
     if (slow.items.length > 0) await this.#execute(slowQueryStatement(slow.items));
   }
 
-  /** Statements since the last call. */
+  /** Returns the number of statements since the last call. */
   #requests(): { http: number; select: number; insert: number } {
     const { meter } = this;
     const now = {

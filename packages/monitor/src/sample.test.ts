@@ -1,4 +1,4 @@
-/** Aim: two readings become rates and shares in 2.1.2's units. Method: round numbers. */
+/** Tests that two readings become rates and percentages in the units of TDengine 2.1.2. */
 import { expect, test } from 'vitest';
 import type { HostCounters } from './host-counters.ts';
 import { sampleOf } from './sample.ts';
@@ -20,7 +20,7 @@ const before: HostCounters = {
 };
 const requests = { http: 7, select: 2, insert: 4 };
 
-test('shares of the host, amounts, and rates a second', () => {
+test('computes host percentages, amounts and rates per second', () => {
   const now: HostCounters = {
     ...before,
     processTicks: 150,
@@ -49,7 +49,7 @@ test('shares of the host, amounts, and rates a second', () => {
   });
 });
 
-test('no time between them: nothing is divided by zero', () => {
+test('a zero interval does not divide by zero', () => {
   const sample = sampleOf(before, before, { seconds: 0, requests });
   expect([sample.cpuTaosd, sample.cpuSystem, sample.bandSpeed]).toEqual([0, 0, 0]);
 });

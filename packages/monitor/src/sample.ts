@@ -1,14 +1,16 @@
-/** One row of `log.dn`: the difference of two readings of a host, in 2.1.2's columns and units. */
+/**
+ * Computes a row of `log.dn` from two host readings, in the columns and units of TDengine 2.1.2.
+ */
 import type { HostCounters } from './host-counters.ts';
 
-/** Statements that came between two readings. */
+/** The number of statements between two readings. */
 export interface RequestCounts {
   readonly http: number;
   readonly select: number;
   readonly insert: number;
 }
 
-/** The columns of `log.dn` behind `ts`, in their order. */
+/** The columns of `log.dn` after `ts`, in order. */
 export interface DnodeSample {
   /** Percent of the whole host. */
   readonly cpuTaosd: number;
@@ -37,7 +39,7 @@ const GIB = 1024 ** 3;
 const MBIT_BYTES = 125_000;
 const PERCENT = 100;
 
-/** What happened between two readings that are `seconds` apart. */
+/** Computes the sample for two readings that are `seconds` apart. */
 export function sampleOf(
   before: HostCounters,
   now: HostCounters,

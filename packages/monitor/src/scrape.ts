@@ -1,7 +1,9 @@
-/** The page of `/metrics`, whose library is loaded when the first scrape comes: most dnodes start without one. */
 import type { MetricsScrape, MetricsSources } from './metrics.ts';
 
-/** A function that makes the page of one scrape. */
+/**
+ * Returns the function that renders `/metrics`. The metrics library is loaded at the first scrape,
+ * since most dnodes start without one.
+ */
 export function scraper(sources: MetricsSources): MetricsScrape {
   let page: Promise<MetricsScrape> | undefined;
   return async (user) => {

@@ -1,16 +1,16 @@
-/** Statements that took longer than 2.1.2's threshold: into the log, and into `log.slowquery`. */
+/** Records slow statements in the log and in `log.slowquery`. */
 import type { Clock, Logger } from '@tdnode/common';
 import { recordedText, type StatementEvent } from '@tdnode/taosc';
 import type { BoundedQueue } from './bounded-queue.ts';
 import type { SlowQuery } from './log-tables.ts';
 
-/** Milliseconds from which a statement is slow; 2.1.2's. */
+/** The duration from which a statement is slow, as in TDengine 2.1.2. */
 export const SLOW_MS = 3000;
 
 /** Bytes of a statement that are kept. */
 const KEPT_BYTES = 1024;
 
-/** Looks at one statement that is over. */
+/** Logs and queues a finished statement if it was slow. */
 export function noteSlow(
   event: StatementEvent,
   into: {

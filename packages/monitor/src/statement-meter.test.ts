@@ -1,4 +1,4 @@
-/** Aim: counts and cumulated latency buckets are those of the statements. Method: known statements; bounds hit exactly. */
+/** Tests the counts and cumulative latency buckets, including latencies exactly on a bound. */
 import { expect, test } from 'vitest';
 import type { StatementEvent } from '@tdnode/taosc';
 import { latencyBounds, StatementMeter } from './statement-meter.ts';
@@ -17,7 +17,7 @@ function event(parts: Partial<StatementEvent>): StatementEvent {
   };
 }
 
-test('kinds, results, rows and time are counted apart', () => {
+test('kinds, results, rows and time are counted separately', () => {
   const meter = new StatementMeter();
   meter.note(event({ kind: 'insert', rows: 10, elapsedMs: 500 }));
   meter.note(event({ kind: 'insert', rows: 5, elapsedMs: 250 }));
@@ -29,7 +29,7 @@ test('kinds, results, rows and time are counted apart', () => {
   expect(meter.totalOfAll()).toBe(4);
 });
 
-test('a latency belongs to the first bucket that is not below it, and to all above', () => {
+test('a latency counts in every bucket whose bound is not below it', () => {
   const meter = new StatementMeter();
   for (const bound of latencyBounds) meter.note(event({ elapsedMs: bound * 1000 }));
   meter.note(event({ elapsedMs: 3_600_000 }));
@@ -37,7 +37,7 @@ test('a latency belongs to the first bucket that is not below it, and to all abo
   expect(buckets).toEqual(Array.from({ length: latencyBounds.length + 1 }, (_, i) => i + 1));
 });
 
-test('what another thread has counted is added once', () => {
+test("counts taken from another thread's meter are added once", () => {
   const [here, there] = [new StatementMeter(), new StatementMeter()];
   here.note(event({ kind: 'insert', rows: 1 }));
   for (let i = 0; i < 2; i++) {

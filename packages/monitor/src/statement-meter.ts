@@ -1,39 +1,41 @@
-/**
- * Counts statements by kind and their latency in fixed buckets. One array write or two a statement, whatever is done with the
- * counts: the hot path of inserts goes through here.
- */
 import { assert } from '@tdnode/common';
 import { statementKinds, type StatementEvent, type StatementKind } from '@tdnode/taosc';
 
-/** Upper bounds of the latency buckets, seconds; what is longer is in the last, unbounded one. From 250 us to 10 s. */
+/**
+ * Upper bounds of the latency buckets, in seconds, from 250 µs to 10 s. A last, unbounded bucket
+ * follows.
+ */
 export const latencyBounds = [
   0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ] as const;
 
 const MS_PER_SECOND = 1000;
-/** Of each kind: succeeded, failed, rows, seconds, then the buckets. */
+/** The cells of each kind are: succeeded, failed, rows, seconds, and then the buckets. */
 const BUCKETS_AT = 4;
 const WIDTH = BUCKETS_AT + latencyBounds.length + 1;
 
-/** The counts of one kind of statement since the start. */
+/** The counts of one kind of statement since startup. */
 export interface StatementCounts {
   readonly kind: StatementKind;
   readonly succeeded: number;
   readonly failed: number;
-  /** Rows written or answered. */
+  /** Rows written or returned. */
   readonly rows: number;
-  /** All latencies together, seconds. */
+  /** The sum of all latencies. */
   readonly seconds: number;
-  /** Statements up to each bound, cumulated; the last entry has all. */
+  /** Cumulative counts per bound; the last entry is the total. */
   readonly buckets: readonly number[];
 }
 
-/** See the head of this file. */
+/**
+ * Counts statements by kind, with their latencies in fixed buckets. It is on the hot path of
+ * inserts, so recording a statement only updates a few cells of one array.
+ */
 export class StatementMeter {
   readonly #kindIndex = new Map<StatementKind, number>(statementKinds.map((kind, i) => [kind, i]));
   readonly #cells = new Float64Array(statementKinds.length * WIDTH);
 
-  /** Counts one statement that is over. */
+  /** Counts a finished statement. */
   note({ kind, elapsedMs, code, rows }: StatementEvent): void {
     const index = this.#kindIndex.get(kind);
     assert(index !== undefined, `unknown kind of statement ${kind}`);
@@ -48,20 +50,23 @@ export class StatementMeter {
     cells[at + BUCKETS_AT + bucket]!++;
   }
 
-  /** All counts so far, for the meter of another thread, which adds them; here they begin anew. */
+  /** Returns the raw counts and resets them, so that another thread's meter can `add` them. */
   take(): Float64Array {
     const taken = this.#cells.slice();
     this.#cells.fill(0);
     return taken;
   }
 
-  /** Adds what the meter of another thread has counted. */
+  /** Adds the counts that were taken from another thread's meter. */
   add(taken: ArrayLike<number>): void {
     assert(taken.length === this.#cells.length, 'both meters count the same kinds');
     for (let i = 0; i < taken.length; i++) this.#cells[i]! += taken[i]!;
   }
 
-  /** The counts of all kinds, those that never came included: a series that exists from the start has a rate. */
+  /**
+   * Returns the counts of all kinds, including those with none, because a series needs to exist
+   * from the start to have a rate.
+   */
   counts(): StatementCounts[] {
     return statementKinds.map((kind, i) => {
       const [succeeded, failed, rows, seconds, ...counts] = this.#cells.subarray(

@@ -1,12 +1,12 @@
-/** The mnode's lists as collections of the event stream. */
+/** Converts the mnode's listings to collections of the event stream. */
 import { answerRows } from '@tdnode/client';
 import type { AdminResult } from '@tdnode/contracts';
 import { entriesOf, type Entries } from './picture.ts';
 
-/** Cells by the names of their columns. */
+/** A row's cells, by column name. */
 export type Row = Readonly<Record<string, string | number | null>>;
 
-/** An answer's rows; counts beyond 2⁵³ lose their last digits. */
+/** Reads a result as named rows. Integers beyond 2⁵³ lose precision. */
 export async function namedRows(answer: AdminResult): Promise<Row[]> {
   const { columns, rows } = await answerRows(
     answer.kind === 'rows' ? { ...answer, precision: 'ms' } : answer,
@@ -21,7 +21,7 @@ export async function namedRows(answer: AdminResult): Promise<Row[]> {
   );
 }
 
-/** `show cluster dnodes`, by id. */
+/** Converts `show cluster dnodes` to entries keyed by id. */
 export async function dnodeEntries(answer: AdminResult): Promise<Entries> {
   const rows = await namedRows(answer);
   return entriesOf(
@@ -44,7 +44,10 @@ export async function dnodeEntries(answer: AdminResult): Promise<Entries> {
   );
 }
 
-/** `show cluster vnodes` of these databases, by `vgroup@dnode`. */
+/**
+ * Converts the rows of `show cluster vnodes` that belong to `dbs` to entries keyed by
+ * `vgroup@dnode`.
+ */
 export function vnodeEntries(rows: readonly Row[], dbs: Entries): Entries {
   const visible = rows.filter((row) => dbs.has(String(row['db'])));
   return entriesOf(
@@ -67,7 +70,7 @@ export function vnodeEntries(rows: readonly Row[], dbs: Entries): Entries {
   );
 }
 
-/** `show databases`, by name, with whatever its columns are for this user. */
+/** Converts `show databases` to entries keyed by name, with the columns that this user sees. */
 export async function databaseEntries(answer: AdminResult): Promise<Entries> {
   const rows = await namedRows(answer);
   return entriesOf(rows.map((row) => [String(row['name']), row]));

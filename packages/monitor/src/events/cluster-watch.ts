@@ -1,10 +1,3 @@
-/**
- * Watches the cluster while somebody looks: one question a turn at the mnode's master for all consoles of this dnode, and for each
- * of them the difference to what it was sent last. Nobody looking costs nothing.
- *
- * Invariants: at most two changes a second a console; a console that reads slowly gets fewer, larger ones; a user sees the databases
- * that `show databases` gives him, and hears nothing more when he is dropped or his password changed.
- */
 import { setTimeout as pause } from 'node:timers/promises';
 import { ErrorCode, TaosError, releaseName, sentenceOf, type Clock } from '@tdnode/common';
 import type { MnodeService, Session, UserMeta } from '@tdnode/contracts';
@@ -19,46 +12,54 @@ import {
 } from './cluster-rows.ts';
 import { changeMessage, entriesOf, stateMessage, type Entries, type Picture } from './picture.ts';
 
-/** What a watch stands on. */
+/** Dependencies of `ClusterWatch`. */
 export interface ClusterWatchOptions {
   readonly mnode: MnodeService;
   readonly clock: Clock;
   readonly meter: StatementMeter;
   readonly version: string;
   readonly timezone: string;
-  /** 0: it belongs to no cluster yet. */
+  /** 0 before this dnode has joined a cluster. */
   readonly dnodeId: () => number;
   readonly memory: () => MemoryReport;
-  /** Bytes that wait for compaction in this dnode's vnodes. */
+  /** The bytes that await compaction in this dnode's vnodes. */
   readonly compactionBacklog: () => Promise<number>;
 }
 
-/** Between two questions while something moves, or was written lately, and while all is quiet. */
+/** Polling intervals while a vnode is moving or lagging, and otherwise. */
 const LIVELY_MS = 500;
 const QUIET_MS = 1000;
 
-/** An empty line at least so often tells both sides that the other one is there. */
+/** An empty line is sent at least this often, so that both sides detect a dead connection. */
 const SILENCE_MS = 10_000;
 
-/** Between two questions to all vnodes of this dnode. */
+/** Interval between polls of the local vnodes' compaction backlog. */
 const BACKLOG_MS = 5000;
 
-/** Consoles at once; each holds a connection. */
+/** The limit of concurrent consoles, each of which holds a connection. */
 const MAX_WATCHERS = 200;
 
-/** What all users are shown alike, of one moment. */
+/** The result of one poll, which is the same for all users. */
 interface Moment {
   readonly dnodes: Entries;
   readonly vnodes: readonly Row[];
   readonly statements: Entries;
   readonly memory: Entries;
-  /** Why the mnode does not answer; empty: it does. */
+  /** The mnode's error; empty if it responded. */
   readonly trouble: string;
 }
 
 const nothing: Entries = new Map();
 
-/** See the head of this file. */
+/**
+ * Streams cluster changes to consoles. One poll of the mnode leader serves all consoles of this
+ * dnode, and each gets the difference from what it was last sent. Without consoles, nothing is
+ * polled.
+ *
+ * Invariants: a console gets at most two changes a second, and a slow reader gets fewer, larger
+ * ones. A user sees only the databases that `show databases` lists for that user. The stream ends
+ * when the user is dropped or the password changes.
+ */
 export class ClusterWatch {
   readonly #options: ClusterWatchOptions;
   readonly #closing = new AbortController();
@@ -79,12 +80,15 @@ export class ClusterWatch {
     this.#options = options;
   }
 
-  /** Whether one more console may look. */
+  /** Whether the limit of consoles has been reached. */
   get isFull(): boolean {
     return this.#watchers >= MAX_WATCHERS;
   }
 
-  /** The messages for one console, until `signal` or `close`; ends when its user is not the same any more. */
+  /**
+   * Yields the messages for one console until `signal` aborts, the watch closes, the user is
+   * dropped or the password changes.
+   */
   async *follow(user: string, signal: AbortSignal): AsyncGenerator<string> {
     const { clock, mnode } = this.#options;
     const ended = AbortSignal.any([signal, this.#closing.signal]);
@@ -110,7 +114,7 @@ export class ClusterWatch {
         }
         sent = picture;
         await pause(this.#isLively() ? LIVELY_MS : QUIET_MS, undefined, { signal: ended }).catch(
-          () => undefined, // ended
+          () => undefined, // aborted
         );
       }
     } finally {
@@ -123,7 +127,7 @@ export class ClusterWatch {
     this.#closing.abort();
   }
 
-  /** Asks the mnode, once for all who want to know at this time. */
+  /** Polls the mnode unless that was done recently; concurrent callers share one poll. */
   #refresh(): Promise<void> {
     const now = this.#options.clock.monotonic();
     if (this.#asking === undefined && now - this.#askedAt >= LIVELY_MS - 50) {
@@ -154,7 +158,10 @@ export class ClusterWatch {
     this.#backlog = await this.#options.compactionBacklog();
   }
 
-  /** The user as he is now; undefined: he was dropped. A mnode that does not answer says nothing about users. */
+  /**
+   * Returns the user's current metadata, or undefined if the user was dropped. If the mnode does
+   * not respond, returns `login`.
+   */
   async #present(login: UserMeta): Promise<UserMeta | undefined> {
     try {
       return await this.#options.mnode.user(login.name);
@@ -170,7 +177,7 @@ export class ClusterWatch {
     const databases = await mnode
       .execute('show databases', this.#session(user.name))
       .then(databaseEntries)
-      .catch(() => before?.['databases'] ?? nothing); // `trouble` says so
+      .catch(() => before?.['databases'] ?? nothing); // `trouble` reports the failure
     const { name } = user;
     const privilege = highestRight(user);
     return {
@@ -191,7 +198,7 @@ export class ClusterWatch {
     return entriesOf(counts.map(({ kind, ...rest }) => [kind, rest]));
   }
 
-  /** In whole MiB, so that an idle dnode has little to tell. */
+  /** Rounded to MiB, so that an idle dnode produces few changes. */
   #memory(): Entries {
     const { limitBytes, parts } = this.#options.memory();
     const total = Object.values(parts).reduce((sum, part) => sum + part.usedBytes, 0);
@@ -218,7 +225,9 @@ function coarse(bytes: number): number {
   return Math.round(bytes / MIB) * MIB;
 }
 
-/** What a page needs to know of rights: whether there is anything that this user may write. */
+/**
+ * Reduces a user's rights to what the console needs: whether the user may write to any database.
+ */
 function highestRight({ privilege, grants }: UserMeta): UserMeta['privilege'] {
   if (privilege === 'super' || grants === undefined) return privilege;
   return grants.some(({ write }) => write) ? 'writable' : 'readable';

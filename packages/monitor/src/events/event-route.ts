@@ -1,15 +1,15 @@
-/** `GET /events`: the cluster as it changes, a line of JSON a change. */
+/** The route `GET /events`, which streams cluster changes as one line of JSON each. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { WebRoute } from '@tdnode/http';
 
-/** Where the lines come from: `ClusterWatch`, or another thread's. */
+/** The source of the lines: a `ClusterWatch`, or a proxy for one on another thread. */
 export interface EventSource {
-  /** Whether no more consoles may look. */
+  /** Whether the limit of consoles has been reached. */
   readonly isFull: boolean;
   follow(user: string, signal: AbortSignal): AsyncIterable<string>;
 }
 
-/** See docs/protocol/events.md. */
+/** Returns the route for the event stream (docs/protocol/events.md). */
 export function eventRoute(watch: EventSource): WebRoute {
   return {
     methods: ['GET'],
@@ -26,7 +26,7 @@ export function eventRoute(watch: EventSource): WebRoute {
   };
 }
 
-/** Throws TaosError when too many look already. */
+/** Throws TaosError if the limit of consoles has been reached. */
 export function demandRoom({ isFull }: Pick<EventSource, 'isFull'>): void {
   if (isFull) throw new TaosError(ErrorCode.HTTP_SESSION_FULL, 'too many consoles are connected');
 }

@@ -1,4 +1,4 @@
-/** Aim: a state and its changes lead to the same picture. Method: messages read back as the page reads them. */
+/** Tests the state and change messages by parsing them as the console does. */
 import { expect, test } from 'vitest';
 import { changeMessage, entriesOf, stateMessage, type Picture } from './picture.ts';
 
@@ -10,7 +10,7 @@ const before: Picture = {
   vnodes: entriesOf([['2@1', { role: 'master' }]]),
 };
 
-test('the first message has all', () => {
+test('the first message has the complete state', () => {
   expect(JSON.parse(stateMessage(1, 5, before))).toEqual({
     n: 1,
     at: 5,
@@ -21,7 +21,7 @@ test('the first message has all', () => {
   });
 });
 
-test('a change has what differs, and nothing where nothing does', () => {
+test('a change has only the differences, and there is none for equal views', () => {
   const after = { ...before, dnodes: entriesOf([[1, { endPoint: 'b:1' }]]) };
   expect(JSON.parse(changeMessage(2, 6, before, after)!)).toEqual({
     n: 2,

@@ -1,27 +1,28 @@
 /**
- * What consoles are shown, as collections of entries that are compared whole: an entry is its JSON text, and only entries whose text
- * differs are sent. Pure; docs/protocol/events.md has the form.
+ * The state that a console is shown, as named collections of entries, and the messages that update
+ * it (docs/protocol/events.md). An entry is compared by its JSON text, and only entries that differ
+ * are sent.
  */
 
 /** Entries by key, each as JSON. */
 export type Entries = ReadonlyMap<string, string>;
 
-/** Collections by name. */
+/** Everything that one console is shown: collections by name. */
 export type Picture = Readonly<Record<string, Entries>>;
 
-/** Makes a collection. */
+/** Builds a collection, serializing each value. */
 export function entriesOf(
   entries: Iterable<readonly [key: string | number, value: object]>,
 ): Entries {
   return new Map(Array.from(entries, ([key, value]) => [String(key), JSON.stringify(value)]));
 }
 
-/** The message that brings a whole picture. */
+/** Returns the message that carries a complete view. */
 export function stateMessage(number: number, at: number, picture: Picture): string {
   return `{"n":${number},"at":${at},"state":${collections(Object.entries(picture))}}\n`;
 }
 
-/** The message that leads from one picture to the next; undefined: they are the same. */
+/** Returns the message that turns `before` into `after`, or undefined if they are equal. */
 export function changeMessage(
   number: number,
   at: number,
