@@ -1,6 +1,6 @@
 /**
- * Aim: the secret gets to whom the master dials, who believes it only when a dnode of its own taos.cfg knows it; and a public one is replaced on
- * all members, each of which understands the others meanwhile. Method: the calls of some dnodes on real sockets, disks in memory.
+ * Tests the distribution and renewal of the cluster secret, with several dnodes on loopback sockets
+ * and in-memory disks.
  */
 import { buffer } from 'node:stream/consumers';
 import { decode } from '@tdnode/codec';
@@ -28,7 +28,7 @@ interface Node {
   readonly secret: ClusterSecret;
   readonly admission: Admission;
   readonly client: RpcClient;
-  /** How often it was given a secret. */
+  /** How many times the node has received a secret. */
   readonly taken: () => number;
 }
 
@@ -71,7 +71,7 @@ async function node(
   return { endPoint, secret, admission, client, taken: () => taken };
 }
 
-test('who waits gets the secret of the cluster that its taos.cfg names, once', async () => {
+test("a joining dnode receives the secret of its seed node's cluster, once", async () => {
   const master = await node('c1');
   master.secret.found();
   const joiner = await node('', { doors: [master.endPoint] });
@@ -85,7 +85,7 @@ test('who waits gets the secret of the cluster that its taos.cfg names, once', a
   });
 });
 
-test('a stranger cannot put who waits into a cluster of his', async () => {
+test('a foreign cluster cannot capture a joining dnode', async () => {
   const [master, thief] = [await node('c1'), await node('c2')];
   master.secret.found();
   thief.secret.found();
@@ -96,7 +96,7 @@ test('a stranger cannot put who waits into a cluster of his', async () => {
   expect([joiner.secret.isMissing, joiner.taken()]).toEqual([true, 0]);
 });
 
-test('a secret of taos.cfg is brought to nobody', async () => {
+test('a secret configured in taos.cfg is never sent', async () => {
   const master = await node('c1', { preset: 'plum-lantern' });
   const joiner = await node('', { doors: [master.endPoint] });
   for (const brought of [
@@ -109,7 +109,7 @@ test('a secret of taos.cfg is brought to nobody', async () => {
   expect(joiner.secret.isMissing).toBe(true);
 });
 
-test('the public secret is replaced on all members, from any point on again', async () => {
+test('the public secret is replaced on all members, even after an interrupted attempt', async () => {
   const members = [
     await node('c1', { isMember: true }),
     await node('c1', { isMember: true }),
@@ -121,13 +121,13 @@ test('the public secret is replaced on all members, from any point on again', as
   expect(members.map(({ secret }) => secret.isPublic)).toEqual([true, true, true]);
   for (const { client } of members)
     for (const to of endPoints) await client.call(to, ping, undefined);
-  await second.admission.renew(endPoints); // another master by now
+  await second.admission.renew(endPoints); // a new leader
   expect(members.map(({ secret }) => secret.isPublic)).toEqual([false, false, false]);
   expect(new Set(members.map(({ secret }) => secret.forMembers)).size).toBe(1);
   await third.client.call(master.endPoint, ping, undefined);
 });
 
-test('what a master left in the last stage, the next one ends', async () => {
+test('a new leader completes a renewal that was interrupted in the last stage', async () => {
   const members = [
     await node('c1', { isMember: true }),
     await node('c1', { isMember: true }),
@@ -140,7 +140,7 @@ test('what a master left in the last stage, the next one ends', async () => {
   expect(members.map(({ secret }) => secret.isPublic)).toEqual([false, false, false]);
 });
 
-test('a new master tells the secret of its cluster to nobody who answers in the place of a member', async () => {
+test("a new leader does not send the secret to an impostor at a member's address", async () => {
   const master = await node('c1', { isMember: true });
   master.secret.found();
   const box = new LetterBox();

@@ -1,10 +1,3 @@
-/**
- * How the cluster's secret gets from one dnode to the next (docs/protocol/joining.md): this end of it for a dnode that waits, and the end of
- * the mnode's master that brings it. Both log the fingerprint of the key that the secret was sealed for.
- *
- * Invariant: the secret goes to a name that this program dialled, never into an answer. Who waits believes only a secret that a
- * dnode of its own taos.cfg knows too: else anybody could put it into a cluster of his.
- */
 import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
 import {
   entrust,
@@ -30,28 +23,36 @@ import {
   type TlsOptions,
 } from '@tdnode/rpc';
 
-/** What an admission stands on. */
+/** Dependencies of `Admission`. */
 export interface AdmissionOptions {
   readonly secret: ClusterSecret;
-  /** This dnode: `fqdn:port`. */
+  /** This dnode's `fqdn:port`. */
   readonly endPoint: string;
   readonly version: string;
   readonly clusterId: () => string;
   readonly dnodeId: () => number;
   readonly client: RpcClient;
-  /** Dnodes of taos.cfg: firstEp and secondEp, without this one. */
+  /** firstEp and secondEp from taos.cfg, excluding this dnode. */
   readonly doors: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tls: TlsOptions | undefined;
-  /** This dnode has a secret from now on. */
+  /** Called after this dnode has received and stored the secret. */
   readonly onTaken: () => void;
 }
 
-/** See the head of this file. */
+/**
+ * Distributes the cluster secret (docs/protocol/joining.md). It implements both ends: the joining
+ * dnode that receives the secret, and the mnode leader that sends it. Both log the fingerprint of
+ * the key that the secret was sealed for.
+ *
+ * Invariants: the secret is sent only to an address that this process dialled, never in a response.
+ * A joining dnode accepts a secret only if one of its seed nodes knows it too; otherwise any host
+ * could pull it into a foreign cluster.
+ */
 export class Admission {
   readonly #options: AdmissionOptions;
-  /** Made when it is asked for first: most dnodes have a secret. */
+  /** Created on first use, since most dnodes already have a secret. */
   #box: LetterBox | undefined;
   #isTaking = false;
 
@@ -59,7 +60,10 @@ export class Admission {
     this.#options = options;
   }
 
-  /** Who this is, for anybody. */
+  /**
+   * Describes this dnode, also to unauthenticated callers. The public key is included only while
+   * the secret is missing or public.
+   */
   greet(): GreetAnswer {
     const { endPoint, clusterId, dnodeId, version, secret } = this.#options;
     const wants = secret.isMissing || secret.isPublic;
@@ -67,7 +71,11 @@ export class Admission {
     return { endPoint, clusterId: clusterId(), dnodeId: dnodeId(), version, letterBox };
   }
 
-  /** Who is there: as anybody hears it and, from one who should know the secret, with a proof. */
+  /**
+   * Returns the identity of the dnode at an endpoint. The unsigned response is used for a dnode
+   * that waits for a secret or belongs to another cluster; any other must prove that it knows the
+   * secret.
+   */
   async askWho(asked: string): Promise<PingAnswer> {
     const who = await this.#ask(asked);
     const isForeign = who.clusterId !== '' && who.clusterId !== this.#options.clusterId();
@@ -75,7 +83,10 @@ export class Admission {
     return isStranger ? who : this.#options.client.call(asked, ping, undefined);
   }
 
-  /** Takes the secret out of a letter; rejects with TaosError where none is wanted, or nobody of taos.cfg knows it. */
+  /**
+   * Decrypts and stores the secret. Rejects with TaosError if this dnode is not waiting for one, or
+   * if no seed node knows it.
+   */
   async take({ endPoint: from, clusterId, ...letter }: Entrusting): Promise<void> {
     const { secret, endPoint, logger, onTaken } = this.#options;
     if (!secret.isMissing || this.#isTaking)
@@ -102,8 +113,9 @@ export class Admission {
   }
 
   /**
-   * Replaces the public secret, here and on the given dnodes, in stages that dnodes of neighbouring ones understand. This dnode is the
-   * last one to forget the old secret: until then it knows that there is something left to do.
+   * Replaces the public secret here and on `members`, in stages such that dnodes in adjacent stages
+   * can still communicate. This dnode drops the public secret last, so that it knows to resume an
+   * interrupted renewal.
    */
   async renew(members: readonly string[]): Promise<void> {
     const { secret, logger } = this.#options;
@@ -123,21 +135,22 @@ export class Admission {
     const { client, endPoint } = this.#options;
     if (to.toLowerCase() === endPoint.toLowerCase()) return;
     const clusterId = this.#options.clusterId();
-    // With a proof: who answers `greet` in the place of a member would get the secret of a cluster that has long had one.
+    // Use the signed `ping`: with the unsigned `greet`, an impostor at a member's address could
+    // obtain the secret of a cluster that has long had its own.
     const { letterBox } = await client.call(to, ping, undefined);
-    if (letterBox === '') return; // it has come to the last stage
+    if (letterBox === '') return; // already in the last stage
     const letter = sealLetter(text, letterBox, letterPurpose(clusterId, to));
     await client.call(to, renewSecret, { endPoint, clusterId, ...letter, stage });
   }
 
-  /** Takes a secret that replaces the public one. */
+  /** Stores one stage of the secret that replaces the public one. */
   renewed({ clusterId, stage, ...letter }: Renewal): void {
     const { secret, endPoint } = this.#options;
     if (!secret.isPublic) throw refusal(`${endPoint} already has a secret`);
     secret.take(this.#letterBox().open(letter, letterPurpose(clusterId, endPoint)), stage);
   }
 
-  /** Dials a dnode that was created, and hands the secret over. */
+  /** Dials a dnode that was added by `create dnode` and sends it the secret. */
   async entrust(to: string): Promise<void> {
     const there = await this.#ask(to);
     if (there.endPoint.toLowerCase() !== to.toLowerCase())
@@ -146,7 +159,10 @@ export class Admission {
     await this.#bring(to, there);
   }
 
-  /** Dials the arbitrator of taos.cfg, whatever it calls itself, and hands the secret over if it waits for one. */
+  /**
+   * Sends the secret to the configured arbitrator if it is waiting for one. The name that the
+   * arbitrator reports is not checked.
+   */
   async entrustArbitrator(to: string): Promise<void> {
     const there = await this.#ask(to);
     if (there.letterBox !== '') await this.#bring(to, there);
@@ -160,7 +176,7 @@ export class Admission {
   async #bring(to: string, there: GreetAnswer): Promise<void> {
     const { client, secret, endPoint, logger } = this.#options;
     const clusterId = this.#options.clusterId();
-    // Whoever sets one trusts nobody at first sight.
+    // A configured secret disables trust on first use.
     if (secret.isPreset)
       throw refusal(
         `this cluster's secret is configured in taos.cfg: set clusterSecret on ${to} too`,
@@ -186,7 +202,7 @@ export class Admission {
     return this.#box;
   }
 
-  /** Asks the dnodes of taos.cfg, signed with the new secret. */
+  /** Verifies a received secret by pinging the seed nodes with it; throws if none accepts it. */
   async #confirm(text: string): Promise<void> {
     const { endPoint, clock, tls, doors } = this.#options;
     const { rpc } = deriveClusterKeys(text);

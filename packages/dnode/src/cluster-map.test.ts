@@ -1,4 +1,3 @@
-/** Aim: the list of the cluster survives a restart and is told only when it changes. Method: files in memory. */
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { ClusterMap } from './cluster-map.ts';
@@ -7,7 +6,7 @@ import { IdentityFiles } from './identity.ts';
 const h1 = { dnodeId: 1, endPoint: 'h1:6030' };
 const h2 = { dnodeId: 2, endPoint: 'h2:6030' };
 
-test('what was heard is there after a restart', () => {
+test('the map survives a restart', () => {
   const fs = new MemoryFileSystem();
   const map = new ClusterMap(new IdentityFiles(fs, '/data'));
   expect(map.isAlone).toBe(true);
@@ -20,7 +19,7 @@ test('what was heard is there after a restart', () => {
   expect(() => again.endPointOf(3)).toThrow();
 });
 
-test('the same list again tells nobody', () => {
+test('an unchanged list does not notify listeners', () => {
   const map = new ClusterMap(new IdentityFiles(new MemoryFileSystem(), '/data'));
   let changes = 0;
   map.onChange(() => changes++);

@@ -1,13 +1,12 @@
-/**
- * Who else is in the cluster, as the last answers to our reports said: dnodes with their end points, and which of them
- * carry the metadata. Kept in `dnodeEps.json` and `mnodeEpSet.json`, so that a restart finds the cluster without
- * firstEp.
- */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { DnodeAddress } from '@tdnode/contracts';
 import type { IdentityFiles } from './identity.ts';
 
-/** See the head of this file. */
+/**
+ * The cluster's dnodes and mnodes, according to the last status response. Both lists are stored
+ * (`dnodeEps.json`, `mnodeEpSet.json`), so that a restarted dnode finds the cluster without
+ * firstEp.
+ */
 export class ClusterMap {
   readonly #files: IdentityFiles;
   #dnodes: ReadonlyMap<number, string>;
@@ -22,22 +21,22 @@ export class ClusterMap {
     this.#index();
   }
 
-  /** All dnodes, this one too. */
+  /** All dnodes, including this one. */
   get dnodes(): readonly DnodeAddress[] {
     return Array.from(this.#dnodes, ([dnodeId, endPoint]) => ({ dnodeId, endPoint }));
   }
 
-  /** Dnodes with an mnode, the likeliest master first. */
+  /** The dnodes that run an mnode, the most likely leader first. */
   get mnodes(): readonly DnodeAddress[] {
     return this.#mnodes;
   }
 
-  /** Whether this dnode has the cluster to itself: nobody else can have what it has not. */
+  /** Whether this is the cluster's only dnode, so that no vnode can be elsewhere. */
   get isAlone(): boolean {
     return this.#dnodes.size < 2;
   }
 
-  /** Where a dnode listens; throws TaosError for one that is not in the list. */
+  /** Returns a dnode's `fqdn:port`; throws TaosError for an unknown id. */
   endPointOf(dnodeId: number): string {
     const endPoint = this.#dnodes.get(dnodeId);
     if (endPoint !== undefined) return endPoint;
@@ -46,12 +45,15 @@ export class ClusterMap {
     });
   }
 
-  /** The dnode that listens there. */
+  /** Returns the id of the dnode at an endpoint, ignoring case. */
   idOf(endPoint: string): number | undefined {
     return this.#idsByEndPoint.get(endPoint.toLowerCase());
   }
 
-  /** Takes up what an answer said; writes files and calls back only when something changed. */
+  /**
+   * Applies the lists of a status response. Writes the files and notifies listeners only if
+   * something changed.
+   */
   update(dnodes: readonly DnodeAddress[], mnodes: readonly DnodeAddress[]): void {
     const before = this.dnodes;
     const areSame = isSame(before, dnodes) && isSame(this.#mnodes, mnodes);
@@ -64,7 +66,7 @@ export class ClusterMap {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Calls back after each change. */
+  /** Registers a listener that is called after each change. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }

@@ -1,5 +1,6 @@
-// How fast 1,000 child tables a statement become metadata, vnodes apart: node --expose-gc create-tables.bench.mjs, after a build
-// Prints tables a second (parsing, records, log with fsync), bytes of heap and buffers a table, and the restart.
+// Measures the creation of child tables in the mnode, 1,000 per statement, with stubbed vnodes.
+// Prints tables per second (parsing, records, WAL with fsync), heap and buffer bytes per table, and
+// the restart time. Run after a build: node --expose-gc create-tables.bench.mjs
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { nodeFileSystem, silentLogger, systemClock } from '@tdnode/common';

@@ -1,16 +1,18 @@
-/** What a reader has got of a result, so that a second run of the fragment can skip exactly that. */
 import { crc32 } from 'node:zlib';
 
-/** Counts the delivered batches and keeps their running CRC-32. */
+/**
+ * Tracks the count and running CRC-32 of the batches delivered to a reader, so that a rerun of the
+ * fragment can skip exactly those.
+ */
 export class DeliveredBatches {
   readonly #keepsChecksum: boolean;
   #count = 0;
   #crc = 0;
-  /** The same of the current run. */
+  /** Count and CRC-32 of the current run. */
   #seenCount = 0;
   #seenCrc = 0;
 
-  /** Without a checksum, only the first run may have batches. */
+  /** Without a checksum, a rerun is valid only while no batch has been delivered. */
   constructor(keepsChecksum: boolean) {
     this.#keepsChecksum = keepsChecksum;
   }
@@ -19,18 +21,21 @@ export class DeliveredBatches {
     return this.#count === 0;
   }
 
-  /** Whether the current run has repeated all that was delivered. */
+  /** Whether the current run has repeated every delivered batch. */
   get isCaughtUp(): boolean {
     return this.#seenCount === this.#count && this.#seenCrc === this.#crc;
   }
 
-  /** The fragment runs again from its start. */
+  /** Begins a new run of the fragment. */
   restart(): void {
     this.#seenCount = 0;
     this.#seenCrc = 0;
   }
 
-  /** Takes the next batch of the current run. `new`: it is to be delivered. `different`: this run has other rows than were delivered. */
+  /**
+   * Classifies the next batch of the current run: `new` must be delivered, `repeated` is skipped,
+   * and `different` means that the run does not match the delivered rows.
+   */
   take(batch: Uint8Array): 'new' | 'repeated' | 'different' {
     if (this.#keepsChecksum) this.#seenCrc = crc32(batch, this.#seenCrc);
     if (++this.#seenCount < this.#count) return 'repeated';

@@ -1,8 +1,3 @@
-/**
- * serverPort: what the other dnodes may ask of this one, and the client that asks them. Everything that comes in is
- * signed with a key of the cluster's secret; users' statements come with a name and a password (docs/protocol/rpc.md). Strangers
- * hear who this is, and why they are not in.
- */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock, Config, FileSystem, Logger } from '@tdnode/common';
 import {
@@ -43,46 +38,56 @@ import type { MnodeRouter } from './mnode-router.ts';
 import { feedOf, ownLeader, serveMnode } from './serve/serve-mnode.ts';
 import { serveSqlClients, type SqlBackend } from './serve/serve-sql.ts';
 
-/** What a door stands on. */
+/** Dependencies of `ClusterRpc`. */
 export interface DoorOptions {
   readonly config: Config;
   readonly fs: FileSystem;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tls: TlsOptions | undefined;
-  /** Empty: no cluster yet. */
+  /** Empty before this dnode has joined a cluster. */
   readonly clusterId: () => string;
-  /** 0: not joined yet. */
+  /** 0 before this dnode has joined a cluster. */
   readonly dnodeId: () => number;
-  /** Whether dataDir says that this dnode belongs to a cluster. */
+  /** Whether dataDir records a cluster membership. */
   readonly isMember: boolean;
-  /** firstEp and secondEp, without this dnode. */
+  /** firstEp and secondEp, excluding this dnode. */
   readonly doors: readonly string[];
-  /** This dnode was given the cluster's secret. */
+  /** Called when this dnode has received the cluster secret. */
   readonly onSecret: () => void;
   readonly featureLevel: () => number;
 }
 
-/** What is behind the door. */
+/** The services that are exposed on serverPort. */
 export interface House {
-  /** The vnodes of this dnode only: who asks for another is told so. */
+  /** Local vnodes only: a request for any other fails instead of being forwarded. */
   readonly vnodes: VnodeService;
   readonly mnodes: MnodeRouter;
   readonly commands: DnodeCommands;
   readonly images: ImageService;
   readonly operations: DnodeOperations;
-  /** Users' statements: the coordinator. */
+  /** The coordinator, which executes users' statements. */
   readonly sql: SqlBackend;
-  /** Throws RedirectError unless the mnode's master is here. */
+  /** Throws RedirectError unless this dnode hosts the mnode leader. */
   readonly demandMaster: () => void;
-  /** Takes up the list of the cluster that the mnode here gave another dnode: its vnodes may be needed at once. */
+  /**
+   * Applies the cluster map that the local mnode has just sent to another dnode, whose vnodes may
+   * be needed immediately.
+   */
   readonly learn: (dnodes: readonly DnodeAddress[], mnodes: readonly DnodeAddress[]) => void;
 }
 
-/** See the head of this file. */
+/**
+ * This dnode's RPC server on serverPort, and its client for calls to other dnodes
+ * (docs/protocol/rpc.md). Calls between dnodes are signed with a key derived from the cluster
+ * secret; users' statements carry a name and password. Unauthenticated callers can only use the
+ * join protocol, which tells them this dnode's identity and why they have not been admitted.
+ */
 export class Door {
   readonly client: RpcClient;
-  /** `client`, for calls that have another form at the base level. */
+  /**
+   * Wraps `client` with fallbacks for calls that have a different form at the base feature level.
+   */
   readonly calls: CallClient;
   readonly secret: ClusterSecret;
   readonly admission: Admission;
@@ -126,7 +131,10 @@ export class Door {
     });
   }
 
-  /** Opens the port to nothing but the question who is here, for so long or until a member of a cluster asks it. */
+  /**
+   * Serves only `greet` until a member of a cluster calls it, and returns that caller. Returns
+   * undefined after `waitMs`.
+   */
   async firstCaller(waitMs: number): Promise<Stranger | undefined> {
     const { config, clock, logger } = this.#options;
     const server = new RpcServer({ auth: this.#auth, clock, logger, tls: this.tls });
@@ -146,7 +154,7 @@ export class Door {
     }
   }
 
-  /** Opens the port. */
+  /** Registers the handlers and starts listening. */
   async open(house: House): Promise<void> {
     const { config } = this.#options;
     const { vnodes, mnodes, images, demandMaster } = house;
@@ -174,18 +182,21 @@ export class Door {
     await server.listen({ port: config.serverPort });
   }
 
-  /** Lets nobody in any more. */
+  /** Stops the server; the client stays usable. */
   async close(): Promise<void> {
     this.#stopChanges?.();
     await this.#server.close();
   }
 
-  /** Asks nobody any more. */
+  /** Closes the client; pending calls fail. */
   async closeClient(): Promise<void> {
     await this.client.close();
   }
 
-  /** A cluster that asks for this dnode though it is of another one has created it, and waits for it in vain. */
+  /**
+   * Warns when another cluster greets this dnode: that cluster ran `create dnode` for it, but it
+   * will never join.
+   */
   #warnOfForeign({ endPoint, clusterId }: Stranger): void {
     const own = this.#options.clusterId();
     if (clusterId === '' || own === '' || clusterId === own) return;

@@ -1,11 +1,16 @@
-/** How other threads of this program ask the engines of a dnode by themselves, and when they may. */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { EngineClient } from '@tdnode/vnode';
 import type { ClusterMap } from './cluster-map.ts';
 
-/** See the head of this file. */
+/**
+ * Gives other threads of this process (the HTTP workers) direct channels to the engines, and tells
+ * them when they may use those.
+ */
 export class EngineVisits {
-  /** Its first byte is 1 while this dnode has the cluster to itself: every vnode is here then. */
+  /**
+   * The first byte is 1 while this is the cluster's only dnode, which means that every vnode is
+   * local.
+   */
   readonly solitude = new SharedArrayBuffer(1);
   readonly #engines: EngineClient;
 
@@ -18,8 +23,8 @@ export class EngineVisits {
   }
 
   /**
-   * Gives a thread of that number, above 0, ways of its own to the engines: `give` gets one for each, and a new one for each later life.
-   * Returns the way to stop that.
+   * Connects the thread with the given id (above 0) to the engines. `onPort` receives one port per
+   * engine, and a new one whenever an engine restarts. Returns a function that unsubscribes.
    */
   admit(
     asker: number,

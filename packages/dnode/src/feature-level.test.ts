@@ -14,7 +14,7 @@ function open(file: ConstructorParameters<typeof FeatureLevel>[0]) {
   return { features: new FeatureLevel(file, logger), warnings };
 }
 
-test('the level only rises, reaches other threads, and lasts over a restart', () => {
+test('the level only rises, reaches other threads, and survives a restart', () => {
   const files = new IdentityFiles(new MemoryFileSystem(), '/data');
   const { features } = open(files);
   const inAnotherThread = sharedLevel(features.shared);

@@ -10,7 +10,7 @@ type LevelFile = Pick<IdentityFiles, 'readFeatureLevel' | 'writeFeatureLevel'>;
  * is not refused for a lower `maxFeatureLevel`.
  */
 export class FeatureLevel {
-  /** For the other threads: see `sharedLevel`. */
+  /** Shares the level with other threads; see `sharedLevel`. */
   readonly shared = new SharedArrayBuffer(1);
   readonly current = sharedLevel(this.shared);
   readonly #cell = new Uint8Array(this.shared);
@@ -30,7 +30,7 @@ export class FeatureLevel {
     }
   }
 
-  /** Takes the level of a status response. */
+  /** Applies the level from a status response. */
   raise(level: number): void {
     if (level <= Atomics.load(this.#cell, 0)) return;
     Atomics.store(this.#cell, 0, level);

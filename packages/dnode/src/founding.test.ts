@@ -3,7 +3,10 @@ import type { RpcClient } from '@tdnode/rpc';
 import { expect, test } from 'vitest';
 import { isFounded } from './founding.ts';
 
-/** A client whose every call is answered so, after some that were too slow. */
+/**
+ * A client that times out `late` times and then reports `clusterId`, or is unreachable if that is
+ * undefined.
+ */
 function answering(clusterId: string | undefined, late = 0): Pick<RpcClient, 'call'> {
   let left = late;
   const call = async (): Promise<unknown> => {
@@ -34,7 +37,7 @@ test.each([
 test.each([
   ['is waited for', 5, true],
   ['is not waited for forever', 1000, false],
-])('a secondEp that is too busy to answer %s', async (_, late, wanted) => {
+])('a secondEp that times out %s', async (_, late, wanted) => {
   const client = answering('c', late);
   const config = { secondEp: 'h2:6030', fqdn: 'localhost' };
   expect(await isFounded({ ...onLocalhost, config, client })).toBe(wanted);
@@ -44,7 +47,7 @@ test.each([
   ['a member of a cluster calls', 'c', undefined, true],
   ['nobody calls, and secondEp has started meanwhile', undefined, 'c', true],
   ['nobody is there', undefined, undefined, false],
-])('other hosts may know this one: %s', async (_, callerOf, secondOf, wanted) => {
+])('with a name that other hosts can reach: %s', async (_, callerOf, secondOf, wanted) => {
   let client = answering(undefined);
   const firstCaller = async () => {
     client = answering(secondOf);

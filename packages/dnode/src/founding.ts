@@ -1,37 +1,41 @@
 /**
- * Whether a host with an empty dataDir may found a cluster. The first host of a cluster names itself as firstEp: if its
- * disk is lost, nothing on it says that the cluster is there, and it would found a second one on the address that clients
- * use. So it asks secondEp first, and listens for members that ask where it is.
+ * Decides whether a host with an empty dataDir may found a cluster. The first host of a cluster
+ * names itself as firstEp. If its disk is lost, nothing local shows that the cluster exists, and it
+ * would found a second one at the address that clients use. So it first asks secondEp, and then
+ * listens for members that are looking for it.
  *
- * Neither proves that there is no cluster: all others may be off. A first host must start without a second one, or nobody
- * could begin; so then it founds, and says so.
+ * Neither check proves that there is no cluster, since all other hosts may be down. But the first
+ * host must be able to start alone, so in that case it founds a cluster and logs it.
  */
 import { lookup } from 'node:dns/promises';
 import { ErrorCode, TaosError, sentenceOf, type Config, type Logger } from '@tdnode/common';
 import { greet, type GreetAnswer, type Stranger } from '@tdnode/contracts';
 import type { RpcClient } from '@tdnode/rpc';
 
-/** So often secondEp is asked while it is there and too busy to answer, 3 s each time. */
+/** Attempts, of 3 s each, to reach a secondEp that accepts the request but responds too slowly. */
 const TRIES = 10;
-/** The master of the mnodes asks for a silent dnode every 5 s. */
+/** Longer than the 5 s interval at which the mnode leader probes an offline dnode. */
 const LISTEN_MS = 6000;
 
-/** What is needed to ask. */
+/** Dependencies of `clusterExists`. */
 export interface Founding {
   readonly config: Pick<Config, 'secondEp' | 'fqdn'>;
-  /** This dnode. */
+  /** This dnode's `fqdn:port`. */
   readonly endPoint: string;
   readonly client: Pick<RpcClient, 'call'>;
-  /** Resolves with a member of a cluster that asks for this dnode within so many ms. */
+  /** Resolves with a cluster member that contacts this dnode within `waitMs`, or with undefined. */
   readonly firstCaller: (waitMs: number) => Promise<Stranger | undefined>;
   readonly logger: Logger;
 }
 
-/** Whether there is a cluster that this host is to join instead: secondEp is of it, or it calls. */
+/**
+ * Whether this host must join an existing cluster instead of founding one: secondEp belongs to a
+ * cluster, or a member of one calls.
+ */
 export async function isFounded(founding: Founding): Promise<boolean> {
   const { config, endPoint, firstCaller, logger } = founding;
   if (await isSecondMember(founding)) return true;
-  if (await isLoopback(config.fqdn)) return false; // no other host has this name for it
+  if (await isLoopback(config.fqdn)) return false; // no other host can use this name
   const caller = await firstCaller(LISTEN_MS);
   if (caller === undefined) return isSecondMember(founding); // it may have started meanwhile
   const [from, clusterId] = [caller.endPoint, caller.clusterId].map((word) =>
@@ -44,7 +48,7 @@ export async function isFounded(founding: Founding): Promise<boolean> {
   return true;
 }
 
-/** Whether secondEp belongs to a cluster, which is to be joined then. */
+/** Whether secondEp belongs to a cluster. */
 async function isSecondMember({ config, endPoint, client, logger }: Founding): Promise<boolean> {
   const { secondEp } = config;
   if (secondEp.toLowerCase() === endPoint.toLowerCase()) return false;
@@ -65,7 +69,9 @@ async function isSecondMember({ config, endPoint, client, logger }: Founding): P
   }
 }
 
-/** A host that takes the question and is late with the answer may well have a cluster. */
+/**
+ * Retries after timeouts: a host that accepts the request but is slow may well belong to a cluster.
+ */
 async function patiently(ask: () => Promise<GreetAnswer>): Promise<GreetAnswer> {
   for (let left = TRIES - 1; ; left--) {
     try {
@@ -77,7 +83,7 @@ async function patiently(ask: () => Promise<GreetAnswer>): Promise<GreetAnswer> 
   }
 }
 
-/** Whether a name leads to this host alone, wherever it is asked. */
+/** Whether the name resolves to a loopback address. */
 async function isLoopback(fqdn: string): Promise<boolean> {
   const addresses = await lookup(fqdn, { all: true });
   return addresses.some(({ address }) => address === '::1' || address.startsWith('127.'));

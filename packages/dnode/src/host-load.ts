@@ -1,16 +1,21 @@
-/** How busy this host is, for reports: measured between one report and the next. */
 import { readDiskSpace, systemResources, type CpuTimes } from '@tdnode/common';
 import type { HostLoad } from '@tdnode/contracts';
 
 const PERCENT = 100;
 
-/** Measures since its last call. Network bandwidth is not measured: no system says how much there is. */
+/**
+ * Measures the host's load for status reports, as percentages. CPU load covers the time since the
+ * previous call. Bandwidth is always 0, because the operating system does not report the available
+ * capacity.
+ */
 export class LoadMeter {
   readonly #dataDirs: readonly string[];
   readonly #reserveBytes: number;
   #before: CpuTimes = systemResources().cpuTimes();
 
-  /** The disks count as one, which is full if none has `reserveBytes` free. */
+  /**
+   * The disks are reported as one, which counts as full if none of them has `reserveBytes` free.
+   */
   constructor(dataDirs: readonly string[], reserveBytes: number) {
     this.#dataDirs = dataDirs;
     this.#reserveBytes = reserveBytes;

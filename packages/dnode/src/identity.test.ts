@@ -3,14 +3,14 @@ import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { IdentityFiles } from './identity.ts';
 
-test('an identity comes back, and there is none before the first join', () => {
+test('an identity is read back, and is undefined before the first join', () => {
   const fs = new MemoryFileSystem();
   expect(new IdentityFiles(fs, '/data').readIdentity()).toBeUndefined();
   new IdentityFiles(fs, '/data').writeIdentity({ dnodeId: 3, clusterId: 'c' });
   expect(new IdentityFiles(fs, '/data').readIdentity()).toEqual({ dnodeId: 3, clusterId: 'c' });
 });
 
-test('a file that is not what was written is refused by name', () => {
+test('a malformed file is rejected with its name in the error', () => {
   const fs = new MemoryFileSystem();
   const files = new IdentityFiles(fs, '/data');
   for (const text of ['{', '[]x', '7', '{"dnodeId":"1"}']) {

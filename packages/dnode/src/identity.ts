@@ -1,23 +1,23 @@
-/**
- * Who this dnode is, as `dataDir/dnode/` keeps it (format: docs/format/dnode.md): its id and cluster in
- * `dnodeCfg.json`, all dnodes it has heard of in `dnodeEps.json`, where the mnodes are in `mnodeEpSet.json`.
- *
- * Each file is replaced whole: written beside, synced, renamed, folder synced.
- */
 import { ErrorCode, TaosError, replaceFile, type FileSystem } from '@tdnode/common';
 
-/** What `dnodeCfg.json` holds. */
+/** The contents of `dnodeCfg.json`. */
 export interface DnodeIdentity {
   readonly dnodeId: number;
   readonly clusterId: string;
 }
 
-/** A dnode's id and end point `fqdn:port`. */
+/** A dnode's id and its `fqdn:port`. */
 export interface DnodeEndPoint {
   readonly dnodeId: number;
   readonly endPoint: string;
 }
 
+/**
+ * Reads and writes the files in `dataDir/dnode/` (docs/format/dnode.md), such as this dnode's id
+ * and cluster (`dnodeCfg.json`), the known dnodes (`dnodeEps.json`) and the mnodes
+ * (`mnodeEpSet.json`). Each file is replaced atomically: a temporary file is written, synced and
+ * renamed, then the directory is synced.
+ */
 export class IdentityFiles {
   readonly #fs: FileSystem;
   readonly #dir: string;
@@ -28,7 +28,7 @@ export class IdentityFiles {
     fs.makeFolder(this.#dir);
   }
 
-  /** undefined: this dnode has joined no cluster yet. */
+  /** Returns undefined if this dnode has not joined a cluster yet. */
   readIdentity(): DnodeIdentity | undefined {
     const value = this.#read('dnodeCfg.json');
     if (value === undefined) return undefined;
@@ -43,12 +43,12 @@ export class IdentityFiles {
     this.#write('dnodeCfg.json', identity);
   }
 
-  /** All dnodes heard of; none before the first join. */
+  /** Returns all known dnodes; empty before the first join. */
   readDnodes(): readonly DnodeEndPoint[] {
     return this.#readEndPoints('dnodeEps.json', 'dnodeInfos');
   }
 
-  /** Where the mnodes were last; none before the first join. */
+  /** Returns the last known mnodes; empty before the first join. */
   readMnodes(): readonly DnodeEndPoint[] {
     return this.#readEndPoints('mnodeEpSet.json', 'nodeInfos');
   }
@@ -61,7 +61,7 @@ export class IdentityFiles {
     this.#write('mnodeEpSet.json', { nodeNum: mnodes.length, nodeInfos: mnodes });
   }
 
-  /** `host:port` of the arbitrator that last proved that it knows the secret; undefined: none did. */
+  /** Returns `host:port` of the last arbitrator that proved knowledge of the secret, if any. */
   readArbitrator(): string | undefined {
     const address = this.#read('arbitrator.json')?.['address'];
     return typeof address === 'string' ? address : undefined;
@@ -71,7 +71,7 @@ export class IdentityFiles {
     this.#write('arbitrator.json', { address });
   }
 
-  /** When the connection to a dnode broke last, ms since 1970; undefined: it never did. */
+  /** Returns when the connection to a dnode last broke, in epoch ms; undefined if it never did. */
   readLostAt(dnodeId: number): number | undefined {
     const at = this.#read('lostAt.json')?.[String(dnodeId)];
     return typeof at === 'number' ? at : undefined;
@@ -81,7 +81,7 @@ export class IdentityFiles {
     this.#write('lostAt.json', { ...this.#read('lostAt.json'), [dnodeId]: at });
   }
 
-  /** The cluster's feature level as last heard; 0: none was heard. */
+  /** Returns the last known feature level of the cluster, or 0 if none is stored. */
   readFeatureLevel(): number {
     const value = this.#read('featureLevel.json');
     if (value === undefined) return 0;

@@ -1,11 +1,10 @@
-/** The secret goes to an arbitrator until it has proved it once, and not to who answers at its address later. */
 import { silentLogger } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { IdentityFiles } from './identity.ts';
 import { KnownArbitrator } from './known-arbitrator.ts';
 
-test('one who has proved the secret is brought it no more, also after a restart; another address is', () => {
+test('the secret is not sent again to a verified arbitrator, even after a restart, but is to a new address', () => {
   const fs = new MemoryFileSystem();
   const start = (): KnownArbitrator =>
     new KnownArbitrator(new IdentityFiles(fs, '/data'), silentLogger, new ManualClock());

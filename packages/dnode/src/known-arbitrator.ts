@@ -1,12 +1,12 @@
-/**
- * Which arbitrator has proved once that it knows the cluster's secret. `arbitrator` in taos.cfg is the permission to bring the secret
- * there, and this ends it: who answers at the address while the arbitrator is away, and says that it has none, gets nothing.
- */
 import type { Clock, Logger } from '@tdnode/common';
 import { RareLog } from '@tdnode/rpc';
 import type { IdentityFiles } from './identity.ts';
 
-/** See the head of this file. */
+/**
+ * Remembers which arbitrator has proved that it knows the cluster secret. Setting `arbitrator` in
+ * taos.cfg authorizes sending the secret to that address, and the first proof ends the
+ * authorization. An impostor that later answers there and claims to have no secret gets nothing.
+ */
 export class KnownArbitrator {
   readonly #files: Pick<IdentityFiles, 'readArbitrator' | 'writeArbitrator'>;
   readonly #log: RareLog;
@@ -21,14 +21,16 @@ export class KnownArbitrator {
     this.#log = new RareLog(logger, 'SYN', clock);
   }
 
-  /** The arbitrator at `host:port` is connected: it has proved the secret. */
+  /**
+   * Records that the arbitrator at `host:port` is connected, which proves that it has the secret.
+   */
   proved(address: string): void {
     if (this.#written === address) return;
     if (this.#files.readArbitrator() !== address) this.#files.writeArbitrator(address);
     this.#written = address;
   }
 
-  /** Whether the secret may be brought to who answers at `host:port`. */
+  /** Whether the secret may be sent to `host:port`. Logs a warning if not. */
   mayBeGiven(address: string): boolean {
     if (this.#files.readArbitrator() !== address) return true;
     this.#log.warn(

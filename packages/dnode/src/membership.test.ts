@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { whyOutside } from './membership.ts';
 
-test('who waits says whom it asked, or what to write where there is nobody to ask', () => {
+test('the message names the seed nodes contacted, or the setting to change if there are none', () => {
   expect(whyOutside('h2:6030', ['h1:6030'], 'no')).toMatch(
     /not serving; it contacted h1:6030: no$/u,
   );

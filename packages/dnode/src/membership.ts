@@ -1,9 +1,3 @@
-/**
- * This dnode's place in a cluster: knocks until it is let in, then reports every `statusInterval` and takes up what it
- * is answered (docs/protocol/rpc.md, `mnode.status`).
- *
- * Whoever never joined serves nothing and says why. Whoever was dropped is told so here, and ends.
- */
 import type { MasterFinder } from '@tdnode/client';
 import { ErrorCode, TaosError, sentenceOf, type Clock, type Logger } from '@tdnode/common';
 import {
@@ -24,10 +18,10 @@ import type { Mnode } from '@tdnode/mnode';
 import type { ClusterMap } from './cluster-map.ts';
 import type { DnodeIdentity, IdentityFiles } from './identity.ts';
 
-/** A sentence that did not change is said again after this. */
+/** Interval at which an unchanged warning is logged again. */
 const SAY_AGAIN_MS = 60_000;
 
-/** What a dnode says of itself that does not change while it runs. */
+/** The part of a status report that is constant while the dnode runs. */
 export interface SelfDescription {
   /** `fqdn:port`. */
   readonly endPoint: string;
@@ -37,54 +31,67 @@ export interface SelfDescription {
   readonly parameters: ClusterParameters;
 }
 
-/** What a membership stands on. */
+/** Dependencies of `Membership`. */
 export interface MembershipOptions {
   readonly self: SelfDescription;
   readonly files: IdentityFiles;
   readonly map: ClusterMap;
-  /** What is on this dnode. */
+  /** The replicas on this dnode. */
   readonly vnodes: {
     reports(): Promise<VnodeReport[]>;
-    /** Carries out one command of an answer. */
+    /** Executes one command of a status response. */
     obey(command: VnodeCommand): Promise<void>;
   };
-  /** How far the continuous queries are that run here, by uid. */
+  /** Progress of the continuous queries that run here, by uid. */
   readonly streamRuns: ReadonlyMap<number, StreamProgress>;
   readonly load: { read(): Promise<HostLoad> };
-  /** Finds the mnode's master among `candidates()`. */
+  /** Finds the mnode leader among `candidates()`. */
   readonly finder: MasterFinder;
-  /** The mnode of this process, while it is the master. */
+  /** Returns the local mnode while it is the leader. */
   readonly localMnode: () => Mnode | undefined;
-  /** Whether there is a secret to sign reports with: without one this dnode can only knock. */
+  /** Whether reports can be signed. Without a secret this dnode can only send join requests. */
   readonly hasSecret: () => boolean;
-  /** False where a dnode surely does not answer: it is asked last. */
+  /** Returns false for a dnode that is known to be unreachable, which is then tried last. */
   readonly mayAnswer: (dnodeId: number) => boolean;
   /** firstEp and secondEp. */
   readonly doors: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
-  /** This dnode belongs to a cluster from now on. */
+  /** Called when this dnode has joined a cluster. */
   readonly onJoined: (identity: DnodeIdentity) => void;
-  /** Whether the cluster hears this dnode, whenever that changes. */
+  /** Called when the mnode starts or stops accepting this dnode's reports. */
   readonly onHeard: (isHeard: boolean) => void;
-  /** A report was answered, and the vnodes here have the options that the answer brought. */
+  /**
+   * Called after each accepted report, once the local vnodes have applied the commands and options
+   * of the response.
+   */
   readonly onConfirmed: () => void;
-  /** A status response named the cluster's feature level. */
+  /** Called with the cluster's feature level from a status response. */
   readonly onFeatureLevel: (level: number) => void;
-  /** The replica id of the mnode that is to be here; 0: none. */
+  /** Called with the replica id of the mnode that this dnode should host, or 0 for none. */
   readonly onMnode: (replicaId: number) => void;
-  /** This dnode was dropped from its cluster and must end. */
+  /** Called when this dnode was dropped from its cluster and must exit. */
   readonly onDropped: (sentence: string) => void;
 }
 
-/** What a dnode says that waits at `doors`, or at none: a cluster was there when it would have founded one. */
+/**
+ * Explains why a dnode has not joined. `seedNodes` is empty if taos.cfg names only this dnode, but
+ * an existing cluster kept it from founding one.
+ */
 export function whyOutside(endPoint: string, doors: readonly string[], reason: string): string {
   if (doors.length === 0)
     return `${endPoint} has not joined a cluster and is not serving: firstEp in its taos.cfg names itself; set firstEp or secondEp to a dnode of the cluster and restart taosd`;
   return `${endPoint} has not joined a cluster and is not serving; it contacted ${doors.join(', ')}: ${reason}`;
 }
 
-/** See the head of this file. */
+/**
+ * Maintains this dnode's cluster membership. It sends join requests until it is admitted, then a
+ * status report every `statusInterval`, and applies the responses (docs/protocol/rpc.md,
+ * `mnode.status`).
+ *
+ * A dnode that has never joined serves nothing and reports the reason. A dropped dnode learns of
+ * the drop here and exits.
+ */
 export class Membership {
   readonly #options: MembershipOptions;
   #identity: DnodeIdentity | undefined;
@@ -93,7 +100,7 @@ export class Membership {
   #running: Promise<void> | undefined;
   #queued: Promise<void> | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** Whether changes are reported before the next `statusInterval`. */
+  /** Whether changes are reported immediately instead of at the next `statusInterval`. */
   #isAnnouncing = false;
   #isClosed = false;
   #isHeard = false;
@@ -104,69 +111,77 @@ export class Membership {
     this.#identity = identity;
   }
 
-  /** 0: never joined. */
+  /** 0 before the first join. */
   get dnodeId(): number {
     return this.#identity?.dnodeId ?? 0;
   }
 
-  /** Empty: never joined. */
+  /** Empty before the first join. */
   get clusterId(): string {
     return this.#identity?.clusterId ?? '';
   }
 
-  /** The continuous queries that this dnode is to run; undefined while its cluster does not hear it. */
+  /**
+   * The continuous queries assigned to this dnode; undefined while its reports are not accepted.
+   */
   get streams(): readonly StreamDefinition[] | undefined {
     return this.#isHeard ? this.#streams : undefined;
   }
 
-  /** Why this dnode answers nothing; undefined once it belongs to a cluster. */
+  /**
+   * Returns the error for requests that arrive before this dnode has joined, and undefined
+   * afterwards.
+   */
   notReady(): TaosError | undefined {
     if (this.#identity !== undefined) return undefined;
     return new TaosError(ErrorCode.MND_NOT_READY, undefined, { detail: this.#why });
   }
 
-  /** Whom to ask for the mnode's master. */
+  /** Returns the endpoints at which to look for the mnode leader, best first. */
   candidates(): readonly string[] {
     const { map, doors, self, mayAnswer } = this.#options;
     if (this.#identity === undefined) return doors;
     const known = [...map.mnodes, ...map.dnodes];
     const there = known.filter(({ dnodeId }) => mayAnswer(dnodeId));
-    // Names of taos.cfg last: those that were heard may all have changed.
+    // Seed nodes come last, in case all known endpoints have changed.
     return [...[...there, ...known].map(({ endPoint }) => endPoint), ...doors].filter(
       (endPoint) => endPoint.toLowerCase() !== self.endPoint.toLowerCase(),
     );
   }
 
-  /** This dnode belongs to a cluster from now on: it was let in, or has founded it. */
+  /** Stores the identity of this dnode, after it was admitted to a cluster or has founded one. */
   join(identity: DnodeIdentity): void {
     this.#options.files.writeIdentity(identity);
     this.#identity = identity;
     this.#options.onJoined(identity);
   }
 
-  /** Begins to report. */
+  /** Starts the periodic reports. */
   start(): void {
     this.#isAnnouncing = true;
     void this.#loop();
   }
 
-  /** A replica here plays another role: the cluster hears of it at once. */
+  /** Reports immediately, because a local replica has changed its role. */
   announce(): void {
     if (this.#isAnnouncing) void this.beat();
   }
 
-  /** This dnode hands over what it leads: that is not worth a report each. */
+  /** Stops immediate reports before a shutdown, whose leadership transfers would each cause one. */
   endsSoon(): void {
     this.#isAnnouncing = false;
   }
 
-  /** Reports once more, after what is under way; resolves when that report was answered or failed. */
+  /**
+   * Sends a report after the one in progress; concurrent calls share it. Resolves when that report
+   * has been answered or has failed.
+   */
   beat(): Promise<void> {
     this.#queued ??= this.#beatAfter(this.#running);
     return this.#queued;
   }
 
-  /** Reports no more. */
+  /** Stops reporting and waits for the report in progress. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
@@ -248,7 +263,7 @@ export class Membership {
     if (dnodeId !== this.dnodeId || clusterId !== this.clusterId) {
       this.join({ dnodeId, clusterId });
       logger.info('DND', `${self.endPoint} joined cluster ${clusterId} as dnode ${dnodeId}`);
-      void this.beat(); // the cluster knows now that this dnode knows its id
+      void this.beat(); // confirms the id to the mnode
     }
     if (answer.featureLevel !== undefined) this.#options.onFeatureLevel(answer.featureLevel);
     map.update(answer.dnodes, answer.mnodes);
@@ -279,7 +294,7 @@ export class Membership {
     return whyOutside(self.endPoint, doors, reason);
   }
 
-  /** Says a sentence once a minute while it stays the same. */
+  /** Records the reason for `notReady` and logs it, at most once a minute while it is unchanged. */
   #say(text: string): void {
     const { clock, logger } = this.#options;
     const now = clock.monotonic();

@@ -1,14 +1,14 @@
-/** What the mnode is told of taos.cfg. */
+/** Derives the mnode's settings from taos.cfg. */
 import { openTarget } from '@tdnode/backup';
 import { alertTargetsOf, type Config, type Precision } from '@tdnode/common';
 import type { MnodeConfig } from '@tdnode/mnode';
 
-/** Where the mnode's files are. */
+/** Returns the mnode's directory within dataDir. */
 export function mnodeFolder({ dataDir }: Config): string {
   return `${dataDir}/mnode`;
 }
 
-/** The mnode's share of taos.cfg. */
+/** Extracts the mnode's parameters from the configuration and converts their units. */
 export function mnodeConfig(config: Config): MnodeConfig {
   return {
     placement: {

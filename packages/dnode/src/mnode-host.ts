@@ -1,10 +1,3 @@
-/**
- * The mnode of this dnode, where it has one: opens it, lets time and frames reach it, opens it again when its disk
- * failed, and begins or ends it as the cluster's answers to reports say.
- *
- * Invariant: an mnode that begins here because others say so joins them; only a dnode without a cluster founds one. One that
- * is damaged and has others stays as it is until their master, who misses it, gives this dnode a new one.
- */
 import {
   CorruptionError,
   systemRandom,
@@ -23,12 +16,12 @@ import {
 } from '@tdnode/mnode';
 import { notHere } from './not-here.ts';
 
-/** How often a master of several dnodes looks after the cluster, in ticks of its replica. */
+/** The leader's cluster maintenance runs once per this many replica ticks. */
 const WORK_TICKS = 2;
-/** An mnode that cannot be opened again is tried after this. */
+/** Delay between attempts to reopen a failed mnode. */
 const REOPEN_MS = 1_000;
 
-/** What a host stands on. */
+/** Dependencies of `MnodeHost`. */
 export interface MnodeHostOptions {
   readonly fs: FileSystem;
   /** `dataDir/mnode`. */
@@ -36,32 +29,46 @@ export interface MnodeHostOptions {
   readonly logger: Logger;
   readonly electionTimeoutMs: number;
   readonly dnodeId: () => number;
-  /** Dnodes with an mnode, as last heard. */
+  /** The ids of the dnodes that are known to run an mnode. */
   readonly mnodes: () => readonly number[];
-  /** Everything else that an mnode needs. */
+  /** Supplies the remaining options for opening the mnode. */
   readonly open: (
     dnodeId: number,
   ) => Omit<MnodeOptions, 'fs' | 'dir' | 'logger' | 'openJobs' | 'replication'>;
   readonly send: MnodeReplication['send'];
-  /** The mnode here, when it is the master now; undefined when it is not. */
+  /** Called with the local mnode when it becomes the leader, and with undefined when it is not. */
   readonly onMaster: (mnode: Mnode | undefined) => void;
-  /** An mnode has begun here, ended, or changed its role: the cluster goes on when it hears of it. */
+  /**
+   * Called when the local mnode was created or removed, or changed its role. The cluster waits for
+   * a report of that.
+   */
   readonly onChange: () => void;
   readonly random?: Random;
 }
 
-/** See the head of this file. */
+/**
+ * Manages the life cycle of this dnode's mnode, if it has one. It opens the mnode, feeds it ticks
+ * and frames, reopens it after a disk failure, and creates or removes it as status responses
+ * direct.
+ *
+ * Invariants: an mnode created at the cluster's request joins the existing ones; only a dnode
+ * without a cluster founds one. A damaged mnode that has peers is left untouched until their leader
+ * notices its absence and assigns this dnode a new replica.
+ */
 export class MnodeHost {
   readonly #options: MnodeHostOptions;
   #mnode: Mnode | undefined;
-  /** Opening and closing, one after the other. */
+  /** The open or close operation in progress; only one runs at a time. */
   #turn: Promise<void> = Promise.resolve();
   #isTurning = false;
   #timer: NodeJS.Timeout | undefined;
   #ticks = 0;
-  /** What the mnode said last before it failed, while it is being opened anew: it is not lost. */
+  /**
+   * The last report of a failed mnode. It is repeated during the reopen, so that the replica is not
+   * considered lost.
+   */
   #failed: VnodeReport | undefined;
-  /** Whether what is on disk is damaged and waits to be replaced. */
+  /** Whether the files on disk are damaged and await replacement. */
   #isDamaged = false;
   #isClosed = false;
 
@@ -69,14 +76,14 @@ export class MnodeHost {
     this.#options = options;
   }
 
-  /** The mnode, if this dnode has one that is open. */
+  /** The local mnode, while it is open. */
   get mnode(): Mnode | undefined {
     return this.#mnode;
   }
 
   /**
-   * Opens the mnode that is on disk. Where there is none, one begins as `replicaId` beside the others; left out, it founds
-   * a cluster. Throws CorruptionError.
+   * Opens the mnode on disk. If there is none, creates one that joins the others as `replicaId`, or
+   * founds a cluster if that is omitted. Throws CorruptionError if the files are damaged.
    */
   async open(dnodeId: number, replicaId?: number): Promise<Mnode> {
     const { fs, dir, logger, mnodes, send, onMaster, onChange } = this.#options;
@@ -103,7 +110,9 @@ export class MnodeHost {
     return mnode;
   }
 
-  /** As `open`, for an mnode that was here before. Undefined: it is damaged, and the others are to replace it. */
+  /**
+   * Opens an existing mnode. Returns undefined if it is damaged and can be replaced from its peers.
+   */
   async resume(dnodeId: number): Promise<Mnode | undefined> {
     try {
       return await this.open(dnodeId);
@@ -115,8 +124,8 @@ export class MnodeHost {
   }
 
   /**
-   * Does what the mnode's master says: that very mnode is here afterwards, or (0) none. Once it is done, later answers
-   * count again.
+   * Makes the local mnode the replica that the leader has assigned, or removes it if `replicaId` is
+   * 0. Calls are ignored while a transition is in progress.
    */
   obey(replicaId: number): void {
     const present = this.#mnode?.report().replicaId ?? 0;
@@ -129,17 +138,17 @@ export class MnodeHost {
     });
   }
 
-  /** A frame of the mnode on another dnode. */
+  /** Delivers a replication frame from an mnode on another dnode. */
   receiveFrame(bytes: Uint8Array): void {
     this.#mnode?.receiveFrame(new Uint8Array(bytes));
   }
 
-  /** The connection to a dnode broke. */
+  /** Called when the connection to a dnode has broken. */
   peerLost(dnodeId: number): void {
     this.#mnode?.peerLost(dnodeId);
   }
 
-  /** What this dnode reports of its mnode. */
+  /** Returns the mnode's entry for the status report, if there is one. */
   reports(): readonly VnodeReport[] {
     const report = this.#mnode?.report() ?? this.#failed;
     return report === undefined ? [] : [report];
@@ -150,13 +159,13 @@ export class MnodeHost {
     return this.#isDamaged ? 1 : (this.reports()[0]?.damaged?.count ?? 0);
   }
 
-  /** Changes the members of vgroup 1. */
+  /** Changes the membership of vgroup 1; throws if there is no local mnode. */
   async changeMembers(change: MemberChange): Promise<void> {
     if (this.#mnode === undefined) throw notHere('mnode');
     await this.#mnode.changeMembers(change);
   }
 
-  /** Before a planned end: another mnode takes over. */
+  /** Transfers leadership to another mnode before a planned shutdown. */
   async handOver(): Promise<void> {
     await this.#mnode?.handOver();
   }
@@ -187,14 +196,17 @@ export class MnodeHost {
     else this.#reopen(mnode);
   }
 
-  /** The cluster went on without what this mnode has. It is kept beside; the next list of mnodes may bring a new one. */
+  /**
+   * Moves a superseded mnode, whose history the cluster has abandoned, to `mnode_bak`. A later
+   * status response may assign a new one.
+   */
   #setAside(mnode: Mnode): void {
     const { dir, logger, onMaster } = this.#options;
     logger.error('MND', `${String(mnode.failure)}: its copy is kept in ${dir}_bak`);
     this.#inTurn('is set aside', async () => {
       this.#mnode = undefined;
       onMaster(undefined);
-      await mnode.close().catch(() => undefined); // it has failed already
+      await mnode.close().catch(() => undefined); // it has already failed
       this.#moveAside();
     });
   }
@@ -207,7 +219,7 @@ export class MnodeHost {
     fs.syncFolder(dir.slice(0, dir.lastIndexOf('/')));
   }
 
-  /** Whether other mnodes may have what cannot be read here. */
+  /** Whether the error is corruption that other mnodes may be able to repair. */
   #isReplaceable(error: unknown): boolean {
     const { mnodes, dnodeId } = this.#options;
     return error instanceof CorruptionError && mnodes().some((id) => id !== dnodeId());
@@ -229,7 +241,7 @@ export class MnodeHost {
     this.#inTurn('is reopened', async () => {
       this.#mnode = undefined;
       onMaster(undefined);
-      await mnode.close().catch(() => undefined); // it has failed already
+      await mnode.close().catch(() => undefined); // it has already failed
       while (!this.#isClosed) {
         try {
           await this.open(dnodeId());

@@ -1,4 +1,4 @@
-/** Which mnode is asked, and what a master that cannot answer any more does to the question. */
+/** Tests which mnode receives a call, and how calls are retried after a leader change. */
 import type { MnodeClient } from '@tdnode/client';
 import { ErrorCode, TaosError } from '@tdnode/common';
 import { RedirectError, type AdminResult } from '@tdnode/contracts';
@@ -11,7 +11,7 @@ const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
 const affected: AdminResult = { kind: 'affected', rows: 0 };
 const rows: AdminResult = { kind: 'rows', columns: [], batches: [] };
 
-/** A router, and what was asked of whom. */
+/** Returns a router, and a record of the calls that each mnode received. */
 function routerOf(answer: AdminResult = affected): {
   readonly router: MnodeRouter;
   readonly asked: string[];
@@ -43,7 +43,7 @@ function routerOf(answer: AdminResult = affected): {
   return { router, asked, master };
 }
 
-test('the mnode here is asked while it is the master', async () => {
+test('calls go to the local mnode while it is the leader', async () => {
   const { router, asked, master } = routerOf();
   await router.execute('a', session);
   master();
@@ -53,7 +53,7 @@ test('the mnode here is asked while it is the master', async () => {
   expect(asked).toEqual(['remote a', 'changed', 'local b', 'remote c', 'changed']);
 });
 
-test('rows change nothing', async () => {
+test('a remote statement that returns rows does not count as a change', async () => {
   const { router, asked } = routerOf(rows);
   await router.execute('show databases', session);
   expect(asked).toEqual(['remote show databases']);
@@ -62,14 +62,14 @@ test('rows change nothing', async () => {
 test.each([
   new RedirectError(['h2:6030']),
   new TaosError(ErrorCode.MND_NOT_READY, undefined, { detail: 'no master at the moment' }),
-])('what a master that is none any more answers with $code is asked elsewhere', async (error) => {
+])('a call that a deposed leader fails with $code is retried remotely', async (error) => {
   const { router, asked, master } = routerOf();
   master(error);
   expect(await router.execute('a', session)).toEqual(affected);
   expect(asked).toEqual(['local a', 'remote a', 'changed']);
 });
 
-test('what may have been done is asked again only if twice is once', async () => {
+test('a statement that may have been applied is retried only if it is idempotent', async () => {
   const { router, asked, master } = routerOf();
   master(new TaosError(ErrorCode.MND_ACTION_IN_PROGRESS));
   await expect(router.execute('create database d', session)).rejects.toMatchObject({
@@ -84,7 +84,7 @@ test('what may have been done is asked again only if twice is once', async () =>
   ]);
 });
 
-test('what another dnode asks is never asked on: it might be asked back', async () => {
+test('a call from another dnode is never forwarded', async () => {
   const { router, asked, master } = routerOf();
   const execute = async (sql: string) =>
     ownLeader(router, () => {})
@@ -96,7 +96,7 @@ test('what another dnode asks is never asked on: it might be asked back', async 
   expect(asked).toEqual(['local b']);
 });
 
-test('other failures are for the client; a dnode that stops asks nobody', async () => {
+test('other errors reach the client, and a closed router does not retry', async () => {
   const { router, asked, master } = routerOf();
   master(new TaosError(ErrorCode.MND_DB_ALREADY_EXIST));
   await expect(router.execute('a', session)).rejects.toMatchObject({

@@ -1,9 +1,3 @@
-/**
- * The metadata for everybody on this dnode: the mnode in this process while it is the master, else whichever one is,
- * by RPC. Learns on the way where vgroups are, for the vnode router.
- *
- * A dnode that belongs to no cluster yet answers every question with 828 and the reason.
- */
 import { isBetweenMasters, isRepeatable, type MnodeClient } from '@tdnode/client';
 import type { TagValue, TaosError } from '@tdnode/common';
 import {
@@ -23,14 +17,17 @@ import {
 import type { Mnode } from '@tdnode/mnode';
 import type { VgroupPlaces } from './vnode-router.ts';
 
-/** What a router stands on. */
+/** Dependencies of `MnodeRouter`. */
 export interface MnodeRouterOptions {
   readonly remote: MnodeClient;
-  /** Why nothing can be answered yet; undefined: this dnode belongs to a cluster. */
+  /** Returns the error for all requests until this dnode has joined a cluster, then undefined. */
   readonly notReady: () => TaosError | undefined;
-  /** A mnode elsewhere ran a statement that may have changed vnodes; told before the answer is. */
+  /**
+   * Called when a remote mnode ran a statement that may have changed vnodes, before the statement
+   * returns.
+   */
   readonly onRemoteStatement: () => void;
-  /** Whether vnodes carry out what this process writes in the order of its calls, whatever kinds of writes these are. */
+  /** Whether vnodes apply this process's writes in call order, regardless of their kinds. */
   readonly areWritesInOrder: () => boolean;
 }
 
@@ -40,13 +37,19 @@ interface Place {
   readonly replicas: readonly number[];
 }
 
-/** See the head of this file. */
+/**
+ * The metadata service for this dnode. It routes each call to the local mnode while that is the
+ * leader, and to the leader by RPC otherwise. It also records the vgroup placements that it sees,
+ * for the vnode router.
+ *
+ * Until the dnode has joined a cluster, every call fails with `MND_NOT_READY` and the reason.
+ */
 export class MnodeRouter implements MnodeService, VgroupPlaces {
   readonly #options: MnodeRouterOptions;
   readonly #listeners = new Set<(change: CatalogChange) => void>();
-  /** Vgroups as databases said them; only where the master is elsewhere. */
+  /** Vgroup placements from database metadata; used only while the leader is remote. */
   readonly #places = new Map<number, Place>();
-  /** Changes on their way to the caches of other threads. */
+  /** Catalog changes that other threads have not yet applied to their caches. */
   readonly #deliveries = new Set<Promise<void>>();
   #local: Mnode | undefined;
   #stopListening: (() => void) | undefined;
@@ -56,12 +59,15 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
     this.#options = options;
   }
 
-  /** The mnode of this process, while it is the master. */
+  /** The local mnode, while it is the leader. */
   get local(): Mnode | undefined {
     return this.#local;
   }
 
-  /** From now on `mnode`, in this process, is the master; undefined: another one is. */
+  /**
+   * Sets the local mnode as the leader, or undefined if the leader is remote. A change invalidates
+   * all caches.
+   */
   setLocal(mnode: Mnode | undefined): void {
     if (mnode === this.#local) return;
     this.#local = mnode;
@@ -80,7 +86,7 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
       }, isRepeatable(sql));
       return answer;
     } finally {
-      // Rows are what show and describe answer: they change nothing.
+      // Only `show` and `describe` return rows, and they change nothing.
       if (isElsewhere && answer?.kind !== 'rows') this.#options.onRemoteStatement();
       await this.changesDelivered();
     }
@@ -164,7 +170,7 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
     if (this.#local === undefined && place !== undefined) await this.database(place.db);
   }
 
-  /** Stops listening. */
+  /** Unsubscribes from changes and closes the remote client. */
   close(): void {
     this.#isClosed = true;
     this.#stopListening?.();
@@ -173,8 +179,9 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
   }
 
   /**
-   * Asks the mnode here while it is the master, else whichever one is. What a master cannot answer that has just begun
-   * or just lost its role is asked again like that of another dnode, until the deadline.
+   * Calls the local mnode if it is the leader, and otherwise the remote client. If the local leader
+   * fails because it has just gained or lost the role, the call is retried through the remote
+   * client until its deadline.
    */
   async #ask<T>(ask: (service: MnodeService) => Promise<T>, isIdempotent = true): Promise<T> {
     const { remote, notReady } = this.#options;
@@ -190,7 +197,9 @@ export class MnodeRouter implements MnodeService, VgroupPlaces {
     return ask(remote);
   }
 
-  /** Tables whose vgroup is not known here are in a new one: where it is, their database says. */
+  /**
+   * Returns `tables`, after fetching the database's placements if a table is in an unknown vgroup.
+   */
   async #placed<T extends readonly (TableMeta | undefined)[]>(db: string, tables: T): Promise<T> {
     if (this.#local !== undefined) return tables;
     const isUnknown = tables.some(

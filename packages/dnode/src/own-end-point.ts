@@ -1,12 +1,12 @@
-/** Where taos.cfg says that this dnode is, and others are. */
+/** Endpoints derived from taos.cfg. */
 import type { Config } from '@tdnode/common';
 
-/** `fqdn:port`, as dnodes know each other. */
+/** This dnode's `fqdn:port`, by which other dnodes know it. */
 export function endPointOf({ fqdn, serverPort }: Config): string {
   return `${fqdn}:${serverPort}`;
 }
 
-/** Whom a dnode without a cluster asks. */
+/** The dnodes to contact for joining a cluster: firstEp and secondEp, excluding this dnode. */
 export function doorsOf(config: Config): readonly string[] {
   const own = endPointOf(config);
   return [...new Set([config.firstEp, config.secondEp])].filter((one) => one !== own);

@@ -4,11 +4,11 @@ import { askParts } from './readiness.ts';
 const alive = async (): Promise<void> => undefined;
 const silent = (): Promise<void> => new Promise(() => undefined);
 
-test('all parts answer', async () => {
+test('resolves when all components respond', async () => {
   await askParts([{ name: 'mnode', ask: alive }]);
 });
 
-test('a part that is silent is named, those that answered are not', async () => {
+test('a timeout names only the components that did not respond', async () => {
   const parts = [
     { name: 'engine 0', ask: alive },
     { name: 'engine 1', ask: silent },
@@ -16,7 +16,7 @@ test('a part that is silent is named, those that answered are not', async () => 
   await expect(askParts(parts, 1)).rejects.toThrow('no answer from engine 1');
 });
 
-test('a part that fails says why', async () => {
+test('rejects with the error of a failing component', async () => {
   const ask = async (): Promise<void> => {
     throw new Error('port 6040 is not open');
   };

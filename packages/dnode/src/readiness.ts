@@ -1,15 +1,16 @@
-/** Asking each part of a dnode whether it is there: a part that has died must not hide behind those that live. */
-
-/** One part, and the question to which it has an answer while it lives. */
+/** A component's name and a probe that resolves while the component is healthy. */
 export interface Part {
   readonly name: string;
   readonly ask: () => Promise<void>;
 }
 
-/** How long a part may take; a load balancer's own limit is longer. */
+/** Shorter than the timeout of a load balancer's health check. */
 const ANSWER_MS = 1_500;
 
-/** Resolves when all parts have answered; rejects with a sentence that names the first that failed, or was silent. */
+/**
+ * Probes all components concurrently, so that healthy ones cannot mask a dead one. Rejects with the
+ * first failure, or with an error that names the components that did not respond in time.
+ */
 export async function askParts(parts: readonly Part[], answerMs = ANSWER_MS): Promise<void> {
   const silent = new Set(parts);
   let timer: NodeJS.Timeout | undefined;

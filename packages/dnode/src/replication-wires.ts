@@ -1,8 +1,3 @@
-/**
- * Replication's connections to the other dnodes, on serverPort + 10: frames go between engines and transport as bytes
- * that nobody here looks at. A dnode that has its cluster to itself opens no port and loads no transport, unless taos.cfg
- * names an arbitrator.
- */
 import {
   ErrorCode,
   TaosError,
@@ -27,33 +22,37 @@ import { WriteWire } from './write-wire.ts';
 
 /** The transport listens on serverPort plus this. */
 const TRANSPORT_OFFSET = 10;
-/** As a peer; no dnode has this id. */
+/** The arbitrator's peer id, which no dnode has. */
 const ARBITRATOR_ID = 0;
-/** Where `arbitrator` in taos.cfg names none. */
+/** Used if `arbitrator` in taos.cfg has no port. */
 const ARBITRATOR_PORT = 6042;
-/** A port that is taken is tried again after this. */
+/** Delay between attempts to open the port. */
 const RETRY_MS = 5_000;
-/** How often an arbitrator that is not connected is asked whether it waits for the secret. */
+/** Interval at which a disconnected arbitrator is asked whether it needs the secret. */
 const INTRODUCE_MS = 1_000;
 
-/** What the wires stand on. */
+/** Dependencies of `ReplicationNetwork`. */
 export interface ReplicationWiresOptions {
   readonly config: Config;
   readonly engines: Pick<EngineClient, 'onSend' | 'receiveFrame' | 'peerLost' | 'vnodes'>;
   readonly mnode: Pick<MnodeHost, 'receiveFrame' | 'peerLost'>;
   readonly map: ClusterMap;
   readonly door: Pick<Door, 'admission' | 'secret' | 'tls'>;
-  /** Where it is kept which arbitrator had the secret. */
+  /** Stores which arbitrator has received the secret. */
   readonly files: IdentityFiles;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** A dnode that was connected does not answer any more. */
+  /** Called when a connected dnode has become unreachable. */
   readonly onLost: (dnodeId: number) => void;
-  /** Who this is; id 0 before it has joined. */
+  /** This dnode's identity; the id is 0 before it has joined. */
   readonly identity: () => { readonly dnodeId: number; readonly clusterId: string };
 }
 
-/** See the head of this file. */
+/**
+ * The replication connections to the other dnodes, on serverPort + 10. Frames pass between the
+ * transport and the engines or the mnode as opaque bytes. The only dnode of a cluster opens no port
+ * and does not load the transport, unless taos.cfg names an arbitrator.
+ */
 export class ReplicationWires {
   readonly #options: ReplicationWiresOptions;
   readonly #writes: WriteWire;
@@ -78,7 +77,9 @@ export class ReplicationWires {
     map.onChange(() => this.follow());
   }
 
-  /** Connects to the dnodes of the list, and gives up those that are not in it any more. */
+  /**
+   * Makes the set of peers match the cluster map, and starts the transport when it is first needed.
+   */
   follow(): void {
     const { map, identity } = this.#options;
     if (this.#isClosed || identity().dnodeId === 0) return;
@@ -91,17 +92,17 @@ export class ReplicationWires {
     }
   }
 
-  /** Whether a dnode may answer: false where it surely does not at this moment. */
+  /** Returns false only if the dnode is known to be unreachable at this moment. */
   mayAnswer(dnodeId: number): boolean {
     return this.#transport?.isUp(dnodeId) ?? true;
   }
 
-  /** Since when, ms, `tarbitrator` is connected; undefined: it is not. */
+  /** When the arbitrator connected, in epoch ms; undefined while it is disconnected. */
   get arbitratorSince(): number | undefined {
     return this.#transport?.isUp(ARBITRATOR_ID) === true ? this.#arbitratorSince : undefined;
   }
 
-  /** Throws where other dnodes have to reach this one and cannot. */
+  /** Throws if the cluster has other dnodes and the replication port is not open. */
   demandOpen(): void {
     const { map, config } = this.#options;
     if (map.isAlone || this.#transport !== undefined) return;
@@ -110,13 +111,15 @@ export class ReplicationWires {
     });
   }
 
-  /** Takes writes for the vnodes of a dnode, while it is connected. */
+  /** Returns a writer for the vnodes of a dnode, or undefined while it is disconnected. */
   writesTo(dnodeId: number): Pick<VnodeService, 'write'> | undefined {
     if (this.#transport?.isUp(dnodeId) !== true) return undefined;
     return { write: (vgId, kind, payload) => this.#writes.write(dnodeId, vgId, kind, payload) };
   }
 
-  /** Sends a frame, or loses it; false: it was not taken. */
+  /**
+   * Sends a frame without a delivery guarantee. Returns false if the transport did not accept it.
+   */
   send(dnodeId: number, vgId: number, parts: readonly Uint8Array[], lane: SendLane): boolean {
     return this.#transport?.send(dnodeId, vgId, parts, lane) === true;
   }
@@ -152,7 +155,7 @@ export class ReplicationWires {
     }
   }
 
-  /** A new arbitrator has no secret yet, and refuses everybody until it is brought one. */
+  /** Sends the secret to a new arbitrator, which refuses all connections until it has one. */
   async #introduce(transport: Transport): Promise<void> {
     const { door, config, logger } = this.#options;
     const { host, port } = arbitratorOf(config.arbitrator);
@@ -197,7 +200,7 @@ export class ReplicationWires {
       mnode.peerLost(dnodeId);
       engines.peerLost(dnodeId);
       setImmediate(() => {
-        if (!transport.isUp(dnodeId)) this.#options.onLost(dnodeId); // not merely replaced
+        if (!transport.isUp(dnodeId)) this.#options.onLost(dnodeId); // not just a reconnect
       });
     });
     await transport.start();
@@ -210,7 +213,7 @@ function peerOf({ dnodeId, endPoint }: DnodeAddress): PeerAddress {
   return { dnodeId, host, port: port + TRANSPORT_OFFSET };
 }
 
-/** `tarbitrator` listens on the port that taos.cfg names, and knows nobody that it could dial. */
+/** `tarbitrator` listens on the configured port itself, without the offset, and never dials. */
 function arbitratorOf(endPoint: string): PeerAddress {
   return { dnodeId: ARBITRATOR_ID, ...split(endPoint), neverDials: true };
 }

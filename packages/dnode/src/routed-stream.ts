@@ -1,31 +1,35 @@
-/**
- * A fragment's rows from whichever dnode answers: opened at once, and opened again elsewhere as long as no row has come.
- *
- * After the first row, only a failure that the route calls resumable is retried. The other replica then runs the fragment
- * from the start, and its batches are skipped as far as they were delivered. They must have the same checksum as those;
- * if a concurrent write has changed them, the reader gets the original error.
- */
 import type { ResponseStream } from '@tdnode/contracts';
 import { DeliveredBatches } from './delivered-batches.ts';
 
-/** How a stream is opened, and what follows a failure. */
+/** How to open a stream, and what to do when it fails. */
 export interface StreamRoute {
-  /** Opens the stream where it is likeliest. */
+  /** Opens the stream on the most likely replica. */
   readonly open: () => ResponseStream;
-  /** Resolves when another `open` makes sense, rejects with what the reader is to know. */
+  /** Resolves when `open` should be tried again, or rejects with the error for the reader. */
   readonly retry: (error: unknown) => Promise<void>;
-  /** Whether a failure after the first row is worth a retry. Omitted: none is, and no checksum is kept. */
+  /**
+   * Whether a failure after the first row may be retried. If omitted, none is, and no checksum is
+   * kept.
+   */
   readonly isResumable?: (error: unknown) => boolean;
 }
 
-/** See the head of this file. */
+/**
+ * A fragment's result stream, with failover. The stream is opened immediately, and reopened on
+ * another replica after a failure that precedes the first row.
+ *
+ * After the first row, only a failure that the route considers resumable is retried. The other
+ * replica runs the fragment from the start, and the batches that were already delivered are
+ * skipped. Their checksum must match; if a concurrent write has changed them, the reader gets the
+ * original error.
+ */
 export class RoutedStream implements ResponseStream {
   readonly #route: StreamRoute;
   #current: ResponseStream | undefined;
   #openError: unknown;
   #isCancelled = false;
   readonly #delivered: DeliveredBatches;
-  /** The failure after which no new batch has come yet. */
+  /** The failure that interrupted the stream, until a new batch arrives. */
   #interruption: unknown;
 
   constructor(route: StreamRoute) {
@@ -39,7 +43,7 @@ export class RoutedStream implements ResponseStream {
     this.#current?.cancel();
   }
 
-  /** What goes wrong here is found again, and judged, by whoever reads. */
+  /** A failure here recurs during iteration, which decides whether to retry. */
   async atOnce(): Promise<readonly Uint8Array[] | undefined> {
     return this.#current?.atOnce?.();
   }
@@ -60,7 +64,10 @@ export class RoutedStream implements ResponseStream {
     }
   }
 
-  /** The batches of the current run that the reader lacks; it ends early if the run differs from what the reader has. */
+  /**
+   * Yields the undelivered batches of the current run. Ends early if the run differs from the
+   * delivered batches.
+   */
   async *#newBatches(): AsyncGenerator<Uint8Array> {
     if (this.#current === undefined) throw this.#openError;
     for await (const batch of this.#current) {
@@ -83,7 +90,7 @@ export class RoutedStream implements ResponseStream {
     this.#open();
   }
 
-  /** What fails here, fails for the reader. */
+  /** An error is kept and thrown when the stream is read. */
   #open(): void {
     this.#current = undefined;
     try {

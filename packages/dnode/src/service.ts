@@ -1,11 +1,3 @@
-/**
- * What one host does for the cluster: its engine threads with their vnodes, the mnode where it has one, its place among
- * the other dnodes, and the ways to all of them.
- *
- * Opening goes upwards: vnodes first, then the mnode (which repairs what vnodes have not heard), then the port of the
- * other dnodes, then the reports. Closing goes the other way. With an empty dataDir, firstEp decides: who is firstEp
- * founds a cluster unless secondEp knows one (founding.ts), everybody else asks to be let in.
- */
 import { MasterFinder, MnodeClient, type MasterFinderOptions } from '@tdnode/client';
 import {
   ErrorCode,
@@ -62,9 +54,9 @@ const GIB = 1024 ** 3;
 
 export interface DnodeOptions {
   readonly config: Config;
-  /** Folders for vnodes besides `config.dataDir`. */
+  /** Directories for vnodes in addition to `config.dataDir`. */
   readonly secondaryDirs: readonly string[];
-  /** This dnode got its identity; called before it creates a vnode. */
+  /** Called when this dnode gets its identity, before it creates any vnode. */
   readonly onJoined: (identity: DnodeIdentity) => void;
   readonly fs: FileSystem;
   readonly clock: Clock;
@@ -72,34 +64,49 @@ export interface DnodeOptions {
   readonly tls: TlsOptions | undefined;
   /** Cores that this process may use. */
   readonly cores: number;
-  /** What `show variables` prints. */
+  /** The rows of `show variables`. */
   readonly variables: () => readonly (readonly [name: string, value: string])[];
   /** `show queries`, `kill` and `alter dnode` for this dnode. */
   readonly operations: DnodeOperations;
-  /** How far continuous queries are that run here. */
+  /** Progress of the continuous queries that run here, by uid. */
   readonly streamRuns?: ReadonlyMap<number, StreamProgress>;
-  /** This dnode was dropped from its cluster: the program must end, and not be started again. */
+  /**
+   * Called when this dnode was dropped from its cluster. The process must exit and not be
+   * restarted.
+   */
   readonly onDropped?: (sentence: string) => void;
-  /** A part of this dnode has ended and cannot be started anew: the program must end, and be started again. */
+  /**
+   * Called when a component has died and cannot be restarted. The process must exit and be
+   * restarted.
+   */
   readonly onLost?: (error: Error) => void;
-  /** The memory that queries share; left out: each fragment has its own budget alone. */
+  /** The memory pool shared by queries. If omitted, only each fragment's own budget applies. */
   readonly queryPool?: SharedPool;
-  /** The engines' share of the memory limit. Its rows say how many engines are started. */
+  /** The engines' share of the memory limit. One engine is started per row of the ledger. */
   readonly ledger: MemoryLedger;
 }
 
-/** The user that no cluster is without: who finds it has reached the mnode's master. */
+/** Every cluster has this user, so looking it up tests that the mnode leader is reachable. */
 const ROOT = 'root';
 
 /** The id of the dnode that founds a cluster. */
 const FIRST_DNODE_ID = 1;
 
-/** How long a command waits until the mnode has heard of what it did. */
+/** How long a command waits for the status report that announces its effect. */
 const HEARD_MS = 1_000;
 
-/** Heartbeats look for a master no longer than this: the next one looks again. */
+/** How long one heartbeat searches for the mnode leader; the next one searches again. */
 const SEARCH_MS = 500;
 
+/**
+ * One cluster node: its engine threads and vnodes, its mnode if it has one, its membership, and the
+ * routing to other dnodes.
+ *
+ * Startup is bottom-up: the vnodes, the mnode (which resends changes that vnodes have missed), the
+ * RPC port, and then status reports. Shutdown runs in reverse. With an empty dataDir, the host
+ * named by firstEp founds a cluster unless it finds an existing one (founding.ts); every other host
+ * requests to join.
+ */
 export class Dnode {
   readonly #options: DnodeOptions;
   readonly #engines: EngineClient;
@@ -111,9 +118,15 @@ export class Dnode {
   readonly #vnodes: VnodeRouter;
   readonly #wires: ReplicationWires;
   readonly #host: MnodeHost;
-  /** Passwords of clients here: whichever mnode is the master, those that have not changed are right. */
+  /**
+   * Verified client passwords. The cache is shared by the local mnode and the remote client, so it
+   * survives leader changes.
+   */
   readonly #verified = new VerifiedCredentials();
-  /** See `EngineThreadsOptions.heard`. */
+  /**
+   * Shared with the engines. Byte 0 is 1 while the mnode accepts this dnode's reports; byte 1
+   * counts the responses that were applied.
+   */
   readonly #heard: Uint8Array<SharedArrayBuffer>;
 
   /** Opens everything under `dataDir`; throws TaosError or CorruptionError when metadata cannot be read. */
@@ -143,7 +156,7 @@ export class Dnode {
       ...(onLost === undefined ? {} : { onLost }),
       ...(queryPool === undefined ? {} : { queryPool }),
     });
-    const early = new EarlyCheckpoint(fs, mnodeFolder(config)); // while the threads open vnodes
+    const early = new EarlyCheckpoint(fs, mnodeFolder(config)); // overlaps with opening the vnodes
     const engines = await starting;
     for (const vnode of engines.opened) {
       if (vnode.error !== undefined) {
@@ -153,7 +166,7 @@ export class Dnode {
     }
     const dnode = new Dnode(options, { files, identity, map, engines, heard, early, features });
     if (hasMnode(options, identity, map) && !(await dnode.#isFounded())) await dnode.#openMnode();
-    early.take(); // it grows old
+    early.take(); // discard it if unused: it would become stale
     return dnode;
   }
 
@@ -215,7 +228,7 @@ export class Dnode {
         this.#noteLost(files, dnodeId);
         this.#host.mnode?.dnodeLost(dnodeId);
         const lost = map.dnodes.find((one) => one.dnodeId === dnodeId);
-        if (lost !== undefined) client.drop(lost.endPoint); // what waits for it fails now
+        if (lost !== undefined) client.drop(lost.endPoint); // pending calls fail now
       },
       identity: () => this.#membership,
     });
@@ -224,7 +237,7 @@ export class Dnode {
   /** The cluster's feature level. */
   readonly features: FeatureLevel;
 
-  /** For other threads of this program that serve clients. */
+  /** Direct access to the engines for the HTTP workers. */
   readonly visits: EngineVisits;
 
   /** Every vnode of the cluster. */
@@ -237,17 +250,23 @@ export class Dnode {
     return this.#mnodes;
   }
 
-  /** The continuous queries that this dnode runs; undefined: its cluster does not hear it, and has others run them. */
+  /**
+   * The continuous queries assigned to this dnode. Undefined while the cluster considers it offline
+   * and runs them elsewhere.
+   */
   get streams(): readonly StreamDefinition[] | undefined {
     return this.#mnodes.local?.streams() ?? this.#membership.streams;
   }
 
-  /** This dnode's number in its cluster; 0 before it has joined one. */
+  /** This dnode's id; 0 before it has joined a cluster. */
   get dnodeId(): number {
     return this.#membership.dnodeId;
   }
 
-  /** Resolves when every part of this dnode, and `others`, have answered; rejects with a sentence that names the one that has not. */
+  /**
+   * Resolves when all components of this dnode, and `others`, have responded. Rejects with an error
+   * that names the one that has not.
+   */
   ready(others: readonly Part[] = []): Promise<void> {
     const engines = Array.from({ length: this.#engines.size }, (_, i) => ({
       name: `engine ${i}`,
@@ -262,12 +281,12 @@ export class Dnode {
     ]);
   }
 
-  /** What the vnodes of this dnode say of themselves. */
+  /** Returns the statistics of the local vnodes. */
   vnodeStats(): Promise<VnodeState[]> {
     return this.#executor.stats();
   }
 
-  /** Corrupt files of the mnode here, if there is one. */
+  /** The number of corrupt files of the local mnode; 0 if there is none. */
   get mnodeDamagedFiles(): number {
     return this.#host.damagedFiles;
   }
@@ -282,12 +301,15 @@ export class Dnode {
     return this.#mnodes.local?.alerts;
   }
 
-  /** serverPorts of all dnodes. */
+  /** The `fqdn:port` of every dnode. */
   get endPoints(): readonly string[] {
     return this.#map.dnodes.map(({ endPoint }) => endPoint);
   }
 
-  /** Lets the other dnodes and users in, and begins to report; rejects when the port is taken. */
+  /**
+   * Starts serving other dnodes and SQL clients, and starts status reports. Rejects if the port is
+   * in use.
+   */
   async join(sql: SqlBackend): Promise<void> {
     const { config, logger } = this.#options;
     await this.#door.open({
@@ -305,7 +327,10 @@ export class Dnode {
     this.#membership.start();
   }
 
-  /** Puts everything into files and ends the engines. Nobody may call the services any more. */
+  /**
+   * Transfers leaderships, flushes all data and stops the engines. The services must not be called
+   * afterwards.
+   */
   async close(): Promise<void> {
     this.#membership.endsSoon();
     await Promise.all([this.#engines.handOver(), this.#host.handOver()]);
@@ -322,7 +347,10 @@ export class Dnode {
     }
   }
 
-  /** For people who will have to decide whether it is gone for good; nothing else depends on it. */
+  /**
+   * Records when a dnode became unreachable. The time only helps an operator to decide on a
+   * take-over.
+   */
   #noteLost(files: IdentityFiles, dnodeId: number): void {
     const { clock, logger } = this.#options;
     try {
@@ -332,7 +360,7 @@ export class Dnode {
     }
   }
 
-  /** Throws RedirectError unless the mnode's master is here. */
+  /** Throws RedirectError unless this dnode hosts the mnode leader. */
   #demandMaster(): void {
     const { mnode } = this.#host;
     if (mnode !== undefined) return mnode.demandMaster();
@@ -341,7 +369,7 @@ export class Dnode {
     throw new RedirectError(others, `${own} has no mnode`);
   }
 
-  /** Whether there is a cluster to join, though this dnode names itself as the first one. */
+  /** Whether a cluster to join already exists, although this dnode names itself as firstEp. */
   async #isFounded(): Promise<boolean> {
     const { config, fs, logger } = this.#options;
     if (this.#membership.dnodeId !== 0 || fs.exists(mnodeFolder(config))) return false;
@@ -436,7 +464,10 @@ export class Dnode {
     );
   }
 
-  /** Where the mnode's master may be. The one here is asked by RPC too: it may become master while others are silent. */
+  /**
+   * The candidates for the mnode leader. The local mnode is included and called by RPC too, because
+   * it may be elected while the others are unreachable.
+   */
   #mnodeDoors(): readonly string[] {
     if (this.#membership.dnodeId === 0) return [];
     const others = this.#membership.candidates();
@@ -448,7 +479,7 @@ export class Dnode {
     return new MnodeClient({ ...this.#search(), verified: this.#verified, mnodes });
   }
 
-  /** How the mnode's master is found. */
+  /** Options for finding the mnode leader. */
   #search(): MasterFinderOptions {
     return {
       client: this.#door.calls,
@@ -495,7 +526,9 @@ export class Dnode {
     });
   }
 
-  /** A service of each dnode: this one's in process, the others' by RPC. */
+  /**
+   * Returns a lookup of a service by dnode id: `own` for this dnode, an RPC client for any other.
+   */
   #byDnode<T extends CallTable>(
     calls: T,
     self: number,
@@ -507,7 +540,10 @@ export class Dnode {
         : clientOf(calls, this.#door.calls, () => this.#map.endPointOf(dnodeId));
   }
 
-  /** This dnode's own commands. One that changes its vnodes returns after the mnode has had a report of that. */
+  /**
+   * The commands that this dnode executes. Those that change its vnodes return after a status
+   * report of the change, or after `REPORT_WAIT_MS`.
+   */
   #commands(): DnodeCommands {
     const own = this.#executor.commands;
     return {
@@ -523,7 +559,7 @@ export class Dnode {
     };
   }
 
-  /** This dnode's own images. */
+  /** The image service of this dnode. Calls that add a vnode also send a status report. */
   #images(): ImageService {
     const own = this.#executor.images;
     return {
@@ -549,7 +585,10 @@ export class Dnode {
   }
 }
 
-/** Whether this dnode carries the metadata: it did before, or it is to found a cluster. */
+/**
+ * Whether this dnode must open an mnode: it already has one, or is to found a cluster. Throws if
+ * its mnode was the only copy and is missing.
+ */
 function hasMnode(
   { config, fs }: DnodeOptions,
   identity: DnodeIdentity | undefined,

@@ -1,4 +1,3 @@
-/** Which replica a read asks, and for which version. */
 import { ManualClock } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { SlaveReads } from './slave-reads.ts';
@@ -6,7 +5,7 @@ import { SlaveReads } from './slave-reads.ts';
 const VG = 5;
 const REPLICAS = [1, 2, 3];
 
-/** `versions`: what the master answers, one after the other. */
+/** `versions` are the leader's successive responses. */
 function readsOf(
   versions: (number | undefined)[],
   { isOn = true, silent = 0, clock = new ManualClock(0) } = {},
@@ -20,7 +19,7 @@ function readsOf(
   return { reads, settled: () => new Promise((resolve) => setImmediate(resolve)) };
 }
 
-test('until the master has said its version, it is asked; then all in turn', async () => {
+test('reads go to the leader until its version is known, then round-robin', async () => {
   const { reads, settled } = readsOf([7]);
   expect(reads.next(VG, REPLICAS)).toBeUndefined();
   await settled();
@@ -29,7 +28,7 @@ test('until the master has said its version, it is asked; then all in turn', asy
   expect(new Set(turns.map((one) => one?.atLeast))).toEqual(new Set([7]));
 });
 
-test('a write that was acknowledged is waited for, also one from before the master answered', async () => {
+test('reads require every acknowledged write, including one acknowledged while the version was being fetched', async () => {
   const { reads, settled } = readsOf([7]);
   reads.next(VG, REPLICAS);
   reads.acknowledged(VG, 9);
@@ -41,7 +40,7 @@ test('a write that was acknowledged is waited for, also one from before the mast
   expect(reads.next(VG, REPLICAS)?.atLeast).toBe(10);
 });
 
-test('what may have changed unseen is asked of the master again, whatever was on its way', async () => {
+test('a forgotten version is fetched again, even if a fetch was in flight', async () => {
   const { reads, settled } = readsOf([7, 12]);
   reads.next(VG, REPLICAS);
   reads.forget();
@@ -53,7 +52,7 @@ test('what may have changed unseen is asked of the master again, whatever was on
   expect(reads.next(VG, REPLICAS)).toBeUndefined();
 });
 
-test('without an answer of the master slaves are not asked', async () => {
+test('followers are not used while the leader has not reported its version', async () => {
   const { reads, settled } = readsOf([undefined, 3]);
   expect(reads.next(VG, REPLICAS)).toBeUndefined();
   await settled();
@@ -62,7 +61,7 @@ test('without an answer of the master slaves are not asked', async () => {
   expect(reads.next(VG, REPLICAS)?.atLeast).toBe(3);
 });
 
-test('who is behind, or silent, is left out for a while', async () => {
+test('lagging and unreachable replicas are skipped temporarily', async () => {
   const clock = new ManualClock(0);
   const { reads, settled } = readsOf([7], { silent: 3, clock });
   reads.next(VG, REPLICAS);
@@ -75,7 +74,7 @@ test('who is behind, or silent, is left out for a while', async () => {
   expect(asked()).toEqual(new Set([1, 2]));
 });
 
-test('one replica, and slaveQuery 0, leave it to the master', async () => {
+test('reads go to the leader with one replica or with slaveQuery 0', async () => {
   const alone = readsOf([7]);
   alone.reads.next(VG, [1]);
   await alone.settled();

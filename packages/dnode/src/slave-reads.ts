@@ -1,29 +1,24 @@
-/**
- * Which replica a read asks, where slaves may answer (`slaveQuery`): each in turn, with the version that it must have
- * applied. That is the highest which this dnode has seen acknowledged, so that whoever stays with one dnode reads what
- * he wrote; others' writes may be missing for a moment.
- *
- * A vgroup's version is asked of its master once and grows with each write through this dnode. Where it is not known,
- * or may have grown unseen, only the master is asked.
- */
 import type { Clock } from '@tdnode/common';
 
-/** A replica that was behind is left alone for so long. */
+/** How long a lagging replica is skipped. */
 const BEHIND_MS = 3_000;
-/** More vgroups than a cluster has; dropped ones are not told apart. */
+/**
+ * More vgroups than a cluster has. Entries of dropped vgroups are not removed, so the map is
+ * cleared at this size.
+ */
 const MAX_VGROUPS = 10_000;
 
-/** What these reads stand on. */
+/** Dependencies of `FollowerReads`. */
 export interface SlaveReadsOptions {
   readonly isOn: boolean;
   readonly clock: Clock;
-  /** False where a dnode surely does not answer. */
+  /** Returns false for a dnode that is known to be unreachable. */
   readonly mayAnswer: (dnodeId: number) => boolean;
-  /** The last version in the log of a vgroup's master; undefined: nobody says so now. */
+  /** Fetches the last version in the WAL of a vgroup's leader; undefined if no leader responds. */
   readonly askVersion: (vgId: number) => Promise<number | undefined>;
 }
 
-/** Whom to ask, and what it must have applied. */
+/** The replica to read from, and the version that it must have applied. */
 export interface SlaveRead {
   readonly dnodeId: number;
   readonly atLeast: number;
@@ -31,15 +26,23 @@ export interface SlaveRead {
 
 interface Floor {
   version: number;
-  /** False: the master has not answered yet. */
+  /** False until the leader has reported its version. */
   isKnown: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * Chooses the replica for a read when followers may serve reads (`slaveQuery`). Replicas are used
+ * round-robin and must have applied the highest version that this dnode has seen acknowledged. A
+ * client that stays with one dnode therefore reads its own writes, while other clients' writes may
+ * briefly be missing.
+ *
+ * A vgroup's version is fetched from its leader once and then advanced by each write through this
+ * dnode. While it is unknown, or may have advanced unnoticed, reads go to the leader.
+ */
 export class SlaveReads {
   readonly #options: SlaveReadsOptions;
   readonly #floors = new Map<number, Floor>();
-  /** Until when a replica is left alone, by `vgId:dnodeId`. */
+  /** Until when a lagging replica is skipped, by `vgId:dnodeId`. */
   readonly #behindUntil = new Map<string, number>();
   #turn = 0;
 
@@ -47,7 +50,9 @@ export class SlaveReads {
     this.#options = options;
   }
 
-  /** Whose turn it is; undefined: the master's. `replicas`: dnode ids. */
+  /**
+   * Picks the next of `replicas` (dnode ids). Returns undefined if the read must go to the leader.
+   */
   next(vgId: number, replicas: readonly number[]): SlaveRead | undefined {
     if (!this.#options.isOn || replicas.length < 2) return undefined;
     const floor = this.#floors.get(vgId);
@@ -58,20 +63,25 @@ export class SlaveReads {
     return dnodeId === undefined ? undefined : { dnodeId, atLeast: floor.version };
   }
 
-  /** A write through this dnode was acknowledged. */
+  /** Records the version of an acknowledged write through this dnode. */
   acknowledged(vgId: number, version: number): void {
     const floor = this.#floors.get(vgId);
     if (floor !== undefined) floor.version = Math.max(floor.version, version);
   }
 
-  /** A replica did not answer a read, because it is no slave or is behind. */
+  /**
+   * Skips a replica for `BEHIND_MS`, after it refused a read because it lags or is not a follower.
+   */
   behind(vgId: number, dnodeId: number): void {
     const now = this.#options.clock.monotonic();
     for (const [key, until] of this.#behindUntil) if (until < now) this.#behindUntil.delete(key);
     this.#behindUntil.set(`${vgId}:${dnodeId}`, now + BEHIND_MS);
   }
 
-  /** The master of a vgroup changed, and with it what its log holds; left out: of any may have. */
+  /**
+   * Discards a vgroup's version, as needed after a leader change. Without `vgId`, discards all
+   * versions.
+   */
   forget(vgId?: number): void {
     if (vgId === undefined) this.#floors.clear();
     else this.#floors.delete(vgId);
@@ -82,12 +92,15 @@ export class SlaveReads {
     return until <= this.#options.clock.monotonic() && this.#options.mayAnswer(dnodeId);
   }
 
-  /** Writes that are acknowledged meanwhile count; what was forgotten meanwhile stays so. Never rejects. */
+  /**
+   * Fetches the leader's version. Writes acknowledged in the meantime are included, and a `forget`
+   * in the meantime stays in effect. Never rejects.
+   */
   async #learn(vgId: number): Promise<void> {
     const floor: Floor = { version: 0, isKnown: false };
     if (this.#floors.size >= MAX_VGROUPS) this.#floors.clear();
     this.#floors.set(vgId, floor);
-    const version = await this.#options.askVersion(vgId).catch(() => undefined); // the next read asks again
+    const version = await this.#options.askVersion(vgId).catch(() => undefined); // retried later
     if (version !== undefined) {
       floor.version = Math.max(floor.version, version);
       floor.isKnown = true;

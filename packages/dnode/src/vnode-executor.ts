@@ -1,7 +1,3 @@
-/**
- * Carries out on this dnode what the mnode's master asks about vnodes, one command of a vnode at a time. Every command
- * may come twice, by RPC and in the answer to a report: what is so already is no error.
- */
 import { ErrorCode, TaosError, isLaterLife, lifeOf, type Logger, type VgId } from '@tdnode/common';
 import {
   optionsHash,
@@ -14,9 +10,9 @@ import {
 } from '@tdnode/contracts';
 import type { EngineClient } from '@tdnode/vnode';
 
-/** What is remembered of a vnode of this dnode. */
+/** The cached configuration of a local vnode. */
 interface Known {
-  /** Both undefined: its configuration cannot be read. */
+  /** Both fields are undefined if the configuration cannot be read. */
   readonly db: string | undefined;
   readonly optionsHash: number | undefined;
 }
@@ -28,13 +24,16 @@ function knownOf({ db, options, stableKeeps, feedKeep }: VnodeConfig): Known {
 /** A vnode of this dnode, for metrics. */
 export interface VnodeState {
   readonly vgId: number;
-  /** Empty: its configuration cannot be read. */
+  /** Empty if the configuration cannot be read. */
   readonly db: string;
-  /** Undefined: it is quarantined. */
+  /** Undefined if the vnode is quarantined. */
   readonly stats: VnodeStats | undefined;
 }
 
-/** See the head of this file. */
+/**
+ * Executes the mnode leader's vnode commands on this dnode, one at a time per vnode. Commands are
+ * idempotent, because each may arrive twice: by RPC and in a status response.
+ */
 export class VnodeExecutor {
   readonly commands: DnodeCommands = {
     createVnode: ({ config, life }) => this.#create(config, life),
@@ -47,7 +46,7 @@ export class VnodeExecutor {
   readonly #engines: EngineClient;
   readonly #logger: Logger;
   readonly #known = new Map<number, Known>();
-  /** The last command of each vnode under way. */
+  /** The last queued command of each vnode. */
   readonly #turns = new Map<number, Promise<unknown>>();
 
   constructor(engines: EngineClient, logger: Logger) {
@@ -94,7 +93,10 @@ export class VnodeExecutor {
     });
   }
 
-  /** Whether the vnode here is of an earlier life than `life`, or lost: then nobody counts on it. */
+  /**
+   * Whether the local vnode must be replaced, because it is damaged or from an earlier incarnation
+   * than the one requested.
+   */
   async #isOver(vgId: VgId, life: number): Promise<boolean> {
     const report = await this.#report(vgId);
     if (report === undefined || life === 0) return false;
@@ -140,14 +142,14 @@ export class VnodeExecutor {
     }
   }
 
-  /** All vnodes of this dnode. */
+  /** Returns a status report entry for each local vnode. */
   async reports(): Promise<VnodeReport[]> {
     const vgIds = [...this.#known.keys()] as VgId[];
     const reports = await Promise.all(vgIds.map((vgId) => this.#report(vgId)));
     return reports.filter((report) => report !== undefined);
   }
 
-  /** The vnodes of this dnode that are open or quarantined. */
+  /** Returns the state of the local vnodes that are open or quarantined. */
   async stats(): Promise<VnodeState[]> {
     const asked = Array.from(this.#known, async ([vgId, { db = '' }]): Promise<VnodeState[]> => {
       try {
@@ -160,7 +162,7 @@ export class VnodeExecutor {
     return (await Promise.all(asked)).flat();
   }
 
-  /** Carries out one command of an answer. */
+  /** Executes one command of a status response. */
   obey(command: VnodeCommand): Promise<void> {
     switch (command.kind) {
       case 'create':
@@ -184,7 +186,7 @@ export class VnodeExecutor {
   }
 }
 
-/** Only a master says who the members are. */
+/** Converts a vnode's statistics to a report. Only a leader reports the members. */
 function describe(vgId: number, stats: VnodeStats): VnodeReport {
   const { tables, rows, fileBytes, lastChange, replication, damaged } = stats;
   // A vnode that could not open its table metadata does not know its last change.

@@ -1,6 +1,6 @@
 /**
- * Aim: a call reaches the dnode that has the vnode, follows redirects and moves, repeats reads but no rows that may be
- * stored, and keeps changes in order. Method: a local service and a fake client that fail by script.
+ * Tests routing, redirects, retries and the ordering of changes, with a local service and a fake
+ * client that fail as scripted.
  */
 import { ErrorCode, TaosError, systemClock, type VgId } from '@tdnode/common';
 import {
@@ -21,7 +21,10 @@ const VG = 5 as VgId;
 const lost = (wasSent: boolean): NetworkError =>
   new NetworkError(ErrorCode.RPC_NETWORK_UNAVAIL, wasSent, 'gone');
 
-/** Three dnodes, this one is 1; what each says to the next calls, in order, then 'ok'. */
+/**
+ * A router on dnode 1 of three. `script` lists the errors of each dnode's next calls; later calls
+ * succeed.
+ */
 function routerOf(
   script: Record<number, readonly Error[]>,
   replicas: number[][],
@@ -59,7 +62,7 @@ function routerOf(
   return { router, asked };
 }
 
-test('a vnode here is asked here, one elsewhere at its first replica', async () => {
+test('a local vnode is called directly, and a remote one at its first replica', async () => {
   const here = routerOf({}, [[2, 3]], { local: true });
   await here.router.vnodes.stats({ vgId: VG });
   expect(here.asked).toEqual([1]);
@@ -75,7 +78,7 @@ test('a redirect is followed, and remembered for the next call', async () => {
   expect(asked).toEqual([2, 3, 3]);
 });
 
-test('who is silent is not asked while another may become master', async () => {
+test('an unreachable dnode is not called while another may become the leader', async () => {
   const none = new RedirectError(['h2:6030']);
   const { router, asked } = routerOf({ 2: [lost(true)], 3: [none, none] }, [[2, 3]], { silent: 2 });
   await router.vnodes.stats({ vgId: VG });
@@ -89,7 +92,7 @@ test('a vnode that moved is looked up again', async () => {
   expect(asked).toEqual([2, 3]);
 });
 
-test('rows that may be stored are sent again only where the first stays; reads and changes are', async () => {
+test('rows that may have been stored are resent only if the first row wins; reads and unsent rows always are', async () => {
   const rows = routerOf({ 2: [lost(true)] }, [[2, 3]]);
   await expect(rows.router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toThrow();
   expect(rows.asked).toEqual([2]);
@@ -104,7 +107,7 @@ test('rows that may be stored are sent again only where the first stays; reads a
   expect(read.asked).toEqual([2, 3]);
 });
 
-test('a change waits for the one before it, however long that searches', async () => {
+test('a change waits for the previous one, however long that searches for the leader', async () => {
   const { router, asked } = routerOf({ 2: [new RedirectError([])], 3: [lost(true)] }, [[2, 3]]);
   const done: string[] = [];
   await Promise.all([
@@ -115,7 +118,7 @@ test('a change waits for the one before it, however long that searches', async (
   expect(asked.slice(0, 2)).toEqual([2, 3]);
 });
 
-test('a vgroup that nobody knows any more is an error at once', async () => {
+test('an unknown vgroup fails immediately', async () => {
   const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
   const { router } = routerOf({ 1: [gone] }, []);
   await expect(router.vnodes.stats({ vgId: VG })).rejects.toMatchObject({
@@ -123,7 +126,7 @@ test('a vgroup that nobody knows any more is an error at once', async () => {
   });
 });
 
-test('a vgroup that its only dnode does not have is lost: that is said at once, with the ways out', async () => {
+test('a vgroup missing from its only dnode fails immediately, and the error names the remedies', async () => {
   const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
   const { router, asked } = routerOf({ 2: [gone] }, [[2]]);
   await expect(router.vnodes.write(VG, 'submit', new Uint8Array(8))).rejects.toMatchObject({
@@ -133,7 +136,9 @@ test('a vgroup that its only dnode does not have is lost: that is said at once, 
   expect(asked).toEqual([2]);
 });
 
-/** A cluster of three with one vgroup, whose master is 2: what reads ask, as `dnode:atLeast`. */
+/**
+ * A cluster of three dnodes with one vgroup, led by dnode 2. Reads are recorded as `dnode:atLeast`.
+ */
 function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
   const asked: string[] = [];
   const map = new ClusterMap(new IdentityFiles(new MemoryFileSystem(), '/data'));
@@ -174,14 +179,14 @@ function readers(): { readonly router: VnodeRouter; readonly asked: string[] } {
   return { router, asked };
 }
 
-test('reads go to all replicas in turn, for what this dnode wrote; one that is behind sends them to the master', async () => {
+test("reads rotate over the replicas and require this dnode's writes; a lagging replica falls back to the leader", async () => {
   const { router, asked } = readers();
   const read = async (): Promise<void> => {
     for await (const item of router.vnodes.query({ vgId: VG, fragment: {} }))
       expect(item).toHaveLength(8);
   };
   await read();
-  expect(asked.splice(0)).toEqual(['1:undefined', '2:undefined']); // the master is found
+  expect(asked.splice(0)).toEqual(['1:undefined', '2:undefined']); // finds the leader
   await read();
   await read();
   expect(asked.splice(0)).toEqual(['2:undefined', '1:7']);
@@ -206,7 +211,7 @@ test('a write that a damaged replica refuses goes to another; an only replica fa
   expect(one.asked).toEqual([2]);
 });
 
-/** Reads from a damaged leader and then a follower; each gives one batch per number. */
+/** Reads from a damaged leader and then from a follower; each yields one batch per number. */
 async function readPastDamage(leader: number[], follower: number[]): Promise<unknown> {
   const stream = (batches: number[], error?: Error): ResponseStream => ({
     cancel: () => {},
@@ -226,7 +231,7 @@ async function readPastDamage(leader: number[], follower: number[]): Promise<unk
   return got;
 }
 
-test('a result that meets damage goes on at another replica if that repeats the delivered rows', async () => {
+test('a result interrupted by corruption resumes on another replica if that repeats the delivered rows', async () => {
   expect(await readPastDamage([], [1, 2])).toEqual([1, 2]);
   expect(await readPastDamage([1, 2], [1, 2, 3])).toEqual([1, 2, 3]);
   expect(await readPastDamage([1, 2], [1, 2])).toEqual([1, 2]);

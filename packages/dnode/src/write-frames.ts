@@ -1,21 +1,22 @@
 /**
- * What two dnodes say about writes, in frames of the transport that are for no vgroup. docs/protocol/transport.md.
- * Little-endian; a number of a request is the asking side's own and never comes twice on one connection.
+ * The frames of forwarded writes, which the replication transport carries outside any vgroup
+ * (docs/protocol/transport.md). All fields are little-endian. The sender chooses the request ids
+ * and never reuses one on a connection.
  */
 import { decode, encode } from '@tdnode/codec';
 import { ByteReader, ByteWriter, type VgId } from '@tdnode/common';
 import { errorOf, failureOf, failureShape, type WriteKind } from '@tdnode/contracts';
 
-/** In place of a vgroup's number: the frame is for the dnode itself. */
+/** The vgroup id of frames that are addressed to the dnode itself. */
 export const NO_VGROUP = 0;
 
 const FrameKind = { write: 1, written: 2, failed: 3 } as const;
 const KINDS: readonly WriteKind[] = ['submit', 'change', 'digest'];
 
-/** Bytes of a write's frame before its payload, a multiple of 8. */
+/** Size of a write frame's header; a multiple of 8, to keep the payload aligned. */
 const WRITE_HEAD_BYTES = 16;
 
-/** A frame, taken apart. */
+/** A decoded frame. */
 export type WriteFrame =
   | {
       readonly kind: 'write';
@@ -28,7 +29,7 @@ export type WriteFrame =
   | { readonly kind: 'written'; readonly request: number; readonly version: number }
   | { readonly kind: 'failed'; readonly request: number; readonly error: Error };
 
-/** What stands before the payload of a write. */
+/** Encodes the header that precedes a write's payload. */
 export function writeHead(request: number, vgId: VgId, type: WriteKind): Uint8Array {
   const writer = new ByteWriter(WRITE_HEAD_BYTES);
   writer.u8(FrameKind.write);
@@ -39,7 +40,7 @@ export function writeHead(request: number, vgId: VgId, type: WriteKind): Uint8Ar
   return writer.view();
 }
 
-/** The answer to a write that got a version. */
+/** Encodes the response to a successful write. */
 export function writtenFrame(request: number, version: number): Uint8Array {
   const writer = new ByteWriter(24);
   writer.u8(FrameKind.written);
@@ -49,7 +50,7 @@ export function writtenFrame(request: number, version: number): Uint8Array {
   return writer.view();
 }
 
-/** The answer to a write that failed. */
+/** Encodes the response to a failed write. */
 export function failedFrame(request: number, error: unknown): Uint8Array {
   const writer = new ByteWriter();
   writer.u8(FrameKind.failed);
@@ -59,7 +60,10 @@ export function failedFrame(request: number, error: unknown): Uint8Array {
   return writer.view();
 }
 
-/** Takes a frame apart; undefined: it is none. Throws TaosError where a failure cannot be read. */
+/**
+ * Decodes a frame. Returns undefined if it is truncated or of an unknown kind, and throws TaosError
+ * if its failure cannot be decoded.
+ */
 export function readWriteFrame(frame: Uint8Array): WriteFrame | undefined {
   const reader = new ByteReader(frame);
   const kind = reader.u8();

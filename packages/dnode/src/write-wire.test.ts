@@ -1,6 +1,6 @@
 /**
- * Aim: a write to another dnode is answered once, by its own version or error, and a write that gets no answer says
- * whether it may have been carried out. Method: two wires joined by a queue that the test lets flow, or breaks.
+ * Tests that a forwarded write gets exactly one response, or an error that says whether it may have
+ * been applied. Two forwarders are connected by a queue that the test drains or blocks.
  */
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { NetworkError, RedirectError, type WriteKind, type WriteResult } from '@tdnode/contracts';
@@ -15,7 +15,7 @@ const ROWS = Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8);
 
 type Write = (vgId: VgId, kind: WriteKind, payload: Uint8Array) => Promise<WriteResult>;
 
-/** Dnode 1, which asks, and dnode 2, whose vnodes are `write`. */
+/** Connects dnode 1, the sender, to dnode 2, whose vnodes are implemented by `write`. */
 function pair(write: Write) {
   const clock = new ManualClock();
   const queue: { to: number; bytes: Uint8Array }[] = [];
@@ -43,7 +43,7 @@ function pair(write: Write) {
   return { asking, asked, clock, flow, fill };
 }
 
-test('each write gets its own answer, in whichever order they come', async () => {
+test('each write gets its own response, in any order', async () => {
   const answers: ((result: WriteResult) => void)[] = [];
   const seen: unknown[] = [];
   const { asking, flow } = pair((vgId, kind, payload) => {
@@ -64,7 +64,7 @@ test('each write gets its own answer, in whichever order they come', async () =>
   expect([await first, await second]).toEqual([{ version: 7 }, { version: 8 }]);
 });
 
-test('errors travel whole, redirects too', async () => {
+test('errors and redirects arrive unchanged', async () => {
   const errors = [
     new TaosError(ErrorCode.TDB_INVALID_TABLE_ID, undefined, { detail: 'uid 9' }),
     new RedirectError(['h3:6030']),
@@ -80,7 +80,7 @@ test('errors travel whole, redirects too', async () => {
   ]);
 });
 
-test('what was not taken was surely not carried out; what was on the way may have been', async () => {
+test('a rejected write is reported as not sent, and a write in flight as possibly applied', async () => {
   const { asking, fill } = pair(() => Promise.resolve({ version: 1 }));
   const onTheWay = asking.write(2, VG, 'submit', ROWS);
   fill();
@@ -96,7 +96,7 @@ test('what was not taken was surely not carried out; what was on the way may hav
   }
 });
 
-test('writes on the way to one dnode are bounded in number', async () => {
+test('the number of writes in flight to one dnode is bounded', async () => {
   const { asking } = pair(() => Promise.resolve({ version: 1 }));
   for (let i = 0; i < 4096; i++) void asking.write(2, VG, 'submit', ROWS).catch(() => undefined);
   const error = await asking.write(2, VG, 'submit', ROWS).catch((reason: unknown) => reason);
@@ -104,7 +104,7 @@ test('writes on the way to one dnode are bounded in number', async () => {
   asking.peerLost(2);
 });
 
-test('a dnode that never answers is given up after the deadline', async () => {
+test('a write without a response fails after the deadline', async () => {
   vi.useFakeTimers();
   const { asking, clock } = pair(() => new Promise(() => undefined));
   const write = asking.write(2, VG, 'submit', ROWS).catch((reason: unknown) => reason);
@@ -114,7 +114,7 @@ test('a dnode that never answers is given up after the deadline', async () => {
   expect(await write).toMatchObject({ wasSent: true, code: ErrorCode.RPC_TOO_SLOW });
 });
 
-test('a stopping dnode answers what runs, and sends new writes elsewhere', async () => {
+test('a stopping dnode finishes running writes and refuses new ones', async () => {
   let finish: ((result: WriteResult) => void) | undefined;
   const { asking, asked, flow } = pair(() => new Promise((resolve) => (finish = resolve)));
   const running = asking.write(2, VG, 'submit', ROWS);
@@ -129,7 +129,7 @@ test('a stopping dnode answers what runs, and sends new writes elsewhere', async
   expect(await running).toEqual({ version: 4 });
 });
 
-test('frames are read as they were written; cut short they are none, or an error', () => {
+test('frames round-trip, and truncated ones are ignored or rejected', () => {
   fc.assert(
     fc.property(fc.maxSafeNat(), fc.uint8Array(), fc.nat(30), (request, payload, cut) => {
       const write = new Uint8Array([...writeHead(request, VG, 'change'), ...payload]);

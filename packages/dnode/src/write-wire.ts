@@ -1,10 +1,3 @@
-/**
- * Writes to vnodes of other dnodes, over the connections of replication: no HTTP, no signature a write, and all writes and
- * answers of an event loop's turn leave as one message a dnode. Every write is answered by itself.
- *
- * A write whose connection breaks fails as one that may have been carried out; one that the transport does not take, as one
- * that was not. What is on the way to one dnode is bounded in number here and in bytes by the transport.
- */
 import { ErrorCode, InFlightMap, TaosError, type Clock, type VgId } from '@tdnode/common';
 import {
   NetworkError,
@@ -14,18 +7,20 @@ import {
 } from '@tdnode/contracts';
 import { NO_VGROUP, failedFrame, readWriteFrame, writeHead, writtenFrame } from './write-frames.ts';
 
-/** Writes on the way to one dnode; more are refused, and tried again by whoever wants them written. */
+/** Limit of writes in flight to one dnode. Further ones are rejected, and the caller retries. */
 const MAX_ON_THE_WAY = 4096;
-/** A dnode that hears us and does not answer: its disk stands still. */
+/** Timeout for a dnode that is connected but does not respond, as when its disk has stalled. */
 const DEADLINE_MS = 30_000;
-/** How often deadlines are looked at. */
+/** Interval between deadline checks. */
 const LOOK_MS = 1_000;
-/** How long a stopping dnode waits for its engines to answer what others wrote. */
+/** How long a stopping dnode waits for its engines to finish the writes of other dnodes. */
 const CLOSE_GRACE_MS = 5_000;
 
-/** What a write wire stands on. */
+/** Dependencies of `WriteForwarder`. */
 export interface WriteWireOptions {
-  /** Puts a frame, whose parts are copied, on the wire to a dnode; false: it was not taken. */
+  /**
+   * Sends a frame to a dnode, copying its parts. Returns false if the transport did not accept it.
+   */
   readonly send: (dnodeId: number, vgId: number, parts: readonly Uint8Array[]) => boolean;
   /** The vnodes of this dnode. */
   readonly vnodes: Pick<VnodeService, 'write'>;
@@ -36,18 +31,26 @@ interface OnTheWay {
   readonly request: number;
   readonly resolve: (result: WriteResult) => void;
   readonly reject: (error: unknown) => void;
-  /** By the monotonic clock. */
+  /** On the monotonic clock. */
   readonly deadline: number;
 }
 
-/** See the head of this file. */
+/**
+ * Forwards writes to the vnodes of other dnodes, and serves theirs, over the replication
+ * connections. This avoids HTTP and a signature per write, and all frames of one event loop
+ * iteration leave as one message per dnode. Each write gets its own response.
+ *
+ * A write whose connection breaks fails with an error that says it may have been applied; one that
+ * the transport rejects, with an error that says it was not. Writes in flight to a dnode are
+ * bounded in number here, and in bytes by the transport.
+ */
 export class WriteWire {
   readonly #options: WriteWireOptions;
-  /** By dnode and request. */
+  /** By dnode id and request id. */
   readonly #onTheWay = new Map<number, InFlightMap<OnTheWay>>();
   #lastRequest = 0;
   #timer: NodeJS.Timeout | undefined;
-  /** Writes of others that the engines have not answered. */
+  /** The number of incoming writes that the engines have not finished. */
   #running = 0;
   #isClosing = false;
   #onIdle: (() => void) | undefined;
@@ -56,7 +59,7 @@ export class WriteWire {
     this.#options = options;
   }
 
-  /** As VnodeService.write, at a dnode. The payload is copied before this returns. */
+  /** Like `VnodeService.write`, on the given dnode. The payload is copied before this returns. */
   write(dnodeId: number, vgId: VgId, type: WriteKind, payload: Uint8Array): Promise<WriteResult> {
     let onTheWay = this.#onTheWay.get(dnodeId);
     if (onTheWay === undefined) this.#onTheWay.set(dnodeId, (onTheWay = new InFlightMap()));
@@ -72,10 +75,10 @@ export class WriteWire {
     );
   }
 
-  /** A frame of another dnode: a write for a vnode here, or the answer to one of ours. */
+  /** Handles a frame from another dnode: a write for a local vnode, or a response. */
   receive(from: number, bytes: Uint8Array): void {
     const frame = readWriteFrame(bytes);
-    if (frame === undefined) return; // of a newer version: its sender gives it up
+    if (frame === undefined) return; // from a newer version; its sender times out
     if (frame.kind === 'write') {
       const { request, vgId, type, payload } = frame;
       this.#carryOut(from, request, () => this.#options.vnodes.write(vgId, type, payload));
@@ -87,7 +90,7 @@ export class WriteWire {
     else write?.reject(frame.error);
   }
 
-  /** The connection to a dnode broke: what is on the way may have arrived. */
+  /** Fails the writes in flight to a dnode whose connection broke. They may have been applied. */
   peerLost(dnodeId: number): void {
     const onTheWay = this.#onTheWay.get(dnodeId);
     this.#onTheWay.delete(dnodeId);
@@ -97,7 +100,10 @@ export class WriteWire {
     }
   }
 
-  /** Takes no more writes of others, and resolves when those that run are answered, or after a while. */
+  /**
+   * Refuses further incoming writes, and resolves when the running ones have been answered or after
+   * `CLOSE_GRACE_MS`.
+   */
   async close(): Promise<void> {
     this.#isClosing = true;
     clearInterval(this.#timer);
@@ -124,7 +130,10 @@ export class WriteWire {
     );
   }
 
-  /** An answer that is not taken is lost: its asker hears that the connection broke, or waits until its deadline. */
+  /**
+   * A response that the transport rejects is lost; the requester then sees a broken connection or a
+   * timeout.
+   */
   #answer(to: number, frame: Uint8Array): void {
     this.#options.send(to, NO_VGROUP, [frame]);
   }
@@ -156,7 +165,7 @@ function tooSlow(dnodeId: number): NetworkError {
   return new NetworkError(ErrorCode.RPC_TOO_SLOW, true, why);
 }
 
-/** Whoever gets this may ask again, elsewhere: nothing was carried out. */
+/** The write was not applied, so it may be retried elsewhere. */
 function stopping(): TaosError {
   return new TaosError(ErrorCode.RPC_NETWORK_UNAVAIL, undefined, {
     detail: 'this dnode is stopping',

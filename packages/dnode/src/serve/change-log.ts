@@ -1,7 +1,3 @@
-/**
- * The mnode's list of catalog changes for caches on other dnodes. Each running mnode counts for itself (`epoch`),
- * so that a change of the master, or a restart, means "forget everything" once.
- */
 import { randomBytes } from 'node:crypto';
 import {
   CHANGE_WAIT_MS,
@@ -11,15 +7,21 @@ import {
   type ChangePlace,
 } from '@tdnode/contracts';
 
-/** See the head of this file. */
+/**
+ * The mnode's recent catalog changes, which other dnodes poll to invalidate their caches. Each
+ * instance numbers the changes within its own random `epoch`, so a leader change or restart makes
+ * clients reset their caches once.
+ */
 export class ChangeLog {
   readonly #epoch = randomBytes(8).toString('hex');
   readonly #changes: CatalogChange[] = [];
-  /** The number of the last change. */
+  /** The sequence number of the last change. */
   #sequence = 0;
   readonly #waiting = new Set<() => void>();
 
-  /** Takes a change and wakes who waits; returns it as news for those who know what was before. */
+  /**
+   * Appends a change and wakes the pollers. Returns the update for a client that was up to date.
+   */
   add(change: CatalogChange): ChangeNews {
     this.#changes.push(change);
     this.#sequence++;
@@ -28,7 +30,7 @@ export class ChangeLog {
     return { epoch: this.#epoch, sequence: this.#sequence, changes: [change], isReset: false };
   }
 
-  /** What happened since `place`. */
+  /** Returns the changes after a position, or a reset if it is from another epoch or too old. */
   since(place: ChangePlace): ChangeNews {
     const missing = this.#sequence - place.sequence;
     const here = { epoch: this.#epoch, sequence: this.#sequence };
@@ -39,7 +41,10 @@ export class ChangeLog {
     return { ...here, changes, isReset: false };
   }
 
-  /** As `since`, but waits for something to say, at most CHANGE_WAIT_MS or until `signal`. */
+  /**
+   * Like `since`, but first waits for a change, for at most `CHANGE_WAIT_MS` or until `signal`
+   * aborts.
+   */
   async wait(place: ChangePlace, signal: AbortSignal): Promise<ChangeNews> {
     if (place.epoch === this.#epoch && place.sequence === this.#sequence && !signal.aborted) {
       await new Promise<void>((resolve) => {
@@ -57,7 +62,7 @@ export class ChangeLog {
     return this.since(place);
   }
 
-  /** Lets everybody go who waits. */
+  /** Wakes all pollers. */
   close(): void {
     for (const wake of this.#waiting) wake();
   }

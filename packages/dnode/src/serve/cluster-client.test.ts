@@ -1,4 +1,4 @@
-/** Two dnodes behind one client: both take their part, and one goes on alone. */
+/** Tests `ClusterClient` against two dnodes: load balancing and failover. */
 import { ClusterClient, answerRows } from '@tdnode/client';
 import {
   ErrorCode,
@@ -31,7 +31,7 @@ function texts(values: readonly string[]): StrVector {
   };
 }
 
-/** What `show dnodes` answers: end points and whether they are ready. */
+/** Builds a result of `show dnodes` from endpoints and their status. */
 function dnodes(rows: readonly (readonly [string, string])[]): SqlAnswer {
   const column = (name: string) => ({ name, type: SqlType.BINARY, bytes: 134 });
   const batch: Batch = {
@@ -89,7 +89,7 @@ function clientOf(endPoint: string, silent: string[], patienceMs = 2000): Cluste
 
 const stored: SqlAnswer = { kind: 'affected', rows: 1 };
 
-/** Two dnodes that know each other, and one that is offline, and one that cannot be reached. */
+/** Starts two dnodes whose `show dnodes` also lists an offline and an unreachable one. */
 async function cluster(answer: Answer): Promise<readonly [FakeDnode, FakeDnode]> {
   const all: FakeDnode[] = [];
   const each: Answer = (sql) =>
@@ -104,7 +104,7 @@ async function cluster(answer: Answer): Promise<readonly [FakeDnode, FakeDnode]>
   return [all[0]!, all[1]!];
 }
 
-test('dnodes are learned, take turns, and one that went away is passed over', async () => {
+test('dnodes are discovered and used round-robin, and one that went down is skipped', async () => {
   const [one, other] = await cluster(() => stored);
   const silent: string[] = [];
   const client = clientOf(one.endPoint, silent);
@@ -124,7 +124,7 @@ test('dnodes are learned, take turns, and one that went away is passed over', as
   expect(silent).toEqual([other.endPoint]);
 });
 
-test('what passes is waited for, what is wrong is thrown at once', async () => {
+test('transient errors are retried, and permanent ones are thrown immediately', async () => {
   let isReady = false;
   const [one] = await cluster((sql) => {
     if (sql === 'wrong') throw new TaosError(ErrorCode.TSC_SQL_SYNTAX_ERROR);
@@ -144,7 +144,7 @@ test('what passes is waited for, what is wrong is thrown at once', async () => {
   await expect(hasty.execute('never')).rejects.toMatchObject({ code: ErrorCode.VND_NOT_SYNCED });
 });
 
-test('a small answer as rows', async () => {
+test('a small result is converted to rows', async () => {
   expect((await answerRows(dnodes([['a:1', 'ready']]))).rows).toEqual([['a:1', 'ready']]);
   expect((await answerRows(stored)).rows).toEqual([]);
 });

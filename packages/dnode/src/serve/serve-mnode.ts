@@ -14,7 +14,7 @@ import type { MnodeRouter } from '../mnode-router.ts';
 import { notHere } from '../not-here.ts';
 import { ChangeLog } from './change-log.ts';
 
-/** Where the calls of one server go. */
+/** The target of one server's metadata calls. */
 export interface MnodeSource<S extends MnodeService = MnodeService> extends Pick<
   MnodeService,
   'onChange'
@@ -23,11 +23,14 @@ export interface MnodeSource<S extends MnodeService = MnodeService> extends Pick
   readonly current: () => S;
   /** Awaited before a statement returns, whether it failed or not. */
   readonly afterStatement?: () => Promise<void>;
-  /** Called with each change, for a client that does not poll (`MnodeClient.hear`). */
+  /** Called with each change, for a client that does not poll (`MnodeClient.applyChanges`). */
   readonly push?: (news: ChangeNews) => void;
 }
 
-/** For the calls of other dnodes: the mnode here while it leads. The router would forward them, and might get them back. */
+/**
+ * The source for calls from other dnodes: the local mnode while it is the leader. It bypasses the
+ * router, because forwarding could loop.
+ */
 export function ownLeader(router: MnodeRouter, demandMaster: () => void): MnodeSource<Mnode> {
   return {
     current: () => {
@@ -40,7 +43,7 @@ export function ownLeader(router: MnodeRouter, demandMaster: () => void): MnodeS
   };
 }
 
-/** The feed calls of a source. */
+/** Returns a feed service that forwards each call to the source's current service. */
 export function feedOf({ current }: MnodeSource): FeedService {
   return routed(feedCalls, async (invoke) => invoke(current().feed));
 }

@@ -1,7 +1,3 @@
-/**
- * `POST /rpc/sql`, `/rpc/sql/write` and `/rpc/sql/hello`: a user's statements and rows, for the taos shell and the tools. `authorization: Basic`
- * as in HTTP; the password is checked before the body is read.
- */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { decode, encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, encodeBatch, type Batch, type SqlDialect } from '@tdnode/common';
@@ -38,7 +34,7 @@ import {
   type RpcServer,
 } from '@tdnode/rpc';
 
-/** What the coordinator is asked. */
+/** The coordinator, as the SQL endpoint uses it. */
 export interface SqlBackend {
   execute(
     sql: Uint8Array,
@@ -58,11 +54,15 @@ export interface SqlBackend {
   authenticate(user: string, password: string, client: LoginClient): Promise<unknown>;
   /** Lists the caller in `show connections`. */
   greet(caller: SqlCaller): SqlWelcome;
-  /** The caller has gone. */
+  /** Called when the caller closes its connection. */
   leave(caller: SqlCaller): void;
 }
 
-/** Registers the three paths. */
+/**
+ * Registers `POST /rpc/sql`, `/rpc/sql/write` and `/rpc/sql/hello`, which serve the taos shell and
+ * the tools. Requests use HTTP Basic authentication, and the password is checked before the body is
+ * read.
+ */
 export function serveSqlClients(server: RpcServer, service: SqlBackend): void {
   server.handleRaw(SQL_PATH, (request, response) =>
     guarded(request, response, () => serveSql(request, response, service)),
@@ -106,7 +106,10 @@ async function serveSql(
   );
 }
 
-/** The same batches, until the login is no longer valid: the result of `subscribe` has no other end. `stop` ends the statement. */
+/**
+ * Yields `batches` until the login becomes invalid, then aborts the statement through `stop`.
+ * Without this, a `subscribe` would outlive a revoked login.
+ */
 async function* whileLoggedIn(
   batches: AsyncIterable<Batch> | Iterable<Batch>,
   authenticate: () => Promise<unknown>,
@@ -160,7 +163,7 @@ async function serveHello(
 
 const BINARY = { 'content-type': 'application/octet-stream' };
 
-/** Answers by a failure what `serve` throws. */
+/** Runs `serve` and turns an exception into a failure response. */
 async function guarded(
   request: IncomingMessage,
   response: ServerResponse,
@@ -199,7 +202,7 @@ async function sendAnswer(response: ServerResponse, answer: SqlAnswer): Promise<
   await sendStream(response, streamOf(batches), { head: encode(sqlHead, head) });
 }
 
-/** Encoded batches; leaving the loop early ends what makes them. */
+/** Encodes batches as a cancellable stream. Leaving the loop early also ends the producer. */
 function streamOf(
   batches: AsyncIterable<Batch> | Iterable<Batch>,
 ): AsyncIterable<Uint8Array> & { cancel(): void } {
@@ -212,7 +215,7 @@ function streamOf(
       }
     },
     cancel() {
-      isCancelled = true; // what waits inside a batch is stopped by the request's signal
+      isCancelled = true; // the request's signal interrupts a pending batch
     },
   };
 }

@@ -1,4 +1,4 @@
-/** The remote side of each service says what the local side says, over real sockets. */
+/** Tests over real sockets that each service's remote client behaves like the local service. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -107,7 +107,7 @@ const table: TableMeta = {
 };
 const batch: Batch = { rows: 2, columns: [f64Vector(new Float64Array([1, NaN]), 1)] };
 
-/** Answers calls by their name, and keeps what they were asked. */
+/** A mock service that responds by method name and records its calls. */
 function recorder(answers: Record<string, unknown>): { service: never; asked: unknown[][] } {
   const asked: unknown[][] = [];
   const service = new Proxy(
@@ -128,7 +128,7 @@ function recorder(answers: Record<string, unknown>): { service: never; asked: un
 }
 
 test.each([Level.base, BUILD_LEVEL])(
-  'at level %d, a remote vnode gets what a local one would',
+  'at level %d, a remote vnode receives the same requests as a local one',
   async (level) => {
     const stream = {
       async *[Symbol.asyncIterator]() {
@@ -267,7 +267,7 @@ async function listeningMnode(mnode: TestMnode, demandMaster = (): void => {}): 
 
 const session = { user: 'root', db: undefined, timezone: 'UTC', dialect: 2 };
 
-test('a remote mnode answers what a local one would', async () => {
+test('a remote mnode returns the same results as a local one', async () => {
   const rows = {
     kind: 'rows',
     columns: [{ name: 'n', type: SqlType.INT, bytes: 4, precision: 'ms' }],
@@ -300,7 +300,7 @@ test('a remote mnode answers what a local one would', async () => {
   ).toEqual([table]);
 });
 
-test('redirects are followed, a dead mnode is passed over, and the master is remembered', async () => {
+test('redirects are followed, a dead mnode is skipped, and the leader is remembered', async () => {
   const asked = { slave: 0, master: 0 };
   const master = await listeningMnode(
     testMnode({
@@ -320,7 +320,7 @@ test('redirects are followed, a dead mnode is passed over, and the master is rem
   expect(remote.master).toBe(master);
 });
 
-test('a call waits for an election, but not for ever', async () => {
+test('a call waits for an election, up to a deadline', async () => {
   let refusals = 2;
   const endPoint = await listeningMnode(
     testMnode({ user: { name: 'u', privilege: 'super', passwordId: '1' } }),
@@ -339,7 +339,7 @@ test('a call waits for an election, but not for ever', async () => {
   await expect(nobody.user('u')).rejects.toMatchObject({ code: 828 });
 });
 
-test('changes of others are heard, own ones before the answer, each once; a new mnode resets', async () => {
+test("each change is delivered once, the caller's own before its result; a new mnode resets the cache", async () => {
   const mnode = testMnode({
     execute: () => {
       mnode.change({ db: 'd1', table: 'own' });
@@ -368,7 +368,7 @@ test('changes of others are heard, own ones before the answer, each once; a new 
     heard.push(`${db}.${name}`);
     wake();
   });
-  await until(1); // the first answer: nothing is known of what came before
+  await until(1); // the first response is a reset
   await remote.execute('alter', session);
   expect(heard).toEqual(['.undefined', 'd1.own']);
   mnode.change({ db: 'd1', table: 'x' });
@@ -381,7 +381,7 @@ test('changes of others are heard, own ones before the answer, each once; a new 
   expect(heard.slice(4)).toEqual(['.undefined']);
 });
 
-test('users are asked for once, while changes are heard, and again after one of theirs', async () => {
+test('users are cached while changes are followed, and invalidated by a change to that user', async () => {
   let asked = 0;
   const user = { name: 'u', privilege: 'super', passwordId: '1' };
   const counted = (): Promise<typeof user> => (asked++, Promise.resolve(user));
@@ -389,7 +389,7 @@ test('users are asked for once, while changes are heard, and again after one of 
   const remote = remoteMnode(await listeningMnode(mnode));
   await remote.authenticate('u', 'p');
   await remote.authenticate('u', 'p');
-  expect(asked).toBe(2); // nobody listens to changes
+  expect(asked).toBe(2); // no change listener, so no caching
   let hear = (): void => {};
   const news = (): Promise<void> => new Promise((resolve) => (hear = resolve));
   const first = news();
@@ -415,7 +415,7 @@ test('users are asked for once, while changes are heard, and again after one of 
   expect(asked).toBe(4);
 });
 
-test('heartbeats, pings and commands travel whole', async () => {
+test('heartbeats, pings and commands arrive unchanged', async () => {
   const report: StatusReport = {
     dnodeId: 0,
     endPoint: 'h2:6030',
@@ -513,7 +513,7 @@ test('heartbeats, pings and commands travel whole', async () => {
   ]);
 });
 
-test('over TLS calls work with the right authority, and not without', async () => {
+test('calls over TLS succeed only with the right certificate authority', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-tls-'));
   closing.push(() => rmSync(folder, { recursive: true }));
   const [keyFile, certFile] = [path.join(folder, 'key.pem'), path.join(folder, 'cert.pem')];

@@ -1,4 +1,6 @@
-/** A shell at a dnode's door: answers, errors, what its connection remembers, and how it ends. */
+/**
+ * Tests `SqlClient` against the SQL endpoint: results, errors, connection state and cancellation.
+ */
 import { SqlClient, type SqlClientOptions } from '@tdnode/client';
 import { ErrorCode, SqlType, TaosError, f64Vector, type Batch } from '@tdnode/common';
 import type { SqlAnswer, SqlCaller, SqlWelcome } from '@tdnode/contracts';
@@ -64,7 +66,7 @@ async function drawn(answer: SqlAnswer): Promise<Batch[]> {
   return batches;
 }
 
-/** Batches without an end. */
+/** An infinite stream of batches. */
 async function* endless(): AsyncGenerator<Batch> {
   for (;;) {
     yield batch;
@@ -72,7 +74,7 @@ async function* endless(): AsyncGenerator<Batch> {
   }
 }
 
-test('a shell gets counts, rows and errors, and only with its password', async () => {
+test('a client gets row counts, rows and errors, and needs the right password', async () => {
   const backend = new Backend((sql) => {
     if (sql === 'bad') throw new TaosError(534, undefined, { detail: 'near bad', position: 0 });
     if (sql === 'insert') return { kind: 'affected', rows: 3 };
@@ -94,7 +96,7 @@ test('a shell gets counts, rows and errors, and only with its password', async (
   await expect(stranger.connect()).rejects.toMatchObject({ code: 3 });
 });
 
-test('an error behind the first rows comes to whoever draws them', async () => {
+test('an error after the first rows is thrown to the reader', async () => {
   const backend = new Backend(() => ({
     kind: 'rows',
     columns,
@@ -112,7 +114,7 @@ test('an error behind the first rows comes to whoever draws them', async () => {
   });
 });
 
-test('a connection has its own database, zone and name', async () => {
+test('a connection has its own database, time zone and program name', async () => {
   const asked: unknown[] = [];
   const backend = new Backend((sql, { pathDb, timezone, connection }) => {
     asked.push([pathDb, timezone, connection?.program, connection?.pid]);
@@ -129,7 +131,7 @@ test('a connection has its own database, zone and name', async () => {
   expect(asked[3]).toEqual(['d3', 'UTC', 'taosdump', process.pid]);
 });
 
-test('a connection says hello and goodbye', async () => {
+test('a connection registers with the server, and deregisters on close', async () => {
   const backend = new Backend();
   const { endPoint } = await serve(backend);
   backend.welcome = { version: '2.1.2.0', timezone: 'UTC', endPoints: [endPoint, 'h2:6030'] };
@@ -140,7 +142,7 @@ test('a connection says hello and goodbye', async () => {
   expect(backend.heard).toEqual(['greet taos', 'greet taos', 'leave taos']);
 });
 
-test('where its dnode went away, another one goes on', async () => {
+test('the client fails over when its dnode goes down', async () => {
   const [first, second] = [await serve(new Backend()), await serve(new Backend())];
   const welcome = { version: 'v', timezone: 'UTC', endPoints: [first.endPoint, second.endPoint] };
   const backend = new Backend();
@@ -154,7 +156,7 @@ test('where its dnode went away, another one goes on', async () => {
   expect(asking.endPoints[0]).toBe(second.endPoint);
 });
 
-test('a shell that leaves cancels its statement', async () => {
+test('a client that stops reading cancels its statement', async () => {
   let tell = (): void => {};
   const cancelled = new Promise<void>((resolve) => (tell = resolve));
   const backend = new Backend((_sql, { signal }) => {
@@ -167,7 +169,7 @@ test('a shell that leaves cancels its statement', async () => {
   await cancelled;
 });
 
-test('a statement that is given up ends at both ends', async () => {
+test('an aborted statement ends on both client and server', async () => {
   let tell = (): void => {};
   const cancelled = new Promise<void>((resolve) => (tell = resolve));
   const backend = new Backend((_sql, { signal }) => {

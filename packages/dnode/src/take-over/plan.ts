@@ -1,25 +1,30 @@
-/** Which vgroups of this host wait for dnodes that are gone for good. Pure. */
 import { dnodeOf } from '@tdnode/common';
 import { holders, type Config } from '@tdnode/sync';
 
-/** A vgroup with a copy here. */
+/** A vgroup's replica on this dnode. */
 export interface LocalCopy {
   readonly vgId: number;
-  /** `metadata`, or the database. */
+  /** The database name, or `(metadata)` for the mnode. */
   readonly name: string;
   readonly config: Config;
   readonly lastVersion: number;
 }
 
-/** What is to be done about one of them. */
+/** The local replicas whose vgroups have lost their majority. */
 export interface TakeOverPlan {
-  /** Nobody else can lead them: this host takes them over. */
+  /** The replicas that this dnode takes over. */
   readonly taken: readonly LocalCopy[];
-  /** Nobody can lead them, and the copy here never had everything, or is being filled again. */
+  /**
+   * The replicas that cannot be taken over, because they never caught up or are being
+   * resynchronized.
+   */
   readonly incomplete: readonly LocalCopy[];
 }
 
-/** `self` and `gone` are dnode ids. */
+/**
+ * Finds the vgroups that cannot elect a leader once the dnodes in `gone` are permanently lost.
+ * `self` and `gone` are dnode ids. Has no side effects.
+ */
 export function planTakeOver(
   copies: readonly LocalCopy[],
   self: number,

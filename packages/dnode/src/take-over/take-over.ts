@@ -1,6 +1,6 @@
 /**
- * A take-over, prepared on the files of a dnode that does not run: what would be taken over when some dnodes are gone for
- * good, and the order to do so at the next start.
+ * Prepares a take-over on the files of a stopped dnode: finds the vgroups that are blocked by
+ * permanently lost dnodes, and schedules their take-over for the next start.
  */
 import { CorruptionError, ErrorCode, TaosError, type FileSystem } from '@tdnode/common';
 import { MNODE_VGID } from '@tdnode/mnode';
@@ -9,22 +9,23 @@ import { ambiguousCopies, findVnodes, readConfig } from '@tdnode/vnode';
 import { IdentityFiles, type DnodeEndPoint } from '../identity.ts';
 import { planTakeOver, type LocalCopy, type TakeOverPlan } from './plan.ts';
 
-/** A dnode that is gone. */
+/** A dnode that the operator has declared permanently lost. */
 export interface GoneDnode extends DnodeEndPoint {
-  /** When the connection to it broke last, ms since 1970; undefined: not known. */
+  /** When the connection to it last broke, in epoch ms; undefined if unknown. */
   readonly lostAt: number | undefined;
 }
 
-/** See the head of this file. */
+/** A take-over plan, with the lost dnodes and the directories that it applies to. */
 export interface TakeOver extends TakeOverPlan {
   readonly gone: readonly GoneDnode[];
-  /** Of the replicas here, by vgId. */
+  /** The directories of the local replicas, by vgId. */
   readonly folders: ReadonlyMap<number, string>;
 }
 
 /**
- * Looks what waits here for the dnodes in `names` (end points or host names, with commas between them); changes nothing.
- * Throws a TaosError that says which names there are.
+ * Plans the take-over from the dnodes in `names` (comma-separated endpoints or host names) without
+ * changing any replica. Throws a TaosError that lists the valid names if one does not identify
+ * another dnode.
  */
 export function prepareTakeOver(
   fs: FileSystem,
@@ -45,7 +46,7 @@ export function prepareTakeOver(
   return { gone, folders, ...planTakeOver(localCopies(fs, folders), self, ids) };
 }
 
-/** Has the next start take them over. */
+/** Marks the planned replicas, so that the next start takes them over. */
 export function orderAll(fs: FileSystem, { taken, folders }: TakeOver): void {
   for (const { vgId } of taken) orderTakeOver(fs, folders.get(vgId)!);
 }
