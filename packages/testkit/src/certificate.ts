@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 /** The TLS parameters of taos.cfg. */
 export type CertificateSettings = Readonly<Record<'tlsCert' | 'tlsKey' | 'tlsCa', string>>;
 
-/** Writes `<stem>.pem` and `<stem>.key`, replacing older files. The certificate is its own authority. */
+/** Writes `<stem>.pem` and `<stem>.key`, replacing older files. The certificate is its own CA. */
 export function writeCertificate(
   stem: string,
   { days = 2, host = 'localhost' }: { readonly days?: number; readonly host?: string } = {},

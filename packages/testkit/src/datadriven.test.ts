@@ -33,12 +33,12 @@ function run({
   return String(words.reduce((sum, word) => sum + Number(word), base));
 }
 
-test('a script reports the answers that differ', () => {
+test('a script reports the outputs that differ', () => {
   const different = runScript(script, run);
   expect(different.map(({ command, actual }) => [command.line, actual])).toEqual([[6, '11']]);
 });
 
-test('rewriting keeps all but the answers', () => {
+test('rewriting changes only the expected outputs', () => {
   const rewritten = rewriteScript(script, run);
   expect(rewritten).toBe(script.replace('\n12\n', '\n11\n'));
   expect(runScript(rewritten, run)).toEqual([]);

@@ -1,14 +1,14 @@
 /**
- * Scenarios as text: a file of commands and what they answer.
+ * Data-driven tests: a script of commands and their expected output.
  *
  *   # a comment
  *   append 1 abc key=value
  *   more input, up to the line of dashes
  *   ----
- *   the expected answer, up to an empty line
+ *   the expected output, up to an empty line
  *
- * The runner hands each command to one function and compares. With `rewrite` it returns the file with the
- * answers as they are now: a review of the difference is a review of the change of behaviour.
+ * `runScript` passes each command to one function and compares the output. `rewriteScript` returns
+ * the script with the actual output, so that a change of behaviour can be reviewed as a diff.
  */
 
 /** One command of a script. */
@@ -17,23 +17,26 @@ export interface ScriptCommand {
   readonly name: string;
   /** The other words that have no `=`. */
   readonly words: readonly string[];
-  /** The words `key=value`. */
+  /** The `key=value` words. */
   readonly options: ReadonlyMap<string, string>;
   /** Lines between the command and `----`. */
   readonly input: string;
-  /** What is expected, without the final line end. */
+  /** The expected output, without the final newline. */
   readonly expected: string;
   /** Line number of the command, from 1. */
   readonly line: number;
 }
 
-/** How one command ended. */
+/** A command and its actual output. */
 export interface ScriptResult {
   readonly command: ScriptCommand;
   readonly actual: string;
 }
 
-/** Runs every command; returns those whose answer differs. An error thrown is the answer `error: <text>`. */
+/**
+ * Runs every command and returns those whose output differs. A thrown error becomes the output
+ * `error: <text>`.
+ */
 export function runScript(text: string, run: (command: ScriptCommand) => string): ScriptResult[] {
   const different: ScriptResult[] = [];
   for (const command of parseScript(text)) {
@@ -43,7 +46,7 @@ export function runScript(text: string, run: (command: ScriptCommand) => string)
   return different;
 }
 
-/** The script with today's answers in it. */
+/** Returns the script with each expected output replaced by the actual one. */
 export function rewriteScript(text: string, run: (command: ScriptCommand) => string): string {
   const lines = text.split('\n');
   const out: string[] = [];
@@ -67,7 +70,7 @@ function answerOf(command: ScriptCommand, run: (command: ScriptCommand) => strin
   }
 }
 
-/** Splits a script into its commands; throws where a command has no `----`. */
+/** Splits a script into its commands. Throws if a command has no `----`. */
 function parseScript(text: string): ScriptCommand[] {
   const lines = text.split('\n');
   const commands: ScriptCommand[] = [];

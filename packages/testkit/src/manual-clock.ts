@@ -1,7 +1,9 @@
-/** A clock that moves only when a test says so. */
 import type { Clock } from '@tdnode/common';
 
-/** Wall and monotonic time move together, unless the wall clock is set. */
+/**
+ * A clock that moves only when the test advances it. Wall and monotonic time move together, except
+ * in `jump`.
+ */
 export class ManualClock implements Clock {
   #now: number;
   #start: number;
@@ -19,13 +21,13 @@ export class ManualClock implements Clock {
     return this.#now - this.#start;
   }
 
-  /** Somebody sets the wall clock, by so many ms; the monotonic clock knows nothing of it. */
+  /** Steps the wall clock by `ms` without affecting the monotonic clock. */
   jump(ms: number): void {
     this.#now += ms;
     this.#start += ms;
   }
 
-  /** Moves time on by `ms`. */
+  /** Advances both clocks. */
   advance(ms: number): void {
     this.#now += ms;
   }

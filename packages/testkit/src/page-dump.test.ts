@@ -1,4 +1,4 @@
-/** The forms of a dump that the pages use. */
+/** The dump formats that the pages use. */
 import { expect, test } from 'vitest';
 import { pageDump, parseDump } from './page-dump.ts';
 
@@ -10,7 +10,7 @@ test.each([
   ['0102 | c1\n03   a word\n', [1, 2, 3]],
 ])('%j', (dump, bytes) => expect([...parseDump(dump)]).toEqual(bytes));
 
-test('words among the digits and pages without a dump are refused', () => {
+test('text among the digits and pages without a dump are rejected', () => {
   expect(() => parseDump('01 zz')).toThrow('not hex');
   expect(() => pageDump('architecture.md')).toThrow('no hex dump 0');
 });

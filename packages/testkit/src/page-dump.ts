@@ -1,14 +1,17 @@
 /**
- * Hex dumps of the documentation as bytes, so that a test holds a page against the code.
+ * Reads hex dumps from the documentation, so that tests can check a page against the code.
  *
- * A dump is a block fenced as `hexdump`: lines of hex digits in groups, with an offset and two blanks before them
- * or not, and with three blanks or `|` and words behind them or not.
+ * A dump is a block fenced as `hexdump`. Each line has groups of hex digits, optionally preceded by
+ * an offset and two spaces, and optionally followed by a comment after three spaces or `|`.
  */
 import { readFileSync } from 'node:fs';
 
 const docs = new URL('../../../docs/', import.meta.url);
 
-/** The bytes of the first dump of a page (`format/wal.md`), or of the one numbered `index` from 0. */
+/**
+ * Returns the bytes of a page's dump, such as `pageDump('format/wal.md')`. `index` counts the
+ * page's dumps from 0.
+ */
 export function pageDump(page: string, index = 0): Uint8Array<ArrayBuffer> {
   const text = readFileSync(new URL(page, docs), 'utf8');
   const dump = [...text.matchAll(/^```hexdump\n([^`]*)^```/gmu)][index]?.[1];
@@ -16,7 +19,7 @@ export function pageDump(page: string, index = 0): Uint8Array<ArrayBuffer> {
   return parseDump(dump);
 }
 
-/** The bytes of the lines of one dump; throws when something stands among the digits. */
+/** Parses the lines of one dump. Throws if there is other text among the digits. */
 export function parseDump(dump: string): Uint8Array<ArrayBuffer> {
   const digits = dump
     .split('\n')

@@ -33,7 +33,7 @@ taos> show vgroups;
 \`\`\`
 `;
 
-test('what a page says to do, in its order', () => {
+test('a page is parsed into its steps, in order', () => {
   const on = (host: string, shell: string | undefined, input: string, ...expected: string[]) => ({
     host,
     shell,
@@ -79,11 +79,11 @@ test.each([
   ['a statement without a shell', '## a\n\n```console\ntaos> show dnodes;\n```\n', 'no host'],
   ['settings without a file', '## a\n\n```cfg hadoop1\n```\n', 'needs a host and a file'],
   ['a block before any heading', '```console\n[root@h1 ~]# ls\n```\n', 'before the first heading'],
-])('refused: %s', (_, markdown, sentence) => {
+])('rejected: %s', (_, markdown, sentence) => {
   expect(() => parseTutorial(markdown)).toThrow(sentence);
 });
 
-test('what differs from run to run is not compared', () => {
+test('output that varies between runs is ignored', () => {
   const shown = (cores: number, time: string, seconds: string): string[] => [
     '   id   | cores  |       create_time       | status |',
     '==========================================',

@@ -1,28 +1,34 @@
 /**
- * Tutorials under docs/ as things to run, so that what a page tells its reader to type works and answers as printed.
+ * Parses the tutorials under docs/ into runnable steps, so that tests can check their commands and
+ * printed output.
  *
- * Blocks that count:
+ * Two kinds of fenced blocks are executed:
+ * - `console`: commands and their output. `[root@hadoop1 tdnode]# ls` runs on a host, and
+ *   `taos> show dnodes;` in the shell that the preceding `taos` command opened. With
+ *   `console until`, the block is repeated until the output matches.
+ * - `cfg hadoop1 /etc/taos/taos.cfg`: `name value` lines to set in a file on a host.
  *
- *     ```console          commands and what they print; `[root@hadoop1 tdnode]# ls` runs on a host, `taos> show dnodes;`
- *                         in the shell that the `taos` command before it opened; `until` behind it: again until it is so
- *     ```cfg hadoop1 /etc/taos/taos.cfg
- *                         lines `name value` to be set in a file of a host
- *
- * Other blocks are for reading. What differs from run to run is not compared: times, durations, process ids, blank lines, columns
- * that depend on the machine (`VARYING_COLUMNS`). A line `...` stands for any lines, `…` within a line, with the blanks behind it, for any characters.
+ * The comparison ignores times, durations, process ids, blank lines and machine-dependent columns
+ * (`VARYING_COLUMNS`). A line `...` matches any lines, and `…` within a line, with the spaces after
+ * it, matches any characters.
  */
 
 /** One command of a `console` block. */
 export interface Command {
   readonly host: string;
-  /** The line of bash that opened the shell which `input` is a statement of; undefined: `input` is a line of bash. */
+  /**
+   * The bash command that opened the `taos` shell in which `input` runs. If undefined, `input` is
+   * itself a bash command.
+   */
   readonly shell: string | undefined;
   readonly input: string;
-  /** What the page says that it prints. */
+  /** The output that the page shows. */
   readonly expected: readonly string[];
 }
 
-/** One block: commands, again and again where `isRepeated`, or lines of a file. */
+/**
+ * One block: commands, which are retried until they match if `isRepeated`, or settings for a file.
+ */
 export type Step =
   | {
       readonly kind: 'console';
@@ -36,7 +42,7 @@ export type Step =
       readonly lines: readonly string[];
     };
 
-/** What stands under one heading. */
+/** The steps under one heading. */
 export interface Section {
   readonly title: string;
   readonly steps: readonly Step[];
@@ -46,7 +52,7 @@ const BLOCK = /^(#{2,3} (?<title>.+)|```(?<info>console.*|cfg .*)\n(?<body>[^]*?
 const PROMPT = /^\[\w+@(?<host>[\w-]+) [^\]]+\][#$] (?<input>.+)$/u;
 const SHELL_PROMPT = 'taos> ';
 
-/** The sections of a page that have something to run; throws where a block is none of the above. */
+/** Returns the sections of a page that have steps to run. Throws on a malformed block. */
 export function parseTutorial(markdown: string): Section[] {
   const sections: { title: string; steps: Step[] }[] = [];
   let shell: OpenShell | undefined;
@@ -77,13 +83,13 @@ function parseSettings(info: string, lines: readonly string[]): Step {
   return { kind: 'settings', host, file, lines: lines.filter((line) => /^\w/u.test(line)) };
 }
 
-/** Where statements go. */
+/** The `taos` shell that receives statements. */
 interface OpenShell {
   readonly host: string;
   readonly line: string;
 }
 
-/** `openShell`: what the block before this one left open. */
+/** `openShell` is the shell that the previous block left open. */
 function parseConsole(lines: readonly string[], openShell: OpenShell | undefined): Command[] {
   const commands: (Command & { expected: string[] })[] = [];
   let shell = openShell;
@@ -93,7 +99,7 @@ function parseConsole(lines: readonly string[], openShell: OpenShell | undefined
       const { host, input } = prompt as { host: string; input: string };
       const isShell = /^(\S*\/)?taos( -[hP] \S+)*$/u.test(input);
       shell = isShell ? { host, line: input } : undefined;
-      // A shell that waits for statements is opened by the first of them.
+      // An interactive shell is started by its first statement.
       if (!isShell) commands.push({ host, shell: undefined, input, expected: [] });
     } else if (line.startsWith(SHELL_PROMPT)) {
       if (shell === undefined) throw new Error(`no host has a shell: ${line}`);
@@ -124,7 +130,7 @@ const VARYING_COLUMNS = new Set([
   'total scores',
 ]);
 
-/** What is compared of a command's output: lines without what differs from run to run. */
+/** Normalizes a command's output by removing or masking what varies between runs. */
 export function comparable(output: readonly string[]): string[] {
   let varying: readonly boolean[] = [];
   return output
@@ -147,7 +153,7 @@ function mask(line: string): string {
     .replaceAll(/\bprocess \d+/gu, 'process <id>');
 }
 
-/** Whether a command printed what the page says. */
+/** Whether a command's output matches what the page shows. */
 export function isAsPrinted(expected: readonly string[], output: readonly string[]): boolean {
   const parts = comparable(expected).map((line) => (line === '...' ? '(?:.*\n)*' : pattern(line)));
   return new RegExp(`^${parts.join('')}$`, 'u').test(

@@ -1,7 +1,7 @@
-/** The one way to wait in tests. */
+/** The only functions with which tests may wait. */
 import { setTimeout } from 'node:timers/promises';
 
-/** It ends what hangs; no test depends on being faster. */
+/** Default timeout of `until`. It exists only to end hangs; no test depends on being faster. */
 export const LIMIT_MS = 120_000;
 const [MIN_INTERVAL_MS, MAX_INTERVAL_MS] = [5, 200];
 
@@ -26,7 +26,7 @@ export async function until(condition: Condition, limitMs = LIMIT_MS): Promise<v
   }
 }
 
-/** Lets time pass: for the length or moment of a fault, or the pace of a load. To wait for a result, use `until`. */
+/** Sleeps, to time a fault or pace a load. To wait for a result, use `until`. */
 export function pause(ms: number): Promise<void> {
   return setTimeout(ms);
 }

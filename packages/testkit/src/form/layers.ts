@@ -1,6 +1,6 @@
-/** The layers of docs/architecture.md, for the test that holds all imports against them. */
+/** The package layers and purity rules of docs/architecture.md, which `form.test.ts` enforces. */
 
-/** Package → layer; an import goes to a lower number only. */
+/** The layer of each package. A package may import only from lower layers. */
 export const LAYERS: Readonly<Record<string, number>> = {
   common: 0,
   testkit: 0.5,
@@ -37,7 +37,10 @@ export const LAYERS: Readonly<Record<string, number>> = {
   taosdump: 10,
 };
 
-/** Folders whose files are functions of their inputs: no disk, clock, luck, socket or timer of their own. */
+/**
+ * Folders of deterministic code, which must not access the disk, clock, randomness, sockets or
+ * timers directly.
+ */
 export const PURE_FOLDERS: readonly string[] = [
   'common/src/block',
   'common/src/bytes',
@@ -62,7 +65,7 @@ export const PURE_FOLDERS: readonly string[] = [
   'alerts/src/core',
 ];
 
-/** Packages of which every export has a docstring; the list only grows. */
+/** Packages in which every export must have a docstring. Entries are never removed. */
 export const DOCUMENTED: ReadonlySet<string> = new Set([
   'alerts',
   'backup',

@@ -1,6 +1,6 @@
 /**
- * Relative links in Markdown files lead to existing files and headings, and pages that source files
- * name exist. Anchors are derived from headings as GitHub derives them.
+ * Relative links in Markdown files must lead to existing files and headings, and pages named in
+ * source files must exist. Anchors are derived from headings as on GitHub.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
@@ -102,7 +102,7 @@ test('links in Markdown files lead to existing files and headings', () => {
   expect(broken).toEqual([]);
 });
 
-test('pages that source files name exist', () => {
+test('pages named in source files exist', () => {
   const broken = files
     .filter((file) => /^packages\/.*\.tsx?$/u.test(file) && !/\.test\.ts$|\/test\//u.test(file))
     .flatMap((file) =>

@@ -1,6 +1,7 @@
 /**
- * Pages that quote the program are held against it: what docs/operations/troubleshooting.md says that the product says is what the code
- * and the scripts say, and a parameter that docs/reference/config.md promises an effect of is read somewhere.
+ * Checks documentation against the code: the messages quoted in docs/operations/troubleshooting.md
+ * must occur in the code or scripts, and every parameter that docs/reference/config.md documents as
+ * effective must be read somewhere.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -9,7 +10,7 @@ import { hasFlag, parameterNames } from '@tdnode/common';
 import { expect, test } from 'vitest';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../../../..');
-/** Shorter pieces between names are found everywhere. */
+/** Minimum length of a literal part of a quote. Shorter ones would match anywhere. */
 const TELLING = 8;
 
 function read(...names: readonly string[]): string {
@@ -26,7 +27,8 @@ const code = [...sources, ...scripts].join('\n').replaceAll("\\'", "'");
 const page = read('docs/operations/troubleshooting.md');
 const chapters = page.slice(page.indexOf('## taosd does not start'));
 const quotes = [
-  // What a paragraph begins with, what a colon or a comma and another one follow, and reasons in the first column of the table.
+  // Quotes are the code spans that start a paragraph or precede a colon, and the reasons in the
+  // table's first column.
   ...[...chapters.matchAll(/\n(?:\n`([^`]+)`|`([^`]+)`:)/gu)].map(
     ([, first, more]) => first ?? more!,
   ),
@@ -36,7 +38,7 @@ const quotes = [
   ),
 ];
 
-test('the page quotes what it explains', () => {
+test('the page has quoted messages', () => {
   expect(quotes.length).toBeGreaterThan(50);
 });
 

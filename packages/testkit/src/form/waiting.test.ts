@@ -1,11 +1,14 @@
-/** End-to-end tests wait in one way, read logs in one way, and do not depend on the speed or the memory of the machine. */
+/**
+ * End-to-end tests must use the shared helpers to wait and to read logs, and must not depend on the
+ * machine's speed or memory.
+ */
 import { readFileSync, readdirSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 
 const root = path.resolve(import.meta.dirname, '../../../..');
 
-/** By path below `packages/taosd`, without comments. */
+/** The test sources without comments, by path below `packages/taosd`. */
 const files = ['test', 'clients'].flatMap((folder) =>
   readdirSync(path.join(root, 'packages/taosd', folder), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))
@@ -18,7 +21,10 @@ const files = ['test', 'clients'].flatMap((folder) =>
     })),
 );
 
-/** Where time itself is the input: the length or moment of a fault, the pace of a load, or a recorded delay. */
+/**
+ * Files that may call `pause`, because time itself is the input: the timing of a fault, the pace of
+ * a load, or a recorded delay.
+ */
 const PAUSING =
   `balance.test clocks.test console.test corpus election-timeout.test meter-load model/client model/faults model/operations
   pauses.test sigkill.test split.test steady-consumer streams.test`.split(/\s+/u);
@@ -57,7 +63,7 @@ test('unit tests wait with `until` too', () => {
   expect(polling).toEqual([]);
 });
 
-test('no failed test is repeated', () => {
+test('failed tests are not retried', () => {
   const settings = ['vitest.config.ts', 'scripts/test.mjs', 'package.json'].map((name) => ({
     name,
     code: readFileSync(path.join(root, name), 'utf8'),

@@ -1,22 +1,14 @@
-/**
- * A file system around another one, that counts the operations that change the disk and makes chosen ones
- * fail: with an error code, after a short write, or, from one operation on, all of them (a crash).
- *
- * Reads are neither counted nor failed, except after the crash, when the "process" is dead and every call
- * throws CrashError. The n-th operation is not carried out any more: what it would have left half-done is
- * up to the file system beneath (`MemoryFileSystem.crash`).
- */
 import type { FileHandle, FileSystem, OpenMode } from '@tdnode/common';
 import { fileError } from './memory-file-system.ts';
 
-/** Thrown by every call once the machine is "off". */
+/** Thrown by every call after the simulated crash. */
 export class CrashError extends Error {
   override readonly name = 'CrashError';
 }
 
 /**
- * Operations that can fail. `write` includes writev; `open` is that of an existing file, and not counted; what is to fail a
- * `sync` fails one in the background, too.
+ * Operations that can fail. `write` includes `writev`. `open` is the opening of an existing file,
+ * and is not counted. A `sync` fault also applies to `syncLater`.
  */
 export type FileOperation =
   | 'open'
@@ -32,18 +24,18 @@ export type FileOperation =
   | 'removeFolder'
   | 'syncFolder';
 
-/** A failure to come. */
+/** A fault to inject. */
 export interface Fault {
   readonly operation: FileOperation;
   /** ENOSPC, EIO, … */
   readonly code: string;
-  /** How many such operations still succeed before; 0. */
+  /** Number of matching operations that succeed first. Default: 0. */
   readonly after?: number;
-  /** How many fail then; 1. */
+  /** Number of operations that then fail. Default: 1. */
   readonly times?: number;
-  /** Of a failing write, this many bytes reach the file; 0. */
+  /** Bytes of a failing write that still reach the file. Default: 0. */
   readonly shortBytes?: number;
-  /** Only on paths that contain this. */
+  /** Restricts the fault to paths that contain this. */
   readonly pathPart?: string;
 }
 
@@ -53,30 +45,37 @@ interface ArmedFault {
   times: number;
 }
 
-/** See the head of this file. */
+/**
+ * Wraps a file system for fault injection. It counts the operations that modify the disk, and makes
+ * chosen ones fail with an error code, after a short write, or by a simulated crash.
+ *
+ * Reads from open files are neither counted nor failed until the crash, after which every call
+ * throws CrashError. The operation at which the crash occurs is not executed; partial effects are
+ * modelled by the underlying file system (`MemoryFileSystem.crash`).
+ */
 export class FaultyFileSystem implements FileSystem {
   readonly #inner: FileSystem;
   #operations = 0;
   #stopAt = Infinity;
   #faults: ArmedFault[] = [];
-  /** Hears of every operation that changes the disk, before it is carried out. */
+  /** Called before each operation that modifies the disk. */
   onOperation: ((operation: FileOperation, path: string) => void) | undefined;
 
   constructor(inner: FileSystem) {
     this.#inner = inner;
   }
 
-  /** Operations counted so far, failed ones too. */
+  /** Operations counted so far, including failed ones. */
   get operations(): number {
     return this.#operations;
   }
 
-  /** Whether the crash has come. */
+  /** Whether the simulated crash has occurred. */
   get crashed(): boolean {
     return this.#operations > this.#stopAt;
   }
 
-  /** `count` more operations succeed, then every call throws CrashError. */
+  /** Lets `count` more operations succeed; after that every call throws CrashError. */
   stopAfter(count: number): void {
     this.#stopAt = this.#operations + count;
   }
@@ -86,12 +85,15 @@ export class FaultyFileSystem implements FileSystem {
     this.#faults.push({ fault, after: fault.after ?? 0, times: fault.times ?? 1 });
   }
 
-  /** Disarms all faults: space returns, the disk is repaired. */
+  /** Disarms all faults. */
   heal(): void {
     this.#faults = [];
   }
 
-  /** Counts; throws when the operation is to fail. `short` is told how much of a write still happens. */
+  /**
+   * Counts an operation and throws if it is to fail. `short` is called with the bytes of a failing
+   * write that still reach the file.
+   */
   step(operation: FileOperation, path: string, short?: (bytes: number) => void): void {
     this.alive();
     this.#operations++;
@@ -112,7 +114,7 @@ export class FaultyFileSystem implements FileSystem {
     }
   }
 
-  /** Throws when the machine is off. */
+  /** Throws CrashError after the crash. */
   alive(): void {
     if (this.crashed) throw new CrashError(`stopped before operation ${this.#operations}`);
   }

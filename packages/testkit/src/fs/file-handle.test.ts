@@ -1,4 +1,4 @@
-/** What every file handle promises, the real one and the tests' own. */
+/** The contract of a file handle, checked for the real and the simulated implementations. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ const uses: readonly (readonly [string, (handle: FileHandle) => unknown])[] = [
 ];
 
 describe.each(systems)('%s', (_, fs, dir) => {
-  test('a closed handle refuses every use, and leaves alone who got its descriptor', () => {
+  test('a closed handle rejects every use and does not touch a file that reuses its descriptor', () => {
     const closed = fs.open(`${dir}/closed`, 'create');
     closed.close();
     const next = fs.open(`${dir}/next`, 'create');
@@ -39,7 +39,7 @@ describe.each(systems)('%s', (_, fs, dir) => {
   });
 });
 
-test('a background sync is refused by a closed handle, and tells nobody when the handle is closed meanwhile', async () => {
+test('a background sync is rejected on a closed handle, and does not call back if the handle is closed meanwhile', async () => {
   const handle = nodeFileSystem.open(`${folder}/later`, 'create');
   handle.write(new Uint8Array(10), 0);
   expect(await new Promise((done) => handle.syncLater!(done))).toBeUndefined();

@@ -1,38 +1,38 @@
-/**
- * The bytes of one file of `MemoryFileSystem`: as programs see them and as the disk has them.
- *
- * Invariant: outside of [dirtyFrom, dirtyTo) both are equal, as far as both reach.
- */
 import type { Random } from '@tdnode/common';
 
-/** What a disk keeps or loses as a piece. */
+/** The unit in which unsynced data is kept or lost. */
 const PAGE_BYTES = 4096;
 
-/** See the head of this file. */
+/**
+ * The content of one `MemoryFileSystem` file, both as programs see it and as it is on the simulated
+ * disk.
+ *
+ * Invariant: outside [dirtyFrom, dirtyTo), the two are equal up to the shorter size.
+ */
 export class Inode {
   #bytes = new Uint8Array(256);
   #size = 0;
-  /** Has room for more than `#durableSize`. */
+  /** May be longer than `#durableSize`. */
   #durable = new Uint8Array(0);
   #durableSize = 0;
   #dirtyFrom = Infinity;
   #dirtyTo = 0;
-  /** Syncs under way, the oldest first: what was changed since each began. */
+  /** For each sync in progress, oldest first, the range modified since it began. */
   #syncing: { from: number; to: number }[] = [];
 
-  /** An inode whose bytes are all on the disk. */
+  /** Creates an inode whose bytes are all durable. */
   static durable(bytes: Uint8Array): Inode {
     const inode = new Inode();
     inode.replace(bytes);
     return inode;
   }
 
-  /** The bytes that a program reads; a view. */
+  /** A view of the bytes that a program reads. */
   visible(): Uint8Array {
     return this.#bytes.subarray(0, this.#size);
   }
 
-  /** The bytes of the last sync; a view. */
+  /** A view of the bytes as of the last sync. */
   onDisk(): Uint8Array {
     return this.#durable.subarray(0, this.#durableSize);
   }
@@ -72,7 +72,10 @@ export class Inode {
     this.#syncing = [];
   }
 
-  /** Begins a sync; what it returns ends it, and the disk has the bytes of the beginning then, or newer ones. */
+  /**
+   * Starts a background sync. The returned function completes it, after which the bytes as of its
+   * start, or newer ones, are durable.
+   */
   beginSync(): () => void {
     const bytes = this.visible().slice();
     const since = { from: Infinity, to: 0 };
@@ -88,7 +91,7 @@ export class Inode {
     };
   }
 
-  /** Puts other bytes in place, on the disk too. */
+  /** Replaces the content, including the durable copy. */
   replace(bytes: Uint8Array): void {
     this.#bytes = new Uint8Array(bytes);
     this.#size = bytes.length;
@@ -99,7 +102,10 @@ export class Inode {
     this.#syncing = [];
   }
 
-  /** What a power cut may leave: each unsynced page old, new or torn, the size anywhere in between. */
+  /**
+   * Returns a possible content after a power failure: each unsynced page is old, new or torn, and
+   * the size is anywhere between the old and the new.
+   */
   torn(random: Random): Uint8Array {
     const now = this.visible();
     const before = this.onDisk();

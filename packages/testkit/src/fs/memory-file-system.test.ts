@@ -14,7 +14,7 @@ function store(fs: MemoryFileSystem, path: string, content: string, sync: boolea
   handle.close();
 }
 
-test('a power cut drops what was not synced, bytes and names apart', () => {
+test('a power failure drops unsynced bytes and unsynced names independently', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/d');
   fs.syncFolder('/');
@@ -33,7 +33,7 @@ test('a power cut drops what was not synced, bytes and names apart', () => {
   assertNothingOpen(fs);
 });
 
-test('a sync in the background puts on the disk what was written before it began, once it has ended', () => {
+test('a background sync, once complete, makes the writes before its start durable', () => {
   const fs = new MemoryFileSystem();
   const due: (() => void)[] = [];
   fs.later = (work) => void due.push(work);
@@ -56,7 +56,7 @@ test('a sync in the background puts on the disk what was written before it began
   handle.close();
 });
 
-test('a rename is undone until its folder is synced', () => {
+test('a rename is undone by a crash unless its folder was synced', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/d');
   store(fs, '/d/now', 'old', true);
@@ -72,7 +72,7 @@ test('a rename is undone until its folder is synced', () => {
   expect(done.exists('/d/new')).toBe(false);
 });
 
-test('a folder whose parent was not synced is gone with all in it', () => {
+test('a folder whose parent was not synced is lost with its content', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/d/e');
   store(fs, '/d/e/a', 'x', true);
@@ -83,7 +83,7 @@ test('a folder whose parent was not synced is gone with all in it', () => {
   expect(fs.crash({ data: 'drop', names: 'drop' }).exists('/d/e/a')).toBe(true);
 });
 
-test('what was done in a folder that is gone does not happen in a new one of its name', () => {
+test('pending operations of a removed folder do not affect a new one with the same name', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/d');
   store(fs, '/d/a', 'old', true);
@@ -119,7 +119,7 @@ test('torn pages are old, new or a mixture, and synced bytes never change', () =
   expect(outcomes.size).toBeGreaterThan(20);
 });
 
-test('a faulty file system fails the chosen operation, writes short, and stops for good', () => {
+test('a faulty file system injects errors, short writes and a permanent crash', () => {
   const inner = new MemoryFileSystem();
   const fs = new FaultyFileSystem(inner);
   const handle = fs.open('/f', 'create');

@@ -1,20 +1,10 @@
-/**
- * A file system in memory that knows what a power cut would leave of it.
- *
- * Model: a name points to an inode; an inode has the bytes that programs see and the bytes that are on the
- * disk (as of the last `sync`). Names are changed by a list of operations per tree; `syncFolder` makes
- * those of one folder durable. `crash` builds the file system that a machine would find after a power cut:
- *   - bytes never synced are dropped, kept, or (`random`) kept page by page, in any order, torn inside a page;
- *   - names never synced are undone, kept, or (`random`) kept one by one.
- * A folder's own name belongs to its parent: without `syncFolder(parent)` the whole folder may be gone.
- */
 import type { FileHandle, FileSystem, OpenMode, Random } from '@tdnode/common';
 import { Inode } from './inode.ts';
 
-/** What happens to things that were not synced. */
+/** What a crash does with unsynced state. */
 export type Fate = 'drop' | 'keep' | 'random';
 
-/** How `crash` treats unsynced bytes and unsynced names; `random` needs `random`. */
+/** How `crash` treats unsynced bytes and unsynced names. The fate 'random' requires `random`. */
 export interface CrashOptions {
   readonly data: Fate;
   readonly names: Fate;
@@ -23,27 +13,43 @@ export interface CrashOptions {
 
 type Entry = Inode | 'folder';
 
-/** One change of names, replayable on a table of names. */
+/** One change to the directory tree, replayable on a table of names. */
 interface NameOperation {
   readonly folder: string;
-  /** A folder that is no more after it: what is pending in there concerns nobody then. */
+  /** A folder that the operation removes, which cancels the pending operations inside it. */
   readonly removes?: string;
   apply(names: Map<string, Entry>): void;
 }
 
-/** See the head of this file. Paths are absolute, with `/`; `/` always exists. */
+/**
+ * An in-memory file system that simulates power failures. Paths are absolute, and `/` always
+ * exists.
+ *
+ * A name points to an inode, which has both the visible bytes and those of the last `sync`. Changes
+ * to names are queued as operations, and `syncFolder` makes those of one folder durable. `crash`
+ * builds the file system that a machine would find after a power failure:
+ * - Unsynced bytes are dropped, kept, or (`random`) kept page by page, in any order and possibly
+ *   torn.
+ * - Unsynced names are undone, kept, or (`random`) kept one by one.
+ *
+ * A folder's own name belongs to its parent, so without `syncFolder(parent)` the whole folder may
+ * be lost.
+ */
 export class MemoryFileSystem implements FileSystem {
   #names = new Map<string, Entry>([['/', 'folder']]);
   #durableNames = new Map<string, Entry>([['/', 'folder']]);
   #pending: NameOperation[] = [];
-  /** What `freeBytes` says. */
+  /** The result of `freeBytes`. */
   free = Infinity;
-  /** Runs `work` when a sync in the background has taken its time; left out: every sync is one that is waited for. */
+  /**
+   * Schedules the completion of a background sync. If unset, handles have no `syncLater` and all
+   * syncs block.
+   */
   later: ((work: () => void) => void) | undefined;
   readonly #openHandles = new Map<MemoryFileHandle, string>();
   /**
-   * Uses of handles that were closed. Linux may have given the number to another file or socket by then, so this is
-   * damage, whoever catches the error.
+   * Paths of handles that were used after being closed. Linux may have reused the descriptor for
+   * another file or socket, so this is a bug even if the error is caught.
    */
   readonly misuses: string[] = [];
 
@@ -152,19 +158,19 @@ export class MemoryFileSystem implements FileSystem {
     return this.free;
   }
 
-  /** The process that had files open is dead; files it left open are nobody's. */
+  /** Forgets all open handles, as when their process dies. */
   endProcess(): void {
     this.#openHandles.clear();
   }
 
-  /** Makes everything durable: the end of a test's preparation. */
+  /** Makes everything durable, typically at the end of a test's setup. */
   syncAll(): void {
     for (const operation of this.#pending) operation.apply(this.#durableNames);
     this.#pending = [];
     for (const entry of this.#names.values()) if (entry !== 'folder') entry.sync();
   }
 
-  /** The file system after a power cut now; this one stays as it is. */
+  /** Returns the file system as it would be after a power failure now. This one is not modified. */
   crash(options: CrashOptions): MemoryFileSystem {
     const names = new Map(this.#durableNames);
     for (const operation of this.#pending) {
@@ -185,7 +191,7 @@ export class MemoryFileSystem implements FileSystem {
     return after;
   }
 
-  /** Changes bytes of a file behind everybody's back, as a failing disk would. */
+  /** Modifies a file's visible and durable bytes, as a failing disk would. */
   damage(path: string, change: (bytes: Uint8Array) => Uint8Array | void): void {
     const inode = this.#file(path, 'damage');
     const bytes = new Uint8Array(inode.visible());
@@ -211,7 +217,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 }
 
-/** Who hears of a handle's end and of what comes after it. */
+/** Callbacks for a handle's closing and for uses after it. */
 interface HandleOwner {
   closed(handle: MemoryFileHandle): void;
   misused(): void;
@@ -290,7 +296,7 @@ class MemoryFileHandle implements FileHandle {
   }
 }
 
-/** An error as Node's file calls throw it. */
+/** Creates an error like those of Node's `fs` functions. */
 export function fileError(code: string, call: string, path: string): Error {
   return Object.assign(new Error(`${code}: ${call} '${path}'`), { code, syscall: call, path });
 }
@@ -305,7 +311,9 @@ function crashedBytes(inode: Inode, options: CrashOptions): Uint8Array {
   return options.data === 'keep' ? inode.visible() : inode.onDisk();
 }
 
-/** What is not normal: an empty part, `.`, or a slash at the end. */
+/**
+ * Matches paths that need normalizing: relative, or with an empty part, a `.` or a trailing slash.
+ */
 const UNUSUAL = /^[^/]|\/(?:\/|\.(?:\/|$)|$)/;
 
 function normal(path: string): string {
@@ -333,7 +341,7 @@ function isWithin(name: string, root: string): boolean {
   return name === root || name.startsWith(`${root}/`);
 }
 
-/** Moves a file or a folder with all in it; nothing when a crash lost the source. */
+/** Moves a file or a folder with its content. Does nothing if a crash lost the source. */
 function moveTree(names: Map<string, Entry>, from: string, to: string): void {
   const moved = [...names].filter(([name]) => isWithin(name, from));
   if (moved.length === 0) return;

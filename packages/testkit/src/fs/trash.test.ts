@@ -1,4 +1,4 @@
-/** How long removed things are kept (`Trash` of common). */
+/** How long `Trash` (package common) keeps removed files. */
 import { Trash, silentLogger, type FileSystem } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { ManualClock } from '../manual-clock.ts';
@@ -25,7 +25,7 @@ function newDisk(): MemoryFileSystem {
 const kept = (fs: FileSystem): string[] =>
   fs.list('/data/bak').filter((name) => !name.startsWith('ages'));
 
-/** Looked after every ten minutes. */
+/** Advances the clock, ticking the trash every ten minutes. */
 function run(trash: Trash, clock: ManualClock, hours: number): void {
   for (let i = 0; i < hours * 6; i++) {
     clock.advance(HOUR / 6);
@@ -33,7 +33,7 @@ function run(trash: Trash, clock: ManualClock, hours: number): void {
   }
 }
 
-test('things stay for a day of uptime, whatever the wall clock says and however often it restarts', () => {
+test('files stay for a day of uptime, regardless of the wall clock and restarts', () => {
   const fs = newDisk();
   const clock = new ManualClock();
   let trash = open(fs, clock);
@@ -55,7 +55,7 @@ test('things stay for a day of uptime, whatever the wall clock says and however 
   expect(kept(fs)).toEqual([]);
 });
 
-test('a disk without space keeps nothing', () => {
+test('nothing is kept when the disk is short of space', () => {
   const fs = newDisk();
   const clock = new ManualClock();
   const trash = open(fs, clock);
@@ -71,7 +71,7 @@ test('a disk without space keeps nothing', () => {
   expect(kept(fs)).toEqual([]);
 });
 
-test('a disk that takes nothing more is no reason to stop', () => {
+test('files are still purged when writes to the disk fail', () => {
   const memory = newDisk();
   const fs = new FaultyFileSystem(memory);
   const clock = new ManualClock();
