@@ -1,4 +1,4 @@
-/** Shapes of lists, tuples, absent values and recursion. */
+/** Shapes of lists, tuples, optional values and recursive types. */
 import { malformed, mergeLevels, type Shape } from './shape.ts';
 
 /** A count, then the items. */
@@ -38,7 +38,10 @@ export function tuple<T extends readonly unknown[]>(
   };
 }
 
-/** A byte 0 for undefined, or 1 and the value. As a field it must be named even when it is undefined; see `optional`. */
+/**
+ * A byte 0 for undefined, or 1 and the value. As a struct field, its key is required even when the
+ * value is undefined; see `optional`.
+ */
 export function maybe<T>(inner: Shape<T>): Shape<T | undefined> {
   return {
     levels: inner.levels,

@@ -1,8 +1,11 @@
-/** Whole messages and stored records, to bytes and back. */
+/** Encoding and decoding of complete messages and stored records. */
 import { ByteReader, ByteWriter, CorruptionError, ErrorCode, TaosError } from '@tdnode/common';
 import { malformed, type Shape } from './shape.ts';
 
-/** A message in a buffer of its own. Throws if the value needs a higher level, or exceeds a limit. */
+/**
+ * Encodes a message into a new buffer. Throws if the value needs a higher level, or exceeds a
+ * limit.
+ */
 export function encode<T>(shape: Shape<T>, value: T, level = 0): Uint8Array<ArrayBuffer> {
   requireRepresentable(shape, value, level);
   const writer = new ByteWriter(256);
@@ -10,7 +13,9 @@ export function encode<T>(shape: Shape<T>, value: T, level = 0): Uint8Array<Arra
   return writer.view() as Uint8Array<ArrayBuffer>;
 }
 
-/** The message that fills `bytes` exactly; throws TaosError 14 otherwise. */
+/**
+ * Decodes a message that must fill `bytes` exactly. Throws TaosError RPC_INVALID_VALUE otherwise.
+ */
 export function decode<T>(shape: Shape<T>, bytes: Uint8Array, level = 0): T {
   const reader = new ByteReader(bytes);
   const value = shape.read(reader, level);
@@ -19,7 +24,9 @@ export function decode<T>(shape: Shape<T>, bytes: Uint8Array, level = 0): T {
   return value;
 }
 
-/** Stored data, which `what` names in errors. Throws CorruptionError without a file name. */
+/**
+ * Decodes stored data, which `what` names in errors. Throws CorruptionError without a file name.
+ */
 export function decodeStored<T>(shape: Shape<T>, bytes: Uint8Array, what: string): T {
   const reader = new ByteReader(bytes);
   const value = shape.read(reader, 0);
@@ -27,7 +34,10 @@ export function decodeStored<T>(shape: Shape<T>, bytes: Uint8Array, what: string
   throw new CorruptionError('', reader.offset, `${what}: ${reader.error}`);
 }
 
-/** Whether a reader of that level can decode the value. Costs nothing at the shape's newest level. */
+/**
+ * Whether a reader at `level` can decode the value. Does not inspect the value at the shape's
+ * newest level.
+ */
 export function isRepresentable<T>(shape: Shape<T>, value: T, level: number): boolean {
   return level >= (shape.levels.at(-1) ?? 0) || shape.levelOf(value) <= level;
 }
@@ -44,12 +54,13 @@ export function levelNotReached(level: number): TaosError {
   });
 }
 
-/** No variant of a stored union may have this tag. */
+/** Tag byte reserved for the level prefix. No variant of a stored union may use it. */
 const LEVEL_PREFIX = 255;
 
 /**
- * A union for stored data, where nothing else says the level. Each value is written at the lowest level that can represent it, so
- * its bytes never change between releases. Above level 0, a byte 255 and the level come first.
+ * Wraps a union for stored data, whose level is not known from the context. Each value is written
+ * at the lowest level that can represent it, so its bytes never change between releases. Above
+ * level 0, it is prefixed with a byte 255 and the level.
  */
 export function withOwnLevel<T>(inner: Shape<T>): Shape<T> {
   const newest = inner.levels.at(-1) ?? 0;

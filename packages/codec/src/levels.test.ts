@@ -1,4 +1,7 @@
-/** A build that declares more must exchange and store exactly the bytes of an older one, until a value needs the addition. */
+/**
+ * A build with a newer declaration must exchange and store exactly the same bytes as an older one,
+ * until a value needs the addition.
+ */
 import { ByteWriter, CorruptionError } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { list } from './containers.ts';
@@ -39,7 +42,7 @@ test('below its level, an addition changes neither bytes nor fingerprint', () =>
 test.each([
   [scaled, 40],
   [dropped, 42],
-])('a value that needs an addition is refused below its level', (value, level) => {
+])('a value that needs an addition is rejected below its level', (value, level) => {
   expect(newer.levelOf(value)).toBe(level);
   expect(() => encode(newer, value, level - 1)).toThrow(
     expect.objectContaining({ code: 256, detail: expect.stringContaining(`level ${level}`) }),
@@ -47,7 +50,7 @@ test.each([
   for (const at of [level, 42]) expect(decode(newer, encode(newer, value, at), at)).toEqual(value);
 });
 
-test('a field is not lost by writing it without the check', () => {
+test('writing a field below its level without the check fails instead of losing it', () => {
   expect(() => newer.write(new ByteWriter(), scaled, 39)).toThrow('at its level or above');
 });
 
@@ -65,7 +68,7 @@ test('stored values have the bytes of the oldest level that can hold them', () =
   expect(read).toThrow('written by a newer release, at feature level 40');
 });
 
-test('a name has the level of its list, and one that is not listed has none', () => {
+test('a name has the level of its list, and an unlisted name has none', () => {
   const names = nameFrom({ 35: ['abs'], 40: ['cbrt'] });
   expect(['abs', 'cbrt', 'other'].map((name) => names.levelOf(name))).toEqual([35, 40, Infinity]);
   expect(() => encode(names, 'cbrt', 35)).toThrow(expect.objectContaining({ code: 256 }));

@@ -57,7 +57,7 @@ export const bool = leaf<boolean>(
   (reader) => reader.u8() === 1,
 );
 
-/** A length and at most `maxBytes` of UTF-8. */
+/** A length, then at most `maxBytes` of UTF-8. */
 export function text(maxBytes: number): Shape<string> {
   return leaf(
     `text(${maxBytes})`,
@@ -74,7 +74,7 @@ export function text(maxBytes: number): Shape<string> {
   );
 }
 
-/** A string that only the size of its message or record limits. */
+/** A string that is limited only by the size of its message or record. */
 export const string = text(Infinity);
 
 /** A length and bytes, which are read as a view into the input. */
@@ -87,13 +87,13 @@ export const bytes = leaf<Uint8Array>(
   (reader) => reader.bytes(reader.varint()),
 );
 
-/** As `bytes`, but read as a copy, for values that outlive their input. */
+/** Like `bytes`, but read as a copy, for values that outlive their input. */
 export const copiedBytes: Shape<Uint8Array> = {
   ...bytes,
   read: (reader, level) => new Uint8Array(bytes.read(reader, level)),
 };
 
-/** Exactly so many bytes, read as a copy. */
+/** Exactly `length` bytes, read as a copy. */
 export function fixedBytes(length: number): Shape<Uint8Array> {
   return leaf<Uint8Array>(
     `bytes(${length})`,
@@ -124,7 +124,7 @@ export function blob(maxBytes: number): Shape<Uint8Array> {
   );
 }
 
-/** One of some words, as its index in a byte. */
+/** One of a fixed list of strings, encoded as its index in one byte. */
 export function oneOf<const Word extends string>(...words: readonly Word[]): Shape<Word> {
   return mapped(
     `oneOf[${words.join('|')}]`,
@@ -140,7 +140,10 @@ export function oneOf<const Word extends string>(...words: readonly Word[]): Sha
   );
 }
 
-/** A name from a list that grows by level, as a string. No level can represent a name that is not listed. */
+/**
+ * A name from a list that grows with the feature level, encoded as a string. No level can represent
+ * an unlisted name.
+ */
 export function nameFrom(namesByLevel: Readonly<Record<number, readonly string[]>>): Shape<string> {
   const levelByName = new Map(
     Object.entries(namesByLevel).flatMap(([level, names]) =>

@@ -1,4 +1,7 @@
-/** Shapes give back what they took, refuse what is too long, and never take a cut or changed message for a whole one. */
+/**
+ * Shapes round-trip their values, enforce their limits, and never accept a truncated or extended
+ * message.
+ */
 import { TaosError } from '@tdnode/common';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -73,7 +76,7 @@ const anyCommands: fc.Arbitrary<Command[]> = fc.array(
   { maxLength: 20 },
 );
 
-test('values come back as they were, blobs at multiples of 8', () => {
+test('values round-trip, and blobs are 8-byte aligned', () => {
   fc.assert(
     fc.property(anyCommands, (values) => {
       const back = decode(commands, encode(commands, values));
@@ -84,7 +87,7 @@ test('values come back as they were, blobs at multiples of 8', () => {
   );
 });
 
-test('a message cut anywhere, or with a byte more, is refused', () => {
+test('a truncated message, or one with a trailing byte, is rejected', () => {
   const whole = encode(commands, [
     {
       kind: 'one',
@@ -105,7 +108,7 @@ test('a message cut anywhere, or with a byte more, is refused', () => {
   expect(() => decode(commands, new Uint8Array([...whole, 0]))).toThrow(TaosError);
 });
 
-test('any bytes give a value or a TaosError, and take no memory for what they only claim', () => {
+test('arbitrary bytes give a value or a TaosError, and a false length allocates nothing', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
@@ -120,7 +123,7 @@ test('any bytes give a value or a TaosError, and take no memory for what they on
     expect(() => decode(shape as Shape<unknown>, claim)).toThrow(TaosError);
 });
 
-test('what is too long is refused before it leaves', () => {
+test('an oversized value is rejected when encoding', () => {
   expect(() => encode(text(3), 'four')).toThrow(TaosError);
   expect(() => encode(blob(3), new Uint8Array(4))).toThrow(TaosError);
   expect(() => encode(list(u8, 3), [1, 2, 3, 4])).toThrow(TaosError);

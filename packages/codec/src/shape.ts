@@ -1,21 +1,26 @@
-/** The type of a declaration, and the ways to make one from another. */
+/** The `Shape` interface, and helpers that derive one shape from another. */
 import { ErrorCode, TaosError, type ByteReader, type ByteWriter } from '@tdnode/common';
 
 /**
- * The one declaration of a value's layout. Its encoder, decoder, TypeScript type, feature level and fingerprint follow from it.
+ * The single declaration of a value's layout, from which its encoder, decoder, TypeScript type,
+ * feature level and fingerprint are derived.
  *
- * A layout may grow with the feature level, so reader and writer must agree on a level. Level 0 has only the original parts.
+ * A layout may grow with the feature level, so reader and writer must agree on a level. Level 0 has
+ * only the original parts.
  */
 export interface Shape<T> {
   /** The levels that added something to the layout, ascending. */
   readonly levels: readonly number[];
   /** The lowest level that can represent the value. */
   levelOf(value: T): number;
-  /** The layout at a level, as text. */
+  /** Describes the layout at a level, for fingerprints. */
   describe(level: number): string;
   /** The level must be at least `levelOf(value)`. */
   write(writer: ByteWriter, value: T, level: number): void;
-  /** Reports invalid bytes through `reader.fail`; the result is then meaningless. Never allocates for a length that is only claimed. */
+  /**
+   * Reports invalid bytes through `reader.fail`; the result is then meaningless. Never allocates
+   * based on an unverified length.
+   */
   read(reader: ByteReader, level: number): T;
 }
 
@@ -31,7 +36,10 @@ export function leaf<T>(
   return { levels: [], levelOf: () => 0, describe: () => description, write, read };
 }
 
-/** Values that are encoded as those of another shape. `description` names the conversion in fingerprints. */
+/**
+ * A shape that converts its values to and from those of `inner`. `description` names the conversion
+ * in fingerprints.
+ */
 export function mapped<T, Encoded>(
   description: string,
   inner: Shape<Encoded>,
@@ -47,7 +55,7 @@ export function mapped<T, Encoded>(
   };
 }
 
-/** The levels of several shapes together. */
+/** Returns the sorted union of several shapes' levels. */
 export function mergeLevels(lists: readonly (readonly number[])[]): number[] {
   return [...new Set(lists.flat())].sort((a, b) => a - b);
 }

@@ -9,7 +9,7 @@ export interface OptionalField<T> extends Shape<T | undefined> {
   readonly isTrailing?: true;
 }
 
-/** Fields by name, in the order of their bytes. */
+/** Fields by name, in encoding order. */
 export type Fields = Readonly<Record<string, Shape<unknown>>>;
 
 /** The condition makes the compiler print the object instead of this alias. */
@@ -23,19 +23,24 @@ export type ObjectOf<F extends Fields> = Flatten<
   }
 >;
 
-/** An object, as its fields one after the other. */
+/** An object, encoded as its fields in order. */
 export function struct<F extends Fields>(fields: F): Shape<ObjectOf<F>> {
   return structShape(fields, undefined);
 }
 
-/** As `struct`, for a type that is declared elsewhere. Every field of that type must be listed. */
+/**
+ * Like `struct`, for a type that is declared elsewhere. Every field of that type must be listed.
+ */
 export function structOf<T extends object>(fields: {
   readonly [K in keyof T]-?: Shape<T[K] | undefined>;
 }): Shape<T> {
   return structShape(fields, undefined);
 }
 
-/** Decoded objects begin with `discriminant`, a name and a value that are not encoded. */
+/**
+ * Builds a struct shape. If `discriminant` is given, decoded objects start with that property,
+ * which is not encoded.
+ */
 export function structShape<T>(
   fields: Fields,
   discriminant: readonly [name: string, value: string] | undefined,
@@ -74,12 +79,15 @@ export function structShape<T>(
   return shape as Shape<T>;
 }
 
-/** A field with the bytes of `maybe`. */
+/** A field that may be omitted, encoded like `maybe`. */
 export function optional<T>(inner: Shape<T>): OptionalField<T> {
   return { ...maybe(inner), isOptional: true };
 }
 
-/** A field that a feature level added. Below that level it has no bytes, and a value that sets it is refused. */
+/**
+ * A field that a feature level added. Below that level it has no bytes, and a value that sets it is
+ * rejected.
+ */
 export function since<T>(level: number, inner: Shape<T>): OptionalField<T> {
   const field = advisory(level, inner);
   return {
@@ -92,7 +100,9 @@ export function since<T>(level: number, inner: Shape<T>): OptionalField<T> {
   };
 }
 
-/** As `since`, for a field that a receiver can do without: below the level it is dropped. */
+/**
+ * Like `since`, for a field that a receiver does not need: below the level it is silently dropped.
+ */
 export function advisory<T>(level: number, inner: Shape<T>): OptionalField<T> {
   const field = maybe(inner);
   return {
@@ -105,7 +115,10 @@ export function advisory<T>(level: number, inner: Shape<T>): OptionalField<T> {
   };
 }
 
-/** The last field of a whole message or record, which is absent if no bytes are left. For released layouts; new fields use `since`. */
+/**
+ * The last field of a message or record, which is absent if no bytes are left. Only for released
+ * layouts; new fields use `since`.
+ */
 export function trailing<T>(inner: Shape<T>): OptionalField<T> {
   return {
     ...optional(inner),

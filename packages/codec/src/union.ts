@@ -5,20 +5,20 @@ import { structShape, type Fields, type ObjectOf } from './struct.ts';
 
 /** One encoding of a member of a union. */
 export interface Variant<F extends Fields> {
-  /** Never reused, once it is released. */
+  /** Must not be reused after a release. */
   readonly tag: number;
   readonly fields: F;
   /** The feature level that added it. */
   readonly since: number;
-  /** Further encodings of the same member. */
+  /** Other encodings of the same member. */
   readonly alternatives: readonly Alternative<F>[];
 }
 
-/** Another encoding of a member of a union, which released data has. */
+/** An additional encoding of a union member, which occurs in data of released versions. */
 export interface Alternative<F extends Fields> {
   readonly tag: number;
   readonly fields: Fields;
-  /** Whether a value is written in this encoding; omitted: it is only read. */
+  /** Whether a value is written in this encoding. If omitted, the encoding is only read. */
   isFor?(this: void, value: ObjectOf<F>): boolean;
 }
 
@@ -30,7 +30,7 @@ export type UnionOf<V extends Variants, Key extends string = 'kind'> = {
   [K in keyof V]: ObjectOf<{ readonly [P in Key]: Shape<K> } & V[K]['fields']>;
 }[keyof V];
 
-/** The members of a union with some values of `kind`. */
+/** The members of a union that have the given values of `kind`. */
 export type Member<T extends { readonly kind: string }, Kind extends T['kind']> = Extract<
   T,
   { readonly kind: Kind }
@@ -101,7 +101,7 @@ export function union<V extends Variants, Key extends string = 'kind'>(
   return shape as Shape<UnionOf<V, Key>>;
 }
 
-/** In the order in which a writer tries them. */
+/** Returns a variant's encodings in the order in which a writer tries them. */
 function encodingsOf(key: string, name: string, declared: Variant<Fields>): Encoding[] {
   const main = { ...declared, isFor: () => true };
   return [...declared.alternatives, main].map(({ tag, fields, isFor }) => ({
