@@ -1,4 +1,7 @@
-/** How calls are declared. A service is a table of them, from which its interface, clients and dispatch follow (service.ts). */
+/**
+ * Declarations of calls. A service is a table of calls, from which its interface, clients and
+ * dispatch are derived (service.ts).
+ */
 import type { Shape } from '@tdnode/codec';
 import { Level } from './levels.ts';
 import { MAX_SMALL_BYTES } from './limits.ts';
@@ -11,13 +14,16 @@ export interface CallOptions {
   readonly name?: string;
   /** The feature level that introduced it. Default: the base level. */
   readonly since?: number;
-  /** `any`: also between dnodes that have not joined; `unsigned`: without authentication. Default `same`. */
+  /**
+   * Which callers are accepted. `same` (default): dnodes of this cluster; `any`: also dnodes that
+   * have not joined; `unsigned`: also unauthenticated ones.
+   */
   readonly cluster?: 'same' | 'any' | 'unsigned';
   /** Each lane has its own sockets, so that `control` calls never queue behind data. Default `data`. */
   readonly lane?: 'control' | 'data' | 'feed';
-  /** Bytes of the request, and of the response. Default `MAX_SMALL_BYTES`. */
+  /** Maximum bytes of the request, and of the response. Default `MAX_SMALL_BYTES`. */
   readonly maxBytes?: number;
-  /** For the response, or the beginning of a stream. Default 30 s. */
+  /** Timeout for the response, or for the start of a stream. Default 30 s. */
   readonly deadlineMs?: number;
 }
 
@@ -27,10 +33,13 @@ export interface Call<Q, R> extends Required<CallOptions> {
   readonly response: Shape<R>;
 }
 
-/** One request, then frames for as long as the reader takes them. */
+/** One request, answered by a stream of frames under back-pressure. */
 export interface StreamCall<Q> extends Required<CallOptions> {
   readonly request: Shape<Q>;
-  /** Of the frames that are not batches. Transports pass frames on as they are, so these shapes have no levels. */
+  /**
+   * Shapes of the frames that are not batches. Transports forward frames unchanged, so these shapes
+   * have no levels.
+   */
   readonly frames: readonly Shape<unknown>[];
 }
 
@@ -65,7 +74,7 @@ export function stream<Q>(
   return { ...DEFAULTS, frames: [], ...declaration };
 }
 
-/** Names the calls of a service. */
+/** Declares a service, giving each unnamed call the name `<prefix>.<key>`. */
 export function service<T extends CallTable>(prefix: string, calls: T): T {
   const named = Object.entries(calls).map(([key, one]) => [
     key,

@@ -39,7 +39,7 @@ const change: fc.Arbitrary<Change> = fc.oneof(
 
 const some = fc.array(change, { maxLength: 5 });
 
-test('changes come back as they were, those of several payloads as one', () => {
+test('changes round-trip, and joined payloads decode as one', () => {
   fc.assert(
     fc.property(some, some, (changes, more) => {
       expect(decodeChanges(encodeChanges(changes))).toEqual(changes);
@@ -49,7 +49,7 @@ test('changes come back as they were, those of several payloads as one', () => {
   );
 });
 
-test('a payload cut anywhere is corruption, never a wrong change', () => {
+test('a truncated payload is reported as corruption, never decoded as a wrong change', () => {
   const payload = encodeChanges([
     {
       kind: 'createTables',

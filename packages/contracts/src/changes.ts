@@ -1,6 +1,6 @@
 /**
- * Changes: what the mnode or a coordinator tells a vnode about its tables. A payload is a list of them, which is logged as it is and
- * applied atomically. Page: docs/format/change.md.
+ * Changes to a vnode's tables, sent by the mnode or a coordinator. A payload is a list of changes,
+ * which is logged verbatim and applied atomically. See docs/format/change.md.
  */
 import {
   bool,
@@ -42,7 +42,9 @@ const tagLayout = struct({
 function createTables<Name, Tag>(name: Shape<Name>, tag: Shape<Tag>) {
   const fields = {
     schemaUid: f64,
-    /** Omitted: the values are in the order of the vnode's schema, as release 0.1.0 wrote them. */
+    /**
+     * If omitted, the values are in the order of the vnode's schema, as release 0.1.0 wrote them.
+     */
     layout: transient<TypeOf<typeof tagLayout>>(),
     tables: list(struct({ uid: f64, name, tags: list(tag) })),
   };
@@ -57,7 +59,7 @@ function createTables<Name, Tag>(name: Shape<Name>, tag: Shape<Tag>) {
   });
 }
 
-/** One change. */
+/** One change to a vnode's tables. */
 export const change = withOwnLevel(
   union({
     /** Creates or replaces the schema of a supertable or a normal table. */
@@ -74,13 +76,17 @@ export const change = withOwnLevel(
      * which then becomes `last`.
      */
     sequence: variant(7, { after: f64, last: f64 }),
-    /** Tables or supertables were dropped, and keep their rows for `undrop`. `isComplete`: no others are hidden. */
+    /**
+     * Hides dropped tables or supertables, which keep their rows for `undrop`. With `isComplete`,
+     * the list replaces the hidden set.
+     */
     hide: variant(9, { isComplete: bool, uids }),
-    /** A hidden table or supertable is back, a table under `name`. */
+    /** Restores a hidden table or supertable. A table gets the given `name`. */
     reveal: variant(10, { uid: f64, name: string }),
     /**
-     * These tables accept no more writes, because they move to vgroup `target`. Splits after the one to `after` were abandoned, and
-     * their tables stay. With `target` equal to `after` and no tables, that is all it does.
+     * Stops writes to these tables, because they move to vgroup `target`. Splits after the one to
+     * `after` were aborted, and their tables stay. With `target` equal to `after` and no tables, it
+     * only aborts those splits.
      */
     release: variant(11, { after: u32, target: u32, uids }),
     /** Drops the tables that moved to vgroups up to `upTo`. */
@@ -94,10 +100,10 @@ export type Change = TypeOf<typeof change>;
 /** The changes of undrop and split, which mark tables instead of altering them. */
 export type MarkChange = Member<Change, 'hide' | 'reveal' | 'release' | 'purgeMoved' | 'placement'>;
 
-/** A payload. */
+/** The shape of a change payload. */
 export const changeList = list(change);
 
-/** An encoded payload inside a record, which needs the level of its changes. Read as a view. */
+/** An encoded payload inside a record. Its level is that of its changes. Read as a view. */
 export const changePayload: Shape<Uint8Array> = {
   ...bytes,
   levels: changeList.levels,
@@ -112,19 +118,22 @@ export function encodeChanges(values: readonly Change[]): Uint8Array<ArrayBuffer
   return writer.copy();
 }
 
-/** Throws CorruptionError without a file name. */
+/** Decodes a change payload. Throws CorruptionError without a file name. */
 export function decodeChanges(payload: Uint8Array): readonly Change[] {
   return decodeStored(changeList, payload, 'change payload');
 }
 
 const namesOnly = list(withOwnLevel(union({ createTables: createTables(bytes, skippedTagValue) })));
 
-/** A payload that only creates tables, without its tag values. Names are views of their exact bytes. Throws as `decodeChanges`. */
+/**
+ * Decodes a payload that only creates tables, skipping the tag values. Names are views of their
+ * exact bytes. Throws like `decodeChanges`.
+ */
 export function decodeTableNames(payload: Uint8Array): TypeOf<typeof namesOnly> {
   return decodeStored(namesOnly, payload, 'change payload');
 }
 
-/** One payload with the changes of several, in their order. */
+/** Concatenates the changes of several payloads into one. */
 export function joinChanges(payloads: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const readers = payloads.map((payload) => new ByteReader(payload));
   const writer = new ByteWriter(1024);

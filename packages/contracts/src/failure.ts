@@ -1,13 +1,19 @@
-/** How a call fails, as both ends see it: the error's code, text, detail and position travel whole. */
+/**
+ * The errors of calls, and their wire format, which preserves an error's code, text, detail and
+ * position.
+ */
 import { count, list, optional, struct, text, type TypeOf } from '@tdnode/codec';
 import { ErrorCode, TaosError } from '@tdnode/common';
 
 const MAX_TEXT_BYTES = 4096;
 const MAX_PLACES = 16;
 
-/** The receiver is not the leader. A handler throws it, and so does the call at the other end. */
+/** The receiver is not the leader. A handler throws it, and the caller receives the same error. */
 export class RedirectError extends TaosError {
-  /** Endpoints to try instead, the likeliest first; empty: no leader is known, so retry soon. */
+  /**
+   * Endpoints to try instead, the most likely first. Empty if no leader is known, in which case the
+   * caller should retry soon.
+   */
   readonly where: readonly string[];
 
   constructor(where: readonly string[], detail?: string) {
@@ -16,9 +22,9 @@ export class RedirectError extends TaosError {
   }
 }
 
-/** No response came. */
+/** A call got no response. */
 export class NetworkError extends TaosError {
-  /** Whether the request may have arrived, so that what it asks may be done. */
+  /** Whether the request may have arrived, and so may have been executed. */
   readonly wasSent: boolean;
 
   constructor(code: number, wasSent: boolean, detail: string, cause?: unknown) {
@@ -38,7 +44,7 @@ export const failureShape = struct({
 });
 export type Failure = TypeOf<typeof failureShape>;
 
-/** The failure for an error of any kind; a bug reveals only its message. */
+/** Converts any error to a `Failure`. An error that is not a TaosError reveals only its message. */
 export function failureOf(error: unknown): Failure {
   if (!(error instanceof TaosError)) {
     const detail = error instanceof Error ? error.message : String(error);
@@ -57,7 +63,7 @@ export function failureOf(error: unknown): Failure {
   };
 }
 
-/** The error that a failure was. */
+/** The inverse of `failureOf`. */
 export function errorOf({ code, text: message, detail, position, where }: Failure): TaosError {
   if (where !== undefined) return new RedirectError(where, detail);
   return new TaosError(code, message, {
@@ -66,7 +72,7 @@ export function errorOf({ code, text: message, detail, position, where }: Failur
   });
 }
 
-/** At most MAX_TEXT_BYTES of UTF-8, whatever the characters. */
+/** Truncates a message so that its UTF-8 never exceeds MAX_TEXT_BYTES. */
 function short(message: string): string {
   return message.length * 3 <= MAX_TEXT_BYTES ? message : message.slice(0, MAX_TEXT_BYTES / 3);
 }

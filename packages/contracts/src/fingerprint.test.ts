@@ -16,7 +16,7 @@ test.each(Object.entries(Level))('level %s is unchanged', (name, level) => {
   expect(fingerprint.slice(0, 16)).toBe(FINGERPRINTS[name]);
 });
 
-test('every call has a path of its own, and the manual names it', () => {
+test('every call has a unique path that the manual documents', () => {
   const page = readFileSync(new URL('../../../docs/protocol/rpc.md', import.meta.url), 'utf8');
   expect(new Set(allCalls.map(({ name, since }) => `${name}/${since}`)).size).toBe(allCalls.length);
   expect(allCalls.map(({ name }) => name).filter((name) => !page.includes(`\`${name}\``))).toEqual(
@@ -24,7 +24,7 @@ test('every call has a path of its own, and the manual names it', () => {
   );
 });
 
-test('the frames of streams have no levels, since nothing says which they are in', () => {
+test('stream frames have no levels, since their level is not transmitted', () => {
   expect(
     allCalls
       .flatMap((call) => ('frames' in call ? call.frames : []))

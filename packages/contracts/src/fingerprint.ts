@@ -1,4 +1,7 @@
-/** Everything that dnodes store for each other or send each other, as text, so that a test notices any change to a released level. */
+/**
+ * Describes everything that dnodes store for each other or send each other as text, so that a test
+ * detects any change to a released level.
+ */
 import type { AnyCall } from './call.ts';
 import { change } from './changes.ts';
 import { failureShape } from './failure.ts';

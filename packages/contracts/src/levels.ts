@@ -1,12 +1,15 @@
 /**
- * Feature levels. A record, change, call, fragment or field names the level that introduced it, and is used only once the cluster has
- * reached that level, which it does when all its dnodes support it. What names no level exists since `Level.base`.
- * Page: docs/protocol/levels.md.
+ * Feature levels. A record, change, call, fragment or field declares the level that introduced it,
+ * and is used only once all dnodes support that level and the cluster has reached it. Anything
+ * without a level exists since `Level.base`. See docs/protocol/levels.md.
  */
 
-/** The numbers ascend, and are unrelated to record kinds. A level does not change after its release. */
+/**
+ * The named levels. The numbers ascend, and are unrelated to record kinds. A level does not change
+ * after its release.
+ */
 export const Level = {
-  /** Release 0.2.0, the first that can run beside a later one. */
+  /** Release 0.2.0, the first that can run in a cluster with a later one. */
   base: 35,
   /** Release 0.3.0: a call for each operation, and fragments in binary. */
   declaredCalls: 36,
@@ -15,12 +18,18 @@ export const Level = {
 /** The highest level that this build supports. */
 export const BUILD_LEVEL: number = Math.max(...Object.values(Level));
 
-/** The `version` of a status report, such as `2.1.2.0+36`: it ends with the highest level that the dnode accepts. */
+/**
+ * Returns the `version` of a status report, such as `2.1.2.0+36`, which ends with the highest level
+ * that the dnode accepts.
+ */
 export function versionWithLevel(version: string, maxLevel = BUILD_LEVEL): string {
   return `${version}+${Math.max(Level.base, Math.min(BUILD_LEVEL, maxLevel))}`;
 }
 
-/** The level in a reported version. Every release that speaks this protocol has the base level, even if it is told to report 34. */
+/**
+ * Returns the level in a reported version. Every release that speaks this protocol supports the
+ * base level, even if it is configured to report 34.
+ */
 export function levelOfVersion(reported: string): number {
   return Math.max(Level.base, Number(/\+(\d+)$/.exec(reported)?.[1] ?? 0));
 }

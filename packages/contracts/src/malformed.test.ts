@@ -1,6 +1,7 @@
 /**
- * Whoever knows the secret may still have a bug: whatever stands in the body of a call, it is decoded, or refused as a malformed
- * message. Nothing else is thrown, and no length in it makes more than its bytes are worth.
+ * An authenticated peer may still have a bug. Any request body must be decoded or rejected as
+ * malformed: no other error is thrown, and no length field causes an allocation out of proportion
+ * to the body.
  */
 import { decode, encode } from '@tdnode/codec';
 import { ErrorCode, TaosError } from '@tdnode/common';
@@ -24,7 +25,7 @@ const sound = [
   }),
 ];
 
-/** Sound bodies with some bytes changed, cut off or put behind, and noise. */
+/** Random bytes, and valid bodies that are mutated, truncated or extended. */
 const bodies = fc.oneof(
   fc.uint8Array({ maxLength: 200 }),
   fc

@@ -1,13 +1,16 @@
-/** What follows from a table of calls: its interface, clients over any transport, routers, and the registration of its handlers. */
+/**
+ * Derives from a table of calls its interface, clients over any transport, routers, and the
+ * registration of its handlers.
+ */
 import type { AnyCall, Call, CallTable, StreamCall } from './call.ts';
 
 /** The frames of a streamed response. */
 export interface ResponseStream extends AsyncIterable<Uint8Array> {
-  /** Stops the work and frees what it holds. Leaving the loop early calls it too. */
+  /** Stops the work and frees its resources. Leaving the loop early also calls it. */
   cancel(): void;
   /**
-   * Waits for the first frames, and returns all of them if the response came in one piece; otherwise undefined. The stream can be
-   * read either way. Omitted by transports that cannot tell.
+   * Waits for the first frames. Returns all frames if the response came in one piece, and otherwise
+   * undefined; the stream can still be read either way. Omitted by transports that cannot tell.
    */
   readonly atOnce?: () => Promise<readonly Uint8Array[] | undefined>;
 }
@@ -26,13 +29,13 @@ export type Service<T extends CallTable> = {
   ) => T[K] extends StreamCall<unknown> ? ResponseStream : Promise<ResponseOf<T[K]>>;
 };
 
-/** What a handler knows besides the request. */
+/** The context that a handler receives with the request. */
 export interface HandlerContext {
-  /** Aborted when the caller has left. */
+  /** Aborted when the caller disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** A handler for each call. A `Service` is one too. */
+/** A handler for each call. A `Service` also satisfies this type. */
 export type Handlers<T extends CallTable> = {
   readonly [K in keyof T]: (
     request: RequestOf<T[K]>,
@@ -44,13 +47,13 @@ export type Handlers<T extends CallTable> = {
 
 /** Limits of one invocation. */
 export interface CallLimits {
-  /** Replaces the call's own. */
+  /** Overrides the call's default. */
   readonly deadlineMs?: number;
-  /** Abandons the call. */
+  /** Cancels the call. */
   readonly signal?: AbortSignal;
 }
 
-/** The calling end of a transport: HTTP between dnodes, or messages between threads. */
+/** The client side of a transport: HTTP between dnodes, or messages between threads. */
 export interface CallClient {
   /** Rejects with what the handler threw, or with a NetworkError. */
   call<Q, R>(endPoint: string, call: Call<Q, R>, request: Q, limits?: CallLimits): Promise<R>;
@@ -58,14 +61,14 @@ export interface CallClient {
   stream<Q>(endPoint: string, call: StreamCall<Q>, request: Q): ResponseStream;
 }
 
-/** The serving end of a transport. */
+/** The server side of a transport. */
 export interface CallServer {
-  /** A TaosError of the handler reaches the caller whole. */
+  /** A TaosError that the handler throws reaches the caller unchanged. */
   handle<Q, R>(
     call: Call<Q, R>,
     handler: (request: Q, context: HandlerContext) => R | Promise<R>,
   ): void;
-  /** The stream is cancelled when the caller leaves. */
+  /** The stream is cancelled when the caller disconnects. */
   handleStream<Q>(
     call: StreamCall<Q>,
     handler: (request: Q, context: HandlerContext) => ResponseStream,
@@ -77,7 +80,10 @@ export function isStream(call: AnyCall): call is StreamCall<unknown> {
   return 'frames' in call;
 }
 
-/** A service whose methods `methodOf` makes. Each returns a stream if its call is one, and otherwise a promise. */
+/**
+ * Builds a service from the methods that `methodOf` returns. Each must return a stream for a
+ * streaming call, and otherwise a promise.
+ */
 export function implement<T extends CallTable>(
   calls: T,
   methodOf: (call: AnyCall, key: keyof T & string) => (request: RequestOf<T[keyof T]>) => unknown,
@@ -86,7 +92,10 @@ export function implement<T extends CallTable>(
   return Object.fromEntries(methods) as Service<T>;
 }
 
-/** A service that hands each invocation to `route`, which chooses the service that runs it, or tries several. */
+/**
+ * Builds a service that passes each invocation to `route`, which chooses a target service or tries
+ * several.
+ */
 export function routed<T extends CallTable>(
   calls: T,
   route: (
@@ -101,7 +110,7 @@ export function routed<T extends CallTable>(
   );
 }
 
-/** A service at an endpoint, which is looked up for each call. */
+/** Builds a client of the service at an endpoint, which is looked up for each call. */
 export function clientOf<T extends CallTable>(
   calls: T,
   client: CallClient,

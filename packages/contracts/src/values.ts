@@ -52,7 +52,7 @@ export const precision: Shape<Precision> = oneOf('ms', 'us', 'ns');
 /** What a user may do unless grants say otherwise. */
 export const privilege = oneOf('super', 'writable', 'readable');
 
-/** A byte that must pass a test. */
+/** A byte that is validated by `isValid`. */
 export function checkedByte<T extends number>(
   what: string,
   isValid: (value: number) => boolean,
@@ -78,7 +78,7 @@ const ValueTag = { null: 0, number: 1, negative: 2, bytes: 3, unsigned: 4 } as c
 /** A tag's value or a constant: a tag byte, then nothing, an f64, 64 bits, or a length and bytes, which are read as a copy. */
 export const tagValue = leaf<TagValue>('tagValue', writeTagValue, readTagValue);
 
-/** The same for a reader that needs no value: it reads as NULL. */
+/** Like `tagValue`, but skips the value and reads it as NULL. */
 export const skippedTagValue: Shape<TagValue> = {
   ...tagValue,
   read(reader) {
@@ -154,11 +154,11 @@ export const dbOptions = structOf<DbOptions>({
 
 /** A column of a result, as `column_meta` prints it. */
 export const resultColumn = struct({
-  /** Expressions make long names. */
+  /** The limit is high because expressions produce long names. */
   name: text(65_536),
   type: sqlType,
   bytes: f64,
-  /** Of a TIMESTAMP whose unit is not the database's, as in `show` statements. */
+  /** Set for a TIMESTAMP whose unit is not the database's, as in `show` statements. */
   precision: optional(precision),
 });
 export type ResultColumn = TypeOf<typeof resultColumn>;

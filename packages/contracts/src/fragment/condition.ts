@@ -1,4 +1,4 @@
-/** The filter of a fragment. An `index` counts in its `scan.columns`. */
+/** The filter of a fragment. An `index` refers to its `scan.columns`. */
 import {
   bool,
   copiedBytes,
@@ -16,7 +16,7 @@ import {
 import { tagValue } from '../values.ts';
 import { program } from './program.ts';
 
-/** Deeper than the parser nests. */
+/** Above the parser's nesting limit. */
 const MAX_DEPTH = 1024;
 
 const operand = union(
@@ -32,10 +32,10 @@ export type Operand = TypeOf<typeof operand>;
 const bound = tagValue as Shape<number | bigint>;
 
 const test = union({
-  /** Within `[low, high]`; negated: outside. NULL never passes. */
+  /** Within `[low, high]`, or outside it if negated. NULL never passes. */
   range: variant(0, { low: bound, high: bound, negated: bool }),
   text: variant(1, { bytes: copiedBytes, negated: bool }),
-  /** `%` is any run, and `_` one character (NCHAR) or byte (BINARY). Letters match in either case. */
+  /** `%` matches any sequence, and `_` one character (NCHAR) or byte (BINARY). Case-insensitive. */
   like: variant(2, { pattern: copiedBytes, characters: bool }),
   null: variant(3, { negated: bool }),
   names: variant(4, { names: list(string) }),
@@ -44,17 +44,17 @@ export type Test = TypeOf<typeof test>;
 
 const simpleConditions = {
   test: variant(0, { operand, test }),
-  /** Decided by the tags and the table's name alone: the program's value is 1. */
+  /** Depends only on the tags and the table name. Passes if the program's value is 1. */
   table: variant(1, { program }),
   constant: variant(2, { value: bool }),
 };
 
-/** What a scan's rows must pass. */
+/** The predicate on a scan's rows. */
 export type Condition =
   | { readonly kind: 'and' | 'or'; readonly parts: readonly Condition[] }
   | UnionOf<typeof simpleConditions>;
 
-/** A tree of tests. */
+/** The shape of a `Condition`. */
 export const condition = recursive<Condition>(MAX_DEPTH, (self) =>
   union({
     ...simpleConditions,

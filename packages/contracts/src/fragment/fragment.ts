@@ -20,7 +20,7 @@ import { aggregateName } from './function-names.ts';
 import { program } from './program.ts';
 import { window } from './window.ts';
 
-/** Stored times, both ends included; `from > to`: none. */
+/** An inclusive range of stored timestamps; empty if `from > to`. */
 const bounds = { from: f64, to: f64 };
 /** A range of time. */
 export const timeRange = struct(bounds);
@@ -33,7 +33,7 @@ const tables = union({
 export type TableSelector = TypeOf<typeof tables>;
 
 const scanColumn = struct({
-  /** Below 0: computed by `program`. */
+  /** Negative for a column that `program` computes. */
   colId: f64,
   type: sqlType,
   program: optional(program),
@@ -43,7 +43,9 @@ export type ScanColumn = TypeOf<typeof scanColumn>;
 /** What a fragment reads of each table. */
 const scan = struct({
   ...bounds,
-  /** Columns besides the time. An `index` elsewhere in the fragment counts in this list. */
+  /**
+   * The columns other than the timestamp. An `index` elsewhere in the fragment refers to this list.
+   */
   columns: list(scanColumn),
 });
 export type ScanPart = TypeOf<typeof scan>;
@@ -81,9 +83,9 @@ const functionCall = struct({
   /** Constant arguments after the column, such as k of `top`. */
   parameters: list(f64),
   ticksPerSecond: f64,
-  /** All rows are in this fragment, so its partial state may as well be the result. */
+  /** All rows are in this fragment, so the partial state may be the final result. */
   isWhole: bool,
-  /** The time or the table of the row that this selector takes is needed. */
+  /** Whether the timestamp or the table of the selected row is needed. */
   tracksRow: bool,
   /** A window in which a table has no value takes its last known one. */
   carries: bool,
@@ -96,9 +98,9 @@ export type FilledValue = NonNullable<TypeOf<typeof tagValue>>;
 const fillMode = oneOf('none', 'null', 'value', 'prev', 'next', 'linear');
 export type FillMode = TypeOf<typeof fillMode>;
 
-/** How `interp` finds the value at a point of time that has no row. */
+/** How `interp` finds the value at a time that has no row. */
 const interpolation = struct({
-  /** The points, `step` ticks apart; undefined: the start of each window. */
+  /** The points, `step` ticks apart. If undefined, the start of each window. */
   points: maybe(struct({ ...bounds, step: f64 })),
   /** Points before the first row and after the last have values too, if the mode needs no row on that side. */
   extends: bool,
@@ -108,24 +110,30 @@ const interpolation = struct({
 });
 export type Interpolation = TypeOf<typeof interpolation>;
 
-/** How far values are held beyond the rows of a scan. */
+/** How far values are carried beyond the rows of a scan. */
 const lookBack = struct({
   /** No earlier row is read. */
   from: f64,
-  /** The last value holds up to and including this time; undefined: it ends with its row. */
+  /** The last value holds up to and including this time. If undefined, it ends with its row. */
   heldTo: maybe(f64),
 });
 export type LookBackRange = TypeOf<typeof lookBack>;
 
-/** The first `count` windows with a result, by time or from the newest on. `count` is at least 1. */
+/**
+ * The first `count` windows with a result, in ascending or descending time order. `count` is at
+ * least 1.
+ */
 const windowLimit = struct({ count: f64, descending: bool });
 export type WindowLimit = TypeOf<typeof windowLimit>;
 
 const common = {
   tables,
-  /** On tags, names and columns; the time range is in `scan`. Undefined: everything passes. */
+  /**
+   * The predicate on tags, names and columns; the time range is in `scan`. If undefined, all rows
+   * pass.
+   */
   filter: maybe(condition),
-  /** Bytes that the fragment may hold; more fails the query. */
+  /** Memory budget of the fragment. Exceeding it fails the query. */
   memoryBudgetBytes: f64,
   /** The same object in fragments of one cached plan, which differ only in `tables`, `filter` and the time range. */
   shape: transient<object>(),
@@ -140,34 +148,34 @@ const operators = {
     /** `time`: the rows of all tables in time order; `name`: tables in name order. */
     order: oneOf('none', 'time', 'name'),
     descending: bool,
-    /** At most so many rows are needed from this fragment. */
+    /** Maximum number of rows needed from this fragment. */
     limit: maybe(f64),
-    /** The same for each table, unless the order is `time`. */
+    /** Maximum number of rows needed per table, unless the order is `time`. */
     tableLimit: maybe(f64),
   }),
-  /** Functions of consecutive rows, each table by itself, with other outputs of the same rows. */
+  /** Functions of consecutive rows, computed per table, with other outputs of the same rows. */
   series: variant(1, {
     ...common,
     scan,
     functions: list(functionCall),
-    /** Of the functions' values. */
+    /** The result type of each function. */
     types: list(sqlType),
     outputs: list(union({ ...rowOutputs, series: variant(6, { index: count }) })),
-    /** At most so many rows are needed of each table. */
+    /** Maximum number of rows needed per table. */
     limit: maybe(f64),
   }),
   /** One row per table, of tags and names only. */
   tags: variant(2, {
     ...common,
     outputs: list(tagOutput),
-    /** Repeated values of the single output, a tag, may be left out. */
+    /** Whether duplicates of the single output, a tag, may be omitted. */
     distinct: bool,
     /** `name`: by table name, which is then the last output. */
     order: oneOf('none', 'name'),
     descending: bool,
     limit: maybe(f64),
   }),
-  /** The number of tables, as the partial state of so many calls of `count`. */
+  /** The number of tables, as the partial state of `functions` calls of `count`. */
   'count-tables': variant(3, { ...common, functions: count }),
   /**
    * Partial aggregation. Its batches have the group keys, the window's start (for windows that depend on the rows: number, start and
@@ -180,20 +188,20 @@ const operators = {
     functions: list(functionCall),
     groupBy: list(groupKey),
     window: maybe(window),
-    /** Values that go with the row that a selector takes. */
+    /** Values returned from the row that a selector picks. */
     companions: list(groupKey),
     /** The index of that selector; -1 without companions. */
     companionOf: f64,
-    /** The functions are `interp`, and take values at points of time. */
+    /** Set if the functions are `interp`, which take values at points in time. */
     interp: maybe(interpolation),
     /** Calls continue from each table's last value before the scanned range. */
     lookBack: maybe(lookBack),
-    /** Only these windows of each group are needed; more may come. */
+    /** Only these windows of each group are needed, though more may be returned. */
     windowLimit: maybe(windowLimit),
   }),
 };
 
-/** What a plan runs in vnodes. */
+/** The part of a plan that runs in vnodes. */
 export const fragment = union(operators);
 export type Fragment = TypeOf<typeof fragment>;
 
@@ -203,7 +211,9 @@ export type TagsFragment = Member<Fragment, 'tags'>;
 export type CountTablesFragment = Member<Fragment, 'count-tables'>;
 export type AggregateFragment = Member<Fragment, 'aggregate'>;
 
-/** A fragment, or for `explain analyze` one whose last batch is a row that counts what was read. */
+/**
+ * A fragment, or for `explain analyze` a wrapped one whose last batch is a row of scan counters.
+ */
 export const runnableFragment = union({ ...operators, counted: variant(255, { fragment }) });
 export type RunnableFragment = TypeOf<typeof runnableFragment>;
 export type CountedFragment = Member<RunnableFragment, 'counted'>;

@@ -10,14 +10,15 @@ const step = union({
   tag: variant(2, { colId: f64, type: sqlType }),
   tbname: variant(3, {}),
   constant: variant(4, { type: sqlType, value: tagValue }),
-  /** `args` are the numbers of earlier steps. */
+  /** `args` are indexes of earlier steps. */
   call: variant(5, { name: scalarName, args: list(count), type: sqlType, bytes: f64 }),
 });
 export type Step = TypeOf<typeof step>;
 
 /**
- * An expression over the columns of a row, as a list of steps. Each may use the values of earlier ones, and the last is the result. So
- * the deepest expression is flat, and what is written twice is computed once.
+ * An expression over the columns of a row, as a list of steps. Each may use the values of earlier
+ * ones, and the last is the result. This keeps even deep expressions flat, and computes common
+ * subexpressions once.
  *
  * Times are ticks, also in nanoseconds (as 64-bit integers); BOOL is 0, 1 or NULL.
  */

@@ -1,16 +1,22 @@
-/** The time windows of an aggregate. Durations are ticks, and indexes count in the fragment's `scan.columns`. */
+/**
+ * The time windows of an aggregate. Durations are ticks, and indexes refer to the fragment's
+ * `scan.columns`.
+ */
 import { count, f64, string, union, variant, type Member, type TypeOf } from '@tdnode/codec';
 import { precision } from '../values.ts';
 
-/** How rows are divided. */
+/** How rows are grouped into windows. */
 export const window = union({
   /** Windows `[start, start + width)` whose starts are `phase` modulo `step`. `step ≤ width`. */
   fixed: variant(0, { width: f64, step: f64, phase: f64, precision }),
-  /** Windows that begin every `step`, which is whole days of a zone's clock, shifted by an offset. `step ≤ width`. */
+  /**
+   * Windows that begin every `step`, an integer number of days in a time zone, shifted by an
+   * offset. `step ≤ width`.
+   */
   days: variant(1, { width: f64, step: f64, offset: f64, zone: string, precision }),
   /** Windows of whole months in a zone's calendar, shifted by an offset. */
   calendar: variant(2, { months: f64, offsetMonths: f64, offset: f64, zone: string, precision }),
-  /** Rows of which none is more than `gap` after the one before. */
+  /** Consecutive rows that are at most `gap` apart. */
   session: variant(3, { gap: f64, precision }),
   /** Consecutive rows with the same value of a column; rows where it is NULL are skipped. */
   state: variant(4, { index: count }),

@@ -1,4 +1,7 @@
-/** Records about alert rules, their series and their notifications. Only those of rules name a database, and so reach its backups. */
+/**
+ * Records about alert rules, their series and their notifications. Only rule records name a
+ * database, so only they are part of its backups.
+ */
 import { f64, list, mapped, string, struct, u32, variant, type TypeOf } from '@tdnode/codec';
 import { sqlDialect } from '../values.ts';
 
@@ -15,7 +18,7 @@ const rule = struct({
   /** Unique in the cluster. */
   name: string,
   user: string,
-  /** The database that was in use; empty: none. */
+  /** The session's database, or empty. */
   sessionDb: string,
   timezone: string,
   /** The whole `create alert` statement. */
@@ -26,7 +29,7 @@ const rule = struct({
   intervalMs: f64,
   forMs: f64,
   dialect: sqlDialect,
-  /** Empty: all targets. */
+  /** Empty means all targets. */
   targets: list(string),
 });
 export type AlertRule = TypeOf<typeof rule>;
@@ -42,12 +45,12 @@ const sample = {
 const series = struct({
   ...sample,
   activeSince: f64,
-  /** Undefined: it is pending. */
+  /** Undefined while it is pending. */
   firedAt: timeOrNone,
 });
 export type AlertSeries = TypeOf<typeof series>;
 
-/** What the notifications of a series need of its rule, also after that was dropped. */
+/** The parts of a rule that the notifications of a series need, even after the rule is dropped. */
 const origin = struct({
   name: string,
   uid: f64,
@@ -57,11 +60,11 @@ const origin = struct({
 });
 export type AlertOrigin = TypeOf<typeof origin>;
 
-/** A series has begun to fire, or is resolved. */
+/** A series has started firing, or is resolved. */
 const event = struct({
   ...sample,
   startsAt: f64,
-  /** Undefined: it is firing. */
+  /** Undefined while it is firing. */
   endsAt: timeOrNone,
 });
 export type AlertEvent = TypeOf<typeof event>;
@@ -70,7 +73,7 @@ export type AlertEvent = TypeOf<typeof event>;
 const message = struct({ name: string, annotations: string, events: list(event) });
 export type AlertMessage = TypeOf<typeof message>;
 
-/** By kind. */
+/** The alert variants of `sdbRecord`. */
 export const alertRecords = {
   putAlert: variant(51, { db: string, rule }),
   dropAlert: variant(52, { db: string, name: string }),

@@ -24,7 +24,7 @@ export interface DnodeState {
   readonly role: DnodeRole;
   /** Its vnodes are being moved away; then it is removed. */
   readonly isDropping: boolean;
-  /** It has reported under its id, so it may hold data and cannot come back without it. */
+  /** It has reported under its id, so it may hold data and cannot rejoin without it. */
   readonly hasJoined: boolean;
 }
 
@@ -45,7 +45,7 @@ const dnode = mapped(
   }),
 );
 
-/** A dnode from before there were roles and flags. */
+/** The older encoding of a dnode, without role and flags. */
 const plainDnode = mapped(
   'dnode',
   struct(dnodeIdentity),
@@ -72,7 +72,7 @@ const mnode = mapped(
 const idRange = struct({ from: u32, to: u32 });
 export type IdRange = TypeOf<typeof idRange>;
 
-/** Ids that may be in use without the metadata knowing it, after a takeover. */
+/** Ids that may be in use without the metadata's knowledge after a takeover. */
 const skippedIds = struct({
   /** The epoch of vgroup 1 that began with the takeover. */
   epoch: u32,
@@ -89,17 +89,17 @@ const baseLevel: Shape<number> = leaf(
   () => Level.base,
 );
 
-/** By kind. */
+/** The cluster variants of `sdbRecord`. */
 export const clusterRecords = {
   cluster: variant(1, { id: string, created: f64 }),
   dropDnode: variant(5, { id: u32 }),
   putDnode: variant(14, { dnode }, { alternatives: [{ tag: 4, fields: { dnode: plainDnode } }] }),
   putMnode: variant(15, { mnode }),
   dropMnode: variant(16, { dnodeId: u32 }),
-  /** Every mnode writes a checkpoint of this version. The last record of its batch. */
+  /** Makes every mnode write a checkpoint at this version. It is the last record of its batch. */
   told: variant(19, {}),
   skipIds: variant(24, { ids: skippedIds }),
-  /** Lower ids are not assigned any more. `db` is empty. */
+  /** Lower ids are never assigned again. `db` is empty. */
   reserveIds: variant(44, { db: string, nextVgId: u32, nextUid: f64 }),
   /** Every dnode supports this level, so its features may be used from now on. Every checkpoint keeps it. */
   setFeatureLevel: variant(

@@ -56,16 +56,16 @@ const options = mapped(
   },
 );
 
-/** Where the next table goes, after a record. */
+/** The table placement state after a record: where the next table goes. */
 const fill = struct({
-  /** Tables that fit into each vgroup. */
+  /** Current capacity of each vgroup, in tables. */
   room: u32,
-  /** The index of the vgroup. */
+  /** The index of the vgroup that is being filled. */
   current: u16,
 });
 export type FillMark = TypeOf<typeof fill>;
 
-/** Child tables of one vgroup, as the payload that its vnodes get. */
+/** Child tables of one vgroup, as the payload that its vnodes receive. */
 const childRun = struct({ vgId: u32, payload: changePayload });
 export type ChildRun = TypeOf<typeof childRun>;
 
@@ -78,7 +78,7 @@ const schemaFields = {
   name: string,
   isStable: bool,
   created: f64,
-  /** Ids that were never assigned; those of dropped columns and tags are not reused. */
+  /** The next unassigned ids. Those of dropped columns and tags are not reused. */
   nextColId: u16,
   nextTagId: u16,
   schema,
@@ -90,7 +90,7 @@ function hasJsonOrVarbinary({ columns, tags }: Schema): boolean {
   );
 }
 
-/** By kind. */
+/** The database variants of `sdbRecord`. */
 export const databaseRecords = {
   /** Creates a database, or replaces its options. */
   putDb: variant(6, { name: string, created: f64, options }),
@@ -108,8 +108,8 @@ export const databaseRecords = {
   putChildren: variant(12, { db: string, created: f64, fill, runs: list(childRun) }),
   /** Drops child or normal tables. */
   dropTables: variant(13, { db: string, tables: list(droppedTable) }),
-  /** For how many days the rows of a supertable are kept. */
+  /** Sets the number of days for which a supertable's rows are kept. */
   setStableKeep: variant(27, { db: string, uid: f64, days: u32 }),
-  /** Tables that their vnodes have already. */
+  /** Registers tables that their vnodes already have. */
   putTables: variant(40, { db: string, rows: bytes }),
 };

@@ -2,7 +2,9 @@
 import { bytes, f64, list, oneOf, string, struct, u32, variant, type TypeOf } from '@tdnode/codec';
 import { uids } from '../values.ts';
 
-/** Something that was dropped and can be brought back. A vgroup is among them while it holds only dropped tables. */
+/**
+ * A dropped object that can be restored. A vgroup counts as one while it holds only dropped tables.
+ */
 const dropped = struct({
   /** The uid of a table or supertable, the negated id of a vgroup, or for a database the WAL version of its drop. */
   id: f64,
@@ -15,18 +17,18 @@ const dropped = struct({
   tables: u32,
   /** The vgroups that have its rows. */
   vgIds: list(u32),
-  /** The batch of records that creates it again. */
+  /** The batch of records that recreates it. */
   records: bytes,
 });
 export type Dropped = TypeOf<typeof dropped>;
 
-/** By kind. */
+/** The drop variants of `sdbRecord`. */
 export const dropRecords = {
   /** Drops the table or supertable `name`, or with an empty name the database, and keeps it as `Dropped`. */
   softDrop: variant(36, { db: string, id: f64, name: string, droppedAt: f64 }),
-  /** Brings a dropped object back under `name`. */
+  /** Restores a dropped object under `name`. */
   undrop: variant(37, { db: string, id: f64, name: string }),
-  /** Makes drops final. */
+  /** Makes drops permanent. */
   purge: variant(38, { db: string, ids: uids }),
   /** Only in checkpoints. */
   putDropped: variant(39, { db: string, dropped }),

@@ -1,4 +1,4 @@
-/** The records of the mnode's WAL and checkpoint. Page: docs/format/mnode.md. */
+/** The records of the mnode's WAL and checkpoint. See docs/format/mnode.md. */
 import { decodeStored, union, withOwnLevel, type Member, type TypeOf } from '@tdnode/codec';
 import { ByteWriter } from '@tdnode/common';
 import { alertRecords } from './alerts.ts';
@@ -25,7 +25,7 @@ export const sdbRecord = withOwnLevel(
 );
 export type SdbRecord = TypeOf<typeof sdbRecord>;
 
-/** The records of some kinds. */
+/** The record type for the given kinds. */
 export type RecordOf<Kind extends SdbRecord['kind']> = Member<SdbRecord, Kind>;
 
 /** Appends one record. */
@@ -33,14 +33,17 @@ export function writeRecord(writer: ByteWriter, record: SdbRecord): void {
   sdbRecord.write(writer, record, 0);
 }
 
-/** One record in a buffer of its own. */
+/** Encodes one record into a new buffer. */
 export function encodeRecord(record: SdbRecord): Uint8Array<ArrayBuffer> {
   const writer = new ByteWriter(128);
   writeRecord(writer, record);
   return writer.copy();
 }
 
-/** Payloads in the record are views into `bytes`. Throws CorruptionError without a file name. */
+/**
+ * Decodes one record; its payloads are views into `bytes`. Throws CorruptionError without a file
+ * name.
+ */
 export function decodeRecord(bytes: Uint8Array): SdbRecord {
   return decodeStored(sdbRecord, bytes, 'metadata record');
 }

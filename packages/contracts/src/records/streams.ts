@@ -13,13 +13,13 @@ const options = mapped(
   ({ watermarkMs, ...rest }) => (watermarkMs < 0 ? rest : { ...rest, watermarkMs }),
 );
 
-/** A continuous query. It ends with the table that it writes. */
+/** A continuous query. It is dropped with its target table. */
 const stream = struct({
-  /** Of the table that it writes. */
+  /** The uid of its target table. */
   uid: f64,
   /** Its creator. */
   user: string,
-  /** The database of bare names in `sql`; empty: none was in use. */
+  /** The database of unqualified names in `sql`, or empty. */
   db: string,
   /** For the time literals and calendar windows in `sql`. */
   timezone: string,
@@ -27,14 +27,14 @@ const stream = struct({
   created: f64,
   /** The select, as written. */
   sql: string,
-  /** From `setStreamDialect`; omitted: 2. */
+  /** Set by `setStreamDialect`. Default: 2. */
   dialect: transient<SqlDialect>(),
   /** From `setStreamOptions`. */
   options: transient<StreamOptions>(),
 });
 export type StreamState = TypeOf<typeof stream>;
 
-/** By kind. */
+/** The continuous query variants of `sdbRecord`. */
 export const streamRecords = {
   putStream: variant(20, { db: string, stream }),
   dropStream: variant(21, { db: string, uid: f64 }),

@@ -20,12 +20,12 @@ import { privilege } from '../values.ts';
 const token = struct({
   /** Unique in the cluster. */
   name: string,
-  /** SHA-256 of its text. */
+  /** SHA-256 of the token. */
   hash: fixedBytes(32),
   isEnabled: bool,
   /** Ms since 1970. */
   created: f64,
-  /** Ms since 1970; 0: never. */
+  /** Ms since 1970, or 0 for never. */
   expires: f64,
 });
 export type TokenState = TypeOf<typeof token>;
@@ -33,14 +33,14 @@ export type TokenState = TypeOf<typeof token>;
 const user = struct({
   name: string,
   privilege,
-  /** Salt and scrypt hash; both empty: this user cannot log in. */
+  /** Salt and scrypt hash. If both are empty, the user cannot log in. */
   salt: copiedBytes,
   hash: copiedBytes,
   created: f64,
-  /** Omitted: nothing was granted or revoked, and `privilege` decides. */
+  /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: transient<readonly Grant[]>(),
   tokens: transient<readonly TokenState[]>(),
-  /** The dialect of requests that name none; omitted: the server's. */
+  /** The default dialect of the user's requests. If omitted, the server's. */
   dialect: transient<SqlDialect>(),
 });
 export type UserState = TypeOf<typeof user>;
@@ -68,14 +68,14 @@ const dialectOrDefault = mapped(
   (value) => (value === 2 || value === 3 ? value : undefined),
 );
 
-/** By kind. */
+/** The user variants of `sdbRecord`. */
 export const userRecords = {
   putUser: variant(2, { user }),
   dropUser: variant(3, { name: string }),
-  /** Replaces all grants of a user; undefined: the privilege decides. */
+  /** Replaces all grants of a user. If undefined, the privilege applies. */
   setGrants: variant(28, { user: string, grants: maybe(list(grant)) }),
   /** Replaces all tokens of a user. */
   setTokens: variant(29, { user: string, tokens: list(token) }),
-  /** Undefined: the server's dialect. */
+  /** Undefined resets it to the server's dialect. */
   setUserDialect: variant(32, { user: string, dialect: dialectOrDefault }),
 };

@@ -15,11 +15,14 @@ import { dnodeOf, lifeOf, replicaIdOf } from '@tdnode/common';
 import { changePayload } from '../changes.ts';
 import { uids } from '../values.ts';
 
-/** A planned change of a vgroup's members. The vgroup's own WAL and the status reports say how far it is. */
+/**
+ * A planned change of a vgroup's members. Its progress follows from the vgroup's own WAL and the
+ * status reports.
+ */
 export interface Move {
-  /** The dnode that gets a replica; 0: none. */
+  /** The dnode that gains a replica, or 0. */
   readonly target: number;
-  /** The dnode that loses its replica; 0: none. */
+  /** The dnode that loses its replica, or 0. */
   readonly source: number;
   /** The incarnation of the target's replica; 0 without a target. */
   readonly life: number;
@@ -38,7 +41,10 @@ const move = mapped(
       : { target: dnodeOf(replicaId), source, life: lifeOf(replicaId) },
 );
 
-/** What splits and balancing remember of a vgroup. A split is named by the id of its new vgroup; 0: none. */
+/**
+ * A vgroup's split and balancing state. A split is identified by the id of its new vgroup; 0 means
+ * none.
+ */
 const marks = struct({
   /** The unfinished split that has stopped writes to some tables. */
   openSplit: u32,
@@ -46,30 +52,36 @@ const marks = struct({
   lastSplit: u32,
   /** Its vnodes still hold tables that splits have moved. */
   hasMovedTables: bool,
-  /** Its files have many rows of tables that are gone. */
+  /** Its files have many rows of removed tables. */
   needsCompaction: bool,
-  /** The vgroup that it was split from; 0: none. After a split or a restore, its own WAL begins at `parentVersion` + 2. */
+  /**
+   * The vgroup that it was split from, or 0. After a split or a restore, its own WAL begins at
+   * `parentVersion` + 2.
+   */
   parent: u32,
   parentVersion: f64,
-  /** `balance database` placed it. The balance by scores leaves it there while `nextDnodeId` has this value. */
+  /**
+   * Set when `balance database` placed it. Score-based balancing does not move it while
+   * `nextDnodeId` has this value.
+   */
   pinnedAt: u32,
 });
 export type VgroupMarks = TypeOf<typeof marks>;
 
 const vgroup = { db: string, vgId: u32 };
 
-/** By kind. */
+/** The vgroup variants of `sdbRecord`. */
 export const vgroupRecords = {
   addVgroup: variant(8, { ...vgroup, replicas: list(u32) }),
   /** The members of a vgroup, as its own WAL has them from `membersVersion` on. */
   setReplicas: variant(17, { ...vgroup, membersVersion: f64, replicas: list(u32) }),
-  /** Undefined: no move is planned. */
+  /** Undefined clears the planned move. */
   setMove: variant(18, { ...vgroup, move }),
   /** Abandons a vgroup that has no replica left, with its tables. */
   dropVgroup: variant(22, vgroup),
   /** The last incarnation that was assigned in a vgroup (vgroup 1: to an mnode). Only in checkpoints; moves imply it. */
   setLife: variant(23, { vgId: u32, life: u32 }),
-  /** The first replicas of a vgroup hold data, and must never be created again. */
+  /** Records that the initial replicas of a vgroup hold data and must never be recreated. */
   beginVgroup: variant(25, vgroup),
   /** Written by release 0.1.0 before `told`: the encoded records that a vgroup had not received. */
   owe: variant(26, { ...vgroup, records: list(bytes) }),

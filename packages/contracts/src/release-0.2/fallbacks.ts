@@ -1,6 +1,7 @@
 /**
- * How the calls of level 36 travel while a cluster is at the base level, where three untyped calls carry them. Only this folder knows
- * those, and it can be deleted once no supported upgrade starts from release 0.2.0.
+ * The wire forms of the level 36 calls while a cluster is at the base level, where three untyped
+ * calls carry them. Only this folder uses those, and it can be deleted once no supported upgrade
+ * starts from release 0.2.0.
  */
 import { f64, optional, requireRepresentable, struct } from '@tdnode/codec';
 import { assert, type VgId } from '@tdnode/common';
@@ -28,7 +29,7 @@ import { plainObject } from './plain-data.ts';
 
 /** The calls of release 0.2.0 that level 36 replaces. */
 export const untypedCalls = service('', {
-  /** Also a feed read, a digest or a flush, if the fragment's `kind` says so. */
+  /** Also carries a feed read, a digest or a flush, depending on the fragment's `kind`. */
   query: stream({
     name: 'vnode.query',
     request: struct({ vgId, fragment: plainObject, atLeast: optional(f64) }),
@@ -43,7 +44,7 @@ export const untypedCalls = service('', {
     maxBytes: MAX_LARGE_BYTES,
     deadlineMs: 300_000,
   }),
-  /** Likewise. */
+  /** Uses the same message format as `image`. */
   feed: call({
     name: 'mnode.feed',
     request: plainObject,
@@ -62,7 +63,7 @@ const vnodeOperations = operationsOf(vnodeCalls);
 const imageOperations = operationsOf(imageCalls);
 const feedOperations = operationsOf(feedCalls);
 
-/** The calls that have a form at the base level. Their field names are on the wire there. */
+/** The calls that have a form at the base level. That form includes their field names. */
 export const callsWithFallback: ReadonlySet<AnyCall> = new Set(
   [vnodeOperations, imageOperations, feedOperations].flatMap((calls) => [...calls.keys()]),
 );
@@ -137,7 +138,7 @@ interface Operation {
   readonly request: object;
 }
 
-/** Serves the untyped calls, which upgraded dnodes send too until they learn of level 36. */
+/** Serves the untyped calls, which upgraded dnodes also send until they learn of level 36. */
 export function serveFallbacks(
   server: CallServer,
   services: {

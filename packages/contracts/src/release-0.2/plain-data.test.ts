@@ -24,7 +24,7 @@ const plain = fc.dictionary(
   { noNullPrototype: true },
 );
 
-test('plain data comes back bit for bit', () => {
+test('plain data round-trips bit for bit', () => {
   fc.assert(
     fc.property(plain, (value) => {
       expect(decode(plainObject, encode(plainObject, value))).toEqual({ ...value });
@@ -32,7 +32,7 @@ test('plain data comes back bit for bit', () => {
   );
 });
 
-test('plain data has bounds: depth, count, kinds, names', () => {
+test('plain data limits depth, count, types and field names', () => {
   let deep: object = {};
   for (let i = 0; i < 40; i++) deep = { deep };
   const refused = [

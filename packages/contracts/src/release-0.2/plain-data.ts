@@ -1,6 +1,7 @@
 /**
- * Plain data: the self-describing encoding in which release 0.2.0 sends fragments and some requests. It has null, undefined, booleans,
- * doubles, integers of 64 bits, strings, bytes, arrays and plain objects, up to 32 levels deep and 100,000 values.
+ * Plain data: the self-describing encoding in which release 0.2.0 sends fragments and some
+ * requests. It supports null, undefined, booleans, doubles, 64-bit integers, strings, bytes, arrays
+ * and plain objects, up to 32 levels deep and 100,000 values.
  */
 import { leaf, malformed } from '@tdnode/codec';
 import type { ByteReader, ByteWriter } from '@tdnode/common';

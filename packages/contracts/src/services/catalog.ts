@@ -1,6 +1,7 @@
 /**
- * The calls for metadata. Those that change it carry the caller's position in the list of catalog changes and return the changes since
- * then, so that a client reads what it wrote; `changes` waits for those of others.
+ * The metadata calls. Those that modify it carry the caller's position in the list of catalog
+ * changes and return the changes since then, so that a client reads its own writes. `changes` is a
+ * long poll for other clients' changes.
  */
 import {
   bool,
@@ -48,7 +49,7 @@ const MAX_LIST_BYTES = MAX_LARGE_BYTES * 4;
 
 const session = struct({
   user: name,
-  /** The database of bare names. */
+  /** The database of unqualified names. */
   db: maybe(name),
   /** An IANA name or a POSIX form, for literals and printed times. */
   timezone: text(256),
@@ -58,7 +59,10 @@ const session = struct({
 export type Session = TypeOf<typeof session>;
 
 const adminResult = union({
-  /** `columns` replace the name `affected_rows`: changes of columns and tags name them there. */
+  /**
+   * `columns` replace the default header `affected_rows`, for statements that alter columns and
+   * tags.
+   */
   affected: variant(0, { rows: count, columns: optional(resultColumns) }),
   rows: variant(1, {
     columns: resultColumns,
@@ -69,9 +73,12 @@ export type AdminResult = TypeOf<typeof adminResult>;
 
 const vgroupMeta = struct({
   vgId,
-  /** Dnode ids, the likeliest leader first. */
+  /** Dnode ids, the most likely leader first. */
   replicas: list(count, MAX_REPLICAS),
-  /** The vgroup that took tables in this one's last split. Queries and deletes pass it to the vnode. Omitted: it was never split. */
+  /**
+   * The vgroup that received tables in this one's last split, if any. Queries and deletes pass it
+   * to the vnode.
+   */
   lastSplit: optional(count),
 });
 export type VgroupMeta = TypeOf<typeof vgroupMeta>;
@@ -100,20 +107,23 @@ const userMeta = struct({
   privilege,
   /** Changes with the password, and reveals nothing about it. */
   passwordId: text(64),
-  /** The dialect of requests that name none; omitted: the server's. */
+  /** The default dialect of the user's requests. If omitted, the server's. */
   dialect: optional(sqlDialect),
-  /** Omitted: nothing was granted or revoked, and `privilege` decides. */
+  /** Omitted if nothing was granted or revoked, in which case `privilege` applies. */
   grants: trailing(list(structOf<Grant>({ db: name, read: bool, write: bool }), GRANTS_MAX)),
 });
 export type UserMeta = TypeOf<typeof userMeta>;
 
-/** What caches must forget. Without `table`: the whole database. With an empty `db`: everything, or only `user` if that is given. */
+/**
+ * A cache invalidation. Without `table` it covers the whole database. With an empty `db` it covers
+ * everything, or only `user` if that is given.
+ */
 const catalogChange = struct({ db: name, table: maybe(name), user: optional(name) });
 export type CatalogChange = TypeOf<typeof catalogChange>;
 
 /** A position in an mnode's list of changes. */
 const position = {
-  /** Identifies the list; empty: no mnode was asked yet. */
+  /** Identifies the list. Empty before the first response from an mnode. */
   epoch: text(64),
   sequence: count,
 };
@@ -124,7 +134,7 @@ const place = struct(position);
 export const changeNews = struct({
   ...position,
   changes: list(catalogChange, MAX_CHANGES_KEPT),
-  /** The list does not reach back to the caller's position, so it must forget everything. */
+  /** The list does not reach back to the caller's position, so the caller must clear its cache. */
   isReset: bool,
 });
 export type ChangeNews = TypeOf<typeof changeNews>;
@@ -133,7 +143,7 @@ export type ChangeNews = TypeOf<typeof changeNews>;
 const taggedStable = struct({ name, uid: f64, tagIds: list(count, MAX_TAGS) });
 export type TaggedStable = TypeOf<typeof taggedStable>;
 
-/** The mnode leader serves them; `MnodeService` says what they mean. */
+/** Served by the mnode leader. `MnodeService` documents their semantics. */
 export const catalogCalls = service('mnode', {
   execute: call({
     request: struct({ sql: text(MAX_SMALL_BYTES), session, place }),
@@ -169,7 +179,9 @@ export const catalogCalls = service('mnode', {
     maxBytes: MAX_LIST_BYTES,
     deadlineMs: 120_000,
   }),
-  /** Responds as soon as there is a change after the position, and without one after CHANGE_WAIT_MS. */
+  /**
+   * Responds as soon as there is a change after the position, or with none after CHANGE_WAIT_MS.
+   */
   changes: call({
     request: place,
     response: changeNews,

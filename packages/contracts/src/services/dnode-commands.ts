@@ -1,4 +1,7 @@
-/** How the mnode leader manages the vnodes of a dnode. Every command may be repeated, and one that fails is. */
+/**
+ * The commands with which the mnode leader manages the vnodes of a dnode. All are idempotent, and
+ * failed ones are retried.
+ */
 import { count, maybe, nothing, struct, union, variant, type TypeOf } from '@tdnode/codec';
 import { call, service } from '../call.ts';
 import type { Service } from '../service.ts';
@@ -14,16 +17,17 @@ const memberChange = union({
   addLearner: variant(0, replica),
   promote: variant(1, replica),
   remove: variant(2, replica),
-  /** Transfers the leadership. */
+  /** Transfers leadership. */
   transfer: variant(3, replica),
 });
 export type MemberChange = TypeOf<typeof memberChange>;
 
-/** Each is about the dnode that is called. */
+/** Each command applies to the dnode that is called. */
 export const commandCalls = service('dnode', {
   /**
-   * Creates a replica in the incarnation `life`: 0 is one of the vgroup's first members, and a later one joins without a vote. If that
-   * replica or a later one exists, nothing changes. An earlier one is no member any more, and is dropped first.
+   * Creates a replica with incarnation `life`: 0 is an initial member of the vgroup, and a later
+   * one joins without a vote. If that replica or a later one exists, nothing changes. An earlier
+   * one is no longer a member, and is dropped first.
    */
   createVnode: call({
     ...options,
@@ -31,15 +35,18 @@ export const commandCalls = service('dnode', {
     response: nothing,
   }),
   alterVnode: call({ ...options, request: vnodeConfig, response: nothing }),
-  /** A vnode that does not exist is no error. */
+  /** Succeeds if the vnode does not exist. */
   dropVnode: call({ ...options, request: struct({ vgId }), response: nothing }),
-  /** For the vgroup's leader. Resolves when the change is committed, or a transfer has begun. One that is in force is no error. */
+  /**
+   * Must be sent to the vgroup's leader. Resolves when the change is committed, or a transfer has
+   * started. A change that is already in effect succeeds.
+   */
   changeMembers: call({
     ...options,
     request: struct({ vgId, change: memberChange }),
     response: nothing,
   }),
-  /** What a status report would say of the vnode now; undefined if there is none. */
+  /** Returns the vnode's current status report entry, or undefined if there is no such vnode. */
   vnodeReport: call({ ...options, request: struct({ vgId }), response: maybe(vnodeReport) }),
 });
 

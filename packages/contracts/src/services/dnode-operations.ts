@@ -1,11 +1,16 @@
-/** What operators ask of a dnode through the mnode leader: to list or end its clients' work, and to change a setting. */
+/**
+ * Operator requests that the mnode leader forwards to a dnode: listing or killing connections and
+ * queries, and changing a setting.
+ */
 import { bool, count, f64, list, maybe, nothing, struct, text, type TypeOf } from '@tdnode/codec';
 import { call, service } from '../call.ts';
 import { MAX_LARGE_BYTES } from '../limits.ts';
 import type { Service } from '../service.ts';
 import { name } from '../values.ts';
 
-/** An operator is waiting; a dnode that takes longer is busy or down. */
+/**
+ * The deadline is short because an operator is waiting. A dnode that takes longer is busy or down.
+ */
 const options = { isIdempotent: true, lane: 'control', deadlineMs: 2_000 } as const;
 const MAX_LISTED = 65_536;
 
@@ -48,10 +53,10 @@ export type DnodeWork = TypeOf<typeof work>;
 const target = struct({ connectionId: count, query: maybe(count) });
 export type WorkTarget = TypeOf<typeof target>;
 
-/** Each is about the dnode that is called. */
+/** Each call applies to the dnode that is called. */
 export const operationCalls = service('dnode', {
   work: call({ ...options, request: nothing, response: work, maxBytes: MAX_LARGE_BYTES }),
-  /** False: there is none of that number. */
+  /** Returns false if there is no such query or connection. */
   kill: call({ ...options, request: target, response: bool }),
   /** `alter dnode`. Some settings, such as `resetlog`, take no value. */
   setVariable: call({

@@ -1,4 +1,4 @@
-/** One read of a vgroup's change feed. An offset is a WAL version. Page: docs/protocol/feed.md. */
+/** One read of a vgroup's change feed. An offset is a WAL version. See docs/protocol/feed.md. */
 import {
   count,
   f64,
@@ -16,12 +16,12 @@ import {
 import { fragment, timeRange } from '../fragment/fragment.ts';
 import { resultColumns } from '../values.ts';
 
-/** No record has this offset. */
+/** Requests the oldest available record. No record has this offset. */
 export const OLDEST_OFFSET = 0;
 
-/** What is read of the records. */
+/** What to return from the records. */
 const selection = union({
-  /** Only the head, once all that is logged now is final. */
+  /** Only the header frame, once all records logged so far are final. */
   bounds: variant(0, {}),
   /** The times of the rows of one supertable or normal table. */
   times: variant(1, { schemaUid: f64 }),
@@ -32,14 +32,14 @@ const selection = union({
 });
 export type FeedSelection = TypeOf<typeof selection>;
 
-/** A vgroup that was split from the one that is read, and the last offset whose rows it began with. */
+/** A vgroup that was split from the one being read, and the last offset whose rows it inherited. */
 const split = struct({ vgId: count, offset: f64 });
 export type FeedSplit = TypeOf<typeof split>;
 
 /** The fields of a request. */
 export const feedRead = {
   selection,
-  /** The first offset wanted; `OLDEST_OFFSET`: wherever the feed begins now. */
+  /** The first offset to read, or `OLDEST_OFFSET`. */
   from: f64,
   /** How long to wait for rows when there are none. */
   waitMs: f64,
@@ -56,7 +56,10 @@ const frameContent = union({
     /** The offsets in `[begin, end)` can be read. */
     begin: f64,
     end: f64,
-    /** Where this replica's WAL begins; `begin` is later if it has forgotten tables that a split moved. */
+    /**
+     * Where this replica's WAL begins. `begin` is later if tables that a split moved have been
+     * purged.
+     */
     first: f64,
     /** The offset after the records of this response. */
     next: f64,
@@ -72,10 +75,12 @@ type FrameContent = TypeOf<typeof frameContent>;
 export type FeedHead = Member<FrameContent, 'head'>;
 export type FeedSchema = Member<FrameContent, 'schema'>;
 
-/** A batch begins with its number of rows, which is never this. */
+/**
+ * Distinguishes these frames from batches, which begin with a row count that is never this value.
+ */
 const MARK = 0xffff_ffff;
 
-/** A frame that is not a batch: a mark, then JSON. A batch is read as undefined. */
+/** A frame that is not a batch: a marker, then JSON. A batch is read as undefined. */
 export const feedFrame = leaf<FrameContent | undefined>(
   `marked json(${frameContent.describe(0)})`,
   (writer, frame) => {

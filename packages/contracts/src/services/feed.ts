@@ -1,4 +1,7 @@
-/** What readers of the change feed ask the mnode: topics, vgroups, durable offsets and consumer groups. Page: docs/protocol/feed.md. */
+/**
+ * The mnode calls of change feed readers: topics, vgroups, durable offsets and consumer groups. See
+ * docs/protocol/feed.md.
+ */
 import {
   bool,
   count,
@@ -23,11 +26,11 @@ export const topicFields = {
   name: string,
   user: string,
   timezone: string,
-  /** The `create topic` statement. Bare names belong to the topic's database. */
+  /** The `create topic` statement. Unqualified names belong to the topic's database. */
   sql: string,
   /** Distinguishes it from earlier topics of that name. */
   uid: f64,
-  /** The uid of the table or supertable that it reads; 0: the whole database. */
+  /** The uid of the table or supertable that it reads, or 0 for the whole database. */
   sourceUid: f64,
   /** Ms since 1970; the `now` of `sql`. */
   created: f64,
@@ -40,7 +43,10 @@ const vgroup = struct({
   vgId: count,
   /** The offset of its first record. */
   origin: f64,
-  /** The vgroup that it was split from; 0: none. The rows of its tables up to `parentOffset` are in the feed of that one. */
+  /**
+   * The vgroup that it was split from, or 0. The rows of its tables up to `parentOffset` are in
+   * that vgroup's feed.
+   */
   parent: count,
   parentOffset: f64,
 });
@@ -51,7 +57,7 @@ const layout = struct({
   /** Distinguishes the database from earlier ones of that name. */
   created: f64,
   vgroups: list(vgroup),
-  /** Vgroups that hold only dropped tables; `undrop` may bring them back. */
+  /** Vgroups that hold only dropped tables; `undrop` may restore them. */
   closed: list(count),
 });
 export type FeedLayout = TypeOf<typeof layout>;
@@ -59,7 +65,10 @@ export type FeedLayout = TypeOf<typeof layout>;
 /** The durable state of a consumer group in one topic, or of a continuous query. */
 export const feedProgress = {
   offsets: feedOffsets,
-  /** Of a continuous query: the windows that begin before this stored time are complete. NaN for a group. */
+  /**
+   * For a continuous query, the windows that begin before this stored time are complete. NaN for a
+   * group.
+   */
   completeBefore: f64,
 };
 export type FeedProgress = ObjectOf<typeof feedProgress>;
@@ -67,14 +76,14 @@ export type FeedProgress = ObjectOf<typeof feedProgress>;
 const groupKey = { topic: string, group: string };
 export type ConsumerGroupKey = ObjectOf<typeof groupKey>;
 
-/** What a consumer says of itself, about twice a second. */
+/** A consumer's heartbeat, sent about twice a second. */
 const consumerReport = struct({
   id: string,
   group: string,
   clientId: string,
   user: string,
   address: string,
-  /** It leaves the group after so long without a report. */
+  /** Session timeout: the consumer is removed from the group after this long without a report. */
   sessionMs: f64,
   /** Ms since 1970. */
   subscribedAt: f64,
@@ -84,7 +93,7 @@ const consumerReport = struct({
 });
 export type ConsumerReport = TypeOf<typeof consumerReport>;
 
-/** What a consumer is to read of one topic. */
+/** A consumer's assignment in one topic. */
 const assignment = struct({
   layout,
   vgIds: list(count),
@@ -98,24 +107,30 @@ function feedCall<Q, R>(request: Shape<Q>, response: Shape<R>): Call<Q, R> {
   return call({ ...options, request, response });
 }
 
-/** The mnode leader serves them. The caller has checked the user's rights. */
+/** Served by the mnode leader. The caller has already checked the user's rights. */
 export const feedCalls = service('feed', {
   topic: feedCall(struct({ name: string }), topic),
   layout: feedCall(struct({ db: string }), layout),
-  /** Undefined: the group has never read this topic. */
+  /** Returns undefined if the group has never read this topic. */
   committed: feedCall(struct(groupKey), maybe(feedOffsets)),
   /** Creates the group with these offsets, unless it exists. */
   createGroup: feedCall(struct({ ...groupKey, offsets: feedOffsets }), nothing),
   /** One assignment for each topic of the report. */
   heartbeat: feedCall(consumerReport, list(assignment)),
-  /** Stores the offsets of the vgroups that no other consumer reads, and returns the vgroups that it left out. */
+  /**
+   * Stores the offsets of the vgroups that no other consumer reads, and returns the vgroups that it
+   * skipped.
+   */
   commit: feedCall(struct({ ...groupKey, consumerId: string, offsets: feedOffsets }), list(count)),
   leave: feedCall(struct({ consumerId: string }), nothing),
-  /** The progress of the continuous query `uid` in the feed of `db`; undefined: none is stored. */
+  /** Returns the stored progress of the continuous query `uid` in the feed of `db`, if any. */
   streamProgress: feedCall(struct({ db: string, uid: f64 }), maybe(struct(feedProgress))),
   /** Stores that progress; with `isFirst`, only if there is none. */
   saveStream: feedCall(struct({ db: string, uid: f64, isFirst: bool, ...feedProgress }), nothing),
-  /** Copies retained WAL to the replicas that lack it. False: no replica that is online has this offset. */
+  /**
+   * Copies retained WAL to the replicas that lack it. Returns false if no online replica has this
+   * offset.
+   */
   recover: feedCall(struct({ vgId: count, offset: f64 }), bool),
 });
 

@@ -1,6 +1,7 @@
 /**
- * How the mnode leader copies vgroups. An image is a replica's snapshot and the WAL after it; a seed is a new vnode while it is built
- * from one. Backup, restore, split and undrop are sequences of these calls. Page: docs/protocol/images.md.
+ * The calls with which the mnode leader copies vgroups. An image is a replica's snapshot plus the
+ * WAL after it; a seed is a new vnode that is being built from one. Backup, restore, split and
+ * undrop are sequences of these calls. See docs/protocol/images.md.
  */
 import {
   blob,
@@ -52,25 +53,25 @@ const logCopy = struct({
   bytes,
   /** The version of the last record here. */
   last: f64,
-  /** The last version that the replica had logged when it was asked. */
+  /** The replica's last version at the time of the request. */
   end: f64,
   isLeader: bool,
 });
 export type LogCopy = TypeOf<typeof logCopy>;
 
-/** Who needs flushed WAL for long. */
+/** The readers for which flushed WAL is retained long-term. */
 const reader = oneOf('archive', 'feed');
 export type LogReader = TypeOf<typeof reader>;
 
 /** How far back a replica's WAL reaches. */
 const logRange = struct({
   first: f64,
-  /** Whether its readers need earlier records, and its limits have room for them. */
+  /** Whether its readers need earlier records, and its limits allow them. */
   wantsEarlier: bool,
 });
 export type LogRange = TypeOf<typeof logRange>;
 
-/** What a seed becomes. */
+/** The parameters that turn a seed into a vnode. */
 const seedEnd = {
   config: vnodeConfig,
   /** A change payload that creates the schemas and tables to keep, without tag values. */
@@ -85,12 +86,12 @@ export type SeedEnd = ObjectOf<typeof seedEnd>;
 const finishedSeed = struct({
   /** The new vnode's files end at this version, and its WAL begins after it. */
   version: f64,
-  /** The child tables of `catalog` that the image lacks and that were left out, as f64 uids. */
+  /** The child tables of `catalog` that were omitted because the image lacks them, as f64 uids. */
   missing: bytes,
 });
 export type FinishedSeed = TypeOf<typeof finishedSeed>;
 
-/** A call may wait for a flush. */
+/** Declares an image call. The deadline allows for a flush. */
 function imageCall<F extends Fields, R>(
   fields: F,
   response: Shape<R>,
@@ -105,33 +106,47 @@ function imageCall<F extends Fields, R>(
   });
 }
 
-/** Each is about the replica of `vgId` on the dnode that is called. */
+/** Each call applies to the replica of `vgId` on the dnode that is called. */
 export const imageCalls = service('image', {
   /** Flushes up to `minVersion`, and pins the files. */
   pin: imageCall({ minVersion: f64 }, pinned),
   readFile: imageCall({ pinId: f64, file: count, offset: count, length: count }, bytes),
-  /** Extends the pin. Its WAL is kept from `logFrom` on; Infinity: not at all. */
+  /**
+   * Extends the pin's lease. Its WAL is retained from `logFrom` on, or not at all if that is
+   * Infinity.
+   */
   renew: imageCall({ pinId: f64, logFrom: f64 }, nothing),
   unpin: imageCall({ pinId: f64 }, nothing),
-  /** Final records from a version on; a leader first makes all its records final. Undefined: the WAL does not reach back so far. */
+  /**
+   * Returns final records starting at `from`, or undefined if the WAL does not reach back that far.
+   * A leader first makes all its records final.
+   */
   readLog: imageCall({ from: f64 }, maybe(logCopy)),
-  /** The archive, or the readers of the change feed, need the WAL from this version on; Infinity: not at all. */
+  /**
+   * Retains the WAL from this version on for the archive or the change feed. Infinity releases it.
+   */
   holdLog: imageCall({ reader, from: f64 }, nothing),
   logRange: imageCall({}, logRange),
-  /** Final records that end just before a version. Undefined: the replica does not have that one. */
+  /**
+   * Returns final records that end directly before a version, or undefined if the replica does not
+   * have them.
+   */
   readLogBefore: imageCall({ before: f64 }, maybe(bytes)),
   /** Adds records at the beginning of the retained WAL; ignored unless they end just before it. */
   prependLog: imageCall({ bytes }, logRange),
-  /** Starts an empty seed, in place of an unfinished one. */
+  /** Starts an empty seed, replacing an unfinished one. */
   beginSeed: imageCall({ options: dbOptions }, nothing),
   /** Appends to a file of the seed's snapshot. */
   writeSeed: imageCall({ file, offset: count, bytes }, nothing),
-  /** Applies WAL records, after all files are written. `flushes`: the memtable is empty afterwards. */
+  /**
+   * Applies WAL records, after all files are written. With `flushes`, the memtable is flushed
+   * afterwards.
+   */
   replaySeed: imageCall({ bytes, flushes: bool }, nothing),
-  /** Reduces the seed to the given tables and opens it as one of the vgroup's first replicas. */
+  /** Reduces the seed to the given tables and opens it as one of the vgroup's initial replicas. */
   finishSeed: imageCall(seedEnd, finishedSeed),
   discardSeed: imageCall({}, nothing),
-  /** Opens the vnode that a drop moved to `vnode_bak`. False: this dnode has no copy. */
+  /** Opens the vnode that a drop moved to `vnode_bak`. Returns false if this dnode has no copy. */
   attach: imageCall({ config: vnodeConfig }, bool),
   /** Removes that vnode from `vnode_bak`. */
   purge: imageCall({}, nothing),

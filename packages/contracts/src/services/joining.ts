@@ -1,4 +1,7 @@
-/** How a dnode without the cluster's secret joins. The unsigned calls reveal no secret. Page: docs/protocol/joining.md. */
+/**
+ * The calls with which a dnode joins before it has the cluster's secret. The unsigned ones reveal
+ * no secret. See docs/protocol/joining.md.
+ */
 import {
   blob,
   count,
@@ -16,7 +19,7 @@ const id = text(64);
 const control = { isIdempotent: true, lane: 'control', deadlineMs: 3_000 } as const;
 const unsigned = { ...control, cluster: 'unsigned', maxBytes: 4096 } as const;
 
-/** The caller as it names itself; nothing proves it. `clusterId` is empty outside a cluster. */
+/** The caller's claimed, unverified identity. `clusterId` is empty outside a cluster. */
 const caller = { endPoint, clusterId: id };
 export type Stranger = ObjectOf<typeof caller>;
 
@@ -31,7 +34,10 @@ export type PingAnswer = ObjectOf<typeof identity>;
 
 const greeting = struct({
   ...identity,
-  /** The public key for which the secret can be sealed (`LetterBox.address`); empty: it has the secret. */
+  /**
+   * The public key for which the secret can be sealed (`SecretRecipient.publicKey`). Empty if the
+   * dnode has the secret.
+   */
   letterBox: id,
 });
 export type GreetAnswer = TypeOf<typeof greeting>;
@@ -45,7 +51,7 @@ export const ping = call({
   cluster: 'any',
 });
 
-/** As `ping`, for a caller without the secret. */
+/** Like `ping`, for a caller without the secret. */
 export const greet = call({
   ...unsigned,
   name: 'dnode.greet',
@@ -68,11 +74,14 @@ export const knock = call({
   response: joinResponse,
 });
 
-/** The cluster's secret, sealed for the receiver: see `SecretLetter`. */
+/** The cluster's secret, sealed for the receiver: see `SealedSecret`. */
 const sealedSecret = { ...caller, from: id, sealed: blob(512) };
 export type Entrusting = ObjectOf<typeof sealedSecret>;
 
-/** Resolves when the receiver has verified the secret and stored it. */
+/**
+ * Delivers the cluster's secret to a joining dnode. Resolves when the receiver has verified and
+ * stored it.
+ */
 export const entrust = call({
   ...unsigned,
   name: 'dnode.entrust',

@@ -15,30 +15,42 @@ import type { FeedService } from './feed.ts';
 export interface LoginClient {
   /** `ip:port` */
   readonly address: string;
-  /** Whether it has stopped waiting. */
+  /** Whether the client has stopped waiting. */
   readonly isGone: () => boolean;
 }
 
-/** `name` and `uid`, with the tags of `schema`. */
+/** Builds a `TaggedStable` with the tag ids of `schema`. */
 export function taggedStable(name: string, uid: number, schema: Schema): TaggedStable {
   return { name, uid, tagIds: schema.tags.map(({ colId }) => colId) };
 }
 
-/** Each method throws TaosError. */
+/** The metadata operations of a coordinator. Each method throws TaosError on failure. */
 export interface MnodeService {
-  /** Runs a statement that changes or shows metadata. It travels as text; an mnode in the same thread takes the parsed `statement`. */
+  /**
+   * Runs a statement that changes or shows metadata. It is sent as text; an mnode in the same
+   * thread uses the parsed `statement`.
+   */
   execute(sql: string, session: Session, statement?: object): Promise<AdminResult>;
-  /** Checks a password; throws 3 for a wrong one, and 9 if too many checks are waiting. Without `client`, the server itself asks. */
+  /**
+   * Checks a password. Throws code 3 for a wrong one, and 9 if too many checks are queued. `client`
+   * is omitted for the server's own checks.
+   */
   authenticate(user: string, password: string, client?: LoginClient): Promise<UserMeta>;
   /** Throws if there is no such user. */
   user(name: string): Promise<UserMeta>;
-  /** The user without waiting, if the user and the given password are cached; otherwise `user` or `authenticate` can tell. */
+  /**
+   * Returns the user synchronously if it and the given password are cached. Otherwise the caller
+   * must use `user` or `authenticate`.
+   */
   readonly peekUser?: (name: string, password?: string) => UserMeta | undefined;
-  /** Undefined: there is no such database. */
+  /** Returns undefined if there is no such database. */
   database(name: string): Promise<DbMeta | undefined>;
   /** One entry per name, undefined if there is no such table. Throws if there is no such database. */
   tables(db: string, names: readonly string[]): Promise<(TableMeta | undefined)[]>;
-  /** One table without waiting; undefined if there is none, or if only `tables` can tell. Remote clients omit it. */
+  /**
+   * Looks up one table synchronously. Undefined if it does not exist or needs `tables`. Remote
+   * clients omit this method.
+   */
   readonly peekTable?: (db: string, name: string) => TableMeta | undefined;
   /**
    * Creates the child tables that do not exist, and returns one entry per name. `tags` are converted to the types of `stable.tagIds`.
@@ -56,6 +68,9 @@ export interface MnodeService {
   ): Promise<TableMeta[]>;
   /** Topics, offsets and consumer groups. */
   readonly feed: FeedService;
-  /** Calls back after each change that caches must know of; returns a function that stops that. */
+  /**
+   * Calls `listener` after each change that invalidates caches. Returns a function that
+   * unsubscribes.
+   */
   onChange(listener: (change: CatalogChange) => void): () => void;
 }

@@ -14,16 +14,19 @@ import { COLUMNS_MAX, TAGS_MAX, type SqlType, type TagValue } from '@tdnode/comm
 import { MAX_ROW_WRITE_BYTES } from '../limits.ts';
 import { batchOf, name, precision, tagValue } from '../values.ts';
 
-/** On serverPort: takes `rowWrite` and returns `rowsWritten`. It is authorized like a statement. */
+/**
+ * HTTP path on serverPort that takes `rowWrite` and returns `rowsWritten`. It is authorized like a
+ * statement.
+ */
 export const ROW_WRITE_PATH = '/rpc/sql/write';
 
-/** Refusals that a result lists. */
+/** Maximum number of rejected rows that a result lists. */
 export const MAX_ROW_REFUSALS = 100;
 const MAX_SETS = 10_000;
 const MAX_TABLES = 10_000;
 
 const column = struct({
-  /** Omitted: the table's column at the same position; the set must then have all columns. */
+  /** If omitted, the table's column at the same position; the set must then have all columns. */
   name: optional(name),
   /** The coordinator checks it, and names the column if it is unknown. */
   type: u8 as Shape<SqlType>,
@@ -32,7 +35,10 @@ export type RowSetColumn = TypeOf<typeof column>;
 
 const table = struct({
   name,
-  /** How many rows of the batch it has, after those of the tables before it. With 0 it is only created. */
+  /**
+   * Its number of rows in the batch, which follow those of the previous tables. With 0, the table
+   * is only created.
+   */
   rows: count,
   /** Used only if the table is created. */
   tags: list(tagValue, TAGS_MAX),
@@ -57,21 +63,25 @@ const rowSet = struct({
   batch: batchOf(MAX_ROW_WRITE_BYTES, { isTrusted: false }),
 });
 
-/** Rows of one or more tables of a database that share their columns. Columns that it leaves out are NULL. */
+/** Rows of one or more tables of a database that share their columns. Omitted columns are NULL. */
 export interface RowSet<Tag = TagValue> extends Omit<TypeOf<typeof rowSet>, 'tables'> {
   readonly tables: readonly RowSetTable<Tag>[];
 }
 
-/** The request. */
+/** The shape of a `RowWrite`. */
 export const rowWrite = struct({
   sets: list(rowSet, MAX_SETS),
-  /** Whether the valid rows are stored when others are refused. Otherwise the first refusal fails the write, as in SQL. */
+  /**
+   * Whether the valid rows are stored when others are rejected. Otherwise the first invalid row
+   * fails the write, as in SQL.
+   */
   isPartial: bool,
 });
 
 /**
- * One write. A value is stored as it is or refused: numbers convert between types, and timestamps between precisions, only without
- * loss, except for rounding to FLOAT. A missing table or column, a column of another kind and an unfit tag fail the whole write.
+ * One write of typed rows. A value is stored exactly or rejected: conversions between number types
+ * and between timestamp precisions must be lossless, except for rounding to FLOAT. A missing table
+ * or column, a column of an incompatible type, or an invalid tag fails the whole write.
  */
 export interface RowWrite<Tag = TagValue> extends Omit<TypeOf<typeof rowWrite>, 'sets'> {
   readonly sets: readonly RowSet<Tag>[];
@@ -80,21 +90,21 @@ export interface RowWrite<Tag = TagValue> extends Omit<TypeOf<typeof rowWrite>, 
 /** A row that was not stored. */
 const refusal = struct({
   table: name,
-  /** Its position in the write, counted from 1 through all sets. */
+  /** Its 1-based position in the write, across all sets. */
   row: count,
   reason: text(4096),
 });
 export type RowRefusal = TypeOf<typeof refusal>;
 
-/** What became of a write: each of its rows is in one of the three counts. */
+/** The result of a write. Each row is in exactly one of the three counts. */
 export const rowsWritten = struct({
   /** Rows accepted. Where a timestamp exists already, the database's `update` option applies. */
   rows: count,
   /** Rows older than the database's `keep`. */
   expired: count,
-  /** Rows refused for another reason. */
+  /** Rows rejected for another reason. */
   refused: count,
-  /** The first of those. */
+  /** The first few of the rejected rows. */
   refusals: list(refusal, MAX_ROW_REFUSALS),
 });
 export type RowsWritten = TypeOf<typeof rowsWritten>;

@@ -21,11 +21,11 @@ import type { Batch } from '@tdnode/common';
 import { DNODES_MAX, MAX_SQL_BYTES } from '../limits.ts';
 import { endPoint, name, precision, resultColumns, sqlDialect } from '../values.ts';
 
-/** Takes `sqlRequest`, and streams `sqlHead` and batches. */
+/** HTTP path that takes `sqlRequest`, and streams `sqlHead` and batches. */
 export const SQL_PATH = '/rpc/sql';
-/** Takes `sqlHello`, and returns `sqlWelcome`. */
+/** HTTP path that takes `sqlHello`, and returns `sqlWelcome`. */
 export const SQL_HELLO_PATH = '/rpc/sql/hello';
-/** A statement and the fields around it. */
+/** Maximum size of a `sqlRequest`: the statement plus the other fields. */
 export const MAX_SQL_REQUEST_BYTES = MAX_SQL_BYTES + 1024;
 
 const zone = text(256);
@@ -39,38 +39,41 @@ const connection = struct({
 });
 export type SqlConnection = TypeOf<typeof connection>;
 
-/** A statement. */
+/** A request to execute one statement. */
 export const sqlRequest = struct({
   sql: blob(MAX_SQL_BYTES),
-  /** The database of bare names, for this request only. */
+  /** The database of unqualified names, for this request only. */
   db: maybe(name),
-  /** Undefined: the server's. */
+  /** If undefined, the server's. */
   timezone: maybe(zone),
-  /** Undefined: a single request, which shares the database of `use` with all others of its user and password. */
+  /**
+   * Undefined for a standalone request, which shares the database of `use` with all others of the
+   * same user and password.
+   */
   connection: maybe(connection),
-  /** Omitted: the user's dialect, or else the server's. */
+  /** If omitted, the user's dialect, or else the server's. */
   dialect: trailing(sqlDialect),
 });
 
 /** Opens a connection, keeps it listed, or ends it. */
 export const sqlHello = struct({ connection, isLeaving: bool });
 
-/** What a connection learns of the server. */
+/** The server's response to `sqlHello`. */
 export const sqlWelcome = struct({
   /** The result of `server_version()`. */
   version: text(64),
-  /** As the server's taos.cfg has it. */
+  /** The time zone in the server's taos.cfg. */
   timezone: zone,
-  /** Of all dnodes. */
+  /** The endpoints of all dnodes. */
   endPoints: list(endPoint, DNODES_MAX),
 });
 export type SqlWelcome = TypeOf<typeof sqlWelcome>;
 
-/** The frame before the batches. */
+/** The header frame of a result, which precedes the batches. */
 export const sqlHead = union({
   /** `db`: the database that `use` chose. */
   affected: variant(0, { rows: count, columns: optional(resultColumns), db: optional(name) }),
-  /** `precision`: of the TIMESTAMP columns that do not have their own. */
+  /** `precision` applies to the TIMESTAMP columns that do not have their own. */
   rows: variant(1, { columns: resultColumns, precision }),
 });
 export type SqlHead = TypeOf<typeof sqlHead>;

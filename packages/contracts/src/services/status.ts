@@ -1,6 +1,6 @@
 /**
- * The report that a dnode sends the mnode leader every `statusInterval`. The response repeats the commands of dnode.ts that the dnode
- * has missed, so every command may arrive twice.
+ * The report that a dnode sends the mnode leader every `statusInterval`. The response repeats the
+ * commands of dnode-commands.ts that the dnode has missed, so every command may arrive twice.
  */
 import {
   count,
@@ -48,10 +48,10 @@ const load = struct({ cpu: f64, memory: f64, disk: f64, bandwidth: f64 });
 export type HostLoad = TypeOf<typeof load>;
 
 const report = struct({
-  /** 0: it has never joined a cluster. */
+  /** 0 if it has never joined a cluster. */
   dnodeId: count,
   endPoint,
-  /** Empty: it has never joined a cluster. */
+  /** Empty if it has never joined a cluster. */
   clusterId: id,
   /** See `versionWithLevel`. */
   version: id,
@@ -60,7 +60,7 @@ const report = struct({
   load,
   parameters,
   vnodes: list(vnodeReport, MAX_VNODES),
-  /** Omitted: it runs no continuous queries, and wants none. */
+  /** Omitted if it neither runs nor accepts continuous queries. */
   streams: optional(streamsReport),
 });
 export type StatusReport = TypeOf<typeof report>;
@@ -81,24 +81,36 @@ const response = union({
     dnodes: addresses,
     /** The dnodes that have an mnode, the leader first. */
     mnodes: addresses,
-    /** The replica id of the mnode that this dnode is to have; 0: none. One of another incarnation is to stop. */
+    /**
+     * The replica id of the mnode that this dnode must run, or 0 for none. An mnode of another
+     * incarnation must stop.
+     */
     mnodeId: count,
     commands: list(command, MAX_VNODES),
-    /** The continuous queries that this dnode is to run; omitted: those that it reported. */
+    /**
+     * The continuous queries that this dnode must run. Omitted if they are the ones that it
+     * reported.
+     */
     streams: optional(streamDefinitions),
     /** The cluster's committed feature level. */
     featureLevel: trailing(count),
   }),
   /** No `create dnode` has named this endpoint. It serves nothing, and keeps reporting. */
   unknown: variant(1, { detail: message }),
-  /** Its parameters, version or ids do not fit. It stays offline, logs why, and keeps reporting. */
+  /**
+   * Its parameters, version or ids do not match the cluster's. It stays offline, logs why, and
+   * keeps reporting.
+   */
   refused: variant(2, { reason: message, detail: message }),
-  /** It was dropped and may not come back with its old data. It exits with status 78. */
+  /** It was dropped and may not rejoin with its old data. It exits with status 78. */
   dropped: variant(3, { detail: message }),
 });
 export type StatusAnswer = TypeOf<typeof response>;
 
-/** Dnodes of no cluster, or of another, may call it too: that is how they join, and how `show dnodes` knows why one is refused. */
+/**
+ * The status report call. Dnodes of no cluster, or of another, may also call it: that is how they
+ * join, and how `show dnodes` knows why one is rejected.
+ */
 export const status = call({
   name: 'mnode.status',
   request: report,

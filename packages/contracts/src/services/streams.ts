@@ -15,28 +15,28 @@ import { name, sqlDialect } from '../values.ts';
 
 const MAX_STREAMS = 65_536;
 
-/** Longer errors are cut. */
+/** Maximum length of a reported error message. Longer ones are truncated. */
 export const STREAM_ERROR_CHARACTERS = 512;
 
 /** What `create stream` adds to a continuous query. */
 const options = struct({
   name,
-  /** False: of the windows before its creation, only those are computed that receive rows later. */
+  /** If false, windows before its creation are computed only if they receive rows later. */
   fillsHistory: bool,
-  /** How long a window waits for late rows; omitted: as taos.cfg says. */
+  /** How long a window waits for late rows. If omitted, the taos.cfg setting applies. */
   watermarkMs: optional(f64),
 });
 export type StreamOptions = TypeOf<typeof options>;
 
 const definition = struct({
-  /** `vgId:uid` of the table that it writes, as `kill stream` takes it. */
+  /** `vgId:uid` of its target table, as `kill stream` takes it. */
   id: text(64),
-  /** Of the table that it writes. */
+  /** The uid of its target table. */
   uid: f64,
   db: name,
   table: name,
   user: name,
-  /** The database of bare names in `sql`. */
+  /** The database of unqualified names in `sql`. */
   sessionDb: maybe(name),
   timezone: name,
   dialect: sqlDialect,
@@ -44,7 +44,7 @@ const definition = struct({
   created: f64,
   /** The select. */
   sql: text(16_384),
-  /** Omitted: it was made by `create table … as select`. */
+  /** Omitted if it was created by `create table … as select`. */
   options: optional(options),
 });
 export type StreamDefinition = TypeOf<typeof definition>;
@@ -53,9 +53,9 @@ export type StreamDefinition = TypeOf<typeof definition>;
 export const streamDefinitions = list(definition, MAX_STREAMS);
 
 const progress = {
-  /** When it ran last, ms since 1970. */
+  /** When it last ran, ms since 1970. */
   ranAt: f64,
-  /** How long that took. */
+  /** The duration of that run. */
   elapsedUs: f64,
   /** How often it has run on this dnode. */
   cycles: f64,
@@ -65,7 +65,7 @@ const progress = {
   isFailing: bool,
   /** Its last error on this dnode; empty if there was none. */
   error: text(STREAM_ERROR_CHARACTERS * 3),
-  /** When that occurred last, ms since 1970. */
+  /** When that error last occurred, ms since 1970. */
   errorAt: f64,
 };
 export type StreamProgress = ObjectOf<typeof progress>;
@@ -86,7 +86,7 @@ export type StreamRun = TypeOf<typeof run>;
 
 /** What a dnode reports of the continuous queries that it runs. */
 export const streamsReport = struct({
-  /** `streamsHash` of those that it was assigned. */
+  /** `streamsHash` of the queries assigned to it. */
   hash: f64,
   runs: list(run, MAX_STREAMS),
 });

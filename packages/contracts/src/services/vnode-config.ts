@@ -1,4 +1,4 @@
-/** What a vnode must know to exist. It is stored as the vnode's config.json. */
+/** The configuration that a vnode is created with and stores as its config.json. */
 import { crc32 } from 'node:zlib';
 import { count, f64, list, optional, struct, type TypeOf } from '@tdnode/codec';
 import type { DbOptions } from '@tdnode/common';
@@ -11,7 +11,7 @@ const MAX_STABLE_KEEPS = 1_000_000;
 export const dnodeAddress = struct({ dnodeId: count, endPoint });
 export type DnodeAddress = TypeOf<typeof dnodeAddress>;
 
-/** For how many days the rows of a supertable are kept. */
+/** The number of days for which a supertable's rows are kept. */
 const stableKeep = struct({ uid: f64, days: f64 });
 export type StableKeep = TypeOf<typeof stableKeep>;
 
@@ -22,9 +22,9 @@ export const vnodeConfig = struct({
   options: dbOptions,
   /** In the order of `show vgroups`. */
   replicas: list(dnodeAddress, MAX_REPLICAS),
-  /** Supertables whose rows are kept for fewer days than the database's; omitted: there are none. */
+  /** Supertables with a shorter retention than the database's. Omitted if there are none. */
   stableKeeps: optional(list(stableKeep, MAX_STABLE_KEEPS)),
-  /** Omitted: the database has no topic, and no continuous query reads it. */
+  /** Omitted if the database has no topic and no continuous query reads it. */
   feedKeep: optional(feedKeep),
 });
 export type VnodeConfig = TypeOf<typeof vnodeConfig>;

@@ -1,4 +1,4 @@
-/** What a vnode says about itself, in its statistics and in its dnode's status reports. */
+/** A vnode's state as it appears in its statistics and in its dnode's status reports. */
 import {
   advisory,
   bool,
@@ -14,13 +14,13 @@ import {
 import { Level } from '../levels.ts';
 import { MAX_REPLICAS } from '../limits.ts';
 
-/** As `show vgroups` and `show mnodes` print it. */
+/** A replica's role, as `show vgroups` and `show mnodes` print it. */
 const role = oneOf('master', 'slave', 'syncing', 'unsynced', 'offline');
 export type ReplicaRole = TypeOf<typeof role>;
 
 /** The members of a vgroup as its own WAL has them: replica ids, ascending. */
 const members = struct({
-  /** Of the WAL record that set them; 0: as created. */
+  /** The version of the WAL record that set them, or 0 for the initial members. */
   version: count,
   voters: list(count, MAX_REPLICAS),
   learners: list(count, MAX_REPLICAS),
@@ -32,7 +32,7 @@ const damageReport = struct({
   /** The first few files, relative to the replica's folder. */
   files: list(text(256), 16),
   count,
-  /** No other replica can restore them. */
+  /** Whether no other replica can restore them. */
   isBeyondRepair: bool,
 });
 export type DamageReport = TypeOf<typeof damageReport>;
@@ -42,9 +42,9 @@ const replication = struct({
   term: count,
   /** The last version in its WAL. */
   lastVersion: count,
-  /** A majority has the versions up to this one. */
+  /** The Raft commit index. */
   commit: count,
-  /** The leader's dnode; -1: unknown. */
+  /** The leader's dnode, or -1 if unknown. */
   master: f64,
   replicaId: count,
   members,
@@ -60,20 +60,22 @@ export const vnodeStats = struct({
   version: count,
   memoryBytes: count,
   fileBytes: count,
-  /** The number of its last change of the mnode's stream. */
+  /** Sequence number of the last applied change from the mnode. */
   lastChange: count,
-  /** Records that its WAL keeps. */
+  /** Number of records in its WAL. */
   logRecords: count,
   /** Flushes since it was opened. */
   commits: count,
   /** How long the last flush took; omitted before the first. */
   lastCommitMs: optional(f64),
   replication,
-  /** Omitted: no damage is known. */
+  /** Omitted if no damage is known. */
   damaged: optional(damageReport),
-  /** How often data was restored from another replica since the vnode was opened; omitted: never. */
+  /**
+   * How often data was restored from another replica since the vnode was opened. Omitted if never.
+   */
   repairs: optional(count),
-  /** Bytes of segment files that wait to be merged. */
+  /** Bytes of segment files that wait to be compacted. */
   compactionBacklog: advisory(Level.declaredCalls, count),
 });
 export type VnodeStats = TypeOf<typeof vnodeStats>;
@@ -91,9 +93,9 @@ export const vnodeReport = struct({
   points: count,
   /** Bytes on disk. */
   storage: count,
-  /** `optionsHash` of its configuration; omitted: unknown. */
+  /** `optionsHash` of its configuration, if known. */
   optionsHash: optional(f64),
-  /** The number of its last change of the mnode's stream. Only leaders report it. */
+  /** Sequence number of the last applied change from the mnode. Only leaders report it. */
   lastChange: optional(count),
   /** Only leaders report them. */
   members: optional(members),

@@ -52,10 +52,10 @@ const u32Array = mapped<Uint32Array, Uint8Array>(
 
 /** The tables of a vnode at one moment. */
 const catalog = struct({
-  /** The number of its last change of the mnode's stream. */
+  /** Sequence number of the last applied change from the mnode. */
   lastChange: count,
   tableUids: f64Array,
-  /** Of supertables and normal tables, with the version of each. */
+  /** The uids of supertables and normal tables, and the schema version of each. */
   schemaUids: f64Array,
   schemaVersions: u32Array,
 });
@@ -71,7 +71,7 @@ export type FlushProgress = TypeOf<typeof flushProgress>;
 
 const wideCount = mapped('number', u64, (value: number) => BigInt(value), Number);
 
-/** What a replica holds at one version. */
+/** Counts and hashes of a replica's content at one version. */
 export const replicaDigest = struct({
   tables: wideCount,
   rows: wideCount,
@@ -82,10 +82,16 @@ export const replicaDigest = struct({
 });
 export type ReplicaDigest = TypeOf<typeof replicaDigest>;
 
-/** Omitted: only the leader responds. Otherwise a follower does too, once it has applied this version; it redirects after 100 ms. */
+/**
+ * If omitted, only the leader responds. Otherwise a follower also does once it has applied this
+ * version, and redirects if that takes over 100 ms.
+ */
 const atLeast = optional(f64);
 
-/** One replica, once it has applied `version`; it redirects after 100 ms. */
+/**
+ * Addresses one replica, which responds once it has applied `version` and redirects if that takes
+ * over 100 ms.
+ */
 const replicaAt = { vgId, dnodeId: count, version: count };
 
 /** A request with a `dnodeId` goes to the replica there. Any other goes to the vgroup's leader, and is retried after a failover. */
@@ -97,13 +103,16 @@ export const vnodeCalls = service('vnode', {
       vgId,
       fragment: runnableFragment,
       atLeast,
-      /** The last split that the query knows of; it reads the tables that the vgroup had then. */
+      /** The last split that the query knows. It reads the tables that the vgroup had then. */
       lastSplit: optional(count),
     }),
     isIdempotent: true,
     maxBytes: MAX_LARGE_BYTES,
   }),
-  /** Reads the change feed: a head, then batches, which in the feed of a whole database follow their schema. */
+  /**
+   * Reads the change feed: a header frame, then batches. In the feed of a whole database, a schema
+   * frame precedes the batches of each schema.
+   */
   feed: stream({
     since: Level.declaredCalls,
     request: struct({ vgId, ...feedRead, atLeast }),
@@ -118,7 +127,10 @@ export const vnodeCalls = service('vnode', {
     frames: [replicaDigest],
     isIdempotent: true,
   }),
-  /** Starts a flush unless the files cover `version`, and with `compacts` then rewrites all files. Repeated until it says `done`. */
+  /**
+   * Starts a flush unless the files cover `version`, and with `compacts` then rewrites all files.
+   * The caller polls until it returns `done`.
+   */
   flush: call({
     since: Level.declaredCalls,
     request: struct({ ...replicaAt, compacts: bool }),
@@ -157,11 +169,14 @@ export type FlushRequest = RequestOf<typeof vnodeCalls.flush>;
 const writeKind = oneOf('submit', 'change', 'digest');
 export type WriteKind = TypeOf<typeof writeKind>;
 
-/** The version that a write got in its vgroup. */
+/** The version that was assigned to a write in its vgroup. */
 const writeResult = struct({ version: count });
 export type WriteResult = TypeOf<typeof writeResult>;
 
-/** Writes have faster ways than this call: the engines' `work` message, and frames on the replication connection. */
+/**
+ * The generic call for a write. Writes also have faster paths: the engines' `work` message, and
+ * frames on the replication connection.
+ */
 export const vnodeWrite = call({
   name: 'vnode.write',
   request: struct({ vgId, kind: writeKind, payload: blob(MAX_LARGE_BYTES) }),
@@ -173,14 +188,14 @@ export const vnodeWrite = call({
 /** Buffers in requests are copied before the call returns; those in responses belong to the caller. */
 export interface VnodeService extends Service<typeof vnodeCalls> {
   /**
-   * Logs and applies a submit (docs/format/submit.md), a change (docs/format/change.md) or an empty `digest`. Resolves when it is
-   * acknowledged as `walLevel`, `fsync` and `quorum` say. A change of the mnode's stream, or of a tag, also waits until a majority
-   * has synced it.
+   * Logs and applies a submit (docs/format/submit.md), a change (docs/format/change.md) or an empty
+   * `digest`. Resolves when it is as durable as `walLevel`, `fsync` and `quorum` require. A change
+   * from the mnode's stream, or of a tag, also waits until a majority has synced it.
    */
   readonly write: (vgId: VgId, kind: WriteKind, payload: Uint8Array) => Promise<WriteResult>;
 }
 
-/** The vnodes at an endpoint. */
+/** Returns a client of the vnodes at an endpoint. */
 export function remoteVnodes(client: CallClient, endPoint: () => string = () => ''): VnodeService {
   return {
     ...clientOf(vnodeCalls, client, endPoint),
@@ -188,7 +203,7 @@ export function remoteVnodes(client: CallClient, endPoint: () => string = () => 
   };
 }
 
-/** The counterpart of `remoteVnodes`. */
+/** Registers the handlers that `remoteVnodes` calls. */
 export function serveVnodes(server: CallServer, vnodes: VnodeService): void {
   serve(server, vnodeCalls, vnodes);
   server.handle(vnodeWrite, (write) => vnodes.write(write.vgId, write.kind, write.payload));
