@@ -1,9 +1,12 @@
-/** Time partitions: `days` long each, numbered by floor(time / length), so that times before 1970 count down. */
+/**
+ * Time partitions are `days` long and numbered floor(time / length), so those before 1970 are
+ * negative.
+ */
 import { nextTime, storedNanoseconds, ticksOfStored, type Precision } from '@tdnode/common';
 
 const TICKS_PER_DAY: { readonly [P in Precision]: number } = { ms: 864e5, us: 864e8, ns: 864e11 };
 
-/** The partitioning of one database; never changes. Times are stored times. */
+/** The immutable partitioning of one database. Timestamps are in their stored representation. */
 export class PartitionSpan {
   readonly #ticks: number;
   readonly #isNanoseconds: boolean;

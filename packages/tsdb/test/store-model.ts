@@ -1,6 +1,6 @@
 /**
- * For tests of the store: a plain model of what it should answer (rows in a map by time), a log that is
- * replayed after a reopen, and the submit payloads for both.
+ * Test support: a reference model of the store (rows in a map by timestamp), a log that is replayed
+ * after a reopen, and an encoder of submit payloads.
  */
 import {
   ColumnForm,
@@ -170,7 +170,7 @@ function encodeStrings(values: readonly Value[]): Uint8Array[] {
   return [new Uint8Array(offsets.buffer), nulls, ...parts];
 }
 
-/** The rows of a cursor as plain values, and the rows of each of its blocks. Closes it. */
+/** Drains and closes a cursor. Returns its rows as plain values, grouped by block. */
 export function readAll(
   cursor: BlockCursor,
   columns: readonly Column[],
@@ -194,7 +194,10 @@ export function readAll(
 
 const decoder = new TextDecoder();
 
-/** Vector values in the model's terms: strings as text, integers that fit as numbers. */
+/**
+ * Converts a vector's value to the model's form: bytes become a string, and integers that fit
+ * become numbers.
+ */
 export function plain(value: null | number | bigint | Uint8Array): Value {
   if (value instanceof Uint8Array) return decoder.decode(value);
   if (typeof value === 'bigint' && value >= -(2n ** 53n) && value <= 2n ** 53n)
@@ -202,7 +205,7 @@ export function plain(value: null | number | bigint | Uint8Array): Value {
   return value;
 }
 
-/** A store and what it should answer. */
+/** A store together with its expected contents. */
 export class StoreModel {
   store: Store;
   columns: Column[];
@@ -211,9 +214,9 @@ export class StoreModel {
   readonly log: Logged[] = [];
   readonly tables = new Map<number, Map<number, Row>>();
   readonly dropped = new Set<number>();
-  /** How many compactions came to their end. */
+  /** The number of completed compactions. */
   compactions = 0;
-  /** Of the files that are written from now on. */
+  /** The format of new files. */
   format: SegmentFormat = 2;
   readonly cache = new PageCache();
   #fs: FileSystem;
@@ -267,7 +270,7 @@ export class StoreModel {
     this.#note(record);
   }
 
-  /** What the record makes of the rows that should be there. */
+  /** Applies a record to the expected rows. */
   #note(record: Logged): void {
     if (record.kind === 'drop') {
       this.dropped.add(record.tid);
@@ -299,7 +302,7 @@ export class StoreModel {
     }
   }
 
-  /** Takes back everything above a version, as a replica does whose master was deposed. */
+  /** Rolls back all later versions, as a replica does after its leader is deposed. */
   undoTo(version: number): void {
     this.log.length = version;
     this.tables.clear();
@@ -309,7 +312,9 @@ export class StoreModel {
     this.reopen();
   }
 
-  /** Opens the store again, on another file system if one is given, and replays what was not in files. */
+  /**
+   * Reopens the store, on another file system if one is given, and replays the unflushed records.
+   */
   reopen(fs = this.#fs): void {
     this.#fs = fs;
     this.store = this.#open();
@@ -318,7 +323,7 @@ export class StoreModel {
     }
   }
 
-  /** What a cursor should give, ascending. */
+  /** The rows that a cursor should return, ascending. */
   expected(
     tid: number,
     columns: readonly Column[],
@@ -344,7 +349,7 @@ export class StoreModel {
     };
   }
 
-  /** Brings a record to the store. */
+  /** Applies a record to the store. */
   #apply(version: number, record: Logged): void {
     if (record.kind === 'drop') return this.store.dropTables(version, [record.tid]);
     if (record.kind === 'delete') return this.store.deleteRows(version, [record.tid], record);
@@ -360,7 +365,7 @@ export class StoreModel {
   }
 }
 
-/** Gives a row the values of an older one where it has none. */
+/** Fills a row's NULL or missing columns from an older row. */
 function fillFrom(row: Map<number, Value>, older: Row | undefined): void {
   for (const [colId, value] of older ?? [])
     if ((row.get(colId) ?? null) === null) row.set(colId, value);

@@ -1,6 +1,6 @@
 /**
- * A small segment with every type and both kinds of block, for tests and for the fixture `segment-v1.seg`:
- * what that file must still read as. So change it only together with a new version of the format.
+ * A small segment with every type, and with regular and irregular timestamps. It is also the
+ * expected content of the fixture `segment-v1.seg`, so change it only with a new format version.
  */
 import { SqlType } from '@tdnode/common';
 import type { StrVector, Vector } from '@tdnode/common';

@@ -1,13 +1,14 @@
-/**
- * Bytes with views of every width over them: what encoders append to and decoders read from.
- *
- * Invariants: the memory starts at a multiple of 8 and has `SLACK` readable bytes beyond its capacity, so that
- * bit unpackers may load one word too many; views are replaced when the memory grows, never kept over `reserve`.
- * Multi-byte values have the host's order, which is little-endian on every platform that Node supports here.
- */
 const SLACK = 16;
 
-/** Growing memory with its views; see the head of this file. */
+/**
+ * A growable byte buffer with 8-bit, 32-bit and double views. Encoders append to it and decoders
+ * read from it.
+ *
+ * The memory is 8-byte aligned and has `SLACK` readable bytes beyond its capacity, so bit unpackers
+ * may load one word too many. Growing replaces the views, so they must not be kept across
+ * `reserve`. Multi-byte values use the host's byte order, which is little-endian on all supported
+ * platforms.
+ */
 export class AlignedBytes {
   bytes!: Uint8Array<ArrayBuffer>;
   words!: Int32Array<ArrayBuffer>;
@@ -24,7 +25,7 @@ export class AlignedBytes {
     return this.bytes.length - SLACK;
   }
 
-  /** Room for `extra` bytes after `size`. */
+  /** Ensures capacity for `extra` bytes after `size`. */
   reserve(extra: number): void {
     if (this.size + extra <= this.capacity) return;
     const kept = this.bytes.subarray(0, this.size);
@@ -32,7 +33,9 @@ export class AlignedBytes {
     this.bytes.set(kept);
   }
 
-  /** Fills with zeros up to a multiple of 8; at most 7 bytes, which `reserve` need not count. */
+  /**
+   * Pads with zeros to a multiple of 8. The padding always fits, so `reserve` need not count it.
+   */
   align(): void {
     const end = (this.size + 7) & ~7;
     this.bytes.fill(0, this.size, end);
@@ -46,7 +49,7 @@ export class AlignedBytes {
   }
 }
 
-/** The next multiple of 8. */
+/** Rounds up to a multiple of 8. */
 export function align8(offset: number): number {
   return (offset + 7) & ~7;
 }

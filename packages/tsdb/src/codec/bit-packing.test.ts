@@ -1,5 +1,6 @@
 /**
- * Aim: every width comes back, in whole mini-blocks (unrolled) and in parts of one (looped), beside other widths.
+ * Every bit width round-trips, in full mini-blocks (unrolled), in partial ones (looped), and next
+ * to other widths.
  */
 import { seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -27,17 +28,17 @@ function roundTrip(values: Int32Array, widths: readonly number[]): Int32Array {
   return out.subarray(0, rows);
 }
 
-test.each(Array.from({ length: 33 }, (_, width) => width))('width %i comes back', (width) => {
+test.each(Array.from({ length: 33 }, (_, width) => width))('width %i round-trips', (width) => {
   for (const rows of [1, 2, 31, 32, 33, 127, 128, 129, 300]) {
     const widths = Array.from({ length: miniBlocks(rows) }, () => width);
     const values = valuesOfWidths(widths, rows);
-    // The largest value, first, last and at a mini-block's end.
+    // Put the largest value first, last, and at the end of a mini-block.
     for (const i of [0, Math.min(rows, MINI_BLOCK) - 1, rows - 1]) values[i] = 2 ** width - 1;
     expect([...roundTrip(values, widths)]).toEqual([...values]);
   }
 });
 
-test('mini-blocks of different widths stand side by side', () => {
+test('adjacent mini-blocks of different widths round-trip', () => {
   const widths = [0, 32, 1, 17, 0, 31, 5];
   const values = valuesOfWidths(widths, 7 * MINI_BLOCK - 50);
   expect([...roundTrip(values, widths)]).toEqual([...values]);

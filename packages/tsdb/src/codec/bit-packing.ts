@@ -1,26 +1,28 @@
 /**
- * Bit packing in mini-blocks: 128 values share one width, so that an outlier widens only its neighbours.
+ * Bit packing in mini-blocks: 128 values share one bit width, so an outlier widens only its own
+ * mini-block.
  *
- * A mini-block starts at a 32-bit word; value i of it lies in bits [i·width, (i+1)·width), counted from the low bit
- * of the first word. Whole mini-blocks are undone by unrolled unpackers, the last one by a loop that loads two words
- * for every value, also where one would do: hence words must be readable one beyond the last.
+ * A mini-block starts at a 32-bit word. Its value i occupies bits [i·width, (i+1)·width), counted
+ * from the low bit of the first word. Full mini-blocks are decoded by unrolled unpackers. A partial
+ * one is decoded by a loop that always loads two words per value, so the word after the last must
+ * be readable.
  */
 import { unpackerOf } from './unpackers.ts';
 
-/** Values that share one width: part of the format. */
+/** The number of values that share one bit width. Part of the file format. */
 export const MINI_BLOCK = 128;
 
-/** Mini-blocks of `rows` values. */
+/** The number of mini-blocks needed for `rows` values. */
 export function miniBlocks(rows: number): number {
   return (rows + MINI_BLOCK - 1) >>> 7;
 }
 
-/** Bits that hold `value`, read as unsigned. */
+/** The number of bits needed for `value`, read as unsigned. */
 export function bitWidth(value: number): number {
   return 32 - Math.clz32(value);
 }
 
-/** Where packed words lie, and the widths of their mini-blocks. */
+/** The location of packed words and of their mini-blocks' bit widths. */
 export interface PackedWords {
   readonly words: Int32Array;
   /** Index of the first word. */
@@ -30,7 +32,7 @@ export interface PackedWords {
   readonly widthsAt: number;
 }
 
-/** Words that `rows` values take. */
+/** The number of words that `rows` packed values occupy. */
 export function packedWordCount(target: PackedWords, rows: number): number {
   let words = 0;
   for (let from = 0, block = target.widthsAt; from < rows; from += MINI_BLOCK, block++) {
@@ -56,7 +58,7 @@ export function pack(target: PackedWords, values: Int32Array, rows: number): num
       if (bit >= 32) {
         words[at++] = word;
         bit -= 32;
-        // In two steps: a shift by 32 would be a shift by 0.
+        // Shift in two steps, because JavaScript treats a shift by 32 as a shift by 0.
         word = (value >>> 1) >>> (width - bit - 1);
       }
     }
@@ -77,7 +79,7 @@ export function unpack(source: PackedWords, out: Int32Array, rows: number): numb
   return at;
 }
 
-/** Unpacks one mini-block of `count` values that begins at `words[at]` to `out[to]`. */
+/** Unpacks one mini-block of `count` values from `words[at]` into `out`, starting at index `to`. */
 export function unpackBlock(
   words: Int32Array,
   at: number,
@@ -102,7 +104,7 @@ export function unpackBlock(
   }
 }
 
-/** Turns zigzag differences, in place, into sums that start from `value`. */
+/** Replaces zigzag-encoded deltas, in place, with their prefix sums starting from `value`. */
 export function sumZigzag(out: Int32Array, rows: number, value: number): void {
   for (let i = 0; i < rows; i++) {
     const x = out[i]!;
@@ -111,7 +113,7 @@ export function sumZigzag(out: Int32Array, rows: number, value: number): void {
   }
 }
 
-/** Turns differences, in place, into sums that start from `value`. */
+/** Replaces deltas, in place, with their prefix sums starting from `value`. */
 export function sumDeltas(out: Int32Array, rows: number, value: number): void {
   for (let i = 0; i < rows; i++) {
     value = (value + out[i]!) | 0;

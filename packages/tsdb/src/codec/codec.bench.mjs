@@ -1,6 +1,7 @@
 /**
- * Speed and size of the codecs on meters: a current that walks (FLOAT, 3 decimals), a voltage (INT), a phase (FLOAT, 3
- * decimals), a row a second; and on what is less kind. Run on the built package:
+ * Measures the speed and size of the codecs on meter data and on less compressible data. A meter
+ * has one row per second, with a current (FLOAT, a random walk with 3 decimals), a voltage (INT)
+ * and a phase (FLOAT, 3 decimals). Run it on the built package:
  *
  *   node packages/tsdb/src/codec/codec.bench.mjs
  */

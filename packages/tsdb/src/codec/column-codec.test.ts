@@ -1,6 +1,6 @@
 /**
- * Aim: what is encoded comes back bit for bit (NULL as NULL), at every level of compression, for every type.
- * Method: fast-check over shapes of columns that lead to each encoding, with the extremes mixed in.
+ * Every type round-trips bit for bit, NULLs included, at every compression level. fast-check
+ * generates columns that trigger each encoding, with extreme values mixed in.
  */
 import fc from 'fast-check';
 import { NULL_BIGINT, SqlType, storedSecond, vectorValue } from '@tdnode/common';
@@ -19,7 +19,7 @@ const runs = { seed: 20210, numRuns: 60 };
 
 function encodeOne(vector: Vector, type: SqlType, rows: number, comp: 0 | 1 | 2): AlignedBytes {
   const out = new AlignedBytes(64);
-  // Not at the start: offsets must be relative to the column.
+  // Start at a non-zero offset, to check that offsets are relative to the column.
   out.reserve(8);
   out.size = 8;
   encoder.encode(out, vector, { type, rows, comp });
@@ -50,7 +50,7 @@ function expectDoubles(values: readonly number[], type: SqlType): void {
   }
 }
 
-/** Columns of up to three mini-blocks, and now and then a whole block. */
+/** Columns of up to three mini-blocks, and occasionally a full block. */
 function column(value: fc.Arbitrary<number>): fc.Arbitrary<number[]> {
   return fc.oneof(
     { weight: 4, arbitrary: fc.array(value, { minLength: 1, maxLength: 400, size: 'max' }) },
@@ -88,7 +88,7 @@ function integerIn(low: number, high: number): fc.Arbitrary<number> {
   );
 }
 
-test.each(integers)('%s comes back', (_, type, low, high) => {
+test.each(integers)('%s round-trips', (_, type, low, high) => {
   const noMinusZero = (values: number[]) => values.map((value) => value + 0);
   fc.assert(
     fc.property(column(integerIn(low, high)), (values) => expectDoubles(noMinusZero(values), type)),
@@ -103,7 +103,7 @@ test.each(integers)('%s comes back', (_, type, low, high) => {
   );
 });
 
-test('integers that walk, count and jump take the narrowest way', () => {
+test('random walks, counters and jumps get the smallest encoding', () => {
   const walk = Array.from({ length: 1000 }, (_, i) => 1e9 + ((i * 7919) % 13) + i * 50);
   expectDoubles(walk, SqlType.INT);
   expect(encodingOf(walk, SqlType.INT)).toBe(Encoding.PACKED);
@@ -120,7 +120,7 @@ test('integers that walk, count and jump take the narrowest way', () => {
   expectDoubles(squares, SqlType.INT);
 });
 
-test('regular times in nanoseconds take a first one and a step, as all others do', () => {
+test('regular nanosecond timestamps are stored as a first value and a step', () => {
   const clock = Array.from({ length: 1000 }, (_, i) => storedSecond(1_700_000_000 + 15 * i, 25));
   expectDoubles(clock, SqlType.DOUBLE);
   expect(encodingOf(clock, SqlType.DOUBLE)).toBe(Encoding.LINEAR);
@@ -154,7 +154,7 @@ const extremes = [
 test.each([
   ['DOUBLE', SqlType.DOUBLE, (value: number) => value],
   ['FLOAT', SqlType.FLOAT, Math.fround],
-] as const)('%s comes back', (_, type, round) => {
+] as const)('%s round-trips', (_, type, round) => {
   const decimal = (places: number) =>
     fc.integer({ min: -99999, max: 99999 }).map((i) => round((i + 0) / 10 ** places));
   const shapes = [
@@ -185,7 +185,7 @@ test('short decimals are scaled, others are not', () => {
   expect(encodingOf(fractions, SqlType.DOUBLE)).toBe(Encoding.XOR);
 });
 
-test('blocks of 10000 rows come back, also in other encodings than the block before', () => {
+test('blocks of 10000 rows round-trip, even if the encoding changes between blocks', () => {
   const rows = Array.from({ length: 10_000 }, (_, i) => i);
   expectDoubles(
     rows.map((i) => (i * 7919) % 10_007),
@@ -220,7 +220,7 @@ test('NaN of any payload is NULL', () => {
   expectDoubles([...values], SqlType.INT);
 });
 
-test.each(integers)('%s of one row, and all NULL', (_, type, low, high) => {
+test.each(integers)('%s round-trips with one row and with only NULLs', (_, type, low, high) => {
   expectDoubles([low], type);
   expectDoubles([high], type);
   expectDoubles([NaN], type);
@@ -233,7 +233,7 @@ test.each(integers)('%s of one row, and all NULL', (_, type, low, high) => {
 test.each([
   ['BIGINT', SqlType.BIGINT],
   ['UBIGINT', SqlType.UBIGINT],
-] as const)('%s beyond ±2^53 comes back with its NULLs', (_, type) => {
+] as const)('%s beyond ±2^53 round-trips with its NULLs', (_, type) => {
   const value = fc.oneof(
     fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }),
     fc.constantFrom(NULL_BIGINT, -1n, 2n ** 63n - 1n, 0n, 1n - 2n ** 63n),
@@ -262,7 +262,7 @@ test.each([
 
 function stringVector(values: readonly (string | null)[]): StrVector {
   const parts = values.map((value) => new TextEncoder().encode(value ?? ''));
-  // Not at the start of `bytes`, and no bits beyond the rows that mean anything.
+  // Start at a non-zero offset in `bytes`, and leave the bitmap's bits beyond the rows clear.
   const bytes = new Uint8Array(3 + parts.reduce((sum, part) => sum + part.length, 0));
   const offsets = new Uint32Array(values.length + 1);
   const nulls = new Uint8Array((values.length + 7) >> 3).fill(0);
@@ -295,7 +295,7 @@ function expectStrings(values: readonly (string | null)[]): number {
   return encoding;
 }
 
-test('strings come back: empty is not NULL, characters of 4 bytes, repeats', () => {
+test('strings round-trip: empty strings, NULLs, 4-byte characters and repeated values', () => {
   const text = fc.oneof(
     fc.string({ unit: 'grapheme', maxLength: 20 }),
     fc.constantFrom('', null, '𝄞🎼', '北京', 'a'.repeat(300)),
@@ -311,7 +311,7 @@ test('strings come back: empty is not NULL, characters of 4 bytes, repeats', () 
   }
 });
 
-test('strings that repeat take a dictionary, others stay plain, all NULL nothing', () => {
+test('repetitive strings use a dictionary, others stay plain, and an all-NULL column has no body', () => {
   const many = Array.from({ length: 1000 }, (_, i) => `value ${i}`);
   expect(expectStrings(many)).toBe(Encoding.STRINGS);
   expect(expectStrings(many.map((_, i) => `value ${i % 7}`))).toBe(Encoding.DICTIONARY);

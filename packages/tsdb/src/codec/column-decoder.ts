@@ -1,6 +1,6 @@
 /**
- * Decodes one column of one block into a scratch. The bytes have been checked (CRC-32) by whoever read them; what
- * is still impossible here is reported by `UnknownEncoding`, which the segment reader turns into a corruption.
+ * Decodes one column of one block into scratch memory. The caller has already verified the CRC-32.
+ * An invalid encoding throws `UnknownEncoding`, which the segment reader reports as corruption.
  */
 import { inflateRawSync } from 'node:zlib';
 import { SqlType, isStringType } from '@tdnode/common';
@@ -17,23 +17,23 @@ import { readDictionary, readStrings } from './strings.ts';
 import { readWide } from './wide-integers.ts';
 import { readLane } from './xor.ts';
 
-/** A column that no version of this code wrote. */
+/** Thrown for an encoding that is unknown, or invalid for the column. */
 export class UnknownEncoding extends Error {
   override readonly name = 'UnknownEncoding';
 }
 
-/** What the index knows of a column. */
+/** The column metadata that the index supplies to the decoder. */
 export interface ColumnShape {
   readonly type: SqlType;
   readonly rows: number;
   readonly nullCount: number;
-  /** Whoever asks looks at the first so many rows only; left out: at all. */
+  /** The number of leading rows that the caller will read. Default: all. */
   readonly wanted?: number;
   /** In a shared block, the row counts of its runs. */
   readonly runs?: Uint16Array | undefined;
 }
 
-/** Decodes the column at `at`, a multiple of 8. The vector lives in `scratch`. */
+/** Decodes the column at `at`, a multiple of 8. The vector is backed by `scratch`. */
 export function decodeColumn(
   source: AlignedBytes,
   at: number,
@@ -67,7 +67,7 @@ export function isDeflated(source: AlignedBytes, at: number): boolean {
   return (source.bytes[at + 1]! & FLAG_DEFLATED) !== 0;
 }
 
-/** A deflated column as it was before. */
+/** Decompresses a deflated column, header included, into a new buffer. */
 export function inflate(source: AlignedBytes, at: number): AlignedBytes {
   const from = at + COLUMN_HEADER;
   const size = source.words[from >> 2]!;
@@ -150,7 +150,7 @@ function decodeScaled(
   let end: number;
   if (source.bytes[at] === Encoding.SCALED) {
     const by = unscaler(places, isFloat);
-    const wanted = count === 0 ? to.wanted : rows; // the others stand behind the body
+    const wanted = count === 0 ? to.wanted : rows; // exceptions follow the body, so its end is needed
     end = readPackedValues(source, bodyAt, { rows, wanted, out: data, by, isFloat });
   } else {
     end =

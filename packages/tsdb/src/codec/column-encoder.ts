@@ -1,12 +1,13 @@
 /**
- * Encodes one column of one block, and chooses the encoding: the cheapest that the values allow, by their
- * range and a sample, compared with plain by its size in bytes.
+ * Encodes one column of one block. The encoding is chosen from the range of the values and a sample
+ * of them, and is kept only if it is smaller than the plain encoding.
  *
- *   comp 0: ALL_NULL, LINEAR, PLAIN, STRINGS — what decodes at the speed of memory
- *   comp 1: all encodings
- *   comp 2: besides, deflate for strings and XOR where it saves a tenth; never for what scans decode by the million
+ * - comp 0: ALL_NULL, LINEAR, PLAIN and STRINGS, which decode at memory speed.
+ * - comp 1: all encodings.
+ * - comp 2: also deflates strings, XOR and 64-bit integers if that saves 10%. The other encodings
+ *   are never deflated, because scans decode them in bulk.
  *
- * An encoder keeps its working memory; one per thread of work is enough.
+ * An encoder reuses its working memory, so one per writer is enough.
  */
 import { deflateRawSync } from 'node:zlib';
 import { SqlType, f64Vector, isFloatType } from '@tdnode/common';
@@ -27,12 +28,12 @@ import { appendLane } from './xor.ts';
 
 /** zlib's level: 1 to 3 differ by a few percent in size, and 1 is twice as fast. */
 const DEFLATE_LEVEL = 1;
-/** Deflated bytes must be at most this share of the encoded ones. */
+/** The maximum ratio of deflated to encoded size at which deflating is worthwhile. */
 const WORTH_DEFLATING = 0.9;
 const TRIAL_BYTES = 2048;
 const WORTH_XOR = 0.95;
 const TWO_32 = 2 ** 32;
-/** The encoding of decimals, by that of their scaled integers. */
+/** Maps the encoding of the scaled integers to the encoding of the decimal column. */
 const SCALED_AS = {
   [Encoding.PACKED]: Encoding.SCALED,
   [Encoding.WIDE]: Encoding.SCALED_WIDE,
@@ -48,7 +49,7 @@ export interface ColumnJob {
   readonly runs?: Uint16Array | undefined;
 }
 
-/** Encodes columns one after the other; its scratch memory is used again. */
+/** Encodes columns one at a time, reusing its scratch memory. */
 export class ColumnEncoder {
   /** Statistics of the last encoded column: `nullCount` always, the rest only for f64 vectors. */
   readonly measured: Measure = newMeasure();
@@ -65,7 +66,7 @@ export class ColumnEncoder {
     max: 0,
   };
 
-  /** Appends the column to `out` at a multiple of 8 and ends at one. */
+  /** Appends the column to `out`. It starts and ends at a multiple of 8. */
   encode(out: AlignedBytes, vector: Vector, job: ColumnJob): void {
     this.#grow(job.rows);
     const start = out.size;
@@ -107,7 +108,7 @@ export class ColumnEncoder {
     }
     out.size = bodyAt;
     if (stats.nullCount > 0 && isFloat) {
-      // NaN is NULL in place: no bitmap.
+      // Plain floats store NULL as NaN, so they need no bitmap.
       out.size = start + COLUMN_HEADER;
       out.bytes[start + 1]! &= ~FLAG_NULLS;
       values = data;
@@ -116,7 +117,7 @@ export class ColumnEncoder {
     setEncoding(out, start, Encoding.PLAIN);
   }
 
-  /** False where the range is too wide for it. `out` may have grown by then. */
+  /** Returns false if the range of the values is too wide to pack. */
   #packIntegers(out: AlignedBytes, values: Float64Array, job: ColumnJob, start: number): boolean {
     const { min, max } = this.measured;
     const done = this.#appendIntegers(out, values, job, { min, max });
@@ -146,7 +147,8 @@ export class ColumnEncoder {
       return Encoding.PACKED;
     }
     if (max - min > WIDEST_SPREAD) return undefined;
-    // Works in place: on the scaled integers themselves, or on a copy of others where those would be.
+    // `appendWide` overwrites its input, so copy the values unless they are already in the scratch
+    // array.
     const { scaled } = this.#scaled;
     if (values !== scaled) scaled.set(values.subarray(0, rows));
     appendWide(out, scaled, rows, { low: this.#low, high: this.#high });
@@ -171,7 +173,7 @@ export class ColumnEncoder {
     const kind = type === SqlType.FLOAT ? FLOAT_DECIMALS : DOUBLE_DECIMALS;
     const s = Object.assign(this.#scaled, { isFloat: kind.isFloat });
     let places = guessPlaces(values, rows, kind);
-    // The sample may have missed values with more places: once more, from there.
+    // The sample may have missed values with more decimal places, so retry once with more.
     if (places >= 0 && !scale(values, rows, places, s)) {
       places = guessPlaces(values, rows, kind, places + 1);
       if (places >= 0 && !scale(values, rows, places, s)) places = -1;
@@ -209,7 +211,7 @@ export class ColumnEncoder {
     appendLane(out, { words, offset: 1, stride: 2 }, rows, this.#low);
   }
 
-  /** 64-bit integers keep their bits, the reserved value of NULL among them. */
+  /** Encodes 64-bit integers bit for bit. NULL is stored as its reserved value. */
   #encodeWide(out: AlignedBytes, data: BigInt64Array, job: ColumnJob, start: number): void {
     const { rows, type, comp } = job;
     this.measured.nullCount = nullCountOf(data, rows, type);
@@ -264,12 +266,13 @@ function setEncoding(out: AlignedBytes, start: number, encoding: Encoding): void
 }
 
 /**
- * The step of values that are first + i·step bit for bit, as a reader computes them; NaN where there is none. Regular times in
- * nanoseconds have one, whose bits are the ticks.
+ * Returns `step` if every value equals first + i·step bit for bit, as the decoder computes it, and
+ * NaN otherwise. Evenly spaced nanosecond timestamps qualify too, although they store their ticks
+ * in the bits of the double.
  */
 function stepOf(values: Float64Array, rows: number): number {
   const first = values[0]!;
-  let same = 1; // constants may be -0 or infinite, where first + 0 is something else
+  let same = 1; // check constants first: the formula fails for -0 and infinities
   while (same < rows && Object.is(values[same], first)) same++;
   if (same === rows) return 0;
   const step = values[1]! - first;
@@ -277,7 +280,7 @@ function stepOf(values: Float64Array, rows: number): number {
   return step;
 }
 
-/** Replaces what follows the header by its deflated form where that is a tenth smaller. */
+/** Deflates everything after the column header, if the encoding is eligible and that saves 10%. */
 function deflateWherePays(out: AlignedBytes, start: number): void {
   const encoding = out.bytes[start]!;
   const slow =
@@ -288,7 +291,7 @@ function deflateWherePays(out: AlignedBytes, start: number): void {
   if (!slow) return;
   const from = start + COLUMN_HEADER;
   const size = out.size - from;
-  // A try on the first bytes spares what doesn't deflate at all.
+  // Try a prefix first, to skip incompressible data cheaply.
   if (size > 2 * TRIAL_BYTES) {
     const trial = out.bytes.subarray(from, from + TRIAL_BYTES);
     const tried = deflateRawSync(trial, { level: DEFLATE_LEVEL });

@@ -1,7 +1,7 @@
 /**
- * Aim: testing an encoded column against a range finds the rows that decoding and comparing finds.
- * Method: fast-check over walks and scattered values of the encodings that can be tested, ranges with ends on, beside and
- * beyond the values.
+ * A range filter on an encoded column selects the same rows as decoding and comparing. fast-check
+ * generates random walks and scattered values in the supported encodings, with bounds on, next to
+ * and beyond the values.
  */
 import fc from 'fast-check';
 import { SqlType } from '@tdnode/common';
@@ -21,7 +21,7 @@ interface Sample {
   readonly values: readonly number[];
 }
 
-/** Rows of the range by bits, or undefined where the encoding is not tested. */
+/** Whether each row is in the range, or undefined if the encoding is not supported. */
 function found(sample: Sample, low: number, high: number): boolean[] | undefined {
   const { out, shape } = encode(sample);
   const bits = new Int32Array(128).fill(-1);
@@ -86,7 +86,7 @@ const samples: fc.Arbitrary<Sample> = fc
     return { type, values: type === SqlType.FLOAT ? decimals.map(Math.fround) : decimals };
   });
 
-test('rows in a range are those that decoding finds', () => {
+test('a range filter selects the same rows as decoding', () => {
   let tested = 0;
   fc.assert(
     fc.property(
@@ -111,11 +111,11 @@ test('rows in a range are those that decoding finds', () => {
     ),
     runs,
   );
-  // Constants, second differences, exceptions and wide ranges are not tested.
+  // Constants, second-order deltas, exceptions and wide ranges are not supported.
   expect(tested).toBeGreaterThan(80);
 });
 
-test('NULL, exceptions and strings are left to decoding', () => {
+test('NULLs, exceptions and strings fall back to decoding', () => {
   const walk = Array.from({ length: 256 }, (_, i) => ((i * 7) % 100) / 10);
   const isTested = (values: number[], type: SqlType) => found({ type, values }, 1, 2) !== undefined;
   expect(isTested(walk, SqlType.DOUBLE)).toBe(true);

@@ -1,8 +1,9 @@
 /**
- * Which rows of an encoded column lie in a range, where the encoding lets that be told from the integers it keeps: packed
- * ones and decimals, without NULL and without exceptions. Saves making doubles that nobody else wants.
+ * Evaluates a range filter on an encoded column without decoding it to doubles. Supports packed
+ * integers and scaled decimals that have no NULLs and no exceptions.
  *
- * Scaling back is monotonic, so that a range of values is a range of integers; its ends are found by scaling back.
+ * Unscaling is monotonic, so a range of values maps to a range of stored integers. Its bounds are
+ * found by estimating them and unscaling their neighbours.
  */
 import { SqlType, isStringType } from '@tdnode/common';
 import type { AlignedBytes } from './aligned-bytes.ts';
@@ -19,14 +20,20 @@ export interface ValueRange {
   readonly high: number;
 }
 
-/** Ends beyond this are left to whoever decodes: neighbouring integers may be the same FLOAT many times over. */
+/**
+ * Larger bounds fall back to decoding, because many adjacent integers may unscale to the same
+ * FLOAT.
+ */
 const LARGEST_END = 2 ** 31;
 const LARGEST_DISTANCE = 2 ** 32 - 1;
 
-/** Within one call only. */
+/** Scratch space, valid within one call. */
 const work = new Int32Array(MINI_BLOCK);
 
-/** Sets bit `row & 31` of `bits[row >> 5]` for the rows in the range, clears the others; false: decode it instead. */
+/**
+ * Sets bit `row & 31` of `bits[row >> 5]` for rows in the range and clears it for the others.
+ * Returns false if the caller must decode the column instead.
+ */
 export function testColumn(
   source: AlignedBytes,
   at: number,
@@ -58,7 +65,9 @@ export function testColumn(
   return true;
 }
 
-/** The least integer whose value is at least `low`; NaN where it is too large to be looked for. */
+/**
+ * The smallest integer that unscales to at least `low`, or NaN if it is too large to search for.
+ */
 function integerFrom(low: number, estimate: number, valueOf: (q: number) => number): number {
   if (low - low !== 0) return low;
   let q = Math.ceil(low * estimate);
@@ -84,7 +93,7 @@ function testPacked(
   for (let from = 0, w = head.widthsAt; from < rows; from += MINI_BLOCK, w++) {
     const width = bytes[w]!;
     if (width > 0 && from < whole) {
-      // Neighbours of one width, as many as there are.
+      // Handle consecutive mini-blocks of the same width in one call.
       const first = from;
       while (from + MINI_BLOCK < whole && bytes[w + 1] === width) {
         from += MINI_BLOCK;
@@ -103,7 +112,7 @@ function testPacked(
   }
 }
 
-/** Tests what `work` holds; returns the last distance. */
+/** Tests the unpacked values in `work`. Returns the last distance. */
 function testWork(
   order: 0 | 1,
   distance: number,

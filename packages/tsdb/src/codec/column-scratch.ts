@@ -1,6 +1,6 @@
 /**
- * Reusable memory for one decoded column. A vector decoded into a scratch holds until the next decode into
- * the same scratch; so a cursor keeps one scratch per column it hands out.
+ * Reusable memory for one decoded column. A vector is valid until the next decode into the same
+ * scratch, so a cursor keeps one scratch per column.
  */
 export class ColumnScratch {
   #f64 = new Float64Array(0);
@@ -54,7 +54,9 @@ export class ColumnScratch {
   }
 }
 
-/** At least 4096, so that blocks of usual sizes never grow it a second time. */
+/**
+ * Rounds up to a power of two, at least 4096, so that blocks of usual sizes need one allocation.
+ */
 function rounded(size: number): number {
   let capacity = 4096;
   while (capacity < size) capacity *= 2;

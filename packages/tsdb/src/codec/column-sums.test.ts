@@ -1,6 +1,6 @@
 /**
- * Aim: the sums of an encoded column's stretches are those of its decoded values.
- * Method: fast-check over walks and scattered whole numbers of all widths, cut anywhere.
+ * Sums over row ranges of an encoded column equal those of its decoded values. fast-check generates
+ * random walks and scattered integers of all widths, split at arbitrary rows.
  */
 import fc from 'fast-check';
 import { SqlType } from '@tdnode/common';
@@ -14,7 +14,10 @@ import { sumColumn } from './column-sums.ts';
 const encoder = new ColumnEncoder();
 const scratch = new ColumnScratch();
 
-/** Sums of the stretches between `bounds`, by the column and by its values; undefined: the column does not say. */
+/**
+ * Sums the ranges between `bounds`, both from the encoded column and from the values. Undefined if
+ * the encoding is not supported.
+ */
 function sumsOf(values: readonly number[], bounds: readonly number[], type: SqlType) {
   const rows = values.length;
   const out = new AlignedBytes(64);
@@ -57,7 +60,7 @@ const samples = fc
     });
   });
 
-test('sums of stretches are those of decoded values', () => {
+test('sums of row ranges equal those of the decoded values', () => {
   let known = 0;
   fc.assert(
     fc.property(samples, fc.array(fc.nat(), { minLength: 2, maxLength: 12 }), (values, cuts) => {
@@ -72,7 +75,7 @@ test('sums of stretches are those of decoded values', () => {
   expect(known).toBeGreaterThan(200);
 });
 
-test('differences that go round in 32 bits, NULL and other types are left to decoding', () => {
+test('deltas that wrap around in 32 bits, NULLs and other types fall back to decoding', () => {
   const walk = Array.from({ length: 256 }, (_, i) => (i * 7) % 100);
   const isKnown = (values: readonly number[], type: SqlType): boolean =>
     sumsOf(values, [3, 200], type).found !== undefined;

@@ -1,6 +1,6 @@
 /**
- * Sums of stretches of an encoded column, where the encoding lets them be told from the integers it keeps: packed ones and regular
- * ones, without NULL. A mean by the hour needs no more.
+ * Sums row ranges of an encoded integer column without decoding it, for queries such as an hourly
+ * average. Supports the PACKED and LINEAR encodings without NULLs.
  */
 import { isFloatType, isStringType } from '@tdnode/common';
 import type { AlignedBytes } from './aligned-bytes.ts';
@@ -10,26 +10,28 @@ import { COLUMN_HEADER, Encoding } from './column-format.ts';
 import { readPackedHead, type PackedHead } from './packed-integers.ts';
 import { addRounds, isSummable } from './packed-summers.ts';
 
-/** Stretches of rows, one behind the other: the k-th is `[bounds[k], bounds[k + 1])`, counted from row `offset` on. */
+/** Consecutive row ranges. Range k is `[bounds[k], bounds[k + 1])`, relative to row `offset`. */
 export interface Stretches {
   readonly bounds: Int32Array;
   readonly count: number;
   readonly offset: number;
 }
 
-/** Values of a column, all of them whole numbers whose sum is an exact double. */
+/** A column of integers whose sum is exactly representable as a double. */
 export interface WholeValues extends ColumnShape {
   readonly min: number;
   readonly max: number;
 }
 
-/** Differences are taken modulo 2³²; in a narrower range they are what they look like. */
+/** Deltas are stored modulo 2³². In a value range narrower than this, they cannot wrap around. */
 const WIDEST_RANGE = 2 ** 31;
 
-/** Within one call only. */
+/** Scratch space, valid within one call. */
 const total = new Float64Array(1);
 
-/** Fills `sums` with one number a stretch; false: decode the column instead. */
+/**
+ * Writes one sum per range to `sums`. Returns false if the caller must decode the column instead.
+ */
 export function sumColumn(
   source: AlignedBytes,
   at: number,
@@ -38,7 +40,7 @@ export function sumColumn(
   sums: Float64Array,
 ): boolean {
   const { type, rows, min, max } = shape;
-  // Any flag: NULL, deflated, or wider than a double.
+  // Every flag rules it out: NULLs, deflated, or 64-bit integers.
   if (isStringType(type) || isFloatType(type) || source.bytes[at + 1] !== 0) return false;
   const bodyAt = at + COLUMN_HEADER;
   if (source.bytes[at] === Encoding.LINEAR) {
@@ -63,7 +65,7 @@ function sumRegular(
   for (let k = 0; k < count; k++) {
     const from = offset + bounds[k]!;
     const to = offset + bounds[k + 1]!;
-    // From 0 on, so that there is no -0.
+    // Adding to 0 avoids a result of -0.
     sums[k] = 0 + (to - from) * first + step * (((from + to - 1) * (to - from)) / 2);
   }
 }
@@ -88,7 +90,7 @@ function sumPacked(
   const order = head.order === 0 ? 0 : 1;
   let distance = order === 0 ? 0 : head.first;
   let wordAt = head.wordsAt;
-  // The rows before the first stretch are added, too, for the distance they end with.
+  // Rows before the first range are processed too, because the deltas build on them.
   let stretch = -1;
   let from = 0;
   let stop = offset + bounds[0]!;

@@ -1,4 +1,4 @@
-/** Looking for texts in an encoded column: no row is decoded. */
+/** Evaluates string filters on an encoded column without building a vector. */
 import { isStringType, type StrVector } from '@tdnode/common';
 import { align8, type AlignedBytes } from './aligned-bytes.ts';
 import type { ColumnPlace, ColumnShape } from './column-decoder.ts';
@@ -8,8 +8,9 @@ import { bitmapBytes } from './nulls.ts';
 import { readPacked } from './packed-integers.ts';
 
 /**
- * True: no row has `text` as its value, nor within it. Values lie one after the other in every encoding, so that a value that is there is found;
- * what is found may as well reach over two values. The column, not deflated, is `[at, end)` of `source`.
+ * Returns true if no row equals or contains `text`. Every string encoding stores values
+ * contiguously, so a byte search cannot miss one. It may match across two values, so false means
+ * only "maybe". The column is `[at, end)` of `source` and must not be deflated.
  */
 export function lacksText(
   source: AlignedBytes,
@@ -25,12 +26,12 @@ function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, length);
 }
 
-/** Whether the text `bytes[from, to)` is wanted; the same for the same text. */
+/** Whether the string `bytes[from, to)` matches. Must be a pure function of those bytes. */
 export type TextTest = (bytes: Uint8Array, from: number, to: number) => boolean;
 
 /**
- * The NULLs of a column of texts, which are all left empty. `place`: where it stands, not deflated; needed only where some rows are NULL and
- * some not.
+ * Reads only the NULLs of a string column; all strings in the result are empty. `place` locates the
+ * inflated column, and must be given exactly when some but not all rows are NULL.
  */
 export function textNulls(
   place: ColumnPlace | undefined,
@@ -48,10 +49,13 @@ export function textNulls(
   return { ...texts, nulls };
 }
 
-/** Of one call only: lengths or codes of the rows. */
+/** Scratch space for lengths or dictionary codes, valid within one call. */
 let numbers = new Int32Array(4096);
 
-/** Sets `mask[row]` to 1 where the text is wanted, else to 0; false: the column, which is not deflated, has none. */
+/**
+ * Sets `mask[row]` to 1 for matching strings, and to 0 for the others and NULL. Returns false if
+ * this is not a string column. The column must not be deflated.
+ */
 export function markText(
   { source, at }: ColumnPlace,
   { type, rows }: Pick<ColumnShape, 'type' | 'rows'>,
@@ -82,7 +86,10 @@ export function markText(
   return true;
 }
 
-/** Asks for each of `count` texts that lie one after the other behind their lengths; returns where they end. */
+/**
+ * Tests `count` strings that are stored after their packed lengths. Returns the offset after the
+ * last.
+ */
 function markValues(
   source: AlignedBytes,
   at: number,

@@ -1,38 +1,42 @@
 /**
- * FLOAT and DOUBLE values as scaled integers (after ALP, Afroozeh and Boncz, SIGMOD 2024): sensors report short
- * decimals, and a decimal with d places is an integer divided by 10^d.
+ * Encodes FLOAT and DOUBLE values as scaled integers (after ALP: Afroozeh and Boncz, SIGMOD 2024).
+ * Sensors report short decimals, and a decimal with d places is an integer divided by 10^d.
  *
- * A DOUBLE comes back as i / 10^d, which is correctly rounded and so finds the value that the literal meant; a FLOAT
- * as fround(i · 10^-d): the product is off by far less than half a FLOAT's step, and multiplying is the
- * faster. Whatever does not come back bit for bit (-0, infinities, long fractions) is an exception and kept as is.
+ * A DOUBLE is decoded as i / 10^d, which is correctly rounded and so equals the parsed literal. A
+ * FLOAT is decoded as fround(i · 10^-d): multiplying is faster, and its error is far below half a
+ * FLOAT's ulp. A value that does not round-trip bit for bit (-0, infinities, long fractions) is
+ * stored unchanged as an exception.
  */
 
-/** How a kind of column is scaled. */
+/** The scaling parameters of a floating-point type. */
 export interface DecimalKind {
   readonly isFloat: boolean;
-  /** The most places tried. */
+  /** The maximum number of decimal places to try. */
   readonly maxPlaces: number;
 }
 
-/** Decimals of FLOAT: more than 8 places say nothing in 24 bits. */
+/** FLOAT: a 24-bit significand cannot use more than 8 places. */
 export const FLOAT_DECIMALS: DecimalKind = { isFloat: true, maxPlaces: 8 };
-/** Decimals of DOUBLE: more than 15 places say nothing in 53 bits. */
+/** DOUBLE: a 53-bit significand cannot use more than 15 places. */
 export const DOUBLE_DECIMALS: DecimalKind = { isFloat: false, maxPlaces: 15 };
 
 /** Exact powers of ten, and the doubles nearest to their inverses. */
 const POWERS = Float64Array.from({ length: 16 }, (_, d) => Number(`1e${d}`));
 const INVERSES = Float64Array.from({ length: 16 }, (_, d) => Number(`1e-${d}`));
 
-/** Adding and taking off this rounds a double below 2⁵¹ to the nearest integer, faster than Math.round. */
+/**
+ * Adding and subtracting this rounds a double below 2⁵¹ to the nearest integer, faster than
+ * Math.round.
+ */
 const ROUNDER = 1.5 * 2 ** 52;
 const LARGEST = 2 ** 51;
 
 const SAMPLES = 48;
 const GOLDEN = (Math.sqrt(5) - 1) / 2;
-/** At most one value in so many may be an exception; beyond, other encodings are smaller. */
+/** At most one value in this many may be an exception. With more, other encodings are smaller. */
 const EXCEPTION_SHARE = 16;
 
-/** Integers of a scaled block: `scaled` is written, exceptions repeat the integer before them. */
+/** The output of `scale`. In `scaled`, an exception repeats the preceding integer. */
 export interface Scaled {
   readonly scaled: Float64Array;
   /** Rows of the exceptions. */
@@ -42,7 +46,10 @@ export interface Scaled {
   max: number;
 }
 
-/** The fewest decimal places, from `least` up, that a sample of the values needs, or -1 when there are none. */
+/**
+ * The smallest number of decimal places, from `least` up, that gives the fewest exceptions in a
+ * sample. Returns -1 if all give too many.
+ */
 export function guessPlaces(
   values: Float64Array,
   rows: number,
@@ -55,7 +62,7 @@ export function guessPlaces(
   for (let places = least; places <= kind.maxPlaces && fewest > 0; places++) {
     let misses = 0;
     for (let k = 0; k < samples && misses < fewest; k++) {
-      // Spread without a period, which a column might share.
+      // Sample aperiodically, so that a periodic column cannot bias the sample.
       const value = values[Math.floor(((k * GOLDEN) % 1) * rows)]!;
       if (!Object.is(roundTrip(value, places, kind.isFloat), value)) misses++;
     }
@@ -70,7 +77,7 @@ function roundTrip(value: number, places: number, isFloat: boolean): number {
   return isFloat ? Math.fround(q * INVERSES[places]!) : q / POWERS[places]!;
 }
 
-/** Scales all values; false when there are too many exceptions. */
+/** Scales all values. Returns false if there are too many exceptions. */
 export function scale(
   values: Float64Array,
   rows: number,
@@ -105,7 +112,9 @@ export function scale(
   return true;
 }
 
-/** The first value that scales: what exceptions before it repeat. */
+/**
+ * The scaled form of the first value that round-trips. Exceptions before it repeat this integer.
+ */
 function firstScaled(values: Float64Array, rows: number, places: number, isFloat: boolean): number {
   for (let i = 0; i < rows; i++) {
     if (Object.is(roundTrip(values[i]!, places, isFloat), values[i]!)) {
@@ -115,7 +124,7 @@ function firstScaled(values: Float64Array, rows: number, places: number, isFloat
   return 0;
 }
 
-/** What undoes the scaling of a FLOAT (a factor) or a DOUBLE (a divisor). */
+/** The factor (FLOAT) or divisor (DOUBLE) that reverses the scaling. */
 export function unscaler(places: number, isFloat: boolean): number {
   return isFloat ? INVERSES[places]! : POWERS[places]!;
 }

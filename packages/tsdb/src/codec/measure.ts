@@ -1,20 +1,20 @@
 /**
- * One pass over a column's values: what the statistics of the block and the choice of an encoding need.
+ * Computes, in one pass, the column statistics used by the block index and to choose an encoding.
  */
 
-/** Filled by `measure`; NULL is ignored by all but `nullCount`. */
+/** The result of `measure`. `sum`, `min` and `max` ignore NULLs. */
 export interface Measure {
   nullCount: number;
   sum: number;
   /** +Infinity and -Infinity when all are NULL. */
   min: number;
   max: number;
-  /** Of the first and the last row; NaN where that is NULL. */
+  /** The values of the first and last row; NaN for NULL. */
   first: number;
   last: number;
 }
 
-/** A measure of no values. */
+/** Returns the statistics of an empty column. */
 export function newMeasure(): Measure {
   return { nullCount: 0, sum: 0, min: Infinity, max: -Infinity, first: NaN, last: NaN };
 }

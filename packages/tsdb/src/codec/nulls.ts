@@ -1,12 +1,10 @@
-/**
- * Null bitmaps: one bit a row, set where it is NULL, padded to a multiple of 8 bytes.
- */
+/** Null bitmaps: one bit per row, set for NULL, padded to a multiple of 8 bytes. */
 import { NULL_BIGINT, SqlType } from '@tdnode/common';
 import type { StrVector } from '@tdnode/common';
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
 
-/** Bytes of a bitmap. */
+/** The padded size of a bitmap for `rows` rows. */
 export function bitmapBytes(rows: number): number {
   return align8((rows + 7) >>> 3);
 }
@@ -19,7 +17,7 @@ export function appendNulls(out: AlignedBytes, values: Float64Array, rows: numbe
   }
 }
 
-/** Appends the bitmap of a string column where it has any NULL; returns how many it has. */
+/** Appends the bitmap of a string column if it has NULLs. Returns the NULL count. */
 export function appendStringNulls(out: AlignedBytes, vector: StrVector, rows: number): number {
   const { nulls } = vector;
   if (nulls === undefined) return 0;
@@ -36,7 +34,10 @@ export function appendStringNulls(out: AlignedBytes, vector: StrVector, rows: nu
   return count;
 }
 
-/** Copies values with every NULL replaced by the value before it (at the beginning, the first after it). */
+/**
+ * Copies the values, replacing each NULL with the previous value. Leading NULLs get the first
+ * non-NULL value.
+ */
 export function fillNulls(values: Float64Array, rows: number, into: Float64Array): Float64Array {
   let last = 0;
   for (let i = 0; i < rows; i++) {
@@ -70,7 +71,7 @@ export function restoreNulls(
   }
 }
 
-/** How many 64-bit integers are the reserved value. */
+/** Counts the 64-bit integers that equal the type's reserved NULL value. */
 export function nullCountOf(values: BigInt64Array, rows: number, type: SqlType): number {
   const reserved = type === SqlType.UBIGINT ? -1n : NULL_BIGINT;
   let count = 0;

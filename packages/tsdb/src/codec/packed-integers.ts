@@ -1,16 +1,18 @@
 /**
- * Integers in a range below 2³²: differences of order 0 (distance from the least value), 1 (from the value before)
- * or 2 (from the difference before), zigzag for orders 1 and 2, bit-packed in mini-blocks.
+ * Encodes integers whose range is below 2³². Each value is first reduced to its distance from
+ * `origin`, the block's minimum. Order 0 stores these distances, order 1 their deltas, and order 2
+ * the deltas of the deltas. Orders 1 and 2 are zigzag-encoded, and the result is bit-packed in
+ * mini-blocks.
  *
- * All arithmetic is modulo 2³² on the distance from `origin`, the block's least value, so that any range below 2³²
- * works wherever it lies within ±2⁵³ (times in ms span 49 days), and no difference overflows.
+ * Arithmetic on distances is modulo 2³², so no delta overflows and the range may lie anywhere
+ * within ±2⁵³. For millisecond timestamps it spans 49 days.
  *
  *   0   f64  origin
  *   8   i32  first: distance of value 0 (orders 1, 2)
  *   12  i32  firstDelta: value 1 - value 0 (order 2)
  *   16  u8   order
- *   17  u8   width of each mini-block of 128 values; zeros up to a multiple of 8
- *   …   u32  packed words; zeros up to a multiple of 8
+ *   17  u8   width of each mini-block of 128 values; zero-padded to a multiple of 8
+ *   …   u32  packed words; zero-padded to a multiple of 8
  */
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
@@ -26,12 +28,12 @@ import {
 
 const WIDTHS_AT = 17;
 
-/** Bytes that `appendPacked` may need. */
+/** An upper bound of the bytes that `appendPacked` writes. */
 function packedBound(rows: number): number {
   return 32 + miniBlocks(rows) + 4 * rows + 8 + 4 * miniBlocks(rows);
 }
 
-/** Appends `values` (distances from `origin`, unsigned; overwritten) at a multiple of 8. */
+/** Appends `values`, unsigned distances from `origin`, at a multiple of 8. Overwrites `values`. */
 export function appendPacked(
   out: AlignedBytes,
   values: Int32Array,
@@ -58,7 +60,7 @@ export function appendPacked(
   out.align();
 }
 
-/** What stands before the packed words. */
+/** The fields that precede the packed words. */
 export interface PackedHead {
   readonly origin: number;
   readonly first: number;
@@ -69,7 +71,7 @@ export interface PackedHead {
   readonly wordsAt: number;
 }
 
-/** Reads the head of packed integers at a multiple of 8. */
+/** Reads the header of the packed integers at `at`, a multiple of 8. */
 export function readPackedHead(source: AlignedBytes, at: number, rows: number): PackedHead {
   return {
     origin: source.doubles[at >> 3]!,
@@ -99,7 +101,7 @@ export function readPacked(
   return align8(end << 2);
 }
 
-/** Finds the order that needs the fewest bits and leaves its widths in `target`. One pass over the values. */
+/** Picks, in one pass, the order that needs the fewest bits, and writes its widths to `target`. */
 function chooseOrder(
   values: Int32Array,
   rows: number,
@@ -115,7 +117,7 @@ function chooseOrder(
     let or0 = 0;
     let or1 = 0;
     let or2 = 0;
-    // Value 0 has no difference, value 1 none of the second order: both count as zero.
+    // Value 0 has no delta and value 1 has no second-order delta; both count as zero.
     for (let i = from; i < to; i++) {
       const value = values[i]!;
       const d = (value - previous) | 0;
@@ -131,7 +133,7 @@ function chooseOrder(
     widths[2 * blocks + block] = bitWidth(or2);
     for (let o = 0; o < 3; o++) bits[o]! += (to - from) * widths[o * blocks + block]!;
   }
-  // Ties go to the lower order, which is the faster one to undo.
+  // Ties go to the lower order, which decodes faster.
   const order = bits[2] < bits[1] && bits[2] < bits[0] ? 2 : bits[1] < bits[0] ? 1 : 0;
   target.widths.set(widths.subarray(order * blocks, (order + 1) * blocks), target.at);
   return order;

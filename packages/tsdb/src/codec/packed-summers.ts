@@ -1,13 +1,14 @@
 /**
- * Adding up packed integers without making values of them. One function per bit width and order, made as source text when first
- * met, as in `unpackers.ts`. Of narrow differences, which slowly changing values have, a table knows several at a time: a third of
- * what unpacking and adding take.
+ * Sums packed integers without materializing them. One function per bit width and order is
+ * generated on first use, as in `unpackers.ts`. Narrow deltas, typical of slowly changing values,
+ * are looked up several at a time in a table, which takes a third of the time of unpacking and
+ * adding.
  */
 import { compiled, valueText, wordsText } from './unpackers.ts';
 
 /**
- * Adds the distances that begin at `words[at]` and end at word `wordsEnd`, a multiple of 32, to `total[0]`. With order 1 `distance` is
- * the one before the first, and the last one is returned.
+ * Adds the distances packed in `words[at, wordsEnd)`, a multiple of 32 values, to `total[0]`. For
+ * order 1, `distance` is that of the preceding value, and the last distance is returned.
  */
 type Summer = (
   words: Int32Array,
@@ -18,21 +19,21 @@ type Summer = (
   steps: Int32Array,
 ) => number;
 
-/** Widest distances, and widest differences, of which 32 are added in 32 bits. */
+/** By order, the maximum bit width at which the sum over 32 values fits in 32 bits. */
 const WIDEST = [26, 20] as const;
-/** Most bits that are looked up at a time. */
+/** The maximum number of bits per table lookup. */
 const TABLE_BITS = 12;
 
 const summers: readonly (Summer | undefined)[][] = [[], []];
 const tables: (Int32Array | undefined)[] = [];
 const noTable = new Int32Array(0);
 
-/** Whether values of such a width can be added. */
+/** Whether `addRounds` supports this order and bit width. */
 export function isSummable(order: 0 | 1, width: number): boolean {
   return width <= WIDEST[order];
 }
 
-/** Adds whole rounds of 32 values; see `Summer`. `width`: from 1 on. */
+/** Sums full rounds of 32 values; see `Summer`. `width` must be at least 1. */
 export function addRounds(
   packed: { readonly words: Int32Array; readonly order: 0 | 1; readonly width: number },
   at: number,
@@ -45,7 +46,7 @@ export function addRounds(
   return add(words, at, wordsEnd, distance, total, order === 0 ? noTable : stepsOf(width));
 }
 
-/** How many differences of a width are looked up at a time. */
+/** The number of deltas of this width that one lookup covers. */
 function together(width: number): number {
   let count = 8;
   while (count > 1 && count * width > TABLE_BITS) count /= 2;
@@ -53,8 +54,8 @@ function together(width: number): number {
 }
 
 /**
- * For all bits that some neighbouring differences can have: their sum, in the lower half of the number, and what the
- * values behind them are above the one before, added up, in the upper half.
+ * The lookup table for a width, indexed by the bits of a few consecutive deltas. The low 16 bits of
+ * an entry are the sum of the deltas, and the high 16 bits are the sum of their prefix sums.
  */
 function stepsOf(width: number): Int32Array {
   return (tables[width] ??= makeSteps(width));
@@ -77,7 +78,7 @@ function makeSteps(width: number): Int32Array {
   return steps;
 }
 
-/** 32 values take `width` words. */
+/** Generates the function. Each iteration reads 32 values from `width` words. */
 function makeSummer(order: 0 | 1, width: number): Summer {
   const lines = ['at |= 0; distance |= 0; let above = 0; let part = 0; let x = 0; let sum = 0;'];
   lines.push(`for (; at < wordsEnd; at += ${width}) {`);

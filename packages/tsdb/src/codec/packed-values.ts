@@ -1,8 +1,8 @@
 /**
- * Packed integers read as doubles, scaled back to decimals where they were: the loops that scans spend their time in.
+ * Decodes packed integers to doubles, unscaling decimals. These are the hot loops of a scan.
  *
- * Whole mini-blocks of orders 0 and 1 go from bits to doubles in one pass (`value-unpackers.ts`). The others are unpacked
- * into 128 words and turned into doubles from there.
+ * Full mini-blocks of orders 0 and 1 are decoded in one pass (`value-unpackers.ts`). The others are
+ * unpacked into a 128-word buffer and converted from there.
  */
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
@@ -10,10 +10,13 @@ import { MINI_BLOCK, unpackBlock } from './bit-packing.ts';
 import { readPackedHead } from './packed-integers.ts';
 import { VALUE_UNPACKERS, valueUnpackerOf } from './value-unpackers.ts';
 
-/** Where values go, and how an integer becomes a value. */
+/** The output of `readPackedValues`, and how integers are converted to values. */
 export interface ValueTarget {
   readonly rows: number;
-  /** Only the first so many are wanted; left out: all. What is returned then is not where the body ends. */
+  /**
+   * The number of leading rows to decode. Default: all. With fewer, the returned offset is not the
+   * end of the body.
+   */
   readonly wanted?: number;
   readonly out: Float64Array;
   /** FLOAT: fround(integer · by); others: integer / by. */
@@ -21,9 +24,9 @@ export interface ValueTarget {
   readonly isFloat: boolean;
 }
 
-/** What the loops need besides the values. */
+/** The state shared with the conversion loops. */
 interface Block {
-  /** Where the words of this stretch end. */
+  /** The index after the last word of the current mini-blocks. */
   wordsEnd: number;
   readonly work: Int32Array;
   readonly out: Float64Array;
@@ -31,7 +34,7 @@ interface Block {
   readonly by: number;
 }
 
-/** Within one call only; decoding never interleaves on one thread. */
+/** Scratch space, valid within one call. Decodes never interleave on a thread. */
 const work = new Int32Array(MINI_BLOCK);
 
 /** Reads the packed body at `at`; returns the offset after it. */
@@ -52,7 +55,7 @@ export function readPackedValues(source: AlignedBytes, at: number, to: ValueTarg
   for (let from = 0, w = head.widthsAt; from < end; from += MINI_BLOCK, w++) {
     const width = bytes[w]!;
     if (width > 0 && from < whole) {
-      // Neighbours of one width, as many as there are.
+      // Handle consecutive mini-blocks of the same width in one call.
       const first = from;
       while (from + MINI_BLOCK < whole && bytes[w + 1] === width) {
         from += MINI_BLOCK;
@@ -127,7 +130,10 @@ const CONVERTERS = {
   double: [offsetsToDoubles, deltasToDoubles],
 } as const;
 
-/** Second differences of a mini-block become first ones, in place; returns the last of them. */
+/**
+ * Converts the second-order deltas in `work` to first-order deltas, in place. Returns the last
+ * delta.
+ */
 function toZigzagDeltas(count: number, delta: number): number {
   for (let i = 0; i < count; i++) {
     const x = work[i]!;

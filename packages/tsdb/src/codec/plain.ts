@@ -1,6 +1,6 @@
 /**
- * Values at their native widths, little-endian: what costs nothing to undo. NULL slots of FLOAT and DOUBLE are NaN,
- * those of other types hold anything (the null bitmap counts).
+ * The PLAIN encoding: little-endian values at their native width. NULL is NaN in FLOAT and DOUBLE.
+ * In the other narrow types its slot is unspecified, and the null bitmap is authoritative.
  */
 import { SqlType, assert, typeWidth } from '@tdnode/common';
 import type { AlignedBytes } from './aligned-bytes.ts';
@@ -53,7 +53,7 @@ function nativeView(
   }
 }
 
-/** Bytes of a plain body. */
+/** The size of a plain body, without padding. */
 export function plainBytes(type: SqlType, rows: number): number {
   return typeWidth(type) * rows;
 }
@@ -81,7 +81,7 @@ export function appendPlain(
   out.align();
 }
 
-/** Appends 64-bit integers as they are. */
+/** Appends 64-bit integers unchanged. */
 export function appendPlainWide(out: AlignedBytes, values: BigInt64Array, rows: number): void {
   out.reserve(8 * rows);
   new BigInt64Array(out.bytes.buffer, out.size, rows).set(values.subarray(0, rows));
@@ -106,7 +106,7 @@ export function readPlain(
   }
 }
 
-/** Reads 64-bit integers as they are. */
+/** Reads 64-bit integers unchanged. */
 export function readPlainWide(
   source: AlignedBytes,
   at: number,

@@ -1,13 +1,14 @@
 /**
- * Testing packed integers against a range without making values of them: a bit a row. One function per bit width and order,
- * made as source text when first met, as in `unpackers.ts`.
+ * Tests packed integers against a range without materializing them, producing one bit per row. One
+ * function per bit width and order is generated on first use, as in `unpackers.ts`.
  */
 import { compiled, valueText, wordsText } from './unpackers.ts';
 
 /**
- * Tests the values that begin at `words[at]` and end at word `wordsEnd`, a multiple of 32, and writes their bits from
- * `bits[to]` on. Distances count from the lower end of the range and pass up to `span`. With order 1 `distance` is the one before the first, and the last one is returned;
- * with order 0 it is that of 0.
+ * Tests the values packed in `words[at, wordsEnd)`, a multiple of 32, and writes their bits
+ * starting at `bits[to]`. Distances are relative to the lower bound of the range, and match if they
+ * are at most `span`. For order 1, `distance` is that of the preceding value, and the last distance
+ * is returned. For order 0, it is the distance of a packed 0.
  */
 type RangeTester = (
   words: Int32Array,
@@ -21,12 +22,15 @@ type RangeTester = (
 /** By order and width. */
 const testers: readonly (RangeTester | undefined)[][] = [[], []];
 
-/** The tester of a width of 1 to 32. */
+/** Returns the tester for a bit width from 1 to 32. */
 export function rangeTesterOf(order: 0 | 1, width: number): RangeTester {
   return (testers[order]![width] ??= makeTester(order, width));
 }
 
-/** 32 values take `width` words and one of bits. */
+/**
+ * Generates the function. Each iteration reads 32 values from `width` words and writes one word of
+ * bits.
+ */
 function makeTester(order: 0 | 1, width: number): RangeTester {
   const lines = ['at |= 0; to |= 0; distance |= 0; let x = 0; let passes = 0;'];
   lines.push('const { wordsEnd, span } = range;');

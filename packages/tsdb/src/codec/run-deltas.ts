@@ -26,7 +26,7 @@ export interface RunValues {
   readonly values: Float64Array;
   readonly rows: number;
   readonly runs: Uint16Array;
-  /** The largest value minus the smallest. */
+  /** The maximum value minus the minimum. */
   readonly range: number;
 }
 

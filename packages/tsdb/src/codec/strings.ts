@@ -1,22 +1,26 @@
 /**
- * BINARY and NCHAR: lengths as packed integers, then the bytes one after the other (plain); or, where values
- * repeat, the distinct values in that form and a packed code a row (dictionary). NULL has length 0 or code 0; the
- * null bitmap counts.
+ * Encodes BINARY and NCHAR columns. The plain form is the packed lengths followed by the
+ * concatenated bytes. The dictionary form, for repetitive columns, stores the distinct values that
+ * way, followed by one packed code per row. NULL is stored as an empty string, and the null bitmap
+ * is authoritative.
  *
- *   plain:       packed lengths · bytes, padded to 8                    header count = bytes
- *   dictionary:  packed lengths · bytes, padded to 8 · packed codes     header count = distinct values
+ *   plain:       packed lengths · bytes, padded to 8                   count = bytes
+ *   dictionary:  packed lengths · bytes, padded to 8 · packed codes    count = distinct values
  */
 import type { StrVector } from '@tdnode/common';
 import { align8 } from './aligned-bytes.ts';
 import type { AlignedBytes } from './aligned-bytes.ts';
 import { appendPacked, readPacked } from './packed-integers.ts';
 
-/** A dictionary must repeat its values this often on average, and is given up early where it does not. */
+/**
+ * A dictionary is used only if each value occurs this often on average. This is checked after
+ * `TRIAL_ROWS` rows and at the end.
+ */
 const LEAST_REPEAT = 2;
 const TRIAL_ROWS = 256;
 const MOST_DISTINCT = 4096;
 
-/** Distinct values of a column in order of appearance, and for each row the number of its value. */
+/** The distinct values of a column in order of appearance, and each row's code. */
 export interface Dictionary {
   readonly codes: Int32Array;
   /** Row in which each distinct value appears first. */
@@ -24,7 +28,7 @@ export interface Dictionary {
   readonly distinct: number;
 }
 
-/** Builds a dictionary, or undefined where values hardly repeat. */
+/** Builds a dictionary. Returns undefined if there are too many distinct values. */
 export function buildDictionary(vector: StrVector, rows: number): Dictionary | undefined {
   const codes = new Int32Array(rows);
   const rowOf = new Int32Array(Math.min(MOST_DISTINCT, rows));
@@ -46,7 +50,7 @@ export function buildDictionary(vector: StrVector, rows: number): Dictionary | u
   return distinct * LEAST_REPEAT > rows ? undefined : { codes, rowOf, distinct };
 }
 
-/** Appends the plain form; returns the bytes of all values. */
+/** Appends the plain form. Returns the total size of the values in bytes. */
 export function appendStrings(out: AlignedBytes, vector: StrVector, rows: number): number {
   const { offsets, bytes } = vector;
   const lengths = new Int32Array(rows);
@@ -86,16 +90,18 @@ export function appendDictionary(
   appendPacked(out, codes, rows, 0);
 }
 
-/** Where decoded strings go: `bytes(size)` gives memory once the size is known. */
+/**
+ * The output of the string decoders. They call `bytes(size)` to allocate once the size is known.
+ */
 export interface StringTarget {
   readonly rows: number;
   readonly offsets: Uint32Array;
-  /** Working memory, at least as long as the rows. */
+  /** Working memory with at least `rows` entries. */
   readonly work: Int32Array;
   bytes(size: number): Uint8Array;
 }
 
-/** Reads the plain form; returns the memory of the values. */
+/** Reads the plain form. Returns the buffer that holds the values. */
 export function readStrings(source: AlignedBytes, at: number, to: StringTarget): Uint8Array {
   const valuesAt = readPacked(source, at, to.work, to.rows);
   const size = sumLengths(to.work, to.rows, to.offsets);
@@ -133,10 +139,10 @@ export function readDictionary(
   return out;
 }
 
-/** Runs up to this long are written value by value: a call costs as much. */
+/** Runs up to this length are copied value by value, which is as cheap as a `copyWithin` call. */
 const SHORT_RUN = 4;
 
-/** Writes a value so many times at `end`; returns the place behind the last. */
+/** Writes a value `times` times at `end`. Returns the offset after the last copy. */
 function repeatValue(
   values: Uint8Array,
   from: number,
@@ -171,7 +177,7 @@ function sumLengths(lengths: Int32Array, count: number, offsets: Uint32Array): n
   return sum;
 }
 
-/** A power of two, at most half full. */
+/** The hash table size: a power of two that keeps the table at most half full. */
 function tableSize(rows: number): number {
   let size = 16;
   while (size < 2 * Math.min(rows, MOST_DISTINCT)) size *= 2;

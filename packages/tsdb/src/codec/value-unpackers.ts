@@ -1,16 +1,18 @@
 /**
- * Unpackers that go on to values in the same pass: bits, sum of differences, decimal, double, with nothing stored in
- * between. One function per bit width, order and kind of value, made as source text when first met, as in
- * `unpackers.ts`: 0.8 to 0.9 ns a value, half of what unpacking and converting take one after the other.
+ * Fused unpackers that extract the bits, sum the deltas, unscale and store a double in one pass.
+ * One function per bit width, order and kind of value is generated on first use, as in
+ * `unpackers.ts`. They take 0.8 to 0.9 ns per value, half the time of unpacking and converting
+ * separately.
  */
 import { compiled, valueText, wordsText } from './unpackers.ts';
 
-/** What a packed integer becomes; see `ValueTarget`. */
+/** The type that packed integers are converted to; see `ValueTarget`. */
 export type ValueKind = 'integer' | 'float' | 'double';
 
 /**
- * Turns the values that begin at `words[at]` and end at word `wordsEnd`, a multiple of 32, into doubles at `out[to]`. With
- * order 1 `distance` is the one before the first, and the last one is returned.
+ * Decodes the values packed in `words[at, wordsEnd)`, a multiple of 32, into `out`, starting at
+ * index `to`. For order 1, `distance` is that of the preceding value, and the last distance is
+ * returned.
  */
 type ValueUnpacker = (
   words: Int32Array,
@@ -32,19 +34,19 @@ function unpackersOf(kind: ValueKind, order: 0 | 1): ValueUnpackers {
   return { kind, order, byWidth: Array.from({ length: 33 }) };
 }
 
-/** By kind, then by order. */
+/** The unpacker caches, by kind and then by order. */
 export const VALUE_UNPACKERS = {
   integer: [unpackersOf('integer', 0), unpackersOf('integer', 1)],
   float: [unpackersOf('float', 0), unpackersOf('float', 1)],
   double: [unpackersOf('double', 0), unpackersOf('double', 1)],
 } as const;
 
-/** The unpacker of a width of 1 to 32. */
+/** Returns the unpacker for a bit width from 1 to 32. */
 export function valueUnpackerOf(unpackers: ValueUnpackers, width: number): ValueUnpacker {
   return (unpackers.byWidth[width] ??= makeUnpacker(unpackers, width));
 }
 
-/** 32 values take `width` words. */
+/** Generates the function. Each iteration reads 32 values from `width` words. */
 function makeUnpacker({ kind, order }: ValueUnpackers, width: number): ValueUnpacker {
   const lines = ['at |= 0; to |= 0; distance |= 0; let x = 0; '];
   lines.push('const { wordsEnd, origin, by } = target;');

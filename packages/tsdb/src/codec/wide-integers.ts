@@ -1,13 +1,14 @@
 /**
- * Integers within ±2⁵³ that spread over 2³² or more (times with gaps, counters in bytes): like packed integers,
- * but on doubles, with residuals of up to 53 bits in two planes. Residuals are made non-negative by taking off
- * the least of them instead of zigzag, which would need a bit more than a double has.
+ * Encodes integers within ±2⁵³ whose range is 2³² or more, such as timestamps with gaps or byte
+ * counters. It works like `packed-integers.ts`, but computes on doubles and splits residuals of up
+ * to 53 bits into two planes. Residuals are made non-negative by subtracting their minimum, because
+ * zigzag would need one more bit than a double has.
  *
  *   0   f64  first (order 1, 2), else 0
  *   8   f64  firstDelta (order 2), else 0
- *   16  f64  least residual
+ *   16  f64  minimum residual
  *   24  u8   order
- *   25  u8   width of each mini-block of the low plane, 0 to 32, then of the high plane, 0 to 21; padded to 8
+ *   25  u8   mini-block widths: low plane (0 to 32), then high plane (0 to 21); padded to 8
  *   …   u32  packed words of the low plane, then of the high plane; padded to 8
  */
 import { align8 } from './aligned-bytes.ts';
@@ -17,21 +18,21 @@ import { MINI_BLOCK, bitWidth, miniBlocks, pack, unpack } from './bit-packing.ts
 const TWO_32 = 2 ** 32;
 const WIDTHS_AT = 25;
 
-/** The widest spread of residuals that a double holds exactly. */
+/** The widest range of residuals that a double represents exactly. */
 export const WIDEST_SPREAD = 2 ** 53;
 
-/** Working memory, at least as long as the rows. */
+/** Working memory with at least one entry per row. */
 export interface WideScratch {
   readonly low: Int32Array;
   readonly high: Int32Array;
 }
 
-/** Bytes that `appendWide` may need. */
+/** An upper bound of the bytes that `appendWide` writes. */
 function wideBound(rows: number): number {
   return 48 + 10 * miniBlocks(rows) + 8 * rows;
 }
 
-/** Appends integers with max - min ≤ `WIDEST_SPREAD` (`values` is overwritten) at a multiple of 8. */
+/** Appends integers with max - min ≤ `MAX_SPREAD` at a multiple of 8. Overwrites `values`. */
 export function appendWide(
   out: AlignedBytes,
   values: Float64Array,
@@ -80,14 +81,14 @@ export function readWide(
   else for (let i = 0; i < rows; i++) out[i] = least + (high[i]! * TWO_32 + (low[i]! >>> 0));
   if (order === 1) sumResiduals(out, rows, first);
   if (order === 2) {
-    // The first differences, then the values.
+    // Recover the first-order deltas, then the values.
     sumResiduals(out.subarray(1), rows - 1, firstDelta);
     sumResiduals(out, rows, first);
   }
   return align8(end << 2);
 }
 
-/** Turns differences, in place, into sums; the first of them is `first`. */
+/** Replaces deltas, in place, with their prefix sums. Entry 0 becomes `first`. */
 function sumResiduals(out: Float64Array, rows: number, first: number): void {
   let value = first;
   out[0] = value;
@@ -97,7 +98,10 @@ function sumResiduals(out: Float64Array, rows: number, first: number): void {
   }
 }
 
-/** Replaces values by what the order with the narrowest spread leaves of them, less the least: all ≥ 0. */
+/**
+ * Picks the order whose residuals have the narrowest range, and replaces the values with those
+ * residuals minus their minimum.
+ */
 function toResiduals(values: Float64Array, rows: number): { order: 0 | 1 | 2; least: number } {
   const least = [Infinity, Infinity, Infinity];
   const most = [-Infinity, -Infinity, -Infinity];
@@ -114,7 +118,7 @@ function toResiduals(values: Float64Array, rows: number): { order: 0 | 1 | 2; le
     const s = most[candidate]! - least[candidate]!;
     if (rows > candidate && s < spread) [order, spread] = [candidate, s];
   }
-  // Backwards, since a residual looks at the values before it.
+  // Iterate backwards, because a residual depends on the values before it.
   for (let i = rows - 1; i >= order; i--) values[i] = residual(values, i, order) - least[order]!;
   values.fill(0, 0, order);
   return { order, least: least[order]! };

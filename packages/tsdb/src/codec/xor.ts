@@ -1,10 +1,12 @@
 /**
- * XOR of each 32-bit lane with the lane before it (Gorilla's idea, Pelkonen et al., VLDB 2015), but with one window
- * of significant bits for 128 values instead of one a value: no branches in the loop, and the same bit packing as
- * integers. A FLOAT is one lane, a DOUBLE or a 64-bit integer two: its low words, then its high words.
+ * XORs each 32-bit word with the corresponding word of the previous value, after Gorilla (Pelkonen
+ * et al., VLDB 2015). Unlike Gorilla, 128 values share one window of significant bits, which keeps
+ * the loop branch-free and reuses the integer bit packing.
  *
- * One lane:
- *   0   u8   width of each mini-block, then u8 trailing zero bits of each mini-block; padded to 8
+ * A FLOAT column is one lane of words. A DOUBLE or 64-bit integer column is two: the low words,
+ * then the high words. Each lane is:
+ *
+ *   0   u8   width of each mini-block, then u8 trailing zero bits of each; padded to 8
  *   …   u32  packed words; padded to 8
  */
 import { align8 } from './aligned-bytes.ts';
@@ -18,7 +20,7 @@ export interface Lane {
   readonly stride: 1 | 2;
 }
 
-/** Bytes that `appendLane` may need. */
+/** An upper bound of the bytes that `appendLane` writes. */
 function laneBound(rows: number): number {
   return 24 + 6 * miniBlocks(rows) + 4 * rows;
 }
@@ -49,7 +51,7 @@ export function appendLane(out: AlignedBytes, lane: Lane, rows: number, work: In
   out.align();
 }
 
-/** Reads a lane at `at` into place; returns the offset after it. */
+/** Decodes the lane at `at` into `lane`. Returns the offset after it. */
 export function readLane(
   source: AlignedBytes,
   at: number,

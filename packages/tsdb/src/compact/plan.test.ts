@@ -45,7 +45,7 @@ test.each([
   expect(plan(files(sizes, rowsPerBlock))).toEqual(expected);
 });
 
-test('partitions are planned apart, the one with the most files first', () => {
+test('partitions are planned separately, the one with the most files first', () => {
   const segments = [
     ...files([4, 4, 4], 10, 1),
     ...files([4, 4, 4, 4], 10, 2),
@@ -62,7 +62,7 @@ test('full blocks that many tables share are merged like short ones', () => {
   expect(plan(shared)).toEqual([0, 1, 2, 3]);
 });
 
-test('a requested compaction takes the files that existed, as many as it may at once', () => {
+test('a requested compaction takes the existing files, up to its limits per round', () => {
   const seqs = (segments: SegmentEntry[], below: number) =>
     planFullCompaction(segments, below).map((plan) => plan.map(({ seq }) => seq));
   expect(seqs([...files([1], 1, 1), ...files([900, 1, 1], 1, 2)], 202)).toEqual([
@@ -73,7 +73,7 @@ test('a requested compaction takes the files that existed, as many as it may at 
   expect(seqs(files([5e6, 3e6, 3e6, 1], 1), 200)).toEqual([[100, 101]]);
 });
 
-test('retention takes partitions that end before the oldest time kept', () => {
+test('retention selects partitions that end before the oldest time to keep', () => {
   const segments = [1, 2, 3].flatMap((partition) => files([1], 1, partition));
   const end = (partition: number): number => partition * 100 + 99;
   expect(planRetention(segments, end, 200)).toEqual([1]);

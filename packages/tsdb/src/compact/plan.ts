@@ -1,30 +1,33 @@
 /**
- * Which files are merged next. Pure.
+ * Plans size-tiered compactions. Pure.
  *
- * Only neighbours in age are merged, so that the order by age holds. Files of long runs gain little
- * from it, and are merged only where there are many; files of short runs (many tables with few rows in each
- * flush) soon. Sizes grow by tiers: a file joins when it is not much larger than all younger ones together,
- * so that a row is rewritten O(log n) times.
+ * Only files that are adjacent in age are merged, which preserves the age order. Files with short
+ * runs (many tables with few rows per flush) are merged early. Files with long runs gain little,
+ * and are merged only when there are many. A file is included only if it is not much larger than
+ * the younger ones together, so a row is rewritten O(log n) times.
  */
 import type { SegmentEntry } from '../manifest/manifest.ts';
 import type { BlockSizes } from '../segment/segment-writer.ts';
 
-/** When files are worth merging. */
+/** The block size setting that decides whether runs count as short. */
 type CompactionRules = Pick<BlockSizes, 'shortRows'>;
 
-/** Files that are merged at once, at least: where their runs are short, and otherwise. */
+/** The minimum number of files per compaction, for short runs and for long runs. */
 const SMALL_FILES_MIN = 4;
 const FULL_FILES_MIN = 16;
-/** A file joins when it is at most so many times as large as all younger ones together. */
+/** A file is included if it is at most this many times the size of the younger ones together. */
 const SIZE_RATIO = 2;
-/** And never when it is larger than this: a rewriting must come to its end. */
+/** Larger files are never included, which bounds the duration of a compaction. */
 const FILE_BYTES_MAX = 512 * 1024 * 1024;
 
 /** A requested compaction merges at most this many bytes and files at once. */
 const REQUEST_BYTES_MAX = 8 * 1024 ** 3;
 const REQUEST_FILES_MAX = 64;
 
-/** For each partition that needs it, the files to merge into one, oldest first. Those with the most files come first. */
+/**
+ * For each partition that needs it, the files to merge into one, oldest first. Plans with the most
+ * files come first.
+ */
 export function planCompactions(
   segments: readonly SegmentEntry[],
   rules: CompactionRules,
@@ -35,7 +38,10 @@ export function planCompactions(
     .toSorted((a, b) => b.length - a.length);
 }
 
-/** For each partition with a file numbered below `seq`, the files to merge so that none such is left. A huge one takes several rounds. */
+/**
+ * For each partition, the next files to merge so that every file numbered below `seq` gets
+ * rewritten. A large partition takes several rounds.
+ */
 export function planFullCompaction(
   segments: readonly SegmentEntry[],
   seq: number,
@@ -77,7 +83,7 @@ function planPartition(
     let runs = 0;
     for (const { info } of window) {
       rows += info.rows;
-      // The manifest does not count runs; at most every table in the range has one.
+      // The manifest has no run count, so assume that every table in the tid range has a run.
       runs += Math.max(info.blocks, Math.min(info.rows, info.tidLast - info.tidFirst + 1));
     }
     const isShort = rows < runs * rules.shortRows;
@@ -86,7 +92,10 @@ function planPartition(
   return undefined;
 }
 
-/** The longest run of files before `end` in which each is not much larger than the younger ones. */
+/**
+ * The longest sequence of files ending at `end` in which none is much larger than the younger ones
+ * together.
+ */
 function tier(segments: readonly SegmentEntry[], end: number): SegmentEntry[] {
   let begin = end - 1;
   if (segments[begin]!.info.sizeBytes > FILE_BYTES_MAX) return [];

@@ -1,4 +1,4 @@
-/** Files are joined by copying the long blocks that nothing has happened to. */
+/** Compaction copies long blocks that need no change. */
 import { SqlType } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -41,7 +41,7 @@ const rowsOf = (model: StoreModel, tid: number) =>
 
 afterEach(() => void vi.restoreAllMocks());
 
-test('tables with one block are copied, not encoded anew', () => {
+test('tables with one block are copied without re-encoding', () => {
   const model = fourFiles();
   const before = Array.from({ length: 8 }, (_, i) => rowsOf(model, i + 1));
   const encode = vi.spyOn(ColumnEncoder.prototype, 'encode');
@@ -51,7 +51,7 @@ test('tables with one block are copied, not encoded anew', () => {
   expect(before[7]).toHaveLength(3);
 });
 
-test('what was dropped and deleted is not copied', () => {
+test('dropped and deleted data is not copied', () => {
   const model = fourFiles();
   model.drop(1);
   model.deleteRows(2, BASE + 11, BASE + 11);
@@ -123,7 +123,7 @@ test('short blocks of format 1 are converted once format 2 may be written, and o
   expect(rowsOf(model, 200)).toEqual(model.expected(200, columns, -Infinity, Infinity));
 });
 
-test('a requested compaction gives back the space of dropped tables, and shows its backlog', () => {
+test('a requested compaction frees the space of dropped tables and reports its backlog', () => {
   const model = sparseFile(2);
   for (let tid = 1; tid < 300; tid++) model.drop(tid);
   model.store.flush();

@@ -1,9 +1,11 @@
 /**
- * Merges neighbouring files of a partition into one. Rows with the same time are resolved, short runs are joined, and dropped tables,
- * dropped columns and deleted rows are left out. The generator stops after each block's worth of rows.
+ * Merges adjacent files of a partition into one. It resolves duplicate timestamps, joins short
+ * runs, and omits dropped tables, dropped columns and deleted rows. The generator yields after
+ * about a block's worth of rows.
  *
- * A table takes the cheapest way that is right: a single long block is copied, and so are the full blocks that it begins with; a few
- * short runs that do not overlap are appended from their decoded blocks; everything else goes through the merge cursor.
+ * Each table takes the cheapest correct path. A single long block, and leading blocks that are at
+ * least half full, are copied without decoding. Short runs that do not overlap are appended from
+ * their decoded blocks. Everything else goes through the merge cursor.
  */
 import type { SegmentOutput } from '../flush/output.ts';
 import { valueColumns } from '../cursor/blocks.ts';
@@ -18,25 +20,25 @@ import type { RowSource } from '../segment/segment-types.ts';
 import type { StoredBlock } from '../segment/stored-block.ts';
 import { allRuns, rowSourceOf, type StoredRun } from '../segment/table-runs.ts';
 
-/** Rows that are read before the generator stops; each table counts as a few more. */
+/** Rows to process between yields. Each table counts as `TABLE_ROWS` extra rows. */
 const STEP_ROWS = 2048;
 const TABLE_ROWS = 4;
 
-/** What a compaction merges, and with what. */
+/** The input files and settings of a compaction. */
 export interface CompactionInput {
-  /** Of one partition, oldest first. */
+  /** Files of one partition, oldest first. */
   readonly files: readonly IndexedFile[];
   readonly seq: number;
-  /** Of the output; omitted: the highest of the files. */
+  /** The `maxVersion` of the output. Default: the highest among the inputs. */
   readonly maxVersion?: number;
-  /** The columns to keep of a table with these runs; undefined leaves the table out. */
+  /** The columns to keep for a table with these runs, or undefined to omit the table. */
   readonly columnsOf: (
     tid: number,
     runs: readonly StoredRun[],
   ) => readonly ColumnKind[] | undefined;
   readonly repeats: Repeats;
   readonly scratches: ScratchPool;
-  /** The times of a table whose rows in a file are not deleted. */
+  /** The time ranges in which a table's rows in a file are not deleted. */
   readonly visible: (file: SegmentEntry, tid: number) => readonly TimeRange[];
 }
 
@@ -57,9 +59,12 @@ class Merge {
   readonly #walks: Generator<StoredRun, void>[];
   /** The next run of each file. */
   readonly #heads: (StoredRun | void)[];
-  /** Decoded blocks that have runs of tables still to come. */
+  /** Decoded blocks that still have runs of later tables. */
   readonly #sources = new Map<StoredBlock, RowSource>();
-  /** The current table: its runs, oldest file first, their rows, and whether none of these is deleted. */
+  /**
+   * The current table's runs (oldest file first), their row count, and whether all their rows are
+   * visible.
+   */
   readonly #runs: StoredRun[] = [];
   #rows = 0;
   #isVisible = true;
@@ -142,7 +147,7 @@ class Merge {
     const { blockRows, shortRows } = this.#output.sizes;
     const minRows = Math.max(shortRows, blockRows / 2);
     if (!this.#isVisible || runs[0]!.rows < minRows) return -Infinity;
-    /** The earliest time of the runs from an index on. */
+    /** The earliest timestamp among the runs from each index on. */
     const begins = new Float64Array(runs.length + 1).fill(Infinity);
     for (let i = runs.length - 1; i >= 0; i--)
       begins[i] = Math.min(runs[i]!.tsFirst, begins[i + 1]!);

@@ -26,9 +26,9 @@ import { lowerBound } from './search.ts';
 
 /** A memtable's runs of this many rows are read through a cursor, which has statistics for them. */
 const LONG_ROWS = 256;
-/** A block of which less than one row in this many is wanted stays in the cache. */
+/** A block is cached if fewer than one of its rows in this many is read. */
 const CACHED_BELOW = 4;
-/** Tables that are looked at before the scan lets others run. */
+/** Tables to examine between yields. */
 const STEP_TABLES = 1024;
 
 /** How a table is read. */
@@ -45,13 +45,16 @@ export interface BatchSources {
   readonly span: PartitionSpan;
   readonly repeats: Repeats;
   readonly scratches: ScratchPool;
-  /** Whether rows of a table are deleted or missing, which only a cursor knows how to handle. */
+  /** Whether a table has deleted or missing rows, which only a cursor handles. */
   readonly needsCursor: (tid: number) => boolean;
-  /** Opens a cursor on the store as it is then. */
+  /** Opens a cursor on the store's state at the time of the call. */
   readonly cursor: (tid: number, spec: CursorSpec) => BlockCursor;
 }
 
-/** Whether the tables have so few rows per file and memtable that a scan in batches is faster than one of each table. */
+/**
+ * Whether tables have so few rows per file and memtable that a batch scan is faster than a cursor
+ * per table.
+ */
 export function hasShortRuns(
   { files, tables }: Pick<BatchSources, 'files' | 'tables'>,
   { from, to }: TimeRange,
@@ -70,10 +73,10 @@ export function hasShortRuns(
   return rows < runs * LONG_ROWS;
 }
 
-/** One scan of some tables. */
+/** One scan of a set of tables. */
 export class BatchScan {
   readonly #sources: BatchSources;
-  /** Ascending. Tables are known by their positions in it. */
+  /** Ascending. The scan identifies tables by their position in this array. */
   readonly #tids: Float64Array;
   readonly #spec: CursorSpec;
   readonly #way: Uint8Array;
@@ -191,8 +194,9 @@ export class BatchScan {
   }
 
   /**
-   * Memtables come before the files, because they may still get rows that overlap those. Once a table's rows were handed out from
-   * the frozen memtable it cannot go to a cursor, so its rows in the active one are checked and taken in the same step.
+   * Memtables are read before the files, because later writes may overlap the files. Once a table's
+   * rows from the frozen memtable have been returned, it cannot switch to a cursor, so its rows in
+   * the active memtable are checked and read in the same step.
    */
   *#readMemtables(all: readonly MemTable[]): Generator<RunBatch | undefined, void> {
     const batches = all.map((one) => new TableBatch(one, this.#sources.repeats, LONG_ROWS));
@@ -250,7 +254,8 @@ export class BatchScan {
       }
       const runs = this.#wantedRuns(block, first, first + tables);
       if (runs.count === 0) continue;
-      // The block's other tables are likely to be asked for next, as by the other panels of a dashboard.
+      // The block's other tables are likely to be queried next, for example by the other panels of
+      // a dashboard.
       const isCached = runs.rows * CACHED_BELOW < block.rows;
       yield* this.#hand(new BlockPiece(block, this.#spec, isCached), false, () => runs);
     }

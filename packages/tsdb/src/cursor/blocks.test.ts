@@ -8,7 +8,7 @@ import { ScratchPool } from './scratch.ts';
 const ROWS = 100;
 const pool = new ScratchPool();
 
-/** Every third row has the text; counts how often it is asked. */
+/** A piece in which every third row matches. It counts the calls to `mark`. */
 class AskedPiece implements Partial<Piece> {
   readonly rows = ROWS;
   readonly tsFirst = 0;
@@ -28,7 +28,7 @@ class AskedPiece implements Partial<Piece> {
   }
 }
 
-test('where rows of two pieces take turns each piece is asked for its texts once', () => {
+test('a string filter evaluates each piece once when the rows of two pieces interleave', () => {
   const pieces = [new AskedPiece(), new AskedPiece()];
   const opens = pieces.map((piece) => new OpenPiece(piece as unknown as Piece, pool));
   const runs = Array.from({ length: 2 * ROWS }, (_, i) => {

@@ -1,4 +1,6 @@
-/** The two kinds of blocks that a cursor hands out: one piece as it is, and runs of rows put together. */
+/**
+ * The two kinds of block that a cursor returns: a whole piece, or row ranges assembled from pieces.
+ */
 import { f64Vector, type SqlType, type Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { TextTest } from '../codec/column-text.ts';
@@ -36,7 +38,7 @@ export function valueColumns(columns: readonly ColumnKind[]): ValueColumns {
   return found;
 }
 
-/** A whole piece: decoded only where asked for, with its statistics. */
+/** A whole piece as a block. It has the piece's statistics and decodes columns on demand. */
 export class PieceBlock implements ScanBlock {
   readonly rows: number;
   readonly tsFirst: number;
@@ -96,26 +98,32 @@ export interface Run {
 export interface BlockSpec {
   readonly colIds: readonly number[];
   readonly types: readonly SqlType[];
-  /** Memory for what is put together; holds until the cursor's next step. */
+  /** Memory for assembled vectors, valid until the cursor's next step. */
   readonly scratch: () => BlockScratch;
 }
 
-/** Runs of pieces in time order, as one block; rows under one time stand oldest first and are merged. */
+/**
+ * A block assembled from row ranges of pieces, in time order. Rows with the same timestamp arrive
+ * oldest first and are merged.
+ */
 export class RunsBlock implements ScanBlock {
   readonly rows: number;
   readonly tsFirst: number;
   readonly tsLast: number;
   readonly stride: number;
   readonly #runs: readonly Run[];
-  /** Rows of the runs. */
+  /** The total rows of the runs, before duplicates are merged. */
   readonly #runRows: number;
   readonly #spec: BlockSpec;
   #ts: Float64Array | undefined;
-  /** Where each time ends among the rows of the runs; undefined: none is repeated. */
+  /**
+   * For each distinct timestamp, the index after its last row. Undefined if there are no
+   * duplicates.
+   */
   #ends: Int32Array | undefined;
   readonly #columns: Vector[] = [];
 
-  /** `repeats`: how many of the runs' rows are merged into others. */
+  /** `duplicates` is the number of rows that are merged into other rows. */
   constructor(
     runs: readonly Run[],
     { rows, repeats }: { readonly rows: number; readonly repeats: number },
@@ -153,7 +161,7 @@ export class RunsBlock implements ScanBlock {
 
   mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean {
     if (this.rows < this.#runRows || this.#spec.colIds[i] === TIME_COL_ID) return false;
-    // Rows of two pieces may take turns: each piece is asked once, not for every run.
+    // Runs of two pieces may interleave, so evaluate each piece once instead of once per run.
     const known = new Map<OpenPiece, Uint8Array>();
     let row = 0;
     for (const { open, from, to } of this.#runs) {
@@ -205,7 +213,7 @@ export class RunsBlock implements ScanBlock {
     const parts = runs.map(({ open, from, to }) => ({ vector: open.column(i, to), from, to }));
     const whole = concatVectors(parts, this.#runRows, scratch);
     if (this.rows === this.#runRows) return whole;
-    this.ts(); // knows where times end
+    this.ts(); // computes #ends
     return foldValues(whole, this.#ends!);
   }
 }

@@ -1,25 +1,24 @@
-/**
- * The runs of one table in files as a lane. The files are of different partitions, so their runs do not overlap; a lane takes the
- * k-th file of each partition.
- */
 import type { IndexedFile } from '../manifest/segment-file.ts';
 import { TableRuns } from '../segment/table-runs.ts';
 import { BlockPiece, SharedRunPiece } from './file-pieces.ts';
 import type { Lane, Piece } from './piece.ts';
 import type { CursorSpec } from './scan.ts';
 
-/** Yields one piece per run. */
+/**
+ * A lane over one table's runs in segment files, with one piece per run. The files belong to
+ * different partitions, so their runs do not overlap.
+ */
 export class FileLane implements Lane {
   readonly #files: readonly IndexedFile[];
   readonly #tid: number;
   readonly #spec: CursorSpec;
-  /** The file after (descending: before) the current one. */
+  /** The index of the next file in scan direction. */
   #file: number;
   #runs: TableRuns | undefined;
 
   readonly range: { readonly from: number; readonly to: number };
 
-  /** `files`: ascending by partition. */
+  /** `files` must ascend by partition. */
   constructor(files: readonly IndexedFile[], tid: number, spec: CursorSpec) {
     this.range = { from: spec.from, to: spec.to };
     this.#files = files;

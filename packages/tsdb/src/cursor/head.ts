@@ -1,6 +1,6 @@
 /**
- * The front of a lane while it is merged: its current piece, clipped to the cursor's times, and how much of
- * it is left. A piece's times are decoded only when it has to be cut.
+ * The per-lane state of a merge. A piece's timestamps are decoded only when the piece has to be
+ * split.
  */
 import { firstRegularRow, type Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
@@ -11,14 +11,14 @@ import type { Lane, Piece } from './piece.ts';
 import type { BlockScratch, ScratchPool } from './scratch.ts';
 import { lowerBound } from './search.ts';
 
-/** A piece with what was decoded of it; several blocks and runs may look into it. */
+/** A piece and its decoded vectors. Several blocks and runs may refer to it. */
 export class OpenPiece {
   readonly piece: Piece;
   readonly #pool: ScratchPool;
   #scratch: BlockScratch | undefined;
   #ts: Float64Array | undefined;
   readonly #columns: Vector[] = [];
-  /** How many rows of each are decoded. */
+  /** The number of decoded rows of each column. */
   readonly #decoded: number[] = [];
 
   constructor(piece: Piece, pool: ScratchPool) {
@@ -30,7 +30,7 @@ export class OpenPiece {
     return (this.#ts ??= this.piece.ts(this.#memory()));
   }
 
-  /** Time of one row. */
+  /** The timestamp of a row. */
   timeAt(row: number): number {
     const { stride, tsFirst } = this.piece;
     return stride > 0 ? tsFirst + row * stride : this.ts()[row]!;
@@ -49,11 +49,11 @@ export class OpenPiece {
     return row < end && this.timeAt(row) === time ? row + 1 : row;
   }
 
-  /** Column i, of which rows from `end` on may hold anything. */
+  /** Decodes column i. Rows from `end` on are unspecified. */
   column(i: number, end = this.piece.rows): Vector {
     const known = this.#columns[i];
     if (known !== undefined && end <= this.#decoded[i]!) return known;
-    // Who comes a second time and wants more may come again.
+    // A second request for more rows suggests further ones, so decode the whole column.
     const wanted = known === undefined ? end : this.piece.rows;
     this.#decoded[i] = wanted;
     return (this.#columns[i] = this.piece.column(i, this.#memory(), wanted));
@@ -79,7 +79,7 @@ export class OpenPiece {
     return this.#columns[i] === undefined && this.piece.sums(i, stretches, into);
   }
 
-  /** Gives back the memory; nothing decoded holds any more. */
+  /** Returns the scratch memory to the pool, which invalidates all decoded vectors. */
   release(): void {
     if (this.#scratch !== undefined) this.#pool.giveBack(this.#scratch);
     this.#scratch = undefined;
@@ -92,22 +92,25 @@ export class OpenPiece {
   }
 }
 
-/** See the head of this file. */
+/**
+ * A lane's position in a merge: its current piece, clipped to the time range, and the rows that
+ * remain of it.
+ */
 export class Head {
   readonly #lane: Lane;
   readonly #range: TimeRange;
   readonly #pool: ScratchPool;
   /** The current piece; meaningless once `isDone`. */
   current!: OpenPiece;
-  /** Rows [begin, end) of the piece are left. */
+  /** Rows [begin, end) of the piece remain. */
   begin = 0;
   end = 0;
-  /** Times of the first and last row left. */
+  /** The timestamps of the first and last remaining row. */
   tsFirst = 0;
   tsLast = 0;
   isDone = false;
 
-  /** `range`: the times that are wanted of the lane. */
+  /** `range` is the time range to read from the lane. */
   constructor(lane: Lane, range: TimeRange, pool: ScratchPool) {
     this.#lane = lane;
     this.#range = range;
@@ -115,12 +118,12 @@ export class Head {
     this.load();
   }
 
-  /** Whether no row of the piece was taken or clipped. */
+  /** Whether no row of the piece has been consumed or clipped. */
   get isWhole(): boolean {
     return this.begin === 0 && this.end === this.current.piece.rows;
   }
 
-  /** Goes on to the lane's next piece with rows in range. */
+  /** Advances to the lane's next piece that has rows in range. */
   load(): void {
     const { from, to } = this.#range;
     for (let piece = this.#lane.next(); piece !== undefined; piece = this.#lane.next()) {
@@ -140,13 +143,13 @@ export class Head {
     this.isDone = true;
   }
 
-  /** Rows before `row` are taken. */
+  /** Consumes the rows before `row`. */
   cutBefore(row: number): void {
     this.begin = row;
     if (row < this.end) this.tsFirst = this.current.timeAt(row);
   }
 
-  /** Rows from `row` on are taken. */
+  /** Consumes the rows from `row` on. */
   cutAfter(row: number): void {
     this.end = row;
     if (row > this.begin) this.tsLast = this.current.timeAt(row - 1);

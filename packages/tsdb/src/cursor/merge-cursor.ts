@@ -1,15 +1,3 @@
-/**
- * One table's rows in time order out of several lanes (files of a partition by age, frozen memory, active
- * memory).
- *
- * Where a piece overlaps no other it is handed out as it is, undecoded and with its statistics. Where pieces
- * overlap, the longest stretch that no other lane reaches into is taken at a time, so that the cost is per
- * stretch and not per row; rows under one time are resolved by the lanes' age as `update` says. Memory: the
- * pieces at the front of the lanes and those that the block in the making looks into.
- *
- * Descending is the mirror image: pieces are eaten from their ends, the stretches of a block are collected
- * last to first and turned round when the block is handed out.
- */
 import { PieceBlock, RunsBlock, type BlockSpec, type Run } from './blocks.ts';
 import { Head, type OpenPiece } from './head.ts';
 import type { Lane } from './piece.ts';
@@ -17,23 +5,38 @@ import type { Repeats } from './repeats.ts';
 import type { BlockCursor, CursorSpec, ScanBlock } from './scan.ts';
 import type { BlockScratch, ScratchPool } from './scratch.ts';
 
-/** Rows from which on what is left of a piece is a block of its own. */
+/** The remainder of a piece becomes its own block if it has at least this many rows. */
 const LEAST_ALONE = 256;
 
-/** How lanes become blocks. */
+/** Options of a `MergeCursor`. */
 export interface MergeOptions {
-  /** What becomes of rows of several lanes under one time. */
+  /** How rows of different lanes with the same timestamp are resolved. */
   readonly repeats: Repeats;
-  /** The most rows of a block. */
+  /** The maximum number of rows per block. */
   readonly blockRows: number;
-  /** Pieces of fewer rows are put together to blocks of `blockRows` even where they don't overlap; 0: never. */
+  /**
+   * Pieces with fewer rows are coalesced into blocks of `blockRows` even if they do not overlap. 0
+   * disables this.
+   */
   readonly coalesceBelow: number;
   readonly scratches: ScratchPool;
-  /** Called once, when the cursor is closed or at its end. */
+  /** Called once, when the cursor is closed or exhausted. */
   readonly onClose: () => void;
 }
 
-/** See the head of this file. */
+/**
+ * Merges one table's lanes (files by age, then the frozen and the active memtable) into blocks in
+ * time order.
+ *
+ * A piece that overlaps no other is returned as is, undecoded and with its statistics. Where pieces
+ * overlap, each step takes the longest row range that no other lane overlaps, so the cost is per
+ * range instead of per row. Duplicate timestamps are resolved by lane age, according to `update`.
+ * The cursor retains only each lane's current piece and the pieces that the current block refers
+ * to.
+ *
+ * A descending scan is symmetric: it consumes pieces from their ends, and reverses a block's ranges
+ * before returning it.
+ */
 export class MergeCursor implements BlockCursor {
   readonly #spec: CursorSpec;
   readonly #options: MergeOptions;
@@ -41,16 +44,16 @@ export class MergeCursor implements BlockCursor {
   #heads: Head[];
   #runs: Run[] = [];
   #runRows = 0;
-  /** How many of these rows stand under a time that another one has, too: they are merged. */
+  /** The number of those rows that are merged into another row with the same timestamp. */
   #runRepeats = 0;
-  /** Pieces that are used up, but that the block in the making or the one handed out may look into. */
+  /** Consumed pieces that the block being built, or the last returned block, may still refer to. */
   #used: OpenPiece[] = [];
-  /** The first so many of `#used` belong to the block handed out. */
+  /** The number of leading entries of `#consumed` that belong to the last returned block. */
   #usedByOut = 0;
   #scratch: BlockScratch | undefined;
   #isClosed = false;
 
-  /** `lanes`: oldest first. */
+  /** `lanes` must be ordered oldest first. */
   constructor(lanes: readonly Lane[], spec: CursorSpec, options: MergeOptions) {
     this.#spec = spec;
     this.#options = options;
@@ -87,7 +90,7 @@ export class MergeCursor implements BlockCursor {
     this.#options.onClose();
   }
 
-  /** Takes the stretch that comes next; returns a block when it is a piece to be handed out as it is. */
+  /** Consumes the next row range. Returns a block if that completes one. */
   #stepUp(): ScanBlock | undefined {
     const heads = this.#heads;
     let best = heads[0]!;
@@ -136,13 +139,14 @@ export class MergeCursor implements BlockCursor {
     return this.#options.blockRows - this.#runRows;
   }
 
-  /** All that is left of a head's piece comes next. */
+  /** Consumes the rest of a lane's current piece, which no other lane overlaps. */
   #takeRest(head: Head): ScanBlock | undefined {
     const { blockRows, coalesceBelow } = this.#options;
     const open = head.current;
     const rows = head.end - head.begin;
     const isHandedOut = head.isWhole && rows <= blockRows && rows >= coalesceBelow;
-    // What is left of a long piece is a block, too: put together with the next one it would have to be decoded and copied.
+    // Return a long remainder as its own block: joining it to the next piece would need a decode
+    // and a copy.
     const isAlone = isHandedOut || (coalesceBelow === 0 && rows >= LEAST_ALONE);
     if (isAlone && this.#runRows > 0) return this.#finishRuns();
     if (isHandedOut) {
@@ -159,12 +163,15 @@ export class MergeCursor implements BlockCursor {
     return isAlone ? this.#finishRuns() : undefined;
   }
 
-  /** The next row stands in several lanes: one of them is taken, or all to be merged; all of them go on. */
+  /**
+   * Handles a timestamp that occurs in several lanes: keeps one of the rows, or all of them for
+   * merging, and advances each of those lanes.
+   */
   #takeEqual(ts: number): void {
     const { descending } = this.#spec;
     const { repeats } = this.#options;
     const heads = this.#heads.filter((head) => (descending ? head.tsLast : head.tsFirst) === ts);
-    // Rows of one time are to end up oldest first, and descending runs are turned round.
+    // Duplicates must end up oldest first, and a descending scan reverses its runs later.
     const taken = repeats === 'merged' ? heads : [repeats === 'last' ? heads.at(-1)! : heads[0]!];
     for (const { current, begin, end } of descending ? taken.toReversed() : taken) {
       const row = descending ? end - 1 : begin;
@@ -213,7 +220,7 @@ export class MergeCursor implements BlockCursor {
     if (head.isDone) this.#heads = this.#heads.filter((other) => other !== head);
   }
 
-  /** Gives back the memory of what was handed out last. */
+  /** Releases the pieces of the last returned block. */
   #releaseOut(): void {
     if (this.#usedByOut === 0) return;
     for (let i = 0; i < this.#usedByOut; i++) this.#used[i]!.release();

@@ -1,10 +1,9 @@
 /**
- * What is merged when a table is read: lanes of pieces.
+ * The inputs of a table's merge.
  *
- * A piece is a stretch of rows of one source of one table: a block of a file, or up to a block's worth of
- * rows of a memory table. A lane is a sequence of pieces that do not overlap in time, in the direction of
- * the cursor. Lanes of one table are ordered by age, oldest first: that order decides between rows under
- * one time.
+ * A piece is a range of rows from one source: a run in a file, or up to a block's worth of rows in
+ * a memtable. A lane is a sequence of pieces that do not overlap in time, in scan direction. A
+ * table's lanes are ordered oldest first, and that order resolves duplicate timestamps.
  */
 import type { Vector } from '@tdnode/common';
 import type { BlockScratch } from './scratch.ts';
@@ -13,16 +12,16 @@ import type { TextTest } from '../codec/column-text.ts';
 import type { Stretches } from '../codec/column-sums.ts';
 import type { ColumnStats } from './scan.ts';
 
-/** A stretch of rows of one source, strictly ascending in time; holds until its lane goes on. */
+/** Rows from one source, strictly ascending in time. Valid until its lane advances. */
 export interface Piece {
   readonly rows: number;
   readonly tsFirst: number;
   readonly tsLast: number;
-  /** Ticks from row to row where they are the same throughout; else 0, or not known. */
+  /** The constant interval between rows, in ticks. 0 if it varies or is unknown. */
   readonly stride: number;
-  /** Times of the rows, in memory of `scratch`. */
+  /** The timestamps, backed by `scratch`. */
   ts(scratch: BlockScratch): Float64Array;
-  /** Column i of the cursor's spec, in memory of `scratch`. `wanted`: rows behind so many may hold anything. */
+  /** Column i of the cursor's spec, backed by `scratch`. Rows from `wanted` on are unspecified. */
   column(i: number, scratch: BlockScratch, wanted?: number): Vector;
   /** As in `ScanBlock`. */
   test(i: number, range: ValueRange, bits: Int32Array): boolean;
@@ -30,15 +29,18 @@ export interface Piece {
   lacks(i: number, text: Uint8Array): boolean;
   /** As in `ScanBlock`. */
   mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean;
-  /** As in `ScanBlock`, for stretches that begin anywhere. */
+  /** As in `ScanBlock`, but the ranges may start at an offset. */
   sums(i: number, stretches: Stretches, into: Float64Array): boolean;
   stats(i: number): ColumnStats | undefined;
 }
 
-/** A sequence of pieces; see the head of this file. */
+/** An iterator over pieces that do not overlap in time. */
 export interface Lane {
-  /** Where the lane ends earlier than the cursor: rows beyond are not wanted. */
+  /** The time range to read from this lane, if it differs from the cursor's. */
   readonly range?: { readonly from: number; readonly to: number };
-  /** The next piece with rows in the cursor's time range (it may reach beyond), or undefined at the end. */
+  /**
+   * The next piece that overlaps the cursor's time range, or undefined at the end. The piece is not
+   * clipped.
+   */
   next(): Piece | undefined;
 }

@@ -1,23 +1,26 @@
 /**
- * Rows under one time, which `update` rules: the first written stays (0), the last (1), or they are merged (2): each column
- * has the newest value that is not NULL.
+ * Resolves rows with the same timestamp according to the database's `update` option: the first
+ * write wins (0), the last write wins (1), or each column takes its newest non-NULL value (2).
  *
- * Merging works on columns: the rows of all sources stand one after the other, those of one time oldest first, and each
- * stretch of one time is folded into one row, in place.
+ * Merging works column by column. The rows of all sources are concatenated in time order,
+ * duplicates oldest first, and each group of duplicates is folded into one row in place.
  */
 import { f64Vector, isNullString, type StrVector, type Vector } from '@tdnode/common';
 import { nullBits } from './vectors.ts';
 
-/** What becomes of rows under one time. */
+/** How rows with the same timestamp are resolved. */
 export type Repeats = 'first' | 'last' | 'merged';
 
-/** By the value of `update`. */
+/** Maps the `update` option to its policy. */
 export function repeatsOf(update: number): Repeats {
   if (update === 0) return 'first';
   return update === 1 ? 'last' : 'merged';
 }
 
-/** Of each time the row behind its last one. `ts`: ascending, with repeats; `times`: how many different ones. */
+/**
+ * For each distinct timestamp, returns the index after its last row. `ts` is sorted and has `times`
+ * distinct values.
+ */
 export function endsOfTimes(ts: Float64Array, rows: number, times: number): Int32Array {
   const ends = new Int32Array(times);
   let time = 0;
@@ -26,13 +29,13 @@ export function endsOfTimes(ts: Float64Array, rows: number, times: number): Int3
   return ends;
 }
 
-/** Leaves each time once, at the beginning of `ts`. */
+/** Deduplicates `ts` in place. */
 export function foldTimes(ts: Float64Array, ends: Int32Array): Float64Array {
   for (let i = 0; i < ends.length; i++) ts[i] = ts[ends[i]! - 1]!;
   return ts;
 }
 
-/** Leaves one value a time at the beginning of the vector's own memory: the last that is not NULL. */
+/** Folds each group of duplicates, in place, into its last non-NULL value. */
 export function foldValues(vector: Vector, ends: Int32Array): Vector {
   switch (vector.kind) {
     case 'f64':
@@ -46,7 +49,7 @@ export function foldValues(vector: Vector, ends: Int32Array): Vector {
   }
 }
 
-// A fold never writes behind the rows that it has read: time i lies at row i or later.
+// Folding in place is safe because group i starts at row i or later.
 
 function foldDoubles(data: Float64Array, ends: Int32Array): void {
   let begin = 0;

@@ -1,4 +1,4 @@
-/** The wanted runs of one block, in arrays that a scan uses again for each block. */
+/** The selected runs of one block, in arrays that a scan reuses for each block. */
 import { nextTime } from '@tdnode/common';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { BatchRuns, ScanBlock } from './scan.ts';

@@ -1,33 +1,38 @@
 /**
- * What the store hands out when rows are read. The shapes are those of `query`'s scan contract, declared
- * here because storage does not know the query package; TypeScript matches them by structure.
+ * The store's read interface. These types mirror the scan contract of `query` and match it
+ * structurally, because tsdb does not depend on that package.
  *
- * Contract: synchronous. A cursor gives a table's rows in time order, each time once (`update` decides
- * which row stays), as blocks of at most `MAX_BATCH_ROWS` rows; with `descending` the blocks come in reverse,
- * rows inside a block always ascend. A block and all it hands out hold until the cursor's next step.
- * A cursor sees the store as it was when it was opened. Whoever opens a cursor closes it.
+ * All calls are synchronous. A cursor returns a table's rows in time order, one per timestamp (as
+ * resolved by `update`), in blocks of at most `MAX_BATCH_ROWS` rows. With `descending`, the blocks
+ * come in reverse order, but rows within a block always ascend. A block and its vectors are valid
+ * until the cursor's next step. A cursor sees the store as it was when the cursor was opened.
  */
 import type { SqlType, Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { TextTest } from '../codec/column-text.ts';
 
-/** What is to be read of a table. */
+/** The columns, time range and direction of a table scan. */
 export interface CursorSpec {
-  /** Columns wanted besides the time column, by colId. A column that a row does not have reads as NULL. */
+  /**
+   * The columns to read besides the timestamp, by colId. A column that a row lacks reads as NULL.
+   */
   readonly colIds: readonly number[];
-  /** Types of `colIds`: decide the kind of vector of a column that no row has. */
+  /** The types of `colIds`. They determine the vector kind of a column that no row has. */
   readonly types: readonly SqlType[];
-  /** Times wanted, ticks, both ends included. */
+  /** The time range in ticks, inclusive. */
   readonly from: number;
   readonly to: number;
   readonly descending: boolean;
-  /** By place in `colIds`, true: it is only asked where this column is NULL, and its texts may come empty. Left out: all are read. */
+  /**
+   * By position in `colIds`: true if only the column's NULLs are needed, so its strings may be
+   * returned empty. Default: all false.
+   */
   readonly nullsOnly?: readonly boolean[] | undefined;
 }
 
 /**
- * What is known of one column of a block without decoding it. `first` and `last` are the values of the first
- * and last row and are meant only when `nullCount` is 0; `min`, `max` and `sum` ignore NULL.
+ * The statistics of one column of a block. `first` and `last` are the values of the first and last
+ * row, and are valid only if `nullCount` is 0. `min`, `max` and `sum` ignore NULLs.
  */
 export interface ColumnStats {
   readonly nullCount: number;
@@ -38,40 +43,45 @@ export interface ColumnStats {
   readonly last: number;
 }
 
-/** Rows of one table; vectors hold until the next block. */
+/** A block of one table's rows. Its vectors are valid until the next block. */
 export interface ScanBlock {
   readonly rows: number;
-  /** Time of the first and the last row. */
+  /** The timestamps of the first and last row. */
   readonly tsFirst: number;
   readonly tsLast: number;
-  /** Ticks from row to row where they are the same throughout the block; else 0, or not known. */
+  /** The constant interval between rows, in ticks. 0 if it varies or is unknown. */
   readonly stride: number;
-  /** Times of the rows, ascending, at least `rows` long; decoded on demand. */
+  /** The timestamps, ascending, decoded on demand. The array may be longer than `rows`. */
   ts(): Float64Array;
   /** Column `colIds[i]` of the spec, decoded on demand. */
   column(i: number): Vector;
   /**
-   * Sets bit `row & 31` of `bits[row >> 5]` for the rows where column `colIds[i]` of the spec, a number, lies in
-   * `range` (ends included), and clears it for the others; false where that is not cheaper than decoding.
+   * Sets bit `row & 31` of `bits[row >> 5]` for rows whose value in the numeric column `colIds[i]`
+   * is in `range` (inclusive), and clears it for the others. Returns false if that is not cheaper
+   * than decoding.
    */
   test(i: number, range: ValueRange, bits: Int32Array): boolean;
-  /** Whether surely no row has a text in column `colIds[i]` of the spec: told from its bytes, faster than by its values. */
+  /**
+   * Returns true if a search of the raw bytes proves that no value of column `colIds[i]` contains
+   * `text`.
+   */
   lacks(i: number, text: Uint8Array): boolean;
   /**
-   * Sets `mask[row]` for every row to 1 where the text in column `colIds[i]` of the spec is wanted, else (and for NULL) to 0; false where that
-   * is not cheaper than decoding.
+   * Sets `mask[row]` to 1 if the string in column `colIds[i]` matches, and to 0 if it does not or
+   * is NULL. Returns false if that is not cheaper than decoding.
    */
   mark(i: number, isWanted: TextTest, mask: Uint8Array): boolean;
   /**
-   * Sums of column `colIds[i]` of the spec, whole numbers without NULL: `into[k]` of rows `[bounds[k], bounds[k + 1])`, for each k below
-   * `count`; false where that is not cheaper than decoding.
+   * For each k below `count`, sets `into[k]` to the sum of column `colIds[i]` over rows
+   * `[bounds[k], bounds[k + 1])`. Returns false unless the column has only non-NULL integers and
+   * this is cheaper than decoding.
    */
   sums(i: number, bounds: Int32Array, count: number, into: Float64Array): boolean;
-  /** Statistics of column `colIds[i]` over all rows of the block, or undefined where they don't exist. */
+  /** The statistics of column `colIds[i]` over the whole block, or undefined if there are none. */
   stats(i: number): ColumnStats | undefined;
 }
 
-/** Goes through a table's rows in the direction of its spec; whoever opened it closes it. */
+/** Iterates over a table's blocks in scan direction. The caller must close it. */
 export interface BlockCursor {
   next(): ScanBlock | undefined;
   close(): void;
@@ -80,9 +90,9 @@ export interface BlockCursor {
 /** Runs of a batch, ascending by row. A run is rows of one table, ascending in time. Only the first `count` entries are valid. */
 export interface BatchRuns {
   readonly count: number;
-  /** The table's position in the list that the scan was given. */
+  /** The table's position in the scan's list of tids. */
   readonly table: readonly number[];
-  /** Rows `[from, to)` of the block, and the times of the first and the last. */
+  /** Rows `[from, to)` of the block, and their first and last timestamp. */
   readonly from: readonly number[];
   readonly to: readonly number[];
   readonly tsFirst: readonly number[];
@@ -91,15 +101,18 @@ export interface BatchRuns {
 
 /** Rows of many tables in one block. */
 export interface RunBatch {
-  /** Its times ascend only within a run, `tsFirst` and `tsLast` are the extremes, and its statistics' `first` and `last` mean nothing. */
+  /**
+   * Its timestamps ascend only within a run. `tsFirst` and `tsLast` are the minimum and maximum,
+   * and `first` and `last` in its statistics are meaningless.
+   */
   readonly block: ScanBlock;
   /** Whether the runs cover all rows of the block. */
   readonly isWhole: boolean;
-  /** The wanted rows. Call it at most once. */
+  /** Returns the selected rows. Call it at most once. */
   runs(): BatchRuns;
 }
 
-/** The newest row of a table: one-row vectors of the columns asked for. */
+/** The newest row of a table, as one-row vectors of the requested columns. */
 export interface LastRow {
   readonly ts: number;
   readonly columns: Vector[];

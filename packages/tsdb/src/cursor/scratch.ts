@@ -1,4 +1,3 @@
-/** Memory for one decoded block, and the store's stock of it: scans of many small tables allocate nothing. */
 import { ColumnScratch } from '../codec/column-scratch.ts';
 
 /** Memory for the times and the columns of one block. */
@@ -12,10 +11,10 @@ export class BlockScratch {
   }
 }
 
-/** Scratches kept for later; more than this many are left to the garbage collector. */
+/** The maximum number of pooled scratches. Any more are garbage collected. */
 const KEPT_MAX = 16;
 
-/** See the head of this file. */
+/** A pool of block scratches, so that scans of many small tables do not allocate. */
 export class ScratchPool {
   readonly #free: BlockScratch[] = [];
 

@@ -1,6 +1,4 @@
-/**
- * Vectors without values, parts of vectors, and vectors put together from parts (see common's `Vector`).
- */
+/** Creates all-NULL vectors, and slices and concatenates vectors (see `Vector` in `common`). */
 import {
   NULL_BIGINT,
   f64Vector,
@@ -20,7 +18,7 @@ export interface VectorPart {
   readonly to: number;
 }
 
-/** The reserved value of a 64-bit integer column, as bits. */
+/** The bit pattern that stands for NULL in a 64-bit integer column. */
 export function nullBits(unsigned: boolean): bigint {
   return unsigned ? -1n : NULL_BIGINT;
 }
@@ -61,7 +59,10 @@ export function sliceVector(
   }
 }
 
-/** The parts one after the other; `rows` is their sum. Parts are of one SQL type, but may differ in kind. */
+/**
+ * Concatenates parts that have `rows` rows in total. They share one SQL type, but may differ in
+ * vector kind.
+ */
 export function concatVectors(
   parts: readonly VectorPart[],
   rows: number,
@@ -87,7 +88,7 @@ export function concatVectors(
   return f64Vector(data, nullCount);
 }
 
-/** A column is of strings in all parts or in none. */
+/** Either all parts are strings or none is. */
 function isStringParts(parts: readonly VectorPart[]): parts is readonly StrPart[] {
   return parts[0]!.vector.kind === 'str';
 }

@@ -1,14 +1,10 @@
-/**
- * The segment files that one job writes: begun when there is a first block, removed again unless the job
- * comes to its end.
- */
 import type { FileSystem } from '@tdnode/common';
 import { segmentName, type SegmentEntry } from '../manifest/manifest.ts';
 import type { Compression, RawBlock, RowSource, SegmentFormat } from '../segment/segment-types.ts';
 import { SegmentWriter, type BlockSizes } from '../segment/segment-writer.ts';
 import { isIoError } from '../manifest/file-set.ts';
 
-/** What a job writes with. */
+/** The location and format of a job's output files. */
 export interface OutputOptions {
   readonly fs: FileSystem;
   readonly dir: string;
@@ -17,7 +13,10 @@ export interface OutputOptions {
   readonly sizes: BlockSizes;
 }
 
-/** See the head of this file. */
+/**
+ * The segment files that one job writes. A file is created with its first block, and `abandon`
+ * removes all of them if the job does not complete.
+ */
 export class SegmentOutput {
   readonly entries: SegmentEntry[] = [];
   readonly #options: OutputOptions;
@@ -33,7 +32,7 @@ export class SegmentOutput {
     return this.#options.sizes;
   }
 
-  /** The following blocks go to this file. */
+  /** Selects the file that the following rows go to. */
   begin(partition: number, seq: number): void {
     this.#partition = partition;
     this.#seq = seq;
@@ -44,7 +43,7 @@ export class SegmentOutput {
     this.#open().addRows(tid, source, from, to);
   }
 
-  /** Adds a block of another file as it is. */
+  /** Copies a block of another file without decoding it. */
   addCopy(block: RawBlock): void {
     this.#open().addCopy(block);
   }
@@ -56,7 +55,7 @@ export class SegmentOutput {
     return (this.#writer = new SegmentWriter(fs, path, { comp, format, ...sizes }));
   }
 
-  /** Ends the file, if a block came. */
+  /** Finishes the current file, if any rows were added. */
   finish(maxVersion: number): void {
     if (this.#writer === undefined) return;
     const info = this.#writer.finish({ maxVersion });
@@ -64,7 +63,10 @@ export class SegmentOutput {
     this.entries.push({ partition: this.#partition, seq: this.#seq, info });
   }
 
-  /** Removes all files. What can't be removed is an orphan, and goes when the store is opened again. */
+  /**
+   * Removes all output files. A file that cannot be removed is an orphan, which the next
+   * `Store.open` deletes.
+   */
   abandon(): void {
     ignoringDisk(() => this.#writer?.abort());
     this.#writer = undefined;

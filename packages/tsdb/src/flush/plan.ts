@@ -1,16 +1,16 @@
-/** Which files a flush writes: one new segment for each partition that the memtable has rows of. Pure. */
+/** Plans a flush: one new segment for each partition that has rows in the memtable. Pure. */
 import type { PartitionSpan } from '../partition.ts';
 
 /** One file to be written. */
 export interface FlushStep {
   readonly partition: number;
   readonly seq: number;
-  /** Times of the partition, both included. */
+  /** The partition's time range, inclusive. */
   readonly from: number;
   readonly to: number;
 }
 
-/** `partitions`: ascending. Numbers from `nextSeq` on are used. */
+/** Returns one step per partition, numbered from `nextSeq`. `partitions` must ascend. */
 export function planFlush(
   partitions: readonly number[],
   nextSeq: number,

@@ -1,8 +1,9 @@
 /**
- * Flushes a frozen memtable to segment files: partition by partition, and tables in the order of their tids. Short runs of
- * neighbouring tables are gathered together. The generator stops after each block's worth of rows, so that writes never wait long.
+ * Flushes a frozen memtable to segment files, partition by partition and in tid order. Short runs
+ * of adjacent tables are gathered together. The generator yields after about a block's worth of
+ * rows, so writes never wait long.
  *
- * Memtables are not merged with files here; rows that are in both are resolved when they are read.
+ * A flush does not merge with existing files. Duplicates are resolved at read time.
  */
 import type { Column, Vector } from '@tdnode/common';
 import { valueColumns } from '../cursor/blocks.ts';
@@ -19,7 +20,7 @@ import type { RowSource } from '../segment/segment-types.ts';
 import type { SegmentOutput } from './output.ts';
 import type { FlushStep } from './plan.ts';
 
-/** What a flush writes, and with what. */
+/** The input and settings of a flush. */
 export interface FlushInput {
   readonly table: MemTable;
   /** The last version whose rows are in the table. */
@@ -30,7 +31,7 @@ export interface FlushInput {
   readonly scratch: BlockScratch;
 }
 
-/** Tables that are looked at, and rows that are written, before the generator stops. */
+/** Tables to examine, and rows to write, between yields. */
 const STEP_TABLES = 4096;
 const STEP_ROWS = 2048;
 
@@ -60,7 +61,7 @@ class PartitionFlush {
     this.#batch = new TableBatch(input.table, input.repeats, output.sizes.shortRows);
   }
 
-  /** The batch is empty whenever this stops, because drops and deletes may then change the memtable. */
+  /** The batch is empty at every yield, because drops and deletes may then change the memtable. */
   *run(): Generator<void, void> {
     const { table, columnsOf } = this.#input;
     for (let tid = 1; tid < table.tidEnd; tid++) {

@@ -3,7 +3,7 @@ import { nextTime, type ByteReader, type ByteWriter } from '@tdnode/common';
 import type { Hole, SegmentEntry, TimeRange } from '../manifest/manifest.ts';
 import type { BadPlace } from '../segment/verify.ts';
 
-/** Tables and times; all ends are included. */
+/** A range of tids and a time range, both inclusive. */
 export type Region = Pick<Hole, 'tidFirst' | 'tidLast' | 'from' | 'to'>;
 
 /** A file with more bad blocks than this gets one hole that encloses them all. */
@@ -14,7 +14,7 @@ export function regionOf({ info }: SegmentEntry): Region {
   return { tidFirst: info.tidFirst, tidLast: info.tidLast, from: info.tsFirst, to: info.tsLast };
 }
 
-/** What is lost with these pages and blocks. */
+/** The regions that are lost with these pages and blocks. */
 export function regionsOf(bad: readonly BadPlace[]): Region[] {
   return bad
     .flatMap(({ parts }) => parts)
@@ -106,7 +106,7 @@ export function subtractRanges(
   return left;
 }
 
-/** The times that the regions contain for one table, ascending and disjoint. */
+/** The time ranges that the regions cover for one table, ascending and disjoint. */
 export function rangesOf(regions: readonly Region[], tid: number): TimeRange[] {
   const own = regions.filter(({ tidFirst, tidLast }) => tid >= tidFirst && tid <= tidLast);
   const ranges: { from: number; to: number }[] = [];

@@ -12,7 +12,7 @@ import { Tombstones } from '../store/tombstones.ts';
 import { commonHoles, overlaps, rangesOf, regionOf, subtractRanges } from './holes.ts';
 import { storedColumns } from './stored-columns.ts';
 
-/** What a patch is made from, and where it is written. */
+/** The source files and the destination of a patch. */
 export interface PatchSource extends Pick<
   JobContext,
   'repeats' | 'sizes' | 'format' | 'scratches'
@@ -20,7 +20,7 @@ export interface PatchSource extends Pick<
   readonly fs: FileSystem;
   /** An empty folder. */
   readonly dir: string;
-  /** Retained by the caller. Only what their manifest covers goes into the patch, never what is in memory. */
+  /** Retained by the caller. A patch contains only flushed rows, never those of a memtable. */
   readonly files: FileSet;
 }
 

@@ -62,7 +62,7 @@ class Replica {
     handle.close();
   }
 
-  /** Every table reads right, or fails because it has a hole. */
+  /** Checks that every table reads correctly, or fails because it has a hole. */
   check(where: string): void {
     const { model } = this;
     const all = model.spec(values, -Infinity, Infinity, false);
@@ -97,7 +97,7 @@ function mutate(replicas: readonly Replica[], random: Random, steps: number): vo
 }
 
 test.each([0, 1, 2])(
-  'update %i: a patch restores the rows, whatever happens meanwhile',
+  'update %i: a patch restores the rows despite concurrent writes, deletes and flushes',
   (update) => {
     let patches = 0;
     for (let seed = 1; seed <= 8; seed++) {
@@ -127,7 +127,7 @@ test.each([0, 1, 2])(
   },
 );
 
-test('a hole ends with the deletion or expiry of its rows', () => {
+test('a hole disappears when its rows are deleted or expire', () => {
   for (const remove of ['delete', 'expire'] as const) {
     const replica = new Replica(0);
     const { model } = replica;

@@ -1,13 +1,15 @@
 /**
- * What a store does about its own damage (docs/recovery.md). A corrupt segment is salvaged, which leaves holes in the
- * manifest. Reads that touch a hole fail until a patch from another replica fills it.
+ * Repairs a store's corruption while it is online (docs/recovery.md). A corrupt segment is
+ * salvaged, which leaves holes in the manifest. Reads that touch a hole fail until a patch from
+ * another replica fills it.
  *
- * A patch holds the source's rows as of its last flush, which must include the lost writes and this store's last delete.
- * Later writes may be in both stores, and merging them twice gives the same result. A delete does not commute in this way, so
- * one that touches a hole cancels the request. Segments of a partition with holes are not merged, because a patch must fit
- * between them.
+ * A patch holds the source's rows as of its last flush, which must include the lost writes and this
+ * store's last delete. Later writes may be in both stores, and merging them twice gives the same
+ * result. A delete does not commute in this way, so one that touches a hole cancels the request.
+ * Segments of a partition with holes are not compacted, because a patch must fit between them.
  *
- * A source that has the last delete but not all lost writes makes a partial patch: its rows are merged, and the hole stays.
+ * A source that has the last delete but not all lost writes makes a partial patch: its rows are
+ * merged, and the hole stays.
  */
 import { CorruptionError, type FileSystem, type Logger } from '@tdnode/common';
 import type { FileSet } from '../manifest/file-set.ts';
@@ -30,23 +32,23 @@ import { verifySegment } from './verify.ts';
 /** Suffix under which a salvaged segment is kept until no hole is left. */
 const CORRUPT_SUFFIX = '.corrupt';
 
-/** The store, as its healer sees it. */
+/** The parts of the store that the healer uses. */
 export interface HealerHost {
   readonly fs: FileSystem;
   readonly dir: string;
   readonly logger: Logger;
   readonly context: JobContext;
-  /** Runs a job that has no steps. Throws what the disk throws. */
+  /** Runs a job to completion synchronously. Throws on I/O errors. */
   readonly runNow: (job: Job) => void;
   /** Releases a file set that was retained. */
   readonly release: (files: FileSet) => void;
 }
 
-/** Holes to be filled by a replica whose files reach `minVersion`. */
+/** Holes to be filled by a replica that has flushed up to `minVersion`. */
 export interface PatchRequest {
   readonly holes: readonly Hole[];
   readonly minVersion: number;
-  /** What the files must reach for a partial patch. */
+  /** The version that a replica must have flushed to make a partial patch. */
   readonly deleteVersion: number;
 }
 
@@ -54,7 +56,9 @@ const NO_HOLES: readonly Hole[] = [];
 
 /** Tracks the corrupt files and the holes of one store, and makes and applies patches. */
 export class StoreHealer {
-  /** Whether corrupt segments are salvaged. An only replica leaves them to `taosd --repair`. */
+  /**
+   * Whether corrupt segments are salvaged. A vgroup's only replica leaves them to `taosd --repair`.
+   */
   salvages = false;
   readonly #host: HealerHost;
   /** Names of segments that failed a check. */
@@ -117,7 +121,7 @@ export class StoreHealer {
     throw new CorruptionError(file, 0, 'rows of this corrupt segment have not been restored');
   }
 
-  /** The rows of a region were deleted, dropped or expired by this version. */
+  /** Records that this version deleted, dropped or expired the rows of a region. */
   rowsRemoved(version: number, region: Region): void {
     if (!this.#holes.some((hole) => overlaps(hole, region))) return;
     for (const hole of this.#holes) if (contains(region, hole)) this.#deleted.set(hole, version);
@@ -130,7 +134,7 @@ export class StoreHealer {
     return this.#recorded.filter((hole) => (this.#deleted.get(hole) ?? Infinity) > version);
   }
 
-  /** A new manifest is in place. */
+  /** Called after a new manifest is installed. */
   manifestReplaced(): void {
     const { fs, dir, context } = this.#host;
     const live = new Set(context.files.named.map(({ path }) => path.slice(dir.length + 1)));
@@ -155,7 +159,7 @@ export class StoreHealer {
     else fs.unlink(path);
   }
 
-  /** The background job that is due because of damage. */
+  /** The next salvage or manifest rewrite, if one is needed. */
   nextJob(): Job | undefined {
     const { context, dir } = this.#host;
     if (this.#isManifestCorrupt) return this.#manifestJob(this.#recorded);
@@ -166,7 +170,9 @@ export class StoreHealer {
     return file && salvageJob(context, file, (error) => this.note(error));
   }
 
-  /** What to ask other replicas for. The same object is returned until it is cancelled. */
+  /**
+   * The patch to request from other replicas. The same object is returned until it is cancelled.
+   */
   request(): PatchRequest | undefined {
     const holes = this.#holes;
     if (holes.length === 0 || this.#request !== undefined) return this.#request;
@@ -188,8 +194,9 @@ export class StoreHealer {
   }
 
   /**
-   * Moves the segments of a patch into the store; `pathOf` locates its files by name. Returns false, and changes nothing, if
-   * the request was cancelled or the patch brings nothing. Throws what the disk throws.
+   * Moves the segments of a patch into the store; `pathOf` locates its files by name. Returns
+   * false, and changes nothing, if the request was cancelled or the patch adds nothing. Throws on
+   * I/O errors.
    */
   applyPatch(request: PatchRequest, pathOf: (name: string) => string): boolean {
     if (request !== this.#request) return false;
@@ -222,14 +229,20 @@ export class StoreHealer {
     return true;
   }
 
-  /** No replica can help: drops the holes whose loss `taosd --repair` has reported. Returns whether there were any. */
+  /**
+   * Drops the holes whose loss `taosd --repair` has reported. Called when no replica can fill them.
+   * Returns whether there were any.
+   */
   acceptLoss(): boolean {
     if (!this.#holes.some(({ isAccepted }) => isAccepted)) return false;
     this.#host.runNow(this.#manifestJob(this.#recorded.filter(({ isAccepted }) => !isAccepted)));
     return true;
   }
 
-  /** Verifies the manifest and every live segment once, and notes what is corrupt. Yields the bytes that each step has read. */
+  /**
+   * Verifies the manifest and every live segment once, and records any corruption. Yields the bytes
+   * that each step has read.
+   */
   *scrub(): Generator<number, void> {
     const { context } = this.#host;
     this.#verifyManifest();

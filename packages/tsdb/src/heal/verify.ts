@@ -8,7 +8,7 @@ import { regionOf, regionsOf, type Region } from './holes.ts';
 /** Bytes checked in one step. */
 const STEP_BYTES = 256 << 10;
 
-/** What verifying a segment found. */
+/** The result of verifying a segment. */
 export interface Verdict {
   /** The first failure; undefined: the file is sound. */
   readonly error: CorruptionError | undefined;

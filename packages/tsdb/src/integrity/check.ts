@@ -1,6 +1,6 @@
 /**
- * Looks at a store's files without changing or opening it: manifest, footer and index of every segment, the
- * checksum of every block. docs/recovery.md says what each finding means.
+ * Verifies a store's files without opening the store or changing them: the manifest, each segment's
+ * footer and index, and every block's checksum. docs/recovery.md explains the findings.
  */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { isIoError } from '../manifest/file-set.ts';
@@ -9,42 +9,46 @@ import { segmentName, type Hole, type Manifest, type SegmentEntry } from '../man
 import { SegmentReader } from '../segment/segment-reader.ts';
 import { findBadPlaces, type BadPlace } from '../segment/verify.ts';
 
-/** A bad place in a file of the store, and the rows that cannot be read because of it. */
+/** A corrupt location in a file, and the rows that it makes unreadable. */
 export interface StoreDamage {
   readonly file: string;
   /** Bytes from the start of the file. */
   readonly offset: number;
   readonly what: string;
-  /** Undefined: unknown (the manifest itself, or a file that it does not describe). */
+  /**
+   * Undefined if unknown: the damage is in the manifest, or in a file that it does not describe.
+   */
   readonly affected: AffectedRows | undefined;
 }
 
-/** An upper bound of what a bad place holds; ranges include both ends. */
+/** An upper bound of the rows lost to one corruption. Ranges are inclusive. */
 export interface AffectedRows {
   readonly tidFirst: number;
   readonly tidLast: number;
   readonly tsFirst: number;
   readonly tsLast: number;
-  /** Undefined: unknown. */
+  /** Undefined if unknown. */
   readonly rows: number | undefined;
 }
 
-/** One file of the store. */
+/** The findings for one file. */
 export interface StoreFileCheck {
   readonly file: string;
   readonly bytes: number;
   readonly damage: readonly StoreDamage[];
 }
 
-/** What `checkStore` found. */
+/** The result of `checkStore`. */
 export interface StoreCheck {
   /** The manifest first (when there is one), then segments in its order. */
   readonly files: readonly StoreFileCheck[];
-  /** Up to which version everything is in files; undefined: the manifest cannot be read. */
+  /**
+   * The version up to which all writes are in segments. Undefined if the manifest is unreadable.
+   */
   readonly committedVersion: number | undefined;
 }
 
-/** See the head of this file. `onFile` is told of every file before it is read. */
+/** Verifies the manifest and all segments in `dir`. Calls `onFile` before reading each file. */
 export function checkStore(
   fs: FileSystem,
   dir: string,
@@ -81,7 +85,7 @@ export function checkStore(
   return { files, committedVersion: manifest.committedVersion };
 }
 
-/** A hole as a finding about the segment that had its rows. */
+/** Describes a hole as damage to the segment that held its rows. */
 export function damageOfHole(dir: string, hole: Hole): StoreDamage {
   const { partition, seq, tidFirst, tidLast, from, to } = hole;
   return {
@@ -92,7 +96,7 @@ export function damageOfHole(dir: string, hole: Hole): StoreDamage {
   };
 }
 
-/** Segments of a folder whose manifest cannot be read. */
+/** Checks all segments in a folder whose manifest is unreadable. */
 function unnamed(fs: FileSystem, dir: string, onFile: (file: string) => void): StoreFileCheck[] {
   const names = fs.list(dir).filter((name) => name.endsWith('.seg'));
   return names.map((name) => {
@@ -102,7 +106,7 @@ function unnamed(fs: FileSystem, dir: string, onFile: (file: string) => void): S
   });
 }
 
-/** All bad places of one segment file; `entry`: what the manifest says of it. */
+/** Returns all damage in one segment file. `entry` is its manifest entry, if known. */
 export function segmentDamage(fs: FileSystem, file: string, entry?: SegmentEntry): StoreDamage[] {
   let reader: SegmentReader;
   try {
@@ -139,13 +143,13 @@ export function badPlaces(reader: SegmentReader): BadPlace[] {
   }
 }
 
-/** What a manifest's entry says that is lost with its file. */
+/** The rows that are lost if the whole segment is, according to its manifest entry. */
 export function rowsOfEntry({ info }: SegmentEntry): AffectedRows {
   const { tidFirst, tidLast, tsFirst, tsLast, rows } = info;
   return { tidFirst, tidLast, tsFirst, tsLast, rows };
 }
 
-/** An error of reading as a finding; throws what is neither damage nor the disk's. */
+/** Converts a corruption or I/O error to a finding. Rethrows any other error. */
 export function damageOf(error: unknown, file: string, affected?: AffectedRows): StoreDamage {
   if (error instanceof CorruptionError)
     return { file, offset: error.offset, what: error.what, affected };
@@ -160,7 +164,7 @@ function isSameInfo({ info }: SegmentEntry, reader: SegmentReader): boolean {
   return info.sizeBytes === sizeBytes && info.blocks === blocks && info.rows === rows;
 }
 
-/** Size of a file; 0 when there is none. */
+/** The size of a file, or 0 if it does not exist. */
 export function fileBytes(fs: FileSystem, path: string): number {
   if (!fs.exists(path)) return 0;
   const handle = fs.open(path, 'read');
@@ -171,7 +175,9 @@ export function fileBytes(fs: FileSystem, path: string): number {
   }
 }
 
-/** What the manifest of a store says. Throws CorruptionError. */
+/**
+ * Reads the flushed version and the end of the tid range from the manifest. Throws CorruptionError.
+ */
 export function storeSummary(
   fs: FileSystem,
   dir: string,

@@ -1,21 +1,24 @@
 /**
- * Tombstones in a repair: made anew where the manifest is lost, and kept right where files get new numbers.
+ * Rebuilds tombstones when the manifest is lost, and adjusts them when a repair renumbers files.
  *
- * A delete of version v hides rows of files that were written before it. Made anew, its `beforeSeq` is the lowest number
- * of a file whose `maxVersion` is v or later: numbers ascend with time, so that no younger file is hidden, and an older
- * one with a higher number was rewritten after the delete had been committed, without what it deleted.
+ * A delete at version v hides rows in the files written before it. Its rebuilt `beforeSeq` is the
+ * lowest `seq` among the files whose `maxVersion` is at least v. Sequence numbers grow over time,
+ * so no newer file is hidden. An older file with a higher number was rewritten after the delete was
+ * flushed, and so lacks the deleted rows.
  */
 import type { SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
 import { isAbout, isOver } from '../store/tombstones.ts';
 
-/** A delete that somebody still knows. */
+/** A delete that is known from outside the manifest. */
 export interface KnownDelete extends TimeRange {
-  /** In the vnode's log. */
+  /** Its version in the vnode's WAL. */
   readonly version: number;
   readonly tid: number;
 }
 
-/** The tombstones of deletes up to `committedVersion`, those that hide nothing left out. */
+/**
+ * Rebuilds the tombstones of the deletes up to `flushedVersion`, omitting those that hide nothing.
+ */
 export function tombstonesOf(
   deletes: readonly KnownDelete[],
   manifest: {
@@ -35,8 +38,9 @@ export function tombstonesOf(
 }
 
 /**
- * Which files get a new number, ascending by the old one: those that are to be written anew, and where deletes hide rows of
- * one, all that any delete is about, so that their order stays.
+ * The files that need a new `seq`, ascending by the old one. These are the files to rewrite and, if
+ * a tombstone overlaps any of them, all files that any tombstone overlaps, so that their relative
+ * order is preserved.
  */
 export function filesToNumber(
   rewritten: ReadonlySet<SegmentEntry>,
@@ -49,7 +53,10 @@ export function filesToNumber(
     .sort((a, b) => a.seq - b.seq);
 }
 
-/** The tombstones after files got new numbers, which ascend with the old ones; `nextSeq` is above all of them. */
+/**
+ * Adjusts the tombstones after files were renumbered. The new numbers must preserve the old order
+ * and be below `nextSeq`.
+ */
 export function renumbered(
   tombstones: readonly Tombstone[],
   numbers: ReadonlyMap<SegmentEntry, number>,

@@ -1,17 +1,18 @@
 /**
- * Makes a damaged store one that opens and reads: docs/recovery.md. A copy of every file it takes away stays
- * beside it (`.damaged-<n>`).
+ * Repairs a damaged store so that it opens and reads (docs/recovery.md). Each damaged file is kept
+ * as a copy with the suffix `.damaged-<n>`.
  *
- *   a bad block or index page     the segment is written anew without them
- *   footer or header damaged      the same, where the index is still what its checksum says
- *   root damaged, file missing    the segment leaves the manifest
- *   manifest damaged or missing   made anew of the segments' footers
+ *   bad block or index page       the segment is rewritten without it
+ *   damaged footer or header      the same, if the index still matches its checksum
+ *   damaged root, missing file    the segment is removed from the manifest
+ *   damaged or missing manifest   it is rebuilt from the segments' footers
  *
- * A manifest is made anew like this: within a partition the order by age is that of the segments' `maxVersion`,
- * since commits ascend and compaction joins neighbours; a source of a compaction beside its result changes no
- * answer, equal rows meet under their time. `committedVersion` becomes the version before the log's first one:
- * replaying versions that are in files already changes no answer either. What was deleted before, the vnode's meta
- * may still know (deletes.ts).
+ * A rebuilt manifest orders a partition's segments by `maxVersion`. That is their age order,
+ * because flushes ascend and compaction merges only adjacent files. A compaction's input that
+ * survives beside its output changes no query result, because the duplicates are resolved by
+ * timestamp. `flushedVersion` becomes the version before the WAL's first; replaying versions that
+ * are already in segments changes no result either. Earlier deletes are recovered from the vnode's
+ * metadata if it still has them (deletes.ts).
  */
 import { CorruptionError, copyAside, setAside, type FileSystem } from '@tdnode/common';
 import { holesOf, regionOf, regionsOf, type Region } from '../heal/holes.ts';
@@ -41,36 +42,41 @@ import {
   type StoreDamage,
 } from './check.ts';
 
-/** What a repair did. */
+/** The result of a repair. */
 export interface StoreRepair {
-  /** Files it made of what it took away. */
+  /** The paths under which damaged files were kept. */
   readonly aside: readonly string[];
-  /** Rows that are lost, by bad place. */
+  /** The lost rows, by corrupt location. */
   readonly lost: readonly StoreDamage[];
   readonly isManifestNew: boolean;
 }
 
-/** What a segment became. */
+/** The result of rewriting one segment. */
 interface Mended {
-  /** Undefined: nothing of it could be kept. */
+  /** Undefined if nothing could be salvaged. */
   readonly entry: SegmentEntry | undefined;
   readonly lost: readonly StoreDamage[];
-  /** Where the lost rows were; omitted: anywhere in the file. */
+  /** Where the lost rows were. Default: anywhere in the file. */
   readonly regions?: readonly Region[];
 }
 
-/** What else is known of the vnode, for a manifest that has to be made anew. */
+/** Facts about the vnode that a repair needs and the store does not have. */
 export interface StoreKnowledge {
-  /** First version in the vnode's log. */
+  /** The first version in the vnode's WAL. */
   readonly logFirstVersion: number | undefined;
   readonly deletes: () => readonly KnownDelete[];
-  /** Whether the vgroup has other replicas: lost rows are then recorded as holes, for those to fill. */
+  /**
+   * Whether the vgroup has other replicas. If so, lost rows are recorded as holes for them to fill.
+   */
   readonly hasPeers?: boolean;
-  /** False: no operator has seen the report, so such holes stay until they are filled. */
+  /**
+   * False if no operator has seen the report, so holes must stay until they are filled. Default:
+   * true.
+   */
   readonly acceptsLoss?: boolean;
 }
 
-/** Repairs the store in `dir`. Undefined: nothing was to be done. */
+/** Repairs the store in `dir`. Returns undefined if it needs no repair. */
 export function repairStore(
   fs: FileSystem,
   dir: string,
@@ -107,7 +113,10 @@ export function repairStore(
   return { aside, lost, isManifestNew };
 }
 
-/** Whether a rebuilt manifest would list the same segments as the corrupt one: as many as that states are there, and can be opened. */
+/**
+ * Whether a rebuilt manifest would list the same segments as the corrupt one: the folder has as
+ * many segments as the manifest states, and all can be opened.
+ */
 export function isManifestRebuildable(fs: FileSystem, dir: string): boolean {
   if (!fs.exists(`${dir}/manifest`)) return false;
   const names = fs.list(dir).filter((name) => name.endsWith('.seg'));
@@ -117,7 +126,7 @@ export function isManifestRebuildable(fs: FileSystem, dir: string): boolean {
   );
 }
 
-/** The segments as far as they can be read; what is damaged is written anew. */
+/** Rewrites the damaged segments with their readable rows, and returns the updated manifest. */
 function mendSegments(
   fs: FileSystem,
   dir: string,
@@ -163,7 +172,7 @@ function mendSegments(
   return { manifest: { ...manifest, ...moved }, aside, lost, holes, obsolete };
 }
 
-/** The manifest, or one made of the segments' footers. */
+/** Reads the manifest, or rebuilds it from the segments' footers. */
 function manifestOf(
   fs: FileSystem,
   dir: string,
@@ -220,7 +229,7 @@ function infoOf(fs: FileSystem, path: string): SegmentInfo | undefined {
   return undefined;
 }
 
-/** Writes the blocks that can be read into a segment of their own. */
+/** Copies the readable blocks into a new segment. */
 function rewrite(
   fs: FileSystem,
   { dir, entry, seq }: { readonly dir: string; readonly entry: SegmentEntry; readonly seq: number },
@@ -246,7 +255,7 @@ function rewrite(
     let writer: SegmentWriter | undefined;
     for (const { tid, block, begin, rows } of allRuns(withoutBadPages(reader, bad))) {
       if (skipped.has(block.offset) && block.size > 0) continue;
-      // The file keeps its format: whether the other dnodes read a newer one is not known here.
+      // Keep the file's format, because other dnodes may not read a newer one.
       const options = { comp: 2, format: reader.format } as const;
       writer ??= new SegmentWriter(fs, `${dir}/${segmentName(partition, seq)}`, options);
       if (!block.isShared) writer.addCopy(block.raw());
@@ -259,7 +268,10 @@ function rewrite(
   }
 }
 
-/** A reader that trusts an index whose checksum is right under a footer whose own is not. */
+/**
+ * Opens a segment even if its footer's checksum is wrong, provided that the index's checksum is
+ * right.
+ */
 function openLeniently(fs: FileSystem, file: string): SegmentReader | StoreDamage {
   try {
     return SegmentReader.open(fs, file, 'index');

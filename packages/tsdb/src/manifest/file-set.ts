@@ -1,7 +1,3 @@
-/**
- * The open side of one manifest: its files, in the shape that readers want. Readers hold the set they
- * started with; a file goes when the last set that names it is let go.
- */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import type { PageCache } from '../segment/page-cache.ts';
 import { TableRuns } from '../segment/table-runs.ts';
@@ -9,7 +5,7 @@ import { segmentName, type Manifest, type SegmentEntry, type TimeRange } from '.
 import type { OpenFiles } from './open-files.ts';
 import { SegmentFile } from './segment-file.ts';
 
-/** Where a store's files are, and what bounds how many are open. */
+/** A store's folder, and the shared limits on open files and cached pages. */
 export interface FilePlace {
   readonly fs: FileSystem;
   readonly dir: string;
@@ -17,17 +13,21 @@ export interface FilePlace {
   readonly cache: PageCache;
 }
 
-/** The index of a file that nobody has read for so long leaves the memory, after twice as long at the latest. */
+/** A file's index is dropped from memory once it has been unused for one to two times this long. */
 const INDEX_IDLE_MS = 60_000;
 
-/** See the head of this file. */
+/**
+ * The segment files of one manifest, arranged for readers. It is reference counted: a reader
+ * retains the set that it started with, and a file is closed when the last set that lists it is
+ * released.
+ */
 export class FileSet {
   readonly manifest: Manifest;
-  /** Those that are read, in the manifest's order. */
+  /** The files that are visible to readers, in manifest order. */
   readonly files: readonly SegmentFile[];
-  /** All that the manifest names. */
+  /** All files in the manifest, including those of expired partitions. */
   readonly named: readonly SegmentFile[];
-  /** Lane k: the k-th oldest file of each partition that has so many, ascending by partition. */
+  /** Lane k holds the k-th oldest file of each partition that has one, ascending by partition. */
   readonly lanes: readonly (readonly SegmentFile[])[];
   #owners = 1;
   #idleAt = -Infinity;
@@ -53,8 +53,8 @@ export class FileSet {
   }
 
   /**
-   * The files of a manifest; those that `before` has too are shared. The caller owns the set. `isRead`: whether readers
-   * are to see a file.
+   * Creates the set for a manifest, sharing the files that `before` also has. The caller owns one
+   * reference. `isVisible` selects the files that readers see.
    */
   static of(
     place: FilePlace,
@@ -70,7 +70,10 @@ export class FileSet {
     return new FileSet(manifest, files, isRead);
   }
 
-  /** The lanes that may have rows of a table: where many tables came one after the other, most files have none. */
+  /**
+   * The lanes that may have rows of a table in the range. If tables were written one after another,
+   * most files have none.
+   */
   lanesOf(tid: number, { from, to }: TimeRange): (readonly SegmentFile[])[] {
     const found: (readonly SegmentFile[])[] = [];
     for (const lane of this.lanes)
@@ -82,7 +85,7 @@ export class FileSet {
     return found;
   }
 
-  /** Rows of a table, those of deleted stretches and of equal times included. */
+  /** The number of a table's rows in the files, including deleted rows and duplicates. */
   rowsOf(tid: number): number {
     let rows = 0;
     for (const file of this.files) {
@@ -93,12 +96,15 @@ export class FileSet {
     return rows;
   }
 
-  /** Whether a file has rows of a table near a stretch of time, by its index; one that cannot be read may have them. */
+  /**
+   * Whether any file's index has a run of the table that overlaps the range. An unreadable index
+   * counts as a match.
+   */
   mayHave(tid: number, range: TimeRange): boolean {
     return this.named.some((file) => mayHaveRun(file, tid, range));
   }
 
-  /** Gives back indexes that only scans needed which are over. To be called often, with the monotonic time. */
+  /** Drops the indexes of idle files from memory. Call it regularly with the monotonic time. */
   forgetIdle(now: number): void {
     if (now < this.#idleAt) return;
     this.#idleAt = now + INDEX_IDLE_MS;
@@ -109,7 +115,10 @@ export class FileSet {
     this.#owners++;
   }
 
-  /** One owner less; the last one closes files. Returns what failed to be removed from disk. */
+  /**
+   * Drops a reference; the last one releases the files. Returns the errors from removing obsolete
+   * files.
+   */
   release(): Error[] {
     this.#owners--;
     if (this.#owners > 0) return [];
@@ -137,7 +146,7 @@ export function mayHaveRun(file: SegmentFile, tid: number, range: TimeRange): bo
   }
 }
 
-/** Whether an error is the disk's (ENOSPC, EIO, …) and not ours. */
+/** Whether an error comes from the file system (ENOSPC, EIO, …). */
 export function isIoError(error: unknown): error is Error & { readonly code: string } {
   return (
     error instanceof Error &&

@@ -1,17 +1,18 @@
 /**
- * The manifest as bytes. Page: docs/format/manifest.md.
+ * Encodes and decodes the manifest (docs/format/manifest.md).
  *
  *   header  := "TDNM"  u32 format  u32 bodyBytes  u32 crc (CRC-32 of the body)
- *   body    := f64 committedVersion  f64 nextSeq  u32 segments  u32 droppedTids  segment[]  u32 tid[]
- *              u32 tombstones  tombstone[]          (from format 2 on)
- *              f64 believed  f64 lead  f64 leadUptime   (from format 3 on; believed 0: none)
- *              f64 deleteVersion  u32 holes  hole[]   (format 4)
- *   segment := f64 partition  f64 seq  f64 sizeBytes  f64 rows  f64 tsFirst  f64 tsLast  f64 maxVersion
- *              u32 blocks  u32 tidFirst  u32 tidLast  u32 fileCrc
+ *   body    := f64 flushedVersion  f64 nextSeq  u32 segments  u32 droppedTids  segment[]  u32 tid[]
+ *              u32 tombstones  tombstone[]                (from format 2)
+ *              f64 timeMs  f64 leadMs  f64 leadUptimeMs   (from format 3; timeMs 0: none)
+ *              f64 deleteVersion  u32 holes  hole[]       (format 4)
+ *   segment := f64 partition  f64 seq  f64 sizeBytes  f64 rows  f64 tsFirst  f64 tsLast
+ *              f64 maxVersion  u32 blocks  u32 tidFirst  u32 tidLast  u32 fileCrc
  *   tombstone := f64 tid  f64 from  f64 to  f64 beforeSeq
- *   hole    := f64 partition  f64 seq  f64 version  f64 from  f64 to  u32 tidFirst  u32 tidLast  u8 isAccepted
+ *   hole    := f64 partition  f64 seq  f64 version  f64 from  f64 to  u32 tidFirst  u32 tidLast
+ *              u8 isAccepted
  *
- * Little-endian. Invariant: the file ends with the body.
+ * All numbers are little-endian. The file ends with the body.
  */
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CorruptionError } from '@tdnode/common';
@@ -21,16 +22,19 @@ import type { Manifest, SegmentEntry, Tombstone } from './manifest.ts';
 
 /** "TDNM" read as little-endian u32. */
 const MAGIC = 0x4d4e4454;
-/** 1: the first. 2: with tombstones. 3: with the believed time. Older ones are read as without. */
+/**
+ * Format 2 adds tombstones, and format 3 the retention clock. Older formats are read as having
+ * none.
+ */
 const FORMAT = 3;
-/** With the last delete and the holes; written when the manifest has either. */
+/** Adds the last delete's version and the holes. Written only if the manifest has either. */
 const FORMAT_WITH_HOLES = 4;
 const HEADER_BYTES = 16;
 const SEGMENT_BYTES = 72;
 const TOMBSTONE_BYTES = 32;
 const TIME_BYTES = 24;
 
-/** The bytes of the manifest file. */
+/** Encodes a manifest as the contents of its file. */
 export function encodeManifest(manifest: Manifest): Uint8Array<ArrayBuffer> {
   const body = new ByteWriter(
     24 + manifest.segments.length * SEGMENT_BYTES + manifest.droppedTids.length * 4,
@@ -74,7 +78,10 @@ export function encodeManifest(manifest: Manifest): Uint8Array<ArrayBuffer> {
   return whole.copy();
 }
 
-/** The number of segments that a manifest's bytes state, whatever their checksum; undefined: they are too short. */
+/**
+ * Reads the segment count without verifying the checksum. Returns undefined if the bytes are too
+ * short.
+ */
 export function statedSegments(bytes: Uint8Array): number | undefined {
   const reader = new ByteReader(bytes);
   reader.skip(HEADER_BYTES + 16);
@@ -82,7 +89,7 @@ export function statedSegments(bytes: Uint8Array): number | undefined {
   return reader.error === undefined ? count : undefined;
 }
 
-/** Throws CorruptionError{file} when the bytes are not what was written. */
+/** Decodes a manifest. Throws a CorruptionError for `file` if the bytes are invalid. */
 export function decodeManifest(bytes: Uint8Array, file: string): Manifest {
   const header = new ByteReader(bytes);
   const magic = header.u32();

@@ -1,18 +1,18 @@
-/**
- * Replaces the manifest in two stages, either of which may fail and be tried again:
- *
- *   1. begin: sync the folder (the new segments' names), write and sync the manifest beside the current one, rename it.
- *   2. finish: sync the folder (the rename).
- *
- * Between the two nobody knows which manifest a crash would leave, so neither the files of the old nor those
- * of the new one may be removed; readers stay with the old one until `finish`. A rename that failed may have
- * happened all the same (EIO): the new files then stay, too, as orphans at worst.
- */
 import type { FileSystem } from '@tdnode/common';
 import type { Manifest } from './manifest.ts';
 import { prepareManifest, replaceManifest } from './manifest-file.ts';
 
-/** See the head of this file. */
+/**
+ * Replaces the manifest in two stages, each of which may fail and be retried:
+ *
+ * 1. `begin` syncs the folder (for the new segments' names), writes and syncs a temporary manifest,
+ *    and renames it.
+ * 2. `finish` syncs the folder (for the rename).
+ *
+ * Between the stages a crash may leave either manifest, so the files of both must be kept, and
+ * readers use the old one until `finish`. A rename that reports an error (EIO) may still have taken
+ * effect, so the new files are kept then too, at worst as orphans.
+ */
 export class ManifestInstaller {
   readonly #fs: FileSystem;
   readonly #dir: string;
@@ -29,7 +29,7 @@ export class ManifestInstaller {
     return this.#pending !== undefined;
   }
 
-  /** After `begin` failed: whether the manifest on disk may name the new files. */
+  /** Whether the manifest on disk may refer to the new files although `begin` failed. */
   get mayBeNamed(): boolean {
     return this.#mayBeNamed;
   }
@@ -43,7 +43,9 @@ export class ManifestInstaller {
     this.#pending = manifest;
   }
 
-  /** The manifest that is now in place for good. */
+  /**
+   * Makes the rename durable and returns the installed manifest, or undefined if none is pending.
+   */
   finish(): Manifest | undefined {
     if (this.#pending === undefined) return undefined;
     this.#fs.syncFolder(this.#dir);

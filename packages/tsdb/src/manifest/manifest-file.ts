@@ -8,14 +8,16 @@ import { EMPTY_MANIFEST, type Manifest } from './manifest.ts';
 const MANIFEST = 'manifest';
 const MANIFEST_TMP = 'manifest.tmp';
 
-/** The manifest of a folder; an empty one where there is none. Throws CorruptionError. */
+/** Reads a folder's manifest, or returns an empty one if there is none. Throws CorruptionError. */
 export function readManifest(fs: FileSystem, dir: string): Manifest {
   const path = `${dir}/${MANIFEST}`;
   if (!fs.exists(path)) return EMPTY_MANIFEST;
   return decodeManifest(fs.readFile(path), path);
 }
 
-/** Writes the next manifest beside the current one, durably. What it names must be durable already. */
+/**
+ * Writes and syncs the next manifest under a temporary name. Its segments must already be durable.
+ */
 export function prepareManifest(fs: FileSystem, dir: string, manifest: Manifest): void {
   const handle = fs.open(`${dir}/${MANIFEST_TMP}`, 'create');
   try {
@@ -27,14 +29,14 @@ export function prepareManifest(fs: FileSystem, dir: string, manifest: Manifest)
 }
 
 /**
- * Puts the prepared manifest in place. From here on either of the two may be found after a crash, until the
- * folder is synced: the files that only one of them names must both stay.
+ * Renames the prepared manifest into place. Until the folder is synced, a crash may leave either
+ * manifest, so the files of both must be kept.
  */
 export function replaceManifest(fs: FileSystem, dir: string): void {
   fs.rename(`${dir}/${MANIFEST_TMP}`, `${dir}/${MANIFEST}`);
 }
 
-/** Throws CorruptionError when a file that the manifest names is not there. */
+/** Throws CorruptionError if a file that the manifest lists is missing. */
 export function checkNamed(fs: FileSystem, dir: string, named: ReadonlySet<string>): void {
   const there = new Set(fs.list(dir));
   for (const name of named) {
@@ -43,8 +45,8 @@ export function checkNamed(fs: FileSystem, dir: string, named: ReadonlySet<strin
 }
 
 /**
- * Removes what no manifest names: half-written segments, superseded ones, a prepared manifest. `dispose` gets the
- * segments.
+ * Removes files that the manifest does not list: partial or superseded segments, which are passed
+ * to `dispose`, and a temporary manifest.
  */
 export function removeOrphans(
   fs: FileSystem,

@@ -1,4 +1,7 @@
-/** The manifest's bytes against the page, cuts and flipped bits, and edits of a manifest. */
+/**
+ * Tests the manifest's encoding against its documentation, truncation and bit flips, and tests
+ * manifest edits.
+ */
 import { crc32 } from 'node:zlib';
 import { CorruptionError } from '@tdnode/common';
 import { pageDump } from '@tdnode/testkit';
@@ -31,11 +34,11 @@ const sample: Manifest = {
   time: { believed: 1.6e12, lead: 4e9, leadUptime: 3_600_000 },
 };
 
-test('a manifest is read as it was written', () => {
+test('a manifest round-trips', () => {
   expect(decodeManifest(encodeManifest(sample), 'm')).toEqual(sample);
 });
 
-test('the example of docs/format/manifest.md', () => {
+test('the encoding matches the example in docs/format/manifest.md', () => {
   const manifest = {
     committedVersion: 3,
     nextSeq: 2,
@@ -52,7 +55,7 @@ test('the example of docs/format/manifest.md', () => {
 test.each([
   [1, 28, { tombstones: [], time: undefined }],
   [2, 24, { time: undefined }],
-])('a manifest of format %i has less to say', (format, missing, without) => {
+])('a manifest of format %i is read without the newer fields', (format, missing, without) => {
   const older = { ...sample, ...without };
   const body = encodeManifest(older).subarray(16, -missing);
   const header = new Uint8Array(16);
@@ -61,7 +64,7 @@ test.each([
   expect(decodeManifest(Uint8Array.from([...header, ...body]), 'm')).toEqual(older);
 });
 
-test('every cut and every flipped bit is noticed', () => {
+test('every truncation and bit flip is detected', () => {
   const bytes = encodeManifest(sample);
   for (let length = 0; length < bytes.length; length++) {
     expect(() => decodeManifest(bytes.subarray(0, length), 'm')).toThrow(CorruptionError);

@@ -1,10 +1,10 @@
 /**
- * The manifest: which segment files make up the store, and up to which version. Pure; how it looks on disk
- * is in `format.ts`, how it is replaced in `manifest-file.ts`.
+ * The manifest lists the segment files that make up the store, and the version that they cover.
+ * This module is pure: `format.ts` has the encoding, and `manifest-file.ts` the I/O.
  *
- * Invariants: segments are sorted by partition, within a partition by the age of their rows, oldest first
- * (that order decides between rows under one time; a segment that compaction wrote stands where its sources
- * stood, whatever its number); `seq` is a name only, never used twice; `nextSeq` is above all of them.
+ * Segments are sorted by partition, then by the age of their rows, oldest first. That order
+ * resolves duplicate timestamps, so a compaction's output takes the position of its inputs,
+ * whatever its `seq`. A `seq` is never reused, and `nextSeq` is above all of them.
  */
 import type { TimeState } from '../retention/believed-time.ts';
 import type { SegmentInfo } from '../segment/segment-types.ts';
@@ -16,19 +16,21 @@ export interface SegmentEntry {
   readonly info: SegmentInfo;
 }
 
-/** Times, ticks, both ends included. */
+/** A time range in ticks, inclusive. */
 export interface TimeRange {
   readonly from: number;
   readonly to: number;
 }
 
-/** A deleted stretch of a table: hides its rows in segments whose `seq` is below `beforeSeq`. */
+/**
+ * A deleted time range of a table. It hides the rows in segments whose `seq` is below `beforeSeq`.
+ */
 export interface Tombstone extends TimeRange {
   readonly tid: number;
   readonly beforeSeq: number;
 }
 
-/** Tables and times of which rows were lost with a corrupt segment. */
+/** A range of tables and times in which rows were lost with a corrupt segment. */
 export interface Hole extends TimeRange {
   /** The segment that had the rows. */
   readonly partition: number;
@@ -41,19 +43,19 @@ export interface Hole extends TimeRange {
   readonly isAccepted: boolean;
 }
 
-/** The live files, in the order that decides between rows under one time. */
+/** The live segments and the store's persistent state. */
 export interface Manifest {
   /** All writes up to this version are in the segments. */
   readonly committedVersion: number;
   readonly nextSeq: number;
   readonly segments: readonly SegmentEntry[];
-  /** Tables dropped up to `committedVersion` of which some segment may still have rows, ascending. */
+  /** The tables dropped up to `flushedVersion` that may still have rows in a segment, ascending. */
   readonly droppedTids: readonly number[];
-  /** Deletes up to `committedVersion` that hide rows of some segment. */
+  /** The deletes up to `flushedVersion` that hide rows of some segment. */
   readonly tombstones: readonly Tombstone[];
-  /** The vgroup's believed time; undefined: it was never noted. */
+  /** The state of the vgroup's retention clock, or undefined if it was never recorded. */
   readonly time: TimeState | undefined;
-  /** No rows were deleted after this version, up to `committedVersion`. Omitted: unknown. */
+  /** No rows were deleted after this version, up to `flushedVersion`. Omitted if unknown. */
   readonly deleteVersion?: number;
   /** Omitted when there are none. */
   readonly holes?: readonly Hole[];
@@ -69,14 +71,17 @@ export const EMPTY_MANIFEST: Manifest = {
   time: undefined,
 };
 
-/** What a job wants changed. */
+/** The changes that a job makes to the manifest. */
 export interface ManifestEdit {
   readonly committedVersion?: number;
   readonly droppedTids?: readonly number[];
   readonly tombstones?: readonly Tombstone[];
   readonly time?: TimeState | undefined;
   readonly nextSeq: number;
-  /** Segments (by seq) to take out. The added ones of a partition take the place of its first removed one. */
+  /**
+   * The segments to remove, by `seq`. A partition's added segments take the position of its first
+   * removed one.
+   */
   readonly removed: readonly number[];
   readonly added: readonly SegmentEntry[];
   /** Each goes after the last segment of its partition whose `maxVersion` is not above its own. */
@@ -110,7 +115,7 @@ export function applyEdit(manifest: Manifest, edit: ManifestEdit): Manifest {
   }
   const deleteVersion = edit.deleteVersion ?? manifest.deleteVersion;
   const holes = edit.holes ?? manifest.holes ?? [];
-  // Stable, so that the order by age within a partition stays.
+  // The sort is stable, so it preserves the age order within a partition.
   segments.sort((a, b) => a.partition - b.partition);
   return {
     committedVersion: edit.committedVersion ?? manifest.committedVersion,

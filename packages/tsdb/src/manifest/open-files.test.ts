@@ -1,4 +1,4 @@
-/** How many files a store keeps open, and how much memory, however many it has. */
+/** A store's open files and memory stay bounded, however many segments it has. */
 import { SqlType, silentLogger } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -12,7 +12,7 @@ const DAYS = 100;
 const LIMIT = 5;
 const columns = [column(1, SqlType.TIMESTAMP), column(2, SqlType.INT)];
 
-/** The most files that were ever open at a time. */
+/** Records the peak number of open files. */
 class CountingFileSystem extends MemoryFileSystem {
   most = 0;
 
@@ -33,7 +33,7 @@ function storeOfManyDays(): {
   fs.makeFolder('/v');
   const clock = new ManualClock(BASE);
   const model = new StoreModel(fs, clock, testOptions, columns);
-  // Uneven steps: a block's times have to be read.
+  // Irregular timestamps force the blocks to be read.
   for (let day = DAYS; day > 0; day--) {
     const rows = [0, 1, 3].map((ms) => ({ ts: BASE - day * DAY + ms, values: [day] }));
     model.write({ columns: columns.slice(1), segments: [{ tid: 1, rows }] });
@@ -53,7 +53,7 @@ function storeOfManyDays(): {
   return { fs, store, model, clock };
 }
 
-test('a scan over many partitions holds a few files open, two that alternate as well', () => {
+test('one scan, or two interleaved scans, of many partitions keep few files open', () => {
   const { fs, store, model } = storeOfManyDays();
   const spec = model.spec(columns.slice(1), -Infinity, Infinity, false);
   const times = readAll(store.cursor(1, spec), columns.slice(1)).flat();
@@ -71,7 +71,7 @@ test('a scan over many partitions holds a few files open, two that alternate as 
   assertNothingOpen(fs);
 });
 
-test('a copy of the store reads all files, whatever is removed meanwhile, and knows their checksums', () => {
+test('pinned segments stay readable after their removal, and have checksums', () => {
   const { fs, store } = storeOfManyDays();
   const pinned = store.pinSegments();
   expect(pinned.files).toHaveLength(DAYS);
@@ -85,7 +85,7 @@ test('a copy of the store reads all files, whatever is removed meanwhile, and kn
   assertNothingOpen(fs);
 });
 
-test('checksums that an older program did not note are made in the background', () => {
+test('checksums that an older release did not record are computed in the background', () => {
   const { fs, store } = storeOfManyDays();
   store.close();
   const manifest = readManifest(fs, '/v/tsdb');

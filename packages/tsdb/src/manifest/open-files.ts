@@ -1,26 +1,24 @@
-/**
- * Bounds how many segment files are open at a time: a process has so many descriptors, and a scan may go through
- * thousands of files. All stores of one thread share one of these.
- *
- * The file to be closed is found by second chance (CLOCK): reading only sets a mark, opening goes round and closes the
- * first file without one.
- */
-
-/** A file that can be closed at any time, and opens itself again when it is read. */
+/** A file that can be closed at any time, and reopens itself when it is read. */
 export interface RestingFile {
-  /** Set at every read, cleared here. */
+  /** The CLOCK reference bit: set by each read, cleared by `OpenFiles`. */
   wasRead: boolean;
-  /** Closes the file, and gives back memory that reading on would fill again. */
+  /** Closes the file and frees its read buffers. */
   rest(): void;
 }
 
 /**
- * Files that are open at most. Opening one costs some 10 µs, about as much as reading its first block; more of them
- * than a scan merges at a time gain nothing.
+ * The default limit on open files. Opening one costs tens of microseconds, about as much as reading
+ * its first block, so there is no gain in keeping more than a scan merges at once.
  */
 const FILES_MAX = 64;
 
-/** See the head of this file. */
+/**
+ * Limits the number of open segment files, because a scan may read thousands and file descriptors
+ * are limited. All stores of a thread share one instance.
+ *
+ * Eviction uses second chance (CLOCK): a read only sets a flag, and opening a file beyond the limit
+ * closes the next file whose flag is clear.
+ */
 export class OpenFiles {
   readonly #max: number;
   readonly #files: RestingFile[] = [];
@@ -30,7 +28,7 @@ export class OpenFiles {
     this.#max = max;
   }
 
-  /** Makes room for one more open file, and counts it. */
+  /** Registers a newly opened file, and closes another if the limit is reached. */
   enter(file: RestingFile): void {
     if (this.#files.length < this.#max) {
       this.#files.push(file);
@@ -46,7 +44,7 @@ export class OpenFiles {
     old.rest();
   }
 
-  /** The file was closed by its owner. */
+  /** Unregisters a file that its owner is closing. */
   leave(file: RestingFile): void {
     const at = this.#files.indexOf(file);
     const last = this.#files.pop()!;

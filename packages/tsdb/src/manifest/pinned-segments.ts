@@ -1,4 +1,4 @@
-/** Segment files that stay readable until they are let go, whatever the store does meanwhile: for a copy of it. */
+/** Pins segment files so that a store can be copied while it keeps running. */
 import { crc32 } from 'node:zlib';
 import { encodeManifest } from './format.ts';
 import type { FileSet } from './file-set.ts';
@@ -7,29 +7,29 @@ import type { SegmentFile } from './segment-file.ts';
 
 const READ_BYTES = 256 << 10;
 
-/** One file of them. */
+/** One pinned segment file. */
 export interface PinnedSegment {
-  /** Within the store's folder. */
+  /** Relative to the store's folder. */
   readonly name: string;
   readonly size: number;
   /** CRC-32 of the whole file. */
   readonly crc: number;
-  /** As `FileHandle.read`; throws CorruptionError or what the disk throws. */
+  /** Like `FileHandle.read`. Throws CorruptionError or an I/O error. */
   read(into: Uint8Array, position: number): number;
 }
 
-/** See the head of this file. */
+/** Segment files that stay readable until `release`, even if the store compacts or expires them. */
 export interface PinnedSegments {
   readonly files: readonly PinnedSegment[];
-  /** The manifest that names them, encoded from memory. */
+  /** The encoded manifest that lists them. */
   readonly manifest: Uint8Array;
   release(): void;
 }
 
-/** The files of a set that the caller owns; `release` gives it back. */
+/** Exposes a file set that the caller has retained. `release` must drop that reference. */
 export function pinSegments(set: FileSet, release: () => void): PinnedSegments {
   const files = set.named.map((file, i) => {
-    // The manifest may have learnt a checksum that the file, shared with older manifests, does not know.
+    // Use the manifest's entry: it may have a checksum that the file's own, older entry lacks.
     const { partition, seq, info } = set.manifest.segments[i]!;
     return {
       name: segmentName(partition, seq),
@@ -48,7 +48,7 @@ export function knownSegments({ manifest }: FileSet): Omit<PinnedSegment, 'read'
   );
 }
 
-/** Of a file whose maker did not note it, and to which the background has not come yet. */
+/** Computes a checksum that the writer did not record and the background job has not yet added. */
 function checksum(file: SegmentFile): number {
   const steps = runChecksum(file);
   for (;;) {
@@ -57,7 +57,7 @@ function checksum(file: SegmentFile): number {
   }
 }
 
-/** The CRC-32 of a whole file; a generator that stops after each piece. */
+/** Computes the CRC-32 of a whole file, yielding after each chunk. */
 export function* runChecksum(file: SegmentFile): Generator<void, number> {
   const buffer = new Uint8Array(READ_BYTES);
   let crc = 0;

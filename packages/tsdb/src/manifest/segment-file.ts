@@ -1,10 +1,3 @@
-/**
- * One segment file of the store, shared by all manifest versions that name it; removed from disk, where it was
- * superseded, when the last version is let go.
- *
- * Its descriptor is open only while it is read (`OpenFiles`), the root of its index in memory only while it is used: a reader that
- * somebody holds goes on working when either is taken back.
- */
 import { CorruptionError, type FileHandle, type FileSystem } from '@tdnode/common';
 import type { PageCache } from '../segment/page-cache.ts';
 import { SegmentReader, type PagedIndex } from '../segment/segment-reader.ts';
@@ -19,7 +12,13 @@ export interface IndexedFile {
   reader(): PagedIndex;
 }
 
-/** A live segment, opened on demand. */
+/**
+ * A segment file, shared by all file sets that list it. Once superseded, it is removed from disk
+ * when the last of them is released.
+ *
+ * The descriptor is opened on demand and may be closed by `OpenFiles`, and the index root is
+ * dropped when idle. An existing reader keeps working in both cases.
+ */
 export class SegmentFile implements IndexedFile, SegmentBytes, RestingFile {
   readonly entry: SegmentEntry;
   readonly path: string;
@@ -45,7 +44,7 @@ export class SegmentFile implements IndexedFile, SegmentBytes, RestingFile {
     this.entry = entry;
   }
 
-  /** Whether the file may have rows of a table in [from, to]; costs nothing. */
+  /** Whether the file may have rows of a table in [from, to]. Does no I/O. */
   mayHold(tid: number, from: number, to: number): boolean {
     const { info } = this.entry;
     return tid >= info.tidFirst && tid <= info.tidLast && info.tsFirst <= to && info.tsLast >= from;
@@ -94,7 +93,7 @@ export class SegmentFile implements IndexedFile, SegmentBytes, RestingFile {
     this.#reader?.release();
   }
 
-  /** Gives the index back when nobody has asked for it since the last call. */
+  /** Drops the index from memory if it has not been used since the last call. */
   forgetIfIdle(): void {
     if (!this.#isIndexUsed) this.#forgetIndex();
     this.#isIndexUsed = false;
@@ -109,12 +108,14 @@ export class SegmentFile implements IndexedFile, SegmentBytes, RestingFile {
     this.#owners++;
   }
 
-  /** No manifest on disk names the file any more: `dispose` gets it when nobody reads it. */
+  /**
+   * Marks the file as absent from the durable manifest. `dispose` is called once it has no readers.
+   */
   markObsolete(dispose: (path: string) => void): void {
     this.#dispose = dispose;
   }
 
-  /** One owner less. Throws what the disk throws when the file can't be removed. */
+  /** Drops a reference. Throws an I/O error if an obsolete file cannot be removed. */
   release(): void {
     this.#owners--;
     if (this.#owners > 0) return;

@@ -1,5 +1,6 @@
 /**
- * Rows of a memory table as vectors: the runs of a range, one after the other, from native arrays.
+ * Gathers memtable rows into vectors, by concatenating the runs of a range from their native
+ * arrays.
  */
 import {
   ColumnForm,
@@ -28,11 +29,14 @@ import {
   widenUint8,
 } from './widen.ts';
 
-/** A column to gather: `indexOf[layoutId]` is its place in that layout, -1 where it has none. */
+/**
+ * A column to gather. `indexOf[layoutId]` is its index in that layout, or -1 if the layout lacks
+ * it.
+ */
 export interface GatherColumn {
   readonly type: SqlType;
   readonly indexOf: Int32Array;
-  /** Texts may stay empty: it is only asked where they are NULL. */
+  /** Only the NULLs are needed, so strings may be left empty. */
   readonly nullsOnly?: boolean;
 }
 
@@ -44,7 +48,7 @@ export const rowFrom = (range: RunRange, run: number): number =>
 export const rowTo = (range: RunRange, run: number): number =>
   run === range.runLast ? range.rowEnd : range.to[run]!;
 
-/** Times of the rows of a range. */
+/** Gathers the timestamps of a range into `target`. */
 export function gatherTs(pool: GroupPool, range: RunRange, target: Float64Array): Float64Array {
   let to = 0;
   for (let run = range.runBegin; run <= range.runLast; run++) {
@@ -56,7 +60,7 @@ export function gatherTs(pool: GroupPool, range: RunRange, target: Float64Array)
   return target;
 }
 
-/** One column of the rows of a range; `rows` is their number. */
+/** Gathers one column of a range that has `rows` rows. */
 export function gatherColumn(
   pool: GroupPool,
   range: RunRange,
@@ -105,7 +109,10 @@ export function gatherColumn(
 
 const single = new Float64Array(1);
 
-/** The number at one place, NaN for NULL; undefined: a string, or a 64-bit integer that is kept as one. */
+/**
+ * Reads one numeric value, with NaN for NULL. Returns undefined for a string or a natively stored
+ * 64-bit integer.
+ */
 export function numberAt(
   pool: GroupPool,
   { group, row }: { readonly group: number; readonly row: number },
@@ -123,7 +130,10 @@ export function numberAt(
   return single[0];
 }
 
-/** Dispatches to the loop for the type's width; `at`: index of the first value in an array of that width. */
+/**
+ * Dispatches to the loop for the type's width. `at` is the first value's index in a view of that
+ * width.
+ */
 function widen(
   type: SqlType,
   views: BufferViews,
@@ -161,7 +171,10 @@ function widen(
   }
 }
 
-/** 64-bit integers where some group has values beyond ±2⁵³: doubles after all when these rows have none. */
+/**
+ * Gathers a 64-bit integer column that some group stores natively. Returns doubles if all these
+ * rows are within ±2⁵³.
+ */
 function gatherWide(
   pool: GroupPool,
   range: RunRange,
@@ -219,7 +232,10 @@ function narrowed(
   return f64Vector(doubles);
 }
 
-/** Where the parts of a group's column of strings begin: offsets (in four bytes), null bitmap and texts (in bytes). `index` -1: it has none. */
+/**
+ * Locates a group's string column: its offsets (in 4-byte words), null bitmap and data (in bytes).
+ * The result is meaningless if `index` is -1.
+ */
 export function textsAt(
   pool: GroupPool,
   group: number,

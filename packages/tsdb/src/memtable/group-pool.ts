@@ -1,15 +1,11 @@
-/**
- * The submit groups of one memory table, taken apart into numbers: no object is kept per group, only its
- * buffer (shared by many groups), its layout (shared by nearly all) and the places of its columns.
- *
- * Invariants: groups are numbered 0, 1, 2, … as they come and never change; column data start at multiples
- * of 8 in their buffer, so one view per buffer and width serves all groups in it.
- */
 import type { ColumnForm, SqlType, SubmitGroup } from '@tdnode/common';
 import type { Measure } from '../codec/measure.ts';
 import { grownInt32, grownUint32 } from './grow.ts';
 
-/** Columns of a group, shared by all groups that have the same. The time column is `columns[0]`. */
+/**
+ * The columns of a group, shared by all groups with the same columns. The timestamp column comes
+ * first.
+ */
 export interface Layout {
   readonly schemaVersion: number;
   readonly colIds: readonly number[];
@@ -17,7 +13,7 @@ export interface Layout {
   readonly forms: readonly ColumnForm[];
 }
 
-/** Views of every width over one buffer, made when first asked for. */
+/** Typed views of one buffer, created on first use. */
 export class BufferViews {
   readonly buffer: ArrayBufferLike;
   readonly #bytes: number;
@@ -73,14 +69,17 @@ export class BufferViews {
   }
 }
 
-/** What is known of rows [from, to) of one column of one group; `from` is part of its key. */
+/**
+ * The cached statistics of rows [from, to) of one column of one group. `from` is part of the cache
+ * key.
+ */
 export interface KnownStretch {
   readonly to: number;
-  /** Undefined: the values are no exact doubles. */
+  /** Undefined if the values are not exact doubles. */
   readonly measured: Measure | undefined;
 }
 
-/** Stretches begin before this row of their group. */
+/** Statistics are cached only for ranges that start before this row of their group. */
 export const STRETCH_ROWS = 2 ** 24;
 
 /** Fields of a group's record. */
@@ -90,31 +89,43 @@ const ROWS = 2;
 const FIRST_COLUMN = 3;
 const RECORD = 4;
 
-/** See the head of this file. */
+/**
+ * Stores the submit groups of one memtable without an object per group. A group is a few integers:
+ * its buffer (shared by many groups), its layout (shared by nearly all) and its column offsets.
+ *
+ * Groups are numbered from 0 in arrival order and never change. Column data is 8-byte aligned, so
+ * one view per buffer and width serves all groups in that buffer.
+ */
 export class GroupPool {
   readonly #buffers: BufferViews[] = [];
   readonly #layouts: Layout[] = [];
   readonly #located = new Map<number, Int32Array>();
   readonly #layoutsByHash = new Map<number, number[]>();
-  /** Per group: buffer, layout, rows, first column; side by side, since scans of small groups need them all. */
+  /**
+   * Per group: buffer, layout, rows and first column. They are interleaved because scans of small
+   * groups read all four.
+   */
   #records = new Int32Array(64 * RECORD);
   #columnAt = new Uint32Array(256);
   #groups = 0;
   #columns = 0;
-  /** By number of the column among all groups' columns, and row; few, see `run-stats.ts`. */
+  /**
+   * Keyed by the column's index among all groups' columns, and the first row. It stays small; see
+   * `run-stats.ts`.
+   */
   readonly #stretches = new Map<number, KnownStretch>();
 
-  /** Bytes of memory that a group costs besides its own. */
+  /** The pool's bookkeeping bytes for a group. */
   static overheadBytes(group: SubmitGroup): number {
     return RECORD * 4 + group.columns.length * 4;
   }
 
-  /** How many buffers the groups lie in. */
+  /** The number of buffers that hold the groups. */
   get buffers(): number {
     return this.#buffers.length;
   }
 
-  /** Takes a group; returns its number. */
+  /** Adds a group and returns its number. */
   add(group: SubmitGroup): number {
     const id = this.#groups++;
     const record = id * RECORD;
@@ -132,7 +143,7 @@ export class GroupPool {
     return id;
   }
 
-  /** Where a column stands in each layout there is by now, -1 where it is missing; by number of the layout. */
+  /** Returns the column's index in each current layout, by layout id, or -1 where it is missing. */
   locate(colId: number): Int32Array {
     const known = this.#located.get(colId);
     if (known !== undefined && known.length === this.#layouts.length) return known;
@@ -145,7 +156,6 @@ export class GroupPool {
     return this.#layouts[layoutId]!;
   }
 
-  /** Number of a group's layout. */
   layoutId(group: number): number {
     return this.#records[group * RECORD + LAYOUT]!;
   }
@@ -159,17 +169,17 @@ export class GroupPool {
     return this.#records[group * RECORD + ROWS]!;
   }
 
-  /** Where column `column` of the group's layout starts, bytes from the start of its buffer. */
+  /** The byte offset, in the group's buffer, of column `column` of its layout. */
   columnAt(group: number, column: number): number {
     return this.#columnAt[this.#records[group * RECORD + FIRST_COLUMN]! + column]!;
   }
 
-  /** Time of one row. */
+  /** The timestamp of a row. */
   ts(group: number, row: number): number {
     return this.views(group).f64[this.columnAt(group, 0) / 8 + row]!;
   }
 
-  /** What is known of the rows from `from` on of a column, if anything. */
+  /** The cached statistics of a column's range that starts at row `from`, if any. */
   stretch(group: number, column: number, from: number): KnownStretch | undefined {
     return this.#stretches.get(this.#stretchKey(group, column, from));
   }

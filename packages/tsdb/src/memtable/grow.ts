@@ -1,8 +1,8 @@
-/** Typed arrays that grow: a longer copy, at least doubled, zeros behind. */
+/** Grows typed arrays. The copy is at least twice as long, and zero-filled at the end. */
 
 const nextLength = (length: number, needed: number): number => Math.max(needed, length * 2);
 
-/** A longer copy for `needed` items. */
+/** Returns a longer copy with at least `needed` entries. */
 export function grownInt32(
   array: Int32Array<ArrayBuffer>,
   needed: number,
@@ -12,7 +12,7 @@ export function grownInt32(
   return grown;
 }
 
-/** A longer copy for `needed` items. */
+/** Returns a longer copy with at least `needed` entries. */
 export function grownUint32(
   array: Uint32Array<ArrayBuffer>,
   needed: number,
@@ -22,7 +22,7 @@ export function grownUint32(
   return grown;
 }
 
-/** A longer copy for `needed` items. */
+/** Returns a longer copy with at least `needed` entries. */
 export function grownUint8(
   array: Uint8Array<ArrayBuffer>,
   needed: number,
@@ -32,7 +32,7 @@ export function grownUint8(
   return grown;
 }
 
-/** A longer copy for `needed` items. */
+/** Returns a longer copy with at least `needed` entries. */
 export function grownFloat64(
   array: Float64Array<ArrayBuffer>,
   needed: number,

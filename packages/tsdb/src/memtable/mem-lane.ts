@@ -1,7 +1,4 @@
-/**
- * The rows of one table in one memory table as a lane: pieces of up to a block's worth of rows, cut from
- * its run list. What is written after the lane was made is not in it.
- */
+/** Reads one table's rows in a memtable as a lane. */
 import type { Vector } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
 import type { TextTest } from '../codec/column-text.ts';
@@ -17,7 +14,7 @@ import { testRuns } from './run-tests.ts';
 import { markRuns } from './run-texts.ts';
 import type { TableBatch } from './table-batch.ts';
 
-/** Up to a block's worth of rows of a memory table. */
+/** Up to a block's worth of rows of a memtable. */
 class MemPiece implements MemoryPiece {
   readonly rows: number;
   tsFirst: number;
@@ -25,10 +22,13 @@ class MemPiece implements MemoryPiece {
   readonly stride = 0;
   readonly range: RunRange;
   readonly #source: MemoryRows;
-  /** By column; null: asked for, there are none. Undefined: not to be asked for. */
+  /**
+   * Cached by column; null if the column has none. Undefined if statistics are disabled for this
+   * piece.
+   */
   readonly #stats: (ColumnStats | null)[] | undefined;
 
-  /** `hasStats`: whether statistics are worth making. */
+  /** `hasStats` enables statistics. */
   constructor(source: MemoryRows, range: RunRange, rows: number, hasStats: boolean) {
     const { pool } = source;
     this.rows = rows;
@@ -46,7 +46,7 @@ class MemPiece implements MemoryPiece {
   column(i: number, scratch: BlockScratch): Vector {
     const { pool, columns } = this.#source;
     const vector = gatherColumn(pool, this.range, columns[i]!, this.rows, scratch.column(i));
-    // Loops that need not look for NULL are twice as fast.
+    // Loops that skip the NULL check are twice as fast.
     return vector.kind === 'f64' && this.stats(i)?.nullCount === 0
       ? { ...vector, nullCount: 0 }
       : vector;
@@ -83,13 +83,16 @@ class MemPiece implements MemoryPiece {
 
 /** How rows are cut into pieces. */
 export interface PieceSize {
-  /** The most rows of a piece. */
+  /** The maximum number of rows per piece. */
   readonly rows: number;
-  /** Ends a piece that is half full before a run that would have to be cut: whole runs have statistics. */
+  /**
+   * Ends a piece that is at least half full instead of splitting a run, because whole runs have
+   * statistics.
+   */
   readonly keepsRuns: boolean;
 }
 
-/** The rows of a list as a lane; those under one time are merged. */
+/** Returns a lane over a run list, merging any duplicate timestamps in it. */
 export function memLane(
   pool: GroupPool,
   list: RunList,
@@ -102,7 +105,10 @@ export function memLane(
     : new MemLane(source, spec.descending, size);
 }
 
-/** All rows of a batch as one piece, whose first and last time are the extremes. It is valid until the batch changes. */
+/**
+ * Returns all rows of a batch as one piece, valid until the batch changes. `tsFirst` and `tsLast`
+ * are the minimum and maximum.
+ */
 export function batchPiece(pool: GroupPool, batch: TableBatch, spec: CursorSpec): MemoryPiece {
   const { range } = batch;
   const piece = new MemPiece(memoryRows(pool, range, spec), range, batch.rows, false);
@@ -120,12 +126,15 @@ function memoryRows(pool: GroupPool, range: RunRange, spec: CursorSpec): MemoryR
   return { pool, range, columns };
 }
 
-/** See the head of this file. */
+/**
+ * Cuts a table's run list into pieces of up to a block's worth of rows. Later writes are not
+ * visible.
+ */
 class MemLane implements MemoryLane {
   readonly #source: MemoryRows;
   readonly #descending: boolean;
   readonly #size: PieceSize;
-  /** Rows before (descending: from) this place are still to come. */
+  /** The scan position. Rows from here on remain, or rows before here when descending. */
   #run: number;
   #row: number;
 
@@ -177,7 +186,7 @@ class MemLane implements MemoryLane {
     );
   }
 
-  /** Whether a piece of so many rows ends before the next run, which has `more`. */
+  /** Whether a piece of `rows` rows should end before a run of `more` rows. */
   #endsBefore(rows: number, more: number): boolean {
     const { rows: limit, keepsRuns } = this.#size;
     return keepsRuns && rows * 2 >= limit && rows + more > limit;

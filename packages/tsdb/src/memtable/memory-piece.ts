@@ -1,22 +1,22 @@
-/** What lanes of memory and their pieces have in common: they know which rows of which groups they are made of. */
+/** Memtable pieces and lanes. A piece exposes the group rows that it consists of. */
 import type { Lane, Piece } from '../cursor/piece.ts';
 import type { GatherColumn } from './gather.ts';
 import type { GroupPool } from './group-pool.ts';
 import type { RunRange } from './run-list.ts';
 
-/** Rows of a memory table, and what is read of them. */
+/** A range of memtable rows, and the columns to read. */
 export interface MemoryRows {
   readonly pool: GroupPool;
   readonly range: RunRange;
   readonly columns: readonly GatherColumn[];
 }
 
-/** Up to a block's worth of rows of a memory table. */
+/** Up to a block's worth of rows of a memtable. */
 export interface MemoryPiece extends Piece {
   readonly range: RunRange;
 }
 
-/** A lane of such pieces. */
+/** A lane of memtable pieces. */
 export interface MemoryLane extends Lane {
   next(): MemoryPiece | undefined;
 }

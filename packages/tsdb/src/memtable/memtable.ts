@@ -1,10 +1,3 @@
-/**
- * The memory table: submit groups as they came, and for each table a chain of segments, row ranges of
- * groups. Appending costs O(segments): no row is touched, no object is made per table or segment.
- *
- * Invariants: segment 0 does not exist (a chain ends at 0); a chain is in the order of writing; a table is
- * `ordered` while each segment begins after all rows before it; what is deleted leaves the chains, never the groups.
- */
 import { assert, nextTime, type SubmitGroup } from '@tdnode/common';
 import type { Repeats } from '../cursor/repeats.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
@@ -16,18 +9,21 @@ import { sortRuns } from './sort-runs.ts';
 
 /** Bytes of one segment in the chains' arrays. */
 const SEGMENT_BYTES = 16;
-/** Bytes of one table in the arrays by tid, and of the objects around one buffer. */
+/** The bytes per table in the arrays indexed by tid, and the object overhead per buffer. */
 const TABLE_BYTES = 41;
 const BUFFER_BYTES = 600;
-/** Chains up to this many segments are walked anew for each reader; longer ones keep their run list. */
+/**
+ * Chains of at least this many segments cache their run list. Shorter ordered ones are walked for
+ * each reader.
+ */
 const KEPT_RUNS_MIN = 64;
 
-/** Where one row lies. */
+/** The location of one row. */
 export interface RowPlace {
   readonly ts: number;
   readonly group: number;
   readonly row: number;
-  /** An older row stands under the same time. */
+  /** Whether another row has the same timestamp. */
   readonly isRepeated: boolean;
 }
 
@@ -40,7 +36,14 @@ interface KeptRuns {
   lastSegment: number;
 }
 
-/** See the head of this file. */
+/**
+ * Holds submit groups in the buffers that they arrived in, and for each table a linked list (chain)
+ * of segments. Here a segment is one table's row range in a group, not a file. An append costs
+ * O(segments): it copies no rows and allocates no object per table or segment.
+ *
+ * Segment 0 does not exist, so 0 ends a chain. A chain is in write order. A table is ordered as
+ * long as each segment starts after all earlier rows. Deletes change the chains, never the groups.
+ */
 export class MemTable {
   readonly pool = new GroupPool();
   readonly #span: PartitionSpan;
@@ -65,7 +68,10 @@ export class MemTable {
   #tsMin = new Float64Array(64);
   #tsMax = new Float64Array(64);
   #unordered = new Uint8Array(64);
-  /** The segments that end with the newest time, as segments ascend: the first one, and the last. */
+  /**
+   * The first and the last written segment that contain the newest timestamp. It is always a
+   * segment's last row.
+   */
   #newest = new Int32Array(64);
   #newestAgain = new Int32Array(64);
   #tidEnd = 0;
@@ -93,12 +99,12 @@ export class MemTable {
     return this.#rowsTotal;
   }
 
-  /** One more than the highest tid here. */
+  /** One more than the highest tid in this memtable. */
   get tidEnd(): number {
     return this.#tidEnd;
   }
 
-  /** Forgets all rows of a partition, whose times are `[from, to]`. */
+  /** Removes all rows of a partition, whose time range is `[from, to]`. */
   deletePartition(partition: number, from: number, to: number): void {
     if (!this.#partitions.has(partition)) return;
     for (let tid = 1; tid < this.#tidEnd; tid++) this.deleteRange(tid, from, to);
@@ -110,7 +116,7 @@ export class MemTable {
     return [...this.#partitions].sort((a, b) => a - b);
   }
 
-  /** Takes a group; `tids[i]` is the table of segment i, 0: leave it out. */
+  /** Appends a group. `tids[i]` is the table of segment i, or 0 to skip that segment. */
   append(group: SubmitGroup, tids: Uint32Array): void {
     const id = this.pool.add(group);
     const { rowFrom, ts, segments } = group;
@@ -134,7 +140,7 @@ export class MemTable {
     }
   }
 
-  /** Forgets a table. Its bytes stay until the whole memory table goes. */
+  /** Removes a table's rows. Their memory is freed only with the whole memtable. */
   drop(tid: number): void {
     if (tid >= this.#tidEnd) return;
     this.#first[tid] = 0;
@@ -145,7 +151,7 @@ export class MemTable {
     this.#kept.delete(tid);
   }
 
-  /** Forgets the rows of a table in `[from, to]`; readers of the old runs keep seeing them. */
+  /** Removes a table's rows in `[from, to]`. Existing readers still see them. */
   deleteRange(tid: number, from: number, to: number): void {
     if (!this.mayHave(tid, { from, to })) return;
     const kept: [group: number, from: number, to: number][] = [];
@@ -186,12 +192,15 @@ export class MemTable {
     return tid < this.#tidEnd && this.#first[tid] !== 0;
   }
 
-  /** Whether the table's rows lie around, or in, a stretch of time. */
+  /** Whether the span of the table's timestamps overlaps the range. */
   mayHave(tid: number, { from, to }: TimeRange): boolean {
     return this.has(tid) && this.#tsMax[tid]! >= from && this.#tsMin[tid]! <= to;
   }
 
-  /** First and last time of a table that is here; undefined where its rows did not come in order of time. */
+  /**
+   * The first and last timestamp of a table that has rows, or undefined if they arrived out of
+   * order.
+   */
   orderedSpan(tid: number): TimeRange | undefined {
     return this.#unordered[tid] === 1
       ? undefined
@@ -203,7 +212,10 @@ export class MemTable {
     return tid < this.#tidEnd ? this.#rows[tid]! : 0;
   }
 
-  /** Rows of a table in time order, one a time, or those that are to be merged together. */
+  /**
+   * A table's rows in time order. Duplicates are resolved, except that the 'merged' policy keeps
+   * them for the reader to merge.
+   */
   runs(tid: number, repeats: Repeats): RunList {
     if (!this.has(tid)) return new RunList(0);
     const isOrdered = this.#unordered[tid] === 0;
@@ -224,8 +236,8 @@ export class MemTable {
   }
 
   /**
-   * Appends a table's rows in a time range to a list, in time order, and returns their number. It stops once there are `most`, and
-   * returns `most` too if rows have to be merged.
+   * Appends a table's rows in a time range to a list, in time order, and returns their number. It
+   * stops once there are `limit` rows, and also returns `limit` if rows have to be merged.
    */
   appendRuns(list: RunList, tid: number, range: TimeRange, repeats: Repeats, most: number): number {
     if (!this.mayHave(tid, range)) return 0;
@@ -256,7 +268,10 @@ export class MemTable {
     return rows;
   }
 
-  /** The rows of all tables as they are now. Only the ends of the chains are copied: what lies between them never changes. */
+  /**
+   * A snapshot of all tables. Only the ends of the chains are copied, because the segments between
+   * them never change.
+   */
   view(): MemTableView {
     const first = this.#first.slice(0, this.#tidEnd);
     const last = this.#last.slice(0, this.#tidEnd);
@@ -269,7 +284,7 @@ export class MemTable {
     return { pool: this.pool, mayHave: (tid) => (first[tid] ?? 0) !== 0, runs };
   }
 
-  /** The newest row of a table, without sorting; undefined when there is none. */
+  /** Finds a table's newest row without sorting. Returns undefined if it has no rows. */
   newest(tid: number, repeats: Repeats): RowPlace | undefined {
     if (!this.has(tid)) return undefined;
     const ts = this.#tsMax[tid]!;
@@ -307,7 +322,7 @@ export class MemTable {
     if (tsLast > this.#tsMax[tid]!) this.#tsMax[tid] = tsLast;
   }
 
-  /** Notes the partitions of a segment; its rows are looked at only where it spans several. */
+  /** Records the partitions that a segment touches, with a binary search for each boundary. */
   #notePartitions(ts: Float64Array, from: number, to: number): void {
     for (let row = from; row < to;) {
       const partition = this.#span.of(ts[row]!);

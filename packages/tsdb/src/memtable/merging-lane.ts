@@ -1,7 +1,3 @@
-/**
- * The rows of one table in one memory table as a lane, where rows under one time are to be merged: pieces of up to a block's
- * worth of times, each with all of its rows.
- */
 import type { Vector } from '@tdnode/common';
 import { foldTimes, foldValues } from '../cursor/repeats.ts';
 import type { BlockScratch } from '../cursor/scratch.ts';
@@ -9,7 +5,7 @@ import { gatherColumn, gatherTs } from './gather.ts';
 import type { MemoryLane, MemoryPiece, MemoryRows } from './memory-piece.ts';
 import type { RunRange } from './run-list.ts';
 
-/** Times with all their rows. */
+/** A range of rows that contains all duplicates of its timestamps, and merges them when read. */
 class MergingPiece implements MemoryPiece {
   readonly rows: number;
   readonly tsFirst: number;
@@ -17,7 +13,7 @@ class MergingPiece implements MemoryPiece {
   readonly stride = 0;
   readonly range: RunRange;
   readonly #source: MemoryRows;
-  /** Of each time the row behind its last one. */
+  /** For each distinct timestamp, the index after its last row. */
   readonly #ends: Int32Array;
 
   constructor(source: MemoryRows, range: RunRange, ends: Int32Array) {
@@ -67,12 +63,15 @@ class MergingPiece implements MemoryPiece {
   }
 }
 
-/** See the head of this file. */
+/**
+ * A lane over memtable rows whose duplicates must be merged (`update 2`). Each piece has up to a
+ * block's worth of distinct timestamps, with all their rows.
+ */
 export class MergingLane implements MemoryLane {
   readonly #source: MemoryRows;
   readonly #descending: boolean;
   readonly #timesMost: number;
-  /** Rows before (descending: from) this place are still to come. */
+  /** The scan position. Rows from here on remain, or rows before here when descending. */
   #run: number;
   #row: number;
 
@@ -135,7 +134,7 @@ export class MergingLane implements MemoryLane {
     return this.#piece(begin, end, sizes.reverse());
   }
 
-  /** `sizes`: rows of each time, ascending. */
+  /** `sizes` is the row count of each timestamp, in time order. */
   #piece(
     begin: Pick<RunRange, 'runBegin' | 'rowBegin'>,
     end: Pick<RunRange, 'runLast' | 'rowEnd'>,

@@ -1,21 +1,20 @@
-/**
- * Rows of one table in time order, as runs: row ranges [from, to) of groups. Both kinds of tables end up as
- * such a list, those in order segment by segment, the others after sorting (`sort-runs.ts`).
- *
- * Invariants: times ascend strictly over the whole list, but for rows that are to be merged (`hasRepeats`), of which the
- * oldest stands first; no run is empty; runs only come at the end, so that
- * a reader who noted the arrays and `count` sees a snapshot.
- */
 import type { GroupPool } from './group-pool.ts';
 import { grownInt32 } from './grow.ts';
 
-/** See the head of this file. */
+/**
+ * One table's rows in time order, as runs: row ranges [from, to) of groups. An ordered table has
+ * one run per segment, and an unordered one is sorted first (`sort-runs.ts`).
+ *
+ * Timestamps ascend strictly over the whole list, except for duplicates that are to be merged
+ * (`hasDuplicates`), which are oldest first. No run is empty. The list is append-only, so a reader
+ * that captures the arrays and `count` has a snapshot.
+ */
 export class RunList {
   group: Int32Array<ArrayBuffer>;
   from: Int32Array<ArrayBuffer>;
   to: Int32Array<ArrayBuffer>;
   count = 0;
-  /** Some rows stand under one time. */
+  /** Whether some rows share a timestamp. */
   hasRepeats = false;
 
   constructor(capacity: number) {
@@ -24,7 +23,7 @@ export class RunList {
     this.to = new Int32Array(capacity);
   }
 
-  /** Adds rows after all others. */
+  /** Appends a run. */
   push(group: number, from: number, to: number): void {
     const i = this.count++;
     if (i === this.group.length) {
@@ -37,7 +36,10 @@ export class RunList {
     this.to[i] = to;
   }
 
-  /** Adds the runs of a range, until there are `most` rows. Returns how many it added. */
+  /**
+   * Appends the runs of a range until there are at least `limit` rows. Returns the number of rows
+   * added.
+   */
   pushRange(range: RunRange, most: number): number {
     let rows = 0;
     for (let run = range.runBegin; run <= range.runLast && rows < most; run++) {
@@ -49,7 +51,7 @@ export class RunList {
     return rows;
   }
 
-  /** Adds one row after all others, to the last run where it continues it. */
+  /** Appends one row, extending the last run if it is contiguous. */
   pushRow(group: number, row: number): void {
     const last = this.count - 1;
     if (last >= 0 && this.group[last] === group && this.to[last] === row) this.to[last] = row + 1;
@@ -57,7 +59,10 @@ export class RunList {
   }
 }
 
-/** A stretch of a run list: from row `rowBegin` of run `runBegin` to before row `rowEnd` of run `runLast`. */
+/**
+ * A range of a run list, from row `rowBegin` of run `runBegin` up to, but excluding, row `rowEnd`
+ * of run `runLast`.
+ */
 export interface RunRange {
   readonly group: Int32Array;
   readonly from: Int32Array;
@@ -69,7 +74,7 @@ export interface RunRange {
   readonly rowEnd: number;
 }
 
-/** The rows of a list with times in [from, to], both included. */
+/** The rows of a list whose timestamps are in [from, to], inclusive. */
 export function clipRuns(pool: GroupPool, list: RunList, from: number, to: number): RunRange {
   const runBegin = firstRun(list, (i) => pool.ts(list.group[i]!, list.to[i]! - 1) >= from);
   const runLast = firstRun(list, (i) => pool.ts(list.group[i]!, list.from[i]!) > to) - 1;
@@ -103,7 +108,9 @@ function firstRun(list: RunList, isThere: (run: number) => boolean): number {
   return low;
 }
 
-/** The first row of a run at or after (`after`: only after) a time; the run's end when there is none. */
+/**
+ * The first row of a run at or after `ts` (strictly after, if `after` is set), or the run's end.
+ */
 function firstRow(pool: GroupPool, list: RunList, run: number, ts: number, after = false): number {
   const group = list.group[run]!;
   let low = list.from[run]!;

@@ -1,7 +1,7 @@
 /**
- * Statistics of rows in memory, as the blocks of files have them: measured when first asked for, once for each stretch of a
- * group that readers meet again and again, and kept with the memory table. Memory that comes a few rows at a time is not
- * worth it, nor are stretches cut by somebody's time range.
+ * Column statistics for memtable rows, like those of blocks in files. They are computed on first
+ * use and cached in the memtable, but only for row ranges that scans will meet again. Short runs,
+ * and ranges clipped by a query's time range, have none.
  */
 import { MAX_BATCH_ROWS, isFloatType, isStringType, type SqlType } from '@tdnode/common';
 import { ColumnScratch } from '../codec/column-scratch.ts';
@@ -11,11 +11,11 @@ import { gatherColumn, type GatherColumn } from './gather.ts';
 import { STRETCH_ROWS, type GroupPool } from './group-pool.ts';
 import type { RunRange } from './run-list.ts';
 
-/** Stretches of fewer rows have no statistics. */
+/** Shorter ranges have no statistics. */
 const ROWS_MIN = 256;
 const MAX_EXACT = 2 ** 53;
 
-/** Within one call only. */
+/** Scratch space, valid within one call. */
 const scratch = new ColumnScratch();
 
 /** Statistics of a range's rows, or undefined where there are none. */
@@ -69,7 +69,9 @@ function runMeasure(
   return measured;
 }
 
-/** Whether the stretch is a whole run or one that block after block of a long run gives. */
+/**
+ * Whether the range is a whole run, or one of the fixed-size blocks that a long run is cut into.
+ */
 function isRecurring(range: RunRange, run: number, from: number, to: number): boolean {
   const first = range.from[run]!;
   if ((from - first) % MAX_BATCH_ROWS !== 0) return false;
@@ -98,7 +100,10 @@ function measureRows(
   return measured;
 }
 
-/** The rule of files (`block-records.ts`): integers add up exactly below 2⁵³, other sums must be finite. */
+/**
+ * The same rule as in `block-records.ts`: integer sums must stay within 2⁵³, and float sums must be
+ * finite.
+ */
 function isExact(measured: Measure, rows: number, type: SqlType): boolean {
   if (measured.nullCount === rows) return true;
   const { sum, min, max } = measured;

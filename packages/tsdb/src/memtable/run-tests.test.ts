@@ -1,4 +1,7 @@
-/** A block in memory tests ranges as its decoded columns would, whatever runs it is made of. */
+/**
+ * A range filter on a memtable block agrees with its decoded columns, whatever runs the block
+ * consists of.
+ */
 import { SqlType } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem } from '@tdnode/testkit';
 import fc from 'fast-check';
@@ -28,7 +31,7 @@ const writes = fc.array(fc.array(value, { minLength: 1, maxLength: 90 }), {
 });
 const end = fc.constantFrom(-Infinity, -1, 0, 0.5, 1, 2, 255, Infinity);
 
-test('bits are those of the rows in the range', () => {
+test('sets the bits of exactly the rows in the range', () => {
   fc.assert(
     fc.property(writes, end, end, fc.nat(40), (many, low, high, skipped) => {
       const disk = new MemoryFileSystem();
@@ -55,7 +58,7 @@ test('bits are those of the rows in the range', () => {
             x >= low && x <= high ? 1 : 0,
           );
           expect(found).toEqual(wanted);
-          // What lies behind the last row is not counted.
+          // Bits after the last row are clear.
           const rest = block.rows & 31;
           if (rest > 0) expect(bits[block.rows >> 5]! >>> rest).toBe(0);
         }

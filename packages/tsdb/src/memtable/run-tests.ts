@@ -1,7 +1,8 @@
 /**
- * Which rows of a memory table lie in a range of values, told from the arrays as they came: nobody else wants doubles of them.
- * One function per type, made as source text when first met, as in `codec/unpackers.ts`: a loop that has met several kinds of arrays
- * is three times as slow.
+ * Evaluates a range filter on a memtable's native arrays, without converting them to doubles.
+ *
+ * One function per type is generated on first use, as in `codec/unpackers.ts`, because a loop that
+ * has seen several array types is three times slower.
  */
 import { ColumnForm, SqlType, isStringType, isWideType, typeWidth, sqlTypes } from '@tdnode/common';
 import type { ValueRange } from '../codec/column-range.ts';
@@ -23,7 +24,10 @@ type Tester = (
 /** By type. */
 const testers: Tester[] = [];
 
-/** Sets bit `row & 31` of `bits[row >> 5]` for the rows in the range, clears the others; false: decode them instead. */
+/**
+ * Sets bit `row & 31` of `bits[row >> 5]` for rows in the range and clears it for the others.
+ * Returns false if the caller must gather the column instead.
+ */
 export function testRuns(
   pool: GroupPool,
   range: RunRange,
@@ -52,7 +56,7 @@ export function testRuns(
   return true;
 }
 
-/** Whole words of bits in one go, the ends row by row. */
+/** Generates a tester that handles 32 rows at a time, and unaligned ends row by row. */
 function makeTester(): Tester {
   const passes = '(+(x >= low) & +(x <= high))';
   const lines = ['const end = row + count, { low, high } = range; let i = at, word = 0, x = 0;'];
@@ -95,7 +99,10 @@ function arrayOf(type: SqlType, views: BufferViews): ArrayLike<number> {
   }
 }
 
-/** The part of a range that the type can hold, which leaves out its NULL. NULL of FLOAT and DOUBLE is NaN, which lies in no range. */
+/**
+ * Clips a range to the type's valid values, which excludes its reserved NULL. For FLOAT and DOUBLE,
+ * NULL is NaN and is in no range.
+ */
 function withoutNull(type: SqlType, range: ValueRange): ValueRange {
   const bounds = boundsByType[type];
   if (bounds === undefined) return range;

@@ -1,11 +1,14 @@
-/** Which rows of a memory table have a text that is wanted, told from the arrays as they came. */
+/** Evaluates a string filter directly on a memtable's buffers. */
 import { isStringType } from '@tdnode/common';
 import type { TextTest } from '../codec/column-text.ts';
 import { rowFrom, rowTo, textsAt, type GatherColumn } from './gather.ts';
 import type { GroupPool } from './group-pool.ts';
 import type { RunRange } from './run-list.ts';
 
-/** Sets `mask[row]` of a range's rows to 1 where the text is wanted, else to 0; false: the column has no texts. */
+/**
+ * Sets `mask[row]` to 1 for matching strings, and to 0 for the others and NULL. Returns false if
+ * this is not a string column.
+ */
 export function markRuns(
   pool: GroupPool,
   range: RunRange,

@@ -1,8 +1,8 @@
 /**
- * Sorts the rows of a table whose segments overlap in time, and resolves rows under one time.
+ * Sorts the rows of a table whose segments overlap in time, and resolves duplicate timestamps.
  *
- * Segments are ascending in themselves, and neighbours often continue each other, so a natural merge sort
- * is used: stable, so that of equal times the earlier written one stands first.
+ * Each segment is sorted and often continues the previous one, so this is a natural merge sort. It
+ * is stable, so duplicates stay in write order.
  */
 import type { Repeats } from '../cursor/repeats.ts';
 import type { GroupPool } from './group-pool.ts';
@@ -17,8 +17,8 @@ export interface SegmentRows {
 }
 
 /**
- * The rows in time order. Of rows under one time the first or the last written stays; those to be merged all stay, oldest
- * first.
+ * Returns the rows in time order. Among duplicates it keeps the first or the last write, or for
+ * 'merged' all of them, oldest first.
  */
 export function sortRuns(pool: GroupPool, segments: SegmentRows, repeats: Repeats): RunList {
   let rows = 0;
@@ -72,7 +72,10 @@ function resolve(order: Int32Array, rows: Resolving): RunList {
   return list;
 }
 
-/** Numbers of the rows in time order. `bounds`: where ascending stretches begin, and the end. */
+/**
+ * Returns the row indexes in time order. `bounds` holds the start of each sorted range, then the
+ * end.
+ */
 function mergeSort(ts: Float64Array, bounds: readonly number[]): Int32Array {
   let source = new Int32Array(ts.length);
   for (let i = 0; i < source.length; i++) source[i] = i;

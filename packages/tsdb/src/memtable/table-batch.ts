@@ -4,7 +4,7 @@ import type { TimeRange } from '../manifest/manifest.ts';
 import type { MemTable } from './memtable.ts';
 import { RunList, type RunRange } from './run-list.ts';
 
-/** A batch is full at this many rows, which leaves room for one more short run in a vector. */
+/** A batch is full at this many rows, so that one more short run still fits in a vector. */
 const FULL_ROWS = 2048;
 
 /** Filled table by table, read, and cleared. */
@@ -40,7 +40,10 @@ export class TableBatch {
     return { group, from, to, runBegin: 0, rowBegin: from[0]!, runLast, rowEnd: to[runLast]! };
   }
 
-  /** Adds a table's rows in a time range. 'unfit': they are too many, or some must be merged, and nothing was added. */
+  /**
+   * Adds a table's rows in a time range. Returns 'unfit', and adds nothing, if there are too many
+   * or some must be merged.
+   */
   add(tid: number, range: TimeRange, key: number): 'added' | 'empty' | 'unfit' {
     const list = this.#list;
     const first = list.count;
@@ -61,7 +64,7 @@ export class TableBatch {
     return 'added';
   }
 
-  /** Takes back the table that was just added. */
+  /** Removes the table that was just added. */
   removeLast(): void {
     this.keys.pop();
     this.tsFirst.pop();

@@ -4,7 +4,7 @@
  * index after the last one written.
  */
 
-/** TINYINT. */
+/** Widens TINYINT values. */
 export function widenInt8(
   source: Int8Array,
   at: number,
@@ -19,7 +19,7 @@ export function widenInt8(
   return to + count;
 }
 
-/** BOOL (NULL is 2) and TINYINT UNSIGNED (NULL is 255). */
+/** Widens BOOL (NULL is 2) and TINYINT UNSIGNED (NULL is 255) values. */
 export function widenUint8(
   source: Uint8Array,
   at: number,
@@ -35,7 +35,7 @@ export function widenUint8(
   return to + count;
 }
 
-/** SMALLINT. */
+/** Widens SMALLINT values. */
 export function widenInt16(
   source: Int16Array,
   at: number,
@@ -50,7 +50,7 @@ export function widenInt16(
   return to + count;
 }
 
-/** SMALLINT UNSIGNED. */
+/** Widens SMALLINT UNSIGNED values. */
 export function widenUint16(
   source: Uint16Array,
   at: number,
@@ -65,7 +65,7 @@ export function widenUint16(
   return to + count;
 }
 
-/** INT. */
+/** Widens INT values. */
 export function widenInt32(
   source: Int32Array,
   at: number,
@@ -80,7 +80,7 @@ export function widenInt32(
   return to + count;
 }
 
-/** INT UNSIGNED. */
+/** Widens INT UNSIGNED values. */
 export function widenUint32(
   source: Uint32Array,
   at: number,
@@ -95,7 +95,7 @@ export function widenUint32(
   return to + count;
 }
 
-/** FLOAT, NaN for NULL already. */
+/** Widens FLOAT values, whose NULL is already NaN. */
 export function widenFloat32(
   source: Float32Array,
   at: number,
@@ -107,7 +107,7 @@ export function widenFloat32(
   return to + count;
 }
 
-/** DOUBLE and what is kept as doubles: NaN for NULL already. */
+/** Copies values that are stored as doubles, whose NULL is already NaN. */
 export function copyFloat64(
   source: Float64Array,
   at: number,

@@ -1,4 +1,7 @@
-/** Submit groups read table by table in the order of their writing. Unlike a memtable, it neither sorts rows nor resolves duplicates. */
+/**
+ * Reads submit groups table by table, in write order. Unlike a memtable, it neither sorts rows nor
+ * resolves duplicates.
+ */
 import { MAX_BATCH_ROWS, type SubmitGroup, type Vector } from '@tdnode/common';
 import { ColumnScratch } from '../codec/column-scratch.ts';
 import type { CursorSpec } from '../cursor/scan.ts';
@@ -21,7 +24,7 @@ export interface WrittenBlock {
 
 /** Reads one table at a time. */
 export interface WrittenCursor {
-  /** Begins with a table, by its position in `uids`. */
+  /** Starts reading a table, given by its position in `uids`. */
   open(table: number): void;
   next(): WrittenBlock | undefined;
   close(): void;
@@ -79,7 +82,7 @@ export class WrittenRows {
   }
 }
 
-/** It is its own block, and that block's range of runs. */
+/** Also serves as the current block and as its run range, to avoid allocations. */
 class Cursor implements WrittenCursor, WrittenBlock, RunRange {
   rows = 0;
   tsFirst = 0;
@@ -97,7 +100,7 @@ class Cursor implements WrittenCursor, WrittenBlock, RunRange {
   readonly #vectors: (Vector | undefined)[];
   #times: Float64Array | undefined;
   #run = END;
-  /** Rows of that run that earlier blocks have had. */
+  /** The rows of that run that earlier blocks have returned. */
   #taken = 0;
 
   constructor(source: WrittenRows, columns: readonly GatherColumn[]) {

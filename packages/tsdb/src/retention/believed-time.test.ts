@@ -5,7 +5,7 @@ const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 const T0 = 1_600_000_000_000;
 
-/** A host whose wall clock is off by `error`, and its vgroup's believed time. */
+/** A host whose wall clock is off by `error`, with its vgroup's retention clock. */
 class Host {
   monotonic = 0;
   error = 0;
@@ -14,7 +14,7 @@ class Host {
   /** True time since 1970. */
   now = T0;
 
-  /** Time passes, with a look at the clocks every minute. */
+  /** Advances time, observing the clocks every minute. */
   run(ms: number): void {
     for (let passed = 0; passed < ms; passed += 60_000) {
       this.monotonic += 60_000;
@@ -24,7 +24,7 @@ class Host {
     }
   }
 
-  /** Stops, and starts after `ms` with what was kept. */
+  /** Stops, and restarts after `ms` from the persisted state. */
   restart(ms: number): void {
     const state = this.time.state(this.monotonic);
     this.now += ms;
@@ -33,13 +33,13 @@ class Host {
     this.time.take(state, 0);
   }
 
-  /** How far the believed time is ahead of the true one. */
+  /** How far the retention clock is ahead of the true time. */
   get ahead(): number {
     return this.time.now(this.monotonic) - this.now;
   }
 }
 
-test('a clock that is ahead by up to a day is believed at once, by more not for a day', () => {
+test('a wall clock up to a day ahead is trusted at once, and a larger lead only after a day', () => {
   const host = new Host();
   host.run(HOUR);
   expect(host.ahead).toBe(0);
@@ -58,7 +58,7 @@ test('a clock that is ahead by up to a day is believed at once, by more not for 
   expect(host.ahead).toBe(40 * DAY);
 });
 
-test('it never goes back, and runs on while the wall clock is behind', () => {
+test('the clock never goes back, and keeps running while the wall clock is behind', () => {
   const host = new Host();
   host.error = -50 * 365 * DAY;
   host.run(5 * HOUR);
@@ -68,7 +68,7 @@ test('it never goes back, and runs on while the wall clock is behind', () => {
   expect(host.ahead).toBe(-HOUR);
 });
 
-test('a host that was off for a month catches up after a day of uptime, in pieces, if the others agree', () => {
+test('a host that was off for a month catches up after a day of accumulated uptime, if the others agree', () => {
   const host = new Host();
   host.restart(30 * DAY);
   host.othersAgree = false;
@@ -82,7 +82,7 @@ test('a host that was off for a month catches up after a day of uptime, in piece
   expect(host.ahead).toBe(0);
 });
 
-test('what a restart would forget is worth a record twice a day, and every hour of a proof', () => {
+test('the state needs persisting twice a day, and hourly while a lead is on probation', () => {
   const host = new Host();
   host.run(11 * HOUR);
   expect(host.time.isStale(host.monotonic)).toBe(false);

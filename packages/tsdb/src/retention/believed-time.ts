@@ -1,61 +1,61 @@
-/**
- * The time that a vgroup believes: what it judges by whether rows are too old, which no single wrong clock may decide.
- *
- * It runs on the monotonic clock and never goes back. The wall clock moves it forward: by up to a day at once; by more only
- * after it has been ahead by the same for 24 h of uptime, restarts not counted, while the other dnodes agree with it.
- * Times of rows move nothing: who writes `now` writes the wrong clock's.
- *
- * Its state lies in the vgroup's log, so that a restart, or another master, goes on with it. Pure: the caller reads the
- * clocks. All times in ms.
- */
-
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
-/** Uptime after which a wall clock that is ahead by more than a day is believed. */
+/** The uptime after which a wall clock that is more than a day ahead is trusted. */
 const PROOF_MS = DAY_MS;
-/** State that is this much older than the time is worth a record. */
+/** The state is worth persisting once the saved time is this far behind. */
 const STALE_MS = DAY_MS / 2;
 
-/** What outlives the process. */
+/** The persistent state of a retention clock. */
 export interface TimeState {
-  /** Time since 1970. */
+  /** Milliseconds since 1970. */
   readonly believed: number;
-  /** How far the wall clock is ahead, when that is more than a day; else 0. */
+  /** How far the wall clock is ahead, if that is more than a day; otherwise 0. */
   readonly lead: number;
-  /** For how much uptime it has been so. */
+  /** The uptime for which that lead has been steady. */
   readonly leadUptime: number;
 }
 
-/** What the clocks of this host say, and whether those of the dnodes that are online agree with them. */
+/** A reading of this host's clocks, and whether the online dnodes agree with its wall clock. */
 export interface ClockReading {
   readonly wall: number;
   readonly monotonic: number;
   readonly othersAgree: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * The clock by which a vgroup expires rows. It ensures that a single wrong wall clock cannot delete
+ * data.
+ *
+ * It advances with the monotonic clock and never goes back. The wall clock may move it forward by
+ * up to a day at once. A larger jump is accepted only after the lead has been steady for 24 hours
+ * of uptime, accumulated across restarts, and only if the other dnodes agree. Row timestamps have
+ * no effect, because a row written with `now` carries the wrong clock's time.
+ *
+ * The state is logged in the vgroup's WAL, so it survives restarts and leader changes. The class is
+ * pure: the caller reads the clocks. All times are in milliseconds.
+ */
 export class BelievedTime {
   #believed: number;
-  /** Monotonic time at which that was the time. */
+  /** The monotonic time at which `#timeMs` was current. */
   #at: number;
   #lead = 0;
   #leadUptime = 0;
-  /** As far as it is kept. */
+  /** The last persisted state. */
   #saved: TimeState;
 
-  /** Begins at `believed`, or where a state that is taken later says. */
+  /** Starts at `timeMs`. A later `restore` may move the clock forward. */
   constructor(believed: number, monotonic: number) {
     this.#believed = believed;
     this.#at = monotonic;
     this.#saved = { believed, lead: 0, leadUptime: 0 };
   }
 
-  /** The time. */
+  /** The current retention time. */
   now(monotonic: number): number {
     return this.#believed + monotonic - this.#at;
   }
 
-  /** Goes on from what a record says. */
+  /** Applies a persisted state. The time never moves back. */
   take(state: TimeState, monotonic: number): void {
     this.#believed = Math.max(this.now(monotonic), state.believed);
     this.#at = monotonic;
@@ -64,7 +64,7 @@ export class BelievedTime {
     this.#saved = state;
   }
 
-  /** Looks at the clocks; to be called often. */
+  /** Advances the clock from a reading. Call it regularly. */
   look({ wall, monotonic, othersAgree }: ClockReading): void {
     const passed = monotonic - this.#at;
     this.#believed += passed;
@@ -81,12 +81,15 @@ export class BelievedTime {
     this.#leadUptime = 0;
   }
 
-  /** What is to be kept. */
+  /** The state to persist. */
   state(monotonic: number): TimeState {
     return { believed: this.now(monotonic), lead: this.#lead, leadUptime: this.#leadUptime };
   }
 
-  /** Whether a restart would forget much: half a day, or an hour of a proof that is under way. */
+  /**
+   * Whether the state should be persisted: a restart would lose half a day, or an hour of a lead's
+   * probation.
+   */
   isStale(monotonic: number): boolean {
     const { believed, leadUptime } = this.#saved;
     const isProving = Math.abs(this.#leadUptime - leadUptime) >= HOUR_MS;

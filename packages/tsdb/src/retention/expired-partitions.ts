@@ -1,9 +1,7 @@
 /**
- * Partitions that a record of the log has removed. Nobody reads them from then on; their files go when the record can no
- * longer be undone. After a restart the log says the same again, until a commit covers it.
- *
- * Invariant: a removal is about files whose number is below `beforeSeq`, which are all that existed or were being written
- * when it came; what is written later was accepted later.
+ * The expiry of a partition by one WAL record. It covers the files whose `seq` is below
+ * `beforeSeq`: all that existed or were being written at the time. Later files hold rows that were
+ * accepted after it.
  */
 import type { SegmentEntry } from '../manifest/manifest.ts';
 
@@ -13,7 +11,11 @@ interface Removal {
   readonly version: number;
 }
 
-/** See the head of this file. */
+/**
+ * Tracks the partitions that WAL records have expired. Their files are hidden from readers at once,
+ * and removed when the record can no longer be rolled back. After a restart, WAL replay restores
+ * this state until a flush covers the record.
+ */
 export class ExpiredPartitions {
   #removals: Removal[] = [];
 
@@ -21,20 +23,20 @@ export class ExpiredPartitions {
     for (const partition of partitions) this.#removals.push({ partition, beforeSeq, version });
   }
 
-  /** Whether the file was removed by a record up to a version. */
+  /** Whether a record up to version `upTo` expired the file. */
   has({ partition, seq }: SegmentEntry, upTo = Infinity): boolean {
     return this.#removals.some(
       (one) => one.partition === partition && seq < one.beforeSeq && one.version <= upTo,
     );
   }
 
-  /** The numbers of files that were removed by records up to a version. */
+  /** The `seq` of each file that a record up to version `upTo` expired. */
   among(segments: readonly SegmentEntry[], upTo: number): number[] {
     if (this.#removals.length === 0) return [];
     return segments.filter((entry) => this.has(entry, upTo)).map(({ seq }) => seq);
   }
 
-  /** After a commit: the log no longer says what it covers. */
+  /** Drops the entries that a flush up to this version has made permanent. */
   forget(upTo: number): void {
     if (this.#removals.length > 0)
       this.#removals = this.#removals.filter(({ version }) => version > upTo);

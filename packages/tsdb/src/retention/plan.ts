@@ -1,9 +1,9 @@
-/** Which partitions hold only rows that are older than the database keeps. Pure. */
+/** Finds the partitions whose rows are all older than the retention period. Pure. */
 import type { SegmentEntry } from '../manifest/manifest.ts';
 
 /**
- * The partitions, ascending, that end before `oldest`, the first time that is kept. `partitionEnd` gives a partition's
- * last time.
+ * The partitions, ascending, that end before `oldest`, the earliest time to keep. `partitionEnd`
+ * returns a partition's last timestamp.
  */
 export function planRetention(
   segments: readonly Pick<SegmentEntry, 'partition'>[],

@@ -1,8 +1,9 @@
 /**
- * Files that an operator wants back: when the folder `removed/` is renamed to `back/`, the store takes in what it holds as
- * it opens. docs/recovery.md has the steps.
+ * Restores expired files. If an operator renames `removed/` to `back/`, the store adopts its
+ * segments when it next opens (docs/recovery.md).
  *
- * A crash at any point leaves `back/`, and then files that no manifest names belong there.
+ * `back/` is removed last. If it exists after a crash, files that the manifest does not list are
+ * moved back into it.
  */
 import { CorruptionError, type FileSystem, type Logger } from '@tdnode/common';
 import { prepareManifest, replaceManifest } from '../manifest/manifest-file.ts';
@@ -11,12 +12,14 @@ import { SegmentReader } from '../segment/segment-reader.ts';
 
 const NAME = /^(-?\d+)-(\d+)\.seg$/;
 
-/** Where files lie that are to be taken in. */
+/** The folder of the files to restore. */
 export function returnFolder(dir: string): string {
   return `${dir}/back`;
 }
 
-/** The manifest with the files that were put back, which then has replaced the one on disk. */
+/**
+ * Moves the files in `back/` into the store, installs a manifest that lists them, and returns it.
+ */
 export function takeReturned(
   place: { readonly fs: FileSystem; readonly dir: string; readonly logger: Logger },
   manifest: Manifest,
@@ -45,7 +48,7 @@ export function takeReturned(
   return next;
 }
 
-/** Undefined: not a whole segment file. */
+/** Returns undefined if the file is not a complete segment. */
 function entryOf(fs: FileSystem, folder: string, name: string): SegmentEntry | undefined {
   const numbers = NAME.exec(name);
   if (numbers === null) return undefined;
@@ -59,7 +62,10 @@ function entryOf(fs: FileSystem, folder: string, name: string): SegmentEntry | u
   }
 }
 
-/** Within a partition commits ascend, and compaction joins neighbours. */
+/**
+ * `maxVersion` gives the age order in a partition, because flushes ascend and compaction merges
+ * only adjacent files.
+ */
 function byAge(a: SegmentEntry, b: SegmentEntry): number {
   return a.partition - b.partition || a.info.maxVersion - b.info.maxVersion;
 }

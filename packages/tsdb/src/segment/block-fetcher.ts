@@ -8,7 +8,10 @@ import type { SegmentBytes } from './segment-types.ts';
 
 /** A system call costs about as much as copying this many bytes. */
 const CALL_BYTES = 8 << 10;
-/** What is read at once when small blocks are read in file order. Also the usual size of a buffer. */
+/**
+ * The read-ahead size for small blocks that are read in file order. Also the usual size of a
+ * buffer.
+ */
 const AHEAD_BYTES = 64 << 10;
 
 /** A range of a file with its checksum. */
@@ -33,8 +36,8 @@ export class BlockFetcher {
   }
 
   /**
-   * The verified bytes of a part of a block, valid until the next fetch of any reader. `readsMost`: other parts of the block will
-   * follow, so all of it is read now.
+   * Returns the verified bytes of a part of a block, valid until the next fetch of any reader. With
+   * `readsMost`, other parts will follow, so the whole block is read now.
    */
   fetch(block: Omit<Extent, 'crc'>, part: Extent, readsMost: boolean): ColumnPlace {
     const { offset, size } = part;
@@ -77,7 +80,9 @@ export class BlockFetcher {
     buffer.to = offset + got;
   }
 
-  /** Undefined: a sector is unreadable, which may belong to another block. */
+  /**
+   * Returns undefined if a sector is unreadable, because that sector may belong to another block.
+   */
   #readAhead(into: Uint8Array, offset: number): number | undefined {
     try {
       return this.#file.read(into, offset);

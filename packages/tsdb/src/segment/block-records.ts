@@ -1,6 +1,7 @@
 /**
- * Column records: what the index keeps of each column of each block (null count, place, statistics), packed one
- * after the other. Narrow types keep their statistics in 4 bytes each; a sum of NaN says that there are none.
+ * Column records: the index's entry for each column of each block, with its NULL count, offset and
+ * statistics. Narrow types store min, max, first and last in 4 bytes each. A sum of NaN means that
+ * there are no statistics.
  */
 import { SqlType, isFloatType } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
@@ -10,14 +11,14 @@ import type { BlockStats } from './segment-types.ts';
 
 const MAX_EXACT = 2 ** 53;
 
-/** Views of one width each over the records of a segment. */
+/** Typed views of a page's column records. */
 export interface RecordViews {
   readonly words: Int32Array;
   readonly floats: Float32Array;
   readonly doubles: Float64Array;
 }
 
-/** What a record says of its column. */
+/** The contents of a column record. */
 export interface ColumnRecord {
   readonly type: SqlType;
   /** Offset of the column's bytes in the block. */
@@ -43,14 +44,14 @@ export function appendRecord(out: AlignedBytes, record: ColumnRecord): void {
   out.doubles[(at >> 3) + 1] = exact ? measured.sum : NaN;
   if (!exact || measured.nullCount === record.rows) return;
   const { min, max, first, last } = measured;
-  // NULL has no place among the narrow integers; `first` and `last` mean nothing then.
+  // Narrow integers cannot hold NaN. `first` and `last` are ignored if there are NULLs.
   const values = [min, max, first === first ? first : 0, last === last ? last : 0];
   if (size === 48) out.doubles.set(values, (at >> 3) + 2);
   else if (type === SqlType.FLOAT) new Float32Array(out.bytes.buffer, at + 16, 4).set(values);
   else out.words.set(values, (at >> 2) + 4);
 }
 
-/** Integers are added exactly below 2⁵³ only; a sum of FLOAT or DOUBLE must be finite. */
+/** Integer sums are exact only within 2⁵³, and a FLOAT or DOUBLE sum must be finite. */
 function isExact(record: ColumnRecord): boolean {
   const { min, max, sum, nullCount } = record.measured;
   if (isFloatType(record.type)) return sum - sum === 0;
@@ -58,7 +59,10 @@ function isExact(record: ColumnRecord): boolean {
   return Math.max(Math.abs(min), Math.abs(max)) * record.rows <= MAX_EXACT;
 }
 
-/** Reads statistics of the record at byte `at`; false where it has none (then only `nullCount` is set). */
+/**
+ * Reads the statistics of the record at byte `at`. Returns false, and sets only `nullCount`, if it
+ * has none.
+ */
 export function readStats(
   views: RecordViews,
   at: number,

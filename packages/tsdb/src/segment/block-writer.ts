@@ -49,7 +49,8 @@ export class BlockWriter {
     const comp = this.#comp;
     const [start, record] = [out.size, this.page.records.size];
     const { tsFirst, tsLast, flags } = measureTimes(ts, runs ?? [rows]);
-    // Blocks of one table always have their times, so that either format can take a copy.
+    // Single-table blocks always store their timestamps, so that they can be copied into either
+    // format.
     if (runs === undefined || flags !== BLOCK_REGULAR) {
       const type = timesType(tsFirst, tsLast);
       this.#encoder.encode(out, f64Vector(ts, 0), { type, rows, comp, runs });

@@ -53,7 +53,7 @@ export class FileAppender {
     return this.#crc;
   }
 
-  /** Closes and removes the file. Does nothing after `finish` or a first call. */
+  /** Closes and removes the file. Does nothing after `finish` or an earlier `abort`. */
   abort(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -69,7 +69,9 @@ export class FileAppender {
     this.out.size = 0;
   }
 
-  /** Off this thread where possible. A disk that is slower than the writer is waited for. */
+  /**
+   * Syncs off this thread if possible. If the previous sync is still running, it blocks instead.
+   */
   #syncPiece(): void {
     this.#synced = this.#written;
     if (this.#isSyncing || this.#file.syncLater === undefined) {

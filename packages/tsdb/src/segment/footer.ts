@@ -4,7 +4,7 @@ import { CorruptionError } from '@tdnode/common';
 import { FOOTER_BYTES, Footer, HEADER_BYTES, MAGIC_HIGH, MAGIC_LOW } from './segment-format.ts';
 import type { Compression, SegmentBytes, SegmentFormat, SegmentInfo } from './segment-types.ts';
 
-/** What a footer says. */
+/** The contents of a footer. */
 export interface SegmentFooter {
   readonly format: SegmentFormat;
   readonly info: SegmentInfo;

@@ -1,8 +1,9 @@
 /**
- * Layouts: which columns a block has, shared by all blocks that look alike. There are few (one a stable and schema
- * version), so they are objects, while blocks never are.
+ * A layout lists the columns of a block, and is shared by all blocks with the same columns. There
+ * are few (one per supertable and schema version), so they are kept as objects.
  *
- * On disk: u32 schema version, u32 columns; a column is u16 colId, u8 type, u8 0; padded to 8. Columns ascend by colId.
+ * On disk: u32 schema version, u32 column count, then u16 colId, u8 type and u8 0 for each column,
+ * padded to 8. Columns ascend by colId.
  */
 import { assert, isSqlType } from '@tdnode/common';
 import type { SqlType } from '@tdnode/common';
@@ -10,13 +11,13 @@ import { align8 } from '../codec/aligned-bytes.ts';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';
 import { recordBytes } from './segment-format.ts';
 
-/** A column without its values. */
+/** The id and type of a column. */
 export interface ColumnKind {
   readonly colId: number;
   readonly type: SqlType;
 }
 
-/** The columns of blocks that look alike. */
+/** The columns of a block. */
 export interface Layout {
   readonly schemaVersion: number;
   readonly colIds: Uint16Array;
@@ -57,7 +58,7 @@ export class LayoutTable {
 
   /** The number of the layout with these columns, which ascend by colId. */
   numberOf(schemaVersion: number, columns: readonly ColumnKind[]): number {
-    // Blocks of a stable follow each other.
+    // Consecutive blocks usually belong to the same supertable.
     const last = this.layouts[this.#last];
     if (last === undefined || !matches(last, schemaVersion, columns)) {
       this.#last = this.layouts.findIndex((layout) => matches(layout, schemaVersion, columns));
@@ -86,7 +87,10 @@ export class LayoutTable {
   }
 }
 
-/** Reads `count` layouts from `at`; undefined where they don't end with `bytes` or name an unknown type. */
+/**
+ * Reads `count` layouts from `at`. Returns undefined unless they end exactly at the end of `bytes`
+ * and all types are known.
+ */
 export function readLayouts(
   bytes: Uint8Array<ArrayBuffer>,
   at: number,

@@ -15,7 +15,7 @@ export interface BlockEntry {
   readonly rows: number;
   readonly layout: number;
   readonly flags: number;
-  /** Its place in the file, in bytes. */
+  /** Its offset and size in the file, in bytes. */
   readonly offset: number;
   readonly size: number;
   /** Of the whole block in format 1, and of its times in format 2. */
@@ -24,10 +24,10 @@ export interface BlockEntry {
   readonly record: number;
 }
 
-/** What the root keeps of a page, apart from its place. */
+/** The root's entry for a page, without its location. */
 export type PageSummary = Omit<PageEntry, 'offset' | 'size' | 'crc'>;
 
-/** One page in the making. */
+/** An index page under construction. */
 export class PageBuilder {
   readonly records = new AlignedBytes(4096);
   readonly #blocks: (BlockEntry | undefined)[] = [];

@@ -19,7 +19,7 @@ export class CacheEntry {
   /** Neighbours in the eviction queue; itself when it is not cached. */
   older: CacheEntry = this;
   newer: CacheEntry = this;
-  /** Makes the owner forget the item. */
+  /** Tells the owner to drop the item. */
   readonly onEvict: () => void;
 
   constructor(onEvict: () => void) {
@@ -37,7 +37,7 @@ export class ReadBuffer {
 
 /** Shared by all stores of a thread. */
 export class PageCache {
-  /** Closes the ring: its `newer` is the oldest entry. */
+  /** The sentinel of the circular queue. Its `newer` is the oldest entry. */
   readonly #queue = new CacheEntry(() => {});
   readonly #buffers: ReadBuffer[] = [];
   #nextBuffer = 0;
@@ -72,7 +72,10 @@ export class PageCache {
     this.#shrink(entry);
   }
 
-  /** Grows by the size of an item that is known to be needed again, unless there is ample room or the limit is reached. */
+  /**
+   * Grows the capacity by the size of an item that is known to be needed again, unless the cache is
+   * at most half full or at its limit.
+   */
   makeRoom(bytes: number): void {
     const isTight = this.#entryBytes * 2 > this.#capacityBytes;
     if (isTight && this.#capacityBytes < this.#limitBytes) this.#capacityBytes += bytes;

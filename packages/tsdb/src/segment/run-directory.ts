@@ -1,6 +1,7 @@
 /**
- * The runs of an index page. A run is the rows of one table in one block. In the file the directory is five encoded columns, each
- * behind its size as a double: tid, block, rows, first time and last time. A page whose blocks have one run each has none.
+ * The runs of an index page. A run is the rows of one table in one block. In the file the directory
+ * is five encoded columns, each preceded by its size as a double: tid, block, rows, first time and
+ * last time. A page whose blocks have one run each has no directory.
  */
 import { SqlType, f64Vector } from '@tdnode/common';
 import type { AlignedBytes } from '../codec/aligned-bytes.ts';

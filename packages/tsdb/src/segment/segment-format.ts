@@ -4,7 +4,7 @@ import { align8 } from '../codec/aligned-bytes.ts';
 
 /** "TDNSEG" and two zeros, read as two little-endian words. */
 export const MAGIC_LOW = 0x534e4454;
-/** Its second half. */
+/** The second word of the magic number. */
 export const MAGIC_HIGH = 0x00004745;
 
 /** Bytes of the header. */
@@ -27,7 +27,7 @@ export const Footer = {
   EXTENT: 64,
   INDEX_CRC: 72,
   VERSION: 76,
-  /** Of the file's header and of the footer's bytes before this. */
+  /** The checksum of the file's header and the preceding footer bytes. */
   CRC: 80,
   /** Zero. */
   RESERVED: 84,
@@ -81,8 +81,9 @@ export function pageParts(blocks: number, recordBytes: number): PageParts {
 }
 
 /**
- * Bytes of a column's record: u32 null count, u32 offset in the block; for numbers f64 sum; then min, max, first,
- * last, as f64 for 64-bit types and DOUBLE, as f32 for FLOAT, as i32 or u32 for the others.
+ * The size of a column record: u32 NULL count and u32 offset in the block. Numeric types add an f64
+ * sum, then min, max, first and last, as f64 for 8-byte types, f32 for FLOAT, and i32 or u32 for
+ * the others.
  */
 export function recordBytes(type: SqlType): 8 | 32 | 48 {
   const width = typeWidth(type);
@@ -91,8 +92,9 @@ export function recordBytes(type: SqlType): 8 | 32 | 48 {
 }
 
 /**
- * The type that a block's time column is encoded as: ticks as TIMESTAMP; stored times in nanoseconds, whose
- * bits and not whose values are near each other, as DOUBLE. Told by the block's first and last time.
+ * The type used to encode a block's timestamps, chosen from the first and last. Ticks use
+ * TIMESTAMP. Stored nanosecond timestamps use DOUBLE, because their bits, not their numeric values,
+ * are close together.
  */
 export function timesType(tsFirst: number, tsLast: number): SqlType {
   return isStoredNanoseconds(tsFirst) || isStoredNanoseconds(tsLast)

@@ -28,7 +28,7 @@ const ENTRY_FIELDS = [
   'tsLast',
 ] as const;
 
-/** What the root says about a page. Ranges include both ends. */
+/** The root's entry for a page. Ranges are inclusive. */
 export type PageEntry = { readonly [Field in (typeof ENTRY_FIELDS)[number]]: number };
 
 /** A verified root. */
@@ -134,7 +134,7 @@ interface Cutter {
   readonly indexOffset: number;
 }
 
-/** Apart from `cutIntoPages`, so that the closure does not keep the whole index in memory. */
+/** Separate from `cutIntoPages`, so that the closure does not keep the whole index in memory. */
 function pageReader(
   file: SegmentBytes,
   cutter: Cutter,

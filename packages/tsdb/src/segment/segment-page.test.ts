@@ -1,6 +1,4 @@
-/**
- * Aim: docs/format/segment.md tells the truth. Its hex dump is read as a file, and written again byte for byte.
- */
+/** Checks docs/format/segment.md: its hex dump is read as a file, and reproduced byte for byte. */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { MemoryFileSystem, pageDump } from '@tdnode/testkit';
@@ -20,7 +18,7 @@ function numbers(colId: number, type: SqlType, values: readonly number[]) {
   return { colId, type, vector };
 }
 
-test('the example of the page reads as the page says', () => {
+test('the documented example decodes as described', () => {
   const fs = new MemoryFileSystem();
   fs.open(PATH, 'create').close();
   fs.damage(PATH, () => pageDump(PAGE));
@@ -39,7 +37,7 @@ test('the example of the page reads as the page says', () => {
   }
 });
 
-test('the example of the page is what a writer writes', () => {
+test('the writer produces the documented example', () => {
   const fs = new MemoryFileSystem();
   const writer = new SegmentWriter(fs, PATH, { comp: 1 });
   const columns = [numbers(3, SqlType.BIGINT, COUNT), numbers(2, SqlType.INT, VOLTAGE)];

@@ -26,7 +26,7 @@ export interface PagedIndex {
   page(number: number): IndexPage;
 }
 
-/** An open segment. Whoever opened it closes it. */
+/** An open segment. The caller must close it. */
 export class SegmentReader implements PagedIndex {
   readonly format: SegmentFormat;
   readonly info: SegmentInfo;
@@ -35,7 +35,7 @@ export class SegmentReader implements PagedIndex {
   readonly #context: FileContext;
   readonly #loaded: (IndexPage | undefined)[];
   #lastLoaded = -1;
-  /** Undefined: somebody else closes the file. */
+  /** Undefined if the reader does not own the file. */
   #own: FileHandle | undefined;
 
   private constructor(file: SegmentBytes, cache: PageCache, trust: IndexTrust) {
@@ -69,7 +69,7 @@ export class SegmentReader implements PagedIndex {
     }
   }
 
-  /** A reader of a file that somebody else opens and closes. Throws CorruptionError. */
+  /** Creates a reader over a file that the caller opens and closes. Throws CorruptionError. */
   static over(file: SegmentBytes, cache = new PageCache(OWN_CACHE_BYTES)): SegmentReader {
     return new SegmentReader(file, cache, 'footer');
   }
@@ -81,7 +81,7 @@ export class SegmentReader implements PagedIndex {
       return known;
     }
     const entry = this.pages[number]!;
-    // Table after table asks for the same page of each file.
+    // The page was evicted while consecutive tables still need it, so the cache is too small.
     if (number === this.#lastLoaded) this.#context.cache.makeRoom(decodedBytes(entry));
     this.#lastLoaded = number;
     const source = this.#index.readPage(number);
@@ -93,7 +93,7 @@ export class SegmentReader implements PagedIndex {
     return (this.#loaded[number] = page);
   }
 
-  /** Frees the buffers of the last read. Reading may go on. */
+  /** Frees the buffers of the last read. The reader stays usable. */
   release(): void {
     this.#context.inflated = undefined;
     this.#context.fetcher.release();

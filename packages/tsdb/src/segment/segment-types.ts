@@ -1,13 +1,15 @@
-/**
- * What goes into a segment file and what is known of it from outside.
- */
+/** The inputs of a segment writer, and the metadata of a finished segment. */
 import type { FileHandle, SqlType, Vector } from '@tdnode/common';
 import type { ColumnKind, Layout } from './layouts.ts';
 
-/** 2 adds shared blocks, a paged index and a checksum per column. */
+/**
+ * The segment format version. Format 2 adds shared blocks, a paged index and a checksum per column.
+ */
 export type SegmentFormat = 1 | 2;
 
-/** `comp` of a database: 0 plain, 1 encodings, 2 encodings and a general compressor where it pays. */
+/**
+ * A database's `comp`: 0 is plain, 1 uses the encodings, and 2 adds deflate where it saves space.
+ */
 export type Compression = 0 | 1 | 2;
 
 /** One column of a block to be written. The vector is only read, and only during the call. */
@@ -39,7 +41,7 @@ export interface RowSource {
   readonly vectors: readonly (Vector | undefined)[];
 }
 
-/** The most rows a block may have (`maxRows` goes up to 10000). */
+/** The maximum number of rows in a block, which is the upper limit of `maxRows`. */
 export const MAX_BLOCK_ROWS = 10_000;
 
 /** The bytes of one segment file, as its readers see them. */
@@ -47,7 +49,7 @@ export interface SegmentBytes extends Pick<FileHandle, 'read' | 'size'> {
   readonly path: string;
 }
 
-/** What the manifest keeps of a finished segment. Ranges include both ends. */
+/** The manifest's metadata for a finished segment. Ranges are inclusive. */
 export interface SegmentInfo {
   readonly sizeBytes: number;
   readonly blocks: number;
@@ -56,13 +58,13 @@ export interface SegmentInfo {
   readonly tidLast: number;
   readonly tsFirst: number;
   readonly tsLast: number;
-  /** The highest log version whose rows are in the file. */
+  /** The highest WAL version whose rows are in the file. */
   readonly maxVersion: number;
-  /** CRC-32 of the whole file; 0: not known, as in manifests of older programs. */
+  /** The CRC-32 of the whole file, or 0 if unknown, as in manifests written by older releases. */
   readonly crc: number;
 }
 
-/** Statistics of one column of one block, written into by the reader; see `ColumnStats` of a scan. */
+/** The statistics of one column of one block, filled in by the reader; see `ColumnStats`. */
 export interface BlockStats {
   nullCount: number;
   sum: number;

@@ -19,14 +19,20 @@ import type {
 } from './segment-types.ts';
 import { SharedBlock } from './shared-block.ts';
 
-/** Rows of a shared block. A query on one table decodes all of them, so it is smaller than a block of one table. */
+/**
+ * The target row count of a shared block. It is smaller than a single-table block, because a query
+ * on one table decodes all of it.
+ */
 const SHARED_ROWS = 1024;
 /** A page ends at this many blocks. */
 const PAGE_BLOCKS = 64;
-/** It also ends at this many runs, and as many again for each unfinished block, since ending it cuts those blocks short. */
+/**
+ * A page also ends at this many runs, plus as many for each unfinished block, because ending it
+ * cuts those blocks short.
+ */
 const PAGE_RUNS = 512;
 const PAGE_RUNS_MAX = 16_384;
-/** Values that may wait in unfinished blocks. */
+/** The maximum bytes buffered in unfinished blocks. */
 const BUFFER_BYTES = 8 << 20;
 
 /** The size of blocks. */
@@ -40,7 +46,7 @@ export interface BlockSizes {
 /** How a file is written. */
 export interface SegmentWriterOptions extends Partial<BlockSizes> {
   readonly comp: Compression;
-  /** Omitted: 2. */
+  /** Default: 2. */
   readonly format?: SegmentFormat;
 }
 
@@ -50,19 +56,21 @@ export function blockSizes(options: { minRows: number; maxRows: number }): Block
   return { blockRows, shortRows: Math.min(blockRows, Math.max(options.minRows, blockRows / 8)) };
 }
 
-/** A segment file in the making: add rows, then `finish` or `abort`. */
+/** A segment file under construction: add rows, then `finish` or `abort`. */
 export class SegmentWriter {
   readonly #writer: BlockWriter;
   readonly #format: SegmentFormat;
   readonly #shortRows: number;
   readonly #sharedRows: number;
-  /** By their columns as text, and by the array of columns that sources bring. */
+  /**
+   * Shared blocks by a string key of their columns, and by the identity of a source's column array.
+   */
   readonly #byColumns = new Map<string, SharedBlock>();
   #byArray = new WeakMap<readonly ColumnKind[], SharedBlock>();
   /** Shared blocks that have rows. */
   readonly #open = new Set<SharedBlock>();
   #bufferedBytes = 0;
-  /** The last rows: their table, their last time, and their block if it is a shared one. */
+  /** The table and last timestamp of the latest rows, and their block if it is shared. */
   #tid = 0;
   #time = -Infinity;
   #lastShared: SharedBlock | undefined;
@@ -76,7 +84,10 @@ export class SegmentWriter {
     this.#sharedRows = Math.min(SHARED_ROWS, blockRows);
   }
 
-  /** Adds rows `[from, to)` of a source to a table. A short rest of a long run keeps a block of its own, with its statistics. */
+  /**
+   * Adds rows `[from, to)` of a source to a table. The short tail of a long run gets its own block,
+   * so that it has statistics.
+   */
   addRows(tid: number, source: RowSource, from: number, to: number): void {
     const { schemaVersion, ts, vectors } = source;
     const isLong = to >= this.#shortRows || (tid === this.#tid && this.#lastShared === undefined);
@@ -125,7 +136,7 @@ export class SegmentWriter {
     return this.#writer.finish(meta.maxVersion);
   }
 
-  /** Closes and removes the file. Does nothing after `finish` or a first call. */
+  /** Closes and removes the file. Does nothing after `finish` or an earlier `abort`. */
   abort(): void {
     this.#writer.abort();
   }
@@ -139,7 +150,10 @@ export class SegmentWriter {
     return number;
   }
 
-  /** Ends the last shared block and the page where they are full. A table has at most one run in a block. */
+  /**
+   * Closes the last shared block and the page if they are full. A table has at most one run in a
+   * block.
+   */
   #beginRun(tid: number): void {
     const last = this.#lastShared;
     if (last !== undefined && last.rows > 0) {

@@ -1,8 +1,9 @@
 /**
- * Aim: what a writer was given a reader gives back, by block and column, with the statistics of a full decode; and
- * anything that is not what was written is a `CorruptionError`, never another answer.
- * Method: a small segment with every type, in memory; every truncation, and a bit of every byte flipped; then a longer
- * one read upwards, downwards and in jumps.
+ * A reader returns what the writer was given, with statistics that match a full decode. Any damage
+ * is a `CorruptionError`, never a wrong value.
+ *
+ * The tests use a small in-memory segment with every type, truncated at every length and with a bit
+ * flipped in every byte, and a longer segment read forwards, backwards and at random.
  */
 import { crc32 } from 'node:zlib';
 import { readFileSync } from 'node:fs';
@@ -51,7 +52,9 @@ function segmentOf(
   return fs;
 }
 
-/** Strings as text of their bytes: a view would change with the scratch. */
+/**
+ * Copies the values, converting bytes to strings, because views change when the scratch is reused.
+ */
 function valuesOf(vector: Vector, rows: number) {
   return Array.from({ length: rows }, (_, i) => {
     const value = vectorValue(vector, i);
@@ -59,7 +62,7 @@ function valuesOf(vector: Vector, rows: number) {
   });
 }
 
-/** Everything that a reader knows of a block, as plain values. */
+/** All of a block's data and metadata, as plain values. */
 function readBlock(block: StoredBlock) {
   const { rows, layout } = block;
   const ts = [...block.readTs(scratch).subarray(0, rows)];
@@ -88,13 +91,13 @@ function readAll(reader: SegmentReader) {
 }
 
 test.each(FORMATS.flatMap((format) => ([0, 1, 2] as const).map((comp) => [format, comp] as const)))(
-  'a segment of format %i and comp %i reads as it was written',
+  'a segment of format %i and comp %i round-trips',
   (format, comp) => {
     const blocks = exampleBlocks();
     const fs = new MemoryFileSystem();
     const info = write(fs, blocks, comp, format);
     const reader = SegmentReader.open(fs, PATH);
-    // The checksum of the file stands in no place of the file.
+    // The whole-file checksum is not stored in the file.
     expect({ ...reader.info, crc: info.crc }).toEqual(info);
     expect(info).toEqual({
       sizeBytes: fs.readFile(PATH).length,
@@ -115,7 +118,7 @@ test.each(FORMATS.flatMap((format) => ([0, 1, 2] as const).map((comp) => [format
 );
 
 test.each([0, 1, 2] as const)(
-  'texts that a block of comp %i has are found in its bytes',
+  'a byte search finds the strings in a block of comp %i',
   (comp) => {
     const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
     let texts = 0;
@@ -136,7 +139,7 @@ test.each([0, 1, 2] as const)(
 );
 
 test.each([0, 1, 2] as const)(
-  'rows with a text are marked as decoding finds them, comp %i',
+  'a string filter marks the same rows as decoding, comp %i',
   (comp) => {
     const reader = SegmentReader.open(segmentOf(exampleBlocks(), comp), PATH);
     let marked = 0;
@@ -197,7 +200,7 @@ test.each(FORMATS)('the runs of a table are found across the pages of format %i'
   }
 });
 
-test('statistics are those of a full decode', () => {
+test('statistics match a full decode', () => {
   const reader = SegmentReader.open(segmentOf(exampleBlocks(), 2), PATH);
   for (const block of blocksOf(reader)) {
     for (const column of columnsOf(block)) {
@@ -220,7 +223,7 @@ test('statistics are those of a full decode', () => {
   }
 });
 
-test('a column whose sum leaves ±2^53 has no statistics, extremes of UINT have', () => {
+test('a column whose sum may exceed ±2^53 has no statistics, but extreme UINT values do', () => {
   const column = (colId: number, type: SqlType, values: number[]) => {
     const vector: Vector = { kind: 'f64', data: Float64Array.from(values), nullCount: -1 };
     return { colId, type, vector };
@@ -272,7 +275,7 @@ test.each([
   expect(into).toEqual(expected);
 });
 
-test('blocks in the wrong order are refused, and an aborted file is gone', () => {
+test('out-of-order blocks are rejected, and an aborted file is removed', () => {
   const fs = new MemoryFileSystem();
   const writer = new SegmentWriter(fs, PATH, { comp: 1 });
   const [first, second] = exampleBlocks() as [BlockSource, BlockSource];
@@ -285,7 +288,7 @@ test('blocks in the wrong order are refused, and an aborted file is gone', () =>
   expect(fs.openPaths).toEqual([]);
 });
 
-test.each(FORMATS)('cut at any byte, a segment of format %i is corrupt', (format) => {
+test.each(FORMATS)('a segment of format %i that is truncated at any byte is reported as corrupt', (format) => {
   const fs = segmentOf(exampleBlocks(), 2, format);
   const whole = fs.readFile(PATH);
   for (let size = 0; size < whole.length; size++) {
@@ -296,7 +299,7 @@ test.each(FORMATS)('cut at any byte, a segment of format %i is corrupt', (format
 });
 
 test.each(FORMATS)(
-  'with a bit of any byte flipped, a segment of format %i is corrupt',
+  'a segment of format %i with a bit flipped in any byte is reported as corrupt',
   (format) => {
     const fs = segmentOf(exampleBlocks(), 2, format);
     const whole = fs.readFile(PATH);
@@ -317,7 +320,7 @@ test.each(FORMATS)(
 );
 
 test.each(FORMATS)(
-  'a damaged block of format %i is refused at its place, others are still read',
+  'a damaged block of format %i is reported with its offset, and other blocks stay readable',
   (format) => {
     const fs = segmentOf(exampleBlocks(), 1, format);
     fs.damage(PATH, (bytes) => void (bytes[16 + 24]! ^= 4));
@@ -334,7 +337,7 @@ const isSame = (actual: Float64Array, expected: Float64Array) =>
   expected.every((value, i) => Object.is(actual[i], value));
 
 test.each(FORMATS)(
-  'a longer segment of format %i reads the same upwards, downwards and in jumps',
+  'a longer segment of format %i reads the same forwards, backwards and at random',
   (format) => {
     const random = seededRandom(7);
     const rows = 500;
@@ -369,7 +372,7 @@ test.each(FORMATS)(
   },
 );
 
-test('format 1 still opens, and is written in the size that the release wrote', () => {
+test('the format 1 fixture still opens, and the writer reproduces its size', () => {
   const released = readFileSync(fixture('segment-v1'));
   const fs = segmentOf(exampleBlocks(), 2, 1);
   const written = SegmentReader.open(fs, PATH);
@@ -379,7 +382,7 @@ test('format 1 still opens, and is written in the size that the release wrote', 
   expect(readAll(SegmentReader.open(fs, PATH))).toEqual(exampleBlocks().map(sourceBlock));
 });
 
-test('a long file is brought to the disk in pieces: a sync that fails ends it before its end', () => {
+test('a long file is synced in chunks, and a failed sync stops the write early', () => {
   const fs = new FaultyFileSystem(new MemoryFileSystem());
   fs.fail({ operation: 'sync', code: 'EIO' });
   const writer = new SegmentWriter(fs, PATH, { comp: 0 });

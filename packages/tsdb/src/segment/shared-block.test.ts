@@ -1,4 +1,7 @@
-/** Short runs of many tables share blocks, read back exactly, take little room, and are lost only with their own block or page. */
+/**
+ * Short runs of many tables share blocks, round-trip exactly, take little space, and are lost only
+ * with their own block or page.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { CorruptionError, SqlType, f64Vector, seededRandom, vectorValue } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
@@ -66,7 +69,10 @@ function fleet(tables: number, rows: number, jitter = 0): Run[] {
   });
 }
 
-/** Tables of three kinds in turn: every type, smooth values with NULLs and exceptions, and runs that lack columns or come in parts. */
+/**
+ * Three alternating kinds of table: every type, smooth values with NULLs and exceptions, and runs
+ * that lack columns or come in parts.
+ */
 function mixed(): Run[] {
   const every = exampleBlocks()[2]!;
   const wide = { ...every, vectors: every.columns.map(({ vector }) => vector) };
@@ -95,7 +101,7 @@ test.each([
   { comp: 2 },
   { comp: 2, blockRows: 16 },
   { comp: 2, format: 1 },
-] as const)('runs of tables with different columns read as they were written: %o', (options) => {
+] as const)('runs of tables with different columns round-trip: %o', (options) => {
   const fs = write(mixed(), options);
   expect(stored(fs, mixed())).toEqual(lines(mixed()));
   const { blocks } = SegmentReader.open(fs, PATH).info;
@@ -124,7 +130,7 @@ test.each([
   },
 );
 
-test('a flipped bit is found, and what is reported lost is what cannot be read', () => {
+test('a flipped bit is detected, and exactly the unreadable rows are reported as lost', () => {
   const runs = mixed();
   const fs = write(runs, { comp: 2, blockRows: 64 });
   const whole = fs.readFile(PATH);

@@ -60,7 +60,7 @@ class NumberBuffer implements ColumnBuffer {
     return { kind: 'i64', data: wide, unsigned: this.#isUnsigned, nullCount: -1 };
   }
 
-  /** Makes room for `end` rows, and fills those before `at` that have no value with NULL. */
+  /** Grows to `end` rows, and fills those before `at` that have no value with NULL. */
   #extend(at: number, end: number): Float64Array {
     if (this.#data.length < end) this.#data = grown(this.#data, new Float64Array(2 * end));
     if (this.#rows < at) this.#data.fill(NaN, this.#rows, at);
@@ -128,11 +128,11 @@ export interface CollectedRows {
   readonly schemaVersion: number;
   readonly rows: number;
   readonly ts: Float64Array;
-  /** Those that some run had. */
+  /** Only the columns that some run had. */
   readonly columns: readonly ColumnSource[];
 }
 
-/** One block in the making; it is used again for the next. */
+/** A shared block under construction. It is reused for the next block. */
 export class SharedBlock {
   /** Its number in the index page; meaningless while it is empty. */
   number = 0;

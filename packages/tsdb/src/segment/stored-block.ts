@@ -34,7 +34,9 @@ export interface FileContext {
   readonly layouts: readonly Layout[];
   readonly cache: PageCache;
   readonly fetcher: BlockFetcher;
-  /** The column that was inflated last: a filter and then its query look at the same texts. */
+  /**
+   * The column that was inflated last, because a filter and then its query read the same strings.
+   */
   inflated: (ColumnPlace & { readonly block: StoredBlock; readonly column: number }) | undefined;
 }
 
@@ -61,7 +63,7 @@ export class StoredBlock {
   readonly isShared: boolean;
   /** Whether the times of each run follow from its first time, last time and row count. */
   readonly isRegular: boolean;
-  /** Its place in the file. */
+  /** Its offset and size in the file. */
   readonly offset: number;
   readonly size: number;
   /** Where its column records begin in the page. */
@@ -130,7 +132,7 @@ export class StoredBlock {
     return out;
   }
 
-  /** A column, in `scratch`. Rows from `wanted` on may hold anything. */
+  /** Decodes a column into `scratch`. Rows from `wanted` on are unspecified. */
   readColumn(column: number, scratch: ColumnScratch, wanted = this.rows): Vector {
     return this.#decode(column, wanted, scratch);
   }
@@ -168,7 +170,7 @@ export class StoredBlock {
     if (this.#cached !== undefined) this.page.context.cache.evict(this.#cached);
   }
 
-  /** A text column, in `scratch`, with its NULLs and every text empty. */
+  /** Reads only the NULLs of a string column into `scratch`; all strings are empty. */
   readNulls(column: number, scratch: ColumnScratch): Vector {
     const { rows } = this;
     const nullCount = this.#nullCount(column);
@@ -183,13 +185,13 @@ export class StoredBlock {
     return testColumn(source, at, shape, range, bits);
   }
 
-  /** Whether it is certain that no row has this text in the column. */
+  /** Returns true if it is certain that no value of the column contains this string. */
   lacksText(column: number, text: Uint8Array): boolean {
     const { source, at, end } = this.#inflatedPlace(column);
     return lacksText(source, at, end, { type: this.#type(column) }, text);
   }
 
-  /** Marks the rows whose text is wanted. Returns false if the column has no texts. */
+  /** Marks the rows whose string matches. Returns false if this is not a string column. */
   markText(column: number, isWanted: TextTest, mask: Uint8Array): boolean {
     const shape = { type: this.#type(column), rows: this.rows };
     return markText(this.#inflatedPlace(column), shape, isWanted, mask);

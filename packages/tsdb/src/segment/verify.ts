@@ -1,9 +1,9 @@
-/** Checks every checksum of an open segment, and says which rows are behind those that fail. */
+/** Verifies every checksum of an open segment, and reports the rows that the failures affect. */
 import type { IndexPage } from './index-page.ts';
 import type { PagedIndex } from './segment-reader.ts';
 import type { StoredBlock } from './stored-block.ts';
 
-/** Tables and times, both ends included, and the number of rows that are lost within them. */
+/** A tid range and a time range, both inclusive, and the number of rows lost within them. */
 export interface LostRows {
   readonly tidFirst: number;
   readonly tidLast: number;
@@ -20,7 +20,7 @@ export interface BadPlace {
   readonly block: number | undefined;
   /** Encloses all its rows. */
   readonly lost: LostRows;
-  /** The same without the tables in between that other blocks hold. */
+  /** The same rows more precisely, excluding tables in between that are in other blocks. */
   readonly parts: readonly LostRows[];
 }
 

@@ -1,10 +1,3 @@
-/**
- * The store's background work, a step at a time: retention, which makes room, before commit before compaction.
- *
- * A job is a generator that writes segment files; at its end the manifest is replaced. A job that fails is
- * abandoned: its files are removed, nothing of the store has changed, and it is tried again later. While a
- * replaced manifest waits for its folder to be synced nothing else is done.
- */
 import { type Clock, CorruptionError, type Logger } from '@tdnode/common';
 import { SegmentOutput, type OutputOptions } from '../flush/output.ts';
 import { isIoError } from '../manifest/file-set.ts';
@@ -16,10 +9,10 @@ import {
   type SegmentEntry,
 } from '../manifest/manifest.ts';
 
-/** A failed job is tried again after this long: space returns, the disk is repaired. */
+/** The delay before a failed job is retried. */
 const RETRY_MS = 1000;
 
-/** What background work does. */
+/** The kinds of background job. 'commit' is a flush. */
 export type JobKind =
   | 'commit'
   | 'compaction'
@@ -32,25 +25,25 @@ export type JobKind =
 /** One piece of background work. */
 export interface Job {
   readonly kind: JobKind;
-  /** Writes into `output` and stops often. */
+  /** Writes to `output`, yielding often. */
   run(output: SegmentOutput): Generator<void, void>;
-  /** What the manifest becomes, from the entries that were written; asked when `run` is through. */
+  /** Returns the manifest edit for the written segments. Called after `run` has finished. */
   edit(added: readonly SegmentEntry[]): ManifestEdit;
-  /** A file that the job read is not what was written; the job was abandoned. */
+  /** Called after the job was abandoned because a file that it read is corrupt. */
   onCorruption(error: CorruptionError): void;
 }
 
-/** What the background needs from the store. */
+/** The parts of the store that `Background` uses. */
 export interface BackgroundHost {
   readonly clock: Clock;
   readonly logger: Logger;
   output(): OutputOptions;
   manifest(): Manifest;
-  /** The next job, or undefined; with `onlyCommit` no other. */
+  /** The next job, if any. With `onlyFlush`, only a flush or a retention job. */
   nextJob(onlyCommit: boolean): Job | undefined;
-  /** Whether a commit that is written may be installed; false: everything waits until it may. */
+  /** Whether a fully written flush may be installed. While false, all background work waits. */
   mayCommit(): boolean;
-  /** A manifest is in place for good, by a job of this kind. */
+  /** Called when a job of this kind has made a new manifest durable. */
   install(manifest: Manifest, kind: JobKind): void;
 }
 
@@ -58,22 +51,32 @@ interface RunningJob {
   readonly job: Job;
   readonly output: SegmentOutput;
   readonly steps: Generator<void, void>;
-  /** All its steps are done. */
+  /** Whether all its steps are done. */
   isWritten: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * Runs the store's background jobs one step at a time. Retention, which frees space, has priority
+ * over flushes, and flushes over compaction.
+ *
+ * A job is a generator that writes segment files, after which the manifest is replaced. A failed
+ * job is abandoned: its files are removed, the store is unchanged, and it is retried later. No
+ * other work runs while a renamed manifest waits for its folder to be synced.
+ */
 export class Background {
   readonly #host: BackgroundHost;
   readonly #installer: ManifestInstaller;
   #commit: RunningJob | undefined;
-  /** Compaction; rests while a commit runs. */
+  /** A compaction or another low-priority job. It is paused while a flush runs. */
   #other: RunningJob | undefined;
   #installing: JobKind | undefined;
-  /** `clock.monotonic()`. */
+  /** In `clock.monotonic()` time. */
   #retryAt = -Infinity;
   lastError: string | undefined;
-  /** Commits since the store was opened, and how long the last one took from its first step to its manifest. */
+  /**
+   * The number of flushes since the store was opened, and the duration of the last one from its
+   * first step to its manifest.
+   */
   commits = 0;
   lastCommitMs: number | undefined;
   #commitStartedAt = 0;
@@ -88,7 +91,10 @@ export class Background {
     return this.#other !== undefined;
   }
 
-  /** Works until the deadline, at least one step. Without `mayRewrite` no compaction begins. */
+  /**
+   * Runs at least one step, and continues until the deadline. Without `mayRewrite`, no compaction
+   * starts.
+   */
   run(deadline: number, mayRewrite = true): 'idle' | 'more' {
     const { clock } = this.#host;
     if (clock.monotonic() < this.#retryAt) return 'idle';
@@ -103,7 +109,10 @@ export class Background {
     return 'more';
   }
 
-  /** One step; false when there is nothing to do. Throws what the disk throws, the job is abandoned then. */
+  /**
+   * Runs one step. Returns false if there is nothing to do. On an I/O error, abandons the job and
+   * throws.
+   */
   step(onlyCommit: boolean): boolean {
     if (this.#isStopped) return false;
     if (this.#installer.isPending) {
@@ -124,8 +133,8 @@ export class Background {
   }
 
   /**
-   * Gives up what is under way, and does nothing more: the files may be another store's from now on. Returns false when it
-   * had stopped before.
+   * Abandons the running jobs and stops permanently, so that another store may take over the files.
+   * Returns false if it was already stopped.
    */
   stop(): boolean {
     if (this.#isStopped) return false;
@@ -135,14 +144,17 @@ export class Background {
     return true;
   }
 
-  /** Runs a short job to its end now. Throws what the disk throws. */
+  /** Runs a short job to completion synchronously. Throws on I/O errors. */
   runNow(job: Job): void {
     if (this.#installer.isPending) this.#finishInstall();
     const running = this.#start(job)!;
     while (!this.#advance(running));
   }
 
-  /** Gives up a compaction that is under way: what it was to leave out may come back. */
+  /**
+   * Abandons a running compaction, for example because rows that it would omit may be restored by a
+   * rollback.
+   */
   abandonRewriting(): void {
     if (this.#other !== undefined) this.#abandon(this.#other);
   }
@@ -159,14 +171,14 @@ export class Background {
     return { job, output, steps: job.run(output), isWritten: false };
   }
 
-  /** True when the job is through. */
+  /** Runs one step of a job. Returns true when the job has ended. */
   #advance(running: RunningJob): boolean {
     try {
       if (!running.isWritten && running.steps.next().done !== true) return false;
       running.isWritten = true;
     } catch (error) {
       this.#abandon(running);
-      // The disk may be full: what the other job has written makes room.
+      // The disk may be full, so free the other job's output too.
       if (this.#other !== undefined) this.#abandon(this.#other);
       if (!(error instanceof CorruptionError)) throw error;
       running.job.onCorruption(error);
@@ -211,7 +223,10 @@ export class Background {
     this.#host.install(manifest, kind);
   }
 
-  /** Keeps a disk's error for later; anything else is a bug, or corruption, and goes up. */
+  /**
+   * Records an I/O or corruption error and schedules a retry. Rethrows any other error, which is a
+   * bug.
+   */
   #note(error: unknown): void {
     if (!isIoError(error) && !(error instanceof CorruptionError)) throw error;
     this.lastError = error.message;

@@ -1,12 +1,15 @@
-/** Counting a table's rows by what is known of its blocks: nothing is opened for it, and a million small tables are counted in a moment. */
+/**
+ * Counts a table's rows from the index and the memtables' counters, without opening a cursor. This
+ * keeps counting a million small tables fast.
+ */
 import type { FileSet } from '../manifest/file-set.ts';
 import type { TimeRange } from '../manifest/manifest.ts';
 import type { MemTable } from '../memtable/memtable.ts';
 import { TableRuns } from '../segment/table-runs.ts';
 
 /**
- * Rows of a table in a stretch of time; undefined where only reading tells: a block lies across an end of it, or several
- * sources may have rows under one time. `tables`: oldest first.
+ * Counts a table's rows in a time range. Returns undefined if a scan is needed: a run crosses a
+ * bound of the range, or there may be duplicates. `tables` is ordered oldest first.
  */
 export function countRows(
   files: FileSet,
@@ -15,7 +18,7 @@ export function countRows(
   range: TimeRange,
 ): number | undefined {
   let rows = 0;
-  /** Up to here all sources so far have rows. */
+  /** The latest timestamp counted so far. */
   let last = -Infinity;
   for (const lane of files.lanes) {
     for (const file of lane) {

@@ -1,9 +1,9 @@
 /**
- * Tables that were dropped while files may still have rows of them. A drop enters the manifest with the
- * commit that covers its version; before that the log has it.
+ * Tracks dropped tables that may still have rows in segment files. A drop enters the manifest with
+ * the flush that covers its version. Until then it is only in the WAL.
  */
 export class DroppedTables {
-  /** Version of the drop by tid; 0 for those that the manifest knows. */
+  /** The version of each drop, by tid; 0 for drops loaded from the manifest. */
   readonly #versions = new Map<number, number>();
 
   constructor(known: readonly number[]) {
@@ -18,14 +18,17 @@ export class DroppedTables {
     return this.#versions.has(tid);
   }
 
-  /** Those dropped up to a version, ascending: what the manifest is to name. */
+  /** The tids dropped up to a version, ascending, for the manifest. */
   upTo(version: number): number[] {
     const tids: number[] = [];
     for (const [tid, dropped] of this.#versions) if (dropped <= version) tids.push(tid);
     return tids.sort((a, b) => a - b);
   }
 
-  /** After a manifest was put in place: those it covers and no longer names have no rows left anywhere. */
+  /**
+   * Called after a manifest is installed. Forgets the drops that it covers but does not list,
+   * because those tables have no rows left.
+   */
   keepNamed(named: readonly number[], committedVersion: number): void {
     const kept = new Set(named);
     for (const [tid, dropped] of this.#versions) {

@@ -1,4 +1,3 @@
-/** Which background job comes next: retention, which makes room and writes nothing, before commit before compaction. */
 import { CorruptionError } from '@tdnode/common';
 import { hasShortBlocks, planCompactions, planFullCompaction } from '../compact/plan.ts';
 import type { StoreHealer } from '../heal/store-healer.ts';
@@ -15,36 +14,41 @@ import {
   type JobContext,
 } from './jobs.ts';
 
-/** Footers that are read in one step. */
+/** The number of footers to read per step. */
 const FOOTERS_AT_ONCE = 64;
 
-/** More than a merge begins with. */
+/**
+ * Compaction is behind when a plan has this many files, a few more than it takes to trigger one.
+ */
 const BEHIND_FILES = 18;
 
-/** What a plan is made from. Getters: the store as it is then. */
+/** The planner's inputs. They are getters that reflect the store's current state. */
 export interface PlannerHost {
   readonly context: JobContext;
   readonly healer: StoreHealer;
-  /** Files, by number, whose partition was removed for good. */
+  /** The `seq` of each file whose partition's expiry can no longer be rolled back. */
   readonly removable: readonly number[];
-  /** Memory that may go into files now. */
+  /** The frozen memtable, if it may be flushed now. */
   readonly committable: FrozenTable | undefined;
-  /** Whether a drop is in memory that may yet be undone: no rewriting may leave out its rows. */
+  /** Whether an unflushed drop may still be rolled back. If so, no compaction may omit its rows. */
   readonly hasUndoableDrop: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * Chooses the next background job, in this order: retention (which frees space and writes no
+ * segments), flush, healing, compaction, and missing checksums.
+ */
 export class JobPlanner {
   readonly #host: PlannerHost;
   /** Partitions with a corrupt file: not compacted until it is salvaged or the store is opened again. */
   readonly #uncompactable = new Set<number>();
-  /** Files whose checksum was made, or could not be. */
+  /** Files whose checksum job has been started. */
   readonly #summed = new Set<number>();
   /** The compactions that are due, and the files that they were planned for. */
   #planned: { readonly files: FileSet; readonly plans: readonly SegmentEntry[][] } | undefined;
-  /** Files with lower numbers are to be rewritten on request. */
+  /** Files with a lower `seq` are to be rewritten because of `compactAll`. */
   #requestedBelow = 0;
-  /** Files, by number, whose format was looked up, and those of them that are to be converted. */
+  /** The files whose format has been read, and those of them to convert, by `seq`. */
   readonly #seen = new Set<number>();
   readonly #oldFormat = new Set<number>();
   #knowsFormats = false;
@@ -59,13 +63,13 @@ export class JobPlanner {
     this.#planned = undefined;
   }
 
-  /** Other files than before: compaction may have something to do again. */
+  /** Called when the set of files has changed. Invalidates the cached plans. */
   filesChanged(): void {
     if (!this.isCompacting) this.#requestedBelow = 0;
     this.#planned = undefined;
   }
 
-  /** Requests that all present files are rewritten. */
+  /** Requests a rewrite of all current files. */
   compactAll(): void {
     this.#requestedBelow = this.#host.context.nextSeq;
     this.#planned = undefined;
@@ -95,7 +99,9 @@ export class JobPlanner {
     return this.#host.healer.nextJob() ?? this.#nextCompaction() ?? this.#nextChecksum();
   }
 
-  /** Of a file that an older program wrote; each is tried once. */
+  /**
+   * Computes the missing checksum of a file that an older release wrote. Each file is tried once.
+   */
   #nextChecksum(): Job | undefined {
     const { context } = this.#host;
     const { segments } = context.files.manifest;
@@ -109,7 +115,7 @@ export class JobPlanner {
   #nextCompaction(): Job | undefined {
     const { context, hasUndoableDrop } = this.#host;
     if (!this.#knowsFormats && context.format === 2) this.#learnFormats();
-    // Where rows of a dropped table may come back, a commit has to be first.
+    // A dropped table may come back in a rollback, so wait until the drop is flushed.
     if (hasUndoableDrop) return undefined;
     const [plan] = this.#plans;
     if (plan === undefined) return undefined;
@@ -122,7 +128,7 @@ export class JobPlanner {
     });
   }
 
-  /** All that is to be rewritten, most urgent first. Each plan is the files that become one. */
+  /** All pending compactions, most urgent first. Each plan lists the files to merge into one. */
   get #plans(): readonly SegmentEntry[][] {
     const { files } = this.#host.context;
     if (this.#planned?.files !== files) this.#planned = { files, plans: this.#plan() };

@@ -1,4 +1,4 @@
-/** The kinds of background jobs, made from the state of the store at their start. */
+/** Creates the background jobs from the store's state at the time that they start. */
 import type { Column, CorruptionError } from '@tdnode/common';
 import { planFlush } from '../flush/plan.ts';
 import { runFlush } from '../flush/run.ts';
@@ -18,30 +18,32 @@ import type { Job } from './background.ts';
 import type { DroppedTables } from './dropped-tables.ts';
 import type { Tombstones } from './tombstones.ts';
 
-/** A memory table that takes no more writes. */
+/** A memtable that accepts no more writes. */
 export interface FrozenTable {
   readonly table: MemTable;
   /** The last version whose rows are in it. */
   readonly upTo: number;
 }
 
-/** What jobs need of the store. Getters: they may change while a job runs. */
+/** The store's state that jobs use. Some fields are getters, and may change while a job runs. */
 export interface JobContext {
   readonly span: PartitionSpan;
   readonly dropped: DroppedTables;
   readonly tombstones: Tombstones;
-  /** The vgroup's believed time, to be kept. */
+  /** The retention clock's state, to be saved in the manifest. */
   readonly time: TimeState | undefined;
   readonly scratches: ScratchPool;
   readonly repeats: Repeats;
   readonly sizes: BlockSizes;
-  /** Of the files that are written now. */
+  /** The format of new files. */
   readonly format: SegmentFormat;
   readonly files: FileSet;
   readonly columnsOf: (tid: number) => readonly Column[] | undefined;
-  /** The first of `count` numbers for segment files, never given out twice. */
+  /**
+   * Allocates `count` consecutive segment numbers and returns the first. Numbers are never reused.
+   */
   readonly takeSeqs: (count: number) => number;
-  /** The next number that would be given out. */
+  /** The next segment number to be allocated. */
   readonly nextSeq: number;
   /** No rows were deleted after this version. */
   readonly deleteVersion: number;
@@ -49,14 +51,14 @@ export interface JobContext {
   readonly holesAt: (version: number) => readonly Hole[];
 }
 
-/** What a salvage does differently from a compaction. */
+/** The hooks by which a salvage differs from a compaction. */
 export interface RewriteRules {
   readonly columnsOf: CompactionInput['columnsOf'];
-  /** The part of a table's visible times that is kept. */
+  /** Returns the part of a table's visible time ranges to keep. */
   readonly narrow: (ranges: readonly TimeRange[], tid: number) => readonly TimeRange[];
 }
 
-/** Writes a frozen memory table to files. */
+/** Writes a frozen memtable to segment files. */
 export function flushJob(context: JobContext, { table, upTo }: FrozenTable): Job {
   const partitions = table.partitions();
   const steps = planFlush(partitions, context.takeSeqs(partitions.length), context.span);
@@ -82,7 +84,7 @@ export function flushJob(context: JobContext, { table, upTo }: FrozenTable): Job
   };
 }
 
-/** Merges neighbouring files of one partition. */
+/** Merges adjacent files of one partition. */
 export function compactionJob(
   context: JobContext,
   sources: readonly IndexedFile[],
@@ -94,7 +96,7 @@ export function compactionJob(
 ): Job {
   const { repeats, scratches, tombstones } = context;
   const removed = sources.map((file) => file.entry.seq);
-  // Deletes that no commit has yet may be undone.
+  // Unflushed deletes may be rolled back, so their rows must be kept.
   const { committedVersion } = context.files.manifest;
   const unheeded = context.tombstones.after(committedVersion);
   const seq = context.takeSeqs(1);
@@ -129,7 +131,9 @@ export function compactionJob(
   };
 }
 
-/** Notes the checksum of a file whose maker did not: copies for other replicas need it, and should not wait for it. */
+/**
+ * Adds a file's missing checksum to the manifest, so that a snapshot transfer need not compute it.
+ */
 export function checksumJob(
   context: JobContext,
   file: SegmentFile,
@@ -151,11 +155,11 @@ export function checksumJob(
   };
 }
 
-/** Lets go of files whose partition was removed. */
+/** Removes the files of expired partitions from the manifest. */
 export function retentionJob(context: JobContext, removed: readonly number[]): Job {
   return {
     kind: 'retention',
-    // Nothing is written: the edit is all.
+    // The job only edits the manifest.
     *run() {},
     edit: () => ({
       droppedTids: droppedLeft(context, new Set(removed)),
@@ -174,8 +178,8 @@ const ALL_TIMES = { from: -Infinity, to: Infinity };
 const NOTHING_HIDDEN = [ALL_TIMES];
 
 /**
- * Tombstones that hide rows of the files besides `removed`, or of those added: a delete may have come while they were
- * being written.
+ * The flushed tombstones that still hide rows after the edit. Added files count too, because a
+ * delete may have arrived while they were being written.
  */
 function tombstonesLeft(
   { files: { manifest }, tombstones }: JobContext,
@@ -186,10 +190,15 @@ function tombstonesLeft(
   return tombstones.upTo(manifest.committedVersion, [...others, ...added]);
 }
 
-/** Beyond so many dropped tables only the files' ranges of tids are looked at. */
+/**
+ * With more dropped tables than this, only the files' tid ranges are checked, not their indexes.
+ */
 const LOOKED_UP_MAX = 10_000;
 
-/** Dropped tables that the files besides `removed` may have rows of; what is written now has none. */
+/**
+ * The dropped tables that may have rows in the files other than `removed`. The job's output has
+ * none.
+ */
 function droppedLeft(context: JobContext, removed: ReadonlySet<number>): number[] {
   const tids = context.files.manifest.droppedTids;
   const others = context.files.files.filter((file) => !removed.has(file.entry.seq));

@@ -1,6 +1,7 @@
 /**
- * The newest row of a table, without a scan: from the last segment in memory, or from the newest block in
- * files, whose statistics usually know the last values. Rows from files are remembered until the files change.
+ * Finds a table's newest row without a scan: in the memtables, or in its newest block on disk,
+ * whose statistics usually include the last values. Rows from files are cached until the files
+ * change.
  */
 import {
   f64Vector,
@@ -24,10 +25,10 @@ import { CacheEntry, type PageCache } from '../segment/page-cache.ts';
 import type { BlockStats } from '../segment/segment-types.ts';
 import { TableRuns, type StoredRun } from '../segment/table-runs.ts';
 
-/** Heap bytes of a remembered row, and of each of its values. */
+/** The heap bytes of a cached row, and of each of its values. */
 const ROW_BYTES = 300;
 const VALUE_BYTES = 300;
-/** One store's rows may take this share of the cache's limit; beyond it, all are forgotten. */
+/** One store's rows may use this share of the page cache's limit. Beyond it, all are evicted. */
 const CACHE_SHARE = 1 / 2;
 
 /** The newest row of a table in files. */
@@ -36,13 +37,13 @@ interface FileRow {
   readonly file: SegmentFile;
   readonly tid: number;
   readonly columns: Map<number, Vector>;
-  /** Another file has a row under the same time. */
+  /** Whether another file has a row with the same timestamp. */
   readonly isRepeated: boolean;
 }
 
 /**
- * The columns that are asked for of table after table: their types, and the numbers of the row at hand, which the next one
- * overwrites.
+ * The types and one-row output vectors of the requested columns. They are reused from table to
+ * table, so each lookup overwrites the previous values.
  */
 class LastRowColumns {
   #colIds: readonly number[] = [];
@@ -50,7 +51,7 @@ class LastRowColumns {
   types: readonly SqlType[] = [];
   numbers: readonly F64Vector[] = [];
 
-  /** Prepares them, unless they are those of the table before. */
+  /** Rebuilds the arrays, unless the columns are the same as for the previous table. */
   turnTo(colIds: readonly number[], columns: readonly Column[]): void {
     if (colIds === this.#colIds && columns === this.#columns) return;
     this.#colIds = colIds;
@@ -62,7 +63,7 @@ class LastRowColumns {
   }
 }
 
-/** Newest rows in files, by tid. */
+/** Caches each table's newest row in the segment files, by tid. */
 export class LastRowCache {
   readonly #rows = new Map<number, FileRow | null>();
   readonly #asked = new LastRowColumns();
@@ -73,25 +74,28 @@ export class LastRowCache {
     this.#cache = cache;
   }
 
-  /** The files changed. */
+  /** Called when the files change. */
   clear(): void {
     this.#cache.evict(this.#entry);
   }
 
-  /** Counts memory that the rows hold, without pushing index pages out. */
+  /** Charges memory to the page cache, growing it so that index pages are not evicted. */
   charge(bytes: number): void {
     if (this.#entry.bytes > this.#cache.limitBytes * CACHE_SHARE) this.clear();
     this.#cache.makeRoom(bytes);
     this.#cache.charge(this.#entry, bytes);
   }
 
-  /** The columns that are asked for, `columns` being those of the table. */
+  /** Prepares the requested `colIds` for a table with these `columns`. */
   columns(colIds: readonly number[], columns: readonly Column[]): LastRowColumns {
     this.#asked.turnTo(colIds, columns);
     return this.#asked;
   }
 
-  /** The newest row of a table in files; of several under one time the oldest file's, or the newest one's. */
+  /**
+   * Returns a table's newest row in the files. Among duplicates it picks the newest file for
+   * 'last', and the oldest otherwise.
+   */
   find(files: FileSet, tid: number, repeats: Repeats): FileRow | null {
     const known = this.#rows.get(tid);
     this.#entry.isUsed = true;
@@ -112,7 +116,7 @@ function newestInFiles(set: FileSet, tid: number, repeats: Repeats): FileRow | n
     if (!file.mayHold(tid, -Infinity, Infinity)) continue;
     const ts = newestRun(file, tid)?.tsLast;
     if (ts === undefined) continue;
-    // Files come newest first here.
+    // The loop visits files newest first.
     const isRepeated: boolean = best !== null && ts === best.ts;
     if (best !== null && (ts < best.ts || (isRepeated && repeats === 'last'))) continue;
     best = { ts, file, tid, columns: new Map(), isRepeated };
@@ -156,7 +160,7 @@ function readValue(row: FileRow, colId: number, type: SqlType, scratch: BlockScr
   return ownedRow(block.readColumn(index, scratch.column(0)), rows - 1);
 }
 
-/** One row of a vector in memory of its own. */
+/** Copies one row of a vector into new memory. */
 function ownedRow(vector: Vector, row: number): Vector {
   switch (vector.kind) {
     case 'f64':
@@ -179,10 +183,10 @@ function ownedRow(vector: Vector, row: number): Vector {
   }
 }
 
-/** Where newest rows are looked for. */
+/** The sources that `findLastRow` searches. */
 export interface LastRowSources {
   readonly files: FileSet;
-  /** Memory tables, oldest first. */
+  /** The memtables, oldest first. */
   readonly tables: readonly MemTable[];
   readonly cache: LastRowCache;
   readonly repeats: Repeats;
@@ -190,8 +194,9 @@ export interface LastRowSources {
 }
 
 /**
- * The newest row over all sources; of rows under one time the one that a scan would give, and undefined where a scan would
- * merge them. Its vectors hold until the next one is looked for.
+ * Returns the newest row across all sources, resolving duplicates as a scan would. Returns null if
+ * there is none, and undefined if duplicates must be merged. The vectors are valid until the next
+ * call.
  */
 export function findLastRow(
   sources: LastRowSources,

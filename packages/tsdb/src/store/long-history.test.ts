@@ -10,7 +10,7 @@ const [DAYS, TABLES] = [400, 512];
 const columns = [2, 3, 4, 5].map((colId) => column(colId, SqlType.INT));
 const tids = Array.from({ length: TABLES }, (_, i) => i + 1);
 
-test('a scan of table after table grows the cache to what it needs, and a scan in batches does not', () => {
+test('a table-by-table scan grows the cache as needed, and a batch scan does not', () => {
   const disk = new MemoryFileSystem();
   disk.makeFolder('/v');
   const options = { ...testOptions, maxRows: 4096 };

@@ -24,7 +24,7 @@ function write(model: StoreModel, from: number, rows: number): void {
   });
 }
 
-/** Statistics of every block, as found and as its rows have them. */
+/** The statistics of every block, both as reported and as computed from its rows. */
 function statsOf(model: StoreModel, from: number, to: number, descending: boolean) {
   const cursor = model.store.cursor(1, model.spec(columns.slice(1), from, to, descending));
   const found: unknown[] = [];
@@ -47,7 +47,7 @@ function statsOf(model: StoreModel, from: number, to: number, descending: boolea
   return { found, expected };
 }
 
-test('statistics of memory are those of the rows, before and after more is written', () => {
+test('memtable statistics match the rows, before and after further writes', () => {
   const disk = new MemoryFileSystem();
   disk.makeFolder('/v');
   const model = new StoreModel(disk, new ManualClock(BASE), options, columns);
@@ -66,12 +66,12 @@ test('statistics of memory are those of the rows, before and after more is writt
       }
     }
     const whole = statsOf(model, -Infinity, Infinity, false);
-    // A piece with a small stretch has none.
+    // A piece that includes a short run has none.
     if (more !== 255) expect(whole.found.length).toBeGreaterThan(0);
   }
 });
 
-test('a late row that replaces nothing moves the stretches, not their statistics', () => {
+test('statistics stay correct when a late row splits the runs', () => {
   const disk = new MemoryFileSystem();
   disk.makeFolder('/v');
   const model = new StoreModel(disk, new ManualClock(BASE), options, columns);

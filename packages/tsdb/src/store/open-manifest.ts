@@ -1,14 +1,20 @@
-/** What a store does with its folder before it reads anything: the manifest, and files that it does not name. */
+/**
+ * Recovers a store's folder at startup: reads the manifest and cleans up the files that it does not
+ * list.
+ */
 import { checkNamed, readManifest, removeOrphans } from '../manifest/manifest-file.ts';
 import { segmentName, type Manifest } from '../manifest/manifest.ts';
 import { removedFiles } from '../retention/removed-files.ts';
 import { returnFolder, takeReturned } from '../retention/returned-files.ts';
 import type { StoreOptions } from './options.ts';
 
-/** The manifest of an existing folder whose files are all there, unless the options tolerate less. Throws CorruptionError. */
+/**
+ * Returns the manifest of an existing folder. Throws CorruptionError if it is corrupt, or if a
+ * segment is missing and `toleratesMissing` is not set.
+ */
 export function openManifest(options: StoreOptions): Manifest {
   const { fs, dir, logger } = options;
-  // The process before may have been killed between the manifest's new name and the sync of it.
+  // The previous process may have been killed between renaming the manifest and syncing the folder.
   fs.syncFolder(dir);
   const manifest = readManifest(fs, dir);
   const names = new Set(manifest.segments.map(({ partition, seq }) => segmentName(partition, seq)));
@@ -19,7 +25,8 @@ export function openManifest(options: StoreOptions): Manifest {
   const dispose = (path: string): void => {
     const name = path.slice(dir.length + 1);
     if (isReturning) fs.rename(path, `${returnFolder(dir)}/${name}`);
-    // A kill came between a commit that let a whole partition go and the move of its files.
+    // The process was killed after a manifest dropped this partition, but before its files moved to
+    // the trash.
     else if (!partitions.has(Number.parseInt(name, 10))) trash.put(path);
     else fs.unlink(path);
   };

@@ -1,50 +1,53 @@
-/** What a store is opened with, and what it tells about itself. */
+/** The options and statistics of a store. */
 import type { OpenFiles } from '../manifest/open-files.ts';
 import type { PageCache } from '../segment/page-cache.ts';
 import type { SegmentFormat } from '../segment/segment-types.ts';
 import type { Clock, Column, DbOptions, FileSystem, Logger } from '@tdnode/common';
 
-/** What a store is opened with. */
+/** The options of `Store.open`. */
 export interface StoreOptions {
   readonly fs: FileSystem;
-  /** The store's own folder; made when it does not exist. */
+  /** The store's folder. It is created if it does not exist. */
   readonly dir: string;
   readonly options: DbOptions;
-  /** Shared by all stores of a thread; left out: the store's own. */
+  /** Shared by all stores of a thread. Default: a private instance. */
   readonly openFiles?: OpenFiles;
-  /** Shared by all stores of a thread; omitted: the store's own. */
+  /** Shared by all stores of a thread. Default: a private instance. */
   readonly cache?: PageCache;
-  /** The format of new files; omitted: 2. Both are always read. */
+  /** The format of new files. Default: 2. Both formats are always readable. */
   readonly segmentFormat?: () => SegmentFormat;
-  /** Free space below which nothing that was removed is kept; 0. */
+  /** Expired files are not kept in the trash when free space is below this. Default: 0. */
   readonly reserveBytes?: number;
   /** Whether a missing segment counts as a corrupt one, instead of keeping the store from opening. */
   readonly toleratesMissing?: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /**
-   * The columns a table has now (time column first), or undefined when there is no such table (any more):
-   * commit and compaction then leave its rows out. Not kept between calls.
+   * Returns a table's current columns, timestamp first, or undefined if the table does not exist.
+   * Flush and compaction then omit its rows. The store does not cache the result.
    */
   readonly columnsOf: (tid: number) => readonly Column[] | undefined;
 }
 
-/** What a store tells about itself. */
+/** The result of `Store.stats`. */
 export interface StoreStats {
-  /** Bytes of the active and the frozen memory table. */
+  /** The bytes of the active and the frozen memtable. */
   readonly memoryBytes: number;
   readonly memoryRows: number;
   readonly files: number;
   readonly fileBytes: number;
-  /** Rows in files; rows stored twice under one time count twice until compaction. */
+  /** The rows in files. Duplicates count separately until they are compacted. */
   readonly fileRows: number;
   /** Bytes of the files that compaction has yet to rewrite. */
   readonly compactionBacklog: number;
   readonly committedVersion: number;
-  /** What the last failed commit or compaction failed with, until one succeeds. */
+  /** The error of the last failed background job. It is cleared when a job succeeds. */
   readonly lastError: string | undefined;
-  /** Since the store was opened. */
+  /** The number of flushes since the store was opened. */
   readonly commits: number;
-  /** From the first step of the last commit to its manifest; undefined before one. */
+  /**
+   * The duration of the last flush, from its first step to its manifest. Undefined before the
+   * first.
+   */
   readonly lastCommitMs: number | undefined;
 }

@@ -1,9 +1,9 @@
 /**
- * Appending, committing and scanning, on the real disk. Run by hand after a build:
+ * Benchmarks appending, flushing and scanning on the real disk. Run it manually after a build:
  *
  *   node packages/tsdb/src/store/store.bench.mjs [folder]
  *
- * Rows are those of a meter: time, FLOAT, INT, FLOAT; 20 bytes each.
+ * The rows are meter readings of 20 bytes: timestamp, FLOAT, INT, FLOAT.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -74,7 +74,7 @@ function makeGroup(tids, rowsEach, start) {
   return encodeSubmit(source);
 }
 
-/** Several payloads in one buffer, as they arrive from one turn of the event loop. */
+/** Appends several payloads in one buffer, as they arrive from one event loop iteration. */
 function appendShared(store, tids, start, count) {
   const payloads = Array.from({ length: count }, (_, i) => makeGroup(tids, 1, start + i));
   const shared = new Uint8Array(payloads.reduce((sum, payload) => sum + payload.length, 0));
@@ -128,7 +128,7 @@ function scan(store, tids, colIds, what) {
   }
 }
 
-/** Appends `total` rows; commits in slices between appends as a vnode would. */
+/** Appends `total` rows, flushing in slices between appends as a vnode would. */
 function ingest(store, tids, rowsEach, groupTids, total) {
   let version = store.committedVersion;
   let appendMs = 0;

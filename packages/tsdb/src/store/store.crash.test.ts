@@ -1,7 +1,8 @@
 /**
- * Aim: a power cut at any operation of commit, compaction, retention or open leaves a store that opens and
- * has everything that was committed; a disk that fails at any operation loses nothing either, and work goes
- * on when it is repaired. Method: one scenario, stopped or failed at its 1st, 2nd, 3rd, … operation.
+ * A power cut at any operation of a flush, compaction, retention or open leaves a store that opens
+ * and has all flushed rows. A disk error at any operation loses nothing either, and work resumes
+ * when the disk recovers. One scenario is run repeatedly, and is cut off or failed at its 1st, 2nd,
+ * 3rd, … operation.
  */
 import { SqlType, seededRandom } from '@tdnode/common';
 import {
@@ -24,7 +25,7 @@ import {
 const BASE = 18_000 * DAY;
 const columns = [column(1, SqlType.TIMESTAMP), column(2, SqlType.INT), column(3, SqlType.BINARY)];
 
-/** Six rows a table over two partitions; later rounds overlap earlier ones. */
+/** Six rows per table over two partitions. Later rounds overlap earlier ones. */
 function roundOf(n: number): Write {
   const rows = [0, 1, 2, 3, 4, 5].map((i) => ({
     ts: BASE + i * (DAY / 4) + n * 1000,
@@ -38,7 +39,7 @@ function settle(model: StoreModel): void {
   while (model.store.runSlice(0) === 'more');
 }
 
-/** Writes and commits a few times, compacts, drops a table, ages. */
+/** Writes and flushes a few times, compacts, drops a table and expires a partition. */
 function scenario(model: StoreModel, onCommitted: (version: number) => void): void {
   for (let n = 0; n < 6; n++) {
     model.write(roundOf(n));
@@ -87,7 +88,7 @@ function operationsOfScenario(): number {
 }
 
 test.each(['drop', 'keep', 'random'] as const)(
-  'a power cut at any operation loses nothing committed (%s)',
+  'a power cut at any operation loses no flushed rows (%s)',
   (fate) => {
     const total = operationsOfScenario();
     for (let stop = 1; stop <= total; stop++) {
@@ -103,7 +104,7 @@ test.each(['drop', 'keep', 'random'] as const)(
       }
       const after = disk.crash({ data: fate, names: fate, random: seededRandom(stop) });
       model.reopen(after);
-      // Nothing is there that the manifest does not name.
+      // The folder has no segments that the manifest does not list.
       const named = model.store.stats().files;
       expect(
         after.list('/v/tsdb').filter((name) => !['manifest', 'removed'].includes(name)),
@@ -120,7 +121,7 @@ test.each(['drop', 'keep', 'random'] as const)(
 
 const operations: FileOperation[] = ['create', 'write', 'sync', 'rename', 'unlink', 'syncFolder'];
 
-test.each(operations)('a failing %s loses nothing and is tried again', (operation) => {
+test.each(operations)('a failing %s loses nothing and is retried', (operation) => {
   for (let after = 0; after < 12; after++) {
     const disk = newDisk();
     const fs = new FaultyFileSystem(disk);
@@ -152,7 +153,7 @@ test.each(operations)('a failing %s loses nothing and is tried again', (operatio
   }
 });
 
-test('flush says what the disk says, and memory stays', () => {
+test("flush throws the disk's error and keeps the rows in memory", () => {
   const fs = new FaultyFileSystem(newDisk());
   const model = newModel(fs, new ManualClock(BASE));
   model.write(roundOf(0));

@@ -1,8 +1,11 @@
 /**
- * Aim: whatever is written, and whatever the background does meanwhile, the store answers like a plain map
- * of rows. Method: random sequences of writes (in order, late, under the same time, partial columns), drops, deletes,
- * schema changes, commits, single background steps, changes of the file format and reopens against the model, for all kinds of `update`; with an owner
- * who undoes what is not final, as a replica does, and without.
+ * The store reads like a plain map of rows, whatever is written and whatever runs in the
+ * background.
+ *
+ * Random sequences of writes (in order, late, duplicate, with partial columns), drops, deletes,
+ * schema changes, flushes, single background steps, format changes and reopens are checked against
+ * the model. They run for every `update` mode, with and without an owner that rolls back versions
+ * as a replica does.
  */
 import { SqlType, vectorValue, type Column } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
@@ -33,7 +36,7 @@ const FIRST_TYPES = [
   SqlType.BINARY,
   SqlType.BOOL,
 ];
-/** Types that columns added later have, too. */
+/** The types of the columns that schema changes add. */
 const TYPES = Object.values(SqlType).filter((type) => type !== SqlType.JSON);
 
 function valueOf(type: SqlType, seed: number): Value {
@@ -63,7 +66,7 @@ function valueOf(type: SqlType, seed: number): Value {
 interface Append {
   readonly kind: 'append';
   readonly tids: readonly number[];
-  /** Steps of time from row to row; the rows go round the tables. */
+  /** The time steps between rows. The rows are assigned to the tables round-robin. */
   readonly start: number;
   readonly steps: readonly number[];
   readonly mask: number;
@@ -181,7 +184,7 @@ function pick(model: StoreModel, mask: number): Column[] {
   return model.columns.filter((c, i) => c.colId > 1 && (mask >> i) & 1);
 }
 
-/** A cursor with what it should give; it may go on long after it was opened. */
+/** An open cursor and its expected rows. It may be read long after it was opened. */
 interface Reading {
   readonly cursor: BlockCursor;
   readonly columns: readonly Column[];
@@ -207,7 +210,7 @@ function checkRead({ cursor, columns, descending, expected }: Reading): void {
   expect(blocks.flat()).toEqual(expected);
 }
 
-/** Reads tables in batches, while the background goes on between them. */
+/** Reads tables in batches, running background work between the batches. */
 function checkBatches(model: StoreModel, tids: readonly number[], from: number, to: number): void {
   const columns = pick(model, 255);
   const batches = model.store.batches(tids, model.spec(columns, from, to, false));
@@ -239,7 +242,7 @@ function checkBatches(model: StoreModel, tids: readonly number[], from: number, 
   );
 }
 
-/** Statistics of whole blocks against their values, and the newest row, of every table. */
+/** Checks every table's block statistics against its values, and its newest row. */
 function checkAll(model: StoreModel): void {
   const columns = model.columns.filter((c) => c.colId > 1);
   for (let tid = 1; tid <= TIDS; tid++) {
@@ -293,7 +296,7 @@ function checkLast(
     tid,
     columns.map((c) => c.colId),
   );
-  // Where deletes hide rows of files it must be read for.
+  // With tombstones, finding the newest row needs a scan.
   if (last === undefined) return;
   if (newest === undefined) {
     expect(last).toBeNull();
@@ -308,12 +311,12 @@ function isUndoable({ store }: StoreModel): boolean {
   return store.commitLimit !== Infinity;
 }
 
-/** Nothing that was taken so far will be undone. */
+/** Makes all versions so far final, so that they cannot be rolled back. */
 function makeFinal(model: StoreModel): void {
   if (isUndoable(model)) model.store.commitLimit = model.log.length;
 }
 
-/** A store that is opened anew is told what is final. */
+/** Reopens the store and restores its flush limit. */
 function keepingLimit(model: StoreModel, reopen: () => void): void {
   const { commitLimit } = model.store;
   reopen();
@@ -343,7 +346,7 @@ function run(model: StoreModel, op: Operation, held: Reading[]): void {
       return;
     case 'reopen':
       while (held.length > 0) held.pop()!.cursor.close();
-      // An unclean end leaves handles open, as a killed process would; here they would look like a leak.
+      // Close first: an unclean stop would leave handles open, which would look like a leak here.
       store.close();
       return keepingLimit(model, () => model.reopen());
     case 'format':
@@ -398,7 +401,7 @@ test.each([
   [0, 'undone', 0],
   [1, 'undone', 0],
   [2, 'undone', 0],
-])('update %i, writes are %s: answers like a plain map of rows', (update, _, commitLimit) => {
+])('update %i, writes are %s: reads like a plain map of rows', (update, _, commitLimit) => {
   let compactions = 0;
   fc.assert(
     fc.property(fc.array(operation, { minLength: 1, maxLength: 80, size: 'max' }), (operations) => {

@@ -33,7 +33,7 @@ function newModel(options = testOptions): {
 const everything = (model: StoreModel, descending = false) =>
   model.store.cursor(1, model.spec(columns.slice(1), -Infinity, Infinity, descending));
 
-test('a commit is wanted when memory is a third full, or when rows waited ten minutes', () => {
+test('a flush is due when the memtable reaches a third of the memory, or after ten minutes', () => {
   const { model, clock } = newModel({ ...testOptions, cache: 1, blocks: 3 });
   expect(model.store.wantsCommit()).toBe(false);
   model.write(rowsAt(1, [BASE]));
@@ -56,7 +56,7 @@ const timesOf = (cursor: BlockCursor): number[] =>
     .flat()
     .map(({ ts }) => ts);
 
-test('removed partitions are read no more, readers that began before keep theirs, files are set aside', () => {
+test('expired partitions are hidden from new readers only, and their files move to the trash', () => {
   const { model, disk } = newModel();
   model.write(rowsAt(1, [BASE - DAY, BASE]));
   model.store.flush();
@@ -74,12 +74,12 @@ test('removed partitions are read no more, readers that began before keep theirs
   expect(disk.exists('/v/tsdb/removed')).toBe(false);
   expect(timesOf(cursor)).toEqual([BASE - DAY, BASE - DAY + 5, BASE, BASE + DAY]);
   expect(disk.list('/v/tsdb/removed')).toEqual(['17999-1.seg']);
-  // What is accepted later into the same partition is there.
+  // Later writes to the same partition are visible.
   model.write(rowsAt(1, [BASE - DAY + 9]));
   expect(timesOf(everything(model))).toEqual([BASE - DAY + 9, BASE, BASE + DAY]);
 });
 
-test('what was removed comes back when its folder is called back', () => {
+test('expired files are restored when removed/ is renamed to back/', () => {
   const { model, disk } = newModel();
   model.write(rowsAt(1, [BASE - DAY, BASE]));
   model.store.flush();
@@ -103,7 +103,7 @@ test('what was removed comes back when its folder is called back', () => {
   }
 });
 
-test('a corrupt segment is reported with its place, a missing one when the store is opened', () => {
+test('a corrupt segment is reported with its offset, and a missing one at open', () => {
   const { model, disk } = newModel();
   model.write(rowsAt(1, [BASE, BASE + 7, BASE + 9]));
   model.store.flush();
@@ -123,7 +123,7 @@ test('a corrupt segment is reported with its place, a missing one when the store
   expect(() => model.reopen()).toThrow(/segment file is missing/);
 });
 
-test('blocks of files come undecoded with statistics, in both directions', () => {
+test('blocks from files are returned undecoded with statistics, in both directions', () => {
   const { model } = newModel();
   model.write(
     rowsAt(
@@ -143,7 +143,7 @@ test('blocks of files come undecoded with statistics, in both directions', () =>
   }
 });
 
-test('of long blocks that reach beyond the times asked for, each says sums by itself', () => {
+test('long blocks that are clipped by the time range each compute their own sums', () => {
   const { model } = newModel({ ...testOptions, maxRows: 4096 });
   const times = Array.from({ length: 8192 }, (_, i) => BASE + i * 10 + (i % 3));
   model.write(rowsAt(1, times));
@@ -165,7 +165,7 @@ test('of long blocks that reach beyond the times asked for, each says sums by it
   }
 });
 
-test('rows of files whose times do not overlap are counted unread, however many files there are', () => {
+test('rows in non-overlapping files are counted without a scan, however many files there are', () => {
   const { model } = newModel();
   const counted = (tid: number): number | undefined =>
     model.store.countRows(tid, { from: BASE, to: BASE + DAY });
@@ -183,7 +183,7 @@ test('rows of files whose times do not overlap are counted unread, however many 
   expect(counted(3)).toBeUndefined();
 });
 
-test('versions that are in files are not applied again', () => {
+test('flushed versions are not applied again', () => {
   const { model } = newModel({ ...testOptions, update: 1 });
   model.write(rowsAt(1, [BASE]));
   model.store.flush();
@@ -191,7 +191,7 @@ test('versions that are in files are not applied again', () => {
   expect(readAll(everything(model), columns.slice(1)).flat()).toHaveLength(1);
 });
 
-test('on a full disk, what is too old makes room for a commit', () => {
+test('on a full disk, retention frees space for a flush', () => {
   const disk = new MemoryFileSystem();
   disk.makeFolder('/v');
   const clock = new ManualClock(BASE);
@@ -215,7 +215,10 @@ test('on a full disk, what is too old makes room for a commit', () => {
   expect(model.store.stats()).toMatchObject({ files: 1, memoryBytes: 0, lastError: undefined });
 });
 
-/** A store whose owner may undo what is above version 1, with frozen memory up to there, `steps` of its commit done. */
+/**
+ * A store that has frozen version 1 and run `steps` steps of its flush. Its owner may roll back
+ * later versions.
+ */
 function frozen(steps: number): { model: StoreModel; version: number } {
   const { model } = newModel();
   model.write(rowsAt(1, [BASE, BASE + DAY]));
@@ -234,7 +237,7 @@ const removals = {
 };
 
 test.each(['delete', 'drop'] as const)(
-  'a %s that may be undone keeps rows that it takes away from being left out of files',
+  'a %s that may be rolled back blocks a flush that would omit its rows',
   (kind) => {
     let waited = 0;
     for (let steps = 0; steps < 4; steps++) {
@@ -254,7 +257,7 @@ test.each(['delete', 'drop'] as const)(
   },
 );
 
-test('a compaction is given up for a drop that may be undone, and none begins', () => {
+test('a drop that may be rolled back abandons the running compaction and prevents new ones', () => {
   let abandoned = 0;
   for (let steps = 0; steps < 20; steps++) {
     const { model } = newModel({ ...testOptions, maxRows: 1000 });
@@ -285,7 +288,7 @@ test('a compaction is given up for a drop that may be undone, and none begins', 
   expect(abandoned).toBeGreaterThan(1);
 });
 
-/** Four files of one partition, ten rows each, that a compaction joins. */
+/** Four files of one partition, with ten rows each, that a compaction will merge. */
 function fourFiles(): { model: StoreModel; committed: number } {
   const { model } = newModel();
   for (let file = 0; file < 4; file++) {
@@ -305,7 +308,7 @@ const rowsNow = (model: StoreModel): number[] =>
     .flat()
     .map(({ ts }) => ts - BASE);
 
-test('files are joined while a delete may be undone; undone, all rows are there, final, none comes back', () => {
+test('a delete that is pending during a compaction can still be rolled back or made final', () => {
   for (const isFinal of [false, true]) {
     for (let steps = 0; steps < 8; steps++) {
       const { model, committed } = fourFiles();
@@ -317,7 +320,7 @@ test('files are joined while a delete may be undone; undone, all rows are there,
       expect(model.store.stats().files, `${steps} steps`).toBeLessThan(4);
       expect(rowsNow(model)).toEqual(left);
       if (isFinal) {
-        model.write(rowsAt(1, [BASE + 10])); // a deleted time anew
+        model.write(rowsAt(1, [BASE + 10])); // rewrites a deleted timestamp
         model.store.commitLimit = model.log.length;
         model.store.flush();
         while (model.store.runSlice(Infinity) === 'more');
@@ -332,7 +335,7 @@ test('files are joined while a delete may be undone; undone, all rows are there,
   }
 });
 
-test('a delete of what a table does not have has no file rewritten, and leaves its newest row known', () => {
+test('a delete that matches no rows rewrites no file, and the newest row still needs no scan', () => {
   const { model, disk } = newModel();
   for (const [tid, ts] of [0, BASE, BASE + 1000, BASE].entries())
     if (tid > 0) model.write(rowsAt(tid, [ts]));
@@ -346,7 +349,7 @@ test('a delete of what a table does not have has no file rewritten, and leaves i
   model.store.close();
 });
 
-test('a commit between the beginning and the end of a joining: its delete hides rows of the joined file', () => {
+test('a delete that is flushed during a compaction hides rows of the compacted file', () => {
   for (let steps = 1; steps < 8; steps++) {
     const { model } = fourFiles();
     model.deleteRows(1, BASE + 5, BASE + 34);
@@ -360,7 +363,7 @@ test('a commit between the beginning and the end of a joining: its delete hides 
   }
 });
 
-test('files do not pile up where a delete always waits for its commit', () => {
+test('files do not pile up when there is always an unflushed delete', () => {
   const { model } = newModel();
   for (let round = 0; round < 40; round++) {
     model.write(
@@ -378,7 +381,7 @@ test('files do not pile up where a delete always waits for its commit', () => {
   model.store.close();
 });
 
-test('a manifest whose writer was killed before it was on the disk is there before what it replaced is removed', () => {
+test('after a kill, an unsynced manifest is made durable before the files that it replaced are removed', () => {
   for (let seed = 0; seed < 20; seed++) {
     const { model, disk } = newModel();
     disk.syncAll();
@@ -386,7 +389,7 @@ test('a manifest whose writer was killed before it was on the disk is there befo
       model.write(rowsAt(1, [BASE + i]));
       model.store.flush();
     }
-    // Dies between the new name of the manifest that a compaction made and the sync of the folder.
+    // Crashes between renaming a compaction's manifest and syncing the folder.
     const dying = new FaultyFileSystem(disk);
     model.reopen(dying);
     dying.fail({ operation: 'syncFolder', code: 'EIO', after: 1, times: 1000 });

@@ -1,12 +1,3 @@
-/**
- * The store of one vnode: memory tables, segment files, and the background work between them.
- *
- * Invariants: one owner, one thread, everything synchronous. Versions come in ascending order; all writes
- * up to `committedVersion` are in files. Nothing here touches the log: whoever owns it replays the versions
- * above `committedVersion` after a restart and may cut it up to there. Of the rows under one time the
- * earliest written stays (`update` 0), or the latest, whole (`update` 1), or each column has the latest value that is not
- * NULL (`update` 2); age is the order files (oldest first), frozen memory, active memory.
- */
 import {
   MAX_BATCH_ROWS,
   timeArithmetic,
@@ -57,12 +48,15 @@ import { LastRowCache, findLastRow } from './last-row.ts';
 import { openManifest } from './open-manifest.ts';
 import type { StoreOptions, StoreStats } from './options.ts';
 
-/** A commit begins when the active memory table holds this share of cache × blocks … */
+/** A flush is due when the active memtable exceeds this share of `cache` × `blocks`. */
 const MEMORY_SHARE = 1 / 3;
-/** … or when its oldest row waited this long: bounds what a restart replays after quiet hours. */
+/**
+ * A flush is also due when the oldest unflushed write is this old, which bounds WAL replay on a
+ * quiet vnode.
+ */
 const COMMIT_INTERVAL_MS = 10 * 60_000;
 
-/** Shared by the stores of a thread, so that a vnode at rest holds no decoding buffers. */
+/** Shared by the stores of a thread, so that an idle vnode holds no decoding buffers. */
 const scratches = new ScratchPool();
 const lastRowScratch = new BlockScratch();
 
@@ -82,7 +76,18 @@ interface CursorSources {
   readonly tables: readonly MemTableView[];
 }
 
-/** See the head of this file. */
+/**
+ * The storage engine of one vnode: its memtables, segment files and background jobs.
+ *
+ * A store has one owner on one thread, and every call is synchronous. Versions must arrive in
+ * ascending order. All writes up to `flushedVersion` are in segment files. The store never touches
+ * the WAL: after a restart the owner replays the later versions, and it may truncate the WAL up to
+ * `flushedVersion`.
+ *
+ * Among rows with the same timestamp, the first write wins (`update 0`), the last write wins
+ * (`update 1`), or each column takes its latest non-NULL value (`update 2`). From oldest to newest,
+ * the sources are the files in manifest order, the frozen memtable and the active memtable.
+ */
 export class Store {
   readonly healer: StoreHealer;
   readonly #options: StoreOptions;
@@ -95,25 +100,25 @@ export class Store {
   readonly #expired = new ExpiredPartitions();
   readonly #trash: Trash;
   readonly #lastRows: LastRowCache;
-  /** Frozen memory goes into files only up to this version: what is above it may yet be undone by its owner. */
+  /** The highest version that may be flushed. The owner may still roll back later versions. */
   commitLimit = Infinity;
-  /** The vgroup's believed time, which every commit notes. */
+  /** The state of the vgroup's retention clock. Every flush saves it in the manifest. */
   time: TimeState | undefined;
-  /** What the commit under way needs: see `commitNeeds`. */
+  /** See `flushNeeds`. */
   #commitNeeds = 0;
-  /** The last drop. */
+  /** The version of the last drop. */
   #dropVersion = 0;
   /** No rows were deleted or expired after this version. */
   #deleteVersion: number;
   #db: DbOptions;
   #files: FileSet;
-  /** The next number for a segment file; numbers of abandoned jobs are lost. */
+  /** The next segment number. The numbers of abandoned jobs are not reused. */
   #nextSeq: number;
   #active: MemTable;
   #frozen: FrozenTable | undefined;
-  /** The last version of an append or drop. */
+  /** The highest version that the store has seen. */
   #version: number;
-  /** When (`clock.monotonic()`) the first write came since the last commit began. */
+  /** The monotonic time of the first write since the last flush began. */
   #waitingSince: number | undefined;
 
   private constructor(options: StoreOptions, manifest: Manifest) {
@@ -162,8 +167,9 @@ export class Store {
   }
 
   /**
-   * Opens the store in `dir`, or makes an empty one. Removes files that no manifest names. Throws
-   * CorruptionError when the manifest is not what was written or names a file that is not there.
+   * Opens the store in `dir`, or creates an empty one, and removes files that the manifest does not
+   * list. Throws CorruptionError if the manifest is corrupt, or if a segment is missing and
+   * `toleratesMissing` is not set.
    */
   static open(options: StoreOptions): Store {
     const { fs, dir } = options;
@@ -176,45 +182,49 @@ export class Store {
     return store;
   }
 
-  /** An empty store in the existing folder `dir` that claims `committedVersion`, to stand in for one that cannot be opened. */
+  /**
+   * Creates an empty store in the existing folder `dir` that reports `flushedVersion`, to stand in
+   * for one that cannot be opened.
+   */
   static placeholder(options: StoreOptions, committedVersion: number): Store {
     return new Store(options, { ...EMPTY_MANIFEST, committedVersion });
   }
 
-  /** All writes up to this version are in files. */
+  /** All writes up to this version are in segment files. */
   get committedVersion(): number {
     return this.#files.manifest.committedVersion;
   }
 
   /**
-   * What has to be final before the commit under way may end: its last version, or a delete or drop that came later and
-   * has taken rows out of frozen memory, which a file without them would make final. 0: there is none.
+   * The version that `flushLimit` must reach before the current flush can finish, or 0 if there is
+   * no flush. It is the flush's last version, or that of a later delete, drop or expiry: these
+   * remove rows from the frozen memtable, so the flush would make them permanent.
    */
   get commitNeeds(): number {
     return this.#commitNeeds;
   }
 
-  /** The segment files of now; they stay until the caller lets go of them. */
+  /** Pins the current segment files until the caller releases them. */
   pinSegments(): PinnedSegments {
     const files = this.#files;
     files.retain();
     return pinSegments(files, () => this.#letGo(files));
   }
 
-  /** The segment files of now whose checksums are known. */
+  /** The current segment files whose checksums are known. */
   get knownSegments(): readonly Omit<PinnedSegment, 'read'>[] {
     return knownSegments(this.#files);
   }
 
-  /** New options from `alter database`; `days` and `precision` never change. */
+  /** Applies new options from `alter database`. `days` and `precision` never change. */
   setOptions(options: DbOptions): void {
     this.#db = options;
   }
 
   /**
-   * Takes one group of a submit payload; `tids[i]` is the table of segment i (0: no such table, the segment
-   * is left out). Keeps views into the group's buffer: it must not change afterwards. Costs O(segments). A
-   * version ≤ `committedVersion` is ignored, so that replay may start early.
+   * Appends one group of a submit payload, in O(segments). `tids[i]` is the table of segment i, or
+   * 0 to skip that segment. The store keeps views into the group's buffer, which must not change
+   * afterwards. Versions up to `flushedVersion` are ignored, so replay may start early.
    */
   append(version: number, group: SubmitGroup, tids: Uint32Array): void {
     if (version <= this.committedVersion) return;
@@ -222,12 +232,12 @@ export class Store {
     this.#active.append(group, tids);
   }
 
-  /** Tables that are no more; their rows vanish from memory now, from files with the next rewriting. */
+  /** Drops tables. Their rows leave the memtables now, and the files at their next compaction. */
   dropTables(version: number, tids: Iterable<number>): void {
     if (version <= this.committedVersion) return;
     this.#noteRemoval(version);
     this.#dropVersion = version;
-    if (this.#isUndoable) this.#background.abandonRewriting(); // it has no columns for them
+    if (this.#isUndoable) this.#background.abandonRewriting(); // it would omit their rows
     for (const tid of tids) {
       this.#dropped.add(tid, version);
       this.#removeFromHoles(version, tid, ALL_TIMES);
@@ -237,8 +247,8 @@ export class Store {
   }
 
   /**
-   * Rows of tables in `[from, to]` are no more: they leave memory now, and files with a rewriting after the next
-   * commit; until then nobody reads them.
+   * Deletes the tables' rows in `[from, to]`. They leave the memtables now. In files, tombstones
+   * hide them until a compaction after the next flush removes them.
    */
   deleteRows(version: number, tids: Iterable<number>, { from, to }: TimeRange): void {
     if (version <= this.committedVersion) return;
@@ -258,13 +268,13 @@ export class Store {
       this.healer.rowsRemoved(version, { tidFirst: tid, tidLast: tid, from, to });
   }
 
-  /** Whether a table may have rows in a stretch of time. */
+  /** Whether a table may have rows in a time range. */
   mayHave(tid: number, range: TimeRange): boolean {
     if (this.healer.lacks(tid, range)) return true;
     return [...this.#tables(), this.#files].some((part) => part.mayHave(tid, range));
   }
 
-  /** The newest time in files, ms; undefined: there are none. */
+  /** The newest timestamp in the files, in milliseconds, or undefined if there are no files. */
   get newestMs(): number | undefined {
     const { segments } = this.#files.manifest;
     if (segments.length === 0) return undefined;
@@ -272,7 +282,7 @@ export class Store {
     return timeArithmetic(this.#db.precision).toMs(newest);
   }
 
-  /** Partitions with files, all of whose rows are older than `oldest` (ms). */
+  /** The partitions with files or holes that end before `oldest` (in milliseconds). */
   partitionsBefore(oldest: number): number[] {
     const times = timeArithmetic(this.#db.precision);
     const entries = this.#files.files.map(({ entry }) => entry);
@@ -284,15 +294,15 @@ export class Store {
   }
 
   /**
-   * All rows of these partitions are no more: nobody reads them from now on. Their files go to `removed/` once that can
-   * no longer be undone, and stay there for a day.
+   * Expires partitions, hiding all their rows at once. When that can no longer be rolled back,
+   * their files move to `removed/` for a day.
    */
   removePartitions(version: number, partitions: readonly number[]): void {
     if (version <= this.committedVersion) return;
     this.#noteRemoval(version);
     this.#deleteVersion = version;
     this.#waitingSince = -Infinity;
-    this.#background.abandonRewriting(); // it may be about them
+    this.#background.abandonRewriting(); // it may be rewriting them
     this.#expired.add(version, partitions, this.#nextSeq);
     for (const partition of partitions) {
       const [from, to] = [this.#span.from(partition), this.#span.last(partition)];
@@ -302,7 +312,7 @@ export class Store {
     this.#show(this.#files.manifest);
   }
 
-  /** Bytes held by the active and the frozen memory table. */
+  /** The bytes held by the active and the frozen memtable. */
   get memoryBytes(): number {
     return this.#active.bytes + (this.#frozen?.table.bytes ?? 0);
   }
@@ -312,7 +322,7 @@ export class Store {
     return this.#active.footprint;
   }
 
-  /** The same of the memtable that is being flushed. */
+  /** The memory of the frozen memtable, overhead included. */
   get frozenBytes(): number {
     return this.#frozen?.table.footprint ?? 0;
   }
@@ -322,12 +332,18 @@ export class Store {
     return this.#background.isRewriting;
   }
 
-  /** Why the flush under way does not get on; undefined: there is none, or nothing has failed. */
+  /**
+   * The error that is stalling the current flush. Undefined if there is no flush or nothing has
+   * failed.
+   */
   get flushError(): string | undefined {
     return this.#frozen === undefined ? undefined : this.#background.lastError;
   }
 
-  /** Whether a commit should begin: memory filled to a third of cache × blocks, or rows waited long enough. */
+  /**
+   * Whether a flush is due: the active memtable exceeds a third of `cache` × `blocks`, or its
+   * oldest write is too old.
+   */
   wantsCommit(): boolean {
     if (this.#frozen !== undefined) return false;
     const limit = this.#db.cache * this.#db.blocks * 1024 * 1024 * MEMORY_SHARE;
@@ -337,9 +353,9 @@ export class Store {
   }
 
   /**
-   * Freezes the active memory table; a new one takes writes at once, `runSlice` writes the frozen one to
-   * files. `upTo` is the last applied version of the whole log (default: of the last append or drop).
-   * Returns false, and does nothing, while an earlier commit is under way or when there is nothing to commit.
+   * Freezes the active memtable for `runSlice` to flush, and starts a new one. `upTo` is the last
+   * applied version of the whole WAL, and defaults to the last version that the store has seen.
+   * Returns false, and does nothing, if a flush is in progress or there is nothing to flush.
    */
   beginCommit(upTo = this.#version): boolean {
     if (this.#frozen !== undefined || Math.max(upTo, this.#version) <= this.committedVersion)
@@ -353,9 +369,10 @@ export class Store {
   }
 
   /**
-   * Does background work until `deadline` (`clock.monotonic()`), at least one step: commit, then compaction,
-   * then retention. 'more': call again soon. I/O errors are kept in `stats().lastError`, logged, and the
-   * work is tried again a second later. Without `mayRewrite`, only flushes and retention begin.
+   * Runs at least one step of background work, and continues until `deadline` (in
+   * `clock.monotonic()` time). Retention comes first, then a flush, then compaction. Without
+   * `mayRewrite`, only the first two start. Returns 'more' if it should be called again soon. An
+   * I/O error is logged and recorded in `stats().lastError`, and the job is retried a second later.
    */
   runSlice(deadline: number, mayRewrite = true): 'idle' | 'more' {
     this.#files.forgetIdle(this.#options.clock.monotonic());
@@ -363,12 +380,15 @@ export class Store {
     return this.#background.run(deadline, mayRewrite);
   }
 
-  /** Carries the commit that has begun to its end now, as far as `commitLimit` lets it. Throws what the disk throws. */
+  /** Completes the current flush synchronously, if `flushLimit` allows it. Throws on I/O errors. */
   finishCommit(): void {
     while (this.#background.step(true));
   }
 
-  /** Commits all of memory now. Throws what the disk throws; memory then stays as it was. */
+  /**
+   * Flushes both memtables synchronously, as far as `flushLimit` allows. On an I/O error it throws,
+   * and the rows stay in memory.
+   */
   flush(upTo = this.#version): void {
     while (this.#background.step(true));
     if (this.beginCommit(upTo)) while (this.#background.step(true));
@@ -382,7 +402,7 @@ export class Store {
     this.#planner.compactAll();
   }
 
-  /** Whether a compaction runs, and files pile up meanwhile. */
+  /** Whether a compaction is running and files are piling up. */
   get isCompactionBehind(): boolean {
     return this.isRewriting && this.#planner.isBehind;
   }
@@ -392,7 +412,10 @@ export class Store {
     return this.#planner.isCompacting;
   }
 
-  /** Rows of one table in time order. Throws CorruptionError when a file is not what was written. */
+  /**
+   * Opens a cursor over one table's rows in time order. Throws CorruptionError if a file is corrupt
+   * or the range touches a hole.
+   */
   cursor(tid: number, spec: CursorSpec): BlockCursor {
     this.healer.demandComplete(tid, spec);
     const sources = { files: this.#files, tombstones: this.#tombstones, tables: this.#tables() };
@@ -405,8 +428,8 @@ export class Store {
   }
 
   /**
-   * The rows of many tables, by ascending tid, in batches and in no particular order. Undefined: their runs are long, so cursors are
-   * as fast. Throws CorruptionError.
+   * Reads many tables, given by ascending tid, in batches and in no particular order. Returns
+   * undefined if their runs are long, because cursors are then as fast. Throws CorruptionError.
    */
   batches(tids: readonly number[], spec: CursorSpec): Iterable<RunBatch | undefined> | undefined {
     const isShort = hasShortRuns({ files: this.#files.files, tables: this.#tables() }, spec);
@@ -432,12 +455,12 @@ export class Store {
     }
   }
 
-  /** Whether the files have rows of the table that are dropped or deleted, or lack some. */
+  /** Whether the table is dropped, has tombstones, or has a hole in the range. */
   #isChanged(tid: number, range: TimeRange): boolean {
     return this.#dropped.has(tid) || this.#tombstones.has(tid) || this.healer.lacks(tid, range);
   }
 
-  /** The rows of all tables as they are now, to be read while writes, flushes and compactions go on. */
+  /** A snapshot of all tables, which stays readable during writes, flushes and compactions. */
   view(): StoreView {
     const files = this.#files;
     const tables = this.#tables().map((table) => table.view());
@@ -481,7 +504,10 @@ export class Store {
     }
   }
 
-  /** The newest row of a table; null when it has none, undefined when deletes or rows to be merged make it a matter of reading. */
+  /**
+   * The newest row of a table, or null if it has none. Returns undefined if a scan is needed
+   * because of tombstones, holes or duplicates to merge.
+   */
   lastRow(tid: number, colIds: readonly number[]): LastRow | null | undefined {
     if (this.#dropped.has(tid)) return null;
     if (this.#tombstones.has(tid) || this.healer.lacks(tid, ALL_TIMES)) return undefined;
@@ -495,13 +521,13 @@ export class Store {
     return findLastRow(sources, tid, colIds, this.#options.columnsOf(tid) ?? []);
   }
 
-  /** Rows of a table in a stretch of time; undefined where they have to be read for that. */
+  /** Counts a table's rows in a time range. Returns undefined if that needs a scan. */
   countRows(tid: number, range: TimeRange): number | undefined {
     if (this.#isChanged(tid, range)) return undefined;
     return countRows(this.#files, this.#tables(), tid, range);
   }
 
-  /** Rows stored of a table, an upper bound: rows under one time in memory and files count each. */
+  /** An upper bound of a table's row count, in which duplicates count separately. */
   rowCount(tid: number): number {
     const rows = this.#tables().reduce((sum, table) => sum + table.rowsOf(tid), 0);
     return this.#dropped.has(tid) ? rows : rows + this.#files.rowsOf(tid);
@@ -523,7 +549,10 @@ export class Store {
     };
   }
 
-  /** Gives up background work and closes all files; what is in memory only is given up (the log has it). */
+  /**
+   * Abandons background work and closes all files. Unflushed rows are discarded; they are in the
+   * WAL.
+   */
   close(): void {
     this.#lastRows.clear();
     if (this.#background.stop()) this.#letGo(this.#files);
@@ -541,7 +570,7 @@ export class Store {
     return this.#options.segmentFormat?.() ?? 2;
   }
 
-  /** Memory tables, oldest first. */
+  /** The memtables, oldest first. */
   #tables(): MemTable[] {
     return this.#frozen === undefined ? [this.#active] : [this.#frozen.table, this.#active];
   }
@@ -605,12 +634,15 @@ export class Store {
     this.#waitingSince ??= this.#options.clock.monotonic();
   }
 
-  /** Whether what was taken may be undone by the owner. */
+  /** Whether the owner may roll back applied versions. */
   get #isUndoable(): boolean {
     return this.commitLimit !== Infinity;
   }
 
-  /** Rows are about to vanish, perhaps to come back: a commit must not make that final. */
+  /**
+   * Records a delete, drop or expiry. It may be rolled back, so the current flush must wait until
+   * it is final.
+   */
   #noteRemoval(version: number): void {
     this.#noteWrite(version);
     if (this.#frozen !== undefined) this.#commitNeeds = version;
@@ -647,7 +679,7 @@ export class Store {
     );
   }
 
-  /** From now on readers get the files of this manifest, but for removed partitions. */
+  /** Switches new readers to this manifest's files, except those of expired partitions. */
   #show(manifest: Manifest): void {
     const before = this.#files;
     const isRead = (entry: SegmentEntry): boolean => !this.#expired.has(entry);
@@ -666,7 +698,10 @@ export class Store {
   }
 }
 
-/** The files' rows of a table, oldest first. Where rows are deleted, each stretch that is left has its lane. */
+/**
+ * The lanes of a table's files, oldest first. If the table has tombstones, each visible time range
+ * of each file is a lane.
+ */
 function fileLanes({ files, tombstones }: CursorSources, tid: number, spec: CursorSpec): Lane[] {
   if (!tombstones.has(tid))
     return files.lanesOf(tid, spec).map((lane) => new FileLane(lane, tid, spec));

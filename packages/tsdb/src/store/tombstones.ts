@@ -1,21 +1,22 @@
-/**
- * Deleted stretches of tables. In memory a delete is done at once; files are immutable, so that a tombstone hides
- * the rows there until a rewriting leaves them out.
- *
- * Invariants: a tombstone hides rows of files whose number is below `beforeSeq`, which are all that existed or were
- * being written when it came; what is written later may hold the same times anew. It enters the manifest with the
- * commit that covers its version; before that the log has it, it may be undone, and no rewriting leaves out what it
- * hides: the rewritten file is hidden in its turn (`hideAlso`).
- */
+/** A tombstone with the version of its delete. */
 import { nextTime } from '@tdnode/common';
 import type { SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
 
 interface Pending extends Tombstone {
-  /** 0 for those that the manifest knows. */
+  /** 0 for tombstones loaded from the manifest. */
   readonly version: number;
 }
 
-/** See the head of this file. */
+/**
+ * Tracks deleted time ranges. A delete applies to memtables at once, but files are immutable, so a
+ * tombstone hides their rows until a compaction omits them.
+ *
+ * A tombstone hides rows in the files whose `seq` is below `beforeSeq`: all that existed or were
+ * being written when the delete arrived. Later files may hold new rows with the same timestamps. It
+ * enters the manifest with the flush that covers its version. Until then it is only in the WAL and
+ * may be rolled back, so a compaction keeps its rows and extends it to the output file
+ * (`extendTo`).
+ */
 export class Tombstones {
   readonly #byTid = new Map<number, Pending[]>();
 
@@ -39,14 +40,14 @@ export class Tombstones {
     return this.#byTid.has(tid);
   }
 
-  /** Those that are later than a version. */
+  /** The tombstones newer than a version. */
   after(version: number): readonly Tombstone[] {
     return this.#all().filter((one) => one.version > version);
   }
 
   /**
-   * Makes tombstones that came before a rewriting began, and were not heeded by it, hide rows of the file that it wrote.
-   * Files that are younger than the tombstones must have higher numbers.
+   * Extends tombstones that a compaction did not apply, although they predate it, to its output
+   * file `seq`. Files that are newer than the tombstones must have higher numbers.
    */
   hideAlso(tombstones: readonly Tombstone[], seq: number): void {
     for (const { tid, from, to, beforeSeq } of tombstones) {
@@ -69,7 +70,9 @@ export class Tombstones {
       .filter((file) => all.some((one) => isOver(one, file)));
   }
 
-  /** What of `[from, to]` is not hidden in a file by tombstones up to a version, ascending. */
+  /**
+   * The parts of `[from, to]`, ascending, that tombstones up to a version do not hide in a file.
+   */
   visible(file: SegmentEntry, tid: number, { from, to }: TimeRange, upTo = Infinity): TimeRange[] {
     const hidden = (this.#byTid.get(tid) ?? [])
       .filter((one) => one.version <= upTo && isOver(one, file))
@@ -85,14 +88,17 @@ export class Tombstones {
     return ranges.filter((range) => range.from <= range.to);
   }
 
-  /** Those up to a version that hide something in one of the files: what the manifest is to name. */
+  /** The tombstones up to a version that may hide rows in one of the files, for the manifest. */
   upTo(version: number, files: readonly SegmentEntry[]): Tombstone[] {
     return this.#all()
       .filter((one) => one.version <= version && files.some((file) => isOver(one, file)))
       .map(({ tid, from, to, beforeSeq }) => ({ tid, from, to, beforeSeq }));
   }
 
-  /** After a manifest was put in place: those it covers and no longer names hide nothing any more. */
+  /**
+   * Called after a manifest is installed. Replaces the tombstones that it covers with those that it
+   * lists.
+   */
   keepNamed(named: readonly Tombstone[], committedVersion: number): void {
     const pending = this.#all().filter((one) => one.version > committedVersion);
     this.#byTid.clear();
@@ -110,7 +116,7 @@ export function isOver(tombstone: Tombstone, file: SegmentEntry): boolean {
   return file.seq < tombstone.beforeSeq && isAbout(tombstone, file);
 }
 
-/** Whether the file, be it older or younger, may have rows of the table in the deleted stretch. */
+/** Whether the tombstone overlaps the file's tid and time range, regardless of the file's age. */
 export function isAbout({ tid, from, to }: Tombstone, { info }: SegmentEntry): boolean {
   const isThere = tid >= info.tidFirst && tid <= info.tidLast;
   return isThere && info.tsFirst <= to && info.tsLast >= from;
