@@ -1,4 +1,7 @@
-/** What the log says of statements, of who administers and of who is refused: never a password. */
+/**
+ * Tests the logging of statements, administrative actions and refused logins. A password must never
+ * appear.
+ */
 import { silentLogger } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
 import { ManualClock } from '@tdnode/testkit';
@@ -28,7 +31,7 @@ test('other statements are quoted, on one line and bounded', () => {
   expect(recorded(`insert into t values ('${'x'.repeat(99)}')`)).toHaveLength(60);
 });
 
-test('who administers is named, with the address and without the password', () => {
+test('an administrative statement is logged with its user and address, but no password', () => {
   const lines: string[] = [];
   const logger = { ...silentLogger, info: (_: string, text: string) => void lines.push(text) };
   const audit = new Audit(logger, new ManualClock());
@@ -50,7 +53,7 @@ test('who administers is named, with the address and without the password', () =
   ]);
 });
 
-test('refused logins are all counted, and written once in ten seconds an address', () => {
+test('refused logins are all counted, and logged once per address every ten seconds', () => {
   const lines: string[] = [];
   const logger = { ...silentLogger, warn: (_: string, text: string) => void lines.push(text) };
   const clock = new ManualClock();

@@ -1,17 +1,17 @@
-/**
- * The trail in the log of who changed users, databases, dnodes and settings, and of who was not let in. Refusals are counted, and
- * written at most once in ten seconds an address, since anybody can cause them.
- */
 import type { Clock, Logger } from '@tdnode/common';
 import { RareLog } from '@tdnode/rpc';
 import { printStatement, type Statement } from '@tdnode/sql';
 import { quotedUser } from './login-length.ts';
 import { recordedText } from './recorded-text.ts';
 
-/** Bytes of a statement that go to the log. */
+/** The maximum number of bytes of a statement in the log. */
 const TEXT_BYTES = 1024;
 
-/** See the head of this file. */
+/**
+ * Writes the audit trail to the log: administrative statements, such as changes to users,
+ * databases, dnodes and settings, and refused logins. Any client can cause a refusal, so all are
+ * counted, but at most one per host is logged every ten seconds.
+ */
 export class Audit {
   readonly #logger: Logger;
   readonly #rare: RareLog;
@@ -22,32 +22,35 @@ export class Audit {
     this.#rare = new RareLog(logger, 'DND', clock);
   }
 
-  /** Logins that were refused for their user or password since the start. */
+  /** The number of logins refused for a wrong user or password since startup. */
   get refusedLogins(): number {
     return this.#refusedLogins;
   }
 
-  /** A login was refused; `address` is `ip:port`. */
+  /** Records a refused login. `address` is `ip:port`. */
   refused(user: string, address: string): void {
     this.#refusedLogins++;
     const host = address.slice(0, Math.max(0, address.lastIndexOf(':')));
     this.#rare.warn(host, `a login from ${host} was refused: user ${quotedUser(user)}`);
   }
 
-  /** A statement was carried out. */
+  /** Logs a successful statement if it is administrative and came from a client. */
   administered(
     statement: Statement,
     text: string,
     { user, clientAddress }: { readonly user: string; readonly clientAddress: string },
   ): void {
-    const isOwn = clientAddress === ''; // the server's
+    const isOwn = clientAddress === ''; // issued by the server itself
     const done = isOwn ? undefined : doneBy(statement, text);
     if (done === undefined) return;
     this.#logger.info('DND', `user ${user} at ${clientAddress}: ${done}`);
   }
 }
 
-/** The statement as the log has it; undefined if it only reads, or is about one table. */
+/**
+ * The audit text of a statement, or undefined if it is not audited, such as reads, writes and most
+ * table DDL.
+ */
 function doneBy(statement: Statement, text: string): string | undefined {
   switch (statement.kind) {
     case 'createUser':
@@ -116,7 +119,7 @@ function doneBy(statement: Statement, text: string): string | undefined {
   }
 }
 
-/** What of a user was changed, without his password. */
+/** Describes a change to a user, with the password masked. */
 function changeOf(statement: Extract<Statement, { kind: 'createUser' | 'alterUser' }>): string {
   if (statement.kind === 'createUser' || statement.password !== undefined) return ' pass ***';
   return statement.privilege === undefined ? '' : ` privilege ${statement.privilege.text}`;

@@ -1,4 +1,7 @@
-/** Waits for a job that a statement has started on the mnode leader. The job goes on if the client leaves. */
+/**
+ * Waits for a job that a statement has started on the mnode leader. The job continues if the client
+ * disconnects.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, TaosError, vectorValue } from '@tdnode/common';
 import type { AdminResult, MnodeService, Session } from '@tdnode/contracts';
@@ -8,7 +11,10 @@ import type { StopSignal } from './stop-signal.ts';
 const MIN_POLL_MS = 10;
 const MAX_POLL_MS = 500;
 
-/** `started` is the job's row of `show jobs`. Resolves with its last one, or throws the job's error. */
+/**
+ * Polls the job whose `show jobs` row is `started`. Resolves with its final row, or throws the
+ * job's error.
+ */
 export async function awaitJob(
   started: AdminResult,
   {
@@ -40,7 +46,7 @@ export async function awaitJob(
   }
 }
 
-/** A value of the first row as text; undefined if there is no row. */
+/** A value of the first row as a string, or undefined if there is no row. */
 function cell(result: AdminResult, name: string): string | undefined {
   if (result.kind !== 'rows') return undefined;
   const vector = result.batches[0]?.columns[result.columns.findIndex((one) => one.name === name)];

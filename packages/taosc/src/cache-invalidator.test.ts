@@ -1,4 +1,4 @@
-/** A lookup that a change overtakes leaves nothing outdated in the cache. */
+/** A lookup that races with a change leaves nothing stale in the cache. */
 import { nextTurn } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { CacheInvalidator } from './cache-invalidator.ts';

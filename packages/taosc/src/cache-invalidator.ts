@@ -23,8 +23,9 @@ export class CacheInvalidator {
   }
 
   /**
-   * Stores and returns the result of a lookup in database `db`. A result may be older than a change that arrived meanwhile, so the
-   * lookup is then repeated. If the last attempt is overtaken too, its result serves the caller, and is invalidated afterwards.
+   * Runs a lookup in database `db`, then stores and returns its result. If a change arrives
+   * meanwhile, the result may be stale, so the lookup is repeated. If that also happens to the last
+   * attempt, its result is returned anyway and then invalidated.
    */
   async fill<T>(db: string, lookUp: () => Promise<T>, store: (result: T) => void): Promise<T> {
     for (let attempt = 1; ; attempt++) {

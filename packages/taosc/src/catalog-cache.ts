@@ -1,20 +1,12 @@
-/**
- * What this coordinator remembers of databases and tables, so that an insert finds a table by the bytes of
- * its name: per database a hash from names to ordinals, and by ordinal plain arrays; no object a table.
- *
- * The mnode's changes make it forget: a table by name, a database whole, a stable together with what is
- * known of its child tables (their schema is marked dead, so that they are looked up again). It is a cache:
- * when it is full it forgets everything, and a vnode that knows better says so (see insert.ts).
- */
 import { NameMap, type DbOptions } from '@tdnode/common';
 import type { CatalogChange, DbMeta, MnodeService, TableMeta } from '@tdnode/contracts';
 import { spelled, type InsertCatalog, type InsertName, type TableSchema } from '@tdnode/sql';
 import { CacheInvalidator } from './cache-invalidator.ts';
 
-/** Tables known at once, at most, and what each takes with a name of usual length. */
+/** The maximum number of cached tables, and the bytes that each takes with a typical name. */
 const MAX_TABLES = 2_000_000;
 const TABLE_BYTES = 90;
-/** Schemas, dead ones included. */
+/** The maximum number of schema slots, including invalidated ones. */
 const MAX_SCHEMAS = 65_536;
 
 interface Database {
@@ -24,7 +16,16 @@ interface Database {
 
 const encoder = new TextEncoder();
 
-/** What the coordinator knows of databases and tables; everything in it may be out of date, and vnodes say so. */
+/**
+ * Caches databases and tables so that an insert can resolve a table from the bytes of its name.
+ * Each database has a hash map from names to ordinals, which index typed arrays, so there is no
+ * object per table.
+ *
+ * The mnode's change notifications evict a table or a whole database. Evicting a supertable
+ * invalidates its schema slot, so its child tables are looked up again. A full cache is cleared
+ * completely. Any entry may be stale: a vnode then rejects the write, and it is retried (see
+ * insert.ts).
+ */
 export class CatalogCache implements InsertCatalog {
   readonly invalidator: CacheInvalidator;
   #databases: (Database | undefined)[] = [];
@@ -34,10 +35,10 @@ export class CatalogCache implements InsertCatalog {
   #schemaOf = new Uint32Array(64);
   #stables = new Uint8Array(64);
   #tables = 0;
-  /** undefined: dead; the tables that point to it are unknown. */
+  /** An undefined slot is invalidated; the tables that refer to it count as not cached. */
   #schemas: (TableSchema | undefined)[] = [];
   #schemaByUid = new Map<number, number>();
-  /** By database: stable to its schema's uid. */
+  /** By database, a map from supertable name to schema uid. */
   #uidByStable = new Map<string, Map<string, number>>();
   #generation = 0;
   #forgetting = false;
@@ -55,7 +56,10 @@ export class CatalogCache implements InsertCatalog {
     this.invalidator.close();
   }
 
-  /** Grows with everything that is forgotten: what was asked before may be stale by now. */
+  /**
+   * Increases with every invalidation, so that callers can tell whether earlier lookups may be
+   * stale.
+   */
   get generation(): number {
     return this.#generation;
   }
@@ -68,7 +72,7 @@ export class CatalogCache implements InsertCatalog {
     return find(this.#databaseNames, name);
   }
 
-  /** As `findDatabase`, of a name as catalogs spell it. */
+  /** Like `findDatabase`, for a name in its stored spelling. */
   databaseOrdinal(name: string): number {
     const bytes = encoder.encode(name);
     return this.#databaseNames.find(bytes, 0, bytes.length);
@@ -87,7 +91,7 @@ export class CatalogCache implements InsertCatalog {
     return this.#peek(database, name);
   }
 
-  /** Learns a table without a wait, where the mnode is in this process: spares a second parse. */
+  /** Loads a table synchronously if the mnode is in this process, which saves a second parse. */
   #peek(database: number, name: InsertName): number {
     const meta = this.#mnode.peekTable?.(this.databaseName(database), spelled(name));
     return meta === undefined ? -1 : this.addTable(meta);
@@ -117,7 +121,7 @@ export class CatalogCache implements InsertCatalog {
     return this.#schemas[this.#schemaOf[table]!]!;
   }
 
-  /** Runs `parse` with a cache that forgets each table it is asked for. */
+  /** Runs `parse`, evicting every table that it looks up. */
   forgetting<T>(parse: () => T): T {
     this.#forgetting = true;
     this.#generation++;
@@ -135,7 +139,7 @@ export class CatalogCache implements InsertCatalog {
     this.#databases.push({ meta, tables: new NameMap() });
   }
 
-  /** Remembers a table, unless its database is not known; returns its ordinal. */
+  /** Caches a table and returns its ordinal, or -1 if its database is not cached. */
   addTable(meta: TableMeta): number {
     const ordinal = this.databaseOrdinal(meta.db);
     const database = this.#databases[ordinal];
@@ -154,7 +158,7 @@ export class CatalogCache implements InsertCatalog {
     return table;
   }
 
-  /** Forgets everything when there is too much of it. Call between statements. */
+  /** Clears the cache if it is full. Call it only between statements. */
   shrink(): void {
     if (this.#tables < this.#maxTables && this.#schemas.length < MAX_SCHEMAS) return;
     this.#generation++;
@@ -244,7 +248,7 @@ export class CatalogCache implements InsertCatalog {
   }
 }
 
-/** The value of a name in a map of names as catalogs spell them, or -1. */
+/** Looks up a parsed name in a map of stored names. Returns -1 if it is absent. */
 function find(names: NameMap, { bytes, from, to, isFolded }: InsertName): number {
   return isFolded ? names.findFolded(bytes, from, to) : names.find(bytes, from, to);
 }

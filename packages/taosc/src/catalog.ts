@@ -12,7 +12,7 @@ export class Catalog {
     this.#user = user;
   }
 
-  /** undefined if there is no such database. Throws 771 without a right to it. */
+  /** Returns undefined if there is no such database. Throws 771 if the user has no right to it. */
   async database(name: string): Promise<DbMeta | undefined> {
     await this.#requireAccess(name);
     return isName(name) ? this.#mnode.database(name) : undefined;

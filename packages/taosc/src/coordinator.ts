@@ -1,7 +1,3 @@
-/**
- * The coordinator: the one route from clients to data. It checks rights, runs writes and queries against the vnodes, and sends
- * other statements to the mnode. Its only state is caches: the database chosen by `use`, the catalog, and known series.
- */
 import {
   ErrorCode,
   LONG_STATEMENT_BYTES,
@@ -81,45 +77,48 @@ import { Payloads } from './write/rows/payloads.ts';
 import type { TagInput } from './write/tables/bind-columns.ts';
 import { RowWriter } from './write/tables/row-writer.ts';
 
-/** What a coordinator is made of. */
+/** The dependencies and settings of a coordinator. */
 export interface CoordinatorOptions {
   readonly mnode: MnodeService;
   readonly vnodes: VnodeService;
-  /** The cluster's, which limits what is pushed down to vnodes. */
+  /** The cluster's feature level, which limits what is pushed down to vnodes. */
   readonly featureLevel: () => number;
   readonly clock: Clock;
-  /** The server's zone; a request may bring its own. */
+  /** The server's time zone. A request may override it. */
   readonly timezone: string;
-  /** sqlDialect: of requests that name none and whose user has none. */
+  /** sqlDialect: the default when neither the request nor its user sets a dialect. */
   readonly dialect: SqlDialect;
-  /** What `server_version()` answers. */
+  /** The result of `server_version()`. */
   readonly version: string;
   readonly maxSqlLength: number;
   readonly keepColumnName: boolean;
   readonly queryMemoryBytes: number;
-  /** The most that the cache of table names may hold. */
+  /** The memory limit of the catalog cache. */
   readonly catalogBytes?: number;
-  /** Where large answers are merged; left out: on this thread. */
+  /** The threads that merge large results. Default: merge on this thread. */
   readonly merges?: MergeThreads;
-  /** Where running queries are listed. */
+  /** The registry of connections and running queries. */
   readonly work?: RunningWork;
-  /** What `use` said; left out: a memory of its own. */
+  /** The databases selected with `use`. Default: a private instance. */
   readonly use?: UseMemory;
-  /** `alter local`: changes a setting of this program. */
+  /** Applies `alter local`, which changes a setting of this process. */
   readonly setVariable?: (name: string, value: string | undefined) => void;
-  /** serverPorts of the cluster's dnodes. */
+  /** The endpoints (host and serverPort) of the cluster's dnodes. */
   readonly endPoints?: () => readonly string[];
-  /** Hears of every statement that is over. */
+  /** Called when a statement ends. */
   readonly observer?: StatementObserver;
-  /** Hears who administers, and who is not let in. */
+  /** Records administrative statements and refused logins. */
   readonly audit?: Audit;
-  /** Omitted: nothing is logged. */
+  /** Default: nothing is logged. */
   readonly logger?: Logger;
-  /** Left out: points create no databases, and any number of series. */
+  /** Default: schemaless writes create no databases and have no series limit. */
   readonly points?: PointSettings;
 }
 
-/** So many long statements are worked on at once: parsed, one takes twenty times the memory of its text. */
+/**
+ * The maximum number of large statements that run at once. A parsed statement takes 20 times the
+ * memory of its text.
+ */
 const MOST_LONG = 4;
 
 const decoder = new TextDecoder();
@@ -133,7 +132,12 @@ const DEFAULT_POINTS: PointSettings = {
   logger: silentLogger,
 };
 
-/** Serves all clients of one thread. */
+/**
+ * The only route from clients to data. It checks rights, runs writes and queries against the
+ * vnodes, and forwards other statements to the mnode. One instance serves all clients of a thread.
+ * It has no persistent state, only caches such as the catalog, the known series and the databases
+ * selected with `use`.
+ */
 export class Coordinator implements DataService {
   readonly #options: CoordinatorOptions;
   readonly #inserter: Inserter;
@@ -145,7 +149,7 @@ export class Coordinator implements DataService {
   readonly #work: RunningWork;
   readonly #fatal: FatalStatements;
   readonly #selects = new KnownSelects();
-  /** For statements that are long. */
+  /** Limits concurrent statements whose text is large. */
   readonly #long = new Places(MOST_LONG);
 
   constructor(options: CoordinatorOptions) {
@@ -204,7 +208,7 @@ export class Coordinator implements DataService {
     this.#work.left(clientOf(caller));
   }
 
-  /** Points written and refused since the start. */
+  /** The points written and refused since startup. */
   get pointCounts(): PointCounts {
     return this.#points.counts;
   }
@@ -259,7 +263,7 @@ export class Coordinator implements DataService {
     );
   }
 
-  /** As `dialectOf` without a promise; undefined if the mnode must be asked. */
+  /** A synchronous `dialectOf`. Returns undefined if the mnode must be called. */
   #knownDialect(name: string, requested: SqlDialect | undefined): SqlDialect | undefined {
     if (requested !== undefined) return requested;
     const user = this.#options.mnode.peekUser?.(name);
@@ -291,7 +295,10 @@ export class Coordinator implements DataService {
     return joinGroup(options, client, this.#select, this.#options.logger ?? silentLogger);
   }
 
-  /** Runs the query of an alert rule with the present rights of the session's user. `text` is the rule's statement. */
+  /**
+   * Runs the query of an alert rule with its creator's current rights. `text` is the rule's
+   * statement.
+   */
   async queryAlert(
     { source, text }: { readonly source: AlertSource; readonly text: string },
     creator: Session,
@@ -326,7 +333,10 @@ export class Coordinator implements DataService {
     return isFolded ? this.#execute(sql, context) : this.#executeIn(pathDb, sql, context);
   }
 
-  /** A database that writing points or backquotes have named with capitals is itself; else they say nothing, as in 2.1.2. */
+  /**
+   * Handles a path database with capital letters. It is used as written if it exists (schemaless
+   * writes and backquotes can create one), and is otherwise lower-cased, as in TDengine 2.1.2.
+   */
   async #executeIn(db: string, sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
     return this.#execute(sql, { ...context, pathDb: await this.#databaseNamed(db) });
   }
@@ -343,7 +353,10 @@ export class Coordinator implements DataService {
     return observed(begun, () => this.#run(sql, context), { clock, observer });
   }
 
-  /** Tells its observer by itself: one more promise a statement costs a fifth of the rate of short inserts. */
+  /**
+   * Calls the observer directly, because the extra promise of `observed` would cost short inserts a
+   * fifth of their throughput.
+   */
   async #insert(sql: Uint8Array, context: RequestContext): Promise<SqlResult> {
     const { clock, observer } = this.#options;
     const startedAt = clock.monotonic();
@@ -526,7 +539,7 @@ export class Coordinator implements DataService {
     return splits ? { kind: 'affected', rows: 0 } : this.#adminResult(finished);
   }
 
-  /** A system database can be used though the mnode has no such database. */
+  /** Runs `use`. It also accepts a system database, which the mnode does not have. */
   async #useDatabase(name: string, text: string, session: Session): Promise<SqlResult> {
     const { mnode } = this.#options;
     if (isSystemDatabase(name) && (await mnode.database(name)) === undefined)
@@ -534,7 +547,10 @@ export class Coordinator implements DataService {
     return this.#adminResult(await mnode.execute(text, session));
   }
 
-  /** Runs a query under the eyes of `show queries` and `kill query`; one whose client has gone ends too. */
+  /**
+   * Runs a query, registered for `show queries` and `kill query`. It is cancelled if its client
+   * disconnects.
+   */
   async #executeQuery(
     statement: SelectStatement | Explain | Subscribe,
     text: string,
@@ -574,7 +590,10 @@ export class Coordinator implements DataService {
     }
   }
 
-  /** Runs a statement that may take long; like a query it is listed by `show queries`, and ends when it is killed or its client leaves. */
+  /**
+   * Runs a long-running statement. Like a query, it is listed by `show queries`, and is cancelled
+   * if it is killed or its client disconnects.
+   */
   async #runListed(
     statement: LongStatement,
     text: string,

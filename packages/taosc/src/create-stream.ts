@@ -1,6 +1,7 @@
 /**
- * `create table t as select …` and `create stream`: plans the select, so that what cannot run is refused now, and says the columns of `t`.
- * The mnode, which does not plan, gets the same statement with these columns in it.
+ * `create table t as select …` and `create stream`. The select is planned here, to reject one that
+ * cannot run and to derive the columns of `t`. The mnode has no planner, so it receives the
+ * statement with those columns filled in.
  */
 import {
   hasLength,
@@ -15,7 +16,7 @@ import { printStreamHead, tablesOf, type CreateStream } from '@tdnode/sql';
 import { endOffsets } from './feed/table-offsets.ts';
 import { planEnvironmentOf, type SelectEnvironment } from './select.ts';
 
-/** Longest select that is kept, bytes. */
+/** The maximum length of the stored select, in bytes. */
 const SQL_BYTES_MAX = 16_384;
 
 /** Creates the query and its table; `text` is what the client wrote. Throws TaosError. */
@@ -28,7 +29,8 @@ export async function createStream(
   const { mnode } = environment;
   const complete = await completeStream(statement, text, session, environment);
   if (statement.options?.fillsHistory !== false) return mnode.execute(complete, session);
-  // Without history, rows of earlier windows count if they are written from now on, which is before the first run.
+  // Without history, only rows written from now on update earlier windows. Record the feed's end
+  // now, before the first run.
   const { db = session.db!, name } = tablesOf(statement.select)[0]!;
   const [source] = await mnode.tables(db, [name]);
   const offsets = source && (await endOffsets(source, environment));
@@ -45,7 +47,7 @@ export async function createStream(
   return result;
 }
 
-/** The statement for the mnode. */
+/** Returns the statement for the mnode, with the column definitions filled in. */
 async function completeStream(
   statement: CreateStream,
   text: string,
@@ -95,7 +97,7 @@ function definitionOf({
   };
 }
 
-/** A definition that the client wrote must have the type of its result. */
+/** Checks that a column definition written by the client has the type of its result column. */
 function checked(
   definition: Definition,
   result: Pick<PlanColumn, 'name' | 'type' | 'bytes'> | undefined,

@@ -17,7 +17,10 @@ import type { TagInput } from './write/tables/bind-columns.ts';
 /** The result of a query, as typed batches. */
 export type QueryResult = Extract<SqlResult, { kind: 'rows' }>;
 
-/** Who writes. Without a signal, a write that has been received is carried out even if its client has left. */
+/**
+ * The user of a write. Without a signal, a received write completes even if its client has
+ * disconnected.
+ */
 export type WriteContext = Pick<RequestContext, 'user'> & Partial<Pick<RequestContext, 'signal'>>;
 
 /** Each call checks the user's rights and throws TaosError. */
@@ -41,7 +44,7 @@ export interface DataService extends SqlService {
   ): Promise<Consumer>;
   /** The dialect that a client's statement runs in: the request's, or else the user's, or else the server's. */
   dialectOf(context: Pick<RequestContext, 'user' | 'dialect'>): Promise<SqlDialect>;
-  /** The databases and tables that a user may know of. */
+  /** The databases and tables that a user may see. */
   catalog(user: string): Catalog;
   /** A budget within `queryBufferSize` for results that the caller holds itself, and must release. */
   resultMemory(): QueryMemory;

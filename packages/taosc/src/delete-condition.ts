@@ -1,9 +1,9 @@
-/** Splits the condition of a `delete` into its time range and its choice of child tables. Pure. */
+/** Splits the condition of a `delete` into a time range and a filter on child tables. Pure. */
 import { invalidOperation } from '@tdnode/common';
 import type { PlanTable } from '@tdnode/query';
 import { mapParts, printExpression, type Expression } from '@tdnode/sql';
 
-/** Both parts must hold; undefined holds always. */
+/** Both parts must hold. An undefined part is always true. */
 export interface DeleteCondition {
   readonly time: Expression | undefined;
   readonly tables: Expression | undefined;
@@ -34,7 +34,7 @@ export function splitDeleteCondition(where: Expression, table: PlanTable): Delet
   return { time: allOf(time), tables: allOf(tables) };
 }
 
-/** The operands of a run of `and`. */
+/** The operands of a chain of `and`. */
 export function conjunctsOf(condition: Expression): Expression[] {
   return condition.kind === 'binary' && condition.op === 'and'
     ? [...conjunctsOf(condition.left), ...conjunctsOf(condition.right)]

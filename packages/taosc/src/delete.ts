@@ -23,7 +23,10 @@ import { requireRights } from './rights.ts';
 import { executeSelect, planEnvironmentOf, type SelectEnvironment } from './select.ts';
 import type { StopSignal } from './stop-signal.ts';
 
-/** Tables in one WAL record; the engine applies a record without a pause. */
+/**
+ * The maximum number of tables per WAL record, because the engine applies a record without
+ * yielding.
+ */
 const TABLES_PER_CHANGE = 1024;
 
 type TimeRange = Pick<DeletePlan, 'from' | 'to'>;
@@ -58,7 +61,7 @@ export async function executeDelete(
   const nowMs = shared.clock.now();
   const clock = { now: () => nowMs, monotonic: () => shared.clock.monotonic() };
   const environment = { ...shared, clock };
-  // Vgroups that a split does not hold up have deleted their rows by the next attempt, which then counts fewer.
+  // Vgroups that a split does not block have already deleted their rows, so a retry counts fewer.
   const counted = { rows: 0 };
   return retryAfterSplit(() => deleteOnce({ statement, session, environment, signal, counted }));
 }
@@ -80,7 +83,7 @@ async function deleteOnce(attempt: Omit<Deletion, 'vnodes'>): Promise<number> {
   return range.from > range.to ? 0 : deleteFromTables(targets, range, deletion);
 }
 
-/** One change for each vgroup. */
+/** Deletes a time range with one change per vgroup. */
 async function deleteRange(
   { table, from, to, vgIds }: DeletePlan,
   deletion: Deletion,
@@ -158,7 +161,10 @@ async function deleteFromTables(
   return counted.rows;
 }
 
-/** Reads the table of the statement, for which the right to write suffices. */
+/**
+ * Queries the statement's table, for which the write right is enough. A condition with subqueries
+ * needs the usual read rights.
+ */
 async function* query(
   items: string,
   where: Expression,

@@ -5,7 +5,10 @@ import { rowsWhileThere } from './dropped-vgroups.ts';
 
 const gone = new TaosError(ErrorCode.VND_INVALID_VGROUP_ID);
 
-/** What a reader gets of vgroup 2, when the metadata knows these vgroups; undefined: no such database. */
+/**
+ * Reads vgroup 2 when the metadata lists these vgroups. Undefined means that the database does not
+ * exist.
+ */
 async function read(
   chunks: readonly number[],
   failure: Error,
@@ -23,7 +26,7 @@ async function read(
   return items;
 }
 
-test('a vgroup that went with its last table has no rows; whatever else fails, fails', async () => {
+test('a vgroup dropped with its last table has no rows, and other errors propagate', async () => {
   expect(await read([], gone, [3])).toEqual([]);
   await expect(read([], gone, [2, 3])).rejects.toBe(gone);
   await expect(read([], gone, undefined)).rejects.toBe(gone);

@@ -1,10 +1,10 @@
-/** A select that began before the last table of a vgroup was dropped, and the vgroup with it. */
+/** Handles a select that is still running when a vgroup is dropped along with its last table. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { MnodeService } from '@tdnode/contracts';
 
 /**
- * The answer of one vgroup of these databases; nothing where it is gone while they are there: so are its tables.
- * What has answered already fails as it fails.
+ * Wraps one vgroup's result stream. If the first read fails because the vgroup was dropped while
+ * its databases still exist, the stream is empty. All other errors propagate.
  */
 export function rowsWhileThere(
   answer: AsyncIterable<Uint8Array>,
@@ -30,14 +30,17 @@ export function rowsWhileThere(
 }
 
 interface Where {
-  /** Of the tables that are read; asked for when a vgroup is gone. */
+  /** The databases that the query reads. Called only if the vgroup is not found. */
   readonly databases: () => readonly string[];
   readonly mnode: MnodeService;
 }
 
 const END = { done: true, value: undefined } as const;
 
-/** The end of the rows where an error says that the vgroup is gone, and its databases are not; else throws the error. */
+/**
+ * Ends the stream if the error means that the vgroup was dropped and its databases still exist.
+ * Otherwise rethrows it.
+ */
 async function nothingWhereDropped(
   vgId: number,
   { databases, mnode }: Where,

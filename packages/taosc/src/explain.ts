@@ -1,6 +1,6 @@
 /**
- * `explain [analyze] select …`: the plan as rows of text. With `analyze` the query runs, its rows are thrown away,
- * and each fragment tells what it read.
+ * `explain [analyze] select …`: returns the plan as rows of text. With `analyze`, the query runs,
+ * its rows are discarded, and each fragment reports what it read.
  */
 import { isTurnOver, nextTurn, type Batch, type Clock, type VgId } from '@tdnode/common';
 import type { ResponseStream, ResultColumn, VnodeService } from '@tdnode/contracts';
@@ -14,21 +14,21 @@ import {
 import type { Asker, MergeThreads } from './merge/merge-threads.ts';
 import { mergedAnswer } from './merge/merged-answer.ts';
 
-/** Characters of the longest line. */
+/** The maximum length of a line, in bytes. */
 const LINE_BYTES = 512;
 const BINARY = 8;
 
-/** The head of the answer. */
+/** The columns of the result. */
 export const EXPLAIN_COLUMNS: readonly ResultColumn[] = [
   { name: 'plan', type: BINARY, bytes: LINE_BYTES },
 ];
 
-/** The plan alone. */
+/** Returns the plan without running it. */
 export async function* explain(plan: QueryPlan): AsyncGenerator<Batch> {
   yield linesBatch(explainPlan(plan));
 }
 
-/** The plan with what its run took. */
+/** Runs the plan and returns it with its execution statistics. */
 export async function* explainAnalyze(
   plan: QueryPlan,
   parts: {
@@ -74,7 +74,10 @@ export async function* explainAnalyze(
   yield linesBatch([...lines, `${rows} rows in ${elapsed} ms`]);
 }
 
-/** The fragment's batches but the last, which is its counts. */
+/**
+ * Yields a fragment's batches except the last, which holds its counters. Those are passed to
+ * `report` as text.
+ */
 async function* withoutCounts(
   stream: AsyncIterable<Uint8Array>,
   clock: Clock,

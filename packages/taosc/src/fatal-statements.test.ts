@@ -6,7 +6,7 @@ import { FatalStatements } from './fatal-statements.ts';
 const ended = new TaosError(ErrorCode.VND_MSG_NOT_PROCESSED);
 const refusal = expect.objectContaining({ code: ErrorCode.VND_MSG_NOT_PROCESSED });
 
-test('a statement that ran when an engine ended is refused for ten minutes, whatever times it names', () => {
+test('a statement that ran during an engine crash is refused for ten minutes, whatever its literals', () => {
   const clock = new ManualClock();
   const fatal = new FatalStatements(clock);
   fatal.failed("select count(*) from g.m where ts > 1600000000000 and a = 'x'", ended, 5_000);
@@ -18,7 +18,7 @@ test('a statement that ran when an engine ended is refused for ten minutes, what
   fatal.check("select count(*) from g.m where ts > 1600000000000 and a = 'x'");
 });
 
-test('a short statement that was there by chance is refused only when it was there twice', () => {
+test('a short statement is refused only after a second crash', () => {
   const fatal = new FatalStatements(new ManualClock());
   const text = 'select last_row(*) from g.m';
   fatal.failed(text, ended, 20);
@@ -27,7 +27,7 @@ test('a short statement that was there by chance is refused only when it was the
   expect(() => fatal.check(text)).toThrow(refusal);
 });
 
-test('other errors make no statement suspect', () => {
+test('other errors do not quarantine a statement', () => {
   const fatal = new FatalStatements(new ManualClock());
   fatal.failed('select 1', new TaosError(ErrorCode.QRY_NOT_ENOUGH_BUFFER), 5_000);
   fatal.check('select 1');

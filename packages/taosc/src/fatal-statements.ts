@@ -1,17 +1,10 @@
-/**
- * Statements that ran in an engine when it ended. Dashboards repeat what they ask every few seconds: a statement that may
- * have been the cause is refused for a while, so that the engine's other vnodes are served.
- *
- * One that had run for a second is suspect at once; a short one, which was probably only there by chance, when it was there
- * twice. Statements that differ in numbers and strings alone count as the same, since dashboards write times into them.
- */
 import { ErrorCode, TaosError, type Clock } from '@tdnode/common';
 
-/** How long a statement is refused, and a death remembered. */
+/** How long a crash is remembered and its statement refused. */
 const REFUSED_MS = 10 * 60_000;
-/** What runs for so long is no bystander. */
+/** A statement that had run this long is refused after one crash. */
 const SUSPECT_MS = 1_000;
-/** Statements remembered; the oldest goes first. */
+/** The maximum number of remembered statements. The oldest is evicted first. */
 const MOST_REMEMBERED = 1_000;
 
 interface Death {
@@ -19,17 +12,24 @@ interface Death {
   readonly isRefused: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * Temporarily refuses statements that may have crashed an engine thread. Dashboards repeat their
+ * queries every few seconds, and would otherwise keep the engine's other vnodes down.
+ *
+ * A statement that had run for a second is refused after one crash. A shorter one was probably
+ * running by chance, so it is refused only after two. Statements that differ only in their literals
+ * count as the same, because dashboards put timestamps into them.
+ */
 export class FatalStatements {
   readonly #clock: Clock;
-  /** By shape, the oldest first. */
+  /** By fingerprint, oldest first. */
   readonly #deaths = new Map<string, Death>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Looks at the error that a statement ended with after `ranMs`. */
+  /** Records a statement that failed after `ranMs`, if the error indicates an engine crash. */
   failed(text: string, error: unknown, ranMs: number): void {
     if (!(error instanceof TaosError) || error.code !== ErrorCode.VND_MSG_NOT_PROCESSED) return;
     const shape = shapeOf(text);
@@ -40,14 +40,14 @@ export class FatalStatements {
     if (this.#deaths.size > MOST_REMEMBERED) this.#deaths.delete(oldest!);
   }
 
-  /** For how long a statement is still refused; 0: it is not. */
+  /** How much longer a statement is refused, or 0 if it is allowed. */
   refusedMs(text: string): number {
     if (this.#deaths.size === 0) return 0;
     const death = this.#death(shapeOf(text));
     return death?.isRefused === true ? death.at + REFUSED_MS - this.#clock.monotonic() : 0;
   }
 
-  /** Throws 1281 for a statement that is refused. */
+  /** Throws 1281 if the statement is refused. */
   check(text: string): void {
     const leftMs = this.refusedMs(text);
     if (leftMs === 0) return;
@@ -65,10 +65,10 @@ export class FatalStatements {
   }
 }
 
-/** Characters of a statement that count. */
+/** The number of leading characters that the fingerprint covers. */
 const SHAPE_CHARACTERS = 4096;
 
-/** A statement without its literals, letter case and spaces. */
+/** Normalizes a statement's literals, letter case and white space. */
 function shapeOf(text: string): string {
   return text
     .slice(0, SHAPE_CHARACTERS)

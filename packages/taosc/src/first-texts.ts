@@ -1,4 +1,4 @@
-/** The names that a statement lists, such as `show databases`. */
+/** Reads the names that a statement such as `show databases` lists. */
 import { vectorValue } from '@tdnode/common';
 import type { QueryResult } from './data-service.ts';
 

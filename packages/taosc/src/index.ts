@@ -40,7 +40,7 @@ export type * from './feed/feed-types.ts';
 export type { SubscriptionStart } from './feed/subscription.ts';
 export type { AlertColumn, AlertRows } from './alerts/plan-alert.ts';
 
-// For package streams, which reads and writes as a coordinator does.
+// For the `streams` package, which reads and writes like a coordinator.
 export { FatalStatements } from './fatal-statements.ts';
 export { boundsOf, headOf } from './feed/feed-requests.ts';
 export { NOT_READ, endOffsets, vgroupsOf } from './feed/table-offsets.ts';

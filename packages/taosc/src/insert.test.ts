@@ -1,6 +1,6 @@
 /**
- * INSERT against a catalog and vnodes in memory: the recorded statements of the conformance corpus, and what
- * happens when caches are stale and vgroups fail.
+ * Tests INSERT against an in-memory catalog and vnodes: the recorded statements of the conformance
+ * corpus, stale caches and failing vgroups.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -75,7 +75,7 @@ function columnsOf(text: string): Column[] {
   });
 }
 
-/** Metadata and rows in memory; four vgroups a database. */
+/** In-memory metadata and rows, with four vgroups per database. */
 class World {
   readonly dbs = new Map<string, DbMeta>();
   readonly metas = new Map<string, TableMeta>();
@@ -83,11 +83,11 @@ class World {
   readonly listeners = new Set<(change: CatalogChange) => void>();
   /** Writes to these vgroups fail. */
   readonly broken = new Set<number>();
-  /** Vgroups that nobody can find until the catalog is asked again. */
+  /** Vgroups that are not found until the catalog is read again. */
   readonly unknown = new Set<number>();
   /** The table of every row that was accepted, in order. */
   readonly accepted: number[] = [];
-  /** Answers of `tables`, counted. */
+  /** The number of calls to `tables`. */
   lookups = 0;
   #uid = 1;
   #created = 0;
@@ -301,7 +301,7 @@ const areas = [
   'table-limits',
 ];
 
-/** Statements whose recorded answer is wrong, or a refusal of what works here. */
+/** Statements whose recorded result is wrong, or is an error for something that TDnode supports. */
 const disputed = JSON.parse(
   readFileSync(path.join(corpus, '../disputed.json'), 'utf8'),
 ) as Readonly<Record<string, string>>;
@@ -399,7 +399,7 @@ function compare(world: World, statement: Statement, sql: string, db: string | u
   return 1;
 }
 
-test.each(areas)('%s: recorded answers', async (area) => {
+test.each(areas)('%s: matches the recorded results', async (area) => {
   expect(await replay(area)).toBeGreaterThan(2);
 });
 
@@ -438,7 +438,7 @@ test('a table is looked up once, and again after a change', async () => {
   expect(world.select('d.t1').length).toBe(4);
 });
 
-test('the session’s database matters to bare names only', async () => {
+test('the session’s database applies only to unqualified names', async () => {
   const world = new World();
   const cache = new CatalogCache(world.mnode);
   const inserter = new Inserter({
@@ -466,7 +466,7 @@ test('the session’s database matters to bare names only', async () => {
   });
 });
 
-test('a vnode that knows better makes the cache forget, once', async () => {
+test('a vnode’s stale-catalog error invalidates the cache and is retried once', async () => {
   const { world, insert } = bench();
   await insert('insert into t1 using st tags (1) values (1600000000000, 1, 1)');
   const old = world.metas.get('d.t1')!;
@@ -506,7 +506,7 @@ test('a failed retry counts the rows that the first attempt stored', async () =>
   });
 });
 
-test('a vgroup that nobody can find is looked for in the catalog before the writer hears of it', async () => {
+test('an unknown vgroup is looked up in the catalog again before the write fails', async () => {
   const { world, insert } = bench();
   await insert('insert into t1 using st tags (1) values (1600000000000, 1, 1)');
   world.unknown.add(world.metas.get('d.t1')!.vgId);
@@ -525,7 +525,7 @@ test('when a vgroup fails the error says what is stored', async () => {
   expect((error as TaosError).detail).toContain('8 of 10 rows are stored; those for vgroup 3');
 });
 
-test('a table that comes back with other columns is one table', async () => {
+test('a table that a statement names several times with different column lists counts as one table', async () => {
   const { world, insert } = bench();
   await insert('insert into t1 using st tags (1) values (1600000000005, 1, 1)');
   const sql =

@@ -11,7 +11,7 @@ import { runWrite, type Progress, type WriteSource } from './write/run-write.ts'
 import type { VgroupSubmit } from './write/submission.ts';
 import { isStale } from './write/write-errors.ts';
 
-/** What inserts need. */
+/** The dependencies of inserts. */
 export interface InsertEnvironment {
   readonly mnode: MnodeService;
   readonly vnodes: VnodeService;
@@ -19,7 +19,7 @@ export interface InsertEnvironment {
   readonly clock: Clock;
 }
 
-/** Who inserts; the zone is that of its time literals. */
+/** The session of an insert, with the time zone of its time literals. */
 export type InsertSession = Session & { readonly zone: TimeZone };
 
 /** Runs INSERT statements with one shared parser. */
@@ -32,7 +32,10 @@ export class Inserter {
     this.#parser = new InsertParser(environment.cache);
   }
 
-  /** Runs the statement in `sql`; returns the number of affected rows; throws TaosError. `mayWrite`: see `InsertContext`. */
+  /**
+   * Runs the statement in `sql` and returns the number of affected rows. Throws TaosError. For
+   * `mayWrite`, see `InsertContext`.
+   */
   execute(
     sql: Uint8Array,
     session: InsertSession,

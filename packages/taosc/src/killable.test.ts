@@ -1,4 +1,4 @@
-/** Aim: a killed query ends for whoever draws its batches, once. Method: batches by hand. */
+/** A killed query ends exactly once for its reader. The tests supply the batches manually. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Batch } from '@tdnode/common';
@@ -23,14 +23,14 @@ function ending() {
   return { abort, seen, how: { signal: abort.signal, onEnd } };
 }
 
-test('undisturbed: all batches, then the end', async () => {
+test('yields all batches and ends if it is not killed', async () => {
   const { how, seen } = ending();
   let rows = 0;
   for await (const { rows: more } of killable(three(), how)) rows += more;
   expect([rows, seen.ends]).toEqual([3, 1]);
 });
 
-test('who waits for a batch that does not come gets the reason', async () => {
+test('a pending read rejects with the kill reason', async () => {
   const { abort, how, seen } = ending();
   const drawing = killable(silent(), how).next();
   abort.abort(new Error('killed'));
@@ -38,7 +38,7 @@ test('who waits for a batch that does not come gets the reason', async () => {
   expect(seen.ends).toBeGreaterThan(0);
 });
 
-test('who stopped in the middle gets the reason when he goes on', async () => {
+test('a paused reader gets the kill reason at its next read', async () => {
   const { abort, how, seen } = ending();
   const batches = killable(three(), how);
   await batches.next();
@@ -47,7 +47,7 @@ test('who stopped in the middle gets the reason when he goes on', async () => {
   expect(seen.ends).toBe(1);
 });
 
-test('what was drawn is not held on to: an answer may be larger than memory', async () => {
+test('consumed batches are not retained, so a result may exceed memory', async () => {
   setFlagsFromString('--expose_gc');
   const collect = runInNewContext('gc') as () => void;
   const drawn: WeakRef<Batch>[] = [];
@@ -60,7 +60,7 @@ test('what was drawn is not held on to: an answer may be larger than memory', as
   };
   const batches = killable(many(), ending().how);
   for (let i = 0; i < 5; i++) await batches.next();
-  await new Promise((resolve) => setImmediate(resolve)); // within a turn weak references hold
+  await new Promise((resolve) => setImmediate(resolve)); // weak references are not cleared within one event loop iteration
   collect();
   expect(drawn.slice(0, 4).map((one) => one.deref())).toEqual([
     undefined,

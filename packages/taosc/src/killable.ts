@@ -1,17 +1,17 @@
-/** Batches whose drawing can be ended from outside: whoever waits for the next one gets the error at once. */
+/** Makes a stream of batches cancellable, so that a pending read fails at once. */
 import type { Batch } from '@tdnode/common';
 import type { StopSignal } from './stop-signal.ts';
 
-/** What ends with the batches, and what may end them. */
+/** The signal that cancels a stream, and the callbacks for its end. */
 export interface Ending {
   readonly signal: StopSignal;
-  /** Called once, when the batches are over, for whatever reason. */
+  /** Called exactly once when the stream ends, for any reason. */
   readonly onEnd: () => void;
-  /** Told what the batches ended with, before `onEnd`. */
+  /** Called with the stream's error, before `onEnd`. */
   readonly onError?: (error: unknown) => void;
 }
 
-/** The same batches; throws the signal's reason once it is aborted. */
+/** Yields the same batches, and throws the signal's reason once it is aborted. */
 export async function* killable(
   batches: AsyncGenerator<Batch>,
   { signal, onEnd, onError }: Ending,
@@ -22,12 +22,12 @@ export async function* killable(
   try {
     for (;;) {
       signal.throwIfAborted();
-      // No race against one promise of the whole query: that would remember what every race came to, all batches of the answer.
+      // Do not `Promise.race` against one promise for the whole query: it would retain every batch.
       const step = await new Promise<IteratorResult<Batch>>((resolve, reject) => {
         stop = reject;
         batches.next().then(resolve, reject);
       });
-      // A killed fragment ends like one that is finished: what it gave so far is no answer.
+      // A killed fragment ends like a finished one, so check that the result is not truncated.
       signal.throwIfAborted();
       if (step.done === true) return;
       yield step.value;
@@ -38,7 +38,7 @@ export async function* killable(
   } finally {
     signal.removeEventListener('abort', onAbort);
     onEnd();
-    // It may still wait for a vnode: nobody waits for it.
+    // Not awaited, because the source may still be waiting for a vnode.
     batches.return(undefined).catch(() => undefined);
   }
 }

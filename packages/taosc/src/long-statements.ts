@@ -16,7 +16,7 @@ import { flushReplicas } from './flush/flush-replicas.ts';
 import { vgroupsById, vgroupsOfDatabase } from './flush/named-vgroups.ts';
 import type { SqlResult } from './sql-service.ts';
 
-/** One of them. */
+/** A statement that `executeLongStatement` runs. */
 export type LongStatement =
   | InsertSelect
   | Delete

@@ -1,11 +1,14 @@
 /**
- * The child tables that a SELECT names itself: `tbname = 'd1'`, `tbname in ('d1', 'd2')`. Only their vgroups are asked then,
- * so that such a statement is answered while others are away. Pure.
+ * Finds the child tables that a SELECT names with `tbname = 'd1'` or `tbname in ('d1', 'd2')`. Only
+ * their vgroups are queried, so the statement succeeds while others are unavailable. Pure.
  */
 import { spellingsOf } from '@tdnode/query';
 import { expressionsOf, someExpression, type Expression, type SelectStatement } from '@tdnode/sql';
 
-/** Names of tables; undefined: the statement names none, or is no plain select of one table. */
+/**
+ * Returns the table names, or undefined if the statement names none or is not a plain select from
+ * one table.
+ */
 export function namedTables({ branches, tail }: SelectStatement): readonly string[] | undefined {
   const [branch, ...more] = branches;
   const [from, ...others] = branch?.from ?? [];
@@ -19,7 +22,7 @@ export function namedTables({ branches, tail }: SelectStatement): readonly strin
     : undefined;
 }
 
-/** Of conditions that all have to hold one that names tables is enough. */
+/** In a conjunction, one operand that names tables is enough. */
 function namesIn(condition: Expression): readonly string[] | undefined {
   if (condition.kind === 'binary' && condition.op === 'and')
     return namesIn(condition.left) ?? namesIn(condition.right);

@@ -1,8 +1,11 @@
-/** Column names by which TDengine 3's connectors read a few results that 2.1.2 names differently. */
+/**
+ * The column names that TDengine 3's connectors expect for the few results that TDengine 2.1.2
+ * names differently.
+ */
 import { printStatement, type Statement } from '@tdnode/sql';
 import type { SqlResult } from './sql-service.ts';
 
-/** Adds `version3Names` to a statement's result where they differ. */
+/** Adds `tdengine3Names` to a statement's result if the names differ. */
 export function withVersion3Names(statement: Statement, result: SqlResult): SqlResult {
   if (result.kind !== 'rows') return result;
   const { columns } = result;
@@ -17,7 +20,7 @@ export function withVersion3Names(statement: Statement, result: SqlResult): SqlR
   return isPing ? { ...result, version3Names: ['1'] } : result;
 }
 
-/** The result for a client that gets TDengine 3's response format. */
+/** Renames the columns for a client that gets TDengine 3's response format. */
 export function namedAsVersion3(result: SqlResult): SqlResult {
   if (result.kind !== 'rows' || result.version3Names === undefined) return result;
   const names = result.version3Names;

@@ -1,42 +1,45 @@
-/**
- * What the coordinator tells of each statement that is over: for counts, latencies and the log of slow queries. An observer
- * is called once a statement, after its last batch, and must not throw.
- */
+/** Reports finished statements, for counters, latencies and the slow query log. */
 import type { Batch, Clock } from '@tdnode/common';
 import { TaosError } from '@tdnode/common';
 import type { SqlResult } from './sql-service.ts';
 import type { StatementKind } from './statement-kind.ts';
 
-/** One statement that is over. */
+/** A finished statement. */
 export interface StatementEvent {
   readonly kind: StatementKind;
   readonly user: string;
-  /** Its first bytes, KEPT_BYTES at most of a query; valid during the call only. */
+  /**
+   * The statement's text, truncated to `KEPT_BYTES` for a streamed result. Valid only during the
+   * call.
+   */
   readonly sql: Uint8Array;
-  /** When it came, ms since 1970. */
+  /** When it arrived, in milliseconds since 1970. */
   readonly createdAt: number;
-  /** From its coming to its last batch, ms with fractions. */
+  /** The time from its arrival to its last batch, in fractional milliseconds. */
   readonly elapsedMs: number;
-  /** 0, or the code of the error it ended with; an error that is not TDengine's counts as -1. */
+  /** 0 for success, the code of a TaosError, or -1 for any other error. */
   readonly code: number;
-  /** Rows written or answered. */
+  /** The rows written or returned. */
   readonly rows: number;
 }
 
-/** How much of a query outlives the request that brought it. */
+/** The bytes of a query's text to keep while its result is streamed. */
 const KEPT_BYTES = 1024;
 
-/** Hears of every statement. */
+/** Called once per statement, after its last batch. It must not throw. */
 export type StatementObserver = (event: StatementEvent) => void;
 
-/** A statement whose end is not known yet. */
+/** A statement that is still running. */
 export interface Begun {
   readonly kind: StatementKind;
   readonly user: string;
   readonly sql: Uint8Array;
 }
 
-/** Runs one statement and tells the observer when its last batch is drawn, or it failed, or its client left. */
+/**
+ * Runs a statement, and calls the observer when its last batch is read, it fails, or its client
+ * stops reading.
+ */
 export async function observed(
   begun: Begun,
   run: () => Promise<SqlResult>,
@@ -92,7 +95,7 @@ async function* counted(
   }
 }
 
-/** What an event says of an error: its code, or -1. */
+/** The code of a TaosError, or -1 for any other error. */
 export function codeOf(error: unknown): number {
   return error instanceof TaosError ? error.code : -1;
 }

@@ -1,11 +1,16 @@
-/** `select f(column) from t where …` as a tree, for questions that a statement needs answered. */
+/**
+ * Builds internal queries of the form `select f(column) from t where …`, and reads their single
+ * value.
+ */
 import { ErrorCode, TaosError, storedNanoseconds, vectorValue } from '@tdnode/common';
 import type { Batch, Vector } from '@tdnode/common';
 import type { Expression, SelectStatement, Span, TableName } from '@tdnode/sql';
 
 type AnswerBatches = AsyncIterable<Batch> | Iterable<Batch>;
 
-/** The select of one call; `column` undefined: `f(*)`. */
+/**
+ * Builds the syntax tree of a select with one function call. An undefined `column` means `f(*)`.
+ */
 export function oneCall(
   call: { readonly name: string; readonly column: string | undefined },
   table: Pick<TableName, 'db' | 'name'>,
@@ -46,13 +51,19 @@ export function oneCall(
   };
 }
 
-/** The time in the first column of the first row, as its database stores it; undefined: no row, or NULL. */
+/**
+ * The timestamp in the first column of the first row, in stored form. Undefined if there is no row
+ * or it is NULL.
+ */
 export async function oneTime(batches: AnswerBatches): Promise<number | undefined> {
   for await (const { rows, columns } of batches) if (rows > 0) return storedTime(columns[0]!, 0);
   return undefined;
 }
 
-/** A time of an answer as its database stores it, for answers in nanoseconds are ticks; undefined: NULL. */
+/**
+ * Converts a result's timestamp to stored form, which differs for nanoseconds. Returns undefined
+ * for NULL.
+ */
 export function storedTime(vector: Vector, row: number): number | undefined {
   const value = vectorValue(vector, row);
   return typeof value === 'bigint'
@@ -60,7 +71,7 @@ export function storedTime(vector: Vector, row: number): number | undefined {
     : ((value as number | null) ?? undefined);
 }
 
-/** The number in the first column of the first row; undefined: no row, or NULL. */
+/** The number in the first column of the first row. Undefined if there is no row or it is NULL. */
 export async function oneNumber(batches: AnswerBatches): Promise<number | undefined> {
   for await (const { rows, columns } of batches) {
     const [column] = columns;

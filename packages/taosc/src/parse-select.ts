@@ -1,4 +1,4 @@
-/** Queries that the coordinator writes for itself. */
+/** Parses the queries that the coordinator generates. */
 import { assert } from '@tdnode/common';
 import { parseStatement, type SelectStatement } from '@tdnode/sql';
 

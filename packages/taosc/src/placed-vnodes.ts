@@ -1,10 +1,13 @@
 /** Tells vnodes which splits a statement knows of, so that it reads and deletes every table in exactly one vgroup. */
 import { encodeChanges, joinChanges, type DbMeta, type VnodeService } from '@tdnode/contracts';
 
-/** What a planned query or delete does with vnodes. */
+/** The vnode calls that a planned query or delete uses. */
 export type PlacedVnodes = Pick<VnodeService, 'query' | 'write'>;
 
-/** `vnodes`, for a statement that was planned with these databases. Its writes must be changes. `floors`: see `SelectEnvironment`. */
+/**
+ * Wraps `vnodes` for a statement that was planned with these databases. Its writes must be changes.
+ * For `floors`, see `SelectEnvironment`.
+ */
 export function placedVnodes(
   vnodes: VnodeService,
   databases: Iterable<DbMeta>,

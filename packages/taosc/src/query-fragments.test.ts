@@ -1,4 +1,7 @@
-/** Aim: a short answer is taken whole, any other is read on, and nothing runs on. Method: streams by hand. */
+/**
+ * A small result is returned whole, any other is streamed, and no fragment keeps running. The tests
+ * use fake streams.
+ */
 import { encodeBatch, f64Vector, systemClock } from '@tdnode/common';
 import type { ResponseStream, VnodeService } from '@tdnode/contracts';
 import { targetsOfPlan, type QueryPlan } from '@tdnode/query';
@@ -21,7 +24,7 @@ const root = {
 };
 const plan = { columns, precision: 'ms', root, memoryBudgetBytes: 1000 } as unknown as QueryPlan;
 
-/** Fragments whose vnodes answer so. */
+/** Creates fragments whose vnodes respond with `atOnce`. */
 function begun(atOnce: ResponseStream['atOnce']) {
   const seen = { opened: 0, cancelled: 0 };
   const query = (): ResponseStream => {
@@ -39,7 +42,7 @@ function begun(atOnce: ResponseStream['atOnce']) {
   return { seen, stop, fragments: new QueryFragments(vnodes, stop, new QueryWork(systemClock)) };
 }
 
-test('what all vnodes sent at once is the answer', async () => {
+test('returns the whole result if every vnode responds in one piece', async () => {
   const { fragments, seen } = begun(async () => [batch]);
   const batches = await fragments.shortAnswer(plan, undefined);
   expect(batches?.map(({ rows }) => rows)).toEqual([2, 1]);
@@ -47,7 +50,7 @@ test('what all vnodes sent at once is the answer', async () => {
   expect(seen).toEqual({ opened: 2, cancelled: 2 });
 });
 
-test('where one sent only a part, its rows are read from the same stream', async () => {
+test('falls back to the same stream if a vnode sends only a part', async () => {
   for (const atOnce of [undefined, async () => undefined]) {
     const { fragments, seen } = begun(atOnce);
     expect(await fragments.shortAnswer(plan, undefined)).toBeUndefined();
@@ -56,7 +59,7 @@ test('where one sent only a part, its rows are read from the same stream', async
   }
 });
 
-test('a killed query is none that ended without rows', async () => {
+test('a killed query fails instead of returning no rows', async () => {
   let answer: (rows: readonly Uint8Array[]) => void = () => undefined;
   const { fragments, seen, stop } = begun(() => new Promise((resolve) => (answer = resolve)));
   const waiting = fragments.shortAnswer(plan, undefined);

@@ -1,4 +1,3 @@
-/** The fragments of one query: each begins when it is first asked for, and all end with the query. */
 import type { VgId } from '@tdnode/common';
 import type { ResponseStream, VnodeService } from '@tdnode/contracts';
 import {
@@ -12,7 +11,10 @@ import {
 import type { QueryWork } from './query-work.ts';
 import type { StopSignal } from './stop-signal.ts';
 
-/** See the head of this file. Whoever asks for a stream calls `end`, too. */
+/**
+ * The running fragments of one query. Each starts on first use, and the caller must call `end` to
+ * cancel them all.
+ */
 export class QueryFragments {
   readonly #vnodes: Pick<VnodeService, 'query'>;
   readonly #signal: StopSignal;
@@ -20,7 +22,7 @@ export class QueryFragments {
   readonly #streams = new Map<PlanTarget, ResponseStream>();
   readonly #cancel = (): void => this.#streams.forEach((stream) => stream.cancel());
 
-  /** Aborting `signal` ends them. */
+  /** Aborting `signal` cancels the fragments. */
   constructor(vnodes: Pick<VnodeService, 'query'>, signal: StopSignal, work: QueryWork) {
     this.#vnodes = vnodes;
     this.#signal = signal;
@@ -28,18 +30,21 @@ export class QueryFragments {
     signal.addEventListener('abort', this.#cancel);
   }
 
-  /** The rows of a target. */
+  /** Returns a target's stream, starting its fragment on first use. */
   stream(target: PlanTarget): ResponseStream {
     const begun = this.#streams.get(target);
     if (begun !== undefined) return begun;
     this.#signal.throwIfAborted();
-    this.#work.goesOn(); // the fragment gets its name
+    this.#work.goesOn(); // labels the fragment with this statement
     const stream = this.#vnodes.query({ vgId: target.vgId as VgId, fragment: target.fragment });
     this.#streams.set(target, stream);
     return stream;
   }
 
-  /** The whole answer, where it is short and its fragments answered at once; undefined: draw it batch by batch. */
+  /**
+   * Returns the whole result if it is small and every fragment responded in one piece. Otherwise
+   * returns undefined, and the caller must stream it.
+   */
   async shortAnswer(
     plan: QueryPlan,
     pool: PlanHost['pool'],
@@ -49,7 +54,7 @@ export class QueryFragments {
     const parts: (readonly Uint8Array[])[] = [];
     for (const stream of streams) {
       const part = await stream.atOnce?.();
-      this.#signal.throwIfAborted(); // one that was ended looks like one that has ended
+      this.#signal.throwIfAborted(); // a cancelled stream looks like a finished one
       if (part === undefined) return undefined;
       parts.push(part);
     }
@@ -57,7 +62,7 @@ export class QueryFragments {
     return mergeAtOnce(plan, parts, pool);
   }
 
-  /** The query is over: nobody reads any more. */
+  /** Cancels all fragments. Called when the query ends. */
   end(): void {
     this.#signal.removeEventListener('abort', this.#cancel);
     this.#cancel();

@@ -1,7 +1,9 @@
-/** A query in the eyes of its thread's watch: its statement is named whenever the query goes on. */
 import { threadWatch, type Clock } from '@tdnode/common';
 
-/** See the head of this file; made while the statement is what the thread is at. */
+/**
+ * Tells the thread's watchdog (`threadWatch`) which query is running each time that the query
+ * resumes. Create it while its statement is the thread's current activity.
+ */
 export class QueryWork {
   readonly #name = threadWatch.current;
   readonly #clock: Clock;
@@ -10,7 +12,7 @@ export class QueryWork {
     this.#clock = clock;
   }
 
-  /** The query has waited, and works again. */
+  /** Call this whenever the query resumes after waiting. */
   goesOn(): void {
     threadWatch.at(this.#name, this.#clock.monotonic());
   }

@@ -1,6 +1,6 @@
 /**
- * A statement as it may stand in a log. Only what surely holds no password is quoted, by its first words: a list of what to leave out
- * would miss the misspelt ones.
+ * Redacts statements for logs. A statement is quoted only if its first words are on an allowlist of
+ * those that take no password. A denylist would miss misspelt statements.
  */
 import { afterWord, firstWord, statementKind, type StatementKind } from './statement-kind.ts';
 
@@ -16,7 +16,7 @@ const HARMLESS: ReadonlySet<StatementKind> = new Set<StatementKind>([
   'kill',
 ]);
 
-/** First words of other statements that take no password. */
+/** The first words of other statements that take no password. */
 const HARMLESS_WORDS: ReadonlySet<string> = new Set([
   'backup',
   'balance',
@@ -29,7 +29,7 @@ const HARMLESS_WORDS: ReadonlySet<string> = new Set([
   'verify',
 ]);
 
-/** What may be created and altered without a password. */
+/** The objects whose `create` and `alter` take no password. */
 const HARMLESS_OBJECTS: ReadonlySet<string> = new Set([
   'alert',
   'database',
@@ -42,12 +42,18 @@ const HARMLESS_OBJECTS: ReadonlySet<string> = new Set([
   'topic',
 ]);
 
-/** Another statement behind the first. It is refused, but its password may be sent again by itself. */
+/**
+ * Matches a second statement after the first. It is refused, but may contain a password that is
+ * then sent again on its own.
+ */
 const ANOTHER = /;\s*\S.*$/u;
 
 const decoder = new TextDecoder();
 
-/** The first `maxBytes` of `sql` on one line, or what kind of statement it is and how long. */
+/**
+ * Returns the first `maxBytes` of `sql` on one line, or only its kind and length if it may contain
+ * a password.
+ */
 export function recordedText(sql: Uint8Array, maxBytes: number): string {
   const kind = statementKind(sql);
   const object = kind === 'create' || kind === 'alter' ? firstWord(sql, afterWord(sql)) : '';

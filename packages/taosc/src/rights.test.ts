@@ -1,4 +1,7 @@
-/** A token that was found opens nothing that stays open when it is taken back. */
+/**
+ * A token login cannot create credentials or admit hosts, which would outlive the token's
+ * revocation.
+ */
 import { ErrorCode, tokenText } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
@@ -11,7 +14,7 @@ test.each([
   'create token spare from user root',
   "create dnode 'mallory:6030'",
   "alter dnode 2 endpoint 'mallory:6030'",
-])('%s wants a password', (sql) => {
+])('%s requires a password login', (sql) => {
   const statement = parseStatement(sql);
   expect(() => requirePassword(statement, token)).toThrow(
     expect.objectContaining({ code: ErrorCode.MND_NO_RIGHTS }),
@@ -20,6 +23,6 @@ test.each([
 });
 
 test.each(['create database d', 'alter dnode 2 debugFlag 143', "drop dnode 'h2:6030'"])(
-  '%s may come with a token',
+  '%s is allowed with a token',
   (sql) => expect(() => requirePassword(parseStatement(sql), token)).not.toThrow(),
 );

@@ -1,6 +1,8 @@
 /**
- * The rights of whoever asks, for what a coordinator runs by itself; the mnode judges by the same rule what it runs. All doors
- * come through one of the two.
+ * Authorization for the statements and writes that the coordinator executes itself. The mnode
+ * checks the statements that it executes by the same rule (`accessesOf` and `mayAccess`). Every
+ * protocol reaches data through one of the two. The token restriction in `requirePassword` is
+ * enforced only here, because the mnode's session does not say how the user logged in.
  */
 import {
   ALL_DATABASES,
@@ -16,10 +18,17 @@ import type { MnodeService, Session, StreamDefinition } from '@tdnode/contracts'
 import { accessesOf, type InsertContext, type SelectStatement, type Statement } from '@tdnode/sql';
 import { isSystemDatabase } from './system/system-databases.ts';
 
-/** What nearly every user may: then nobody looks at which databases a query reads. */
+/**
+ * Read access to all databases. Most users have it, so their selects skip the per-database check.
+ */
 const READ_ALL: Access = { db: ALL_DATABASES, right: 'read' };
 
-/** Throws 771 where the session's user may not do what the statement does to one of its databases. */
+/**
+ * Throws 771 unless the session's user has every database right that `accessesOf` lists for the
+ * statement. If it lists none, nothing is checked, not even that the user exists. System databases
+ * are exempt. This does not cover INSERT (see `writeCheckOf`) or the privileges that the mnode
+ * checks for administrative statements.
+ */
 export async function requireRights(
   statement: Statement,
   { user: name, db }: Session,
@@ -33,13 +42,17 @@ export async function requireRights(
   const user = known ?? (await mnode.user(name));
   for (const access of accesses) {
     if (mayAccess(user, access)) continue;
-    // A system database holds what `show` returns to this user, unless a real database has its name.
+    // A system database needs no right: it has only what `show` returns to this user. A real
+    // database of that name is not exempt.
     if (isSystemDatabase(access.db) && (await mnode.database(access.db)) === undefined) continue;
     requireAccess(user, [access]);
   }
 }
 
-/** What would outlive a token, or widen it. */
+/**
+ * Statements that read or change credentials or grants. With them, a token's holder could gain more
+ * rights, or keep access after the token is revoked. `show create user` reveals a password hash.
+ */
 const ABOUT_LOGINS: ReadonlySet<Statement['kind']> = new Set<Statement['kind']>([
   'showCreateUser',
   'createUser',
@@ -52,13 +65,22 @@ const ABOUT_LOGINS: ReadonlySet<Statement['kind']> = new Set<Statement['kind']>(
   'dropToken',
 ]);
 
-/** Whether the statement lets a host in: it is given the cluster's secret, which opens everything. */
+/**
+ * Whether the statement admits a host to the cluster: `create dnode` or `alter dnode … endpoint`.
+ * That host receives the cluster secret, which gives full access.
+ */
 function admitsHost(statement: Statement): boolean {
   if (statement.kind === 'alterDnode') return statement.name === 'endpoint';
   return statement.kind === 'createDnode';
 }
 
-/** Throws 771 where who is in by a token changes users or tokens or lets a host in: whoever found it could stay when it is taken back. */
+/**
+ * Throws 771 if `password` is a token and the statement is one of `CREDENTIAL_STATEMENTS`, is
+ * `restore cluster` (which restores users, grants and tokens), or admits a host. Otherwise a leaked
+ * token could create a login that outlives its revocation. This applies to root's tokens too. It
+ * checks only the form of `password`, which must already be authenticated, and does not replace the
+ * rights check.
+ */
 export function requirePassword(statement: Statement, password: string): void {
   const restoresUsers = statement.kind === 'restore' && statement.object === undefined;
   const isAboutLogins = restoresUsers || ABOUT_LOGINS.has(statement.kind);
@@ -71,8 +93,10 @@ export function requirePassword(statement: Statement, password: string): void {
 }
 
 /**
- * A continuous query works with the rights that its user has now. One whose user was dropped goes on: it belongs to the cluster,
- * and nobody gains by it what he was refused.
+ * Throws 771 unless a continuous query's creator currently has the write right to the result's
+ * database and the read right to every database that the select reads. If no user of that name
+ * exists, nothing is checked and the query keeps running: it belongs to the cluster, and the
+ * dropped user cannot read its results.
  */
 export async function requireStreamRights(
   { user: name, db, sessionDb }: StreamDefinition,
@@ -87,7 +111,10 @@ export async function requireStreamRights(
     requireAccess(user, [{ db, right: 'write' }, ...accessesOf(select, sessionDb)]);
 }
 
-/** Throws 771 where the session's user may not write to one of these databases: for rows that come without SQL. */
+/**
+ * Throws 771 unless the session's user may write to every one of these databases. Used for writes
+ * without SQL: schemaless points and typed rows.
+ */
 export async function requireWriteTo(
   databases: Iterable<string>,
   { user: name }: Session,
@@ -97,10 +124,14 @@ export async function requireWriteTo(
   for (const db of databases) requireAccess(user, [{ db, right: 'write' }]);
 }
 
-/** Asked with every insert: made once. */
+/** Write access to all databases. It is a constant because every insert checks it. */
 const WRITE_ALL: Access = { db: ALL_DATABASES, right: 'write' };
 
-/** What an insert asks of each database that it names; undefined: this user may write to all. */
+/**
+ * Returns the check that the INSERT parser must call for each database that it writes to; the check
+ * throws 771. Returns undefined if the user may write to all databases. Throws 771 at once for a
+ * read-only user without explicit grants.
+ */
 export function writeCheckOf(user: UserRights): InsertContext['mayWrite'] {
   if (mayAccess(user, WRITE_ALL)) return undefined;
   if (user.grants === undefined) requireAccess(user, [WRITE_ALL]);

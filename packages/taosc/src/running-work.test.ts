@@ -27,7 +27,7 @@ test('a query is listed from its beginning to its end', () => {
   expect(work.list().connections).toHaveLength(1);
 });
 
-test('a killed query is not listed, though nobody draws its batches', () => {
+test('a killed query is unlisted even if its batches are not read', () => {
   const work = new RunningWork(new ManualClock(0));
   work.begin(client, 'select 1 from t').kill('test');
   expect(work.list().queries).toEqual([]);
@@ -48,7 +48,7 @@ test('kill finds queries and connections by their ids only', () => {
   expect(other.signal.aborted).toBe(false);
 });
 
-test('idle connections are forgotten, busy ones are not', () => {
+test('idle connections are evicted, but busy ones are not', () => {
   const clock = new ManualClock(0);
   const work = new RunningWork(clock);
   work.begin(client, 'long');
@@ -58,7 +58,7 @@ test('idle connections are forgotten, busy ones are not', () => {
   expect(work.list().connections.map((one) => one.user)).toEqual(['root', 'v']);
 });
 
-test('a connection is one by its token, wherever its sockets are, until it leaves', () => {
+test('a connection is identified by its token across sockets, until it closes', () => {
   const work = new RunningWork(new ManualClock(0));
   const shell = { user: 'root', token: 'a', program: 'taos', pid: 7 };
   work.seen({ ...shell, address: '10.0.0.1:4001' });
@@ -89,7 +89,7 @@ test('connections are bounded', () => {
 
 const empty: Batch = { rows: 0, columns: [] };
 
-test('whoever waits for a killed query gets the error, though its source never answers', async () => {
+test('a reader of a killed query gets the error even if the source never responds', async () => {
   const work = new RunningWork(new ManualClock(0));
   const query = work.begin(client, 'forever');
   async function* source(): AsyncGenerator<Batch> {
@@ -104,7 +104,7 @@ test('whoever waits for a killed query gets the error, though its source never a
   expect(work.list().queries).toEqual([]);
 });
 
-test('a killed source that ends quietly is not taken for a whole answer', async () => {
+test('a killed source that ends without an error does not count as a complete result', async () => {
   const work = new RunningWork(new ManualClock(0));
   const query = work.begin(client, 'short');
   async function* source(): AsyncGenerator<Batch> {
@@ -132,7 +132,7 @@ test('leaving early ends the source', async () => {
   expect(isClosed).toBe(true);
 });
 
-test('two threads of a dnode give different numbers', () => {
+test('two threads of a dnode assign different connection numbers', () => {
   const works = [1, 2].map((first) => new RunningWork(new ManualClock(0), { first, step: 2 }));
   for (const work of works) for (const user of ['a', 'b']) work.seen({ user, address: '10.0.0.1' });
   const numbers = works.map((work) => work.list().connections.map(({ id }) => id));

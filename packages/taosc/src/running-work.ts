@@ -1,27 +1,19 @@
-/**
- * What this coordinator's clients are doing: connections (a user at an address, while he is heard of) and running
- * queries. `show connections` and `show queries` print it, `kill` ends it. Inserts are over before anybody could
- * look and are not kept.
- *
- * Invariants: a query is listed from `begin` to `end`; at most MAX_CONNECTIONS are remembered, the longest unheard
- * of is forgotten first, one with running queries never.
- */
 import { ErrorCode, InFlightMap, TaosError, type Clock } from '@tdnode/common';
 import type { DnodeWork, ListedConnection, ListedQuery, WorkTarget } from '@tdnode/contracts';
 import { Stop, type StopSignal } from './stop-signal.ts';
 
-/** Who runs a query. */
+/** The client that runs a query. */
 export interface Client {
   readonly user: string;
-  /** `ip:port` of a connection; without one, requests of the same user and `ip` count as one. */
+  /** The `ip:port` of a connection. Requests without a connection are grouped by user and `ip`. */
   readonly address: string;
-  /** Of a connection. */
+  /** Identifies a connection. It is not a login token. */
   readonly token?: string;
   readonly program?: string;
   readonly pid?: number;
 }
 
-/** Which numbers connections get, where several threads of a dnode count theirs. */
+/** The sequence of connection numbers, chosen so that the threads of a dnode do not collide. */
 export interface Numbers {
   readonly first: number;
   readonly step: number;
@@ -33,9 +25,11 @@ interface KnownConnection extends ListedConnection {
 }
 
 const MAX_CONNECTIONS = 1000;
-/** Numbers of connections begin anew before this; ids in the cluster have no room for more. */
+/** Connection numbers wrap around after this, because cluster-wide ids have no more digits. */
 const LAST_NUMBER = 999_999;
-/** Connections that say nothing for so long are forgotten: REST clients do not say goodbye. */
+/**
+ * Connections idle for this long are dropped, because REST clients do not disconnect explicitly.
+ */
 const IDLE_MS = 60_000;
 /** How much of a statement `show queries` prints. */
 const SQL_CHARACTERS = 512;
@@ -60,25 +54,31 @@ export class RunningQuery {
     return this.#stop;
   }
 
-  /** Ends the query: its client gets `Query terminated`, whenever it looks. It is listed no longer. */
+  /** Cancels and unlists the query. Its client gets `Query terminated` at its next read. */
   kill(reason: string): void {
     const error = new TaosError(ErrorCode.TSC_QUERY_CANCELLED, undefined, { detail: reason });
     this.#stop.abort(error);
     this.end();
   }
 
-  /** Strikes the query from the list. */
+  /** Removes the query from the list. */
   end(): void {
     this.#connection.queries.take(this.number);
   }
 }
 
-/** See the head of this file. */
+/**
+ * The registry of this coordinator's connections and running queries, for `show connections`,
+ * `show queries` and `kill`. INSERT statements are too short to be listed.
+ *
+ * A query is listed from `begin` to `end`. Beyond `MAX_CONNECTIONS`, the least recently active
+ * connections are evicted, but never one with running queries.
+ */
 export class RunningWork {
   readonly #clock: Clock;
-  /** By user and address, the longest unheard of first. */
+  /** By `keyOf`, least recently active first. */
   readonly #connections = new Map<string, KnownConnection>();
-  /** The last of them. */
+  /** The most recently active connection. */
   #latest: KnownConnection | undefined;
   readonly #numbers: Numbers;
   #lastConnection = 0;
@@ -89,7 +89,7 @@ export class RunningWork {
     this.#numbers = numbers;
   }
 
-  /** Lists a query; whoever began it ends it. */
+  /** Lists a query. The caller must call its `end`. */
   begin(client: Client, sql: string): RunningQuery {
     const connection = this.#touch(client);
     const number = ++this.#lastQuery;
@@ -98,18 +98,18 @@ export class RunningWork {
     return query;
   }
 
-  /** Notes that a client is there. */
+  /** Records activity of a client. */
   seen(client: Client): void {
     this.#touch(client);
   }
 
-  /** A connection has ended; queries of it that still run stay listed. */
+  /** Removes a closed connection, unless it still has running queries. */
   left(client: Client): void {
     const key = keyOf(client);
     if (this.#connections.get(key)?.queries.size === 0) this.#connections.delete(key);
   }
 
-  /** What `show connections` and `show queries` print of this dnode. */
+  /** The rows for `show connections` and `show queries`. */
   list(): DnodeWork {
     this.#forgetIdle();
     const now = this.#clock.now();
@@ -127,7 +127,10 @@ export class RunningWork {
     return { connections, queries };
   }
 
-  /** Ends a query, or all of a connection; false: there is none of that number. */
+  /**
+   * Kills one query, or a connection with all its queries. Returns false if there is no such
+   * target.
+   */
   kill({ connectionId, query: number }: WorkTarget): boolean {
     const found = [...this.#connections.entries()].find(([, { id }]) => id === connectionId);
     if (found === undefined) return false;
@@ -184,7 +187,7 @@ export class RunningWork {
   }
 }
 
-/** Whoever invents another's token must be the same user to meet his connection. */
+/** The key includes the user, so a guessed token cannot reach another user's connection. */
 function keyOf({ user, address, token }: Client): string {
   return `${user}@${token ?? address}`;
 }

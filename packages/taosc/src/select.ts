@@ -1,5 +1,6 @@
 /**
- * Running a SELECT: metadata of its tables, one plan, a fragment to each vgroup, one merge.
+ * Runs a SELECT: reads its tables' metadata, plans it, sends a fragment to each vgroup, and merges
+ * the results.
  */
 import {
   ErrorCode,
@@ -38,7 +39,7 @@ import type { SqlResult } from './sql-service.ts';
 import type { StopSignal } from './stop-signal.ts';
 import { readListing } from './system/system-databases.ts';
 
-/** What running a SELECT needs besides the statement. */
+/** The dependencies and settings of a SELECT. */
 export interface SelectEnvironment {
   readonly mnode: MnodeService;
   readonly vnodes: VnodeService;
@@ -48,15 +49,15 @@ export interface SelectEnvironment {
   /** Bytes a query may hold at the coordinator and in each fragment. */
   readonly memoryBudgetBytes: number;
   readonly clock: Clock;
-  /** Where large answers are merged; left out: on this thread. */
+  /** The threads that merge large results. Default: merge on this thread. */
   readonly merges?: MergeThreads;
-  /** Plans of selects that come again and again; left out: each is planned. */
+  /** The plan cache. Without it, every select is planned. */
   readonly plans?: KnownPlans;
-  /** By vgroup, a version that the replica which answers must have applied. */
+  /** By vgroup, the minimum version that the serving replica must have applied. */
   readonly floors?: ReadonlyMap<number, number>;
 }
 
-/** An answer: a short one is whole, the rows of others flow when the caller draws them. */
+/** A query's result. A small one is an array, and others are streamed as the caller reads them. */
 export type SelectResult = Omit<Extract<SqlResult, { kind: 'rows' }>, 'batches'> & {
   readonly batches: AsyncGenerator<Batch> | readonly Batch[];
 };
@@ -93,7 +94,7 @@ export async function executeSelect(
   };
 }
 
-/** Explains a SELECT, or runs it and tells what that took. */
+/** Runs `explain` or `explain analyze`. */
 export async function executeExplain(
   { select, analyze }: Explain,
   session: Session & { readonly zone: TimeZone },
@@ -109,10 +110,13 @@ export async function executeExplain(
   return { kind: 'rows', columns: EXPLAIN_COLUMNS, precision: plan.precision, batches };
 }
 
-/** So many select items are planned in a turn of their own; parsing them took one. */
+/**
+ * Planning yields to the event loop before a select list this wide, and after every this many
+ * columns.
+ */
 const WIDE_ITEMS = 500;
 
-/** Plans a SELECT with what the mnode knows of its tables. */
+/** Returns the cached plan, or plans the SELECT in time slices. */
 async function makePlan(
   statement: SelectStatement,
   known: PlanEnvironment,
@@ -168,7 +172,10 @@ export async function planEnvironmentOf(
   };
 }
 
-/** Where the child tables are that the statement names; undefined: ask all vgroups, since it names none, or none that exist. */
+/**
+ * The vgroups of the child tables that the statement names. Undefined means that all vgroups must
+ * be queried.
+ */
 async function namedVgroups(
   statement: SelectStatement,
   { databases }: Metadata,
@@ -185,11 +192,14 @@ async function namedVgroups(
   return vgIds.size === 0 || !isKnown ? undefined : [...vgIds].toSorted((a, b) => a - b);
 }
 
-/** Cells of an answer that its reader surely prints in less than a turn's time, and those that take it all. */
+/**
+ * After `FEW_CELLS` result cells, the query yields if its time slice is over. After `MANY_CELLS`,
+ * it always yields.
+ */
 const FEW_CELLS = 4096;
 const MANY_CELLS = 65_536;
 
-/** Starts the fragments of a plan and merges what they answer; leaving the loop early ends them. */
+/** Starts a plan's fragments and merges their results. Leaving the loop early cancels them. */
 async function* batchesOf(
   plan: QueryPlan,
   databases: () => readonly string[],
@@ -279,7 +289,10 @@ async function readMetadata(
   return { databases, tables, precision: precisionOf(databases), listings };
 }
 
-/** How the databases count time; refuses those that do it differently: their ticks would be compared, and printed as each other's. */
+/**
+ * Returns the databases' common precision. Throws if they differ, because ticks of different units
+ * would be compared and printed wrongly.
+ */
 function precisionOf(databases: ReadonlyMap<string, DbMeta>): Precision {
   const [first, ...others] = databases.values();
   const precision = first?.options.precision ?? 'ms';

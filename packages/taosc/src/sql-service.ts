@@ -1,72 +1,98 @@
 /**
- * What a door (REST, the shell's port) asks of the coordinator: run one statement for one
- * client. Doors know nothing of catalogs, vnodes or plans; the coordinator knows nothing of HTTP.
+ * The interface through which an endpoint (REST, the shell's port) runs one statement for one
+ * client. Endpoints know nothing of catalogs, vnodes or plans, and the coordinator knows nothing of
+ * HTTP.
  */
 import type { Batch, Precision, SqlDialect } from '@tdnode/common';
 import type { LoginClient, ResultColumn, SqlConnection, UserMeta } from '@tdnode/contracts';
 import type { StopSignal } from './stop-signal.ts';
 
-/** Who asks, and how. One object a request; the service may keep nothing of it after its answer ended. */
+/**
+ * The client and settings of one request. The service must not retain it after the result has
+ * ended.
+ */
 export interface RequestContext {
   readonly user: string;
-  /** With `user` the key of the memory that `use` has. Checked before the service is called. */
+  /** Already verified by the caller. With `user`, it keys the database selected by `use`. */
   readonly password: string;
-  /** The database of `/rest/sql/{db}`: holds for this request only and never changes what `use` set. */
+  /**
+   * The database of `/rest/sql/{db}`. It applies only to this request and does not change what
+   * `use` selected.
+   */
   readonly pathDb: string | undefined;
-  /** The client's own zone; left out: the server's. */
+  /** The client's time zone. Default: the server's. */
   readonly timezone?: string | undefined;
-  /** undefined: the user's dialect, or else the server's. That is for SQL that a client wrote; generated SQL names its dialect. */
+  /** If undefined, the user's dialect applies, or else the server's. Generated SQL must set it. */
   readonly dialect: SqlDialect | undefined;
-  /** Aborted when the client went away: a running query may stop. */
+  /** Aborted when the client disconnects, which cancels a running query. */
   readonly signal: StopSignal | undefined;
   /** For `show connections` and the log. */
   readonly clientAddress: string;
-  /** A connection keeps what `use` said by itself; without one it is kept here, by user and password. */
+  /**
+   * A client with a connection tracks its own current database. Without one, the coordinator tracks
+   * it by user and password.
+   */
   readonly connection?: SqlConnection;
-  /** What stands for the socket that the request came by: `use` holds there first. */
+  /**
+   * Any object that identifies the request's socket. A `use` on the same socket takes precedence.
+   */
   readonly wire?: object;
 }
 
-/** The context of SQL that the product generates, whose results must not depend on anybody's choice of dialect. */
+/**
+ * The context of generated SQL, whose results must not depend on the user's or the server's
+ * dialect.
+ */
 export type GeneratedSqlContext = RequestContext & { readonly dialect: SqlDialect };
 
-/** A column of an answer. */
+/** A column of a result. */
 export interface AnswerColumn extends ResultColumn {
-  /** DOUBLE only: reckoned from values, not one of them, so that its last digits say nothing. */
+  /**
+   * DOUBLE only: the values are computed instead of stored, so their last digits are not
+   * significant.
+   */
   readonly isReckoned?: boolean;
 }
 
 /**
- * A statement's answer. Rows come as batches of columns in the order of `columns`; a batch is the
- * caller's until it asks for the next one. Throwing while batches are drawn is an error in mid-stream.
+ * The result of a statement. Rows come in batches whose vectors follow `columns`, and a batch is
+ * valid until the next is read. Reading may throw in mid-stream.
  */
 export type SqlResult =
   | {
       readonly kind: 'affected';
       readonly rows: number;
-      /** Head the count instead of `affected_rows` (`alter … column` answers with the column's name). */
+      /**
+       * Replaces `affected_rows` as the count's column name. `alter … column` returns the altered
+       * column's name.
+       */
       readonly columns?: readonly ResultColumn[];
-      /** What `use` chose, where the client keeps it. */
+      /** The database that `use` selected, for a client that tracks it itself. */
       readonly db?: string;
     }
   | {
       readonly kind: 'rows';
       readonly columns: readonly AnswerColumn[];
-      /** The names of the first columns in TDengine 3, where they are others. */
+      /** TDengine 3's names for the leading columns, if they differ. */
       readonly version3Names?: readonly string[];
-      /** Of TIMESTAMP columns that do not carry their own. */
+      /** The precision of TIMESTAMP columns that have none of their own. */
       readonly precision: Precision;
-      /** The dialect that the statement ran in, which decides how times are printed; left out: 2. */
+      /**
+       * The dialect that the statement ran in, which decides how timestamps are printed. Default:
+       * 2.
+       */
       readonly dialect?: SqlDialect;
       readonly batches: AsyncIterable<Batch> | Iterable<Batch>;
     };
 
-/** The coordinator as doors see it. */
+/** The coordinator's interface for endpoints. */
 export interface SqlService {
-  /** Runs the statement in `sql` (the request's bytes, valid until the promise settles); throws TaosError. */
+  /**
+   * Runs the statement in `sql`, which must stay valid until the promise settles. Throws TaosError.
+   */
   execute(sql: Uint8Array, context: RequestContext): Promise<SqlResult>;
-  /** Checks a password for a client; throws TaosError 3, or 9 where too many wait. */
+  /** Verifies a client's password. Throws TaosError 3, or 9 if too many checks are pending. */
   authenticate(user: string, password: string, client: LoginClient): Promise<UserMeta>;
-  /** Whether this is known to be the user's password; false: `authenticate` can tell. */
+  /** Whether the password is already known to be valid. If false, call `authenticate`. */
   readonly isKnown?: (user: string, password: string) => boolean;
 }

@@ -1,6 +1,6 @@
 /**
- * The first word of a statement, from its bytes: what runs on the fast path of inserts is decided before
- * anything is decoded.
+ * Classifies a statement by its first word, from its raw bytes, so that inserts take their fast
+ * path without being decoded.
  */
 
 /** Whether the statement begins with `insert` or `import`, comments and white space aside. */
@@ -9,7 +9,7 @@ export function isInsert(sql: Uint8Array): boolean {
   return hasWord(sql, at, INSERT) || hasWord(sql, at, IMPORT);
 }
 
-/** Kinds that statements are counted by: their first word, or `other`. */
+/** The kinds by which statements are counted: their first word, or `other`. */
 export const statementKinds = [
   'insert',
   'select',
@@ -25,10 +25,10 @@ export const statementKinds = [
   'other',
 ] as const;
 
-/** A statement's first word, as it is counted. */
+/** One of `statementKinds`. */
 export type StatementKind = (typeof statementKinds)[number];
 
-/** Kinds that do not stand for themselves: `import` is an insert, `desc` is a describe. */
+/** The keyword of each kind, plus the aliases `import` (insert) and `desc` (describe). */
 const spellings: readonly (readonly [word: Uint8Array, kind: StatementKind])[] = [
   ...statementKinds.map((kind) => [bytesOf(kind), kind] as const),
   [bytesOf('import'), 'insert'],
@@ -42,18 +42,18 @@ export function statementKind(sql: Uint8Array): StatementKind {
   return 'other';
 }
 
-/** The word at the first letter from `from` on, in lower case; empty: something else stands there. */
+/** The next word from `from` on, in lower case. Empty if the next token is not a word. */
 export function firstWord(sql: Uint8Array, from = 0): string {
   const at = skipSpace(sql, from);
   return String.fromCharCode(...sql.subarray(at, wordEnd(sql, at))).toLowerCase();
 }
 
-/** Where the first word has ended. */
+/** The offset after the first word. */
 export function afterWord(sql: Uint8Array): number {
   return wordEnd(sql, skipSpace(sql, 0));
 }
 
-/** Longer words name no kind of anything. */
+/** No keyword is longer than this. */
 const WORD_BYTES = 32;
 
 function wordEnd(sql: Uint8Array, from: number): number {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Stop, type StopSignal } from './stop-signal.ts';
 
-/** What a signal tells, in order. */
+/** Records a signal's observable behaviour, in order. */
 function story(signal: StopSignal, abort: (reason: Error) => void): unknown[] {
   const told: unknown[] = [];
   const leaving = (): void => void told.push('left');
@@ -9,7 +9,7 @@ function story(signal: StopSignal, abort: (reason: Error) => void): unknown[] {
   signal.throwIfAborted();
   signal.addEventListener('abort', () => {
     told.push('first', signal.aborted);
-    signal.removeEventListener('abort', second); // too late or not: as AbortSignal has it
+    signal.removeEventListener('abort', second); // whether this is too late must match AbortSignal
   });
   signal.addEventListener('abort', leaving);
   signal.removeEventListener('abort', leaving);
@@ -21,7 +21,7 @@ function story(signal: StopSignal, abort: (reason: Error) => void): unknown[] {
   return told;
 }
 
-test('a stop tells what an AbortController would', () => {
+test('a StopController behaves like an AbortController', () => {
   const stop = new Stop();
   const controller = new AbortController();
   const expected = story(controller.signal, (reason) => controller.abort(reason));

@@ -1,21 +1,21 @@
 /**
- * What ends a query before its time: a client that leaves, `kill query`. Nearly every query runs to its end, and an AbortController
- * costs each as much as parsing its statement; this one is a field until somebody uses it.
+ * Lightweight query cancellation, for a client disconnect or `kill query`. Nearly every query runs
+ * to completion, and an AbortController would cost each as much as parsing it.
  */
 
-/** The part of an AbortSignal that queries use; one of those will do, too. */
+/** The subset of AbortSignal that queries use. A real AbortSignal satisfies it. */
 export interface StopSignal {
   readonly aborted: boolean;
-  /** Why; undefined before. */
+  /** Undefined until it is aborted. */
   readonly reason: unknown;
-  /** Throws the reason once there is one. */
+  /** Throws the reason if it is aborted. */
   throwIfAborted(): void;
-  /** Calls the listener when it happens, once; never when it has happened. */
+  /** Calls the listener once on abort, but not if it is already aborted. */
   addEventListener(type: 'abort', listener: () => void): void;
   removeEventListener(type: 'abort', listener: () => void): void;
 }
 
-/** See the head of this file. */
+/** A cheap AbortController that is its own signal. */
 export class Stop implements StopSignal {
   #listeners: (() => void)[] = [];
   #reason: Error | undefined;
@@ -41,7 +41,7 @@ export class Stop implements StopSignal {
     if (at >= 0) this.#listeners.splice(at, 1);
   }
 
-  /** Tells all who listen, the first time. */
+  /** Calls all listeners. Only the first call has an effect. */
   abort(reason: Error): void {
     if (this.aborted) return;
     this.#reason = reason;

@@ -1,10 +1,12 @@
-/** Fetches from the mnode, or has it create, what one INSERT needs and the catalog cache does not know. */
 import { ErrorCode, TaosError, tableKey } from '@tdnode/common';
 import { taggedStable, type MnodeService, type Session, type TableMeta } from '@tdnode/contracts';
 import type { ChildTable, InsertNeeds } from '@tdnode/sql';
 import type { CatalogCache } from './catalog-cache.ts';
 
-/** Looks tables up for one insert, and makes those that are missing. */
+/**
+ * Loads the databases and tables that one insert needs into the catalog cache, and creates missing
+ * child tables.
+ */
 export class TableLoader {
   readonly #mnode: MnodeService;
   readonly #cache: CatalogCache;
@@ -35,8 +37,8 @@ export class TableLoader {
   }
 
   /**
-   * Meets all needs that can be met. A table that does not exist is an error only when nothing else is left
-   * to do: clauses before it create their tables first.
+   * Loads or creates what the parser needs. A missing table is an error only if there was no other
+   * progress, because an earlier clause may create it.
    */
   async meet(needs: InsertNeeds): Promise<void> {
     for (const name of needs.databases) await this.#loadDatabase(name);
@@ -62,7 +64,7 @@ export class TableLoader {
     );
   }
 
-  /** Was any of them found? */
+  /** Returns whether any of the tables was found. */
   async #fetch(
     tables: readonly { readonly db: string; readonly name: string }[],
   ): Promise<boolean> {

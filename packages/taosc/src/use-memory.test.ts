@@ -5,7 +5,7 @@ function clockAt(time: { ms: number }): { now(): number; monotonic(): number } {
   return { now: () => time.ms, monotonic: () => time.ms };
 }
 
-test('the database sticks to user and password', () => {
+test('the selected database is kept per user and password', () => {
   const memory = new UseMemory(clockAt({ ms: 0 }));
   void memory.set({ user: 'root', password: 'taosdata', db: 'power' });
   expect(memory.get('root', 'taosdata')).toBe('power');
@@ -23,7 +23,7 @@ test('a connection keeps its own choice, whatever others with the same user choo
   expect(memory.get('other', 'taosdata', one)).toBeUndefined(); // another user on the same connection
 });
 
-test('an entry is forgotten after its idle time, and use prolongs it', () => {
+test('an entry expires after its idle time, which each use resets', () => {
   const time = { ms: 0 };
   const memory = new UseMemory(clockAt(time), 100);
   void memory.set({ user: 'u', password: 'p', db: 'd' });
@@ -35,7 +35,7 @@ test('an entry is forgotten after its idle time, and use prolongs it', () => {
   expect(memory.get('u', 'p')).toBeUndefined();
 });
 
-test('the longest unused entry makes room', () => {
+test('the least recently used entry is evicted', () => {
   const memory = new UseMemory(clockAt({ ms: 0 }), 100, 2);
   void memory.set({ user: 'a', password: '', db: 'd' });
   void memory.set({ user: 'b', password: '', db: 'd' });
@@ -44,7 +44,7 @@ test('the longest unused entry makes room', () => {
   expect(['a', 'b', 'c'].map((user) => memory.get(user, ''))).toEqual(['d', undefined, 'd']);
 });
 
-test('a choice counts when all threads of the program know it', async () => {
+test('a selection completes only when all threads have it', async () => {
   const [here, there] = [0, 1].map(() => new UseMemory(clockAt({ ms: 0 })));
   here!.share(async (choice) => {
     await Promise.resolve();

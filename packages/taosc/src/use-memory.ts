@@ -1,13 +1,6 @@
-/**
- * What `use` said: the current database by user and password, as the REST door of TDengine keeps it, and before that by the
- * connection that said it: two programs that share a user do not move each other's rows.
- *
- * Invariants: at most `maxEntries` are kept, the longest unused one goes first; an entry that was not
- * used for `idleMs` is forgotten. Nothing survives a restart. A dropped database stays named, as there.
- */
 import type { Clock } from '@tdnode/common';
 
-/** An hour idle, ten thousand entries (architecture, decision 11). */
+/** The default limits: one hour idle, and 10,000 entries. */
 const IDLE_MS = 3_600_000;
 const MAX_ENTRIES = 10_000;
 
@@ -16,7 +9,7 @@ interface OwnChoice {
   readonly db: string;
 }
 
-/** What one `use` said. */
+/** The database that one `use` selected for a login. */
 export interface UseChoice {
   readonly user: string;
   readonly password: string;
@@ -28,14 +21,21 @@ interface Entry {
   usedAt: number;
 }
 
-/** What `use` said last, by user and password; bounded. */
+/**
+ * Remembers the database selected with `use`, by user and password, as TDengine's REST endpoint
+ * does. A selection on the same socket takes precedence, so two programs that share a user do not
+ * redirect each other's writes.
+ *
+ * At most `maxEntries` logins are kept, with LRU eviction, and an entry expires after `idleMs`
+ * without use. Nothing survives a restart. As in TDengine, a dropped database stays selected.
+ */
 export class UseMemory {
   readonly #clock: Clock;
   readonly #idleMs: number;
   readonly #maxEntries: number;
   /** Least recently used first, as a Map keeps insertion order. */
   readonly #entries = new Map<string, Entry>();
-  /** The last key of them. */
+  /** The most recently used key. */
   #latest: string | undefined;
   #tell: ((choice: UseChoice) => Promise<void>) | undefined;
   readonly #byWire = new WeakMap<object, OwnChoice>();
@@ -46,7 +46,7 @@ export class UseMemory {
     this.#maxEntries = maxEntries;
   }
 
-  /** The database that this user last chose on this connection, else on any; or undefined. */
+  /** The database that this login last selected on this socket, or else on any socket. */
   get(user: string, password: string, wire?: object): string | undefined {
     const key = keyOf(user, password);
     const own = wire === undefined ? undefined : this.#byWire.get(wire);
@@ -63,12 +63,17 @@ export class UseMemory {
     return entry.db;
   }
 
-  /** Has `tell` hear of each choice that is made here, for the memories of this program's other threads. */
+  /**
+   * Sets the callback that broadcasts each local selection to the other threads of this process.
+   */
   share(tell: (choice: UseChoice) => Promise<void>): void {
     this.#tell = tell;
   }
 
-  /** Resolves when all threads know it. `wire`: the connection, whatever object stands for it. */
+  /**
+   * Records a selection, and resolves when all threads have it. `socket` is any object that
+   * identifies the connection.
+   */
   async set(choice: UseChoice, wire?: object): Promise<void> {
     const { user, password, db } = choice;
     if (wire !== undefined) this.#byWire.set(wire, { key: keyOf(user, password), db });
@@ -76,7 +81,7 @@ export class UseMemory {
     await this.#tell?.(choice);
   }
 
-  /** All that is remembered, for a thread that begins. */
+  /** All selections, to initialize a new thread. */
   choices(): UseChoice[] {
     return Array.from(this.#entries, ([key, { db }]) => {
       const [user, password] = key.split('\0') as [string, string];
@@ -84,7 +89,7 @@ export class UseMemory {
     });
   }
 
-  /** Takes up a choice that was made in another thread. */
+  /** Records a selection without broadcasting it, such as one from another thread. */
   learn({ user, password, db }: UseChoice): void {
     const key = keyOf(user, password);
     this.#putLast(key, { db, usedAt: this.#clock.monotonic() });

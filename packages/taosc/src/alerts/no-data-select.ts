@@ -1,4 +1,4 @@
-/** `no data from t where … for 5m` as an ordinary select. */
+/** Rewrites `no data from t where … for 5m` as an ordinary select. */
 import { ErrorCode, TaosError, invalidOperation, type Schema } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
 import {
@@ -65,7 +65,10 @@ async function schemaOf(
   });
 }
 
-/** A condition on columns would hide the very tables that have no rows. */
+/**
+ * Allows only tags in the condition: a filter on columns would hide the very tables that have no
+ * rows.
+ */
 function requireTagsOnly(part: Expression, schema: Schema): void {
   const isTag = (name: string): boolean =>
     name === 'tbname' || schema.tags.some((tag) => tag.name === name);

@@ -1,4 +1,7 @@
-/** Plans the query of an alert rule without running it, and names its columns as labels and values. */
+/**
+ * Plans the query of an alert rule without running it, and classifies its columns as labels or
+ * values.
+ */
 import { invalidOperation, type TimeZone } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
 import { planIdentity, planSelect, type ColumnIdentity } from '@tdnode/query';
@@ -8,7 +11,7 @@ import { requireRights } from '../rights.ts';
 import { planEnvironmentOf, type SelectEnvironment } from '../select.ts';
 import { noDataSelect } from './no-data-select.ts';
 
-/** What one result column becomes in an alert. */
+/** The role of one result column in an alert. */
 export interface AlertColumn {
   /** Its position in the result, from 0. */
   readonly index: number;
@@ -20,9 +23,9 @@ export interface AlertColumn {
 /** A rule's query, ready to run. */
 export interface AlertPlan {
   readonly select: SelectStatement;
-  /** The names of the result's columns, as SQL has them. */
+  /** The column names of the query's result. */
   readonly heads: readonly string[];
-  /** Without the columns that repeat another. */
+  /** The alert's columns, without duplicates. */
   readonly columns: readonly AlertColumn[];
 }
 
@@ -32,7 +35,10 @@ export interface AlertRows {
   readonly result: QueryResult;
 }
 
-/** Checks the user's rights to read and plans the query. `text` is the statement that `source` is part of. Throws TaosError. */
+/**
+ * Checks the user's read rights and plans the query. `text` is the statement that `source` is part
+ * of. Throws TaosError.
+ */
 export async function planAlert(
   source: AlertSource,
   text: string,
@@ -40,7 +46,7 @@ export async function planAlert(
   environment: SelectEnvironment,
 ): Promise<AlertPlan> {
   const { mnode } = environment;
-  await mnode.user(session.user); // a query without tables needs no rights, but it needs its user
+  await mnode.user(session.user); // a query without tables needs no rights, but its user must exist
   const select =
     source.what === 'select' ? source.select : await noDataSelect(source, text, session, mnode);
   await requireRights(select, session, mnode);

@@ -1,4 +1,4 @@
-/** `check database d`: compares the replicas of every vgroup and answers with one row per replica. */
+/** `check database d`: compares the replicas of every vgroup and returns one row per replica. */
 import {
   ErrorCode,
   MAX_BATCH_ROWS,

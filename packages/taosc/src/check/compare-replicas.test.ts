@@ -1,4 +1,4 @@
-/** Verdicts on replicas whose answers are scripted. */
+/** Tests the verdicts on replicas with scripted responses. */
 import { encode } from '@tdnode/codec';
 import { ErrorCode, TaosError, type VgId } from '@tdnode/common';
 import { NetworkError, RedirectError, replicaDigest, type ReplicaDigest } from '@tdnode/contracts';
@@ -10,7 +10,10 @@ const sound: ReplicaDigest = { tables: 1, rows: 2, schemaHash: 3n, tableHash: 4n
 const otherRows = { ...sound, rowHash: 6n };
 const otherTags = { ...sound, tableHash: 6n };
 
-/** Each replica gives its answers in turn and then repeats the last. Resolves with status and detail per replica. */
+/**
+ * Each replica returns its responses in order and then repeats the last. Resolves with each
+ * replica's status and detail.
+ */
 async function compare(
   answers: (ReplicaDigest | TaosError)[][],
   overrides: Partial<CompareEnvironment['vnodes']> = {},
@@ -61,7 +64,7 @@ test('a damaged or unreachable replica is named and the others are compared', as
   ]);
 });
 
-test('a follower that is behind is waited for, but not for ever', async () => {
+test('waits for a lagging follower, but only for a limited time', async () => {
   const behind = new RedirectError([]);
   expect(await compare([[behind, sound], [behind]])).toEqual([
     'ok',
@@ -74,7 +77,7 @@ test('a lost view or a difference that does not persist is not reported', async 
   expect(await compare([[sound], [lost, otherRows, sound], [sound]])).toEqual(['ok', 'ok', 'ok']);
 });
 
-test('if the vgroup takes no write, all its replicas are unavailable', async () => {
+test('if the vgroup accepts no write, all its replicas are unavailable', async () => {
   const error = new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, { detail: 'no leader' });
   const verdict: unknown = expect.stringMatching(/^unavailable: .*no leader/);
   expect(await compare([[sound], [sound]], { write: () => Promise.reject(error) })).toEqual([
@@ -83,7 +86,7 @@ test('if the vgroup takes no write, all its replicas are unavailable', async () 
   ]);
 });
 
-test('a killed statement ends with the reason', async () => {
+test('a killed statement rejects with the kill reason', async () => {
   const signal = new Stop();
   signal.abort(new Error('killed'));
   await expect(compare([[sound]], {}, signal)).rejects.toThrow('killed');

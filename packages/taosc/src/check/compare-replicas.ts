@@ -23,7 +23,7 @@ const POLL_MS = 100;
 /** A scan reports progress every second; after this much silence its replica counts as unavailable. */
 const SILENCE_MS = 30_000;
 
-/** What a comparison needs. */
+/** The dependencies of a comparison. */
 export interface CompareEnvironment {
   readonly vnodes: Pick<VnodeService, 'write' | 'digest' | 'flush'>;
   readonly clock: Clock;
@@ -76,7 +76,7 @@ export async function compareReplicas(
   }
 }
 
-/** Asks one replica, waiting while it has not applied the version. */
+/** Requests one replica's digest, retrying while it has not applied the version. */
 async function askReplica(
   request: DigestRequest,
   environment: CompareEnvironment,
@@ -139,7 +139,7 @@ function notReady(detail: string): TaosError {
   return new TaosError(ErrorCode.APP_NOT_READY, undefined, { detail });
 }
 
-/** Turns a failure of the cluster into a value, to be reported; a bug still rejects. */
+/** Returns a TaosError as a value, to be reported. Any other error still rejects. */
 async function orError<T>(work: Promise<T>): Promise<T | TaosError> {
   try {
     return await work;

@@ -23,7 +23,7 @@ import { convertInserted, type Literal, type ValueContext } from '@tdnode/sql';
 /** A column of the result. */
 export interface Source {
   readonly type: SqlType;
-  /** Of its timestamps. */
+  /** The precision of its timestamps. */
   readonly precision: Precision;
 }
 
@@ -31,8 +31,8 @@ export interface Source {
 const QUOTED_CHARACTERS = 64;
 
 /**
- * Whether the typed write converts every value as SQL does. It stores numbers exactly or refuses them, whereas SQL rounds
- * fractions and large integers, and takes any number as a BOOL.
+ * Whether the typed write converts every value as SQL does. It stores numbers exactly or refuses
+ * them, whereas SQL rounds fractions and large integers, and accepts any number as a BOOL.
  */
 export function isWrittenAsItIs({ type }: Source, { type: target }: Column): boolean {
   if (type === target) return true;
@@ -44,7 +44,10 @@ export function isWrittenAsItIs({ type }: Source, { type: target }: Column): boo
   return to !== 'float' || range[1] <= Number.MAX_SAFE_INTEGER;
 }
 
-/** One value in the type of a column or tag; throws 512 if it has none. A string is a copy. */
+/**
+ * Converts one value to the type of a column or tag, copying a string. Throws 512 if it does not
+ * fit.
+ */
 export function convertValue(
   value: TagValue,
   source: Source,
@@ -63,7 +66,7 @@ export function convertValue(
   return converted.value instanceof Uint8Array ? Uint8Array.from(converted.value) : converted.value;
 }
 
-/** The first `rows` values of a vector in the type of a column. */
+/** Converts the first `rows` values of a vector to the type of a column. */
 export function convertVector(
   vector: Vector,
   rows: number,

@@ -23,12 +23,12 @@ import type { StopSignal } from '../stop-signal.ts';
 import type { RowWriter } from '../write/tables/row-writer.ts';
 import { ResultMapping } from './result-mapping.ts';
 
-/** Tables of one write: creating them takes the mnode's thread without a pause. */
+/** The maximum number of tables per write, because creating them blocks the mnode's thread. */
 const TABLES_PER_WRITE = 4096;
-/** What a batch takes besides its values, for each column. */
+/** A batch's memory overhead per column. */
 const COLUMN_OVERHEAD_BYTES = 128;
 
-/** What the statement runs with. */
+/** The dependencies of the statement. */
 export interface CopyEnvironment {
   readonly select: SelectEnvironment;
   readonly writer: Pick<RowWriter, 'write'>;
@@ -110,7 +110,10 @@ class PendingWrites {
     this.#names.clear();
   }
 
-  /** The typed write takes any existing table of the name, whatever its supertable. */
+  /**
+   * Checks that existing tables belong to the target supertable. The typed write would accept any
+   * table of that name.
+   */
   async #requireChildTables(): Promise<void> {
     const { db, name, uid } = this.#table;
     for (const found of await this.#environment.select.mnode.tables(db, [...this.#names]))
@@ -139,7 +142,7 @@ async function* copiesOf(
   }
 }
 
-/** The whole result; throws 1803 if it does not fit. */
+/** Buffers the whole result. Throws 1803 if it exceeds the query's memory. */
 async function held(
   copies: AsyncIterable<Copy>,
   memory: QueryMemory,

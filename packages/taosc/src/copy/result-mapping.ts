@@ -29,9 +29,9 @@ export class ResultMapping {
   readonly #context: ValueContext;
   readonly #columns: (Link & { readonly isConverted: boolean })[];
   readonly #tags: Link[];
-  /** The result column that names the child table; -1 if the target is no supertable. */
+  /** The result column that names the child table, or -1 if the target is not a supertable. */
   readonly #nameAt: number;
-  /** Of the timestamps that go to the typed write. */
+  /** The precision of the timestamps passed to the typed write. */
   readonly #precision: Precision;
 
   /** `context` has the target's precision. Throws 512 if the names or the result do not fit the table. */

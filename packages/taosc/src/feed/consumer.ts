@@ -1,4 +1,7 @@
-/** A member of a consumer group. It reports to the mnode leader, which answers with the vgroups that it is to read. */
+/**
+ * A member of a consumer group. It sends heartbeats to the mnode leader, which responds with its
+ * assigned vgroups.
+ */
 import { randomBytes } from 'node:crypto';
 import { ErrorCode, TaosError, invalidOperation, sentenceOf, type Logger } from '@tdnode/common';
 import type { ConsumerReport, FeedOffsets } from '@tdnode/contracts';
@@ -10,7 +13,7 @@ import { GroupTopic, invalidOffset, type GroupMember } from './group-topic.ts';
 import { Polling, requireRead } from './polling.ts';
 
 const HEARTBEAT_MS = 500;
-/** How often positions are stored that have passed no rows, ms. */
+/** How often to commit positions that have advanced without any rows. */
 const IDLE_COMMIT_MS = 10_000;
 const NAME_BYTES_MAX = 192;
 const TOPICS_MAX = 100;
@@ -18,7 +21,10 @@ const SESSION_MS = { least: 2000, most: 1_800_000 };
 
 type Client = Pick<RequestContext, 'user' | 'clientAddress'>;
 
-/** Joins a group. The rows that are acknowledged after this has resolved are delivered to the group. Throws TaosError. */
+/**
+ * Joins a group. Every row acknowledged after this resolves is delivered to the group. Throws
+ * TaosError.
+ */
 export async function joinGroup(
   options: ConsumerOptions,
   client: Client,
@@ -67,7 +73,10 @@ class GroupConsumer implements Consumer, GroupMember {
   #idleSince: number;
   #autoCommitAt = 0;
   #idleCommitAt = 0;
-  /** Calls to the mnode follow each other, so that an older offset never replaces a newer one. Never rejects. */
+  /**
+   * Serializes the calls to the mnode, so that an older offset never replaces a newer one. Never
+   * rejects.
+   */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -127,7 +136,7 @@ class GroupConsumer implements Consumer, GroupMember {
     await this.#requireRights();
     await topic.requireOffset(vgId, offset);
     const reader = topic.requireReader(vgId);
-    // Storing idle positions must not undo this choice.
+    // Committing idle positions must not overwrite this offset.
     if (offset < reader.position) reader.takenEnd = Math.max(reader.takenEnd, reader.position);
     const refused = await this.#inOrder(() => topic.commit([[vgId, offset]]));
     if (refused.length > 0)
@@ -185,7 +194,7 @@ class GroupConsumer implements Consumer, GroupMember {
       for (const { reader } of this.#topics.values()) await reader.checkSource();
       await this.#heartbeat();
     } catch (error) {
-      // A consumer that cannot read must not keep others from it.
+      // A consumer that cannot read must release its vgroups to the others.
       if (!isTransient(error)) await this.#giveUpVgroups();
       throw error;
     }

@@ -1,4 +1,4 @@
-/** Single requests for the feed of a vgroup. */
+/** One-off requests to a vgroup's change feed. */
 import { decode } from '@tdnode/codec';
 import { ErrorCode, TaosError, assert, type VgId } from '@tdnode/common';
 import {
@@ -18,7 +18,7 @@ import type { FeedStart } from './feed-types.ts';
 
 type Vnodes = Pick<VnodeService, 'feed'>;
 
-/** Failures that pass when a vgroup or the mnode has a leader again. */
+/** Errors that clear once a vgroup or the mnode has a leader again. */
 const TRANSIENT: ReadonlySet<number> = new Set([
   ErrorCode.APP_NOT_READY,
   ErrorCode.MND_ACTION_IN_PROGRESS,
@@ -33,13 +33,13 @@ const TRANSIENT: ReadonlySet<number> = new Set([
   ErrorCode.VND_NOT_SYNCED,
 ]);
 
-/** Whether a reader retries after this error without telling its client. */
+/** Whether a reader retries after this error instead of reporting it to its client. */
 export function isTransient(error: unknown): boolean {
   if (error instanceof NetworkError || error instanceof RedirectError) return true;
   return error instanceof TaosError && TRANSIENT.has(error.code);
 }
 
-/** The head of a response, and the frames after it. */
+/** Splits a response into its header and the remaining frames. */
 export async function openResponse(
   stream: ResponseStream,
 ): Promise<{ readonly head: FeedHead; readonly rest: AsyncIterable<Uint8Array> }> {
@@ -51,7 +51,7 @@ export async function openResponse(
   return { head, rest: { [Symbol.asyncIterator]: () => frames } };
 }
 
-/** The response to a request that wants no rows. */
+/** Sends a request that selects no rows, and returns the response's header. */
 export async function headOf(
   vnodes: Vnodes,
   vgId: number,
@@ -65,13 +65,16 @@ export async function headOf(
   }
 }
 
-/** The vgroups that were split from one. */
+/** The vgroups that were split from `parent`. */
 export function splitsOf({ vgroups }: FeedLayout, parent: number): FeedSplit[] {
   const children = vgroups.filter((vgroup) => vgroup.parent === parent);
   return children.map(({ vgId, parentOffset }) => ({ vgId, offset: parentOffset }));
 }
 
-/** What a vgroup retains, once all that it has logged is final. It keeps its records from `start` on for a while. */
+/**
+ * The offsets that a vgroup retains, once everything in its WAL is committed. The vgroup then keeps
+ * its records from `start` on for a while.
+ */
 export function boundsOf(
   vnodes: Vnodes,
   vgId: number,
@@ -82,7 +85,10 @@ export function boundsOf(
   return headOf(vnodes, vgId, { selection: { kind: 'bounds' }, from, splits });
 }
 
-/** The offsets of a new reader. A vgroup that comes back with `undrop` is read from wherever it begins then. */
+/**
+ * The starting offsets of a new reader. A vgroup that `undrop` restores later is read from its
+ * first record.
+ */
 export async function startOffsets(
   vnodes: Vnodes,
   layout: FeedLayout,
@@ -97,7 +103,7 @@ export async function startOffsets(
   return [...open, ...layout.closed.map((vgId) => [vgId, OLDEST_OFFSET] as const)];
 }
 
-/** The error of a reader whose next rows are gone. */
+/** The error for a reader whose next rows are no longer retained. */
 export function rowsLost(detail: string): TaosError {
   return new TaosError(ErrorCode.WAL_SIZE_LIMIT, 'Offset is out of range', {
     detail: `${detail}, so rows were missed. To go on, seek to a retained offset, drop the consumer group, or subscribe without the resume token`,

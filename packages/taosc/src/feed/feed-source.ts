@@ -1,4 +1,7 @@
-/** What a topic or subscription selects from the feed, planned against the current schema, and how its responses become rows. */
+/**
+ * Plans a topic or subscription against the current schema, and decodes its feed responses into
+ * rows.
+ */
 import { decode } from '@tdnode/codec';
 import {
   ErrorCode,
@@ -38,13 +41,13 @@ import {
 import { planEnvironmentOf, type SelectEnvironment } from '../select.ts';
 import type { FeedRows, Subscription } from './feed-types.ts';
 
-/** A source as it was written. */
+/** An unplanned source, with the context that it was written in. */
 export interface SourceText {
   readonly source: TopicSource;
   readonly session: Session;
   /** The value of `now`, ms since 1970. */
   readonly now: number;
-  /** The table or supertable that it was created for; omitted: whichever has the name. */
+  /** The table or supertable that it was created for. Default: whichever has the name now. */
   readonly uid?: number;
 }
 
@@ -55,7 +58,7 @@ export interface FeedSource {
   readonly table: TableMeta | undefined;
   readonly selection: FeedSelection;
   readonly head: Subscription['head'];
-  /** The rows in the frames that follow a head. */
+  /** Decodes the frames that follow a response's header. */
   rowsOf(frames: AsyncIterable<Uint8Array>): AsyncGenerator<FeedRows>;
 }
 
@@ -200,7 +203,7 @@ async function* databaseRows(
   }
 }
 
-/** Takes the last column of a batch as the names of its tables. */
+/** Splits off a batch's last column, which holds each row's table name. */
 function withTables({ rows, columns }: Batch): Pick<FeedRows, 'batch' | 'tables'> {
   return { batch: { rows, columns: columns.slice(0, -1) }, tables: columns.at(-1) as StrVector };
 }

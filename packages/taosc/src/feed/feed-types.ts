@@ -1,4 +1,4 @@
-/** The change feed as protocol adapters see it. Page: docs/protocol/feed.md. */
+/** The change feed's interface for protocol adapters (docs/protocol/feed.md). */
 import type { Batch, Precision, StrVector } from '@tdnode/common';
 import type { AnswerColumn } from '../sql-service.ts';
 
@@ -14,20 +14,24 @@ export interface FeedRows {
   readonly tables: StrVector | undefined;
 }
 
-/** What a poll returns. */
+/** The result of a poll. */
 export interface FeedMessage extends FeedRows {
   /** Empty for a subscription to a select. */
   readonly topic: string;
   readonly db: string;
   readonly vgId: number;
-  /** Reading from this offset delivers these rows again. Consecutive messages may have the same one. */
+  /**
+   * Reading from this offset delivers these rows again. Consecutive messages may share an offset.
+   */
   readonly offset: number;
 }
 
 /** Where a reader without stored offsets begins: at the oldest retained row, or after the newest. */
 export type FeedStart = 'earliest' | 'latest';
 
-/** Common to subscriptions and consumers. Its calls must not overlap, but for `close`. */
+/**
+ * The methods common to subscriptions and consumers. Calls must not overlap, except for `close`.
+ */
 export interface FeedReader {
   /**
    * The next message; undefined if none came within `waitMs`, or if the reader was closed. A vgroup that is unavailable is retried
@@ -38,11 +42,14 @@ export interface FeedReader {
 
 /** A reader of all vgroups that keeps its offsets itself. */
 export interface Subscription extends FeedReader {
-  /** The columns of its messages, as planned now; undefined for the topic of a database. */
+  /** The current columns of its messages. Undefined for a database topic. */
   readonly head:
     | (Pick<FeedRows, 'columns' | 'precision'> & { readonly hasTables: boolean })
     | undefined;
-  /** Resumes after all messages that `poll` has returned. It has only characters of base64url. */
+  /**
+   * A token that resumes after all messages that `poll` has returned. It has only base64url
+   * characters.
+   */
   readonly token: string;
   close(): void;
 }
@@ -50,18 +57,18 @@ export interface Subscription extends FeedReader {
 /** What a subscription reads. A select is in the dialect and database of its request. */
 export type SubscriptionSource = { readonly topic: string } | { readonly sql: string };
 
-/** How a consumer joins its group. */
+/** The options for joining a consumer group. */
 export interface ConsumerOptions {
   readonly group: string;
   readonly clientId: string;
   readonly topics: readonly string[];
-  /** For a group that is new to a topic; `none` refuses that. */
+  /** Where a group that is new to a topic starts. With `none`, joining such a topic fails. */
   readonly start: FeedStart | 'none';
   /** How often `poll` commits the messages of earlier polls; undefined: never. */
   readonly autoCommitMs: number | undefined;
   /** How long its vgroups stay assigned after its dnode has gone silent. */
   readonly sessionMs: number;
-  /** Without a poll for so long, it gives up its vgroups until the next one. */
+  /** After this long without a poll, the consumer releases its vgroups until the next poll. */
   readonly maxPollMs: number;
 }
 
@@ -81,12 +88,15 @@ export interface Consumer extends FeedReader {
   commit(): Promise<void>;
   /** Stores one offset of an assigned vgroup. */
   commitOffset(topic: string, vgId: number, offset: number): Promise<void>;
-  /** The group's stored offset; undefined: it has none for this vgroup. */
+  /** The group's committed offset for this vgroup, or undefined if it has none. */
   committed(topic: string, vgId: number): Promise<number | undefined>;
-  /** The next offset that it will read of an assigned vgroup. */
+  /** The next offset to read from an assigned vgroup. */
   position(topic: string, vgId: number): number;
   seek(topic: string, vgId: number, offset: number): Promise<void>;
   assignment(topic: string): Promise<VgroupAssignment[]>;
-  /** Leaves the group. `isDone`: the client has processed its last message, so automatic commits include that. Never rejects. */
+  /**
+   * Leaves the group. If `isDone`, the client has processed its last message, so an automatic
+   * commit includes it. Never rejects.
+   */
   close(isDone: boolean): Promise<void>;
 }

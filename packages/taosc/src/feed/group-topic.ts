@@ -1,4 +1,4 @@
-/** One topic of a consumer: its vgroups, and the offsets that it stores for its group. */
+/** One topic of a consumer: its assigned vgroups and the offsets that it commits. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 import type { FeedOffsets, TopicAssignment, TopicDefinition } from '@tdnode/contracts';
 import type { SelectEnvironment } from '../select.ts';
@@ -8,7 +8,7 @@ import type { ConsumerOptions, VgroupAssignment } from './feed-types.ts';
 import { TopicReader } from './topic-reader.ts';
 import type { VgroupReader } from './vgroup-reader.ts';
 
-/** The consumer, as its topics know it. */
+/** The parts of a consumer that its topics use. */
 export interface GroupMember {
   readonly id: string;
   readonly options: ConsumerOptions;
@@ -16,16 +16,16 @@ export interface GroupMember {
   readonly onChange: () => void;
 }
 
-/** Its methods throw TaosError. */
+/** Tracks one topic's assignment and offsets for a consumer. Its methods throw TaosError. */
 export class GroupTopic {
   readonly reader: TopicReader;
   readonly uid: number;
   readonly #member: GroupMember;
   #committed = new Map<number, number>();
-  /** The positions when the client last polled, by which time it had processed all before. */
+  /** The positions at the client's last poll. All earlier messages count as processed. */
   #processed = new Map<VgroupReader, number>();
 
-  /** Plans the topic, and creates the group if it is new to it. */
+  /** Plans the topic, and creates the group's offsets if the group is new to the topic. */
   static async open(definition: TopicDefinition, member: GroupMember): Promise<GroupTopic> {
     const { environment, options, onChange } = member;
     const { mnode, vnodes } = environment;
@@ -54,26 +54,31 @@ export class GroupTopic {
     this.#member = member;
   }
 
-  /** The client has polled again. */
+  /** Marks all returned messages as processed. Called at the start of each poll. */
   noteProcessed(): void {
     this.#processed = new Map(
       Array.from(this.reader.readers.values(), (one) => [one, one.position]),
     );
   }
 
-  /** Takes the mnode's assignment. Returns the processed offsets of the vgroups that it has given up. */
+  /**
+   * Applies the mnode's assignment. Returns the processed offsets of the vgroups that were revoked.
+   */
   assign({ layout, vgIds, committed }: TopicAssignment): FeedOffsets {
     const lost = [...this.#processed].filter(
       ([one]) => !vgIds.includes(one.vgId) && this.reader.readers.get(one.vgId) === one,
     );
-    // What this consumer has committed meanwhile is newer than the response.
+    // This consumer's own commits may be newer than the response.
     const own = [...this.#committed].filter(([vgId]) => this.reader.readers.has(vgId));
     this.#committed = new Map([...committed, ...own]);
     this.reader.assign(layout, vgIds, committed);
     return lost.map(([{ vgId }, offset]) => [vgId, offset]);
   }
 
-  /** The offsets after all that was polled; with `isProcessed`, those before the last poll, if they are ahead of the stored ones. */
+  /**
+   * The offsets after all polled messages. With `isProcessed`, the offsets at the last poll
+   * instead, unless they are behind the committed ones.
+   */
   positions(isProcessed: boolean): FeedOffsets {
     return [...this.reader.readers.values()].flatMap((one) => {
       const offset = isProcessed ? this.#processed.get(one) : one.position;
@@ -82,7 +87,10 @@ export class GroupTopic {
     });
   }
 
-  /** Positions that have only passed records without rows for this topic. Storing them keeps an idle group within the retained WAL. */
+  /**
+   * Positions that have advanced only over records with no rows for this topic. Committing them
+   * keeps an idle group within the retained WAL.
+   */
   idlePositions(): FeedOffsets {
     return [...this.reader.readers.values()].flatMap(({ vgId, position, takenEnd }) => {
       const committed = this.#committed.get(vgId) ?? 0;
@@ -90,7 +98,10 @@ export class GroupTopic {
     });
   }
 
-  /** Stores the offsets that have changed; returns the vgroups that another consumer reads now, which are left out. */
+  /**
+   * Commits the offsets that have changed. Skips and returns the vgroups that now belong to another
+   * consumer.
+   */
   async commit(all: FeedOffsets): Promise<readonly number[]> {
     const { environment, options, id } = this.#member;
     const offsets = all.filter(([vgId, offset]) => this.#committed.get(vgId) !== offset);
@@ -111,7 +122,7 @@ export class GroupTopic {
     );
   }
 
-  /** Throws unless this consumer reads the vgroup, and that retains the offset. */
+  /** Throws unless this consumer reads the vgroup and the offset is retained. */
   async requireOffset(vgId: number, offset: number): Promise<void> {
     const { begin, end } = await this.assignmentOf(vgId);
     if (Number.isInteger(offset) && offset >= begin && offset <= end) return;
@@ -129,7 +140,7 @@ export class GroupTopic {
   }
 }
 
-/** 915. */
+/** Creates error 915, for an invalid offset or vgroup. */
 export function invalidOffset(detail: string): TaosError {
   return new TaosError(ErrorCode.MND_INVALID_TOPIC_OPTION, 'Invalid offset or vgroup', { detail });
 }

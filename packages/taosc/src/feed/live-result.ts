@@ -1,4 +1,7 @@
-/** The result of `subscribe`: the rows of a subscription, until the statement is killed or its client leaves. */
+/**
+ * The result of `subscribe`: it streams rows until the statement is killed or its client
+ * disconnects.
+ */
 import {
   ErrorCode,
   SqlType,
@@ -17,7 +20,7 @@ import { openSubscription } from './subscription.ts';
 
 const TABLE_COLUMN: AnswerColumn = { name: 'tbname', type: SqlType.BINARY, bytes: TABLE_NAME_MAX };
 
-/** The topic of a supertable gets `tbname` as a last column. Throws TaosError. */
+/** Runs the statement. A supertable's topic gets `tbname` as its last column. Throws TaosError. */
 export async function executeSubscribe(
   { source, from }: Subscribe,
   session: Session,

@@ -1,4 +1,7 @@
-/** What subscriptions and consumers share: waiting for a message, the user's right to read, and work that repeats in the background. */
+/**
+ * Logic shared by subscriptions and consumers: waiting for a message, rechecking read rights, and
+ * periodic background work.
+ */
 import { ErrorCode, TaosError, requireAccess } from '@tdnode/common';
 import type { SelectEnvironment } from '../select.ts';
 import { isTransient } from './feed-requests.ts';
@@ -19,7 +22,7 @@ export async function requireRead(
   requireAccess(user, [{ db, right: 'read' }]);
 }
 
-/** A reader whose user is dropped ends like one whose password has changed. */
+/** Reports a dropped user as a failed login, as for a changed password. */
 function asFailedLogin(error: unknown): never {
   if (!(error instanceof TaosError) || error.code !== ErrorCode.MND_INVALID_USER) throw error;
   throw new TaosError(ErrorCode.RPC_AUTH_FAILURE, undefined, {
@@ -27,15 +30,15 @@ function asFailedLogin(error: unknown): never {
   });
 }
 
-/** The topics of one client. */
+/** Polls the topics of one client. */
 export class Polling {
-  /** The one that was served longest ago comes first. */
+  /** Least recently served first. */
   readonly topics: TopicReader[] = [];
   readonly #environment: SelectEnvironment;
   readonly #user: string;
   readonly #polls = new Waker();
   readonly #background = new Waker();
-  /** The lasting error of the background work. */
+  /** The persistent error of the background work, if any. */
   #problem: unknown;
   #isClosed = false;
 
@@ -48,10 +51,10 @@ export class Polling {
     return this.#isClosed;
   }
 
-  /** Lets a waiting poll look again. */
+  /** Wakes a waiting poll. */
   readonly wake = (): void => this.#polls.wake();
 
-  /** `FeedReader.poll`. */
+  /** Implements `FeedReader.poll`. */
   async poll(waitMs: number): Promise<FeedMessage | undefined> {
     const { clock } = this.#environment;
     const deadline = clock.monotonic() + waitMs;
@@ -92,7 +95,7 @@ export class Polling {
     this.wake();
   }
 
-  /** False while the mnode cannot be asked. */
+  /** Checks the user's read rights. Returns false while the mnode is unavailable. */
   async #mayRead(): Promise<boolean> {
     try {
       for (const { source } of this.topics)

@@ -1,10 +1,10 @@
-/** The offsets of a subscription as a text that its client keeps. Pure. */
+/** Encodes a subscription's offsets as a token that its client keeps. Pure. */
 import { invalidOperation } from '@tdnode/common';
 import type { FeedOffsets } from '@tdnode/contracts';
 
-/** What a token says. */
+/** The contents of a token. */
 export interface ResumePoint {
-  /** When the database was created, which tells it from others. */
+  /** The database's creation time, which identifies it. */
   readonly created: number;
   readonly offsets: FeedOffsets;
 }
@@ -15,7 +15,9 @@ export function encodeToken({ created, offsets }: ResumePoint): string {
   return [Math.floor(created).toString(36), ...pairs, `n${pairs.length}n`].join('_');
 }
 
-/** Throws 512 for a text that is not a token of the database that was created at this time. */
+/**
+ * Decodes a token. Throws 512 unless it is valid and belongs to the database created at `created`.
+ */
 export function decodeToken(token: string, created: number): FeedOffsets {
   const [head = '', ...rest] = token.split('_');
   const pairs = rest.slice(0, -1);

@@ -1,12 +1,18 @@
-/** The periodic lookups of all readers in one thread. Equal ones share a call, so that many idle readers cost the mnode no more than one. */
+/**
+ * Deduplicates the periodic lookups of all readers in a thread, so that many idle readers cost the
+ * mnode no more than one.
+ */
 import type { MnodeService } from '@tdnode/contracts';
 
-/** How long a response is shared, from its request on. A reader's first periodic lookup comes later than this after it was opened. */
+/**
+ * How long a response is shared, counted from its request. A new reader's first periodic lookup
+ * must wait longer than this.
+ */
 export const SHARED_MS = 400;
 
 const lookups = new WeakMap<MnodeService, Map<string, Promise<unknown>>>();
 
-/** The result of `ask`, or of a recent call with the same key. */
+/** Returns the result of `lookUp`, or of a recent call with the same key. */
 export function sharedLookup<T>(
   mnode: MnodeService,
   key: readonly string[],

@@ -12,13 +12,15 @@ import { decodeToken, encodeToken } from './resume-token.ts';
 import { SHARED_MS, sharedLookup } from './shared-lookups.ts';
 import { TopicReader } from './topic-reader.ts';
 
-/** How often it looks for new vgroups and changed tables, ms. */
+/** How often a subscription checks for new vgroups and changed tables. */
 const REFRESH_MS = 500;
 
 /** Where a subscription begins. */
 export type SubscriptionStart = FeedStart | { readonly token: string };
 
-/** Rows that are acknowledged after it has resolved are delivered. Throws TaosError. */
+/**
+ * Opens a subscription. Every row acknowledged after this resolves is delivered. Throws TaosError.
+ */
 export async function openSubscription(
   what: Subscribe['source'],
   start: SubscriptionStart,
@@ -51,7 +53,7 @@ export async function openSubscription(
   });
   polling.topics.push(reader);
   reader.assign(layout, vgIdsOf(layout), offsets);
-  // All subscriptions of a thread wake together, which costs less than each at a time of its own.
+  // All subscriptions of a thread wake together, which is cheaper than separate wake-ups.
   const pauseMs = (): number =>
     SHARED_MS + 1 + REFRESH_MS - ((performance.now() + SHARED_MS) % REFRESH_MS);
   polling.repeat(pauseMs, async () => {
@@ -75,7 +77,7 @@ function vgIdsOf({ vgroups }: FeedLayout): number[] {
   return vgroups.map(({ vgId }) => vgId);
 }
 
-/** Throws if the topic or the database was dropped, also if another has its name now. */
+/** Throws if the topic or the database was dropped, even if its name has been reused. */
 async function currentLayout(
   { mnode }: SelectEnvironment,
   { db, created }: { readonly db: string; readonly created: number },

@@ -8,7 +8,7 @@ export const NOT_READ = Infinity;
 
 type Environment = Pick<SelectEnvironment, 'mnode' | 'vnodes'>;
 
-/** The offsets after all that the vgroups of a table or supertable have logged. */
+/** The offsets at the end of the feeds of a table's or supertable's vgroups. */
 export async function endOffsets(
   source: TableMeta,
   environment: Environment,
@@ -20,7 +20,10 @@ export async function endOffsets(
   return [...ends, ...others.map(({ vgId }) => [vgId, NOT_READ] as const)];
 }
 
-/** The vgroups whose feeds may have rows of a table or supertable: for a table, its own and those that this was split from. */
+/**
+ * The vgroups whose feeds may have rows of a table or supertable. For a table, these are its own
+ * vgroup and those that it was split from.
+ */
 export async function vgroupsOf(
   { db, name, kind, vgId }: TableMeta,
   { mnode }: Environment,
@@ -29,7 +32,7 @@ export async function vgroupsOf(
   const parents = new Map(layout.vgroups.map((vgroup) => [vgroup.vgId, vgroup.parent]));
   if (kind === 'stable') return { layout, wanted: new Set(parents.keys()) };
   const [table] = await mnode.tables(db, [name]);
-  // A split between the two calls: the new vgroup is read from its beginning next time.
+  // If a split happened between the two calls, the new vgroup is read from its beginning next time.
   const own: number = table !== undefined && parents.has(table.vgId) ? table.vgId : vgId;
   const wanted = new Set<number>();
   for (let id = own; parents.has(id); id = parents.get(id)!) wanted.add(id);

@@ -1,4 +1,7 @@
-/** Reads some vgroups of one topic or select, and hands out their rows in turn. The rows of a table that a split has moved stay in order. */
+/**
+ * Reads some vgroups of one topic or select, and returns their rows round-robin. The rows of a
+ * table that a split has moved stay in order.
+ */
 import {
   OLDEST_OFFSET,
   type FeedLayout,
@@ -13,7 +16,7 @@ import type { FeedMessage } from './feed-types.ts';
 import { sharedLookup } from './shared-lookups.ts';
 import { VgroupReader, type VgroupHost } from './vgroup-reader.ts';
 
-/** What it is made of. */
+/** The dependencies of a `TopicReader`. */
 export interface TopicParts {
   /** Empty for a select. */
   readonly name: string;
@@ -23,18 +26,20 @@ export interface TopicParts {
   readonly onChange: () => void;
 }
 
-/** It reads nothing until `assign`. */
+/**
+ * Combines the readers of a topic's assigned vgroups. It reads nothing until `assign` is called.
+ */
 export class TopicReader implements VgroupHost {
   readonly name: string;
   readonly environment: SelectEnvironment;
   readonly onChange: () => void;
   source: FeedSource;
   readonly #text: SourceText;
-  /** The one that was served longest ago comes first. */
+  /** Least recently served first. */
   readonly #readers = new Map<number, VgroupReader>();
   /** The last known offsets of the vgroups that it does not read. */
   readonly #others = new Map<number, number>();
-  /** Vgroups whose position the client has chosen. */
+  /** Vgroups whose position the client has set with `seek`. */
   readonly #sought = new Set<number>();
   #layout: FeedLayout = { created: 0, vgroups: [], closed: [] };
   #vgroups = new Map<number, FeedVgroup>();
@@ -53,13 +58,16 @@ export class TopicReader implements VgroupHost {
     return this.#readers;
   }
 
-  /** The offsets after all that was taken, and the last known ones of other vgroups. */
+  /** The offsets after all returned rows, plus the last known offsets of the other vgroups. */
   get offsets(): FeedOffsets {
     const own = Array.from(this.#readers, ([vgId, { position }]) => [vgId, position] as const);
     return [...new Map([...this.#others, ...own])].toSorted(([a], [b]) => a - b);
   }
 
-  /** Reads these vgroups from now on. One that is new to it begins at its offset in `stored`, or else at its first record. */
+  /**
+   * Sets the vgroups to read. A newly assigned one starts at its offset in `stored`, or else at its
+   * first record.
+   */
   assign(layout: FeedLayout, vgIds: readonly number[], stored: FeedOffsets): void {
     this.#layout = layout;
     this.#vgroups = new Map(layout.vgroups.map((vgroup) => [vgroup.vgId, vgroup]));
@@ -84,7 +92,7 @@ export class TopicReader implements VgroupHost {
     this.assign(this.#layout, [], []);
   }
 
-  /** Continues a vgroup that it reads at another offset. */
+  /** Moves an assigned vgroup to another offset. */
   seek(vgId: number, offset: number): void {
     const before = this.#readers.get(vgId);
     if (before === undefined) return;
@@ -95,7 +103,10 @@ export class TopicReader implements VgroupHost {
     this.#sought.add(vgId);
   }
 
-  /** The next message, if one is ready. Throws why a vgroup cannot go on, once its earlier rows are taken. */
+  /**
+   * Returns the next message, if one is ready. Throws a vgroup's error once its earlier rows have
+   * been returned.
+   */
   take(): FeedMessage | undefined {
     let next: VgroupReader | undefined;
     for (const reader of this.#readers.values()) {
@@ -123,7 +134,10 @@ export class TopicReader implements VgroupHost {
     return this.#replanning;
   }
 
-  /** Plans again if the source's table has changed. A vnode notices that only while it has the table. */
+  /**
+   * Plans again if the source's table has changed. A vnode detects that only while it has the
+   * table.
+   */
   async checkSource(): Promise<void> {
     const { table } = this.source;
     if (table === undefined) return;
@@ -137,7 +151,9 @@ export class TopicReader implements VgroupHost {
     for (const reader of this.#readers.values()) reader.close();
   }
 
-  /** Whether earlier rows of a vgroup's tables are still to be taken from the vgroup that it was split from. */
+  /**
+   * Whether the vgroup that this one was split from still has earlier rows of its tables to return.
+   */
   #waitsForParent(vgId: number): boolean {
     const { parent, parentOffset } = this.#vgroups.get(vgId)!;
     if (parent === 0) return false;

@@ -1,4 +1,4 @@
-/** Reads the feed of one vgroup ahead of its consumer, by a bounded number of batches. */
+/** Prefetches a bounded number of batches from one vgroup's feed. */
 import type { VgId } from '@tdnode/common';
 import {
   OLDEST_OFFSET,
@@ -13,22 +13,25 @@ import type { FeedSource } from './feed-source.ts';
 import type { FeedRows } from './feed-types.ts';
 import { Waker } from './waker.ts';
 
-/** Batches that are held for the consumer. The vnode sends a few more, as far as its stream's credit allows. */
+/**
+ * The maximum number of queued batches. The vnode sends a few more, as far as its stream's credit
+ * allows.
+ */
 const QUEUED_MAX = 2;
 /** How long a vnode holds a read that has no rows yet, ms. */
 const LONG_POLL_MS = 8000;
 const RETRY_MS = 200;
-/** The pause after an error that the consumer is told, ms. */
+/** The pause after an error that is reported to the consumer. */
 const ERROR_RETRY_MS = 2000;
 
-/** What a vgroup's reader needs of its topic's. */
+/** The parts of the topic reader that a vgroup reader uses. */
 export interface VgroupHost {
   readonly environment: Pick<SelectEnvironment, 'mnode' | 'vnodes'>;
   readonly source: FeedSource;
   splitsOf(vgId: number): readonly FeedSplit[];
   /** Plans the source again; throws TaosError. */
   replan(): Promise<void>;
-  /** Rows or an error can be taken, or the position has advanced. */
+  /** Called when rows or an error are ready, or the position has advanced. */
   onChange(): void;
 }
 
@@ -45,14 +48,14 @@ interface Queued extends OffsetRows {
   after: number;
 }
 
-/** It begins at once, and runs until `close`. To seek, make another. */
+/** Reads one vgroup's feed from construction until `close`. To seek, create a new reader. */
 export class VgroupReader {
   readonly vgId: number;
   /** All rows before this offset have been taken. */
   position: number;
   /** No row that was taken has this offset or a later one. */
   takenEnd = 0;
-  /** Why it cannot go on; it keeps trying. */
+  /** The error that blocks it, if any. It keeps retrying. */
   error: unknown;
   readonly #host: VgroupHost;
   readonly #queue: Queued[] = [];
@@ -107,7 +110,10 @@ export class VgroupReader {
     }
   }
 
-  /** Returns how long to pause. A response that breaks off is read again from its beginning. */
+  /**
+   * Sends one request and returns how long to pause. An interrupted response is read again from its
+   * beginning.
+   */
   async #readOnce(): Promise<number> {
     const host = this.#host;
     const { source } = host;
@@ -132,7 +138,10 @@ export class VgroupReader {
       : RETRY_MS;
   }
 
-  /** The last rows are known as such only when the response has ended, so each batch waits for the next. */
+  /**
+   * The last batch is known only when the response ends, so each batch is queued when the next
+   * arrives.
+   */
   async #queueRows(all: AsyncIterable<FeedRows>, { begin, next }: FeedHead): Promise<void> {
     const offset = this.#next === OLDEST_OFFSET ? begin : this.#next;
     let last: FeedRows | undefined;
@@ -156,7 +165,7 @@ export class VgroupReader {
     while (this.#queue.length >= QUEUED_MAX && !this.#isClosed) await this.#waker.wait(Infinity);
   }
 
-  /** A leader that began with a snapshot may get the records from another replica. */
+  /** A leader that started from a snapshot may fetch the missing records from another replica. */
   async #recover({ begin, end, first }: FeedHead): Promise<void> {
     const { vgId } = this;
     const offset = this.#next;

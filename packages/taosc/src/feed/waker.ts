@@ -1,4 +1,4 @@
-/** Lets one task sleep until another has something for it. */
+/** Lets one task sleep until another wakes it. */
 export class Waker {
   #wake: (() => void) | undefined;
 

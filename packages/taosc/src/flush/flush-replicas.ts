@@ -18,21 +18,30 @@ const CONCURRENT_VGROUPS = 4;
 /** Between these bounds, the pause between polls is a tenth of the time waited so far. */
 const MIN_POLL_MS = 25;
 const MAX_POLL_MS = 500;
-/** How long a follower may take to apply the version, and to answer one request. */
+/** How long a follower may take to apply the version, and to respond to one request. */
 const CATCH_UP_MS = 10_000;
-/** How long a replica may make no progress. A vnode retries a failing flush without end, as on a full disk. */
+/**
+ * How long a replica may make no progress. A vnode retries a failing flush indefinitely, for
+ * example on a full disk.
+ */
 const STALL_MS = 600_000;
-/** The backlog shrinks by whole partitions, so a large one gets the time that it takes at this rate, too. */
+/**
+ * The backlog shrinks by whole partitions, so a large one also gets the time that it would take at
+ * this rate.
+ */
 const SLOWEST_BYTES_PER_MS = 1000;
 
-/** What a flush needs, and whether a compaction follows it. */
+/** The dependencies of a flush, and whether a compaction follows it. */
 export interface FlushEnvironment extends CompareEnvironment {
   readonly compacts: boolean;
-  /** Whether a replica that cannot be reached is no error, as long as another of its vgroup is. */
+  /**
+   * Whether an unreachable replica is ignored, provided that another replica of its vgroup is
+   * reachable.
+   */
   readonly skipsOffline?: boolean;
 }
 
-/** A replica that has not answered for `CATCH_UP_MS`. */
+/** The error for a replica that has not responded for `CATCH_UP_MS`. */
 class SilentReplica extends TaosError {}
 
 /** Resolves when all replicas are done. Otherwise it finishes those that it can, and throws an error that names the others. */
@@ -120,7 +129,7 @@ async function flushReplica(request: FlushRequest, environment: CompareEnvironme
   }
 }
 
-/** Undefined: the replica cannot answer now. */
+/** Polls a replica's progress. Returns undefined if it cannot respond now. */
 async function askReplica(
   request: FlushRequest,
   { vnodes }: CompareEnvironment,

@@ -16,7 +16,7 @@ export async function vgroupsOfDatabase(
   });
 }
 
-/** Each vgroup once, of any databases. Throws for an id that no vgroup has. */
+/** Finds vgroups by id in any database, without duplicates. Throws for an unknown id. */
 export async function vgroupsById(
   ids: readonly Literal[],
   mnode: MnodeService,

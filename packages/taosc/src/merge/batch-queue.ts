@@ -1,14 +1,15 @@
-/** Batches that another thread sends, for one reader: he gives credit back as he takes them. */
-
-/** What the sender hears. */
+/** Callbacks that pass flow control to the sender. */
 export interface QueueListener {
-  /** So many batches were taken since the last call. */
+  /** Called with the number of batches consumed since the last call. */
   readonly taken: (count: number) => void;
-  /** The reader takes no more. */
+  /** Called when the reader stops reading. */
   readonly left?: () => void;
 }
 
-/** See the head of this file. */
+/**
+ * Queues batches from another thread for one reader, and returns credit to the sender as they are
+ * consumed.
+ */
 export class BatchQueue implements AsyncIterable<Uint8Array> {
   readonly #listener: QueueListener;
   readonly #step: number;
@@ -18,19 +19,18 @@ export class BatchQueue implements AsyncIterable<Uint8Array> {
   #error: unknown;
   #wake: (() => void) | undefined;
 
-  /** `step`: how many batches are taken before the sender hears of it. */
+  /** `step` is the number of batches consumed before credit is returned. */
   constructor(listener: QueueListener, step: number) {
     this.#listener = listener;
     this.#step = step;
   }
 
-  /** Adds batches. */
   push(batches: readonly Uint8Array[]): void {
     for (const batch of batches) this.#batches.push(batch);
     this.#wake?.();
   }
 
-  /** No more batches come; with an error the reader gets it behind those that are there. */
+  /** Ends the stream. The reader gets an error only after the queued batches. */
   end(error?: unknown): void {
     if (this.#isEnded) return;
     this.#isEnded = true;

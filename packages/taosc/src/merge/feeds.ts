@@ -1,17 +1,18 @@
-/** What the fragments of one plan send, on its way to the merge thread that wants it. */
 import { failureOf } from '@tdnode/contracts';
 import { targetsOfPlan, type QueryPlan } from '@tdnode/query';
 import type { MergePort } from './merge-port.ts';
 import type { PlanInputs } from './plan-inputs.ts';
 import { BATCHES_UNDER_WAY, owned, type FromMerge } from './protocol.ts';
 
-/** See the head of this file. */
+/**
+ * Forwards the batches of one plan's fragments to its merge thread, with credit-based flow control.
+ */
 export class Feeds {
   readonly #port: MergePort;
   readonly #plan: QueryPlan;
   readonly #inputs: PlanInputs;
   readonly #feeds = new Map<number, { credit: number; isOver: boolean; wake?: () => void }>();
-  /** Of all batches so far. */
+  /** The total bytes forwarded. */
   sentBytes = 0;
 
   constructor(port: MergePort, plan: QueryPlan, inputs: PlanInputs) {
@@ -20,7 +21,7 @@ export class Feeds {
     this.#inputs = inputs;
   }
 
-  /** Takes what the thread says of its inputs. */
+  /** Handles a message from the thread about one of its inputs. */
   receive(message: Exclude<FromMerge, { kind: 'answer' }>): void {
     if (message.kind === 'open') {
       void this.#feed(message.target);
@@ -32,7 +33,7 @@ export class Feeds {
     feed.wake?.();
   }
 
-  /** The thread wants nothing any more. */
+  /** Stops forwarding all inputs. */
   end(): void {
     for (const feed of this.#feeds.values()) {
       feed.isOver = true;

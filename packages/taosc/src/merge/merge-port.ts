@@ -1,25 +1,29 @@
-/** A merge thread as the main thread holds it. It runs the built code: a worker cannot load TypeScript. */
+/**
+ * The main thread's side of a merge thread. The thread runs the built code, because a worker cannot
+ * load TypeScript.
+ */
 import { Worker } from 'node:worker_threads';
 import { threadEntry } from '@tdnode/common';
 import type { FromMerge, ToMerge } from './protocol.ts';
 import type { QueryRoom } from './query-room.ts';
 
-/** The way to a merge thread. */
+/** A handle to a merge thread. */
 export interface MergePort {
   post(message: ToMerge, transfer: readonly ArrayBuffer[]): void;
   listen(receive: (message: FromMerge) => void): void;
-  /** Calls `gone` when the thread has ended by itself. */
+  /** Calls `listener` if the thread exits without `terminate`. */
   onGone(gone: (error: Error) => void): void;
   terminate(): void;
 }
 
 /**
- * A thread's short-lived memory: batches lie outside of V8's heap, and what is made of one dies with it. V8's default of 48 costs eight
- * threads at work 100 MiB.
+ * The size of a merge thread's young generation. It can be small, because batches are off-heap and
+ * the objects made from them are short-lived. V8's default of 48 MiB costs 100 MiB for eight busy
+ * threads.
  */
 const YOUNG_GENERATION_MIB = 4;
 
-/** Starts a thread, which takes what it needs from `room`. */
+/** Starts a merge thread that draws its memory and spill space from `resources`. */
 export function startMergeThread(room: QueryRoom): MergePort {
   const share = room.newShare();
   const worker = new Worker(threadEntry(new URL('./merge-thread.js', import.meta.url)), {

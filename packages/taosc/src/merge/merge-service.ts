@@ -1,22 +1,24 @@
-/** The work of a merge thread: runs one plan after the other over batches that it is sent. */
 import { encodeBatch, type ScratchFile, type SharedPool } from '@tdnode/common';
 import { errorOf, failureOf } from '@tdnode/contracts';
 import { runPlan, targetsOfPlan, type PlanTarget, type QueryPlan } from '@tdnode/query';
 import { BatchQueue } from './batch-queue.ts';
 import { BATCHES_UNDER_WAY, CREDIT_STEP, type FromMerge, type ToMerge } from './protocol.ts';
 
-/** What a service stands on. */
+/** The dependencies of a `MergeService`. */
 export interface MergeSurroundings {
   readonly post: (message: FromMerge, transfer: readonly ArrayBuffer[]) => void;
-  /** Resolves when the messages that wait have been taken. */
+  /** Yields to the event loop, so that pending messages are handled. */
   readonly pause: () => Promise<void>;
   /** The memory that all queries share. */
   readonly pool?: SharedPool;
-  /** Disk for what a sort has no memory for. */
+  /** Creates a spill file for a sort that exceeds its memory. */
   readonly newFile?: () => ScratchFile;
 }
 
-/** See the head of this file. */
+/**
+ * The logic of a merge thread. It runs one plan at a time over the batches that the main thread
+ * sends.
+ */
 export class MergeService {
   readonly #surroundings: MergeSurroundings;
   #inputs = new Map<number, BatchQueue>();
@@ -27,7 +29,7 @@ export class MergeService {
     this.#surroundings = surroundings;
   }
 
-  /** Takes a message of the main thread. */
+  /** Handles a message from the main thread. */
   receive(message: ToMerge): void {
     switch (message.kind) {
       case 'run':
@@ -68,7 +70,10 @@ export class MergeService {
     }
   }
 
-  /** Nothing is said of an input once its run is over: the next plan's inputs have the same numbers. */
+  /**
+   * Opens an input. It sends no messages after its run ends, because the next plan reuses the input
+   * numbers.
+   */
   #open(target: number, run: { readonly isOver: boolean }): BatchQueue {
     const post = (message: FromMerge): void => {
       if (!run.isOver) this.#surroundings.post(message, []);

@@ -1,4 +1,4 @@
-/** Entry of a merge thread: a `MergeService` behind a MessagePort. */
+/** The entry point of a merge thread: connects a `MergeService` to the parent port. */
 import { setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import { assert, nodeFileSystem } from '@tdnode/common';
@@ -6,7 +6,10 @@ import { MergeService } from './merge-service.ts';
 import type { ToMerge } from './protocol.ts';
 import { QueryRoom, type RoomShare } from './query-room.ts';
 
-/** Below the threads that everybody waits for. On Linux this is a thread's own, elsewhere the process'. */
+/**
+ * Runs below the latency-sensitive threads. It is set only on Linux, where priority is per thread
+ * instead of per process.
+ */
 const NICENESS = 5;
 
 const port = parentPort;

@@ -1,8 +1,3 @@
-/**
- * Threads for the large merges of queries, one query each: whatever it sorts and holds, the main thread serves the others, its end
- * gives all memory back, and a heap that is full ends this query alone. Few work at a time, the others wait. One whose rows flow
- * waits for its client, and lets the next one work: clients that do not read hold up nobody.
- */
 import {
   ErrorCode,
   TaosError,
@@ -22,16 +17,19 @@ import type { PlanInputs } from './plan-inputs.ts';
 import { CREDIT_STEP, type FromMerge } from './protocol.ts';
 import type { QueryRoom } from './query-room.ts';
 
-/** Threads at a time, some 15 MiB each. */
+/** The maximum number of threads in use. Each takes about 15 MiB. */
 const MOST_THREADS = 32;
-/** How many of them have not begun to answer: with eight, what nobody counts (copies while arrays grow, V8's own) was 300 MiB. */
+/**
+ * The maximum number of threads that have not yet produced a batch. With eight, untracked memory
+ * (copies during array growth, V8's own) reached 300 MiB.
+ */
 const MOST_AT_WORK = 4;
 /** How long an idle thread is kept. */
 const IDLE_MS = 10_000;
-/** One that was sent more holds memory that others may want: it is not kept. */
+/** A thread that received more input than this is not reused, so that its memory is freed. */
 const KEPT_AFTER_BYTES = 32 * 1024 * 1024;
 
-/** Whose query it is, and what ends it. */
+/** The user that runs a query, and the signal that cancels it. */
 export interface Asker {
   readonly user: string;
   readonly signal: StopSignal;
@@ -44,7 +42,14 @@ interface Thread {
   idleTimer?: NodeJS.Timeout;
 }
 
-/** See the head of this file. */
+/**
+ * A pool of threads for large merges, one query per thread. The main thread stays responsive,
+ * terminating a thread frees all its memory, and a full heap fails only that query.
+ *
+ * Only a few threads compute at once, and other queries wait. A thread gives up its compute slot
+ * with its first result batch, because it then runs at its client's pace. Slow clients therefore do
+ * not block the computation of other queries.
+ */
 export class MergeThreads {
   /** The memory that all queries of this dnode share. */
   readonly pool: SharedPool;
@@ -60,12 +65,15 @@ export class MergeThreads {
     this.#start = start;
   }
 
-  /** Real threads, whose queries share `room`. */
+  /** Creates a pool of worker threads whose queries share `resources`. */
   static over(room: QueryRoom, logger: Logger): MergeThreads {
     return new MergeThreads(logger, room.memory, () => startMergeThread(room));
   }
 
-  /** The answer of a plan over its inputs, from their first batch on. Aborting `signal` ends the thread at once. */
+  /**
+   * Runs a plan on a merge thread, replaying its inputs from the first batch. Aborting `signal`
+   * terminates the thread at once.
+   */
   async *run(plan: QueryPlan, inputs: PlanInputs, { user, signal }: Asker): AsyncGenerator<Batch> {
     const end = await this.#threads.take(user, signal);
     try {
@@ -91,7 +99,7 @@ export class MergeThreads {
     }
   }
 
-  /** Has one thread run the plan. */
+  /** Runs the plan on an idle or new thread, and yields the encoded result. */
   async *#answer(
     plan: QueryPlan,
     inputs: PlanInputs,

@@ -1,4 +1,7 @@
-/** Small answers are merged here, large ones in a thread: the rows are the same, and nothing is left behind. */
+/**
+ * Small results are merged on the calling thread and large ones on a merge thread, with the same
+ * rows and no leaks.
+ */
 import {
   ErrorCode,
   SharedPool,
@@ -29,7 +32,7 @@ const schema = {
   tags: [{ name: 'a', type: SqlType.INT, bytes: 4, colId: 1 }],
 };
 
-/** The different values of two vnodes, in order. */
+/** Selects the distinct values of two vnodes, in order. */
 const plan = planSelect(
   parseStatement('select distinct a from st') as SelectStatement,
   {
@@ -42,7 +45,7 @@ const plan = planSelect(
   } as unknown as PlanEnvironment,
 );
 
-/** A merge thread in this one; messages are copied as between threads. */
+/** Runs merge services on this thread, copying messages as between threads. */
 class Ports {
   started = 0;
   ended = 0;
@@ -70,7 +73,7 @@ class World {
   readonly abort = new AbortController();
   open = 0;
 
-  /** `batches` of each vnode; those of the second one repeat half of the first one's values. */
+  /** Each vnode sends `batches` batches. The second repeats half of the first one's values. */
   host(batches: number, onBatch?: (n: number) => void): PlanHost {
     const stream = async function* (this: World, first: number): AsyncGenerator<Uint8Array> {
       this.open++;
@@ -114,14 +117,14 @@ test.each([
   expect(rows).toEqual(Array.from({ length: batches * 1.5 * BATCH_ROWS }, (_, i) => i));
   expect(world.ports.started).toBe(threads);
   await until(() => expect(world.open).toBe(0));
-  // The thread is used again, and ends with the program.
+  // The thread is reused, and `close` terminates it.
   await world.rows(world.host(batches));
   expect(world.ports.started).toBe(threads);
   world.merges.close();
   expect(world.ports.ended).toBe(threads);
 });
 
-test('a fragment that fails in the middle', async () => {
+test('a fragment that fails in mid-stream fails the query and closes the others', async () => {
   const world = new World();
   const host = world.host(60, (n) => {
     if (n === 50) throw new TaosError(ErrorCode.VND_IS_DROPPING);
@@ -130,7 +133,7 @@ test('a fragment that fails in the middle', async () => {
   await until(() => expect(world.open).toBe(0));
 });
 
-test('a query that is killed ends its thread at once', async () => {
+test('killing a query terminates its thread at once', async () => {
   const world = new World();
   const host = world.host(1000, (n) => {
     if (n === 100) world.abort.abort(new TaosError(ErrorCode.TSC_QUERY_CANCELLED));
@@ -140,7 +143,7 @@ test('a query that is killed ends its thread at once', async () => {
   await until(() => expect(world.open).toBe(0));
 });
 
-test('a thread that ends takes one query along', async () => {
+test('a thread that exits fails only its own query', async () => {
   const world = new World();
   const host = world.host(100, (n) => {
     if (n === 90) world.ports.kill!();
@@ -150,7 +153,7 @@ test('a thread that ends takes one query along', async () => {
   expect(world.ports.started).toBe(2);
 });
 
-test('an idle thread that ends is not asked again', async () => {
+test('an idle thread that exits is not reused', async () => {
   const world = new World();
   await world.rows(world.host(60));
   world.ports.kill!();
@@ -158,7 +161,7 @@ test('an idle thread that ends is not asked again', async () => {
   expect(world.ports.started).toBe(2);
 });
 
-test('clients that do not read on hold up nobody', async () => {
+test('clients that stop reading do not block other queries', async () => {
   const world = new World();
   const stalled = Array.from({ length: 10 }, () => world.answer(world.host(20)));
   for (const answer of stalled) expect((await answer.next()).done).toBe(false);

@@ -1,7 +1,3 @@
-/**
- * The answer of a plan, made where it harms nobody: on the main thread while little is to be merged, which is quickest, else in a
- * merge thread, which begins anew with what had come.
- */
 import type { Batch } from '@tdnode/common';
 import {
   isPassedThrough,
@@ -13,14 +9,18 @@ import {
 import type { Asker, MergeThreads } from './merge-threads.ts';
 import { PlanInputs, TooLargeHere } from './plan-inputs.ts';
 
-/** Where a merge may go, and for whom it is. */
+/** The merge threads that a query may use, and its owner. */
 export interface MergeChoice extends Asker {
   readonly merges: MergeThreads | undefined;
-  /** Told when a batch has come and is merged here. */
+  /** Notified of each input batch that is buffered on this thread. */
   readonly work: { goesOn(): void } | undefined;
 }
 
-/** Runs a plan; see the head of this file. */
+/**
+ * Runs a plan and yields its result. The merge starts on the calling thread, which is fastest for
+ * small inputs. If it turns out too large, it restarts on a merge thread with the batches received
+ * so far.
+ */
 export function mergedAnswer(
   plan: QueryPlan,
   host: PlanHost,

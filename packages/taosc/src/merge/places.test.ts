@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Places } from './places.ts';
 
-test('so many at a time, in order; who gives up is passed over', async () => {
+test('grants a limited number of permits in order, skipping aborted waiters', async () => {
   const places = new Places(1);
   const { signal } = new AbortController();
   const leaving = new AbortController();
@@ -16,7 +16,7 @@ test('so many at a time, in order; who gives up is passed over', async () => {
   await expect(second).rejects.toThrow('left');
   expect(came).toEqual([]);
   free();
-  free(); // the place is another's now
+  free(); // the permit has passed to another waiter
   const freeThird = await third;
   const fourth = places.take('a', signal).then(() => came.push('fourth'));
   await Promise.resolve();
@@ -26,7 +26,7 @@ test('so many at a time, in order; who gives up is passed over', async () => {
   await expect(places.take('a', leaving.signal)).rejects.toThrow('left');
 });
 
-test('who has fewest comes next', async () => {
+test('the user with the fewest permits goes next', async () => {
   const places = new Places(2);
   const { signal } = new AbortController();
   const came: string[] = [];

@@ -1,7 +1,4 @@
-/**
- * Places for so many at a time; the others wait until they have one or give up. The next one is for who has fewest: however much one user
- * asks at once, another waits for one of his queries to end, not for all.
- */
+/** A caller that is waiting for a permit. */
 
 import type { StopSignal } from '../stop-signal.ts';
 
@@ -10,7 +7,11 @@ interface Waiting {
   readonly come: () => void;
 }
 
-/** See the head of this file. */
+/**
+ * A counting semaphore that is fair between users. A freed permit goes to the earliest waiter whose
+ * user holds the fewest. However many queries one user submits, another waits for only one of them
+ * to end.
+ */
 export class Places {
   #free: number;
   readonly #held = new Map<string, number>();
@@ -20,7 +21,10 @@ export class Places {
     this.#free = count;
   }
 
-  /** Resolves with what frees the place again (calling it twice does nothing); rejects when `signal` is aborted before. */
+  /**
+   * Resolves with an idempotent function that releases the permit. Rejects if `signal` is aborted
+   * first.
+   */
   async take(user: string, signal: StopSignal): Promise<() => void> {
     signal.throwIfAborted();
     if (this.#free > 0) {

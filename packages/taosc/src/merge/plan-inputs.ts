@@ -1,20 +1,20 @@
-/**
- * What the fragments of a plan send, kept until it is known who merges it: when little comes it is merged where it arrives, on
- * the main thread; more moves to a thread of its own, together with what was merged in vain.
- */
 import type { PlanTarget } from '@tdnode/query';
 
-/** Bytes that are merged on the main thread: some ms of work. */
+/** The maximum input bytes to merge on the calling thread: a few milliseconds of work. */
 const KEPT_BYTES = 1024 * 1024;
-/** Rows that are made of them there. */
+/** The maximum number of rows that an operator may generate there. */
 const MADE_ROWS = 32_768;
 
-/** Thrown into a plan that runs on the main thread and has more to do than it should there. */
+/** Aborts a merge on the calling thread so that it can restart on a merge thread. */
 export class TooLargeHere extends Error {
   override readonly name = 'TooLargeHere';
 }
 
-/** See the head of this file. */
+/**
+ * The input streams of a plan. Their batches are buffered until it is decided where the merge runs.
+ * A small merge finishes on the calling thread, and a large one restarts on a merge thread, which
+ * replays the buffered batches.
+ */
 export class PlanInputs {
   readonly #open: (target: PlanTarget) => AsyncIterable<Uint8Array>;
   readonly #arrived: () => void;
@@ -22,13 +22,13 @@ export class PlanInputs {
   #bytes = 0;
   #state: 'open' | 'settled' | 'moved' = 'open';
 
-  /** `arrived` is told of each batch that is kept. */
+  /** `arrived` is called for each buffered batch. */
   constructor(open: (target: PlanTarget) => AsyncIterable<Uint8Array>, arrived: () => void) {
     this.#open = open;
     this.#arrived = arrived;
   }
 
-  /** The stream of a target; begins its fragment when that has not begun. */
+  /** Returns a target's stream, starting its fragment on first use. */
   stream(target: PlanTarget): KeptStream {
     let stream = this.#streams.get(target);
     if (stream === undefined) {
@@ -38,31 +38,39 @@ export class PlanInputs {
     return stream;
   }
 
-  /** Whether nothing is kept any more. */
+  /** Whether the merge stays on this thread, so that batches are no longer buffered. */
   get isSettled(): boolean {
     return this.#state === 'settled';
   }
 
-  /** Whether another thread begins anew with the streams: whoever leaves them here ends none. */
+  /**
+   * Whether the merge has moved to another thread. Closing a stream here then leaves its fragment
+   * running.
+   */
   get isMoved(): boolean {
     return this.#state === 'moved';
   }
 
-  /** The first rows of the answer are out: it is made here to its end. */
+  /**
+   * Keeps the merge on this thread and drops the buffers. Called once the first result rows are
+   * produced.
+   */
   settle(): void {
     if (this.#state === 'settled') return;
     this.#state = 'settled';
     for (const stream of this.#streams.values()) stream.forget();
   }
 
-  /** Counts a batch that is kept; throws TooLargeHere when it is too much for the main thread. */
+  /** Counts a buffered batch. Throws TooLargeHere if the input exceeds the limit. */
   count(bytes: number): void {
     this.#arrived();
     this.#bytes += bytes;
     if (this.#bytes > KEPT_BYTES) this.#move();
   }
 
-  /** So many rows are about to be made; throws TooLargeHere when that is too much for the main thread. */
+  /**
+   * Announces rows that are about to be generated. Throws TooLargeHere if they exceed the limit.
+   */
   expect(rows: number): void {
     if (rows > MADE_ROWS) this.#move();
   }
@@ -74,7 +82,7 @@ export class PlanInputs {
   }
 }
 
-/** The batches of one fragment, from the first one on as long as they are kept. */
+/** One fragment's batches, buffered so that they can be replayed from the start. */
 export class KeptStream implements AsyncIterableIterator<Uint8Array> {
   readonly #source: AsyncIterator<Uint8Array>;
   readonly #inputs: PlanInputs;
@@ -102,13 +110,16 @@ export class KeptStream implements AsyncIterableIterator<Uint8Array> {
     return { done: true, value: undefined };
   }
 
-  /** Nobody will ask for the batches once more. */
+  /** Drops the buffered batches, which will not be replayed. */
   forget(): void {
     this.#kept = [];
     this.#last = undefined;
   }
 
-  /** All batches, those that were taken here before too. Leaving the loop ends the fragment. */
+  /**
+   * Replays the buffered batches, then continues with the rest. Leaving the loop cancels the
+   * fragment.
+   */
   async *whole(): AsyncGenerator<Uint8Array> {
     let failure: unknown;
     try {

@@ -1,17 +1,18 @@
 /**
- * What the main thread and a merge thread say to each other. A thread has one plan at a time; batches change their owner. Inputs
- * are the plan's targets, by their place in `targetsOfPlan`.
+ * The messages between the main thread and a merge thread. A thread runs one plan at a time, and
+ * batches are transferred instead of copied. An input is identified by its index in
+ * `targetsOfPlan`.
  */
 import type { failureOf } from '@tdnode/contracts';
 import type { QueryPlan } from '@tdnode/query';
 
-/** An error on its way between threads. */
+/** An error in a form that can be sent between threads. */
 export type Failure = ReturnType<typeof failureOf>;
 
 /** Main thread → merge thread. */
 export type ToMerge =
   | { readonly kind: 'run'; readonly plan: QueryPlan }
-  /** What a target's fragment sent. */
+  /** Batches from a target's fragment. */
   | {
       readonly kind: 'input';
       readonly target: number;
@@ -19,16 +20,16 @@ export type ToMerge =
       readonly isLast: boolean;
       readonly failure?: Failure;
     }
-  /** So many batches of the answer were taken. */
+  /** Returns credit for this many result batches. */
   | { readonly kind: 'credit'; readonly count: number };
 
 /** Merge thread → main thread. */
 export type FromMerge =
-  /** The target's fragment is wanted. */
+  /** Requests the target's batches. */
   | { readonly kind: 'open'; readonly target: number }
-  /** So many of its batches were taken. */
+  /** Returns credit for this many of its batches. */
   | { readonly kind: 'taken'; readonly target: number; readonly count: number }
-  /** Nothing more is wanted of it. */
+  /** No more of its batches are needed. */
   | { readonly kind: 'closed'; readonly target: number }
   | {
       readonly kind: 'answer';
@@ -37,13 +38,13 @@ export type FromMerge =
       readonly failure?: Failure;
     };
 
-/** Batches that may be on their way in one direction. */
+/** The maximum number of batches in flight per stream. */
 export const BATCHES_UNDER_WAY = 8;
 
-/** Half the credit at a time is given back: few messages, and the sender never runs dry. */
+/** Credit is returned half at a time, which needs few messages and never stalls the sender. */
 export const CREDIT_STEP = BATCHES_UNDER_WAY / 2;
 
-/** The batch in a buffer of its own, which may be given away. */
+/** Returns the batch in a buffer of its own, so that it can be transferred. */
 export function owned(batch: Uint8Array): Uint8Array {
   return batch.byteLength === batch.buffer.byteLength ? batch : batch.slice();
 }

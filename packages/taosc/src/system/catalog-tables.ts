@@ -30,10 +30,10 @@ const stableName = text('stable_name', TABLE_NAME_BYTES);
 const dbName = text('db_name', DB_NAME_BYTES);
 const createTime = time('create_time', 'created_time');
 
-/** Requests for tag values that are under way at once. */
+/** The maximum number of concurrent requests for tag values. */
 const CONCURRENT_TAG_READS = 128;
 
-/** By name. */
+/** The catalog tables of `information_schema`, by name. */
 export const catalogTables: Readonly<Record<string, SystemTable>> = {
   ins_databases: {
     columns: [
@@ -122,7 +122,7 @@ async function* tagPages(scan: Scan): AsyncGenerator<Iterable<Row>> {
   }
 }
 
-/** Only vnodes have tag values, so they are asked only if the statement uses them. */
+/** Only vnodes have tag values, so they are queried only if the statement uses them. */
 async function tagRows(table: TableMeta, { vnodes, needs }: Scan): Promise<Row[]> {
   const { db, name, stableName: stable, schema, vgId, uid } = table;
   const values = needs('tag_value') ? await vnodes.tags({ vgId, uid }) : undefined;

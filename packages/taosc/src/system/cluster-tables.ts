@@ -23,7 +23,7 @@ const REPLICAS = [1, 2, 3, 4];
 
 const endpoint = text('endpoint', END_POINT_BYTES, 'end_point');
 
-/** Those of `information_schema`, by name. */
+/** The cluster tables of `information_schema`, by name. */
 export const clusterTables: Readonly<Record<string, SystemTable>> = {
   ins_cluster: {
     columns: [text('id', 40), text('name', 40, 'id'), time('create_time')],
@@ -171,7 +171,7 @@ export const clusterTables: Readonly<Record<string, SystemTable>> = {
   },
 };
 
-/** Those of `performance_schema`, by name. */
+/** The tables of `performance_schema`, by name. */
 export const performanceTables: Readonly<Record<string, SystemTable>> = {
   perf_connections: {
     columns: [
@@ -232,7 +232,7 @@ const ROLES: ReadonlyMap<Cell | undefined, string> = new Map([
   ['slave', 'follower'],
 ]);
 
-/** These columns with TDengine 3's words for the Raft roles. */
+/** Translates the Raft roles in these columns to TDengine 3's words. */
 function roles(row: Row, columns: readonly string[]): Row {
   return Object.fromEntries(columns.map((name) => [name, ROLES.get(row[name]) ?? row[name]]));
 }

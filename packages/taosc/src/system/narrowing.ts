@@ -1,4 +1,7 @@
-/** What a condition says about the names in the rows that pass it. It only saves work: the query still tests every row. Pure. */
+/**
+ * Extracts constraints on names from a condition, to narrow a system table's scan. It only saves
+ * work: the query still tests every row. Pure.
+ */
 import { printLiteral, type Expression } from '@tdnode/sql';
 import { conjunctsOf } from '../delete-condition.ts';
 
@@ -9,7 +12,7 @@ export class Narrowing {
   readonly #values = new Map<string, ReadonlySet<string>>();
   #tablePattern: string | undefined;
 
-  /** Without a condition all are wanted. */
+  /** Without a condition, everything is allowed. */
   constructor(condition: Expression | undefined) {
     for (const part of condition === undefined ? [] : conjunctsOf(condition)) {
       if (part.kind === 'in') this.#restrict(part.operand, part.items);

@@ -14,7 +14,10 @@ function listOf(name: string, values: readonly string[]): AdminResult {
   return { kind: 'rows', columns: [{ name, type: SqlType.BINARY, bytes: 10 }], batches: [batch] };
 }
 
-/** The rows read for a query of `ins_tables`, and what the mnode was asked besides its databases. */
+/**
+ * The rows read for a query of `ins_tables`, and the statements sent to the mnode other than
+ * `show databases`.
+ */
 async function read(rest: string, memoryBudgetBytes = 64 << 20) {
   const asked: string[] = [];
   const execute = async (text: string): Promise<AdminResult> => {
@@ -54,7 +57,7 @@ test.each([
   expect(await read(rest)).toEqual({ asked, rows });
 });
 
-test('rows beyond the memory budget are refused, not cut', async () => {
+test('rows beyond the memory budget cause an error instead of truncation', async () => {
   await expect(read('$', 1 << 20)).rejects.toMatchObject({
     code: 1803,
     detail: expect.stringContaining('information_schema.ins_tables has at least'),

@@ -1,6 +1,6 @@
 /**
- * `information_schema` and `performance_schema`. They are stored nowhere: a query's rows are made from what `show` returns to its
- * user. A database that a user has created under one of these names hides it.
+ * `information_schema` and `performance_schema`. They are virtual: a query's rows are built from
+ * what `show` returns to its user. A real database of the same name hides the system database.
  */
 import { isTurnOver, nextTurn, type Clock, type SharedPool } from '@tdnode/common';
 import type { Session } from '@tdnode/contracts';
@@ -17,11 +17,11 @@ const DATABASES: ReadonlyMap<string, ReadonlyMap<string, SystemTable>> = new Map
   ['performance_schema', new Map(Object.entries(performanceTables))],
 ]);
 
-/** What a row and each of its cells take on the heap, besides the characters of strings. */
+/** The heap overhead of a row and of each cell, excluding string contents. */
 const ROW_BYTES = 32;
 const CELL_BYTES = 12;
 
-/** What system tables are read from. */
+/** The dependencies for reading system tables. */
 export interface ListingEnvironment extends Pick<Scan, 'mnode' | 'vnodes'> {
   readonly clock: Clock;
   readonly memoryBudgetBytes: number;

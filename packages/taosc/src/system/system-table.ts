@@ -1,11 +1,14 @@
-/** What a table of `information_schema` or `performance_schema` is, and how it reads the results of `show`. */
+/**
+ * Defines the tables of `information_schema` and `performance_schema`, with helpers that read the
+ * results of `show`.
+ */
 import { SqlType, nextTurn, vectorValue, type Vector } from '@tdnode/common';
 import type { MnodeService, Session, VnodeService } from '@tdnode/contracts';
 import type { PlanColumn } from '@tdnode/query';
 import { printName } from '@tdnode/sql';
 import type { Narrowing } from './narrowing.ts';
 
-/** Timestamps are ms since 1970. */
+/** A value of a system table. Timestamps are milliseconds since 1970. */
 export type Cell = number | string | null;
 
 /** A row by column names; a column that it lacks is NULL. */
@@ -21,12 +24,12 @@ export interface Scan {
   readonly needs: (column: string) => boolean;
 }
 
-/** A column, with its name in the rows if that is another. */
+/** A column. `from` is its key in the source rows. */
 export interface SystemColumn extends PlanColumn {
   readonly from: string;
 }
 
-/** Its rows come in pages, which are dropped once they have been filtered. */
+/** A system table. Its rows come in pages, which are dropped once they have been filtered. */
 export interface SystemTable {
   readonly columns: readonly SystemColumn[];
   readonly pages: (scan: Scan) => AsyncIterable<Iterable<Row>>;
@@ -84,7 +87,7 @@ export async function* shownPerDatabase(scan: Scan, what: string): AsyncGenerato
     }
 }
 
-/** The same pages with more, or changed, columns. */
+/** Adds or replaces columns in each row of the pages. */
 export async function* extended(
   pages: AsyncIterable<readonly Row[]>,
   columns: (row: Row) => Row,

@@ -7,7 +7,7 @@ import { ErrorCode, TaosError } from '@tdnode/common';
 import type { VnodeService } from '@tdnode/contracts';
 import { Submission, type VgroupSubmit } from './submission.ts';
 
-/** What earlier attempts of a write have stored. */
+/** The tables and rows that earlier attempts of a write have stored. */
 export type Progress = Pick<Submission, 'storedTables' | 'storedRows'>;
 
 /** The rows of one write. */
@@ -17,7 +17,10 @@ export interface WriteSource<Result> {
    * anything else runs. If tables must first be looked up, created or altered, it returns that work and is called again afterwards.
    */
   next(progress: Progress): readonly VgroupSubmit[] | Promise<void>;
-  /** Forgets what may have caused an error, and returns whether another attempt can succeed. Called once, and again while a split lasts. */
+  /**
+   * Invalidates cached state that may have caused an error, and returns whether a retry can
+   * succeed. Called once, or repeatedly during a split.
+   */
   recover(error: TaosError): boolean;
   /** The outcome, once the payloads returned last are stored. */
   result(): Result;

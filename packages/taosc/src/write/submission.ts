@@ -48,8 +48,8 @@ export class Submission {
   }
 
   /**
-   * Makes one attempt and resolves with its error, if any, once all vgroups have answered. The payloads may be overwritten as soon
-   * as the call returns.
+   * Makes one attempt, and resolves with its error, if any, once all vgroups have responded. The
+   * payloads may be overwritten as soon as the call returns.
    */
   async send(parts: readonly VgroupSubmit[]): Promise<TaosError | undefined> {
     if (parts.length === 1 && this.#storedTables === undefined) {
@@ -85,7 +85,10 @@ export class Submission {
     for (const uid of uids) this.#storedTables.add(uid);
   }
 
-  /** One error for all vgroups. It allows a retry only if all do: any other write may have been stored. */
+  /**
+   * Combines the vgroups' errors. The result allows a retry only if all of them do, because any
+   * other failed write may have been stored.
+   */
   #combine(failures: readonly Failure[]): TaosError {
     const { error } =
       failures.find((one) => !isUnstored(one.error)) ??

@@ -1,4 +1,4 @@
-/** What an error says about a write: whether nothing was stored, and whether sending it again can help. */
+/** Classifies write errors: whether nothing was stored, and whether a retry can help. */
 import { ErrorCode, type TaosError } from '@tdnode/common';
 
 const STALE: ReadonlySet<number> = new Set([

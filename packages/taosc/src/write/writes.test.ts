@@ -24,7 +24,7 @@ const schema = {
   tags: [{ name: 'a', type: SqlType.NCHAR, bytes: 16, colId: 1 }],
 };
 
-/** Child tables get uids from 10, alternately in vgroups 2 and 3. The clock stands at 1970. */
+/** Child tables get uids from 10, alternately in vgroups 2 and 3. The clock is fixed at 1970. */
 function cluster() {
   const supertable = { uid: 1, db: 'd', name: 'm', kind: 'stable', schemaUid: 1, schema };
   const tables = new Map();
@@ -131,7 +131,7 @@ function cluster() {
   const writeRows = (...list) => ({
     done: coordinator.writeRows({ sets: [rowSet(list)], isPartial: true }, root),
   });
-  /** Holds the creation of tables until `count` requests wait for it. */
+  /** Blocks the creation of tables until `count` requests wait for it. */
   const holdTables = (count, meanwhile = () => {}) => {
     state.waiting = 0;
     state.gate = (async () => {
@@ -207,7 +207,7 @@ test.each(['writePoints', 'writeRows'])(
 );
 
 test.each(['writePoints', 'writeRows'])(
-  '%s: a row that expires on its way does not take the others with it',
+  '%s: a row that expires in flight does not fail the others',
   async (way) => {
     const world = cluster();
     const edge = -9 * DAY + 1;

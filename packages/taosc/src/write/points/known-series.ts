@@ -1,6 +1,6 @@
 /**
- * What is known of one database's series and measurements. Concurrent requests share it, so that a series has the same number in all
- * of them.
+ * Caches one database's series and measurements. Concurrent requests share it, so that a series has
+ * the same number in all of them.
  */
 import { SeriesCache } from './series-cache.ts';
 import type { Supertable } from './supertable.ts';
@@ -8,15 +8,15 @@ import type { Supertable } from './supertable.ts';
 /** Series, and the supertables of their measurements. */
 export class KnownSeries {
   readonly series = new SeriesCache();
-  /** By number of the measurement. */
+  /** By measurement number. */
   readonly names: string[] = [];
-  /** By number of the measurement; undefined while it has not been looked up. */
+  /** By measurement number; undefined until it has been looked up. */
   readonly supertables: (Supertable | undefined)[] = [];
-  /** By number of the measurement: the supertable that its series' tables belong to, or 0. */
+  /** By measurement number: the uid of the supertable that its series' tables belong to, or 0. */
   readonly #uids: number[] = [];
   readonly #numbers = new Map<string, number>();
 
-  /** The number of a measurement; a new one gets the next. */
+  /** Returns a measurement's number, assigning the next one if it is new. */
   numberOf(measurement: string): number {
     let number = this.#numbers.get(measurement);
     if (number === undefined) {
@@ -37,7 +37,7 @@ export class KnownSeries {
     this.supertables[number] = supertable;
   }
 
-  /** The supertable of a measurement, or of all, must be looked up again. */
+  /** Invalidates the supertable of one measurement, or of all. */
   unlearn(measurement?: string): void {
     const number = measurement === undefined ? undefined : this.#numbers.get(measurement);
     if (measurement === undefined) this.supertables.fill(undefined);

@@ -17,10 +17,10 @@ export interface Refusal {
   readonly reason: string;
 }
 
-/** Reads the key in `[from, to)`; a string says what is wrong with it. */
+/** Parses the key in `[from, to)`. Returns an error message if it is invalid. */
 export type ReadKey = (bytes: Uint8Array, from: number, to: number) => SeriesKey | string;
 
-/** Bytes of the longest series key. */
+/** The maximum length of a series key, in bytes. */
 export const SERIES_KEY_MAX = 65_535;
 
 /** Bytes that a new series takes besides its key, and that a refusal takes. */
@@ -37,7 +37,7 @@ export class PointBatch {
   /** The keys of series whose table was not known when they were read. */
   readonly newSeries = new Map<number, SeriesKey>();
   readonly refusals: Refusal[] = [];
-  /** By number of the measurement; undefined: no request had it. */
+  /** By measurement number; undefined if no request has used it. */
   readonly #measurements: (PointRows | undefined)[] = [];
 
   constructor(known = new KnownSeries(), pool?: SharedPool) {
@@ -65,8 +65,8 @@ export class PointBatch {
   }
 
   /**
-   * The series of the key in `[from, to)`; a string says what is wrong with it. Each protocol spells keys its own way, and no two
-   * may give the same bytes to different series.
+   * Returns the series of the key in `[from, to)`, or an error message. Each protocol has its own
+   * key syntax, and no two may use the same bytes for different series.
    */
   seriesOf(bytes: Uint8Array, from: number, to: number, readKey: ReadKey): number | string {
     if (to - from > SERIES_KEY_MAX) return `a series key is limited to ${SERIES_KEY_MAX} bytes`;
@@ -100,7 +100,7 @@ export class PointBatch {
 
   #measurement(number: number): PointRows {
     const measurements = this.#measurements;
-    while (measurements.length <= number) measurements.push(undefined); // without holes it stays an array
+    while (measurements.length <= number) measurements.push(undefined); // avoids holes in the array
     return (measurements[number] = new MeasurementRows(this.known.names[number]!, this.memory));
   }
 }

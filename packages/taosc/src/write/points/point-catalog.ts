@@ -1,4 +1,4 @@
-/** The lookups and DDL that points cause: their database, supertables and child tables. */
+/** The lookups and DDL for a write of points: its database, supertables and child tables. */
 import { ErrorCode, TaosError, sentenceOf, type Logger } from '@tdnode/common';
 import { taggedStable, type DbMeta, type MnodeService, type Session } from '@tdnode/contracts';
 import { printName } from '@tdnode/sql';
@@ -12,14 +12,15 @@ import type { SeriesLimit } from './series-limit.ts';
 import { isTableName, supertableOf, type Supertable } from './supertable.ts';
 
 /**
- * The options of a database that a protocol creates, but for `keep`: timestamps stay as exact as they were sent, forecasts are
- * accepted, and fields that are sent separately are merged, as senders of these protocols expect.
+ * The options, other than `keep`, of a database that a protocol creates. As senders of these
+ * protocols expect, timestamps keep their full precision, future timestamps are accepted, and
+ * fields that are sent separately are merged.
  */
 export const POINT_DATABASE_OPTIONS = "precision 'ns' update 2 future 36500";
 /** The `keep` of such a database unless its creator chooses one, in days. */
 export const POINT_DATABASE_KEEP = 36_500;
 
-/** What the catalog work of points needs. */
+/** The dependencies of a `PointCatalog`. */
 export interface PointEnvironment {
   readonly mnode: MnodeService;
   readonly invalidator: CacheInvalidator;
@@ -29,7 +30,7 @@ export interface PointEnvironment {
   readonly createsDatabases: boolean;
 }
 
-/** Names in one call to the mnode. */
+/** The maximum number of names in one call to the mnode. */
 const TABLES_PER_CALL = 5000;
 
 /** Does the catalog work of one request, with its user's rights, and remembers what failed. */
@@ -38,7 +39,7 @@ export class PointCatalog {
   readonly failed = new Map<string, string>();
   /** Series that the series limit has refused. */
   beyondLimit = 0;
-  /** Why series can have no table, by measurement and table name. */
+  /** Why a series cannot have a table, by measurement and table name. */
   readonly #refusedTables = new Map<string, string>();
   readonly #environment: PointEnvironment;
   readonly #db: string;
@@ -77,7 +78,7 @@ export class PointCatalog {
     });
   }
 
-  /** Learns the supertables of measurements. */
+  /** Looks up and caches the supertables of measurements. */
   async lookUp(measurements: readonly string[], known: KnownSeries): Promise<void> {
     const { mnode, invalidator } = this.#environment;
     const asked: string[] = [];
@@ -96,7 +97,7 @@ export class PointCatalog {
     }
   }
 
-  /** Runs DDL; what the mnode refuses for good goes into `failed`, other errors are thrown. */
+  /** Runs DDL. Permanent refusals are recorded in `failed`, and other errors are thrown. */
   async change(statements: readonly string[]): Promise<void> {
     for (const statement of statements) {
       try {
@@ -145,7 +146,7 @@ export class PointCatalog {
     }
   }
 
-  /** The tables that exist already, and as many others as the series limit has room for. */
+  /** Selects the tables that already exist, and as many new ones as the series limit allows. */
   async #withinLimit<T extends NewSeries & { readonly name: string }>(
     wanted: readonly T[],
   ): Promise<readonly T[]> {
@@ -165,7 +166,7 @@ export class PointCatalog {
     });
   }
 
-  /** Why a series has been found to have no table, if it has. */
+  /** The reason why a series cannot have a table, if one is known. */
   refusalOf(key: NewSeries['key']): string | undefined {
     if (key.table !== undefined && !isTableName(key.table))
       return `"${key.table}" is too long for the name of a table`;

@@ -12,26 +12,26 @@ const FREE_BYTES = 2 * 1024 * 1024;
 
 /** The database's options, its known series, and batches to read requests into. */
 export class PointDatabase {
-  /** undefined: it must be looked up. */
+  /** Undefined until it has been looked up. */
   meta: DbMeta | undefined;
   known = new KnownSeries();
   #free: PointBatch[] = [];
   readonly #pool: SharedPool | undefined;
   readonly #databases: { readonly size: number };
 
-  /** `databases`: all that this coordinator writes points to. */
+  /** `databases` is the collection of all databases that this coordinator writes points to. */
   constructor(pool: SharedPool | undefined, databases: { readonly size: number }) {
     this.#databases = databases;
     this.#pool = pool;
   }
 
-  /** An empty batch, to be given back with `release`. */
+  /** Returns an empty batch. The caller must `release` it. */
   acquire(): PointBatch {
     if (this.known.series.isFull) this.forget();
     return this.#free.pop() ?? new PointBatch(this.known, this.#pool);
   }
 
-  /** Takes back a batch whose rows are no longer needed. */
+  /** Returns a batch to the free list. */
   release(batch: PointBatch): void {
     batch.clear();
     const free = this.#free;

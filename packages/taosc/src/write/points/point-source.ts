@@ -1,6 +1,7 @@
 /**
- * The points of one request on their way to the vgroups. Fields are read as the kinds of their columns, so the request is read again
- * after a supertable has been looked up or changed. Rows that only wait for new child tables are kept.
+ * Prepares the points of one request for the vgroups. Fields are parsed as the kinds of their
+ * columns, so the request is parsed again after a supertable has been looked up or changed. Rows
+ * that only wait for new child tables are kept.
  */
 import { ErrorCode, type TaosError } from '@tdnode/common';
 import type { DbMeta } from '@tdnode/contracts';
@@ -18,7 +19,7 @@ import { fieldsFit, planGrowth, type Growth, type GrowthContext } from './schema
 /** Reads a request into the batch. It may be called several times, and must produce the same points each time. */
 export type ReadPoints = (batch: PointBatch) => void;
 
-/** What became of a request's points. */
+/** The outcome of a write of points. */
 export interface PointsWritten {
   readonly rows: number;
   /** In the order of the request. */
@@ -60,8 +61,9 @@ export class PointSource implements WriteSource<PointsWritten> {
     const batch = this.#currentBatch();
     const unknown = batch.used.filter(({ stored }) => stored === undefined);
     if (unknown.length > 0) return this.#lookUp(unknown, batch);
-    // A change made through another dnode arrives here later. A refused point reaches no vnode that would notice the outdated
-    // schema, and its sender does not try again.
+    // A schema change made through another dnode arrives here with a delay. A refused point reaches
+    // no vnode that could detect the stale schema, and its sender will not retry, so look the
+    // schema up once more.
     if (batch.refusals.length > 0 && batch.used.length > 0 && !this.#hasLookedUp)
       return this.#lookUp(batch.used, batch);
     let growing: Map<PointRows, Growth> | undefined;
@@ -79,7 +81,7 @@ export class PointSource implements WriteSource<PointsWritten> {
 
   recover(error: TaosError): boolean {
     this.#hasMargin = error.code === ErrorCode.TDB_TIMESTAMP_OUT_OF_RANGE;
-    // The mnode has dropped a database or supertable, and this dnode has not heard of it yet.
+    // The mnode has dropped a database or supertable, and this dnode has not been notified yet.
     const isGone =
       error.code === ErrorCode.MND_DB_NOT_SELECTED ||
       error.code === ErrorCode.MND_INVALID_TABLE_NAME;
@@ -93,7 +95,7 @@ export class PointSource implements WriteSource<PointsWritten> {
     return this.#result;
   }
 
-  /** Gives back the batch, if one is held. */
+  /** Releases the batch, if there is one. */
   end(): void {
     if (this.#batch !== undefined) this.#database.release(this.#batch);
     this.#batch = undefined;

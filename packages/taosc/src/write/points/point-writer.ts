@@ -18,7 +18,7 @@ export interface PointSettings {
   readonly logger: Logger;
 }
 
-/** What the writer works with. */
+/** The dependencies and settings of a `PointWriter`. */
 export interface PointWriterOptions extends PointSettings {
   readonly mnode: MnodeService;
   readonly vnodes: VnodeService;
@@ -27,7 +27,7 @@ export interface PointWriterOptions extends PointSettings {
   readonly pool: SharedPool | undefined;
 }
 
-/** Totals since the start, for `/metrics`. */
+/** Totals since startup, for `/metrics`. */
 export interface PointCounts {
   readonly points: number;
   readonly refusedPoints: number;

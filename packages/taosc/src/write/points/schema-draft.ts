@@ -27,10 +27,10 @@ interface Change extends Pick<Column, 'name' | 'type' | 'bytes'> {
   readonly isNew: boolean;
 }
 
-/** Longest string of a field, bytes, and of a tag, characters. */
+/** The maximum string length: in bytes for a field, and in characters for a tag. */
 const LONGEST = { field: 16_000, tag: 4000 } as const;
 
-/** Admits points one at a time, then states the DDL that all of them need. */
+/** Admits points one at a time, then generates the DDL that all of them need. */
 export class SchemaDraft {
   readonly #measurement: string;
   readonly #stored: Supertable;
@@ -56,7 +56,10 @@ export class SchemaDraft {
     return this.#changes[role].get(name) ?? stored.get(name);
   }
 
-  /** Plans all that a point needs, or nothing: then it returns the reason. */
+  /**
+   * Plans all changes that a point needs. If one is impossible, it plans none and returns the
+   * reason.
+   */
   admit(needs: readonly Need[]): string | undefined {
     const counts = { ...this.#counts };
     const bytes = { ...this.#bytes };
@@ -81,7 +84,7 @@ export class SchemaDraft {
     return undefined;
   }
 
-  /** The statements that create or alter `table`, which is spelled as SQL. */
+  /** The statements that create or alter `table`, which is a quoted SQL name. */
   statements(table: string): string[] {
     const columns = this.#padded('field');
     const tags = this.#padded('tag');
@@ -129,7 +132,10 @@ export class SchemaDraft {
     return `"${this.#measurement}" has no room for ${what}: its ${role}s would take ${bytes} bytes, and ${ROW_BYTES_MAX} are allowed`;
   }
 
-  /** The changes, with strings wider than needed so that the schema seldom changes, as long as the row has room for that. */
+  /**
+   * The changes, with strings widened beyond need so that the schema seldom changes, as far as the
+   * row size limit allows.
+   */
   #padded(role: Role): Change[] {
     const exact = [...this.#changes[role].values()];
     const padded = exact.map((change) =>
@@ -141,7 +147,7 @@ export class SchemaDraft {
   }
 }
 
-/** Short strings double. Long ones grow in small steps, because a column can never give its room back. */
+/** Short strings double. Long ones grow in small steps, because a column can never shrink. */
 function paddedLength(length: number): number {
   if (length > 256) return Math.ceil(length / 64) * 64;
   let padded = 16;

@@ -21,11 +21,14 @@ export interface Growth {
   readonly series: readonly NewSeries[];
 }
 
-/** What growth depends on besides the rows. */
+/** The inputs of `planGrowth` other than the rows. */
 export interface GrowthContext {
   /** The supertable's name as SQL. */
   readonly table: string;
-  /** The key of a series that has no table yet; a string refuses its rows, undefined says that it has one. */
+  /**
+   * Returns the key of a series that has no table yet, undefined if it has one, or a reason for
+   * refusing its rows.
+   */
   readonly keyOf: (series: number) => SeriesKey | string | undefined;
   /** Set when the schema cannot be changed: the reason for refusing the rows that need a change. */
   readonly frozen?: string;

@@ -1,23 +1,26 @@
-/**
- * Where the series of one database are stored: from the bytes of a series' key to a dense ordinal, and by ordinal to its
- * child table. About 54 bytes a series and its key; no object a series.
- */
 import { NameMap } from '@tdnode/common';
 import { grown } from '../rows/field-column.ts';
 
-/** Series remembered at once; when there are more, all are looked up again. */
+/** The maximum number of cached series. Beyond it, the cache is discarded. */
 const MAX_SERIES = 1_000_000;
 const MAX_KEY_BYTES = 512 * 1024 * 1024;
 
-/** Finds series by the bytes of their keys, and predicts the next one from the sender's last order. */
+/**
+ * Maps the key bytes of one database's series to dense ordinals, and ordinals to child tables. It
+ * takes about 54 bytes per series plus the key, with no object per series, and predicts the next
+ * series from the sender's previous order.
+ */
 export class SeriesCache {
   #keys = new NameMap();
-  /** uid of the child table; 0 while it is not known. */
+  /** The uid of each series' child table, or 0 while it is unknown. */
   uids = new Float64Array(64);
   vgIds = new Int32Array(64);
-  /** Number of the measurement. */
+  /** The measurement number of each series. */
   measurements = new Uint32Array(64);
-  /** Which series came behind each one last time: senders repeat their order, and a look at one key is cheaper than a search. */
+  /**
+   * The series that followed each one last time. Senders repeat their order, and comparing one key
+   * is cheaper than a hash lookup.
+   */
   #followers = new Int32Array(64);
   #last = 0;
   #size = 0;
@@ -37,8 +40,9 @@ export class SeriesCache {
   }
 
   /**
-   * Looks whether the key of a likely series stands at `from`: the one that came behind the last one before, or that again. The
-   * position behind the key, with the series as `last`; or -1. A longer key may stand there.
+   * Checks whether a predicted key starts at `from`: that of the last series' successor, or of the
+   * last series again. If so, sets `last` and returns the offset after the key; otherwise returns
+   * -1. The match may be only a prefix of the actual key.
    */
   follow(bytes: Uint8Array, from: number): number {
     const last = this.#last;
@@ -59,7 +63,7 @@ export class SeriesCache {
     this.#last = series;
   }
 
-  /** Remembers a series whose table is not known yet. */
+  /** Adds a series whose table is not known yet. */
   add(bytes: Uint8Array, from: number, to: number, measurement: number): number {
     const series = this.#size++;
     if (series === this.uids.length) this.#grow(series * 2);
@@ -70,13 +74,13 @@ export class SeriesCache {
     return series;
   }
 
-  /** Its child table is there. */
+  /** Records a series' child table. */
   resolve(series: number, table: { readonly uid: number; readonly vgId: number }): void {
     this.uids[series] = table.uid;
     this.vgIds[series] = table.vgId;
   }
 
-  /** The tables of a measurement are to be looked up again. */
+  /** Invalidates the child tables of a measurement. */
   forget(measurement: number): void {
     for (let series = 0; series < this.#size; series++)
       if (this.measurements[series] === measurement) this.uids[series] = 0;

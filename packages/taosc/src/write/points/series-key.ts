@@ -7,11 +7,14 @@ export interface SeriesKey {
   readonly tags: readonly (readonly [name: string, value: string])[];
   /** The name of its child table, where the protocol gives one. */
   readonly table?: string;
-  /** The key as `writeSeriesKey` writes it, where it came so. */
+  /** The output of `writeSeriesKey`, if the key already arrived in that form. */
   readonly text?: string;
 }
 
-/** The key of a measurement and tags in any order; a string says what is wrong with them. */
+/**
+ * Builds the key of a measurement and tags in any order. Returns an error message if they are
+ * invalid.
+ */
 export function seriesKey(
   measurement: string,
   tags: readonly (readonly [name: string, value: string])[],
@@ -29,7 +32,7 @@ export function seriesKey(
   return { measurement, tags: sorted };
 }
 
-/** A key as line protocol spells it; no two series have the same one. */
+/** Formats a key as in line protocol. Different series have different keys. */
 export function writeSeriesKey({ measurement, tags, text }: SeriesKey): string {
   if (text !== undefined) return text;
   let key = escaped(measurement);

@@ -1,14 +1,16 @@
 /**
- * Limits the child tables that points may create in a database. A tag with ever new values, such as a request id, would otherwise
- * create tables until no dnode has memory for them. The mnode is asked for its count only when a database may be near the limit, so
- * all dnodes together keep it, except for what they create at the same moment.
+ * Limits the child tables that points may create in a database. A high-cardinality tag, such as a
+ * request id, would otherwise create tables until the dnodes run out of memory.
+ *
+ * The count is refreshed from the mnode only when a database may be near the limit. The limit is
+ * cluster-wide but approximate, because each coordinator counts only its own new tables in between.
  */
 import { vectorValue } from '@tdnode/common';
 import type { MnodeService, Session } from '@tdnode/contracts';
 
 interface Count {
   readonly tables: number;
-  /** Tables that were made since the mnode was asked, at most. */
+  /** An upper bound of the tables that this coordinator has created since it fetched the count. */
   since: number;
 }
 
@@ -23,7 +25,7 @@ export class SeriesLimit {
     this.#mnode = mnode;
   }
 
-  /** How many of `wanted` new tables there is room for; they count as made. */
+  /** Reserves up to `wanted` new tables, and returns how many fit within the limit. */
   async take(db: string, wanted: number, session: Session): Promise<number> {
     for (;;) {
       const counting = this.#counts.get(db) ?? this.#count(db, session);
@@ -33,14 +35,14 @@ export class SeriesLimit {
         count.since += taken;
         return taken;
       }
-      if (this.#counts.get(db) === counting) this.#counts.delete(db); // to be counted anew
+      if (this.#counts.get(db) === counting) this.#counts.delete(db); // fetch a fresh count
     }
   }
 
   #count(db: string, session: Session): Promise<Count> {
     const counting = this.#tablesOf(db, session).then((tables) => ({ tables, since: 0 }));
     this.#counts.set(db, counting);
-    counting.catch(() => this.#counts.delete(db)); // who waits for it is told
+    counting.catch(() => this.#counts.delete(db)); // the callers that await it get the error
     return counting;
   }
 

@@ -1,9 +1,10 @@
 /**
- * Under which names fields and tags are stored. Protocols allow a tag and a field of one name, and names that SQL reserves. The
- * one that cannot have its own name is stored as `name::tag` or `name::field`, as InfluxQL would select it.
+ * The names under which fields and tags are stored. Protocols allow a tag and a field with the same
+ * name, and names that SQL reserves. One whose name is unavailable is stored as `name::tag` or
+ * `name::field`, as InfluxQL would select it.
  */
 
-/** What a name stands for in a point. */
+/** Whether a name in a point is a field or a tag. */
 export type Role = 'field' | 'tag';
 
 /** The tag of a supertable whose series have none: a supertable needs at least one. */

@@ -10,7 +10,7 @@ import { PLACEHOLDER_TAG, sentName, type Role } from './stored-names.ts';
 export interface Supertable extends StoredFields {
   /** By the names that points use. */
   readonly tags: ReadonlyMap<string, Column>;
-  /** Why the measurement can have no supertable, if so. */
+  /** Why the measurement cannot have a supertable, if it cannot. */
   readonly obstacle: string | undefined;
 }
 

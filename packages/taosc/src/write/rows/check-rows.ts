@@ -1,4 +1,7 @@
-/** Finds the rows that a database would reject or change, so that one of them does not cost the others their place. */
+/**
+ * Finds the rows that a database would reject or alter, so that one bad row does not fail the
+ * others.
+ */
 import {
   NS_TIME_MAX,
   SqlType,
@@ -20,12 +23,12 @@ const LAST_SECOND: { readonly [P in Precision]: number } = {
   ns: Number(NS_TIME_MAX / 1_000_000_000n) - 1,
 };
 
-/** How the reason for an expired row begins. Telegraf recognizes these words. */
+/** The start of the error message for an expired row. Telegraf recognizes these words. */
 export const EXPIRED = 'points beyond retention policy';
 
 /**
- * A vnode checks times a moment later and by its own clock. When it disagrees, the retry also refuses the rows within so many seconds
- * of the limits.
+ * A vnode checks timestamps slightly later and by its own clock. If it rejects the write, the retry
+ * also refuses the rows within this many seconds of the limits.
  */
 export const RETRY_MARGIN_SECONDS = 60;
 
@@ -67,7 +70,7 @@ export function checkNumbers(rows: MeasurementRows, noun: 'field' | 'column'): v
   }
 }
 
-/** Looks closely only at values that are not plainly in range. */
+/** Runs the exact check only for values that are not clearly in range. */
 function checkField(rows: MeasurementRows, field: FieldColumn, noun: string): void {
   const { numbers, filled } = field;
   const { range } = sqlTypes[field.type];

@@ -11,7 +11,10 @@ import {
 } from '@tdnode/common';
 import { characters } from './field-column.ts';
 
-/** Why a column of this type cannot hold a number, to follow its name in a message; undefined if it can. */
+/**
+ * Returns why a column of this type cannot hold a number, as a phrase to follow its name, or
+ * undefined if it can.
+ */
 export function numberMisfit(value: number | bigint, type: SqlType): string | undefined {
   const { range, name } = sqlTypes[type];
   if (range !== undefined) {
@@ -29,13 +32,13 @@ export function numberMisfit(value: number | bigint, type: SqlType): string | un
   return isKept ? undefined : `is ${name} and cannot hold ${value}`;
 }
 
-/** Whether an integer is a double, exactly or as doubles are printed. */
+/** Whether an integer equals a double, either exactly or as that double is printed. */
 function isDouble(value: bigint): boolean {
   const double = Number(value);
   return Number.isFinite(double) && (BigInt(double) === value || String(double) === String(value));
 }
 
-/** As `numberMisfit`, of a string. */
+/** Like `numberMismatch`, for a string. */
 export function textMisfit(text: Uint8Array, { type, bytes }: Column): string | undefined {
   if (type === SqlType.NCHAR && !isUtf8(text)) return 'is NCHAR, and the value is not valid UTF-8';
   const length = type === SqlType.NCHAR ? characters(text, 0, text.length) : text.length;

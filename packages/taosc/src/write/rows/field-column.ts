@@ -6,7 +6,7 @@ import { SqlType, type Column } from '@tdnode/common';
 import { kindOf, newColumnTypes, type FieldKind } from './field-kind.ts';
 import type { WriteMemory } from './write-memory.ts';
 
-/** A name and its equals sign, four bytes a word, as little-endian numbers. */
+/** A name and its equals sign, packed into little-endian 32-bit words. */
 export interface SentName {
   readonly length: number;
   readonly words: Int32Array;
@@ -14,10 +14,10 @@ export interface SentName {
   readonly lastMask: number;
 }
 
-/** Bytes of a cell: here, and again in the payload. */
+/** The bytes of a cell, counted once here and once in the payload. */
 const CELL_BYTES = 16;
 
-/** The values of one field; reused for the next request after `takeBack(0)`. */
+/** The values of one field. It is reused for the next request after `truncate(0)`. */
 export class FieldColumn {
   readonly name: string;
   readonly nameBytes: Uint8Array;
@@ -30,13 +30,15 @@ export class FieldColumn {
   numbers = new Float64Array(0);
   /** Integers that a double would round, by row. */
   readonly exact = new Map<number, bigint>();
-  /** Of strings: row i is `text[offsets[i], offsets[i + 1])`, and NULL if bit i of `nulls` is set. */
+  /**
+   * For strings: row i is `text[offsets[i], offsets[i + 1])`, or NULL if bit i of `nulls` is set.
+   */
   offsets = new Uint32Array(1);
   nulls = new Uint8Array(0);
   text = new Uint8Array(0);
-  /** No string of the request has more bytes. */
+  /** An upper bound of the byte length of the request's strings. */
   textMax = 0;
-  /** Rows that have a value or NULL; 0: the request does not have this field. */
+  /** The number of rows that have a value or NULL; 0 if the request does not have this field. */
   filled = 0;
   /** Whether a NULL was sent, which needs a column as much as a value does. */
   hasSentNull = false;
@@ -56,20 +58,23 @@ export class FieldColumn {
     return this.column?.type ?? newColumnTypes[this.kind];
   }
 
-  /** Whether a protocol whose values are typed may put one of this kind here. A TIMESTAMP takes ticks in any spelling. */
+  /**
+   * Whether a typed protocol may store a value of this kind here. A TIMESTAMP accepts ticks of any
+   * numeric kind.
+   */
   takes(kind: FieldKind): boolean {
     if (kind === this.kind) return true;
     return this.type === SqlType.TIMESTAMP && kind !== 'string' && kind !== 'boolean';
   }
 
-  /** A number, or 1 and 0 for the booleans. */
+  /** Sets a number, or 1 or 0 for a boolean. */
   setNumber(row: number, value: number): void {
     if (row !== this.filled || row >= this.numbers.length) this.#reach(row);
     this.numbers[row] = value;
     this.filled = row + 1;
   }
 
-  /** The numbers of the rows from `row` on. */
+  /** Sets the numbers of the rows from `row` on. */
   setNumbers(row: number, values: Float64Array): void {
     const end = row + values.length;
     if (end > this.numbers.length) this.#grow(Math.max(end, row * 2));
@@ -78,14 +83,14 @@ export class FieldColumn {
     this.filled = end;
   }
 
-  /** An integer that a double may not hold. */
+  /** Sets an integer that a double may not represent exactly. */
   setExact(row: number, value: bigint): void {
     const number = Number(value);
     this.setNumber(row, number);
     if (!Number.isSafeInteger(number)) this.exact.set(row, value);
   }
 
-  /** A string: the bytes `[from, to)`. */
+  /** Sets a string from the bytes `[from, to)`. */
   setText(row: number, bytes: Uint8Array, from: number, to: number): void {
     if (row !== this.filled || row + 1 >= this.offsets.length) this.#reach(row);
     const start = this.offsets[row]!;
@@ -101,7 +106,7 @@ export class FieldColumn {
     this.filled = row + 1;
   }
 
-  /** A NULL that the sender wrote, such as a staleness marker. */
+  /** Sets a NULL that the sender wrote, such as a staleness marker. */
   setNull(row: number): void {
     this.#reach(row);
     this.filled = row;
@@ -109,7 +114,7 @@ export class FieldColumn {
     this.hasSentNull = true;
   }
 
-  /** Forgets the rows from `row` on. */
+  /** Removes the rows from `row` on. */
   takeBack(row: number): void {
     if (row === 0) {
       this.textMax = 0;
@@ -119,7 +124,7 @@ export class FieldColumn {
     if (this.filled > row) this.filled = row;
   }
 
-  /** NULL up to `rows`, if the request has the field at all. */
+  /** Pads with NULLs up to `rows`, if the request has the field at all. */
   complete(rows: number): void {
     if (this.filled === 0 || this.filled >= rows) return;
     if (rows > this.#capacity) this.#grow(rows);
@@ -144,7 +149,10 @@ export class FieldColumn {
     return this.kind === 'string' ? this.offsets.length - 1 : this.numbers.length;
   }
 
-  /** Makes room for a value that does not simply come next. Of a field that a row has twice, the last value counts. */
+  /**
+   * Prepares for a value that is not in the next row, or needs more capacity. If a row has a field
+   * twice, the last value wins.
+   */
   #reach(row: number): void {
     if (row >= this.#capacity) this.#grow(Math.max(16, row * 2));
     this.#fillNulls(row);
@@ -186,17 +194,17 @@ function sentName(name: Uint8Array): SentName {
   return { length, words, lastMask: (-1 >>> (8 * (bytes.length - length))) | 0 };
 }
 
-/** Up to so many bytes a loop copies faster than a call. */
+/** Up to this many bytes, a loop copies faster than a call. */
 const SHORT = 48;
 
-/** Characters of UTF-8 text. */
+/** Counts the characters of UTF-8 bytes. */
 export function characters(bytes: Uint8Array, from: number, to: number): number {
   let count = 0;
   for (let i = from; i < to; i++) if ((bytes[i]! & 0xc0) !== 0x80) count++;
   return count;
 }
 
-/** `into` with the values of `from` at its beginning. */
+/** Copies `from` to the start of `into`, and returns `into`. */
 export function grown<A extends { set(from: A): void }>(from: A, into: A): A {
   into.set(from);
   return into;

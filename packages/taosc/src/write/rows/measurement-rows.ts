@@ -9,7 +9,10 @@ import type { FieldKind } from './field-kind.ts';
 import type { StoredFields } from './stored-fields.ts';
 import type { WriteMemory } from './write-memory.ts';
 
-/** Fields without a column that one request may have. More than fit, so that one refused line does not use them up. */
+/**
+ * The maximum number of fields without a column in one request. It exceeds the column limit, so
+ * that one refused line cannot use them all up.
+ */
 const MAX_NEW_FIELDS = 2 * COLUMNS_MAX;
 /** Bytes of a row without its fields, and of a field without its rows. */
 const ROW_BYTES = 48;
@@ -21,15 +24,15 @@ const decoder = new TextDecoder();
 export class MeasurementRows<Stored extends StoredFields = StoredFields> {
   readonly name: string;
   rows = 0;
-  /** Which series each row is of. */
+  /** The series of each row. */
   series = new Uint32Array(16);
   seconds = new Float64Array(16);
   nanoseconds = new Uint32Array(16);
-  /** Where in the request each row stood, counted from 1. */
+  /** The position of each row in the request, counted from 1. */
   lines = new Uint32Array(16);
-  /** Those of this request, and those of earlier ones that have a column. */
+  /** The fields of this request, and those of earlier requests that have a column. */
   fields: FieldColumn[] = [];
-  /** Where the rows go; undefined while that is not known. */
+  /** The target schema; undefined until it is known. */
   stored: Stored | undefined;
   /** Rows that cannot be stored, with the reason. */
   readonly refused = new Map<number, string>();
@@ -76,12 +79,15 @@ export class MeasurementRows<Stored extends StoredFields = StoredFields> {
     for (const field of this.fields) if (field.filled > this.rows) field.takeBack(this.rows);
   }
 
-  /** Leaves a row out of the write. Its first reason counts. */
+  /** Excludes a row from the write. Only its first reason is kept. */
   refuse(row: number, reason: string): void {
     if (!this.refused.has(row)) this.refused.set(row, reason);
   }
 
-  /** As `named`, of the name in `[from, to)`. `guess` is its position if this line is like the previous one. */
+  /**
+   * Like `named`, for the name in `[from, to)`. `guess` is its position if this line is like the
+   * previous one.
+   */
   field(
     guess: number,
     bytes: Uint8Array,
@@ -94,7 +100,10 @@ export class MeasurementRows<Stored extends StoredFields = StoredFields> {
     return this.named(decoder.decode(bytes.subarray(from, to)), kind);
   }
 
-  /** The field of that name, or the reason why there can be none. Its kind is that of its column, or else of its first value. */
+  /**
+   * Returns the field of that name, or the reason why it cannot exist. Its kind is that of its
+   * column, or else of its first value.
+   */
   named(name: string, kind: FieldKind): FieldColumn | string {
     const known = this.#byName.get(name);
     if (known !== undefined) return known;
@@ -124,7 +133,7 @@ export class MeasurementRows<Stored extends StoredFields = StoredFields> {
   }
 }
 
-/** The reason for refusing one column or tag too many. */
+/** The error message for a column or tag beyond the limit. */
 export function noRoomFor(measurement: string, what: string): string {
   return `"${measurement}" has no room for ${what}: at most ${COLUMNS_MAX - 1} fields and tags together`;
 }

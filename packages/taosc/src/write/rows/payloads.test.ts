@@ -1,4 +1,4 @@
-/** Rows of a measurement as vnodes read them: every row once, in its vgroup, under its table, in the order of times. */
+/** The payloads contain every row once, in the right vgroup and table, in time order. */
 import { SqlType, isStringType, readSubmit, typeWidth, type SubmitGroup } from '@tdnode/common';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -59,7 +59,7 @@ function read(rows: readonly Row[], into: MeasurementRows): void {
   into.complete();
 }
 
-/** What the payloads must hold, as `vgId uid time values`. Rows of one time follow the `update` option. */
+/** The expected payload rows, as `vgId uid time values`. Duplicates follow the `update` option. */
 function wanted(rows: readonly Row[], update: number): string[] {
   const merged = new Map<string, Value[]>();
   for (const { series, time, values, isDropped } of rows) {
@@ -102,7 +102,10 @@ function valueAt(group: SubmitGroup, type: SqlType, place: number, at: number): 
   return value === (type === SqlType.INT ? -(2 ** 31) : 2) ? undefined : value;
 }
 
-/** The rows of a payload, as `wanted` has them; times must ascend under each table, which comes once. */
+/**
+ * Decodes a payload in the format of `wanted`. Each table must appear once, with ascending
+ * timestamps.
+ */
 function rowsOf(vgId: number, payload: Uint8Array): string[] {
   return readSubmit(payload).flatMap((group) => {
     expect([group.schemaUid, group.schemaVersion]).toEqual([77, 3]);
@@ -119,7 +122,7 @@ function rowsOf(vgId: number, payload: Uint8Array): string[] {
   });
 }
 
-test('any rows in any order, request after request in the same memory', () => {
+test('encodes arbitrary rows in any order, reusing memory across requests', () => {
   const rows = new MeasurementRows('m', new WriteMemory());
   const payloads = new Payloads();
   fc.assert(

@@ -18,7 +18,10 @@ import { RowOrder, type SeriesTables, type TimeOptions } from './row-order.ts';
 const KEPT_WRITERS = 256;
 const KEPT_BYTES = 16 * 1024 * 1024;
 
-/** Shared by all writes of a thread: `begin`, `add` and `take` follow each other without waiting, and what is taken is sent at once. */
+/**
+ * Builds the payloads of a write. All writes of a thread share one instance, so `begin`, `add`,
+ * `take` and the send must happen without an `await` in between.
+ */
 export class Payloads {
   readonly #order = new RowOrder();
   readonly #writers = new Map<number, SubmitWriter>();
@@ -46,7 +49,7 @@ export class Payloads {
     }
   }
 
-  /** What was added; valid until the next `begin`. */
+  /** Returns the payloads, which are valid until the next `begin`. */
   take(): VgroupSubmit[] {
     const parts: VgroupSubmit[] = [];
     for (const [vgId, writer] of this.#writers)

@@ -1,7 +1,3 @@
-/**
- * Arranges rows as a submit payload needs them: by vgroup, by table, by time. It takes linear time where the rows of each series
- * ascend, and keeps its arrays for the next measurement, since most have few rows.
- */
 import {
   orderByTime,
   storedSecond,
@@ -18,34 +14,41 @@ export interface SeriesTables {
   readonly vgIds: ArrayLike<number>;
 }
 
-/** The options of a database that decide how times are stored and what becomes of rows that share one. */
+/** The database options that decide how timestamps are stored and how duplicates are resolved. */
 export type TimeOptions = Pick<DbOptions, 'precision' | 'update'>;
 
-/** Stands for the table of a row that is left out. */
+/** The table number of an excluded row. */
 const NO_TABLE = 0xffffffff;
 
-/** The tables of one vgroup: their places follow each other. */
+/** The tables of one vgroup, as a range of output positions. */
 interface Part {
   vgId: number;
   tableFrom: number;
   tableTo: number;
 }
 
-/** Rows of one measurement in their order, until `arrange` is called again. Tables have places, vgroup by vgroup. */
+/**
+ * Sorts a measurement's rows as a submit payload needs them: by vgroup, table and time. It takes
+ * linear time if each series' rows ascend. The result is valid until the next `arrange`, which
+ * reuses the arrays because most measurements have few rows.
+ */
 export class RowOrder {
-  /** The vgroups; the first `parts` of the list count. */
+  /** The vgroups. Only the first `parts` entries are valid. */
   readonly list: Part[] = [];
   parts = 0;
-  /** Which row of the measurement comes there. */
+  /** The measurement's row numbers, in output order. */
   order = new Uint32Array(64);
-  /** By place: the table, and where its rows begin in `order`; one more says where the last ones end. */
+  /**
+   * By output position: the table's uid, and where its rows start in `order`. `rowFrom` has one
+   * more entry for the end.
+   */
   uids = new Float64Array(16);
   rowFrom = new Uint32Array(17);
-  /** Stored times, by row of the measurement. */
+  /** The stored timestamps, by row number. */
   times = new Float64Array(64);
   /** Defined where rows of one series and time are to be merged. */
   earlier: EarlierRows | undefined;
-  /** Tables as they were met: uid, vgroup, number of rows, place. */
+  /** By table, in order of first appearance: uid, vgroup, row count and output position. */
   #tables = 0;
   #uidOf = new Float64Array(16);
   #vgIdOf = new Int32Array(16);
@@ -53,11 +56,17 @@ export class RowOrder {
   #placeOf = new Uint32Array(16);
   /** The table of each row. */
   #tableOf = new Uint32Array(64);
-  /** Hash table from uids to tables, counted from 1, four slots a table; 0: empty. And where each table stands in it. */
+  /**
+   * An open-addressing hash table from uid to table number + 1 (0 is empty), with four slots per
+   * table, and each table's slot.
+   */
   #slots = new Uint32Array(64);
   #slotOf = new Uint32Array(16);
 
-  /** Orders the rows that are not refused or of `skippedTables` (uids); every series must have its table. */
+  /**
+   * Sorts the rows that are neither refused nor in `skippedTables` (uids). Every series must have
+   * its table.
+   */
   arrange(
     rows: MeasurementRows,
     series: SeriesTables,
@@ -85,7 +94,7 @@ export class RowOrder {
     }
   }
 
-  /** Finds the table of each row; two keys may name one series. */
+  /** Finds the table of each row. Two series keys may map to the same table. */
   #readTables(
     { rows, series, refused }: MeasurementRows,
     { uids, vgIds }: SeriesTables,
@@ -128,7 +137,7 @@ export class RowOrder {
     return table;
   }
 
-  /** Gives each table its place: those of a vgroup follow each other. */
+  /** Assigns output positions, so that the tables of a vgroup are consecutive. */
   #placeTables(): void {
     const tables = this.#tables;
     this.parts = 0;
@@ -136,7 +145,7 @@ export class RowOrder {
     let from = 0;
     for (let first = 0; place < tables; first++) {
       const vgId = this.#vgIdOf[first]!;
-      if (vgId < 0) continue; // has its place
+      if (vgId < 0) continue; // already placed
       const part = (this.list[this.parts++] ??= { vgId, tableFrom: 0, tableTo: 0 });
       part.vgId = vgId;
       part.tableFrom = place;
@@ -159,7 +168,7 @@ export class RowOrder {
       for (let row = 0; row < rows; row++) order[row] = row;
       return;
     }
-    const next = this.#rowsOf; // from here on where the next row of each table goes
+    const next = this.#rowsOf; // reused as each table's next output index
     for (let table = 0; table < this.#tables; table++)
       next[table] = rowFrom[this.#placeOf[table]!]!;
     const tableOf = this.#tableOf;

@@ -1,4 +1,4 @@
-/** The memory that the rows of one write take while they are read and encoded. */
+/** Accounts for the memory of one write's rows while they are parsed and encoded. */
 import { ErrorCode, TaosError, type SharedPool } from '@tdnode/common';
 
 const MIB = 1024 * 1024;
@@ -26,7 +26,7 @@ export class WriteMemory {
     this.allocatedBytes += bytes;
   }
 
-  /** The write has been sent, or has failed. */
+  /** Releases the memory, after the write has been sent or has failed. */
   release(): void {
     if (this.#bytes > ALLOWANCE_BYTES) this.#pool?.change(this.#bytes - ALLOWANCE_BYTES, 0);
     this.#bytes = 0;

@@ -1,4 +1,4 @@
-/** Checks that a row set is consistent in itself. It may come from any client. */
+/** Checks that a row set, which may come from any client, is internally consistent. */
 import { invalidOperation, isSqlType, isStringType, type Vector } from '@tdnode/common';
 import type { RowSet, RowSetColumn } from '@tdnode/contracts';
 

@@ -44,7 +44,7 @@ export function copyColumn(
     copyTimes(rows, vector as F64Vector | I64Vector, range, precisions);
     return;
   }
-  const field = rows.named(column.name, kindOf(column)) as FieldColumn; // only fields without a column are limited
+  const field = rows.named(column.name, kindOf(column)) as FieldColumn; // cannot fail: only fields without a column are limited
   if (vector.kind === 'str') copyStrings(rows, field, vector, range);
   else if (column.type === SqlType.TIMESTAMP && precisions.sent !== precisions.stored)
     copyScaled(rows, field, vector, range, precisions);
@@ -93,7 +93,7 @@ function copyStrings(
 ): void {
   const { offsets, bytes } = vector;
   const column = field.column!;
-  // ASCII within the width, as nearly always, needs no closer look.
+  // ASCII within the column's width, the usual case, needs no further check.
   const isPlain =
     column.type !== SqlType.NCHAR || isAscii(bytes.subarray(offsets[from], offsets[from + count]));
   for (let i = 0; i < count; i++) {

@@ -1,4 +1,7 @@
-/** Typed row sets on their way to the vgroups. Tables are found and created through the same cache as for INSERT. */
+/**
+ * Prepares typed row sets for the vgroups. Tables are found and created through the same cache as
+ * for INSERT.
+ */
 import {
   ErrorCode,
   TaosError,
@@ -27,7 +30,7 @@ import { isStale } from '../write-errors.ts';
 import { bindColumns, bindTags, type TagInput } from './bind-columns.ts';
 import { copyColumn } from './copy-rows.ts';
 
-/** What a write of row sets works with. */
+/** The dependencies of a `RowSetSource`. */
 export interface RowSetEnvironment {
   readonly cache: CatalogCache;
   readonly loader: TableLoader;
@@ -38,7 +41,7 @@ export interface RowSetEnvironment {
   readonly signal: StopSignal | undefined;
 }
 
-/** The tables of a write in its order, as the series of its rows. */
+/** The tables of a write, in order. They serve as the series of its rows. */
 interface Targets {
   readonly names: string[];
   readonly uids: number[];
@@ -67,7 +70,8 @@ export class RowSetSource implements WriteSource<RowsWritten> {
       if (!('uids' in found)) return loader.meet(found);
       return this.#encode(this.#copy(found, memory), found, storedTables);
     } catch (error) {
-      // As failed work, a mismatch with a cached schema is retried with a fresh one.
+      // Reject instead of throwing, so that a mismatch with a cached schema is retried with a fresh
+      // one.
       return Promise.reject(error);
     } finally {
       memory.release();

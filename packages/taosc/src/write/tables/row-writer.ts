@@ -11,7 +11,7 @@ import type { TagInput } from './bind-columns.ts';
 import { checkRowSet } from './check-row-set.ts';
 import { RowSetSource } from './row-set-source.ts';
 
-/** What the writer works with. */
+/** The dependencies of a `RowWriter`. */
 export interface RowWriterOptions extends InsertEnvironment {
   readonly payloads: Payloads;
   readonly pool: SharedPool | undefined;
@@ -25,7 +25,7 @@ export class RowWriter {
     this.#options = options;
   }
 
-  /** Throws TaosError. */
+  /** Runs the write. Throws TaosError. */
   async write(
     write: RowWrite<TagInput>,
     session: Session,
