@@ -1,7 +1,6 @@
-/** A caller that is waiting for a permit. */
-
 import type { StopSignal } from '../stop-signal.ts';
 
+/** A caller that is waiting for a permit. */
 interface Waiting {
   readonly user: string;
   readonly come: () => void;

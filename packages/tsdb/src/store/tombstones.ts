@@ -1,7 +1,7 @@
-/** A tombstone with the version of its delete. */
 import { nextTime } from '@tdnode/common';
 import type { SegmentEntry, TimeRange, Tombstone } from '../manifest/manifest.ts';
 
+/** A tombstone with the version of its delete. */
 interface Pending extends Tombstone {
   /** 0 for tombstones loaded from the manifest. */
   readonly version: number;
