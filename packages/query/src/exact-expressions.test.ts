@@ -1,4 +1,7 @@
-/** Expressions over integers that no double holds, and over texts of several bytes a character: what comes out is exact. */
+/**
+ * Expressions are exact over integers beyond the precision of a double, and over multi-byte
+ * strings.
+ */
 import { SqlType } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { column, query, text } from '../test/world.ts';

@@ -1,4 +1,7 @@
-/** What TDengine 2.1.2 did not have: expressions in every clause, partitions, orders, distinct rows. */
+/**
+ * Features beyond TDengine 2.1.2: expressions in every clause, partitions, orders and distinct
+ * rows.
+ */
 import { SqlType, TaosError } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { column, query, text } from '../test/world.ts';
@@ -232,7 +235,7 @@ test.each<[string, Value[][]]>([
       [at(1), 2],
     ],
   ],
-  // Windows of rows of many tables.
+  // Data-dependent windows over many tables.
   [
     'select _wstart, _wend, count(*) from st session(ts, 500a)',
     [
@@ -259,11 +262,11 @@ test.each<[string, Value[][]]>([
       [1, 1, 't1'],
     ],
   ],
-  // What 2.1.2 compares in part only.
+  // Comparisons that 2.1.2 supports only in part.
   ["select a from t1 where s > 'a' and s < 'b'", [[1], [1]]],
   ["select tbname from st where h between 'a' and 'c' and tbname <> 't1'", [['t2']]],
   ['select g * 10 + a from t1 limit 1', [[11]]],
-  // Functions of neighbouring rows.
+  // Series functions.
   [
     'select csum(a) from t1',
     [
@@ -316,7 +319,7 @@ test.each<[string, Value[][]]>([
   ],
   ['select csum(a) from t1 order by ts desc limit 1', [[at(4), 8]]],
   ['select max(x) from (select ts, csum(a) as x from t1)', [[8]]],
-  // Functions of many rows.
+  // Aggregates.
   ['select mode(a), mode(s), hyperloglog(a), hyperloglog(s) from st', [[1, 'aa', 4, 5]]],
   ['select elapsed(ts, 1s), elapsed(ts) from t1', [[4, 4000]]],
   [
@@ -424,7 +427,7 @@ test.each<[string, Value[][]]>([
   expect((await query(sql, world)).rows).toEqual(rows);
 });
 
-test('one table may give more different values than a call takes arguments', async () => {
+test('a table may have more distinct values than a JavaScript call can take arguments', async () => {
   const rows = Array.from({ length: 150_000 }, (_, i) => ({ ts: T + i, values: [i, null, null] }));
   const many: World = {
     ...world,
@@ -437,7 +440,7 @@ test('one table may give more different values than a call takes arguments', asy
 test.each([
   'select unique(s) from t',
   'select histogram(a, \'linear_bin\', \'{"start": 0, "width": 1, "count": 1000}\', 0) from t group by a',
-])('what functions keep counts as memory of the query: %s', async (sql) => {
+])('values that functions retain count against the memory budget: %s', async (sql) => {
   const rows = Array.from({ length: 1000 }, (_, i) => ({
     ts: at(i),
     values: [i, null, text(String(i).padEnd(2000))],

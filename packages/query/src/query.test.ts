@@ -1,6 +1,6 @@
 /**
- * Whole queries on a small database: what comes out, under which heads, and what is refused with which
- * words. Three tables in two vgroups, blocks of two rows.
+ * End-to-end queries on a small database: rows, column names and error messages. Three tables in
+ * two vgroups, in blocks of two rows.
  */
 import { SqlType, TaosError } from '@tdnode/common';
 import { expect, test } from 'vitest';

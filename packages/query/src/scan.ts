@@ -1,50 +1,45 @@
-/**
- * How a fragment reads rows: implemented by the vnode over memory and files, and by plain arrays in tests.
- *
- * Contract: everything is synchronous. Tables come in ascending tid. A cursor gives a table's rows in time
- * order, each row once (duplicates already resolved as `update` says), as blocks of at most `maxRows` rows;
- * with `descending` the blocks come in reverse order, but rows inside a block always ascend. A block and
- * all it hands out hold until the cursor's next step. Whoever opens a cursor closes it.
- * Times are stored times (`@tdnode/common`): ticks, but in nanoseconds doubles that order as the ticks do.
- */
 import type { TagValue, Vector } from '@tdnode/common';
 
 export interface ScanTable {
   readonly uid: number;
   readonly tid: number;
   readonly name: string;
-  /** The name as UTF-8, where that saves encoding it. */
+  /** The name as UTF-8, if the table has it in that form already. */
   nameBytes?(): Uint8Array;
-  /** The value of the stable's tag with this colId; NULL where the table predates the tag. */
+  /** The value of the supertable's tag with this colId; NULL if the table predates the tag. */
   tag(colId: number): TagValue;
 }
 
-/** Stands for the table's name where a tag's colId could. */
+/** A pseudo colId for the table's name, usable in place of a tag's. */
 export const TABLE_NAME = -1;
 
-/** What a filter asks of one tag, or of the name. */
+/** A filter's test on one tag, or on the table name. */
 export interface TagTest {
   readonly colId: number;
   readonly passes: (value: TagValue) => boolean;
-  /** The values that pass, where they are few and known. */
+  /** The values that pass, if the filter lists them. */
   readonly equal?: readonly TagValue[];
 }
 
 export interface ScanSpec {
-  /** Columns wanted besides the time column, by colId. A column a block does not have reads as all NULL. */
+  /** The columns to read besides the time column. A column that a block lacks reads as all NULL. */
   readonly colIds: readonly number[];
-  /** Times wanted, as they are stored, both ends included. */
+  /** The inclusive range of stored times to read. */
   readonly from: number;
   readonly to: number;
   readonly descending: boolean;
-  /** By place in `colIds`, true: it is only asked where this column is NULL, and its texts may come empty. Left out: all are read. */
+  /**
+   * For each of `colIds`, whether only its NULL flags are needed, so that its strings may be
+   * returned empty. If omitted, all columns are read in full.
+   */
   readonly nullsOnly?: readonly boolean[] | undefined;
 }
 
 /**
- * What is known of one column of a block without decoding it. Numeric columns whose values and sum are exact
- * doubles only; `first` and `last` are the values of the first and last row and are meant only when
- * `nullCount` is 0; `min`, `max`, `sum` ignore NULL and mean nothing when all rows are NULL.
+ * Statistics of one column of a block, available without decoding. They exist only for numeric
+ * columns whose values and sum are exact doubles. `first` and `last` are the values of the first
+ * and last row, valid only if `nullCount` is 0. `min`, `max` and `sum` ignore NULL, and are
+ * meaningless if all rows are NULL.
  */
 export interface ColumnStats {
   readonly nullCount: number;
@@ -61,7 +56,7 @@ export interface ValueRange {
   readonly high: number;
 }
 
-/** Whether the text `bytes[from, to)` is wanted; the same for the same text. */
+/** A predicate on the string `bytes[from, to)`. It must be deterministic. */
 export type TextTest = (bytes: Uint8Array, from: number, to: number) => boolean;
 
 export interface ScanBlock {
@@ -69,27 +64,35 @@ export interface ScanBlock {
   /** Time of the first and the last row. */
   readonly tsFirst: number;
   readonly tsLast: number;
-  /** Ticks from row to row where they are the same throughout the block; else 0, or not known. */
+  /**
+   * Ticks between consecutive rows, if constant throughout the block. 0 or absent if irregular or
+   * unknown.
+   */
   readonly stride?: number;
   /** Times of the rows, ascending, at least `rows` long; decoded on demand. */
   ts(): Float64Array;
   /** Column `colIds[i]` of the spec, decoded on demand. */
   column(i: number): Vector;
   /**
-   * Sets bit `row & 31` of `bits[row >> 5]` for the rows where column `colIds[i]` of the spec, a number, lies in
-   * `range` (ends included), and clears it for the others; false where that is not cheaper than decoding.
+   * Tests numeric column `colIds[i]` against the inclusive `range` without decoding it: sets bit
+   * `row & 31` of `bits[row >> 5]` for rows in the range, and clears it for the others. Returns
+   * false if that is not cheaper than decoding.
    */
   test?(i: number, range: ValueRange, bits: Int32Array): boolean;
-  /** Whether surely no row has a text in column `colIds[i]` of the spec: told from its bytes, faster than by its values. */
+  /**
+   * Returns true only if no row of column `colIds[i]` equals `text`. It searches the encoded bytes,
+   * which is faster than comparing values.
+   */
   lacks?(i: number, text: Uint8Array): boolean;
   /**
-   * Sets `mask[row]` for every row to 1 where the text in column `colIds[i]` of the spec is wanted, else (and for NULL) to 0; false where that
-   * is not cheaper than decoding.
+   * Sets `mask[row]` to 1 for rows whose string in column `colIds[i]` passes `isWanted`, and to 0
+   * for the others and NULL. Returns false if that is not cheaper than decoding.
    */
   mark?(i: number, isWanted: TextTest, mask: Uint8Array): boolean;
   /**
-   * Sums of column `colIds[i]` of the spec, whole numbers without NULL: `into[k]` of rows `[bounds[k], bounds[k + 1])`, for each k below
-   * `count`; false where that is not cheaper than decoding.
+   * Sums column `colIds[i]`, which must have only non-NULL integers: `into[k]` gets the sum of rows
+   * `[bounds[k], bounds[k + 1])`, for each k below `count`. Returns false if that is not possible
+   * or not cheaper than decoding.
    */
   sums?(i: number, bounds: Int32Array, count: number, into: Float64Array): boolean;
   /** Statistics of column `colIds[i]` over all rows of the block, or undefined where they don't exist. */
@@ -119,28 +122,45 @@ export interface RunBatch {
   readonly block: ScanBlock;
   /** Whether the runs cover all rows of the block. */
   readonly isWhole: boolean;
-  /** The wanted rows. Call it at most once. */
+  /** The runs of the requested rows. Call it at most once. */
   runs(): BatchRuns;
 }
 
+/**
+ * The interface through which a fragment reads rows. The vnode implements it over memtables and
+ * segment files, and tests over plain arrays.
+ *
+ * All calls are synchronous. Tables come in ascending tid. A cursor returns a table's rows in time
+ * order, each once (duplicates are already resolved according to `update`), in blocks of at most
+ * `maxRows` rows. With `descending` the blocks come in reverse order, but rows within a block
+ * always ascend. A block and everything that it returns are valid until the cursor's next step. The
+ * caller that opens a cursor must close it.
+ *
+ * Times are stored times (`@tdnode/common`): ticks, or in nanosecond databases doubles that sort
+ * like the ticks.
+ */
 export interface Scan {
-  /** The table with this uid, or undefined when this vnode has none such. */
+  /** The table with this uid, or undefined if this vnode does not have it. */
   table(uid: number): ScanTable | undefined;
-  /** Child tables of a stable, ascending tid. Those that fail one of the tests may be left out. */
+  /**
+   * The child tables of a supertable, ascending by tid. Those that fail one of the tests may be
+   * omitted.
+   */
   childTables(stableUid: number, tests?: readonly TagTest[]): Iterable<ScanTable>;
-  /** How many child tables a stable has here. */
+  /** The number of child tables that a supertable has in this vnode. */
   childTableCount(stableUid: number): number;
   open(table: ScanTable, spec: ScanSpec): BlockCursor;
   /**
-   * Reads child tables of one supertable together and in no particular order; `tids` ascend. It yields undefined where other work may
-   * run, and a batch is valid until the next step. Undefined or omitted: reading table by table is as fast.
+   * Reads child tables of one supertable together and in no particular order; `tids` ascend. It
+   * yields undefined at yield points, and a batch is valid until the next step. Returns undefined,
+   * or is omitted, if reading table by table is as fast.
    */
   openBatches?(tids: readonly number[], spec: ScanSpec): Iterable<RunBatch | undefined> | undefined;
-  /** How many rows a table has in `[from, to]`; undefined: only reading tells. */
+  /** The number of a table's rows in `[from, to]`; undefined if that takes a scan. */
   countRows(table: ScanTable, from: number, to: number): number | undefined;
   /**
-   * The table's newest row, without a scan, as one-row vectors of the spec's columns, or undefined when the
-   * vnode does not keep it; `null` when the table is known to be empty. The vectors hold until the next call.
+   * The table's cached newest row, as one-row vectors of `colIds`, valid until the next call.
+   * Undefined if the vnode has not cached it, and `null` if the table is known to be empty.
    */
   lastRow(
     table: ScanTable,

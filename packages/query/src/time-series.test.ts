@@ -83,7 +83,7 @@ test.each([
   ['select interp(v) from b where ts >= @10 range(@15) fill(prev)', ''],
   ['select tbname, interp(v) from st partition by tbname range(@12) fill(prev)', 'a,5;b,2;c,7'],
   ['select _irowts, interp(v) from st range(@-1, @7) every(4s) fill(prev)', '@-1,7;@3,1;@7,2'],
-  // Windows that the rows make.
+  // Data-dependent windows.
   [
     'select _wstart, _wend, count(*) from a event_window start with v >= 5 end with v < 5',
     '@10,@50,3',
@@ -117,7 +117,7 @@ test.each([
   ['select top(v, 2), kwh from a partition by tbname', '5,110;9,10'],
   ['select max(v), t from (select ts, v, tbname as t from st where ts = @20 or v < 3)', '8,b'],
   ['select site, count(*) from st partition by tbname', 'x,5;x,3;null,1'],
-  // A string that spells a column's name may be compared with what is not written out.
+  // A string that spells a column's name may be compared with a non-literal.
   ["select count(*) from a where (select 'v') = 'v'", '5'],
   ["select count(*) from a where 'v' = case when exists (select 1 from b) then 'v' end", '5'],
   ["select count(*) from a where database() <> 'mode'", '5'],

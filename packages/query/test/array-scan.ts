@@ -1,7 +1,3 @@
-/**
- * A Scan over plain arrays of rows, for tests: blocks of any size, statistics or not, newest row or not.
- * Counts open cursors, so that a test can see whether all were closed.
- */
 import { isStringType, isUnsignedType } from '@tdnode/common';
 import type { Column, SqlType, TagValue, Vector } from '@tdnode/common';
 import type {
@@ -13,7 +9,10 @@ import type {
   ScanTable,
 } from '../src/scan.ts';
 
-/** A table: rows ascend in time, values stand in the order of the columns behind the time column. */
+/**
+ * A table whose rows ascend in time. A row's values follow the order of the columns after the time
+ * column.
+ */
 export interface ArrayTable {
   readonly uid: number;
   readonly name: string;
@@ -34,6 +33,10 @@ export interface ArrayScanOptions {
   readonly hasNewestRow: boolean;
 }
 
+/**
+ * A `Scan` over plain arrays of rows, for tests. The block size, statistics and last-row cache are
+ * configurable. It counts open cursors, so that a test can check that all were closed.
+ */
 export class ArrayScan implements Scan {
   readonly #tables: readonly ArrayTable[];
   readonly #options: ArrayScanOptions;

@@ -1,4 +1,7 @@
-/** A small plant for tests of whole queries. Times in results are seconds after `T`. */
+/**
+ * A small data set of plant sensors for end-to-end query tests. Times in results are seconds after
+ * `T`.
+ */
 import { SqlType, ticksPerSecond, timeArithmetic } from '@tdnode/common';
 import type { Precision, SqlDialect } from '@tdnode/common';
 import { column, query, text, type Value, type World } from './world.ts';

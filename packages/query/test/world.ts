@@ -1,4 +1,7 @@
-/** A small database for tests of whole queries: tables spread over vgroups, SQL in, plain values out. */
+/**
+ * A small in-memory database for end-to-end query tests: tables spread over vgroups, SQL in, plain
+ * values out.
+ */
 import { decode, encode } from '@tdnode/codec';
 import { vectorValue, type Column, type SqlType, type TagValue } from '@tdnode/common';
 import { BUILD_LEVEL, fragmentShape, type Fragment } from '@tdnode/contracts';
@@ -27,14 +30,13 @@ export interface WorldTable {
   readonly name: string;
   readonly tags: readonly TagValue[];
   readonly rows: readonly ArrayRow[];
-  /** Which vgroup holds it. */
   readonly vgId: number;
 }
 
 export interface World {
   readonly columns: readonly Column[];
   readonly tags: readonly Column[];
-  /** Children of the stable `st`. */
+  /** The child tables of the supertable `st`. */
   readonly tables: readonly WorldTable[];
   readonly options: ArrayScanOptions;
   readonly environment?: Partial<PlanEnvironment>;
@@ -45,20 +47,20 @@ export type Value = null | number | bigint | string;
 export interface Answer {
   readonly columns: readonly PlanColumn[];
   readonly rows: readonly Value[][];
-  /** One a vgroup, by number. */
+  /** By vgroup id. */
   readonly scans: ReadonlyMap<number, ArrayScan>;
 }
 
-/** A column. */
+/** Builds a column definition, 8 bytes wide by default. */
 export function column(name: string, type: SqlType, colId: number, bytes = 8): Column {
   return { name, type, bytes, colId };
 }
 
-/** What planning sees of a world. */
+/** The planner's view of a world. */
 export function environmentOf(world: World): PlanEnvironment {
   const schema = { version: 1, columns: world.columns, tags: world.tags };
   const find = (name: string): PlanTable | undefined => {
-    // `st2` is the same stable once more, so that it can be joined with itself.
+    // `st2` is an alias of the same supertable, for self-joins.
     if (name === 'st' || name === 'st2') {
       return { uid: STABLE_UID, db: 'd', name, kind: 'stable', vgId: 0, schema };
     }
@@ -113,7 +115,7 @@ export async function query(sql: string, world: World): Promise<Answer> {
   return answer;
 }
 
-/** The same in a cluster of some feature level. */
+/** Runs a SELECT in a cluster at the given feature level. */
 export async function queryAt(featureLevel: number, sql: string, world: World): Promise<Answer> {
   const statement = parseStatement(sql);
   if (statement.kind !== 'select') throw new Error('a select is wanted');
@@ -136,8 +138,8 @@ export async function queryAt(featureLevel: number, sql: string, world: World): 
 }
 
 /**
- * The same by the short way of coordinators: the plan is that of a select which differed in literals, and the answer is merged in one
- * go. Where that way is not open there is nothing to compare.
+ * Checks that the coordinator's fast path gives the same rows: a plan cached from a select with
+ * other literals, and a synchronous merge. Does nothing if the query does not qualify.
  */
 async function expectSameAtOnce(
   sql: string,
@@ -160,7 +162,7 @@ async function expectSameAtOnce(
   if (same !== undefined) expect(same, sql).toEqual(rows);
 }
 
-/** The plan by way of `KnownSelects` and `KnownPlans`; undefined: they do not know such selects. */
+/** Plans through `ParseCache` and `PlanCache`. Undefined if they do not cache such selects. */
 function planAgain(sql: string, world: World): QueryPlan | undefined {
   const selects = new KnownSelects();
   const plans = new KnownPlans();
@@ -194,7 +196,7 @@ function plain(value: TagValue): Value {
   return value instanceof Uint8Array ? new TextDecoder().decode(value) : value;
 }
 
-/** UTF-8 bytes. */
+/** Encodes a string as UTF-8. */
 export function text(value: string): Uint8Array {
   return new TextEncoder().encode(value);
 }

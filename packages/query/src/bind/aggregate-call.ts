@@ -1,4 +1,7 @@
-/** Calls of aggregates and series functions: which function, over which values, with which constants. */
+/**
+ * Binds calls of aggregate and series functions: the function, its input and its constant
+ * parameters.
+ */
 import { invalidOperation, syntaxError } from '@tdnode/common';
 import type { Call, Expression } from '@tdnode/sql';
 import type { FunctionDefinition } from '../functions/aggregator.ts';
@@ -14,7 +17,7 @@ import { bindParameters, checkCount } from './parameters.ts';
 /** A call with its arguments bound. */
 export interface BoundCall {
   readonly definition: FunctionDefinition;
-  /** Undefined: `count(*)`. */
+  /** Undefined for `count(*)`. */
   readonly input: Expr | undefined;
   readonly parameters: readonly number[];
   readonly result: ValueType;
@@ -80,7 +83,7 @@ function bindArgument(
     const member = scope.members.find(({ qualifier }) => qualifier === argument.table);
     if (member === undefined)
       throw invalidOperation('illegal column name', `${argument.table} is not in the from clause`);
-    // In an outer join, only the rows that this table has count.
+    // In an outer join, count only the rows in which this table matched.
     return scope.members.length > 1 ? member.names.get('_c0')?.expr : undefined;
   }
   const quoted = scope.quotedName(argument);

@@ -18,13 +18,16 @@ import { TIMESTAMP } from '../scalar/value-types.ts';
 import type { BoundCall } from './aggregate-call.ts';
 import { bareInvalid, MIXED_UP } from './refuse.ts';
 
-/** What an aggregate is made of before any call is bound. */
+/** The keys and window of an aggregate, known before any call is bound. */
 export interface Grouping {
   readonly keys: readonly Expr[];
   readonly shape: WindowShape | undefined;
-  /** The fields of the input. */
+  /** The fields of the input node. */
   readonly inputs: ReadonlySet<Field>;
-  /** Those of them that the keys determine: the tags, if one key is the table's name. */
+  /**
+   * Input fields that are functionally dependent on the keys: the tags, if one key is the table
+   * name.
+   */
   readonly determined: ReadonlySet<Expr>;
 }
 
@@ -33,7 +36,7 @@ export class Aggregation {
   readonly window: TimeWindow | undefined;
   /** Restates an expression over the input in terms of the aggregate's fields. */
   readonly lift: (expr: Expr) => Expr;
-  /** The keys that the select wrote; those that they determine follow in the node. */
+  /** The keys written in the select. In the node, the fields that they determine follow them. */
   readonly keyFields: readonly Field[];
   readonly #grouping: Grouping;
   readonly #keys = new Map<Expr, Field>();
@@ -66,7 +69,10 @@ export class Aggregation {
     return call.field;
   }
 
-  /** The node, once all expressions are lifted. Throws TaosError if the calls and columns do not go together. */
+  /**
+   * Builds the node, after all expressions are lifted. Throws TaosError if the calls and columns
+   * are incompatible.
+   */
   build(
     input: LogicalNode,
     time: Expr | undefined,
@@ -87,7 +93,7 @@ export class Aggregation {
       });
       if (shape?.kind === 'state' && expr === shape.state && !calls.some(hasEntries))
         calls.push(sameRow('first'));
-      // A vnode has the newest row of a table at hand, so its columns need no scan.
+      // A vnode caches each table's newest row, so its columns need no scan.
       else if (
         selectors.length > 0 &&
         selectors.every(({ name }) => name === 'last_row') &&
@@ -135,7 +141,10 @@ function hasEntries({ name }: AggregateCall): boolean {
   return findFunction(name)!.family === 'entries';
 }
 
-/** Functions that give several rows per group stand alone, and `interp` with its like. */
+/**
+ * A function that returns several rows per group must be the only call, and `interp` combines only
+ * with `interp`.
+ */
 function checkFamilies(calls: readonly AggregateCall[]): void {
   const own = calls.find((call) => hasEntries(call) || call.name === 'interp');
   const other = calls.find(

@@ -1,4 +1,7 @@
-/** Constants in comparisons take the type of the other side: a string beside a time is a time, a number beside a string its digits. */
+/**
+ * Coerces a constant in a comparison to the type of the other side: a string compared with a
+ * timestamp is parsed as one, and a number compared with a string becomes its digits.
+ */
 import { invalidOperation, sqlTypes, SqlType, isTextType } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import type { Constant, Expr } from '../logical/expr.ts';
@@ -30,7 +33,10 @@ function utf8Of(text: string): Uint8Array {
   return bytes;
 }
 
-/** A literal whose spelling matters beside a value of this type; undefined: it is bound like any expression. */
+/**
+ * Binds a literal whose source text matters when compared with this type. Returns undefined if it
+ * binds like any other expression.
+ */
 export function literalBeside(
   literal: Expression,
   { type }: ValueType,
@@ -43,7 +49,7 @@ export function literalBeside(
   }
   if (family !== 'timestamp' || !isWrittenTime(literal)) return undefined;
   refuseBareDate(literal);
-  // Times are whole, so none equals 5.5 and those from 6 on are greater.
+  // Timestamps are integers: none equals 5.5, and those from 6 on are greater.
   const ticks = hasFraction(literal)
     ? foldNumber(literal)!.value
     : timeTicks(literal, context.environment);
@@ -119,7 +125,7 @@ export function varbinaryConstant({ type, value }: Constant, { exprs }: BindCont
   return exprs.constant(bytes, { type: SqlType.VARBINARY, bytes: Math.max(1, bytes.length) });
 }
 
-/** The type of a number that is written out. */
+/** The type of a numeric literal. */
 export function typeOfNumber(value: number | bigint): ValueType {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? BIGINT : DOUBLE;
   return value >= 2n ** 63n ? { type: SqlType.UBIGINT, bytes: 8 } : BIGINT;

@@ -1,14 +1,17 @@
-/** Numbers written in the statement, and arithmetic between them, folded as TDengine does. */
+/** Constant folding of numeric literals and arithmetic on them, following TDengine's rules. */
 import type { Expression } from '@tdnode/sql';
 
-/** A folded number; integers beyond ±2⁵³ as bigint. */
+/** A folded number. Integers beyond ±2⁵³ are bigints. */
 export interface Constant {
-  /** A BIGINT; what 64 bits do not hold is a DOUBLE. */
+  /** True for a BIGINT. A value that does not fit in 64 bits is a DOUBLE. */
   readonly isInteger: boolean;
   readonly value: number | bigint;
 }
 
-/** The number an expression stands for, or undefined when it is not made of numbers alone. */
+/**
+ * Folds an expression to a number. Returns undefined unless it consists only of numeric literals
+ * and arithmetic.
+ */
 export function foldNumber(expression: Expression): Constant | undefined {
   switch (expression.kind) {
     case 'number':
@@ -30,7 +33,7 @@ export function foldNumber(expression: Expression): Constant | undefined {
   }
 }
 
-/** Whether the expression is a number between two whole ones. */
+/** Whether the expression folds to a finite number that is not an integer. */
 export function hasFraction(expression: Expression): boolean {
   const value = foldNumber(expression)?.value;
   return typeof value === 'number' && Number.isFinite(value) && !Number.isInteger(value);

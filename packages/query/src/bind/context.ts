@@ -1,4 +1,4 @@
-/** What the parts of the binder pass to each other. */
+/** Types shared by the parts of the binder. */
 import type { Expression, SelectStatement } from '@tdnode/sql';
 import type { Expr, Exprs, Field } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';
@@ -6,7 +6,7 @@ import type { PlanEnvironment } from '../plan/metadata.ts';
 import type { Dialect, Visibility } from './explicit-select.ts';
 import type { Scope } from './scope.ts';
 
-/** What binding one statement needs. */
+/** The state for binding one statement. */
 export interface BindContext {
   readonly environment: PlanEnvironment;
   readonly exprs: Exprs;
@@ -31,7 +31,10 @@ export interface BoundQuery {
 export interface OnlyRow {
   /** Adds the aggregate's results, and those of the subqueries after it, to each outer row. */
   readonly join: (outer: LogicalNode, condition: Expr | undefined) => LogicalNode;
-  /** Over these rows: the first column, and whether `having` and `limit` keep the row, which is never NULL. */
+  /**
+   * Evaluated over the joined rows: the first column, and whether `having` and `limit` keep the row
+   * (never NULL).
+   */
   readonly value: Expr;
   readonly exists: Expr;
 }
@@ -41,21 +44,26 @@ export interface ResultField {
   readonly field: Field;
   readonly name: string;
   readonly visibility: Visibility;
-  /** A computed DOUBLE, whose last digits are noise. */
+  /** A computed DOUBLE, whose last digits may be rounding error. */
   readonly isComputed: boolean;
 }
 
-/** The place of an expression in its select: what names, aggregates and subqueries mean there. */
+/**
+ * The position of an expression in its select, which determines what names, aggregates and
+ * subqueries mean.
+ */
 export interface Site {
   readonly context: BindContext;
   readonly scope: Scope;
   /** The reason in the error for an unknown name. */
   readonly reason: string;
-  /** The meaning of a part that depends on the place; undefined: the ordinary one. */
+  /**
+   * Binds a subexpression whose meaning depends on the site. Returns undefined to bind it normally.
+   */
   readonly special: (part: Expression) => Expr | undefined;
 }
 
-/** A place where only the scope's columns and scalar functions may be used. */
+/** A site that allows only the scope's columns and scalar functions. */
 export function plainSite(context: BindContext, scope: Scope, reason: string): Site {
   return { context, scope, reason, special: () => undefined };
 }

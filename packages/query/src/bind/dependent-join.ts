@@ -1,6 +1,7 @@
 /**
- * Scalar subqueries that compare outer columns otherwise than for equality, so that no grouping of the inner rows answers them. Each
- * outer row is numbered and joined to its inner rows, and the aggregate or the limit is applied per number.
+ * Correlated scalar subqueries with non-equality conditions on outer columns, which cannot be
+ * decorrelated by grouping the inner rows. Each outer row is numbered and joined to its inner rows,
+ * and the aggregate or the limit is applied per row number.
  */
 import { invalidOperation } from '@tdnode/common';
 import type { TaosError } from '@tdnode/common';
@@ -12,13 +13,13 @@ import { fieldsOf } from '../logical/properties.ts';
 import { findFunction } from '../functions/table.ts';
 import { BIGINT, BOOL, NULL, TIMESTAMP } from '../scalar/value-types.ts';
 
-/** A subquery's value, and what adds the fields that it needs to the outer rows. */
+/** A subquery's value, and a function that joins the fields it needs to the outer rows. */
 export interface DependentJoin {
   readonly value: Expr;
   readonly join: (left: LogicalNode) => LogicalNode;
 }
 
-/** Why a subquery cannot be evaluated for each outer row. */
+/** The error for a correlated subquery that cannot be evaluated per outer row. */
 export function unsupportedCorrelation(): TaosError {
   return invalidOperation(
     'invalid expression',

@@ -1,12 +1,16 @@
-/** A select with everything spelled out on which the dialects differ. The binder takes nothing else. */
+/**
+ * A select in which everything that differs between dialects is explicit. It is the binder's only
+ * input.
+ */
 import { invalidOperation } from '@tdnode/common';
 import type { Expression, LimitClause, OrderItem, SelectBranch, SelectItem } from '@tdnode/sql';
 import type { RowLimit } from '../plan/metadata.ts';
 import type { Scope } from './scope.ts';
 
 /**
- * `listed`: the select list has the column. The others were added by the dialect, so positions in `order by` skip them. Outside
- * of a subquery, a listed column of the same name hides one that is `weak`, and one that is `nameless` has no name.
+ * `listed`: the column is in the select list. The others were added by the dialect, so ordinals in
+ * `order by` skip them. Seen from an enclosing query, a `weak` column is hidden by a listed one of
+ * the same name, and a `nameless` one has no name.
  */
 export type Visibility = 'listed' | 'added' | 'weak' | 'nameless';
 
@@ -22,19 +26,22 @@ export interface ExplicitSelect extends SelectBranch {
   readonly items: readonly ExplicitItem[];
   /** The groups that `slimit` counts, and whose rows `groupLimit` counts. */
   readonly limitKeys: readonly Expression[];
-  /** The order in which both count. */
+  /** The order in which `slimit` and `groupLimit` count. */
   readonly groupOrder: readonly OrderItem[];
   readonly groupLimit: LimitClause | undefined;
   readonly dropsEmptyRows: boolean;
-  /** It is a subquery in an expression, which TDengine 2.1 does not have. */
+  /** The select is a subquery in an expression, which TDengine 2.1 does not support. */
   readonly isValue: boolean;
 }
 
 /** How a dialect reads a statement. */
 export interface Dialect {
-  /** From a select whose items are expanded and whose keys are expressions. Throws TaosError. */
+  /**
+   * Rewrites a select whose items are expanded and whose keys are resolved to expressions. Throws
+   * TaosError.
+   */
   readonly explicit: (select: ExplicitSelect, scope: Scope) => ExplicitSelect;
-  /** The `where` of `explicit(select)`; the plan cache and `delete` need no more. */
+  /** The `where` of `explicit(select)`, which is all that the plan cache and `delete` need. */
   readonly where: (
     select: Pick<SelectBranch, 'where' | 'groupBy'>,
     scope: Scope,
@@ -49,7 +56,7 @@ export interface Dialect {
   readonly minWindowTicks: number;
 }
 
-/** A limit clause; a negative limit is none. */
+/** Converts a limit clause. A negative limit means no limit. */
 export function rowLimitOf(clause: LimitClause | undefined): RowLimit {
   if (clause === undefined) return { limit: undefined, offset: 0 };
   if (clause.offset < 0) throw invalidOperation('soffset/offset can not be less than 0');

@@ -1,4 +1,4 @@
-/** From the syntax of an expression to its typed form. */
+/** Binds the syntax tree of an expression to a typed `Expr`. */
 import {
   durationTicks,
   invalidOperation,
@@ -45,7 +45,7 @@ import { mentionsColumns } from './syntax.ts';
 const ARITHMETIC: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%']);
 const ORDERED: ReadonlySet<string> = new Set(['<', '<=', '>', '>=']);
 
-/** Binds an expression. Throws TaosError for what has no meaning. */
+/** Binds an expression. Throws TaosError if it is invalid. */
 export function bindExpression(expression: Expression, site: Site): Expr {
   const special = site.special(expression);
   if (special !== undefined) return special;
@@ -96,7 +96,7 @@ export function bindExpression(expression: Expression, site: Site): Expr {
   }
 }
 
-/** Binds a condition, as the parts that all have to hold. `clause` names it in errors. */
+/** Binds a condition as a list of conjuncts. `clause` names it in errors. */
 export function bindConjuncts(
   condition: Expression | undefined,
   site: Site,
@@ -211,7 +211,7 @@ function arithmetic(op: string, args: readonly Expr[], { exprs, dialect }: BindC
   return exprs.call(isExact ? `integer ${op}` : op, args);
 }
 
-/** The pattern is a constant, so that a bad one is refused before anything runs. */
+/** The pattern must be a constant, so that an invalid one is rejected before execution. */
 function bindPattern(op: 'like' | 'match', { left, right, isBytewise }: Binary, site: Site): Expr {
   const { context } = site;
   const text = bindExpression(left, site);
@@ -230,7 +230,7 @@ function bindPattern(op: 'like' | 'match', { left, right, isBytewise }: Binary, 
 function bindCompared(left: Expression, right: Expression, site: Site): [Expr, Expr] {
   const hasLeftColumns = mentionsColumns(left);
   const hasNoColumns = !hasLeftColumns && !mentionsColumns(right);
-  // Only a comparison whose result is written out is taken for a mistake.
+  // Only a comparison of two literals is treated as a possible mistake.
   const isLiteral =
     hasNoColumns && !someExpression(left, isLookUp) && !someExpression(right, isLookUp);
   const quoted = isLiteral

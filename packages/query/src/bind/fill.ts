@@ -28,14 +28,14 @@ import type { FillRange } from '../plan/metadata.ts';
 import { varbinaryLiteral } from '../scalar/cast.ts';
 import { foldNumber } from './constant.ts';
 
-/** More windows than this are refused, as in TDengine. */
+/** The most windows that a query may fill, as in TDengine. */
 export const WINDOWS_MAX = 1_000_000;
 const SHORTEST_MONTH_MS = 28 * 86_400_000;
-/** What numbers have at most; their range is that of their type. */
+/** The width of the widest numeric type. The range is checked per type. */
 const NUMBER_BYTES = 8;
 const encoder = new TextEncoder();
 
-/** What a fill clause asks for. */
+/** The options of a fill clause. */
 export interface FillOptions {
   readonly mode: FillMode;
   /** `null_f` and `value_f`: a range without rows is filled too. */
@@ -66,7 +66,10 @@ export function fillOptionsOf(clause: FillClause | undefined): FillOptions {
   return { mode: mode as FillMode, isForced, carries: written === 'locf', allowsOpenStart, values };
 }
 
-/** Where windows are filled in: in the time that the where clause leaves, up to now where that has no end. */
+/**
+ * The range in which windows are filled: the time range of the where clause, up to now if it has no
+ * upper bound.
+ */
 export function fillRangeOf(
   range: TimeRange,
   window: IntervalWindow,
@@ -83,7 +86,7 @@ export function fillRangeOf(
 }
 
 function isSmallRange(from: number, to: number, window: IntervalWindow): boolean {
-  if (from > to) return true; // nothing will be found, and nothing filled
+  if (from > to) return true; // The range is empty, so nothing is filled.
   if (from === MIN_TIME) return false;
   const { precision } = window;
   const width =
@@ -94,8 +97,9 @@ function isSmallRange(from: number, to: number, window: IntervalWindow): boolean
 }
 
 /**
- * The filling of one aggregate. Whole result columns are filled, not the calls in them: `avg(a) + 1` under `fill(value, 0)` is 0.
- * What depends only on the window and the group is computed afterwards.
+ * Builds the fill node of one aggregate. Whole result columns are filled, not the calls in them:
+ * `avg(a) + 1` under `fill(value, 0)` is 0. Expressions that depend only on the window and the
+ * group are computed after the fill.
  */
 export class Filling {
   /** Restates an expression over the aggregate in terms of the filled rows. */
@@ -126,7 +130,10 @@ export class Filling {
     });
   }
 
-  /** The select list, filled. Its items take the values of the clause by position, and the last value stands for all further ones. */
+  /**
+   * Returns the filled select list. Items take the clause's values by position, and the last value
+   * repeats for the remaining items.
+   */
   items(items: readonly Expr[], written: ReadonlySet<Expr>): Expr[] {
     const { values } = this.#options;
     const isFixed = (item: Expr): boolean => readsOnly(item, this.#fixed);
@@ -142,7 +149,7 @@ export class Filling {
     return items.map((item, i) => own[i] ?? this.lift(item));
   }
 
-  /** The node, once all expressions are lifted. */
+  /** Builds the node, after all expressions are lifted. */
   build(range: FillRange, shape: IntervalWindow): FillNode {
     const aggregate = this.#aggregate;
     const passed = [...this.#fields].map((field) => ({ field, expr: field }));
@@ -159,7 +166,7 @@ export class Filling {
 
   #add(expr: Expr, written: Expression | undefined): Field {
     const field = newField(fieldsIn([expr])[0]!.name, expr);
-    // What goes with a selector's row is not made up.
+    // Companions of a selector are filled with NULL.
     const isCompanion = this.#aggregate.companions.some((companion) => companion.field === expr);
     const mode = isCompanion ? 'null' : this.#options.mode;
     const value = mode === 'value' && written !== undefined ? fillValue(written, expr.type) : null;
@@ -171,8 +178,9 @@ export class Filling {
 }
 
 /**
- * A value of the clause in a column of a type, as the result holds it; refused where the type does not hold it. A text
- * fills columns of texts; numbers leave them NULL, since one number often stands for columns of both kinds.
+ * Converts a value of the fill clause to a column's type, in the result's representation. Throws if
+ * the type cannot represent it. String columns are filled only by strings; a number leaves them
+ * NULL, since one number often serves columns of both kinds.
  */
 export function fillValue(expression: Expression, type: SqlType): FilledValue | null {
   if (expression.kind === 'null') return null;
@@ -209,7 +217,7 @@ function boolOf(expression: Expression): number {
   return Number(numberOf(expression)) === 0 ? 0 : 1;
 }
 
-/** A finite number, exact where it is whole. */
+/** A finite number; exact if it is an integer. */
 function numberOf(expression: Expression): number | bigint {
   if (expression.kind === 'bool') return expression.value ? 1 : 0;
   const text = expression.kind === 'string' ? expression.value.trim() : undefined;

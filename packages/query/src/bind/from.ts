@@ -9,13 +9,13 @@ import type { BindContext, ResultField } from './context.ts';
 import { Scope } from './scope.ts';
 import type { ScopeColumn, ScopeMember } from './scope.ts';
 
-/** Rows, and the names that a select knows them by. */
+/** A plan node and the scope through which a select refers to its columns. */
 export interface Relation<Node extends LogicalNode = LogicalNode> {
   readonly node: Node;
   readonly scope: Scope;
 }
 
-/** Bytes of `tbname` in a result's head. */
+/** The width of `tbname` in a result's column metadata. */
 const TBNAME_BYTES = 193;
 
 /** `isJoined`: the `from` clause has other items too. */
@@ -28,7 +28,7 @@ export function bindSource(item: FromItem, context: BindContext, isJoined: boole
     : bindListing(listing, item.alias ?? item.name, environment);
 }
 
-/** The scan of a stored table; 866 if there is none of that name. */
+/** The scan of a stored table. Throws TaosError 866 if the table does not exist. */
 export function bindTable(
   from: Pick<FromTable, 'db' | 'name' | 'alias' | 'start'>,
   environment: PlanEnvironment,
@@ -119,7 +119,10 @@ function bindSubquery(
   return { node, scope: new Scope([resultMember(named, alias, isJoined)]) };
 }
 
-/** The names of a query's result. Of equal names the first counts; joins match on a window's start even if it is `weak`. */
+/**
+ * The scope member for a query's result. The first of equal names wins; joins match on a window's
+ * start even if it is `weak`.
+ */
 export function resultMember(
   columns: readonly Omit<ResultField, 'isComputed'>[],
   qualifier: string | undefined,
@@ -136,7 +139,7 @@ export function resultMember(
     ...star.filter((_, i) => !isWeak(i)),
     ...star.filter((_, i) => isWeak(i)),
   ].reverse();
-  // Names outside of backquotes are in lower case, so a column is found by that spelling too.
+  // Unquoted names are lowercased, so a column is also found by its lowercase name.
   const names = new Map(byRank.map((column) => [column.name.toLowerCase(), column]));
   for (const column of byRank) names.set(column.name, column);
   names.delete('_c0');

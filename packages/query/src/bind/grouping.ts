@@ -29,7 +29,7 @@ import type { Scope } from './scope.ts';
 import type { SelectBinder } from './select-binder.ts';
 import { bindWindowShape } from './time-window.ts';
 
-/** One select while it is bound. */
+/** The state of one select during binding. */
 export interface SelectParts {
   readonly select: ExplicitSelect;
   readonly from: Relation;
@@ -67,7 +67,7 @@ export function startAggregation(
   );
 }
 
-/** The tags and names of tables from which all rows of a group come. */
+/** The tags and table names that are constant within each group. */
 function determinedBy(
   keys: readonly Expr[],
   { members, table }: Scope,
@@ -92,7 +92,9 @@ export function tagsOf({ members, table }: Scope): ReadonlySet<Field> | undefine
   );
 }
 
-/** Groups come in the order of their keys, except those that the columns of a table, join or subquery make. */
+/**
+ * Groups are sorted by key, unless a key is a data column of a single table, a join or a subquery.
+ */
 export function groupOrderOf(keys: readonly Expr[], scope: Scope): AggregateOrder {
   const tags = scope.isSupertable ? undefined : tagsOf(scope);
   const isSorted =
@@ -127,7 +129,7 @@ export function finishAggregation(
   const interp = isInterp ? bindInterp(node, bindPoints(select, context), where, fill) : undefined;
   const lookBack = bindLookBack(node, where, environment.now, tags);
   if (source.kind === 'join') checkJoinedSeries(node, source);
-  // These read around the range themselves.
+  // These functions read beyond the range and apply it themselves.
   const ownsRange = lookBack !== undefined || (interp?.points !== undefined && !interp.extends);
   const needsTime =
     node.window !== undefined ||

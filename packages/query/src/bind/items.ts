@@ -1,4 +1,7 @@
-/** The select list as one item per result column, each with its name, and keys that name items as their expressions. */
+/**
+ * Expands the select list to one named item per result column, and resolves keys that refer to
+ * items.
+ */
 import { invalidOperation } from '@tdnode/common';
 import { someExpression } from '@tdnode/sql';
 import type { Call, Expression, SelectBranch, SelectItem } from '@tdnode/sql';
@@ -14,7 +17,7 @@ import {
   windowPartOf,
 } from './syntax.ts';
 
-/** The select as it is written, with its items expanded. A dialect takes it from there. */
+/** The select as written, with its items expanded. This is the input of a dialect's rewrite. */
 export function expandedSelect(
   branch: SelectBranch,
   scope: Scope,
@@ -55,7 +58,7 @@ function allKeys(items: readonly ExplicitItem[]): Expression[] {
     .filter((expression) => mentionsColumns(expression) && !someExpression(expression, isLater));
 }
 
-/** In `group by` and `partition by`, a column goes before an alias of the same name. */
+/** In `group by` and `partition by`, a column takes precedence over an alias of the same name. */
 function keyOf(key: Expression, items: readonly ExplicitItem[], scope: Scope): Expression {
   if (key.kind !== 'column' || scope.has(key)) return key;
   const at = ordinalOf(key);
@@ -66,7 +69,10 @@ function keyOf(key: Expression, items: readonly ExplicitItem[], scope: Scope): E
   return item?.expression ?? key;
 }
 
-/** The item that a key of `order by` names by position or by name; there a result column goes before an input column. */
+/**
+ * The item that an `order by` key refers to by position or name. Here a result column takes
+ * precedence over an input column.
+ */
 export function itemOfKey(
   key: Expression,
   items: readonly ExplicitItem[],
@@ -187,9 +193,9 @@ function explicit(
   };
 }
 
-/** Bytes of a column's name; 2.1.2 cuts what is longer. */
+/** The longest column name; 2.1.2 truncates longer ones. */
 const NAME_BYTES_MAX = 64;
-/** A UTF-16 unit takes so many bytes at most. */
+/** The most UTF-8 bytes per UTF-16 code unit. */
 const UNIT_BYTES_MAX = 3;
 
 function shortened(name: string): string {
@@ -197,6 +203,6 @@ function shortened(name: string): string {
   const bytes = new TextEncoder().encode(name);
   if (bytes.length <= NAME_BYTES_MAX) return name;
   let end = NAME_BYTES_MAX;
-  while ((bytes[end]! & 0xc0) === 0x80) end--; // never inside a character
+  while ((bytes[end]! & 0xc0) === 0x80) end--; // Never cut inside a character.
   return new TextDecoder().decode(bytes.subarray(0, end));
 }

@@ -105,7 +105,7 @@ function bindJoin(
       'on',
     ),
   ];
-  // A right join is the left join of the exchanged inputs.
+  // A right join is a left join with the inputs swapped.
   const [kept, other] = side === 'right' ? [right, left] : [left, right];
   if (mode === 'asof' || mode === 'window')
     return { node: bindTimeJoin(kept, other, clause, conditions, context), scope };
@@ -145,7 +145,7 @@ function bindTimeJoin(
       ? { kind: 'asof', op: written?.op ?? '>=' }
       : windowMatch(clause.offsets, context);
   const rest = conditions.filter((condition) => condition !== written?.condition);
-  // What only the right rows must meet is applied before the nearest ones are chosen.
+  // Conditions on the right rows alone are applied before the nearest rows are chosen.
   const isOfRight = (condition: Expr): boolean => readsOnly(condition, rightFields);
   const candidates = filtered(
     right.node,
@@ -163,7 +163,10 @@ function bindTimeJoin(
 
 type AsofOperator = Extract<TimeMatch, { kind: 'asof' }>['op'];
 
-/** The comparison of a left and a right time, as `left op right`. An inequality goes before an equality. */
+/**
+ * The comparison of a left and a right time, as `left op right`. An inequality takes precedence
+ * over an equality.
+ */
 function asofCondition(
   conditions: readonly Expr[],
   rightFields: ReadonlySet<Field>,

@@ -70,7 +70,10 @@ function timeOf(expression: Expression, context: BindContext): number {
   );
 }
 
-/** At which times `interp` takes values, and how where there is no row. `range` is that of the where clause. */
+/**
+ * The times at which `interp` takes values, and how it fills those without a row. `range` is that
+ * of the where clause.
+ */
 export function bindInterp(
   { calls, window }: AggregateNode,
   points: Points | undefined,

@@ -1,4 +1,7 @@
-/** A correlated aggregate without groups, which has one row for each outer row, also where none of its input rows match. */
+/**
+ * A correlated aggregate without groups. It has one row per outer row, even if no input row
+ * matches.
+ */
 import { invalidOperation } from '@tdnode/common';
 import { findFunction } from '../functions/table.ts';
 import { newField } from '../logical/expr.ts';

@@ -1,8 +1,8 @@
-/** What is said of a name that no function has: people write those of other databases from habit. */
+/** Error hints for unknown function names, which are often those of other databases. */
 import { findFunction } from '../functions/table.ts';
 import { findWindowFunction } from '../window/functions.ts';
 
-/** What takes the place of functions of other databases. */
+/** Replacements for functions of other databases. */
 const INSTEAD: ReadonlyMap<string, string> = new Map(
   Object.entries({
     'avg(x)': ['average', 'mean'],
@@ -22,7 +22,7 @@ const INSTEAD: ReadonlyMap<string, string> = new Map(
   }).flatMap(([instead, names]) => names.map((name) => [name, instead])),
 );
 
-/** Why a call of this name is refused where a scalar function is expected. */
+/** Explains why this name cannot be called as a scalar function. */
 export function noFunction(name: string): string {
   if (findWindowFunction(name) !== undefined)
     return `${name} is a window function: write ${name}(...) over (order by ...)`;

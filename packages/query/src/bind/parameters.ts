@@ -1,4 +1,6 @@
-/** Constant arguments of functions, behind the column: what each kind takes, as a number. */
+/**
+ * Validates the constant arguments that follow a function's column, and converts them to numbers.
+ */
 import { durationTicks, invalidOperation } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import type { FunctionDefinition, ParameterKind } from '../functions/aggregator.ts';
@@ -6,11 +8,14 @@ import { STATE_OPERATORS } from '../functions/state-series.ts';
 import { foldNumber } from './constant.ts';
 import type { PlanEnvironment } from '../plan/metadata.ts';
 
-/** Most entries that `top` and its like give or leave out, and most rows of a moving mean or a sample. */
+/**
+ * The most entries that `top` and similar functions return or skip, and the most rows of a moving
+ * average or a sample.
+ */
 const MAX_ENTRIES = 100;
 const MAX_ROWS = 1000;
 
-/** Refuses a call with too many constant arguments, or too few. */
+/** Throws if a call has too many or too few constant arguments. */
 export function checkCount(
   { parameters, optional = 0, doc }: FunctionDefinition,
   count: number,
@@ -19,7 +24,7 @@ export function checkCount(
   throw invalidOperation('invalid parameters', `usage: ${doc.usage}`);
 }
 
-/** The arguments as numbers; those left out at the end are left out. */
+/** Converts the arguments to numbers. Omitted trailing arguments get no default. */
 export function bindParameters(
   { parameters, parse, doc }: FunctionDefinition,
   args: readonly Expression[],
@@ -74,7 +79,7 @@ function within(value: number, least: number, most: number): number {
 }
 
 function outOfRange(least: number, most: number): Error {
-  // 2.1.2 says 100 of everything.
+  // 2.1.2 reports [0, 100] for every parameter.
   return invalidOperation('parameter is out of range [0, 100]', `from ${least} to ${most}`);
 }
 

@@ -66,7 +66,10 @@ export function* bindInSteps(
   return arrangement === undefined ? whole : arranged(whole, arrangement, context);
 }
 
-/** `intersect` first, then the others from left to right. A run of unions is one operation. */
+/**
+ * Applies `intersect` first, then the other operators from left to right. Consecutive unions form
+ * one operation.
+ */
 function combined(
   queries: readonly BoundQuery[],
   operators: readonly SetOperator[],

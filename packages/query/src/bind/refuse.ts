@@ -1,16 +1,18 @@
-/** Refusals that TDengine words without a reason of their own. */
+/** Errors and error texts that TDengine 2.1 uses for many different causes. */
 import { ErrorCode, TaosError } from '@tdnode/common';
 
-/** 512 `invalid SQL: Invalid operation`: meaningless, and the original does not say why; `detail` does. */
+/**
+ * Error 512, `invalid SQL: Invalid operation`. TDengine's message gives no cause; `detail` does.
+ */
 export function bareInvalid(detail: string): TaosError {
   return new TaosError(ErrorCode.TSC_INVALID_OPERATION, 'invalid SQL: Invalid operation', {
     detail,
   });
 }
 
-/** The one text for everything wrong with operands of arithmetic. */
+/** The reason given for any invalid arithmetic operand. */
 export const ARITHMETIC_REASON =
   'invalid column name, illegal column type, or columns in arithmetic expression from two tables';
 
-/** The text for functions that cannot stand in one select. */
+/** The reason given for functions that cannot be combined in one select. */
 export const MIXED_UP = 'functions or others can not be mixed up';

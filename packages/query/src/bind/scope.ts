@@ -14,20 +14,23 @@ export interface ScopeColumn {
 
 /** The names of one item of the `from` clause. */
 export interface ScopeMember {
-  /** What may stand before its names. */
+  /** The alias or table name that qualifies its columns. */
   readonly qualifier: string | undefined;
   readonly names: ReadonlyMap<string, ScopeColumn>;
   /** What `*` stands for, in order. */
   readonly star: readonly ScopeColumn[];
 }
 
-/** No written name starts with a control character. */
+/**
+ * The prefix of pinned names. It cannot collide, since no name in SQL text starts with a control
+ * character.
+ */
 const PINNED = '\0';
 
 /** The names that one select can use. */
 export class Scope {
   readonly members: readonly ScopeMember[];
-  /** The stored table, if the `from` clause is nothing else. */
+  /** The stored table, if it is the only item of the `from` clause. */
   readonly table: PlanTable | undefined;
   /** The columns that `join … using` has merged. They hide the members' columns of the same name, unless those are qualified. */
   readonly merged: readonly ScopeColumn[];
@@ -52,13 +55,16 @@ export class Scope {
     return this.members.flatMap(({ names }) => names.get('_c0') ?? []);
   }
 
-  /** The column that windows and time-series functions go by. */
+  /** The time column used by windows and time-series functions. */
   get time(): ScopeColumn | undefined {
     const first = this.members.find(({ names }) => names.has('_c0'))?.names.get('_c0');
     return this.merged.find(({ name }) => name === first?.name) ?? first;
   }
 
-  /** What the expression names; undefined if it is no name, or an unknown or ambiguous one. */
+  /**
+   * The column that the expression names. Undefined if it is not a name, or is unknown or
+   * ambiguous.
+   */
   find(expression: Expression | undefined): ScopeColumn | undefined {
     if (expression?.kind !== 'column') return undefined;
     const found = this.#matches(expression);
@@ -70,7 +76,7 @@ export class Scope {
     return this.#matches(reference).length > 0;
   }
 
-  /** What the reference names; refuses with `reason` if it is unknown or ambiguous. */
+  /** Resolves a reference. Throws with `reason` if it is unknown or ambiguous. */
   resolve(reference: ColumnReference, reason: string): ScopeColumn {
     const found = this.#matches(reference);
     if (found.length === 1) return found[0]!;
@@ -89,7 +95,7 @@ export class Scope {
     throw invalidOperation(reason, `${owner} has no column ${name}`);
   }
 
-  /** A reference that names this column whatever other columns and aliases are called. */
+  /** Returns a reference to this column that no other column or alias can shadow. */
   pin(column: ScopeColumn, { start, end }: Span): ColumnReference {
     const name = PINNED + String(this.#pinned.push(column) - 1);
     return { kind: 'column', table: undefined, name, start, end };
@@ -108,7 +114,7 @@ export class Scope {
     return [...this.merged, ...columns.filter((column) => !isMerged(column))];
   }
 
-  /** A hint for someone who wrote a column's name as a string. */
+  /** An error hint for a column name that was written as a string literal. */
   quotedName(expression: Expression): string | undefined {
     if (expression.kind !== 'string') return undefined;
     const { value, start, end } = expression;

@@ -1,4 +1,3 @@
-/** What the expressions of one select mean: those over its input rows, and those over its result rows. */
 import { invalidOperation } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import type { Call, ColumnReference, Expression, OrderItem } from '@tdnode/sql';
@@ -20,15 +19,21 @@ import { Subqueries } from './subquery.ts';
 import { bareName, definitionOf, hasAggregate, ordinalOf, windowPartOf } from './syntax.ts';
 import { WindowCalls, sortKeysOf } from './window-call.ts';
 
-/** Where a name may be an alias of the select list: nowhere, if no column has that name, or in any case. */
+/**
+ * Whether a name may refer to an alias of the select list: never, only if no column has that name,
+ * or in preference to columns.
+ */
 type Aliases = 'none' | 'last' | 'first';
 
 /** The parameter of the `interp` call that stands for `_isfilled`. */
 const IS_FILLED = [1];
 
-/** Binds the expressions of one select, and collects the aggregates, window functions and subqueries in them. */
+/**
+ * Binds the expressions of one select, over its input rows or its result rows, and collects the
+ * aggregates, window functions and subqueries in them.
+ */
 export class SelectBinder {
-  /** The place of expressions over the input rows. */
+  /** The site of expressions over the input rows. */
   readonly rows: Site;
   readonly rowSubqueries = new Subqueries();
   readonly resultSubqueries = new Subqueries((expr) => this.lift(expr));
@@ -42,7 +47,7 @@ export class SelectBinder {
   readonly #select: ExplicitSelect;
   readonly #context: BindContext;
   readonly #scope: Scope;
-  /** The values of items and keys, so that an alias or a position means the very same one. */
+  /** Bound items and keys, so that an alias or an ordinal resolves to the same object. */
   readonly #bound = new Map<Expression, Expr>();
 
   constructor(select: ExplicitSelect, scope: Scope, context: BindContext) {

@@ -162,9 +162,9 @@ function bindResults({ select, binder }: SelectParts, items: readonly Expr[]): R
 
 /** How a correlated subquery is tied to the enclosing select. */
 interface Correlation {
-  /** The stages of the select apply to each value of these by itself. */
+  /** The stages of the select are evaluated separately for each value of these keys. */
   readonly keys: readonly Expr[];
-  /** What the result must keep for the conditions. */
+  /** The values that the result must keep so that the conditions can be evaluated. */
   readonly kept: readonly Expr[];
   readonly conditions: readonly Expr[];
   /** The conditions are not applied, and belong below the aggregate or the limit. */

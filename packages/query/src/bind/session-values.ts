@@ -1,4 +1,4 @@
-/** Functions without arguments that tell about the session and the server. */
+/** Functions without arguments that describe the session and the server. */
 import { SqlType } from '@tdnode/common';
 import type { Expr } from '../logical/expr.ts';
 import type { BindContext } from './context.ts';

@@ -34,7 +34,7 @@ export class Subqueries {
     return value;
   }
 
-  /** Returns what joins an input to the subqueries that were bound since the last call. */
+  /** Returns a function that joins an input to the subqueries bound since the last call. */
   pending(): (input: LogicalNode) => LogicalNode {
     const joins = this.#joins;
     this.#joins = [];

@@ -1,10 +1,13 @@
-/** Questions about the syntax of a select, and makers of small syntax trees. */
+/** Predicates on the syntax of a select, and constructors of small syntax trees. */
 import { someExpression } from '@tdnode/sql';
 import type { Call, ColumnReference, Expression, SelectBranch, Span } from '@tdnode/sql';
 import type { FunctionDefinition } from '../functions/aggregator.ts';
 import { findFunction } from '../functions/table.ts';
 
-/** The definition of a call that takes many rows and has no `over`: an aggregate, or `diff` and its like. */
+/**
+ * The definition of a multi-row call without `over`: an aggregate, or a series function such as
+ * `diff`.
+ */
 export function definitionOf(expression: Expression): FunctionDefinition | undefined {
   if (expression.kind !== 'call' || expression.over !== undefined) return undefined;
   return findFunction(expression.name === 'percentile_cont' ? 'percentile' : expression.name);
@@ -34,7 +37,7 @@ export function isAggregated(select: SelectBranch): boolean {
   return callsOf(select).some(({ definition }) => definition.family !== 'series');
 }
 
-/** Whether the expression contains an aggregate, or `diff` or its like. */
+/** Whether the expression contains an aggregate or a series function. */
 export function hasAggregate(expression: Expression): boolean {
   return someExpression(expression, (part) => definitionOf(part) !== undefined);
 }

@@ -1,4 +1,7 @@
-/** Which conditions of a select bound its range of time: those on its time column, and on the columns that a join makes equal to it. */
+/**
+ * Finds the columns whose conditions bound a select's time range: its time column, and those that a
+ * join equates with it.
+ */
 import { conjunctsOf, fieldsIn } from '../logical/expr.ts';
 import type { Expr } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';

@@ -1,4 +1,4 @@
-/** Times in conditions: string literals, ticks, and `now`, plus or minus durations. */
+/** Evaluates time literals in conditions: strings, ticks and `now`, plus or minus durations. */
 import { addMonths, durationTicks, invalidOperation, ticksOfStored } from '@tdnode/common';
 import type { Expression } from '@tdnode/sql';
 import { ticksOfText } from '../scalar/times.ts';
@@ -6,7 +6,10 @@ import { foldNumber } from './constant.ts';
 import type { PlanEnvironment } from '../plan/metadata.ts';
 import { bareInvalid } from './refuse.ts';
 
-/** Ticks of a time expression, whole and exact; refuses everything else. */
+/**
+ * Evaluates a time expression to an exact integer number of ticks. Throws TaosError for any other
+ * expression.
+ */
 export function timeTicks(expression: Expression, environment: PlanEnvironment): number | bigint {
   const ticks = literalTicks(expression, environment) ?? movedTicks(expression, environment);
   if (ticks === undefined)
@@ -14,14 +17,20 @@ export function timeTicks(expression: Expression, environment: PlanEnvironment):
   return ticks;
 }
 
-/** `20-08-12` as a bound means no year 20, of which everything is later. */
+/** `20-08-12` is rejected: read as the year 20, it would be earlier than every row. */
 const SHORT_YEAR = /^\s*\d{1,3}-/;
 
-/** Dates that read as arithmetic: year first, year last, two-digit years, and a month alone. */
+/**
+ * Unquoted dates, which parse as arithmetic: year first, year last, two-digit year, or year and
+ * month.
+ */
 const BARE_DATE =
   /^(?:[12]\d{3}([-/])\d\d?\1\d\d?|\d\d?([-/])\d\d?\2(?:19|20)\d\d|\d\d([-/])\d\d\3\d\d|(?:19|20)\d\d[-/](?:0\d|1[0-2]))$/;
 
-/** Refuses `2024-03-30` or `2024/03/30` without quotes: it computes to a time in 1970, and everything is later. */
+/**
+ * Rejects `2024-03-30` or `2024/03/30` without quotes, which evaluates to a time in 1970, earlier
+ * than every row.
+ */
 export function refuseBareDate(expression: Expression): void {
   if (expression.kind !== 'binary') return;
   const date = chainText(expression);
@@ -36,7 +45,7 @@ export function refuseBareDate(expression: Expression): void {
   refuseBareDate(expression.right);
 }
 
-/** The text of numbers joined from left to right; `?` stands for anything else. */
+/** The source text of a left-associative chain of numbers; `?` stands for any other operand. */
 function chainText(expression: Expression): string {
   if (expression.kind === 'number') return expression.text;
   if (expression.kind !== 'binary' || expression.right.kind !== 'number') return '?';
@@ -69,7 +78,10 @@ function literalTicks(
   return ticks;
 }
 
-/** Whole numbers, and their sums and differences: ticks in ns are beyond what doubles count. */
+/**
+ * Folds integers and their sums and differences exactly, since nanosecond ticks exceed the
+ * precision of a double.
+ */
 function foldWhole(expression: Expression): bigint | undefined {
   if (expression.kind === 'number')
     return /^(\d+|0x[0-9a-f]+)$/i.test(expression.text) ? BigInt(expression.text) : undefined;
@@ -85,7 +97,7 @@ function foldWhole(expression: Expression): bigint | undefined {
   return expression.op === '+' ? left + right : left - right;
 }
 
-/** `now`, and any time with durations added. */
+/** Evaluates `now`, or any time plus or minus durations. */
 function movedTicks(
   expression: Expression,
   environment: PlanEnvironment,

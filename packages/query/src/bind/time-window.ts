@@ -16,7 +16,7 @@ import type { PlanEnvironment } from '../plan/metadata.ts';
 import type { BindContext, Site } from './context.ts';
 import { bindConjuncts, bindExpression } from './expression.ts';
 
-/** Most windows that one row may be in. */
+/** The most windows that one row may belong to. */
 const MAX_OVERLAP = 100;
 
 type IntervalClause = Extract<WindowClause, { kind: 'interval' }>;
@@ -105,7 +105,7 @@ function bindInterval(
   const { precision, timeZone } = environment;
   if (window.isLocal && Math.min(width, step) < ticksPerSecond(precision) * 3600)
     throw invalidOperation('invalid time window', 'local windows are at least an hour long');
-  // Days begin by the clock, also where more of them begin at its other hours.
+  // Windows of days follow the local clock, also if the step starts further ones at other hours.
   if (window.isLocal || isOfDays(window.width) || isOfDays(sliding))
     return { kind: 'days', width, step, offset, zone: timeZone.name, precision };
   return { kind: 'fixed', width, step, phase: offset, precision };

@@ -9,7 +9,10 @@ import type { Scope } from './scope.ts';
 export interface BoundWhere {
   readonly conditions: readonly Expr[];
   readonly correlated: readonly Expr[];
-  /** The correlated conditions as equalities of an own and an outer value; undefined if one is anything else. */
+  /**
+   * The correlated conditions as equalities between an inner and an outer value. Undefined if any
+   * has another form.
+   */
   readonly equalities: readonly { readonly own: Expr; readonly outer: Expr }[] | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** Window functions: calls with `over`, and `diff` and its like, which are window functions over the time of each partition. */
+/**
+ * Binds window functions: calls with `over`, and series functions such as `diff`, which run over
+ * each partition in time order.
+ */
 import { invalidOperation, SqlType } from '@tdnode/common';
 import type { Call, FrameBound, NamedWindow, OrderItem, Over } from '@tdnode/sql';
 import { findFunction } from '../functions/table.ts';
@@ -50,7 +53,10 @@ export class WindowCalls {
     return this.#nodes.size === 0;
   }
 
-  /** Binds a call with `over`; `site` is that of its arguments and keys, and `lift` restates them over the rows at hand. */
+  /**
+   * Binds a call with `over`. `site` is that of its arguments and keys, and `lift` restates them
+   * over the current stage's rows.
+   */
   bind(call: Call, over: Over, site: Site, lift: (expr: Expr) => Expr): Field {
     const known = this.#fields.get(call);
     if (known !== undefined) return known;
@@ -82,7 +88,10 @@ export class WindowCalls {
     return this.#fields.get(call) ?? this.#add(call, layout, callOf(bound));
   }
 
-  /** Lifts all arguments and keys, and returns what puts the calls' nodes on an input. `outerKeys` go before each layout's own. */
+  /**
+   * Lifts all arguments and keys, and returns a function that stacks the window nodes on an input.
+   * `outerKeys` precede each layout's partition keys.
+   */
   finish(
     lift: (expr: Expr) => Expr,
     outerKeys: readonly Expr[],

@@ -113,8 +113,9 @@ function tableNamesOf(item: Expression, scope: Scope): readonly Expression[] {
 }
 
 /**
- * The tables that a string or a name stands for where it is compared with `tbname`: a string for the one of just that name
- * and, since 2.1.2 knows lower case only, for the one in lower case too. Undefined: the expression is neither.
+ * The table names that a string or a name matches when compared with `tbname`. A string matches its
+ * exact spelling and, since 2.1.2 has only lowercase names, its lowercase form. Undefined for any
+ * other expression.
  */
 export function spellingsOf(expression: Expression): readonly string[] | undefined {
   const name = bareName(expression);

@@ -56,7 +56,7 @@ export function withGroupOrder(select: ExplicitSelect, scope: Scope): ExplicitSe
   return { ...perGroup, groupOrder, orderBy: final };
 }
 
-/** The added column `ts` of windows goes before an alias of the time column's name. */
+/** The added window column `ts` takes precedence over an alias with the time column's name. */
 function withWindowStart(item: OrderItem, select: ExplicitSelect, scope: Scope): OrderItem {
   const isStart = select.window !== undefined && scope.find(item.expression)?.role === 'time';
   if (!isStart) return item;
@@ -137,7 +137,10 @@ function isOrderOfGroups(keys: readonly Key[], select: ExplicitSelect, scope: Sc
   return by !== 'time' || rowKeys.length === keys.length || hasEntries;
 }
 
-/** Groups by all of their keys in one direction, then windows, then the entries of `top` and its like. */
+/**
+ * Orders groups by all their keys in one direction, then windows, then the entries of functions
+ * such as `top`.
+ */
 function groupOrderOf(keys: readonly Key[], select: ExplicitSelect, scope: Scope): OrderItem[] {
   const [first] = keys as readonly [Key];
   const rowKeys = keys.filter(({ by }) => by !== 'group');

@@ -21,7 +21,7 @@ export function withoutGroupsOfDistinctTag(select: ExplicitSelect, scope: Scope)
   return { ...select, groupBy: [], window: undefined, sliding: undefined, fill: undefined };
 }
 
-/** Keys that do not matter are kept if they name no column, so that the binder refuses them. */
+/** Irrelevant keys are kept if they name an unknown column, so that the binder rejects them. */
 function namesUnknown(keys: readonly Expression[], scope: Scope): boolean {
   const isUnknown = (part: Expression): boolean => part.kind === 'column' && !scope.has(part);
   return keys.some((key) => someExpression(key, isUnknown));

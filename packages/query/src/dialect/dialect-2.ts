@@ -1,4 +1,7 @@
-/** Dialect 2: the meanings of TDengine 2.1. Each of its oddities is a rewrite here, so that the rest of the planner knows none. */
+/**
+ * Dialect 2: the semantics of TDengine 2.1. Each quirk is a rewrite here, so that the rest of the
+ * planner needs no special cases.
+ */
 import { invalidOperation } from '@tdnode/common';
 import { someExpression } from '@tdnode/sql';
 import type { Dialect, ExplicitSelect } from '../bind/explicit-select.ts';
@@ -31,7 +34,10 @@ export const dialect2: Dialect = {
   minWindowTicks: 10,
 };
 
-/** A group or window in which no function has a result has no row, not even with `count(*)`, unless the rows' own values make it. */
+/**
+ * A group or window in which no function has a result has no row, even with `count(*)`, unless it
+ * is defined by the rows' own values.
+ */
 function dropsEmptyRows(
   { groupBy, partitionBy, window, items, isValue }: ExplicitSelect,
   scope: Scope,

@@ -1,4 +1,4 @@
-/** Dialect 3: standard SQL meanings, as TDengine 3 has them. */
+/** Dialect 3: standard SQL semantics, as in TDengine 3. */
 import type { Dialect, ExplicitSelect } from '../bind/explicit-select.ts';
 import type { Scope } from '../bind/scope.ts';
 import { isAggregated, mentionsColumns } from '../bind/syntax.ts';

@@ -9,7 +9,7 @@ import { isTagOrName } from '../bind/scope.ts';
 import type { Scope } from '../bind/scope.ts';
 import { callsOf, definitionOf, isAggregated } from '../bind/syntax.ts';
 
-/** With only `diff` and its like, `group by` says which rows make a series. */
+/** If the select has only series functions such as `diff`, `group by` defines the series. */
 export function withSeriesPartitions(select: ExplicitSelect): ExplicitSelect {
   const { groupBy, partitionBy } = select;
   if (groupBy.length === 0 || !isSeries(select)) return select;
@@ -95,7 +95,7 @@ export function orderItem(expression: Expression, descending: boolean): OrderIte
   return { expression, descending, start: expression.start, end: expression.end };
 }
 
-/** The expression, safe from being taken for an alias if it is a column. */
+/** Pins the expression if it is a column, so that it cannot be mistaken for an alias. */
 export function pinned(expression: Expression, scope: Scope): Expression {
   const column = scope.find(expression);
   return column === undefined ? expression : scope.pin(column, expression);
@@ -108,7 +108,10 @@ function isSameKey(a: Expression, b: Expression, scope: Scope): boolean {
     : column === scope.find(b);
 }
 
-/** Whether the expression reads a stored table's tags or name at most, with no aggregate or window function. */
+/**
+ * Whether the expression reads only a stored table's tags and name, with no aggregate or window
+ * function.
+ */
 export function usesOnlyTags(expression: Expression | undefined, scope: Scope): boolean {
   const isOther = (part: Expression): boolean => {
     if (part.kind === 'column') return !isTagOrName(scope.find(part));

@@ -1,8 +1,3 @@
-/**
- * The state of an aggregate fragment, and how blocks go into it. For each block the cheapest way that is
- * right is taken: statistics alone where the whole block passes the filter and lies in one window of one
- * group; else its rows, packed, cut into windows and groups, as ranges.
- */
 import type { TagValue, Vector } from '@tdnode/common';
 import {
   NO_INPUT,
@@ -34,58 +29,67 @@ import { WindowBound } from './window-bound.ts';
 const NO_WINDOW = 0;
 const EMPTY = new Float64Array(0);
 
-/** Of a slot's state in a function: some numbers. */
+/** Estimated size of one function's state for one slot. */
 const STATE_BYTES = 24;
 
-/** Work of finding the group of a row, or making a slot, in units of a slice. */
+/** The cost of looking up a row's group or creating a slot, in slice units. */
 const LOOK_UP_UNITS = 40;
 
-/** Rows of a stretch, on average, from which on it pays to ask the block for its sum. */
+/** The average stretch length from which it pays to let the block compute the sums. */
 const LEAST_SUMMED = 16;
 
-/** Slots held before their states are sent, where other tables may add to the same ones. */
+/** Slots buffered before their states are sent, if later tables may add to the same slots. */
 const SHARED_SLOTS = 262_144;
-/** The same where hardly any row to come belongs to them, or where they hold lists of values. */
+/** The same limit if later rows rarely hit existing slots, or if slots hold lists of values. */
 const OWN_SLOTS = 32_768;
-/** Bytes of values held before they are sent. */
+/** Bytes of retained values buffered before they are sent. */
 const HELD_BYTES = 4 * 1024 * 1024;
 
-/** State of one running aggregate fragment. */
+/**
+ * The state of one running aggregate fragment.
+ *
+ * Each block takes the cheapest correct path. If all its rows pass the filter and lie in one window
+ * of one group, its statistics are used. Otherwise the selected rows are gathered, cut by window
+ * and group, and passed to the aggregators as ranges.
+ */
 export class AggregateRun {
   readonly fragment: AggregateFragment;
-  /** What it holds; a run that follows takes it over. */
+  /** The memory charged for this run. The next run of the fragment reuses the claim. */
   readonly claim: MemoryClaim;
   readonly calls: readonly FunctionCall[];
   readonly aggregators: readonly Aggregator[];
   readonly colIds: readonly number[];
   readonly nullsOnly: readonly boolean[] | undefined;
   readonly groups: Groups;
-  /** Undefined: all windows are wanted. */
+  /** Undefined if all windows are needed. */
   readonly bound: WindowBound | undefined;
-  /** Whether the number of wanted rows of a block is all that is asked for. */
+  /** Whether the calls need only the number of selected rows of a block. */
   readonly countsOnly: boolean;
-  /** The end of a table at which all functions find their rows, where no filter is left; undefined: all of it must be read. */
+  /**
+   * The end of a table at which all functions find their rows, provided that no filter remains.
+   * Undefined if the whole table must be read.
+   */
   readonly edge: 'oldest' | 'newest' | undefined;
   readonly origins: Origins;
-  /** Of windows that the rows make, by slot: the times of their first and last rows. */
+  /** For data-dependent windows: the times of each slot's first and last row. */
   #starts: Float64Array = EMPTY;
   #ends: Float64Array = EMPTY;
   readonly #windows: WindowCutter | undefined;
-  /** Windows made by the rows, a group each. */
+  /** The cutter of data-dependent windows, per group. */
   readonly #rowWindows: RowWindows[] = [];
   readonly #hasRowWindows: boolean;
-  /** Keys that the rows decide, with their places among all keys. */
+  /** The group keys that are columns, with their positions among all keys. */
   readonly #columnKeys: readonly ColumnKey[];
-  /** The key of the table at hand. */
+  /** The group key of the current table. */
   readonly #tableKey: TagValue[] = [];
   #grownSlots = 0;
-  /** Of values that functions keep. */
+  /** Bytes of values retained by the aggregators and origins. */
   #heldBytes = 0;
   readonly #range = new BlockRange();
   readonly #stretches = new Stretches();
   #sums = new Float64Array(0);
   readonly #gatherers: Gatherer[] = [];
-  /** Inputs of the rows at hand, one a call; decoded when first used. */
+  /** The input vector of each call for the current rows, decoded on first use. */
   #inputs: (Vector | undefined)[] = [];
 
   constructor(fragment: AggregateFragment, claim: MemoryClaim) {
@@ -122,12 +126,15 @@ export class AggregateRun {
     this.edge = window === undefined && !this.groupsByColumn ? edgeOf(this.calls) : undefined;
   }
 
-  /** What companions know a table by; 0 where there are none. */
+  /** The origin that identifies a table to companions; 0 if there are no companions. */
   originOf(table: ScanTable): number {
     return this.origins.ofTable(table);
   }
 
-  /** The start and the end of a slot's window, where the rows make it. The end is NaN if the window is no part of the result. */
+  /**
+   * The start and end of a slot's data-dependent window. The end is NaN if the window is excluded
+   * from the result.
+   */
   boundsOf(slot: number): readonly [start: number, end: number] {
     const { slotGroup, slotWindow } = this.groups;
     const isUnfinished = this.#rowWindows[slotGroup[slot]!]?.unfinished === slotWindow[slot];
@@ -135,8 +142,8 @@ export class AggregateRun {
   }
 
   /**
-   * Whether so much is held that it should be sent, and begun anew: the coordinator merges the pieces. Windows that the rows
-   * make cannot be cut.
+   * Whether the partial states should be sent and a new run started; the coordinator merges the
+   * pieces. Never true for data-dependent windows, which cannot be split.
    */
   get isFull(): boolean {
     if (this.groups.slots < OWN_SLOTS && this.#heldBytes < HELD_BYTES) return false;
@@ -151,7 +158,7 @@ export class AggregateRun {
     return this.#columnKeys.length > 0;
   }
 
-  /** The slot, with room for it in every aggregator. */
+  /** Returns the slot of a group and window, growing every aggregator to cover it. */
   slot(group: number, window: number): number {
     const slot = this.groups.slot(group, window);
     if (slot >= this.#grownSlots) {
@@ -162,7 +169,10 @@ export class AggregateRun {
     return slot;
   }
 
-  /** Throws when functions that keep values hold more than the query may. */
+  /**
+   * Updates the memory claim with the values that functions retain. Throws if that exceeds the
+   * query's budget.
+   */
   checkHeld(): void {
     let bytes = this.origins.heldBytes;
     for (const aggregator of this.aggregators) bytes += aggregator.heldBytes?.() ?? 0;
@@ -176,7 +186,10 @@ export class AggregateRun {
     this.claim.set(this.groups.byteSize + states + this.#heldBytes);
   }
 
-  /** The group of a table's rows; grouped by a column, one whose column is left NULL and that gets no rows. */
+  /**
+   * The group of a table's rows. Column keys are left NULL, so with such keys it is a placeholder
+   * that gets no rows.
+   */
   groupOf(table: ScanTable): number {
     const { groupBy } = this.fragment;
     const key = this.#tableKey;
@@ -184,13 +197,16 @@ export class AggregateRun {
     return this.groups.group(key);
   }
 
-  /** What of the fragment's times a table is to be read for, as far as it is known before. */
+  /**
+   * The part of the fragment's time range that must be read from a table, as far as is known
+   * beforehand.
+   */
   wantedPart(table: ScanTable): ScanPart {
     const { scan } = this.fragment;
     return this.bound === undefined ? scan : this.bound.narrow(scan, this.groupOf(table));
   }
 
-  /** Takes rows of which only the number is known, where `countsOnly` holds. */
+  /** Adds a number of rows without their values. Requires `countsOnly`. */
   addCount(rows: number, group: number): void {
     const slot = this.slot(group, NO_WINDOW);
     const range = this.#range;
@@ -199,7 +215,7 @@ export class AggregateRun {
     for (const aggregator of this.aggregators) aggregator.add(slot, NO_VECTOR, range, 0);
   }
 
-  /** Takes the wanted rows of a block; returns the work done, in units. */
+  /** Adds the selected rows of a block. Returns the work done, in slice units. */
   addBlock(block: ScanBlock, rows: WantedRows, group: number, origin: number): number {
     this.#range.open(block, rows);
     if (this.origins.keepsRows) this.origins.keep(block, rows);
@@ -215,7 +231,9 @@ export class AggregateRun {
     return BLOCK_UNITS + rows.count * (this.calls.length + 1) + lookUps * LOOK_UP_UNITS;
   }
 
-  /** Start of the window that alone holds all rows of the block, if there is one. */
+  /**
+   * The start of the only window that contains the block's rows, or undefined if there are several.
+   */
   #onlyWindow(block: ScanBlock): number | undefined {
     const windows = this.#windows;
     if (windows === undefined) return NO_WINDOW;
@@ -254,7 +272,10 @@ export class AggregateRun {
     }
   }
 
-  /** Gives the range to a call. A selector finds its row again by origin and time, so rows of equal time get origins of their own. */
+  /**
+   * Passes the current range to call `i`. A selector identifies its row by origin and time, so rows
+   * with equal times get distinct origins.
+   */
   #add(i: number, slot: number, input: Vector, origin: number): void {
     const range = this.#range;
     const aggregator = this.aggregators[i]!;
@@ -318,7 +339,10 @@ export class AggregateRun {
     }
   }
 
-  /** Gives a function the sums of the stretches where it wants no more and the block knows them; false: it wants values. */
+  /**
+   * Passes the sums of the stretches to a function that needs only sums, if the block can compute
+   * them. Returns false if the values must be decoded.
+   */
   #addSums(i: number, block: ScanBlock): boolean {
     const { bounds, slots, count } = this.#stretches;
     const aggregator = this.aggregators[i]!;
@@ -354,7 +378,7 @@ export class AggregateRun {
     }
   }
 
-  /** Runs of rows with the same keys go to the keys' group. */
+  /** Adds each run of rows with equal keys to that key's group. */
   #addByColumn(block: ScanBlock, rows: WantedRows, group: number, origin: number): void {
     const keys = this.#columnKeys;
     const vectors = keys.map((key) => block.column(key.index));
@@ -375,7 +399,7 @@ export class AggregateRun {
   }
 }
 
-/** What a table has for a key; NULL where its rows decide. */
+/** A table's value for a group key; NULL for a column key. */
 function valueOfKey(key: GroupKey, table: ScanTable): TagValue {
   if (key.kind === 'tag') return table.tag(key.colId);
   return key.kind === 'tbname' ? encoder.encode(table.name) : null;
@@ -389,7 +413,7 @@ function edgeOf(calls: readonly FunctionCall[]): AggregateRun['edge'] {
 
 type ColumnKey = Extract<GroupKey, { kind: 'column' }> & { readonly at: number };
 
-/** Where the rows from `from` on stop having the same values. */
+/** The end of the run of rows that equal row `from`. */
 function runEnd(
   vectors: readonly Vector[],
   selection: Uint32Array | undefined,
@@ -412,7 +436,7 @@ function runEnd(
 const encoder = new TextEncoder();
 const NO_VECTOR: Vector = { kind: 'f64', data: EMPTY, nullCount: 0 };
 
-/** The vector a call takes from a block. */
+/** The input vector of a call for a block. */
 export function inputOf(call: FunctionCall, block: ScanBlock): Vector {
   if (call.input === NO_INPUT) return NO_VECTOR;
   if (call.input === TIME_INPUT) return { kind: 'f64', data: block.ts(), nullCount: 0 };

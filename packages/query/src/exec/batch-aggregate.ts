@@ -1,6 +1,7 @@
 /**
- * Aggregates batches that hold the rows of many tables. Neighbouring runs that go to the same group and window are given to the functions
- * as one range, and a block that goes to one slot entirely is taken by its statistics.
+ * Aggregates batches that hold the rows of many tables. Adjacent runs of the same group and window
+ * are passed to the functions as one range, and a block that falls entirely into one slot is
+ * aggregated from its statistics.
  */
 import type { Vector } from '@tdnode/common';
 import { NO_INPUT, type AggregateFragment, type Condition } from '@tdnode/contracts';
@@ -16,7 +17,7 @@ import { BLOCK_UNITS } from './slice.ts';
 import { Stretches } from './stretches.ts';
 import type { FilteredTable } from './table-list.ts';
 
-/** The work of finding a run's slot, and of reading a block, in units of a slice. */
+/** The cost of finding a run's slot, and of reading a block, in slice units. */
 const RUN_UNITS = 16;
 const READ_UNITS = 1000;
 
@@ -34,7 +35,7 @@ export function takesBatches(fragment: AggregateFragment): boolean {
   );
 }
 
-/** Whether two tables are left with the same condition on their columns. */
+/** Whether two tables have the same residual condition on their columns. */
 export function isSameCondition(a: Condition | undefined, b: Condition | undefined): boolean {
   if (a === b) return true;
   if ((a?.kind !== 'and' && a?.kind !== 'or') || b?.kind !== a.kind) return false;
@@ -75,7 +76,7 @@ export class BatchAggregate {
     this.#groups = new Int32Array(tables.length);
   }
 
-  /** Returns the work done, in units of a slice. */
+  /** Returns the work done, in slice units. */
   add(run: AggregateRun, batch: RunBatch): number {
     const { block } = batch;
     if (run !== this.#run) this.#groups.fill(-1);

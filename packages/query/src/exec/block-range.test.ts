@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ScanBlock } from '../scan.ts';
 import { BlockRange } from './block-range.ts';
 
-/** A block with these times; `stride` as storage would say it. */
+/** A block with these times, and the `stride` that storage would report. */
 function block(times: readonly number[], stride: number): ScanBlock {
   const ts = Float64Array.from(times);
   return {
@@ -25,7 +25,7 @@ const wholeOf = (rows: number) => ({
   units: 0,
 });
 
-test('regular times are searched as if they stood there', () => {
+test('searching regular times by arithmetic matches searching the array', () => {
   for (const [first, stride, rows] of [
     [0, 1, 1],
     [1_500_000_000_000, 1000, 4096],
@@ -54,7 +54,7 @@ test('regular times are searched as if they stood there', () => {
   }
 });
 
-test('selected rows are packed, and so are their times', () => {
+test('selected rows and their times are made contiguous', () => {
   const range = new BlockRange();
   const selection = Uint32Array.of(1, 3, 4);
   range.open(block([10, 20, 30, 40, 50], 10), {

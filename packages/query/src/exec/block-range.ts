@@ -1,6 +1,7 @@
 /**
- * The rows of a block as functions and windows see them: packed if they were selected, and their times made only when
- * somebody asks. Where the block's times are regular, searching among them is arithmetic.
+ * The selected rows of a block, as functions and windows see them. They are contiguous, and their
+ * timestamps are materialized on first use. If the block's timestamps are regular, searches use
+ * arithmetic instead.
  */
 import { firstRegularRow } from '@tdnode/common';
 import type { RowRange } from '../functions/aggregator.ts';
@@ -16,10 +17,9 @@ export class BlockRange implements RowRange {
   #selection: Uint32Array | undefined;
   #count = 0;
   #ts: Float64Array | undefined;
-  /** Ticks from row to row, 0: unknown. */
   #stride = 0;
 
-  /** Stands for the wanted rows of a block from now on; `from` and `to` are set to all of them. */
+  /** Switches to the selected rows of a block, and sets `from` and `to` to cover all of them. */
   open(block: ScanBlock, rows: WantedRows): void {
     const { selection, count } = rows;
     this.#block = block;
@@ -35,12 +35,11 @@ export class BlockRange implements RowRange {
     return (this.#ts ??= this.#times());
   }
 
-  /** Ticks from row to row; 0: irregular or unknown. */
+  /** Ticks between consecutive rows; 0 if irregular or unknown. */
   get stride(): number {
     return this.#stride;
   }
 
-  /** Time of one row. */
   timeAt(row: number): number {
     if (this.#stride > 0) return this.#block!.tsFirst + row * this.#stride;
     return this.ts[row]!;
@@ -60,7 +59,7 @@ export class BlockRange implements RowRange {
   }
 }
 
-/** Gallops from `from`: windows are mostly much shorter than blocks. */
+/** Galloping search from `from`, since windows are usually much shorter than blocks. */
 function firstAtOrAfter(ts: Float64Array, time: number, from: number, to: number): number {
   let low = from;
   let step = 1;

@@ -1,7 +1,3 @@
-/**
- * A scan whose tables have computed columns too: what a fragment's filter, groups, functions and outputs read may be an
- * expression, and none of them knows it. A computed column is made once a block, when somebody asks for it.
- */
 import { assert, type Vector } from '@tdnode/common';
 import type { Program, ScanColumn } from '@tdnode/contracts';
 import { evaluate } from '../scalar/evaluate.ts';
@@ -18,7 +14,11 @@ import type {
 } from '../scan.ts';
 import { ScanOver } from './scan-over.ts';
 
-/** The scan with the computed ones of these columns; the scan itself where there is none. */
+/**
+ * Wraps a scan so that it also serves computed columns; returns it unchanged if there are none. A
+ * fragment's filter, groups, functions and outputs can thus read expressions like stored columns. A
+ * computed column is evaluated at most once per block, on first use.
+ */
 export function withComputed(scan: Scan, columns: readonly ScanColumn[]): Scan {
   return columns.some(({ program }) => program !== undefined)
     ? new ComputingScan(scan, columns)
@@ -27,7 +27,7 @@ export function withComputed(scan: Scan, columns: readonly ScanColumn[]): Scan {
 
 class ComputingScan extends ScanOver {
   readonly #programs: ReadonlyMap<number, Program>;
-  /** What the columns are read from. */
+  /** The ids of the stored columns that must be read. */
   readonly #stored: readonly number[];
 
   constructor(scan: Scan, columns: readonly ScanColumn[]) {
@@ -51,7 +51,7 @@ class ComputingScan extends ScanOver {
     };
   }
 
-  /** The newest row is kept for stored columns only. */
+  /** The last-row cache has stored columns only. */
   override lastRow(): undefined {
     return undefined;
   }
@@ -59,7 +59,7 @@ class ComputingScan extends ScanOver {
 
 interface BlockContext {
   readonly table: ScanTable;
-  /** Columns of the block below. */
+  /** The column ids of the underlying block. */
   readonly stored: readonly number[];
   readonly spec: ScanSpec;
   readonly programs: ReadonlyMap<number, Program>;
@@ -132,7 +132,7 @@ class ComputedBlock implements ScanBlock {
     return at >= 0 && this.#block.mark?.(at, isWanted, mask) === true;
   }
 
-  /** The position of column `i` in the block below; -1 if it is computed. */
+  /** The position of column `i` in the underlying block; -1 if it is computed. */
   #storedAt(i: number): number {
     return this.#context.stored.indexOf(this.#context.spec.colIds[i]!);
   }

@@ -92,7 +92,10 @@ export class ConsecutiveRows {
     }
   }
 
-  /** Takes the wanted rows of a block, and returns it with the steps of call `i` as column `scan.columns.length + i`. */
+  /**
+   * Adds the selected rows of a block, and returns the block with the steps of call `i` as column
+   * `scan.columns.length + i`.
+   */
   *add(run: AggregateRun, block: ScanBlock, rows: WantedRows): Generator<undefined, ScanBlock> {
     const steps: Vector[] = [];
     const ts = block.ts();
@@ -125,7 +128,7 @@ export class ConsecutiveRows {
     };
   }
 
-  /** Holds the last values to the end of the range. */
+  /** Extends the last values to the end of the range. */
   *end(run: AggregateRun): Generator<undefined> {
     const { heldTo } = this.#lookBack;
     if (heldTo === undefined || heldTo < this.#fragment.scan.from) return;
@@ -134,7 +137,10 @@ export class ConsecutiveRows {
         yield* this.#hold(run, follower, this.#times.add(heldTo, 1), false);
   }
 
-  /** Takes wanted rows from number `from` on while they lie in the window of the last one, and returns the first that does not. */
+  /**
+   * Consumes selected rows from index `from` while they lie in the previous row's window. Returns
+   * the index of the first that does not.
+   */
   #advance(
     run: AggregateRun,
     follower: Follower,
@@ -178,7 +184,10 @@ export class ConsecutiveRows {
       run.aggregators[follower.index]!.addSpan!(this.#slot(run, follower.start), 0, 0);
   }
 
-  /** Gives the last value to the windows up to a time, which is that of the next value, or just after the range. */
+  /**
+   * Extends the last value over the windows up to `until`: the time of the next value, or just
+   * after the range.
+   */
   *#hold(
     run: AggregateRun,
     follower: Follower,
@@ -240,7 +249,10 @@ function takeLast(follower: Follower, block: ScanBlock, rows: WantedRows): void 
   }
 }
 
-/** How much a counter grew at each wanted row. After a reset it has counted from 0. */
+/**
+ * The increase of a counter at each selected row. After a reset, it is assumed to have restarted
+ * from 0.
+ */
 function stepsOf(follower: Follower, input: Vector, length: number, rows: WantedRows): Vector {
   const data = new Float64Array(length).fill(NaN);
   let before = follower.value as number | bigint | null;

@@ -1,4 +1,3 @@
-/** A scan that counts what is read through it: for `explain analyze`. */
 import { decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import type {
@@ -14,18 +13,18 @@ import { ScanOver } from './scan-over.ts';
 
 /** What one fragment read. */
 export interface ScanCounts {
-  /** Tables whose rows were asked for. */
+  /** Tables whose rows were read or counted. */
   readonly tables: number;
-  /** Tables whose newest row sufficed. */
+  /** Tables served from the last-row cache. */
   readonly newestRows: number;
   readonly blocks: number;
-  /** Blocks of which nothing was decoded: their statistics were enough. */
+  /** Blocks that were not decoded, because their statistics sufficed. */
   readonly pruned: number;
   /** Rows of the blocks that were decoded. */
   readonly rows: number;
 }
 
-/** The fields of `ScanCounts` in the order they travel. */
+/** The fields of `ScanCounts`, in wire order. */
 const COUNT_FIELDS = [
   'tables',
   'newestRows',
@@ -34,6 +33,7 @@ const COUNT_FIELDS = [
   'rows',
 ] as const satisfies readonly (keyof ScanCounts)[];
 
+/** A scan that counts what is read through it, for `explain analyze`. */
 export class CountingScan extends ScanOver {
   #tables = 0;
   #newestRows = 0;
@@ -41,7 +41,6 @@ export class CountingScan extends ScanOver {
   #decoded = 0;
   #rows = 0;
 
-  /** What was read so far. */
   counts(): ScanCounts {
     return {
       tables: this.#tables,
@@ -123,7 +122,7 @@ export class CountingScan extends ScanOver {
   }
 }
 
-/** The counts as a batch of one row. */
+/** Encodes the counts as a batch of one row. */
 export function encodeCounts(counts: ScanCounts): Uint8Array {
   const columns = COUNT_FIELDS.map((field): Vector => ({
     kind: 'f64',
@@ -133,7 +132,7 @@ export function encodeCounts(counts: ScanCounts): Uint8Array {
   return encodeBatch({ rows: 1, columns });
 }
 
-/** The counts out of such a batch. */
+/** The inverse of `encodeCounts`. */
 export function decodeCounts(bytes: Uint8Array): ScanCounts {
   const { columns } = decodeBatch(bytes);
   const numbers = columns.map((column) => (column.kind === 'f64' ? column.data[0]! : 0));

@@ -1,7 +1,6 @@
 /**
- * `first`, `last` and `last_row` without filter, window or grouping by column need one end of each table
- * only: it is read from that end until every call has found its row, or not at all where the vnode keeps
- * the newest row.
+ * The fast path of `last` and `last_row` without filter, window or grouping by column: a table is
+ * not read at all if the vnode has cached its newest row.
  */
 import type { Vector } from '@tdnode/common';
 import { TIME_INPUT, type FunctionCall } from '@tdnode/contracts';
@@ -9,11 +8,14 @@ import { isNull } from '../functions/cells.ts';
 import type { Scan, ScanTable } from '../scan.ts';
 import type { AggregateRun } from './aggregate-run.ts';
 
-/** The row at hand: aggregators keep nothing that they are given. */
+/** Reused for every table, since aggregators never retain their arguments. */
 const newest = { ts: new Float64Array(1), from: 0, to: 1 };
 const times: Vector = { kind: 'f64', data: newest.ts, nullCount: 0 };
 
-/** Answers from the newest row that the vnode keeps, where `run.edge` is the newest; false: the table must be read. */
+/**
+ * Aggregates the vnode's cached newest row of a table. Requires `run.edge` to be `newest`. Returns
+ * false if the table must be read.
+ */
 export function readNewestRow(run: AggregateRun, table: ScanTable, scan: Scan): boolean {
   const { fragment, calls } = run;
   const row = scan.lastRow(table, run.colIds);

@@ -1,6 +1,6 @@
 /**
- * Random expressions in the select list, in `where`, in functions, partitions and orders, against an evaluator that takes
- * one row after the other; and functions of neighbouring rows and of values against their definitions.
+ * Checks random expressions in the select list, `where`, functions, partitions and orders against a
+ * row-at-a-time evaluator, and series and value functions against their definitions.
  */
 import { SqlType } from '@tdnode/common';
 import fc from 'fast-check';
@@ -293,7 +293,7 @@ test('order by expressions', async () => {
   );
 });
 
-/** Values of neighbouring rows by their definitions. */
+/** The results of the series functions, computed from their definitions. */
 function seriesOf(rows: readonly Row[]): Value[][] {
   const present = rows.filter((row): row is Row & { readonly a: number } => row.a !== null);
   return present.map(({ table, ts }, i): Value[] => {
@@ -316,7 +316,7 @@ function seriesOf(rows: readonly Row[]): Value[][] {
   });
 }
 
-test('functions of neighbouring rows', async () => {
+test('series functions', async () => {
   const calls =
     "csum(a), mavg(a, 3), diff(a), derivative(a, 1s, 0), statecount(a, 'gt', 0), stateduration(a, 'gt', 0)";
   const rounded = (rows: readonly Value[][]): Value[][] =>

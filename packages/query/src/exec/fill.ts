@@ -1,8 +1,8 @@
 /**
- * The fill operator: a row for every window of each group, and values for what is missing.
+ * The fill operator: emits a row for every window of each group, and fills in missing values.
  *
- * Values come from windows of the same group; where these have none, NULL stays. `prev`, `next` and `value` also fill the NULLs of
- * windows that have a row; `linear` leaves those.
+ * Values come from windows of the same group; if there are none, the result stays NULL. `prev`,
+ * `next` and `value` also fill the NULLs of windows that have a row; `linear` does not.
  */
 import {
   SqlType,
@@ -27,10 +27,13 @@ import type { QueryMemory } from './query-memory.ts';
 import { ticksOf } from './ticks-of-answer.ts';
 import { timesOf } from './time-order.ts';
 
-/** Windows that are listed between two checks of the memory. */
+/** Windows enumerated between two memory checks. */
 const WINDOWS_A_STEP = 4096;
 
-/** The filled rows of all input batches. `expect` is told how many rows there will be, and may throw. */
+/**
+ * The filled rows of all input batches. `expect` is called with the number of result rows, and may
+ * throw.
+ */
 export function* fillRows(
   node: Fill,
   input: readonly Batch[],
@@ -77,7 +80,7 @@ export function* fillRows(
   claim.set(0);
 }
 
-/** Makes the rows group by group, and collects those of short groups into one batch. */
+/** Produces rows group by group, and combines those of short groups into one batch. */
 class Filler {
   readonly #node: Fill;
   readonly #input: Batch;
@@ -99,7 +102,7 @@ class Filler {
     this.#size = batchRows(node.columns.length, textBytes);
   }
 
-  /** Takes the group that has the input rows `[from, to)`. */
+  /** Adds the group that consists of the input rows `[from, to)`. */
   *add(from: number, to: number): Generator<Batch> {
     const starts = this.#starts;
     const own = new Int32Array(starts.length).fill(NO_ROW);
@@ -125,7 +128,10 @@ class Filler {
     this.#waitingRows = 0;
   }
 
-  /** What makes a column for the windows `[from, to)` of a group. `own` has the input row of each window, `first` is the group's first. */
+  /**
+   * Returns a function that builds a column for the windows `[from, to)` of a group. `own` has the
+   * input row of each window, and `first` is the group's first row.
+   */
   #maker(
     role: FillRole,
     column: number,
@@ -165,7 +171,9 @@ class Filler {
     return (from, to) => takeRows(vector, rows.subarray(from, to));
   }
 
-  /** Windows without a row lie on the line between the windows on both sides, if these have values. */
+  /**
+   * Windows without a row are interpolated between the windows on both sides, if these have values.
+   */
   #linear(vector: Vector, type: SqlType, own: Int32Array): (from: number, to: number) => Vector {
     const [befores, afters] = [nearest(own, 1, (at) => at), nearest(own, -1, (at) => at)];
     const starts = this.#starts;
@@ -185,7 +193,10 @@ class Filler {
   }
 }
 
-/** For each window, `pick` of the nearest window with a row, itself included, that it does not give `NO_ROW` for; earlier ones with `step` 1. */
+/**
+ * For each window, the `pick` of the nearest window (itself included) that has a row and whose
+ * `pick` is not `NO_ROW`. `step` 1 searches earlier windows, -1 later ones.
+ */
 function nearest(own: Int32Array, step: 1 | -1, pick: (at: number) => number): Int32Array {
   const found = new Int32Array(own.length);
   let last = NO_ROW;

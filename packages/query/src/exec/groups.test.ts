@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Groups } from './groups.ts';
 
-/** Windows that ascend, as most queries meet them, begin anew, or come in any order. */
+/** Windows that ascend, as in most queries, that restart, or that come in any order. */
 const pairs = fc
   .array(fc.record({ group: fc.nat(3), from: fc.nat(60), step: fc.integer({ min: -2, max: 3 }) }), {
     maxLength: 12,
@@ -14,7 +14,7 @@ const pairs = fc
     ),
   );
 
-test('a pair has one slot', () => {
+test('each pair of group and window has exactly one slot', () => {
   fc.assert(
     fc.property(pairs, (asked) => {
       const groups = new Groups(1);

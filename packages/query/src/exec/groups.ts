@@ -1,15 +1,8 @@
-/**
- * Slots of an aggregation: one for each pair of group and window. A group is known by the codes of its key, a window by its
- * start; both are numbered from 0 in order of appearance.
- *
- * Everything is typed arrays, found by open addressing: a query may have millions of groups, and what the garbage collector
- * would have to look at stops its thread.
- */
 import type { TagValue, Vector } from '@tdnode/common';
 import { grown, grownInts } from '../functions/aggregator.ts';
 import { KeyColumn } from './key-column.ts';
 
-/** Slots group by group: those of group `g` are `slots[starts[g], starts[g + 1])`. */
+/** Slots arranged by group: those of group `g` are `slots[starts[g], starts[g + 1])`. */
 export interface GroupedSlots {
   readonly starts: Uint32Array;
   readonly slots: Uint32Array;
@@ -17,23 +10,36 @@ export interface GroupedSlots {
 
 const NOTHING = new Int32Array(0);
 
-/** See the head of this file. */
+/**
+ * Maps group keys to group numbers, and (group, window) pairs to slots. A group is identified by
+ * the codes of its key, and a window by its start. Groups and slots are numbered from 0 in order of
+ * appearance.
+ *
+ * All state is in typed arrays with open addressing: a query may have millions of groups, and that
+ * many heap objects would cause long GC pauses.
+ */
 export class Groups {
   readonly #columns: readonly KeyColumn[];
-  /** Codes of the groups' keys, an array a key column. */
+  /** The key codes of each group, one array per key column. */
   readonly #codes: Float64Array[];
   readonly #scratch: Float64Array;
   #count = 0;
-  /** Group + 1 by hash, 0 where free; a power of two long, at most half full. */
+  /**
+   * Hash table of group + 1, with 0 for a free bucket. Its length is a power of two, and it is at
+   * most half full.
+   */
   #groupTable = new Int32Array(64);
   #slots = 0;
   #slotGroup: Int32Array = new Int32Array(0);
   #slotWindow: Float64Array = new Float64Array(0);
-  /** The same for slots, of which it has the first `#hashed`: most queries meet windows in their order, and need it never. */
+  /**
+   * The hash table of slots, filled lazily with the first `#hashed`. Most queries visit windows in
+   * order and never need it.
+   */
   #slotTable: Int32Array = NOTHING;
   #hashed = 0;
   #lastSlot = 0;
-  /** The last slot in the order of groups and windows. */
+  /** The greatest slot in (group, window) order. */
   #topSlot = 0;
 
   constructor(keys: number) {
@@ -42,12 +48,11 @@ export class Groups {
     this.#scratch = new Float64Array(keys);
   }
 
-  /** How many groups there are. */
   get count(): number {
     return this.#count;
   }
 
-  /** How many slots there are. */
+  /** The number of slots. */
   get slots(): number {
     return this.#slots;
   }
@@ -62,7 +67,6 @@ export class Groups {
     return this.#slotWindow;
   }
 
-  /** Bytes held. */
   get byteSize(): number {
     let bytes = (this.#groupTable.length + this.#slotTable.length) * 4;
     bytes += this.#slotGroup.length * 12;
@@ -71,21 +75,24 @@ export class Groups {
     return bytes;
   }
 
-  /** The number of the group with these key values. */
+  /** Returns the group with these key values, creating it if needed. */
   group(values: readonly TagValue[]): number {
     const codes = this.#scratch;
     for (let k = 0; k < codes.length; k++) codes[k] = this.#columns[k]!.codeOf(values[k]!);
     return this.#groupOf(codes);
   }
 
-  /** The number of the group whose key stands in row `row` of `vectors`, one a key column. */
+  /**
+   * Returns the group whose key is row `row` of `vectors` (one per key column), creating it if
+   * needed.
+   */
   groupAt(vectors: readonly Vector[], row: number): number {
     const codes = this.#scratch;
     for (let k = 0; k < codes.length; k++) codes[k] = this.#columns[k]!.codeAt(vectors[k]!, row);
     return this.#groupOf(codes);
   }
 
-  /** The same, but -1 if there is no such group yet. */
+  /** Like `groupAt`, but returns -1 instead of creating a group. */
   find(vectors: readonly Vector[], row: number): number {
     const codes = this.#scratch;
     for (let k = 0; k < codes.length; k++)
@@ -93,7 +100,10 @@ export class Groups {
     return this.#groupTable[this.#placeOf(codes)]! - 1;
   }
 
-  /** The number of the group whose key is that of `group`, but for column `k` of each of `places`: that has row `row` of its vector. */
+  /**
+   * Returns the group whose key is that of `group`, with key column `positions[i].at` replaced by
+   * row `row` of `vectors[i]`.
+   */
   groupBeside(
     group: number,
     places: readonly { readonly at: number }[],
@@ -109,14 +119,15 @@ export class Groups {
     return this.#groupOf(codes);
   }
 
-  /** Value `k` of a group's key; of strings a view. */
+  /** Value `k` of a group's key. A string is returned as a view. */
   key(group: number, k: number): TagValue {
     return this.#columns[k]!.value(this.#codes[k]![group]!);
   }
 
-  /** The slot of a group's window; a new one is counted in `slots`. */
+  /** Returns the slot of a group's window, creating it if needed. */
   slot(group: number, window: number): number {
-    // Blocks of one table follow each other, and tables of a group have the same windows: mostly it is the slot asked for before, or the next.
+    // A table's blocks are consecutive and a group's tables have the same windows, so the slot is
+    // usually the previous one or its successor.
     const last = this.#lastSlot;
     if (this.#isSlot(last, group, window)) return last;
     if (this.#isSlot(last + 1, group, window)) return (this.#lastSlot = last + 1);
@@ -132,7 +143,7 @@ export class Groups {
     );
   }
 
-  /** Whether there can be no such slot yet. */
+  /** Whether the pair sorts after all existing slots, and so must be new. */
   #isBeyondTop(group: number, window: number): boolean {
     if (this.#slots === 0) return true;
     const top = this.#slotGroup[this.#topSlot]!;
@@ -166,7 +177,7 @@ export class Groups {
     });
   }
 
-  /** All slots by group, and in a group by window. */
+  /** All slots, ordered by group and then by window. */
   grouped(): GroupedSlots {
     const starts = new Uint32Array(this.#count + 1);
     for (let slot = 0; slot < this.#slots; slot++) starts[this.#slotGroup[slot]! + 1]!++;
@@ -179,7 +190,7 @@ export class Groups {
     return { starts, slots };
   }
 
-  /** Where the group with these codes stands in the table, or would. */
+  /** The bucket of the group with these codes, or the free bucket where it belongs. */
   #placeOf(codes: Float64Array): number {
     const table = this.#groupTable;
     const mask = table.length - 1;
@@ -223,7 +234,7 @@ export class Groups {
     this.#groupTable = table;
   }
 
-  /** Where the slot stands in the table, or would. */
+  /** The bucket of the slot, or the free bucket where it belongs. */
   #findSlot(group: number, window: number): number {
     const table = this.#slotTable;
     const mask = table.length - 1;
@@ -235,7 +246,7 @@ export class Groups {
     return at;
   }
 
-  /** Enters the slots that came since the last time. */
+  /** Inserts the slots created since the last call, growing the table if needed. */
   #hashSlots(): void {
     if (this.#slots * 2 >= this.#slotTable.length) {
       let length = Math.max(64, this.#slotTable.length * 2);
@@ -250,7 +261,7 @@ export class Groups {
   }
 }
 
-/** Sorts places of `numbers` by what stands there; mostly it stands so already. */
+/** Sorts indexes by their values in `numbers`. They are usually sorted already. */
 function sortByNumber(places: Uint32Array, numbers: Float64Array): void {
   for (let i = 1; i < places.length; i++) {
     if (numbers[places[i]!]! >= numbers[places[i - 1]!]!) continue;
@@ -262,9 +273,12 @@ function sortByNumber(places: Uint32Array, numbers: Float64Array): void {
 const doubles = new Float64Array(1);
 const words = new Int32Array(doubles.buffer);
 
-/** Of all bits of a window's start: in nanoseconds it is a double between -1 and 1, which has no whole part. */
+/**
+ * Hashes all bits of the window's start, since a stored nanosecond time is a double between -1 and
+ * 1.
+ */
 export function slotHash(group: number, window: number): number {
-  doubles[0] = window + 0; // one zero
+  doubles[0] = window + 0; // normalize -0
   let hash = Math.imul(words[0]! ^ Math.imul(group, 0xc2b2ae35), 0x9e3779b1);
   hash = Math.imul(hash ^ (hash >>> 15) ^ words[1]!, 0x85ebca6b);
   return hash ^ (hash >>> 13);
@@ -274,7 +288,7 @@ function hashCodes(codes: Float64Array): number {
   let hash = 0;
   for (let k = 0; k < codes.length; k++) {
     const code = codes[k]!;
-    doubles[0] = code === code ? code : NaN; // one NULL, whatever its bits
+    doubles[0] = code === code ? code : NaN; // all NaN bit patterns hash alike
     hash = Math.imul(hash ^ words[0]!, 0x9e3779b1);
     hash = Math.imul(hash ^ (hash >>> 15) ^ words[1]!, 0x85ebca6b);
     hash ^= hash >>> 13;

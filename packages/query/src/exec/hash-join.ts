@@ -1,6 +1,7 @@
 /**
- * The hash join, which is also the asof, window and nested loop join. The right rows are held, partitioned by key and sorted by time,
- * so that the candidates of each left row are one run of them. Left rows stream through, and keep their order.
+ * The hash join, which also serves as the asof, window and nested loop join. The right rows are
+ * buffered, partitioned by key and sorted by time, so the candidates of each left row are one
+ * contiguous run. Left rows stream through and keep their order.
  */
 import {
   batchRows,
@@ -49,19 +50,19 @@ export async function* hashJoin(
   claim.set(0);
 }
 
-/** Pairs between two pauses where no clock says when. */
+/** Pairs tested between two pauses if the host has no `isDue`. */
 const PAIRS_A_PAUSE = 65_536;
 
-/** Joins left batches to the held rows, a limited number of pairs at a time. */
+/** Joins left batches to the buffered right rows, a bounded number of pairs at a time. */
 class Probe {
-  /** Pairs that were looked at. */
+  /** The number of pairs examined. */
   pairs = 0;
   readonly #node: HashJoin;
   readonly #right: Batch;
   readonly #candidates: JoinCandidates;
-  /** Of a full join: which right rows have had a match. */
+  /** For a full join: which right rows have matched. */
   readonly #matched: Uint8Array | undefined;
-  /** The matches that a left row needs to be decided. */
+  /** The number of matches after which a left row needs no further tests. */
   readonly #enough: number;
   readonly #rightRowBytes: number;
   #pausedAt = 0;
@@ -86,7 +87,7 @@ class Probe {
     return isDue;
   }
 
-  /** The rows that a left batch makes; batches may be empty. */
+  /** The joined rows of a left batch. Batches may be empty. */
   *join(left: Batch): Generator<Batch> {
     const runs = this.#candidates.of(left);
     const { from, to } = runs;
@@ -110,7 +111,7 @@ class Probe {
       new Uint8Array(size),
     ];
     for (let row = 0; row < left.rows;) {
-      // A row whose pairs continue from the last round may have matches enough by now.
+      // A row whose pairs continue from the last round may already have enough matches.
       if (this.#matches > 0 && this.#matches >= this.#enough) from[row] = to[row]!;
       let count = 0;
       for (; row < left.rows && count < size; row++) {
@@ -130,7 +131,10 @@ class Probe {
     this.#leftRows += left.rows;
   }
 
-  /** Of an asof join, narrows the runs to the nearest rows that meet the condition. The batches are empty. */
+  /**
+   * For an asof join: narrows the runs to the nearest rows that meet the condition. Yields only
+   * empty batches.
+   */
   *#findNearest(left: Batch, runs: Runs, condition: Program, size: number): Generator<Batch> {
     const match = this.#node.near?.match;
     if (match?.kind !== 'asof' || match.op === '=') return;
@@ -178,7 +182,7 @@ class Probe {
     }
   }
 
-  /** Each left row with the first of its candidates, where nothing else decides: the plain asof join. Reuses both arrays. */
+  /** The plain asof join: pairs each left row with its first candidate. Reuses both arrays. */
   #withFirstCandidates(left: Batch, from: Int32Array, to: Int32Array): Batch {
     const keepsUnmatched = this.#node.type === 'left';
     let count = 0;
@@ -192,7 +196,7 @@ class Probe {
     return this.#output(left, to.subarray(0, count), from.subarray(0, count), undefined);
   }
 
-  /** Tests the pairs, and keeps those that the type of join keeps, in the same arrays. */
+  /** Tests the pairs, and compacts those that the join type keeps in place. */
   #decide(left: Batch, leftRows: Int32Array, rightRows: Int32Array, isLast: Uint8Array): Batch {
     const { type, condition, isNullAware } = this.#node;
     const pairs = leftRows.length;

@@ -83,7 +83,7 @@ export class JoinCandidates {
   }
 }
 
-/** Narrows each run to the last `most` rows before the left row's time. */
+/** Narrows each run to its last `limit` rows before the left row's time. */
 function keepLatest(
   times: Float64Array,
   own: Float64Array,
@@ -97,7 +97,7 @@ function keepLatest(
   }
 }
 
-/** Narrows each run to the first `most` rows from the left row's time on. */
+/** Narrows each run to its first `limit` rows from the left row's time on. */
 function keepEarliest(
   times: Float64Array,
   own: Float64Array,
@@ -130,8 +130,9 @@ function hasNull(vectors: readonly Vector[], row: number): boolean {
 }
 
 /**
- * The first row in `[from, to)` whose time is not before `time`; with `skipsEqual`, is after it. Left rows mostly ascend in time, so
- * the search gallops from `hint`, the result for the row before.
+ * The first row in `[from, to)` whose time is at or after `time`, or strictly after it with
+ * `skipsEqual`. Left rows mostly ascend in time, so the search gallops from `hint`, the result for
+ * the previous row.
  */
 function search(
   times: Float64Array,

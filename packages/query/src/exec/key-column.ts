@@ -1,25 +1,26 @@
-/**
- * One column of the keys that rows are grouped by. Each value has a code, a double that is equal where the values are: a number
- * is its own, strings and integers beyond ±2⁵³ are numbered, NULL is NaN.
- */
 import { isNullString } from '@tdnode/common';
 import type { TagValue, Vector } from '@tdnode/common';
 import { isNull, wideValue } from '../functions/cells.ts';
 import { Dictionary } from '../operators/dictionary.ts';
 
 const MAX_EXACT = 2 ** 53;
-/** Codes of wide integers: in a column that has such, no plain one is so large. */
+/**
+ * The first code of integers beyond ±2⁵³. Other integers are their own codes, so they cannot
+ * collide.
+ */
 const FIRST_WIDE = 2 ** 54;
 const WIDE_STEP = 4;
-/** Bytes of a wide integer: map entry and value. */
+/** Estimated size of a wide integer: map entry and value. */
 const WIDE_BYTES = 100;
 
-/** See the head of this file. */
+/**
+ * Encodes the values of one group key column as doubles that are equal exactly if the values are. A
+ * number is its own code, strings and integers beyond ±2⁵³ are dictionary-encoded, and NULL is NaN.
+ */
 export class KeyColumn {
   #strings: Dictionary | undefined;
   #wide: { readonly codes: Map<bigint, number>; readonly values: bigint[] } | undefined;
 
-  /** Bytes held. */
   get byteSize(): number {
     return (this.#strings?.byteSize ?? 0) + (this.#wide?.values.length ?? 0) * WIDE_BYTES;
   }
@@ -28,7 +29,7 @@ export class KeyColumn {
   codeAt(vector: Vector, row: number): number {
     switch (vector.kind) {
       case 'f64':
-        return vector.data[row]! + 0; // no -0
+        return vector.data[row]! + 0; // normalize -0
       case 'i64':
         return this.#codeOfInteger(wideValue(vector.data[row]!, vector.unsigned));
       case 'str':
@@ -38,7 +39,10 @@ export class KeyColumn {
     }
   }
 
-  /** The code of row `row` without numbering a new value: that gets a code which no numbered value has. */
+  /**
+   * Like `codeAt`, but adds nothing to the dictionary: an unseen value gets a code that matches no
+   * entry.
+   */
   knownCodeAt(vector: Vector, row: number): number {
     if (vector.kind === 'f64' || isNull(vector, row)) return this.codeAt(vector, row);
     if (vector.kind === 'str')
@@ -60,7 +64,7 @@ export class KeyColumn {
     return this.#strings.number(value, 0, value.length);
   }
 
-  /** The value that has a code; of strings a view. */
+  /** Decodes a code. A string is returned as a view. */
   value(code: number): TagValue {
     if (code !== code) return null;
     if (this.#strings !== undefined) return this.#strings.bytes(code);
@@ -69,7 +73,7 @@ export class KeyColumn {
     return code;
   }
 
-  /** Orders the values of two codes: NULL first, numbers by size, strings by bytes. */
+  /** Compares the values of two codes: NULL first, numbers numerically, strings bytewise. */
   compare(a: number, b: number): number {
     if (a === b) return 0;
     if (this.#wide === undefined && a === a && b === b)
@@ -92,7 +96,7 @@ export class KeyColumn {
   }
 }
 
-/** Orders two key values: NULL first, numbers by size, strings by bytes. */
+/** Compares two key values: NULL first, numbers numerically, strings bytewise. */
 export function compareKeys(a: TagValue, b: TagValue): number {
   if (a === null || b === null) return a === b ? 0 : a === null ? -1 : 1;
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b);

@@ -1,4 +1,3 @@
-/** Limit and offset. */
 import type { Batch } from '@tdnode/common';
 import { sliceBatch } from '../operators/vectors.ts';
 import type { RowLimit } from '../plan/metadata.ts';
@@ -17,7 +16,7 @@ export class LimitCut {
     return this.#left <= 0;
   }
 
-  /** What of the batch belongs to the answer. */
+  /** The part of the batch that belongs to the result, or undefined if it is empty. */
   apply(batch: Batch): Batch | undefined {
     const from = Math.min(this.#skip, batch.rows);
     this.#skip -= from;

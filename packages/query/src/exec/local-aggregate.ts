@@ -1,4 +1,7 @@
-/** Runs an aggregate's fragment at the coordinator. It yields partial states as a vnode would, and the same merge takes them. */
+/**
+ * Runs an aggregate's fragment at the coordinator. It yields partial states as a vnode would, so
+ * the same merge applies.
+ */
 import type { Batch, Precision } from '@tdnode/common';
 import { batchBytes } from '../operators/vectors.ts';
 import type { Aggregate } from '../physical/nodes.ts';
@@ -34,12 +37,12 @@ export async function* localPartials(
   }
 }
 
-/** Positions that stand for the times of rows that have none. */
+/** Row numbers that substitute for timestamps if the input has none. */
 class RowNumbering {
   #numbers = new Float64Array(0);
   #given = 0;
 
-  /** The positions of the next rows, which hold until the next call. */
+  /** The numbers of the next rows, valid until the next call. */
   next(count: number): Float64Array {
     if (this.#numbers.length < count) this.#numbers = new Float64Array(count);
     const [numbers, first] = [this.#numbers, this.#given];
@@ -49,7 +52,10 @@ class RowNumbering {
   }
 }
 
-/** The input in pieces. Each is sorted by time if that matters, and stands for one table. */
+/**
+ * Splits the input into pieces that each act as one table, sorted by time if the aggregate needs
+ * it.
+ */
 async function* piecesOf(
   { input: { columns }, time }: Aggregate,
   input: AsyncIterable<Batch>,

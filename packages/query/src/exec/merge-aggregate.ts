@@ -1,7 +1,3 @@
-/**
- * Merging partial states of aggregate fragments, and the rows that they make: groups in order, and windows in
- * order within a group.
- */
 import { batchRows, decodeBatch } from '@tdnode/common';
 import type { Batch, TagValue, Vector } from '@tdnode/common';
 import { grown, grownLength } from '../functions/aggregator.ts';
@@ -16,15 +12,19 @@ import type { GroupedSlots } from './groups.ts';
 import type { MemoryClaim, QueryMemory } from './query-memory.ts';
 import { OutputSource } from './output-source.ts';
 
-/** Of a slot's state and result in a function: some numbers. */
+/** Estimated size of one function's state and result for one slot. */
 const STATE_BYTES = 32;
-/** Of a value that goes with a selector's row. */
+/** Estimated size of one companion value. */
 const COMPANION_BYTES = 64;
-/** Of a slot that is put into order. */
+/** Bytes per slot needed to order the result. */
 const ORDER_BYTES = 16;
-/** Rows, or groups, between two moments at which others may work. */
+/** Rows or groups processed between two yield points. */
 export const STEP = 64;
 
+/**
+ * Merges the partial states of aggregate fragments and produces the result rows, ordered by group
+ * and then by window.
+ */
 export class AggregateMerger {
   readonly #shape: AggregateShape;
   readonly #merge: AggregateMerge;
@@ -32,14 +32,14 @@ export class AggregateMerger {
   readonly #aggregators: readonly Aggregator[];
   readonly #partialAt: readonly number[];
   readonly #companionAt: number;
-  /** Companion values by origin, -1 origins have none. */
+  /** Companion values by origin. Origin -1 has none. */
   readonly #companions: TagValue[][] = [];
   readonly #memory: QueryMemory;
   readonly #claim: MemoryClaim;
-  /** Of windows that the rows make, by slot: their starts and ends. */
+  /** For data-dependent windows: the start and end of each slot. */
   readonly #bounds: { starts: Float64Array; ends: Float64Array } | undefined;
   #grownSlots = 0;
-  /** Of values that functions keep. */
+  /** Bytes of values retained by the aggregators. */
   #heldBytes = 0;
 
   constructor(merge: AggregateMerge, memory: QueryMemory) {
@@ -65,7 +65,10 @@ export class AggregateMerger {
     this.#companionAt = at;
   }
 
-  /** Takes one batch of a shape; yields the number of rows taken, wherever others may work. */
+  /**
+   * Merges one encoded batch of partial states. At each yield point, yields the number of rows
+   * merged since the last one.
+   */
   *add(bytes: Uint8Array): Generator<number> {
     const batch = decodeBatch(bytes);
     const keys = this.#shape.groupBy.length;
@@ -147,7 +150,7 @@ export class AggregateMerger {
     this.#claim.set(this.#groups.byteSize + states + companions + this.#heldBytes);
   }
 
-  /** The result's batches, and undefined wherever others may work. */
+  /** Yields the result's batches, and undefined at yield points. */
   *finish(columns: readonly PlanColumn[]): Generator<Batch | undefined> {
     const { groupBy, window } = this.#shape;
     // Without keys and windows there is one group, even if it has no rows.
@@ -192,7 +195,7 @@ export class AggregateMerger {
     if (waiting.length > 0) yield take(waiting);
   }
 
-  /** Functions that look at neighbouring windows see them in order. */
+  /** Passes each group's windows, in order, to the functions that depend on adjacent windows. */
   #linkWindows({ starts, slots }: GroupedSlots): void {
     const { window } = this.#shape;
     const linked = this.#aggregators.filter((aggregator) => aggregator.link !== undefined);
@@ -208,7 +211,7 @@ export class AggregateMerger {
     }
   }
 
-  /** A group's rows: by window, entries of a slot by time or value. */
+  /** A group's rows, ordered by window; the entries of a slot are ordered by time or value. */
   #rowsOfGroup(group: number, { starts, slots }: GroupedSlots, source: OutputSource): number[] {
     const { order, dropsEmptyRows } = this.#merge;
     const [from, to] = [starts[group]!, starts[group + 1]!];

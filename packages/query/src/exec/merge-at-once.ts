@@ -1,6 +1,7 @@
 /**
- * The coordinator's half of a short query, in one go: all that the fragments sent is there, and it is little. Most queries of
- * dashboards are of this kind; drawing their one batch through asynchronous generators would cost more than making it.
+ * The synchronous fast path of the coordinator, for short queries whose fragments have all finished
+ * with little output. Most dashboard queries qualify, and pulling their single batch through
+ * asynchronous generators would cost more than computing it.
  */
 import { assert, decodeOwnBatch } from '@tdnode/common';
 import type { Batch, SharedPool } from '@tdnode/common';
@@ -13,14 +14,17 @@ import { QueryMemory } from './query-memory.ts';
 import { rowStepOf } from './row-steps.ts';
 import { withTicks } from './ticks-of-answer.ts';
 
-/** So many bytes are merged or computed with in a few ms by code that V8 has not compiled yet. */
+/**
+ * The input size that can be merged or processed in a few ms, even by code that V8 has not
+ * optimized yet.
+ */
 const FEW_BYTES = 64 * 1024;
-/** Windows that are filled in here, and values of a plan that are computed with. */
+/** The most filled windows or literal rows that this path handles. */
 const FEW_ROWS = 2048;
 
 type Parts = readonly (readonly Uint8Array[])[];
 
-/** Whether the plan's result may be made in one go, if it is short. */
+/** Whether the plan's operators allow `mergeSynchronously`, provided that the input is small. */
 export function mayMergeAtOnce({ root }: QueryPlan): boolean {
   let node = root;
   while (
@@ -35,7 +39,10 @@ export function mayMergeAtOnce({ root }: QueryPlan): boolean {
     : node.kind === 'gather' && node.merge.kind !== 'ordered';
 }
 
-/** `parts[i]`: all batches of the plan's target `i`. Undefined: they are too many for one go. */
+/**
+ * Computes the result. `parts[i]` has all batches of the plan's target `i`. Returns undefined if
+ * that would block the thread for too long.
+ */
 export function mergeAtOnce(
   plan: QueryPlan,
   parts: Parts,
@@ -85,12 +92,12 @@ function gathered(
   if (direct !== undefined) return direct;
   if (isLong) throw new TooMuch();
   const merger = new AggregateMerger(merge, memory);
-  // Both would let others go between: there is too little to do for that.
+  // The input is small, so the yield points of both generators are ignored.
   for (const bytes of all) for (const _ of merger.add(bytes));
   return [...merger.finish(columns)].filter((batch) => batch !== undefined);
 }
 
-/** Ends a run that has more to do than belongs into one go. */
+/** Aborts a synchronous merge whose input is too large. */
 class TooMuch extends Error {
   override readonly name = 'TooMuch';
 }

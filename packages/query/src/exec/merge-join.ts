@@ -1,6 +1,7 @@
 /**
- * The merge join of two streams that are sorted by time. Only the current batch of each is held, and all rows of one time. Those are
- * joined through a hash of the other keys. Pairs are noted by row number, and copied when a batch is used up.
+ * The merge join of two streams that are sorted by time. It buffers only the current batch of each,
+ * and all rows of one timestamp, which are joined through a hash of the other keys. Pairs are
+ * recorded by row number, and copied when a batch is used up.
  */
 import { batchRows } from '@tdnode/common';
 import type { Batch, Precision } from '@tdnode/common';
@@ -14,7 +15,7 @@ import type { RunningHost } from './plan-host.ts';
 import type { MemoryClaim } from './query-memory.ts';
 import { timesOf } from './time-order.ts';
 
-/** The joined rows, in the order of time. */
+/** The joined rows, in time order. */
 export async function* mergeJoin(
   node: MergeJoin,
   inputs: readonly AsyncIterator<Batch>[],
@@ -59,7 +60,7 @@ class Side {
   /** Ascending, whatever the direction of the join. */
   times: Float64Array = new Float64Array(0);
   row = 0;
-  /** The rows up to here have all rows of their time at hand. */
+  /** Every timestamp before this row has all of its rows buffered. */
   end = 0;
   readonly #input: AsyncIterator<Batch>;
   readonly #shape: SideShape;
@@ -76,7 +77,9 @@ class Side {
     return this.row >= this.end;
   }
 
-  /** Reads on until the rows of at least one time are whole; false if none are left. */
+  /**
+   * Reads until all rows of at least one timestamp are buffered. Returns false if no rows are left.
+   */
   async refill(): Promise<boolean> {
     const { columns, precision, isUnique, descending } = this.#shape;
     const parts =
@@ -112,9 +115,9 @@ class Side {
   }
 }
 
-/** Finds the matching pairs among the rows at hand. */
+/** Finds the matching pairs among the buffered rows. */
 class Pairs {
-  /** Pairs that were handed out. */
+  /** The number of pairs emitted. */
   count = 0;
   readonly #node: MergeJoin;
   readonly #left: Side;
@@ -143,7 +146,7 @@ class Pairs {
     this.#keys = new Groups(node.leftKeys.length);
   }
 
-  /** Joins until one side is short of rows. */
+  /** Joins until one side needs more rows. */
   *join(): Generator<Batch> {
     const [left, right] = [this.#left, this.#right];
     const { areUnique, leftKeys } = this.#node;
@@ -174,7 +177,7 @@ class Pairs {
     [left.row, right.row, this.#noted] = [i, j, noted];
   }
 
-  /** Notes all pairs of the current time that agree in their keys. */
+  /** Records all pairs of the current timestamp whose keys are equal. */
   *#joinRuns(): Generator<Batch> {
     const [left, right] = [this.#left, this.#right];
     this.#index(right.runEnd());
@@ -190,7 +193,10 @@ class Pairs {
     }
   }
 
-  /** Lists the right rows up to `end` by key, and steps behind them. NULL equals nothing, so such rows are left out. */
+  /**
+   * Indexes the right rows up to `end` by key, and advances past them. Rows with a NULL key match
+   * nothing and are skipped.
+   */
   #index(end: number): void {
     const right = this.#right;
     const keys = this.#node.rightKeys.map((at) => right.batch.columns[at]!);

@@ -1,4 +1,3 @@
-/** Merging streams of rows that are each in order; where a fragment had no memory for that, all rows are sorted here. */
 import { SqlType, batchRows, decodeBatch } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import type { OrderedMerge } from '../physical/nodes.ts';
@@ -11,7 +10,10 @@ import { saysUnordered } from './unordered.ts';
 
 type Stream = AsyncIterator<Uint8Array>;
 
-/** Rows of streams that are each ordered by their last column, in that order, without that column. */
+/**
+ * Merges streams that are each sorted by their last column, and drops that column. If any fragment
+ * lacked the memory to sort its rows, all rows are sorted here.
+ */
 export async function* mergeOrdered(
   streams: readonly Stream[],
   merge: OrderedMerge,
@@ -33,7 +35,7 @@ export async function* mergeOrdered(
   yield* mergeInOrder(started, new RowOrder(keys), { types, size, pause });
 }
 
-/** A stream that has said whether its rows are in order. */
+/** A stream whose first batch is read ahead, to learn whether it is sorted. */
 class StartedStream implements AsyncIterator<Batch> {
   readonly #stream: Stream;
   #first: IteratorResult<Uint8Array> | undefined;
@@ -42,7 +44,7 @@ class StartedStream implements AsyncIterator<Batch> {
     this.#stream = stream;
   }
 
-  /** False: its rows are in no order. */
+  /** Reads the first batch. Returns false if the stream is unsorted. */
   async start(): Promise<boolean> {
     this.#first = await this.#stream.next();
     return this.#first.done === true || !saysUnordered(this.#first.value);

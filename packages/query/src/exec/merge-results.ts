@@ -1,4 +1,4 @@
-/** Makes rows out of what fragments send. Leaving the loop early ends all streams. */
+/** Turns the output of fragments into result rows. */
 import { batchRows, decodeOwnBatch } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import { ColumnBuilder } from '../operators/column-builder.ts';
@@ -9,14 +9,17 @@ import { mergeOrdered } from './merge-ordered.ts';
 import { answerOfOne } from './one-batch.ts';
 import type { RunningHost } from './plan-host.ts';
 
-/** Partial states that are merged before others get their turn where no clock says when: some ms of work. */
+/** Partial states merged between two pauses if the host has no `isDue`: a few ms of work. */
 const ROWS_A_TURN = 8192;
 
-/** What a merge needs of its surroundings. */
+/** The services that a merge needs from its host. */
 type MergeHost = Omit<RunningHost, 'open'>;
 type Stream = AsyncIterator<Uint8Array>;
 
-/** Times in the result are as they are stored. */
+/**
+ * Merges the fragments' streams. Timestamps stay in their stored form. Ending the iteration early
+ * closes all streams.
+ */
 export async function* mergeResults(
   { merge, columns }: Pick<Gather, 'merge' | 'columns'>,
   streams: readonly AsyncIterable<Uint8Array>[],
@@ -37,7 +40,10 @@ export async function* mergeResults(
   }
 }
 
-/** All fragments run at once, but are read in their order: of equal candidates the same one wins every time. */
+/**
+ * Starts all fragments concurrently. They are read in a fixed order, so that ties are broken
+ * deterministically.
+ */
 function start(streams: readonly Stream[]): Promise<IteratorResult<Uint8Array>>[] {
   const started = streams.map((stream) => stream.next());
   // A later stream's failure is reported when it is read, not as an unhandled rejection.
@@ -45,7 +51,7 @@ function start(streams: readonly Stream[]): Promise<IteratorResult<Uint8Array>>[
   return started;
 }
 
-/** The rows that a plan has itself. */
+/** The literal rows of a `Values` node, as batches. */
 export function valueBatches({ rows, columns }: Values): Batch[] {
   const encoder = new TextEncoder();
   const size = batchRows(columns.length);

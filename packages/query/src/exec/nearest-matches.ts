@@ -1,7 +1,7 @@
 /** The search of an asof join for the nearest right rows that meet a further condition on both sides. */
 import type { Runs } from './join-candidates.ts';
 
-/** How to search. */
+/** The parameters of `narrowToMatches`. */
 export interface NearestSearch {
   /** The matches that a left row needs. */
   readonly limit: number;
@@ -14,8 +14,9 @@ export interface NearestSearch {
 }
 
 /**
- * Cuts each run off behind its nearest matches. Every round doubles the candidates tested for a row, so the work grows with the
- * distance to the match and not with the run's length. Yields the number of pairs after each test.
+ * Truncates each run after its nearest matches. Every round doubles the candidates tested per row,
+ * so the work grows with the distance to the match and not with the run's length. Yields the number
+ * of pairs after each test.
  */
 export function* narrowToMatches(
   { from, to }: Runs,

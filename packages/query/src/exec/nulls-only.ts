@@ -1,8 +1,14 @@
-/** Texts that nobody reads: `count(column)` and `is null` ask only where there are some. */
+/**
+ * Finds string columns whose values need not be decoded: `count(column)` and `is null` need only
+ * the NULL flags.
+ */
 import { isStringType } from '@tdnode/common';
 import type { AggregateFragment, Condition } from '@tdnode/contracts';
 
-/** By place in `scan.columns`: whether it is a text of which only NULLs matter. Undefined: none is. */
+/**
+ * For each of `scan.columns`, whether it is a string column of which only the NULL flags are read.
+ * Undefined if none is.
+ */
 export function nullsOnly(fragment: AggregateFragment): readonly boolean[] | undefined {
   const { scan, functions, groupBy, companions, window, filter } = fragment;
   if (!scan.columns.some(({ type }) => isStringType(type))) return undefined;
@@ -15,7 +21,7 @@ export function nullsOnly(fragment: AggregateFragment): readonly boolean[] | und
   return only.includes(true) ? only : undefined;
 }
 
-/** The columns whose values a condition looks at. */
+/** Adds the columns whose values a condition reads. */
 function addRead(condition: Condition, read: Set<number>): void {
   if (condition.kind === 'and' || condition.kind === 'or')
     for (const part of condition.parts) addRead(part, read);

@@ -1,7 +1,3 @@
-/**
- * The result of an aggregate whose partial states are all in one batch. That holds each slot once, so nothing has to be merged: its
- * rows only have to be put in order. Most queries on one vgroup are of this kind.
- */
 import { decodeOwnBatch } from '@tdnode/common';
 import type { Batch, TagValue, Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
@@ -11,7 +7,7 @@ import { hasFixedPlaces } from '../operators/window.ts';
 import type { AggregateMerge } from '../physical/nodes.ts';
 import { compareKeys } from './key-column.ts';
 
-/** Groups that are sorted without a pause. */
+/** The most groups that are sorted without a pause. */
 const MAX_GROUPS = 1024;
 
 /** Rows `[from, to)`, which have the same key. */
@@ -21,7 +17,11 @@ interface KeyRun {
   readonly to: number;
 }
 
-/** Undefined: the batch needs the general merge. */
+/**
+ * The result of an aggregate whose partial states are all in one batch, as for most queries on one
+ * vgroup. The batch has each slot once, so its rows only have to be ordered. Returns undefined if
+ * the batch needs the general merge.
+ */
 export function answerOfOne(
   merge: AggregateMerge,
   bytes: Uint8Array,
@@ -51,7 +51,10 @@ export function answerOfOne(
   );
 }
 
-/** The rows of each group, in the wanted order of groups; undefined: a group's rows are apart, or there are too many groups. */
+/**
+ * The run of rows of each group, in the requested order. Undefined if a group's rows are not
+ * contiguous, or there are too many groups.
+ */
 function orderedRuns(
   keys: readonly Vector[],
   rows: number,
@@ -79,7 +82,7 @@ function compareRuns(a: KeyRun, b: KeyRun): number {
   return 0;
 }
 
-/** The row numbers run after run, and in a run by window. */
+/** The row numbers, ordered by run and then by window. */
 function orderedRows(
   runs: readonly KeyRun[],
   rows: number,
@@ -121,7 +124,7 @@ function resultsOf(
   return results;
 }
 
-/** Whether the first function has a result in every row; a row in which none has one may have to be dropped. */
+/** Whether the first function has a result in every row. Otherwise rows may have to be dropped. */
 function haveAll(results: readonly Vector[], rows: number): boolean {
   const first = results[0];
   if (first?.kind !== 'f64') return false;

@@ -1,6 +1,7 @@
 /**
- * Whole queries against a slow, obvious evaluator over plain rows: random tables, spread over vgroups, in
- * blocks of random size, with and without statistics; random filters and aggregates.
+ * Checks whole queries against a naive evaluator over plain rows: random tables spread over
+ * vgroups, in blocks of random size, with and without statistics, under random filters and
+ * aggregates.
  */
 import { SqlType } from '@tdnode/common';
 import type { TagValue } from '@tdnode/common';
@@ -11,7 +12,7 @@ import type { Value, World } from '../../test/world.ts';
 
 const T = 1_600_000_000_000;
 
-/** One row of the stable as the evaluator sees it. */
+/** One row of the supertable as the evaluator sees it. */
 interface Row {
   readonly table: string;
   readonly g: number | null;
@@ -194,7 +195,10 @@ test('order and limits', async () => {
   );
 });
 
-/** count(*), count(a), sum(a), min(a), max(f), spread(a), avg(a) of rows; undefined when all say nothing. */
+/**
+ * count(*), count(a), sum(a), min(a), max(f), spread(a) and avg(a) of the rows; undefined if none
+ * has a result.
+ */
 function aggregate(rows: readonly Row[]): Value[] | undefined {
   if (rows.length === 0) return undefined;
   const a = rows.flatMap((row) => (row.a === null ? [] : [row.a]));
@@ -220,7 +224,7 @@ function groups<K, R>(rows: readonly R[], key: (row: R) => K): [K, R[]][] {
   return [...found];
 }
 
-test('aggregates, whole, by tag, by name, by column, by window', async () => {
+test('aggregates: ungrouped, by tag, by name, by column, by window', async () => {
   await fc.assert(
     fc.asyncProperty(samples, filters, async ({ world, rows }, filter) => {
       const passed = rows.filter(filter.passes);
@@ -259,7 +263,7 @@ test('aggregates, whole, by tag, by name, by column, by window', async () => {
   );
 });
 
-test('the first windows of each group are those of the whole answer', async () => {
+test('a limit gives each group the first windows of the full result', async () => {
   const limits = fc.record({
     limit: fc.nat({ max: 4 }),
     offset: fc.nat({ max: 2 }),

@@ -1,4 +1,7 @@
-/** Where the rows that a selector took come from, so that other values of those rows can be sent with its results. */
+/**
+ * Tracks which rows a selector chose, so that other values of those rows can be sent with its
+ * results.
+ */
 import type { TagValue, Vector } from '@tdnode/common';
 import type { GroupKey } from '@tdnode/contracts';
 import { valueOf } from '../functions/cells.ts';
@@ -7,7 +10,7 @@ import type { WantedRows } from '../operators/block-rows.ts';
 import { batchBytes, takeRows } from '../operators/vectors.ts';
 import type { ScanBlock, ScanTable } from '../scan.ts';
 
-/** A table; with companions that are columns, also some of its rows, whose times differ. */
+/** A table and, if some companions are columns, a range of its rows with distinct times. */
 interface Origin {
   readonly table: ScanTable;
   readonly rows?: KeptRows;
@@ -15,11 +18,11 @@ interface Origin {
   readonly to?: number;
 }
 
-/** The wanted rows of a block: their times, and each companion that is a column. */
+/** The selected rows of a block: their times, and each companion that is a column. */
 interface KeptRows {
   readonly ts: Float64Array;
   readonly columns: readonly (Vector | undefined)[];
-  /** The number that a range has for the first of them. */
+  /** The index of the first of these rows in a `RowRange`. */
   readonly base: number;
 }
 
@@ -40,12 +43,12 @@ export class Origins {
     this.keepsRows = companions.some(({ kind }) => kind === 'column');
   }
 
-  /** The number of a table; 0 if there are no companions. */
+  /** Registers a table and returns its origin; 0 if there are no companions. */
   ofTable(table: ScanTable): number {
     return this.#companions.length > 0 ? this.#list.push({ table }) - 1 : 0;
   }
 
-  /** Copies the wanted rows of a block, which `ofRows` then refers to. */
+  /** Copies the selected rows of a block, which `ofRows` then refers to. */
   keep(block: ScanBlock, { selection, from, count }: WantedRows): void {
     const rows =
       selection?.subarray(0, count) ?? Uint32Array.from({ length: count }, (_, i) => from + i);
@@ -63,7 +66,10 @@ export class Origins {
       batchBytes({ rows: count, columns: columns.filter((vector) => vector !== undefined) });
   }
 
-  /** The number of the rows `[from, to)` of the last kept block, whose table has the number `table`. */
+  /**
+   * Registers the rows `[from, to)` of the last kept block, whose table has the origin `table`, and
+   * returns their origin.
+   */
   ofRows(table: number, from: number, to: number): number {
     const rows = this.#rows!;
     this.heldBytes += ORIGIN_BYTES;

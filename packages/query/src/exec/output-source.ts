@@ -1,7 +1,3 @@
-/**
- * The columns of an aggregate's answer, by row number: a row is a slot or, where a function has several entries a slot, an
- * entry.
- */
 import type { TagValue, Vector } from '@tdnode/common';
 import type { Window } from '@tdnode/contracts';
 import type { Aggregator } from '../functions/aggregator.ts';
@@ -16,7 +12,7 @@ import type { Groups } from './groups.ts';
 import { compareKeys } from './key-column.ts';
 import { NULL_TIME } from './time-order.ts';
 
-/** The starts and ends of windows that the rows make, by slot. */
+/** The starts and ends of data-dependent windows, by slot. */
 interface Bounds {
   readonly starts: Float64Array;
   readonly ends: Float64Array;
@@ -24,7 +20,10 @@ interface Bounds {
 
 const BY_TIME: AggregateOrder['entries'] = [{ by: 'time', descending: false }];
 
-/** Columns of the answer, by row number. */
+/**
+ * The result columns of an aggregate, by row number. A row is a slot or, if a function has several
+ * entries per slot, an entry.
+ */
 export class OutputSource {
   readonly #results: readonly Vector[];
   readonly #groups: Groups;
@@ -33,7 +32,7 @@ export class OutputSource {
   readonly #bounds: Bounds | undefined;
   readonly #times: Float64Array | undefined;
   readonly #origins: Int32Array | undefined;
-  /** Slot of each entry, where rows are entries. */
+  /** The slot of each entry, if rows are entries. */
   readonly #entrySlots: Uint32Array | undefined;
   /** First entry of each slot. */
   readonly #firstEntry: Uint32Array | undefined;
@@ -67,7 +66,7 @@ export class OutputSource {
     }
   }
 
-  /** Adds the rows of a slot: itself, or its entries in order. */
+  /** Appends the rows of a slot: the slot itself, or its entries in order. */
   pushRows(slot: number, order: AggregateOrder, into: number[]): void {
     if (this.#firstEntry === undefined) {
       into.push(slot);
@@ -90,7 +89,7 @@ export class OutputSource {
         }
         return 0;
       });
-    // One by one: there may be more than a call takes arguments.
+    // A spread could exceed the limit on call arguments.
     for (const row of rows) into.push(row);
   }
 

@@ -1,4 +1,3 @@
-/** Handing out what an aggregate fragment has gathered: see AggregateFragment for the columns. */
 import { SqlType, batchRows, encodeBatch, type TagValue, type Vector } from '@tdnode/common';
 import type { GroupKey } from '@tdnode/contracts';
 import { ColumnBuilder } from '../operators/column-builder.ts';
@@ -6,7 +5,10 @@ import { sliceVector } from '../operators/vectors.ts';
 import { hasFixedPlaces } from '../operators/window.ts';
 import type { AggregateRun } from './aggregate-run.ts';
 
-/** Yields the partial states as batches; `isPiece`: there are more of the same slots. */
+/**
+ * Yields a run's partial states as encoded batches; `AggregateFragment` describes the columns.
+ * `isPiece` is true if the fragment may send further states for the same slots.
+ */
 export function* emitPartials(run: AggregateRun, isPiece = false): Generator<Uint8Array> {
   const { groups, aggregators, fragment } = run;
   const slots = groups.slots;

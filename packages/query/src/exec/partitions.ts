@@ -1,7 +1,8 @@
 /**
- * Rows arranged in memory so that each partition is contiguous and sorted: what window functions, hash joins and order-dependent
- * aggregates work on. Input whose partitions already arrive together is taken in pieces. Other input that does not fit is sorted on
- * disk first. One partition must fit into the query's memory.
+ * Arranges rows in memory so that each partition is contiguous and sorted, as window functions,
+ * hash joins and order-dependent aggregates require. Input whose partitions are already contiguous
+ * is processed in pieces. Other input that does not fit is sorted on disk first. Each partition
+ * must fit in the query's memory.
  */
 import type { Batch, Vector } from '@tdnode/common';
 import { grownInts } from '../functions/aggregator.ts';
@@ -31,15 +32,18 @@ export interface Partitions {
   readonly groups: Groups;
 }
 
-/** Rows that are worth arranging together, and that are worked through between two pauses. */
+/** Rows that are arranged together, and that are processed between two pauses. */
 export const PIECE_ROWS = 32_768;
 
-/** Arranging holds the rows twice, and some numbers per row; so do the operators that follow. */
+/**
+ * Arranging needs two copies of the rows and a few numbers per row, as do the operators that
+ * follow.
+ */
 function bytesToArrange(batch: Batch): number {
   return 2 * batchBytes(batch) + 24 * batch.rows;
 }
 
-/** The partitions of all rows, some at a time. */
+/** Yields the partitions of the input, several at a time. */
 export async function* partitionsOf(
   input: AsyncIterable<Batch>,
   columns: readonly PlanColumn[],
@@ -79,7 +83,9 @@ export async function* partitionsOf(
   }
 }
 
-/** All rows at once; `claim` holds them. Throws 1803 if they do not fit. */
+/**
+ * Arranges all rows at once and charges them to `claim`. Throws TaosError 1803 if they do not fit.
+ */
 export async function allPartitions(
   input: AsyncIterable<Batch>,
   columns: readonly PlanColumn[],
@@ -126,7 +132,7 @@ async function* followedBy(first: Batch[], rest: AsyncIterator<Batch>): AsyncGen
   for (let step = await rest.next(); step.done !== true; step = await rest.next()) yield step.value;
 }
 
-/** Partitions stand in the order of their first rows, and the sort is stable. Empties `batches`. */
+/** Partitions are ordered by their first rows, and the sort is stable. Empties `batches`. */
 export async function arrange(
   batches: Batch[],
   heads: readonly PlanColumn[],

@@ -1,28 +1,32 @@
-/** The seam between a plan that runs and the thread it runs in. */
+/** The interface between a running plan and its thread. */
 import type { ScratchFile, SharedPool } from '@tdnode/common';
 import type { PlanTarget } from '../physical/nodes.ts';
 import type { QueryMemory } from './query-memory.ts';
 
-/** What runs inside a plan knows of it. */
+/** The host as operators see it, with the query's memory. */
 export interface RunningHost extends PlanHost {
   readonly memory: QueryMemory;
 }
 
-/** What running a plan needs of its surroundings. */
+/** The services that `runPlan` needs. */
 export interface PlanHost {
   /** Starts a fragment in its vnode. */
   readonly open: (target: PlanTarget) => AsyncIterable<Uint8Array>;
-  /** Lets others work: called about every millisecond of work done here. */
+  /** Yields to other work. Called after about every millisecond of work. */
   readonly pause: () => Promise<void>;
   /**
-   * Whether others have waited for long enough: asked after some dozen rows, so that code which V8 has not compiled yet, and is
-   * twenty times as slow, holds up nobody. Left out: thousands of rows count as such a time.
+   * Whether it is time to pause. Checked every few dozen rows, so that code which V8 has not
+   * optimized yet, and is twenty times slower, does not block the thread. If omitted, operators
+   * pause after fixed numbers of rows.
    */
   readonly isDue?: () => boolean;
-  /** The memory that all queries share; left out: the plan's own budget alone counts. */
+  /** The memory that all queries share. If omitted, only the plan's own budget applies. */
   readonly pool?: SharedPool;
-  /** Disk for what a sort has no memory for; left out: there is none. */
+  /** Creates a file to which a sort can spill. If omitted, nothing spills. */
   readonly newFile?: () => ScratchFile;
-  /** Told before so many rows are made or sorted at once; whoever has them made elsewhere throws. */
+  /**
+   * Called before this many rows are produced or sorted in one step. The host may throw, to run the
+   * plan on another thread.
+   */
   readonly expect?: (rows: number) => void;
 }

@@ -4,7 +4,7 @@ import { QueryMemory } from './query-memory.ts';
 
 const MIB = 1024 * 1024;
 
-test('long queries leave room for short ones, and all together stay within the pool', () => {
+test('large queries leave memory for small ones, and the total stays within the pool', () => {
   const pool = SharedPool.ofSize(80 * MIB);
   const query = (): QueryMemory => new QueryMemory(60 * MIB, pool);
   const [long, other] = [query().claim(), query().claim()];
@@ -26,7 +26,7 @@ test('long queries leave room for short ones, and all together stay within the p
     .set(3 * MIB);
 });
 
-test('a refusal changes nothing, and the end of a query gives all back', () => {
+test('a rejected claim changes nothing, and releasing a query returns all its memory', () => {
   const pool = SharedPool.ofSize(80 * MIB);
   const memory = new QueryMemory(10 * MIB, pool);
   const [one, two] = [memory.claim(), memory.claim()];

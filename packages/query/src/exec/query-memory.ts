@@ -1,38 +1,43 @@
-/**
- * The memory that one fragment, or the merge of one plan, holds: each structure of it says how much it has now. Together they
- * stay below the query's budget, and with all other queries of the dnode within the pool. Whoever runs the query releases it.
- */
 import { ErrorCode, TaosError, isHeapFull, type SharedPool } from '@tdnode/common';
 
-/** A query that holds no more is short: it is answered even where its thread's heap is nearly full, and others hold all that they may. */
+/**
+ * A query of at most this size is small: it runs even if the thread's heap is nearly full and large
+ * queries have used up their share.
+ */
 const SHORT_BYTES = 4 * 1024 * 1024;
 
-/** Of the pool, what those that are not short may hold together. */
+/** The share of the pool that large queries may use. */
 const SHARE_OF_LONG = 7 / 8;
 
-/** See the head of this file. */
+/**
+ * Accounts for the memory of one fragment, or of one plan at the coordinator. Each data structure
+ * reports its size through a claim. The total must stay within the query's budget and, together
+ * with the dnode's other queries, within the pool. The caller that runs the query must call
+ * `release`.
+ */
 export class QueryMemory {
   readonly #budgetBytes: number;
   readonly #pool: SharedPool | undefined;
   #bytes = 0;
 
-  /** Without a pool the budget alone counts. */
+  /** Without a pool, only the budget applies. */
   constructor(budgetBytes: number, pool: SharedPool | undefined) {
     this.#budgetBytes = budgetBytes;
     this.#pool = pool;
   }
 
-  /** What this query may hold at most. */
   get budgetBytes(): number {
     return this.#budgetBytes;
   }
 
-  /** The claim of one structure, which holds nothing yet. */
+  /** Creates an empty claim for one data structure. */
   claim(): MemoryClaim {
     return new MemoryClaim(this);
   }
 
-  /** Adds to what is held. Where that is too much nothing changes, and the refusal, 1803, is returned. */
+  /**
+   * Changes the total by `bytes`. If that exceeds a limit, changes nothing and returns error 1803.
+   */
   add(bytes: number): TaosError | undefined {
     const held = this.#bytes + bytes;
     const tooMuch = bytes > 0 ? this.#check(held) : undefined;
@@ -49,7 +54,7 @@ export class QueryMemory {
     return undefined;
   }
 
-  /** The query has ended. */
+  /** Returns all of the query's memory to the pool. */
   release(): void {
     this.#pool?.change(this.#bytes, 0);
     this.#bytes = 0;
@@ -72,7 +77,7 @@ function refused(detail: string): TaosError {
   return new TaosError(ErrorCode.QRY_NOT_ENOUGH_BUFFER, undefined, { detail });
 }
 
-/** What one structure holds. */
+/** The memory charged for one data structure. */
 export class MemoryClaim {
   readonly #memory: QueryMemory;
   #bytes = 0;
@@ -81,13 +86,16 @@ export class MemoryClaim {
     this.#memory = memory;
   }
 
-  /** The structure holds so many bytes now; throws 1803 where that is too much. */
+  /** Sets the structure's size. Throws TaosError 1803 if that exceeds a limit. */
   set(bytes: number): void {
     const refusal = this.#change(bytes);
     if (refusal !== undefined) throw refusal;
   }
 
-  /** As `set`, for who can do with less: false, and nothing changes, where that is too much. */
+  /**
+   * Like `set`, for callers that have a fallback: returns false and changes nothing instead of
+   * throwing.
+   */
   fits(bytes: number): boolean {
     return this.#change(bytes) === undefined;
   }

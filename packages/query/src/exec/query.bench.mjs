@@ -1,5 +1,6 @@
-// Queries over 10 M rows of (ts, float, int, float) in 100 tables, 2,500 blocks, decoded already: what the
-// operators cost without storage. Run on dist: node packages/query/src/exec/query.bench.mjs
+// Queries over 10 M already decoded rows of (ts, float, int, float) in 100 tables and 2,500 blocks,
+// to measure the operators without storage. Run on dist: node
+// packages/query/src/exec/query.bench.mjs
 import { parseStatement } from '../../../sql/dist/index.js';
 import { planSelect, runFragment, runPlan } from '../../dist/index.js';
 
@@ -7,7 +8,7 @@ const TABLES = 100;
 const BLOCKS = 25;
 const ROWS = 4000;
 const T0 = 1_500_000_000_000;
-// Blocks repeat every eight tables, so that data do not stay in the cache.
+// Eight distinct sets of blocks, so that the data does not stay in the CPU cache.
 const DISTINCT = 8;
 const rowsOf = (from) => {
   const ts = new Float64Array(ROWS);

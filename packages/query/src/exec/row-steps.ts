@@ -1,4 +1,7 @@
-/** The operators that take a batch at a time and hold no rows: filter, project and limit. */
+/**
+ * The streaming operators, which process one batch at a time and buffer no rows: filter, project
+ * and limit.
+ */
 import { batchRows, isStringType, type Batch, type Vector } from '@tdnode/common';
 import type { Program } from '@tdnode/contracts';
 import { grownInts } from '../functions/aggregator.ts';
@@ -12,7 +15,7 @@ import type { MemoryClaim, QueryMemory } from './query-memory.ts';
 
 /** One run of such an operator. */
 export interface RowStep {
-  /** The batches that this one becomes; none is empty. */
+  /** The output batches for one input batch. None is empty. */
   apply(batch: Batch): Iterable<Batch>;
   /** No later row would pass. */
   readonly isDone: boolean;

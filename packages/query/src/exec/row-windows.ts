@@ -1,6 +1,7 @@
 /**
- * Windows that the rows themselves make: sessions, states, events and counts. A cutter follows one group of one table, and what is
- * open at the end of a block goes on in the next one. Windows are numbered, because rows of a subquery may share their times.
+ * Data-dependent windows: sessions, states, events and counts. A cutter follows one group of one
+ * table, and a window that is open at the end of a block continues in the next. Windows are
+ * identified by number, because rows of a subquery may have equal times.
  */
 import type { Member } from '@tdnode/codec';
 import { timeArithmetic, type TagValue, type TimeArithmetic } from '@tdnode/common';
@@ -10,13 +11,15 @@ import type { WantedRows } from '../operators/block-rows.ts';
 import type { ScanBlock } from '../scan.ts';
 import type { BlockRange } from './block-range.ts';
 
-/** Takes the rows `[from, to)` of the range for the window with this number. They may be none. */
+/**
+ * Receives the rows `[from, to)` of the range that belong to this window. The rows may be empty.
+ */
 type Take = (window: number, from: number, to: number) => void;
 
-/** Cuts the wanted rows of blocks into windows. */
+/** Cuts the selected rows of blocks into windows. */
 export interface RowWindows {
   cut(block: ScanBlock, rows: WantedRows, range: BlockRange, take: Take): void;
-  /** The number of a window that lacks its end, and is no part of the result. */
+  /** The number of a window that has not been closed, and is excluded from the result. */
   readonly unfinished?: number | undefined;
 }
 
@@ -61,7 +64,7 @@ class Sessions implements RowWindows {
 class States implements RowWindows {
   readonly #index: number;
   #window = 0;
-  /** Undefined: no state yet. */
+  /** Undefined before the first state. */
   #state: TagValue | undefined;
 
   constructor(window: Member<Window, 'state'>) {
@@ -146,7 +149,7 @@ class Counts implements RowWindows {
   }
 }
 
-/** The row of the block that the range's index stands for. */
+/** Maps an index of the range to a row of the block. */
 function rowAt(rows: WantedRows, index: number): number {
   return rows.selection === undefined ? index : rows.selection[index]!;
 }

@@ -1,4 +1,3 @@
-/** Running an aggregate fragment: table by table or in batches of many tables, and at the end the partial states. */
 import type { Vector } from '@tdnode/common';
 import { TIME_INPUT, type AggregateFragment } from '@tdnode/contracts';
 import { isNull } from '../functions/cells.ts';
@@ -13,13 +12,20 @@ import type { QueryMemory } from './query-memory.ts';
 import { BLOCK_UNITS, Slice } from './slice.ts';
 import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 
-/** Tables that are read together: at least enough to pay for the setup, and at most what keeps their list small. */
+/**
+ * Bounds on the tables read together: enough to pay for the setup, and few enough to keep their
+ * list small.
+ */
 const LEAST_TABLES = 16;
 const CHUNK_TABLES = 16_384;
-/** The work of a scan's step without rows, such as reading an index page. */
+/** The cost of a scan step that returns no rows, such as reading an index page. */
 const STEP_UNITS = 10_000;
 
-/** Yields encoded partial states, undefined after each slice. What holds much sends it before its last row is read. */
+/**
+ * Runs an aggregate fragment, table by table or in batches of many tables. Yields encoded partial
+ * states, and undefined at the end of each time slice. Large states are sent before all rows are
+ * read.
+ */
 export function* runAggregate(
   fragment: AggregateFragment,
   scan: Scan,
@@ -34,7 +40,7 @@ export function* runAggregate(
   yield* emitPartials(run, run !== first);
 }
 
-/** Reads table after table. Returns the run that goes on. */
+/** Reads the tables one by one. Returns the run to continue with. */
 function* runTables(
   first: AggregateRun,
   tables: Iterable<FilteredTable | undefined>,
@@ -51,7 +57,7 @@ function* runTables(
   return run;
 }
 
-/** Offers the tables to the scan many at a time. */
+/** Passes the tables to the scan in chunks. */
 function* runInChunks(
   first: AggregateRun,
   tables: Iterable<FilteredTable | undefined>,
@@ -101,7 +107,10 @@ function* runChunk(
   );
 }
 
-/** Takes what the vnode knows of a table without reading it; false: it must be read. Of a million small tables this is all there is. */
+/**
+ * Aggregates a table without opening a cursor, from the cached newest row or a row count. Returns
+ * false if it must be read. This is the hot path for millions of small tables.
+ */
 function isKnown(run: AggregateRun, { table, condition }: FilteredTable, scan: Scan): boolean {
   if (condition !== undefined) return false;
   if (run.edge === 'newest') return !run.origins.keepsRows && readNewestRow(run, table, scan);
@@ -119,7 +128,7 @@ interface TableContext {
   readonly finder: BlockRowsFinder;
 }
 
-/** Returns the run that goes on with the next table. */
+/** Reads one table. Returns the run to continue with. */
 function* runTable(
   first: AggregateRun,
   filtered: FilteredTable,
@@ -166,7 +175,7 @@ function* runTable(
   return run.isFull ? yield* beginAnew(run) : run;
 }
 
-/** Sends what a run holds; the rows to come are taken by another. */
+/** Sends a run's partial states, and returns a new run for the remaining rows. */
 function* beginAnew(run: AggregateRun): Generator<Uint8Array, AggregateRun> {
   yield* emitPartials(run, true);
   return new AggregateRun(run.fragment, run.claim);

@@ -1,7 +1,7 @@
 /**
- * Running a rows fragment over many tables in time order when only a few rows are wanted: the tables are
- * read one after the other, at most `limit` rows of each, and a pool keeps the earliest (or latest) rows of
- * all. Needs memory for the pool only, however many tables there are.
+ * A top-N in time order over many tables. The tables are read one by one, at most `limit` rows of
+ * each, and a pool keeps the earliest (or latest) rows overall. Memory is bounded by the pool,
+ * whatever the number of tables.
  */
 import { MAX_BATCH_ROWS } from '@tdnode/common';
 import type { RowsFragment } from '@tdnode/contracts';
@@ -12,19 +12,21 @@ import type { QueryMemory } from './query-memory.ts';
 import { Slice } from './slice.ts';
 import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 
-/** The pool is cut back when it holds so many rows beyond twice the limit. */
+/** The pool's capacity beyond twice the limit. It is pruned when it is full. */
 const POOL_SLACK = 16;
 
-/** Bytes of the wanted rows that a pool may have: it holds twice as many. */
+/** The largest result, in bytes, for which a pool is used. The pool holds twice as much. */
 const MAX_POOL_BYTES = 8 << 20;
 
-/** Whether so few rows are wanted that a pool is the way. */
+/** Whether the fragment's limit is small enough for `runEarliest`. */
 export function isShort({ limit, outputs }: RowsFragment): boolean {
   if (limit === undefined || limit > MAX_BATCH_ROWS) return false;
   return limit * (outputs.length * 8 + constantBytes(outputs)) <= MAX_POOL_BYTES;
 }
 
-/** Yields encoded batches in time order at the end, undefined after each slice before. */
+/**
+ * Yields undefined at the end of each time slice, and finally the encoded batches in time order.
+ */
 export function* runEarliest(
   fragment: RowsFragment,
   scan: Scan,
@@ -67,15 +69,15 @@ function* readTable(pool: Pool, filtered: FilteredTable, context: Context): Gene
   }
 }
 
-/** The best rows so far, and some more that have not been thrown out yet. */
+/** The best rows so far, plus candidates that have not been pruned yet. */
 class Pool {
   readonly limit: number;
   readonly #fragment: RowsFragment;
   #projector: Projector;
-  /** Time of the last row that is still wanted; rows beyond it are not. */
+  /** The time of the last row within the limit, as of the last pruning. */
   #bar: number;
 
-  /** Memory of a pool, which is there twice while it is cut back. */
+  /** The memory of a pool. Two copies exist during pruning. */
   static bytesFor({ limit = MAX_BATCH_ROWS, outputs }: RowsFragment): number {
     return 2 * (limit * 2 + POOL_SLACK) * outputs.length * 8;
   }
@@ -92,12 +94,12 @@ class Pool {
     return new Projector(outputs, scan.columns, this.limit * 2 + POOL_SLACK);
   }
 
-  /** Whether a row of this time cannot be wanted any more. */
+  /** Whether a row with this time can no longer be in the result. */
   isBeyond(time: number): boolean {
     return this.#fragment.descending ? time <= this.#bar : time >= this.#bar;
   }
 
-  /** Takes up to `most` rows of a block, in the order of the query; returns how many. */
+  /** Adds up to `maxRows` rows of a block, in query order. Returns how many were added. */
   add(filtered: FilteredTable, block: ScanBlock, rows: WantedRows, most: number): number {
     const { descending } = this.#fragment;
     const count = Math.min(rows.count, most);
@@ -113,7 +115,7 @@ class Pool {
     return count;
   }
 
-  /** Row numbers of the pool in time order, the wanted ones only. */
+  /** The first `limit` row numbers of the pool, in time order. */
   #order(times: Float64Array): Uint32Array {
     const sign = this.#fragment.descending ? -1 : 1;
     const order = Uint32Array.from({ length: this.#projector.rows }, (_, i) => i);

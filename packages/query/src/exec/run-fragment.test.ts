@@ -1,4 +1,4 @@
-/** Slices, cancelling and budgets of running fragments. */
+/** Time slices, cancellation and memory budgets of running fragments. */
 import { ErrorCode, SharedPool, SqlType } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
@@ -44,7 +44,7 @@ test.each([
   'select * from st where a > 1000',
   'select ts from st order by ts',
   'select max(a) from st interval(1s)',
-])('%s gives control back within some 300,000 rows', (sql) => {
+])('%s yields within about 300,000 rows', (sql) => {
   const { work, scan } = start(sql);
   let blocks = 0;
   for (const step of work) {
@@ -64,7 +64,7 @@ test.each([
   'select * from st where $ order by ts limit 5',
   'select diff(a) from st where $ group by tbname',
   'select interp(a) from st where ts = 100000 and ($)',
-])('%s, for 500 conditions: a slice is a block or two', (sql) => {
+])('%s, with 500 conditions, yields after one or two blocks', (sql) => {
   const { work, scan } = start(sql.replace('$', wide));
   let blocks = 0;
   let most = 0;
@@ -88,7 +88,7 @@ test.each([
   expect(scan.openCursors).toBe(0);
 });
 
-test('a limit stops the reading', () => {
+test('a limit stops the scan', () => {
   const { work, scan } = start('select * from st limit 10');
   expect([...work].filter((step) => step !== undefined)).toHaveLength(1);
   expect(scan.blocksRead).toBeLessThanOrEqual(2);
@@ -103,7 +103,7 @@ test.each([
   await expect(query(sql, small)).rejects.toMatchObject({ code: ErrorCode.QRY_NOT_ENOUGH_BUFFER });
 });
 
-test('rows of more tables than memory has room for are put in order by who merges them', async () => {
+test('the coordinator sorts the rows if one block per table does not fit in memory', async () => {
   const whole = await query('select ts, a from st order by ts desc limit 5000, 50', world);
   const small: World = { ...world, environment: { memoryBudgetBytes: 60_000 } };
   const answer = await query('select ts, a from st order by ts desc limit 5000, 50', small);
@@ -111,7 +111,7 @@ test('rows of more tables than memory has room for are put in order by who merge
   expect(answer.rows).toEqual(whole.rows);
 });
 
-test('many groups and windows leave in pieces, and come out whole', async () => {
+test('states of many groups and windows are sent in pieces and merge to the full result', async () => {
   const large: World = {
     ...world,
     tables: [0, 1].map((t) => ({
@@ -132,7 +132,7 @@ test('many groups and windows leave in pieces, and come out whole', async () => 
   ]);
 });
 
-test('a percentile of more values than a piece may hold', async () => {
+test('a percentile over more values than one piece can hold', async () => {
   const rows = Array.from({ length: 600_000 }, (_, i) => ({ ts: i, values: [i] }));
   const large = { ...world, tables: [{ name: 't0', tags: [0], vgId: 2, rows }] };
   const answer = await query('select percentile(a, 50) from t0', large);
@@ -142,7 +142,7 @@ test('a percentile of more values than a piece may hold', async () => {
 test.each([
   ['many columns', Array.from({ length: 1000 }, () => 'a').join()],
   ['a long text', `a, '${'x'.repeat(100_000)}'`],
-])('the rows of a batch follow its width: %s', async (_what, items) => {
+])('wider rows give shorter batches: %s', async (_what, items) => {
   for (const rest of ['', ' order by ts', ' order by ts limit 3000']) {
     const { work } = start(`select ${items} from st${rest}`);
     const first = work.next().value;
@@ -153,21 +153,21 @@ test.each([
   expect(answer.rows).toHaveLength(20);
 });
 
-test('no function makes endless texts', async () => {
+test('no function produces unbounded strings', async () => {
   const sql = `select concat('${'x'.repeat(70_000)}', 'y') from st`;
   await expect(query(sql, world)).rejects.toMatchObject({
     detail: expect.stringContaining('70001 bytes'),
   });
 });
 
-test('fragments share a pool, and give back what they held', () => {
+test('fragments share a pool and release their memory', () => {
   const pool = SharedPool.ofSize(20 << 20);
   const rows = Array.from({ length: 250_000 }, (_, i) => ({ ts: i * 10, values: [i] }));
   const large = { ...world, tables: [{ name: 't0', tags: [0], vgId: 2, rows }] };
   const statement = parseStatement('select count(*) from st interval(10a)');
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   const { fragment } = targetsOfPlan(planSelect(statement, environmentOf(large)))[0]!;
-  /** Runs to its first batch: everything is held then. */
+  /** Runs to the first batch, by which time all memory is claimed. */
   const begin = (): Generator<Uint8Array | undefined> => {
     const work = runFragment(fragment, scanOf(large, 2), pool);
     while (work.next().value === undefined);

@@ -1,7 +1,3 @@
-/**
- * Runs a fragment where the rows are. The generator hands out encoded batches, ready to be transferred, and
- * undefined whenever a slice of about a millisecond is used up; `return()` closes all cursors.
- */
 import type { SharedPool } from '@tdnode/common';
 import type { CountedFragment, RunnableFragment } from '@tdnode/contracts';
 import type { Scan } from '../scan.ts';
@@ -17,13 +13,17 @@ import { runSeries } from './run-series.ts';
 import { runCountTables, runTags } from './run-tags.ts';
 import { withShortBlocks } from './short-blocks.ts';
 
-/** `runFragment` with its pool. */
+/** `runFragment` with its pool bound. */
 export type RunFragment = (
   fragment: RunnableFragment,
   source: Scan,
 ) => Generator<Uint8Array | undefined>;
 
-/** `pool`: the memory that all queries share. */
+/**
+ * Runs a fragment over a scan. Yields encoded batches, ready to be transferred, and undefined after
+ * each time slice of about a millisecond. `return()` closes all cursors. `pool` is the memory that
+ * all queries share.
+ */
 export function* runFragment(
   work: RunnableFragment,
   source: Scan,

@@ -1,7 +1,3 @@
-/**
- * Running `interp`: for each table and point of time, the row there, or what lies between its neighbours. The points are a grid, or
- * the start of each window from the first row to the last.
- */
 import {
   isFloatType,
   precisionOfTicks,
@@ -35,14 +31,18 @@ interface Sample {
   readonly values: readonly TagValue[];
 }
 
-/** A table and what it is read with. */
+/** A table, with the scan and the slice used to read it. */
 interface Place {
   readonly scan: Scan;
   readonly filtered: FilteredTable;
   readonly slice: Slice;
 }
 
-/** Yields encoded partial states at the end, undefined after each slice before. */
+/**
+ * Runs `interp`: for each table and point in time, takes the row at that time or fills from its
+ * neighbours. The points are a grid, or the start of each window from the first row to the last.
+ * Yields undefined at the end of each time slice, and finally the encoded partial states.
+ */
 export function* runInterp(
   fragment: AggregateFragment,
   interpolation: Interpolation,
@@ -98,7 +98,7 @@ function* atGrid(
       const { count, selection, from, units } = finder.find(block);
       const rowAt = (i: number): number => (selection === undefined ? from + i : selection[i]!);
       const ts = block.ts();
-      // Only the rows next to a point are looked at.
+      // Only the rows adjacent to a point are sampled.
       for (let i = 0; i < count && at <= grid.to; i++) {
         if (ts[rowAt(i)]! < at) continue;
         if (i > 0) before = sampleOf(run, block, rowAt(i - 1));
@@ -179,7 +179,7 @@ function sampleOf(run: AggregateRun, block: ScanBlock, row: number): Sample {
   return { time: block.ts()[row]!, values };
 }
 
-/** Two rows that follow each other, the first of which lies in the window that begins at `start`. */
+/** Two consecutive rows, the first of which lies in the window that begins at `start`. */
 interface Gap {
   readonly windows: WindowCutter;
   readonly start: number;
@@ -187,7 +187,7 @@ interface Gap {
   readonly after: Sample;
 }
 
-/** Hands one table's points to the aggregators. */
+/** Passes one table's points to the aggregators. */
 class Points {
   readonly #run: AggregateRun;
   readonly #interpolation: Interpolation;
@@ -205,7 +205,10 @@ class Points {
     this.#origin = table.origin;
   }
 
-  /** The value at a window's start, and at those of the windows behind the row before, which have no rows. */
+  /**
+   * Adds the point at window start `last` and, if filling, those of the empty windows since the
+   * previous row.
+   */
   *takeUpTo(last: number, { windows, start, before, after }: Gap): Generator<undefined> {
     const isFilled = before !== undefined && this.#interpolation.mode !== 'none';
     const slice = new Slice();
@@ -216,7 +219,7 @@ class Points {
     this.take(last, last, before, after);
   }
 
-  /** The values at a time, given the last row before it and the first one at or after it. */
+  /** Adds the point at time `at`, given the last row before it and the first row at or after it. */
   take(window: number, at: number, before: Sample | undefined, after: Sample | undefined): void {
     const isRow = after?.time === at;
     if (!isRow && !this.#canFill(before !== undefined, after !== undefined)) return;

@@ -1,8 +1,3 @@
-/**
- * Running a rows fragment over many tables in time order: every table is read by a cursor of its own, a
- * heap tells whose row is next, and runs of rows of one table are copied together. Where a block of each table is more than
- * memory has room for, the rows leave table by table, and whoever merges them sorts them.
- */
 import type { TagValue, Vector } from '@tdnode/common';
 import type { RowsFragment } from '@tdnode/contracts';
 import { BlockRowsFinder } from '../operators/block-rows.ts';
@@ -15,20 +10,20 @@ import { BLOCK_UNITS, Slice } from './slice.ts';
 import { tablesOfFragment, type FilteredTable } from './table-list.ts';
 import { unordered } from './unordered.ts';
 
-/** A table's rows one after the other, in the order of the query. */
+/** Iterates over a table's rows in query order. */
 class TableReader {
   readonly filtered: FilteredTable;
   readonly #cursor: BlockCursor;
   readonly #finder: BlockRowsFinder;
   readonly #descending: boolean;
   block: ScanBlock | undefined;
-  /** Wanted rows of the block, in order; `[at, count)` are left. */
+  /** The selected rows of the block, in order; `[at, count)` remain. */
   selection: Uint32Array = new Uint32Array(0);
   at = 0;
   count = 0;
   /** Times of the block's rows. */
   ts: Float64Array = new Float64Array(0);
-  /** What block and table give to the outputs; made when the first row is wanted. */
+  /** The projector's inputs from the block and the table, computed on first use. */
   vectors: readonly (Vector | undefined)[] | undefined;
   values: readonly TagValue[] | undefined;
 
@@ -46,7 +41,10 @@ class TableReader {
     return this.ts[this.selection[this.at]!]!;
   }
 
-  /** Steps to the next block, wherever its rows are wanted; returns the work done, in units, undefined at the end. */
+  /**
+   * Advances to the next block, which may have no selected rows. Returns the work done in slice
+   * units, or undefined at the end.
+   */
   step(): number | undefined {
     const block = this.#cursor.next();
     this.block = block;
@@ -67,7 +65,10 @@ class TableReader {
     return rows.units + block.rows;
   }
 
-  /** End of the run of rows from `at` on whose times do not pass `bound`. */
+  /**
+   * The end of the run of at most `maxRows` rows, starting at `at`, whose times do not pass
+   * `bound`.
+   */
   runEnd(bound: number, most: number): number {
     const end = Math.min(this.count, this.at + most);
     let i = this.at + 1;
@@ -81,7 +82,13 @@ class TableReader {
   }
 }
 
-/** Yields encoded batches in time order, or undefined at the end of a slice. */
+/**
+ * Runs a rows fragment over many tables in time order, as a k-way merge: each table has a cursor, a
+ * heap picks the next one, and runs of rows from one table are copied together. If one block per
+ * table does not fit in memory, the rows are sent table by table and the coordinator sorts them.
+ *
+ * Yields encoded batches, and undefined at the end of each time slice.
+ */
 export function* runOrdered(
   fragment: RowsFragment,
   scan: Scan,
@@ -120,7 +127,7 @@ export function* runOrdered(
   yield* runRows({ ...fragment, order: 'none', limit: undefined }, scan, memory);
 }
 
-/** Steps to the next block with wanted rows; false at the end. */
+/** Advances to the next block with selected rows. Returns false at the end. */
 function* load(reader: TableReader, slice: Slice): Generator<undefined, boolean> {
   for (let units = reader.step(); units !== undefined; units = reader.step()) {
     if (slice.spend(units)) yield undefined;

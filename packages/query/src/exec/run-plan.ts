@@ -1,7 +1,3 @@
-/**
- * Runs a physical plan at the coordinator. Each operator is a generator over the batches of its inputs: nothing starts before its
- * first row is asked for, and leaving the loop early ends everything below. A batch is never empty, and nobody changes it later.
- */
 import type { Batch, Precision } from '@tdnode/common';
 import { batchBytes } from '../operators/vectors.ts';
 import type { Fill, PhysicalNode, QueryPlan } from '../physical/nodes.ts';
@@ -19,12 +15,18 @@ import type { RowStep } from './row-steps.ts';
 import { compareSets } from './set-operation.ts';
 import { withTicks } from './ticks-of-answer.ts';
 
-/** Values that an operator takes before others may run, where no clock says when: some ms of work. */
+/**
+ * Values that an operator consumes between two pauses if the host has no `isDue`: a few ms of work.
+ */
 const CELLS_A_PAUSE = 65_536;
 
 type Rows = AsyncIterable<Batch>;
 
-/** The result of a plan. */
+/**
+ * Runs a physical plan at the coordinator. Each operator is a generator over the batches of its
+ * inputs: it starts when its first row is requested, and ending the iteration early closes
+ * everything below it. A batch is never empty, and is not modified after it is yielded.
+ */
 export async function* runPlan(plan: QueryPlan, host: PlanHost): AsyncGenerator<Batch> {
   const memory = new QueryMemory(plan.memoryBudgetBytes, host.pool);
   try {
@@ -83,7 +85,9 @@ function rowsOf(node: PhysicalNode, precision: Precision, host: RunningHost): Ro
   }
 }
 
-/** The rows of an input, with a pause after each stretch of work: there others run, and a cancelled query ends. */
+/**
+ * The rows of an input, with regular pauses in which other work runs and a cancelled query ends.
+ */
 async function* paced(
   node: PhysicalNode,
   precision: Precision,

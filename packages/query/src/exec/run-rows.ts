@@ -1,4 +1,3 @@
-/** Running a rows fragment table by table: unordered, ordered by table name, or one table in time order. */
 import type { TagValue } from '@tdnode/common';
 import type { RowsFragment } from '@tdnode/contracts';
 import { BlockRowsFinder, type WantedRows } from '../operators/block-rows.ts';
@@ -14,12 +13,15 @@ interface Run {
   readonly slice: Slice;
   readonly finder: BlockRowsFinder;
   readonly spec: ScanSpec;
-  /** Rows still wanted: in all, and of the table at hand. */
+  /** Rows remaining under the limits: in total, and for the current table. */
   left: number;
   leftOfTable: number;
 }
 
-/** Yields encoded batches, or undefined at the end of a slice. */
+/**
+ * Runs a rows fragment table by table: unordered, ordered by table name, or a single table in time
+ * order. Yields encoded batches, and undefined at the end of each time slice.
+ */
 export function* runRows(
   fragment: RowsFragment,
   scan: Scan,
@@ -88,7 +90,7 @@ function* appendRows(
   }
 }
 
-/** The wanted rows, last first. */
+/** The selected rows, in reverse order. */
 function reversed(rows: WantedRows): Uint32Array {
   const { count, from, selection } = rows;
   const backward = new Uint32Array(count);

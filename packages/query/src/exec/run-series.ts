@@ -1,7 +1,3 @@
-/**
- * Running functions of neighbouring rows: table by table, each row's values made from those before it. A row where no
- * function has a value is left out.
- */
 import { isUnsignedType, type Vector } from '@tdnode/common';
 import type { RowOutput, SeriesFragment } from '@tdnode/contracts';
 import type { Series } from '../functions/aggregator.ts';
@@ -21,13 +17,17 @@ interface Run {
   readonly slice: Slice;
 }
 
-/** Yields encoded batches, or undefined at the end of a slice. */
+/**
+ * Runs series functions such as `diff` table by table, computing each row's values from the
+ * preceding rows. A row in which no function has a value is omitted. Yields encoded batches, and
+ * undefined at the end of each time slice.
+ */
 export function* runSeries(
   fragment: SeriesFragment,
   scan: Scan,
 ): Generator<Uint8Array | undefined> {
   const { columns } = fragment.scan;
-  // Series are columns behind those of the tables.
+  // The series results follow the table's columns.
   const outputs = fragment.outputs.map((output): RowOutput =>
     output.kind === 'series' ? { kind: 'column', index: columns.length + output.index } : output,
   );
@@ -70,7 +70,9 @@ function* runTable(run: Run, filtered: FilteredTable): Generator<Uint8Array | un
   }
 }
 
-/** The block with the series of its rows as columns more, and the rows that have any. */
+/**
+ * The block with the series results as extra columns, and the rows that have at least one result.
+ */
 function seriesOfBlock(
   { functions, types, scan }: SeriesFragment,
   series: readonly Series[],
@@ -108,12 +110,12 @@ interface Rows {
   readonly selection: Uint32Array;
 }
 
-/** The row of the block that is read as number `i`. */
+/** The block row of the `i`th selected row. */
 function rowAt(rows: WantedRows, i: number): number {
   return rows.selection === undefined ? rows.from + i : rows.selection[i]!;
 }
 
-/** One series of doubles; returns how many rows have a value. */
+/** The fast path for a single series over doubles. Returns how many rows have a value. */
 function advanceOne(series: Series, data: Float64Array, made: RowNumbers, to: Rows): number {
   const { rows, times, selection } = to;
   let count = 0;
@@ -158,7 +160,10 @@ function numberAt(vector: Vector, row: number): number | bigint {
   return vector.kind === 'f64' ? vector.data[row]! : NaN;
 }
 
-/** Numbers by row, NULL where none was set; 64-bit integers once one needs it. */
+/**
+ * A numeric column that starts as all NULL, and switches to 64-bit integers when a value needs
+ * them.
+ */
 class RowNumbers {
   readonly #numbers: Float64Array;
   readonly #unsigned: boolean;

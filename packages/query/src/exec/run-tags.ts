@@ -1,4 +1,4 @@
-/** Running fragments that need no rows: tags and names of tables, and counts of tables. */
+/** Runs fragments that read no rows: tags and names of tables, and table counts. */
 import { encodeBatch, type Vector } from '@tdnode/common';
 import type { CountTablesFragment, TagsFragment } from '@tdnode/contracts';
 import { Projector } from '../operators/project.ts';
@@ -7,10 +7,13 @@ import type { QueryMemory } from './query-memory.ts';
 import { Slice } from './slice.ts';
 import { orderedTables, tablesOfFragment } from './table-list.ts';
 
-/** Of a different value: its text and its place in the set. */
+/** Estimated size of a distinct value: its string and its set entry. */
 const VALUE_BYTES = 100;
 
-/** Yields one row a table (or a different value), or undefined at the end of a slice. */
+/**
+ * Yields batches with one row per table (or per distinct value), and undefined at the end of each
+ * time slice.
+ */
 export function* runTags(
   fragment: TagsFragment,
   scan: Scan,
@@ -50,7 +53,7 @@ function keyOf({ outputs: [output] }: TagsFragment, table: ScanTable): string | 
   return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : String(value);
 }
 
-/** Yields one row: the number of tables, once a function. */
+/** Yields one row, with the number of tables repeated for each function. */
 export function* runCountTables(
   fragment: CountTablesFragment,
   scan: Scan,

@@ -1,4 +1,4 @@
-/** A scan over another one: what is not said anew passes through. */
+/** The base class of scan decorators. It forwards every call to the wrapped scan. */
 import type { BlockCursor, Scan, ScanSpec, ScanTable, TagTest } from '../scan.ts';
 
 export class ScanOver implements Scan {

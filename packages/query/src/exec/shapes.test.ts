@@ -1,6 +1,6 @@
 /**
- * Nested selects, joins and unions against an evaluator over plain rows: random tables over several vgroups,
- * random filters, all shapes that put selects together.
+ * Checks nested selects, joins and unions against an evaluator over plain rows, with random tables
+ * over several vgroups and random filters.
  */
 import { SqlType } from '@tdnode/common';
 import fc from 'fast-check';
@@ -22,7 +22,7 @@ interface Sample {
   readonly world: World;
   /** Rows of each table, by time. */
   readonly tables: readonly (readonly Row[])[];
-  /** Of all tables. */
+  /** The rows of all tables. */
   readonly rows: readonly Row[];
 }
 
@@ -68,7 +68,7 @@ const samples: fc.Arbitrary<Sample> = fc
   });
 
 interface Filter {
-  /** For the columns of `q` (`''` or `'x.'`). */
+  /** The filter's SQL, with columns prefixed by `q` (`''` or `'x.'`). */
   readonly sql: (q: string) => string;
   readonly passes: (row: Row) => boolean;
 }
@@ -92,7 +92,7 @@ const bag = (rows: readonly (readonly Value[])[]): string[] =>
 const numbers = (rows: readonly Row[], name: 'a' | 'f'): number[] =>
   rows.flatMap((row) => row[name] ?? []);
 
-/** count(*), count(a), sum(a), min(f), max(f); no row where there is none. */
+/** count(*), count(a), sum(a), min(f) and max(f); no row for an empty input. */
 function summary(rows: readonly Row[]): Value[][] {
   if (rows.length === 0) return [];
   const a = numbers(rows, 'a');
@@ -168,7 +168,7 @@ test('joins of two and three tables', async () => {
     fc.boolean(),
     async ({ world, tables }, left, right, descending) => {
       const at = (rows: readonly Row[], ts: number): Row[] => rows.filter((row) => row.ts === ts);
-      // A condition on time holds for all.
+      // A condition on time applies to all sides.
       const both = (row: Row): boolean => left.passes(row);
       const isOnTime = (filter: Filter): boolean => filter.sql('').startsWith('ts');
       const passes = (a: Row, b: Row): boolean =>
@@ -218,7 +218,7 @@ test('joins of two and three tables', async () => {
   await fc.assert(property, RUNS);
 });
 
-test('joins of stables by time and tag, and of inner selects with repeated times', async () => {
+test('joins of supertables by time and tag, and of subqueries with repeated times', async () => {
   const property = fc.asyncProperty(samples, filters, async ({ world, rows }, filter) => {
     const left = rows.filter(filter.passes);
     const byTag = await query(
@@ -255,7 +255,7 @@ test('joins of stables by time and tag, and of inner selects with repeated times
   await fc.assert(property, RUNS);
 });
 
-test('unions, alone and inside', async () => {
+test('unions, at the top level and in subqueries', async () => {
   const property = fc.asyncProperty(samples, filters, async ({ world, tables, rows }, filter) => {
     const union = `select ts, a from t0 where ${filter.sql('')} union all select ts, a from t1`;
     const answer = await query(union, world);
@@ -298,7 +298,7 @@ test.each([
   expect((await query(sql, large)).rows).toHaveLength(rows);
 });
 
-test('a limit ends what is below', async () => {
+test('a limit closes its inputs', async () => {
   for (const sql of [
     'select a from (select a from st) limit 5',
     'select x.a from t0 x, t1 y where x.ts = y.ts limit 5',

@@ -1,4 +1,7 @@
-/** What computes a thousand values of each row gets short blocks: it answers as if it had whole ones, and its engine stops in between. */
+/**
+ * A fragment that computes a thousand values per row gets short blocks. Its result is unchanged,
+ * and it yields between them.
+ */
 import { SqlType } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';

@@ -1,25 +1,25 @@
-/**
- * A scan whose blocks are cut into short ones, for fragments that compute thousands of values of each row: all of them for a whole block
- * would take hundreds of MB, and their engine for a quarter of a second.
- */
 import type { Vector } from '@tdnode/common';
 import type { Fragment } from '@tdnode/contracts';
 import { sliceVector } from '../operators/vectors.ts';
 import type { BlockCursor, Scan, ScanBlock, ScanSpec, ScanTable } from '../scan.ts';
 import { ScanOver } from './scan-over.ts';
 
-/** Values that are computed at a time: some ms of work, and 8 MiB. */
+/** Values computed at a time: a few ms of work, and 8 MiB. */
 const CELLS = 1024 * 1024;
-/** Rows of the longest blocks that there are. */
+/** The most rows that a block can have. */
 const WHOLE_ROWS = 4096;
 
-/** The scan as a fragment should have it: mostly itself. */
+/**
+ * Wraps a scan so that it splits blocks into short ones, if the fragment computes very many values
+ * per row. Thousands of them for a whole block would take hundreds of MB and block the engine
+ * thread for a quarter of a second. Most fragments get the scan unchanged.
+ */
 export function withShortBlocks(scan: Scan, fragment: Fragment): Scan {
   const rows = Math.floor(CELLS / Math.max(1, computedValues(fragment)));
   return rows < WHOLE_ROWS ? new ShortBlocks(scan, Math.max(1, rows)) : scan;
 }
 
-/** How many values a fragment computes of each row. */
+/** The number of values that a fragment computes per row. */
 function computedValues(fragment: Fragment): number {
   if (!('scan' in fragment)) return 0;
   let count = 0;
@@ -89,7 +89,7 @@ class PartOfBlock implements ScanBlock {
     return this.#block.ts().subarray(this.#from, this.#from + this.rows);
   }
 
-  /** Thousands of expressions read the same few columns. */
+  /** Cached, since thousands of expressions read the same few columns. */
   column(i: number): Vector {
     return (this.#columns[i] ??= sliceVector(
       this.#block.column(i),
@@ -98,7 +98,7 @@ class PartOfBlock implements ScanBlock {
     ));
   }
 
-  /** They are of all rows of the block. */
+  /** The whole block's statistics do not apply to a part of it. */
   stats(): undefined {
     return undefined;
   }

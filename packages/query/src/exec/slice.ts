@@ -1,19 +1,20 @@
-/**
- * Giving control back: a fragment counts the work it does and yields when a slice is used up. A decoded
- * row of one column counts 1, a block taken by its statistics 64; 200,000 units are about a millisecond.
- *
- * That is so of code which V8 has compiled. Where a kind of query runs for the first time it takes twenty times as long: the first
- * slices of each fragment are short, and others get their turn meanwhile.
- */
 const UNITS_PER_SLICE = 200_000;
 const FIRST_UNITS = UNITS_PER_SLICE / 32;
+/** The fixed cost of visiting a block, in slice units. */
 export const BLOCK_UNITS = 64;
 
+/**
+ * Cooperative time slicing: a fragment counts its work in units and yields when the slice is used
+ * up. A decoded value costs 1 unit and a block aggregated from its statistics 64.
+ *
+ * 200,000 units take about a millisecond in code that V8 has optimized, and twenty times as long on
+ * a first run. So each fragment starts with short slices, which double up to that size.
+ */
 export class Slice {
   #units = FIRST_UNITS;
   #left = FIRST_UNITS;
 
-  /** Counts work; true when the slice is used up (and a new one begins). */
+  /** Counts work. Returns true, and starts a new slice, if this one is used up. */
   spend(units: number): boolean {
     this.#left -= units;
     if (this.#left > 0) return false;

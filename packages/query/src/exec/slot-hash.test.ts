@@ -5,7 +5,10 @@ import { slotHash } from './groups.ts';
 const WINDOWS = 20_000;
 const SLOTS = 65_536;
 
-/** Slots that the windows of some groups fall on: chance would leave 17,300 of 20,000. */
+/**
+ * The number of hash buckets that the windows of some groups occupy. A random hash would give
+ * 17,300 for 20,000 keys.
+ */
 function slotsUsed(startOf: (window: number) => number, groups: number): number {
   const used = new Set<number>();
   for (let i = 0; i < WINDOWS; i++)
@@ -13,7 +16,7 @@ function slotsUsed(startOf: (window: number) => number, groups: number): number 
   return used.size;
 }
 
-test.each([1000, 10_000, 60_000, 86_400_000])('windows of %i ms are spread', (step) => {
+test.each([1000, 10_000, 60_000, 86_400_000])('windows of %i ms hash evenly', (step) => {
   const begin = 1_700_000_000_000;
   const inNanoseconds = (i: number): number =>
     storedNanoseconds(BigInt(begin + i * step) * 1_000_000n);

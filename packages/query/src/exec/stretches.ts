@@ -1,20 +1,22 @@
-/** The rows of a block, cut into windows: where each stretch of them ends, and the slot that it belongs to. */
 import type { WindowCutter } from '../operators/window-cutter.ts';
 import type { BlockRange } from './block-range.ts';
 
-/** Numbers the pairs of group and window start. */
+/** Maps a group and a window start to a slot. */
 interface Slots {
   slot(group: number, start: number): number;
 }
 
-/** Its arrays are used again for the next block. */
+/**
+ * The rows of a block, cut into stretches: consecutive ranges that each belong to one slot. The
+ * arrays are reused for the next block.
+ */
 export class Stretches {
   /** The k-th stretch is `[bounds[k], bounds[k + 1])`. */
   bounds = new Int32Array(64);
   slots = new Int32Array(64);
   count = 0;
 
-  /** All rows of the range are of one slot. */
+  /** Makes the whole range a single stretch. */
   take(range: BlockRange, slot: number): void {
     this.bounds[0] = range.from;
     this.count = 0;

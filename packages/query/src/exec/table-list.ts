@@ -1,4 +1,4 @@
-/** The tables a fragment runs over, with what is left of its filter for each. */
+/** Lists the tables that a fragment reads, each with its residual filter. */
 import type { Condition, Fragment, RowsFragment, TagsFragment } from '@tdnode/contracts';
 import { filterOfTable } from '../operators/tag-filter.ts';
 import { tagTestsOf } from '../operators/tag-tests.ts';
@@ -6,9 +6,9 @@ import type { Scan, ScanTable } from '../scan.ts';
 import type { QueryMemory } from './query-memory.ts';
 import type { Slice } from './slice.ts';
 
-/** Of a table in a list. */
+/** Estimated size of one table in a list. */
 const TABLE_BYTES = 100;
-/** Of looking at a table, and of each test of its tags. */
+/** The cost of visiting a table, and of each test in the filter, in slice units. */
 const TABLE_UNITS = 256;
 const TEST_UNITS = 4;
 
@@ -23,7 +23,10 @@ export interface FilteredTable {
   readonly condition: Condition | undefined;
 }
 
-/** Tables of the fragment that its filter does not rule out, ascending by tid; undefined where a slice is used up. */
+/**
+ * Yields the fragment's tables that its filter does not rule out, ascending by tid, and undefined
+ * at the end of each time slice.
+ */
 export function* tablesOfFragment(
   fragment: Fragment,
   scan: Scan,
@@ -46,7 +49,7 @@ function candidates(fragment: Fragment, scan: Scan): Iterable<ScanTable> {
   return table === undefined ? [] : [table];
 }
 
-/** The same, in the order of names where the fragment asks for it. */
+/** Like `tablesOfFragment`, but sorted by name if the fragment requires it. */
 export function* orderedTables(
   fragment: RowsFragment | TagsFragment,
   scan: Scan,

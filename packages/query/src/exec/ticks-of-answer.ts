@@ -1,9 +1,14 @@
-/** The last step of a query in an 'ns' database: stored times become ticks, as 64-bit integers. */
+/**
+ * Converts the stored times of an 'ns' database to ticks, as 64-bit integers, when rows leave a
+ * merge.
+ */
 import { NULL_BIGINT, SqlType, ticksOfStored } from '@tdnode/common';
 import type { Batch, I64Vector, Vector } from '@tdnode/common';
 import type { PlanColumn } from '../plan/metadata.ts';
 
-/** The batch with its times as ticks. A time column that is of integers already stays. */
+/**
+ * The batch with its timestamps as ticks. Columns that are already 64-bit integers are unchanged.
+ */
 export function withTicks(batch: Batch, columns: readonly PlanColumn[]): Batch {
   const vectors = batch.columns.map((vector, i) =>
     columns[i]!.type === SqlType.TIMESTAMP ? ticksOf(vector, batch.rows) : vector,
@@ -11,7 +16,7 @@ export function withTicks(batch: Batch, columns: readonly PlanColumn[]): Batch {
   return { rows: batch.rows, columns: vectors };
 }
 
-/** A vector of stored times as ticks; one of integers stays. */
+/** Converts a vector of stored times to ticks. Any vector but `f64` is returned unchanged. */
 export function ticksOf(vector: Vector, rows: number): I64Vector | Vector {
   if (vector.kind !== 'f64') return vector;
   const data = new BigInt64Array(rows);

@@ -1,4 +1,6 @@
-/** The times of an operator's rows as vnodes store them, which is how fragments and joins compare them. */
+/**
+ * Converts an operator's timestamps to the stored form, in which fragments and joins compare them.
+ */
 import {
   NULL_BIGINT,
   storedNanoseconds,

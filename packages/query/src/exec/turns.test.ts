@@ -1,6 +1,6 @@
 /**
- * However much a query has to do, it does it in pieces: the work between two turns of its thread is bounded. Counted in
- * batches that are drawn, made and passed on, never in time.
+ * The work that a query does between two pauses is bounded. It is measured in batches read,
+ * produced and passed on, never in time.
  */
 import { SqlType } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
@@ -28,7 +28,7 @@ const world: World = {
   options: { blockRows: 4096, hasStats: false, hasNewestRow: false },
 };
 
-/** The most batches that one query draws between two pauses of the thread that merges. */
+/** The most batches that a query reads between two pauses of the merging thread. */
 async function mostBetweenPauses(sql: string): Promise<number> {
   const statement = parseStatement(sql);
   if (statement.kind !== 'select') throw new Error('a select is wanted');
@@ -48,12 +48,12 @@ async function mostBetweenPauses(sql: string): Promise<number> {
     open: ({ fragment, vgId }) => counted(runFragment(fragment, scanOf(world, vgId))),
     pause: async () => void (drawn = 0),
   });
-  // Whoever takes a batch of the answer pauses by himself.
+  // The consumer of the result pauses after each batch by itself.
   for await (const _ of answer) drawn = 0;
   return most;
 }
 
-/** The most blocks that a fragment reads between two moments at which its engine may do something else. */
+/** The most blocks that a fragment reads in one time slice. */
 function mostBlocksASlice(sql: string): number {
   const statement = parseStatement(sql);
   if (statement.kind !== 'select') throw new Error('a select is wanted');
@@ -86,11 +86,11 @@ test.each([
   ['a window a row', 'select count(*) from st interval(1s) group by tbname'],
   ['rows of all tables in one order', 'select * from st order by ts desc'],
 ])('%s', async (_name, sql) => {
-  // Each fragment sends ten batches or more; both may have one under way.
+  // Each fragment sends ten batches or more, and each of the two may have one in flight.
   expect(await mostBetweenPauses(sql)).toBeLessThanOrEqual(4);
 });
 
-test('where a clock says that others wait, they need not wait for a whole batch', async () => {
+test('a merge pauses within a batch when isDue returns true', async () => {
   const statement = parseStatement('select count(*) from st group by tbname, a');
   if (statement.kind !== 'select') throw new Error('a select is wanted');
   let pauses = 0;
@@ -104,7 +104,7 @@ test('where a clock says that others wait, they need not wait for a whole batch'
   });
   const { value } = await answer.next();
   expect(value?.rows).toBeGreaterThan(0);
-  // Two tables' groups were merged by then, a hundred or fewer at a time.
+  // By then two tables' groups were merged, at most a hundred at a time.
   expect(pauses).toBeGreaterThan((2 * ROWS) / 100);
   await answer.return(undefined);
 });

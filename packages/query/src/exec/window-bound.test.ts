@@ -1,4 +1,4 @@
-/** How much is read for the first windows: counted in decoded rows. */
+/** How many rows are decoded if only the first windows are needed. */
 import { SqlType } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
@@ -33,7 +33,7 @@ test.each([
   ['the newest', 'select max(a) from st interval(10s) order by ts desc limit 5'],
   ['the oldest', 'select max(a) from st interval(10s) limit 5'],
   ['of each table', 'select max(a) from st interval(10s) group by tbname limit 5'],
-])('%s windows take the blocks that hold them', (_name, sql) => {
+])('%s windows read only the blocks that contain them', (_name, sql) => {
   // Five windows are fifty rows of each table: in one block, or at the edge of two.
   expect(rowsRead(sql)).toBeLessThanOrEqual(TABLES * 2 * BLOCK);
 });
@@ -44,6 +44,6 @@ test.each([
     'select max(a) from st interval(10s) group by tbname having max(a) > 5 limit 5',
   ],
   ['functions that look further', 'select twa(a) from st interval(10s) group by tbname limit 5'],
-])('%s may need them all', (_name, sql) => {
+])('%s may need all blocks', (_name, sql) => {
   expect(rowsRead(sql)).toBe(TABLES * ROWS);
 });

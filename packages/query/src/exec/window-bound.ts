@@ -1,10 +1,3 @@
-/**
- * Where the reading of a table may stop when only the first windows of its group are wanted (`WindowLimit`).
- *
- * Once so many windows of a group have a result, rows behind the last of them say nothing that the answer shows.
- * Windows behind it stay half read, and are sent all the same: whoever merges has at least as many before them, from
- * this very fragment, and cuts them off.
- */
 import type { ScanPart, WindowLimit } from '@tdnode/contracts';
 import type { Aggregator } from '../functions/aggregator.ts';
 import type { WindowCutter } from '../operators/window-cutter.ts';
@@ -12,26 +5,33 @@ import type { ScanBlock } from '../scan.ts';
 import type { Groups } from './groups.ts';
 
 interface GroupBound {
-  /** Starts of windows with a result: all that are wanted, and some more. */
+  /** Starts of windows that have a result: all that are needed, and possibly more. */
   readonly starts: number[];
-  /** The earliest time that is wanted, or the latest. */
+  /** The latest time that is needed, or the earliest if descending. */
   time: number;
 }
 
-/** What is known of the slots so far. */
+/** The slots aggregated so far. */
 export interface SlotState {
   readonly aggregators: readonly Aggregator[];
   readonly groups: Groups;
 }
 
-/** See the head of this file. */
+/**
+ * Tracks where the scan of a table may stop if only the first windows of its group are needed
+ * (`WindowLimit`).
+ *
+ * Once that many windows of a group have a result, rows beyond the last of them cannot affect the
+ * result. Later windows may remain incomplete and are still sent. That is safe, because this
+ * fragment alone sends enough earlier windows for the coordinator's limit to cut them off.
+ */
 export class WindowBound {
   readonly #state: SlotState;
   readonly #windows: WindowCutter;
   readonly #limit: WindowLimit;
   /** By group. */
   readonly #bounds: GroupBound[] = [];
-  /** Slots that were looked at. */
+  /** The number of slots already examined. */
   #seen = 0;
 
   constructor(state: SlotState, windows: WindowCutter, limit: WindowLimit) {
@@ -40,20 +40,23 @@ export class WindowBound {
     this.#limit = limit;
   }
 
-  /** The part of the scan's times that the group still wants. */
+  /** The part of the scan's time range that the group still needs. */
   narrow(scan: ScanPart, group: number): ScanPart {
     const time = this.#timeOf(group);
     if (this.#limit.descending) return time <= scan.from ? scan : { ...scan, from: time };
     return time >= scan.to ? scan : { ...scan, to: time };
   }
 
-  /** Whether neither the block nor those read after it hold a row that the group still wants. */
+  /** Whether this block, and so every block read after it, lies beyond the group's bound. */
   isBehind(block: ScanBlock, group: number): boolean {
     const time = this.#timeOf(group);
     return this.#limit.descending ? block.tsLast < time : block.tsFirst > time;
   }
 
-  /** A bound may be looser than what is known: sorting waits until it is worth it. */
+  /**
+   * The group's bound. It may be looser than necessary, since the starts are sorted only when
+   * enough have accumulated.
+   */
   #timeOf(group: number): number {
     this.#look();
     const { count, descending } = this.#limit;

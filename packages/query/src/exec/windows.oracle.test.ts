@@ -1,6 +1,6 @@
 /**
- * Functions and windows of one table against a slow, obvious evaluator: random rows in blocks of random size, random
- * filters; diff, twa, percentiles, sessions, states, fill.
+ * Checks functions and windows of one table (diff, twa, percentiles, sessions, states, fill)
+ * against a naive evaluator, with random rows, block sizes and filters.
  */
 import { SqlType } from '@tdnode/common';
 import fc from 'fast-check';
@@ -94,7 +94,7 @@ async function against(
   );
 }
 
-/** Rows cut where `isNew` says so. */
+/** Splits the rows wherever `isNew` returns true. */
 function cut(rows: readonly Row[], isNew: (row: Row, before: Row) => boolean): Row[][] {
   const parts: Row[][] = [];
   rows.forEach((row, i) => {
@@ -134,7 +134,7 @@ test('twa', () =>
     },
   ));
 
-test('twa of windows: lines reach to the first and the last tick', () =>
+test('twa of windows interpolates to the first and the last tick', () =>
   against(
     (filter) => `select twa(a) from t where ${filter} interval(3s)`,
     (rows) =>
@@ -198,7 +198,7 @@ test('state_window', () =>
       ]),
   ));
 
-test('state_window: rows without a state are in no window and end none', () =>
+test('state_window: rows with a NULL state belong to no window and do not end one', () =>
   against(
     (filter) => `select count(*), sum(a) from t where ${filter} state_window(k)`,
     (rows) => {

@@ -1,13 +1,6 @@
 /**
- * What an aggregate function is: one declaration (argument types, result type, what it shares with whom)
- * and an aggregator, the state of all groups of one call as arrays indexed by slot.
- *
- * Life of an aggregator in a fragment: `grow`, then any mix of `addStats` and `add`, then `partial`. At the
- * coordinator: `grow`, `merge` for every row of every fragment, then `result`. Merging the partial states
- * of any division of the rows gives what one aggregator would have given (up to rounding of doubles).
- *
- * Invariants: slots are dense from 0; `add` gets rows that all passed the filter, ascending in time;
- * nothing handed in is kept, values that must last are copied.
+ * The contract of aggregate functions: a `FunctionDefinition` (argument types, result type, which
+ * calls it combines with) and an `Aggregator`.
  */
 import type { SqlType, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
@@ -27,59 +20,83 @@ export interface SlotRanges {
   readonly count: number;
 }
 
+/**
+ * The state of one call for all groups and windows, as arrays indexed by slot.
+ *
+ * In a fragment the calls are `grow`, any mix of `addStats` and `add`, then `partial`. At the
+ * coordinator they are `grow`, `merge` for every row of every fragment, then `result`. Merging the
+ * partial states of any split of the rows gives the result of a single aggregator, up to
+ * floating-point rounding.
+ *
+ * Slots are dense from 0. `add` gets rows that all passed the filter, ascending in time. Arguments
+ * must not be retained: values that are needed later are copied.
+ */
 export interface Aggregator {
-  /** Makes room for slots `[0, slots)`. */
+  /** Allocates state for slots `[0, slots)`. */
   grow(slots: number): void;
-  /** Takes rows of one table. `origin` stands for that table in `origins`. */
+  /** Adds rows of one table. `origin` identifies that table in `origins`. */
   add(slot: number, input: Vector, range: RowRange, origin: number): void;
-  /** Does what `add` does for each range, in one loop. Returns false, and does nothing, where it has no such loop. */
+  /**
+   * Like `add` for each range, in one loop. Returns false, and does nothing, if there is no such
+   * loop for this input.
+   */
   addRanges?(input: Vector, ranges: SlotRanges): boolean;
-  /** Takes rows by the sum of their values, whole numbers without NULL; left out: that says too little. */
+  /**
+   * Adds rows by the sum of their values, which are non-NULL integers. Omitted if a sum is not
+   * enough.
+   */
   addSum?(slot: number, sum: number, rows: number): void;
-  /** Of a function of spans: takes a value that held for so many ticks. */
+  /** For functions of spans: adds a value that held for `ticks`. */
   addSpan?(slot: number, value: number, ticks: number): void;
-  /** Takes a whole block by its statistics; false: not possible, `add` its rows instead. */
+  /**
+   * Adds a whole block from its statistics. If it returns false, the caller must `add` the rows
+   * instead.
+   */
   addStats(slot: number, stats: ColumnStats | undefined, block: ScanBlock, origin: number): boolean;
   /**
-   * State of slots `[0, slots)`, one row a slot (or one an entry, see `entrySlots`). `isPiece`: other states of the same
-   * slots come, even where `isWhole` says that all rows are here.
+   * The state of slots `[0, slots)`, one row per slot (or per entry, see `entrySlots`). `isPiece`
+   * means that further states of the same slots may follow, even if `isWhole` says that this
+   * fragment sees all rows.
    */
   partial(slots: number, isPiece?: boolean): Vector[];
-  /** Takes row `row` of another's `partial`. True: a value now comes from there, remember `origin`. */
+  /**
+   * Merges row `row` of another aggregator's `partial`. Returns true if a value was taken from it,
+   * so the caller must keep `origin`.
+   */
   merge(slot: number, partial: readonly Vector[], row: number, origin: number): boolean;
-  /** Whether the slot has anything to say: a row whose calls all say nothing is dropped. */
+  /** Whether the slot has a result. A row in which no call has one may be dropped. */
   hasResult(slot: number): boolean;
-  /** Results of slots `[0, slots)`, one a slot (or one an entry). */
+  /** The results of slots `[0, slots)`, one per slot (or per entry). */
   result(slots: number): Vector;
   /** `top`, `bottom`: the slot of each entry, in the order of `partial` and `result`. */
   entrySlots?(slots: number): Uint32Array;
-  /** Selectors: time of the row taken, one a slot or entry. */
+  /** For selectors: the time of the selected row, per slot or entry. */
   times?(slots: number): Float64Array;
-  /** Selectors: `origin` of the row taken, one a slot or entry. */
+  /** For selectors: the `origin` of the selected row, per slot or entry. */
   origins?(slots: number): Int32Array;
   /**
-   * Functions of neighbouring windows: called at the coordinator before `result`, once a group, with the group's slots
-   * in time order and the bounds `[start, end)` of their windows.
+   * For functions of adjacent windows: called at the coordinator before `result`, once per group,
+   * with the group's slots in time order and the bounds `[start, end)` of their windows.
    */
   link?(slots: readonly number[], bounds: (slot: number) => readonly [number, number]): void;
-  /** Called at the coordinator when all is merged: what was kept to merge with may go. */
+  /** Called at the coordinator after the last merge. State that only merging needs may be freed. */
   settle?(): void;
-  /** Bytes held beyond the fixed room a slot; for functions that keep values. */
+  /** For functions that retain values: bytes used beyond the fixed state per slot. */
   heldBytes?(): number;
 }
 
-/** What a function of neighbouring rows remembers of one table. */
+/** The state of a series function for one table. */
 export interface Series {
-  /** Takes the next value, which is not NULL; NaN: nothing comes of this row. */
+  /** Consumes the next non-NULL value. Returns NaN if this row has no result. */
   next(value: number | bigint, time: number): number | bigint;
 }
 
 export type FunctionFamily = 'aggregate' | 'last_row' | 'entries' | 'series' | 'interp';
 
 /**
- * A constant argument: 1 to 100 entries, 0 to 100 of them left out, 1 to 1000 rows, a percentage, any number, 0 or 1, a
- * duration in ticks, the number of a comparison, the
- * name of a way to estimate, which says nothing here.
+ * The kind of a constant argument. In order: 1 to 100 entries, 0 to 100 skipped entries, 1 to 1000
+ * rows, a percentage, any number, 0 or 1, a duration in ticks, the index of a comparison operator,
+ * and an algorithm name, which is ignored.
  */
 export type ParameterKind =
   | 'entries'
@@ -92,11 +109,11 @@ export type ParameterKind =
   | 'operator'
   | 'algorithm';
 
-/** What the user's reference says of a function. */
+/** A function's entry in the SQL reference. */
 export interface FunctionDoc {
   readonly usage: string;
   readonly says: string;
-  /** What of the blocks' statistics it answers from, without decoding. */
+  /** How it uses block statistics to avoid decoding. */
   readonly statistics: string;
   /** A statement over the reference's example tables; tests run it. */
   readonly example: string;
@@ -106,51 +123,56 @@ export interface FunctionDefinition {
   readonly name: string;
   /** Other names for the same function. */
   readonly aliases?: readonly string[];
-  /** Takes values of one of its rows, so that time and tags of that row may be asked for. */
+  /** Returns the value of one of its rows, so that row's time and tags may be selected with it. */
   readonly isSelector: boolean;
-  /** Calls of one family may stand together; `entries` stands alone. */
+  /** Calls of one family may be combined in a select; an `entries` call must be the only one. */
   readonly family: FunctionFamily;
-  /** Several arguments or `*`: one call a column. */
+  /** Several arguments, or `*`, expand to one call per column. */
   readonly isExpandable: boolean;
   /** The constant arguments after the column. */
   readonly parameters: readonly ParameterKind[];
-  /** How many of the last ones may be left out. */
+  /** How many trailing parameters may be omitted. */
   readonly optional?: number;
-  /** In place of `parameters`: makes numbers of all constant arguments; throws TaosError. */
+  /** Replaces `parameters`: converts all constant arguments to numbers. Throws TaosError. */
   readonly parse?: (texts: readonly (string | number)[]) => readonly number[];
-  /** It reckons with the times of its rows, which those of an inner select may not have. */
+  /** It uses the timestamps of its rows, which a subquery may lack. */
   readonly needsTime?: boolean;
   /** Its aggregator takes ranges with rows of several tables, in any order of time. */
   readonly ignoresOrder?: boolean;
   /** It takes the steps between a table's consecutive values, or each value with how long it held, instead of rows. */
   readonly consecutive?: 'steps' | 'spans';
-  /** Whether it may run over a stable; `by-name`: only grouped by tbname. */
+  /** Whether it may run over a supertable; `by-name` means only when grouped by tbname. */
   readonly onStables: 'yes' | 'no' | 'by-name';
   readonly doc: FunctionDoc;
-  /** Which columns it takes; `isTime`: the primary time column. */
+  /**
+   * Whether it accepts a column of this type. `isTime` is true for the primary timestamp column.
+   */
   accepts(type: SqlType, isTime: boolean): boolean;
-  /** Says in its own words why a type is not accepted; else the words are the same for all functions. */
+  /** A specific error message for a rejected type, in place of the generic one. */
   refusal?(type: SqlType): string | undefined;
-  /** Type and bytes of the result, given those of the column. */
+  /** The type and width of the result, given those of the column. */
   result(type: SqlType, bytes: number): { readonly type: SqlType; readonly bytes: number };
-  /** How many columns `partial` has. */
+  /** The number of columns that `partial` returns. */
   readonly partialColumns: number;
   create(call: FunctionCall): Aggregator;
-  /** The results of slots whose rows are all in this one `partial`, NaN where there is none; left out: the state has to be merged first. */
+  /**
+   * Computes results directly from a `partial` that covers all rows of its slots, with NaN for no
+   * result. If omitted, the state must be merged first.
+   */
   readonly resultOf?: (state: readonly Vector[], rows: number) => Vector | undefined;
-  /** Of a function of neighbouring rows: begins with a table's first row. */
+  /** For series functions: creates the state for one table. */
   readonly start?: (call: FunctionCall) => Series;
 }
 
-/** Short arrays grow four times at once: an allocation costs more than their numbers. */
+/** Arrays below this length grow fourfold, since the allocation costs more than the space. */
 const SHORT = 1024;
 
-/** How long an array of that length becomes that must have room for `slots`. */
+/** The new length of an array that must grow to at least `slots`. */
 export function grownLength(length: number, slots: number): number {
   return Math.max(slots, length * (length < SHORT ? 4 : 2), 16);
 }
 
-/** A longer copy of a typed array with room for `slots`, filled with `empty` behind the old end. */
+/** The array if it has at least `slots` elements; otherwise a longer copy, padded with `empty`. */
 export function grown(array: Float64Array, slots: number, empty: number): Float64Array {
   if (slots <= array.length) return array;
   const larger = new Float64Array(grownLength(array.length, slots));
@@ -159,7 +181,7 @@ export function grown(array: Float64Array, slots: number, empty: number): Float6
   return larger;
 }
 
-/** The same for 32-bit integers, filled with -1. */
+/** Like `grown` for 32-bit integers, padded with -1. */
 export function grownInts(array: Int32Array, slots: number): Int32Array {
   if (slots <= array.length) return array;
   const larger = new Int32Array(grownLength(array.length, slots));

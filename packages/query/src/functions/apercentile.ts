@@ -1,4 +1,7 @@
-/** `apercentile(column, p)`: like `percentile`, over any number of rows and over stables, within 1 % of the rank. */
+/**
+ * `apercentile(column, p)`: like `percentile`, over any number of rows and over supertables, within
+ * 1 % of the rank.
+ */
 import { SqlType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';
@@ -12,7 +15,7 @@ class ApproximatePercentile implements Aggregator {
 
   constructor(call: FunctionCall) {
     this.#share = call.parameters[0]! / 100;
-    // The ends are kept where the least or the greatest value is asked for.
+    // The extremes are tracked only if the minimum or the maximum is requested.
     this.#sketches = new QuantileSketches(this.#share === 0 || this.#share === 1);
   }
 

@@ -74,7 +74,7 @@ class Average implements Aggregator {
   }
 }
 
-/** NaN, which is NULL, where nothing was counted. */
+/** An empty slot gives NaN, which is NULL. */
 function means(sums: Float64Array, counts: Float64Array, slots: number): Vector {
   const data = new Float64Array(slots);
   for (let slot = 0; slot < slots; slot++) data[slot] = sums[slot]! / counts[slot]!;

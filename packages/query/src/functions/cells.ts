@@ -1,13 +1,13 @@
-/**
- * One value of any SQL type a slot: what selectors remember. Numbers live in a Float64Array; the rare
- * 64-bit integers outside ±2⁵³ beside it in a map; strings as copied bytes.
- */
 import { isStringType, isUnsignedType, isNullString } from '@tdnode/common';
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
 
 const MIN_I64 = -(2n ** 63n);
 
+/**
+ * One value of any SQL type per slot, as selectors need. Numbers are in a Float64Array, the rare
+ * 64-bit integers beyond ±2⁵³ also in a map, and strings are copied bytes.
+ */
 export class Cells {
   readonly #type: SqlType;
   readonly #isString: boolean;
@@ -125,7 +125,10 @@ export function isNull(vector: Vector, row: number): boolean {
   }
 }
 
-/** Row `row` of any vector as a single value; bytes of strings are a view. For group keys and other cold paths. */
+/**
+ * Row `row` of any vector as a single value; a string is returned as a view. For group keys and
+ * other cold paths.
+ */
 export function valueOf(vector: Vector, row: number): TagValue {
   if (isNull(vector, row)) return null;
   if (vector.kind === 'f64') return vector.data[row]!;

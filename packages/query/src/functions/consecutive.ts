@@ -1,6 +1,7 @@
 /**
- * Aggregates of consecutive rows. `exec/consecutive-rows.ts` follows each table, also from before the queried range, and hands them
- * steps or spans. What they keep is a sum, so they merge over tables and vnodes like any other.
+ * Aggregates of consecutive rows. `exec/consecutive-rows.ts` follows each table, starting before
+ * the queried range, and passes them steps or spans. Their state is a sum, so they merge across
+ * tables and vnodes like any other.
  */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';

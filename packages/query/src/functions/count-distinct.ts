@@ -1,4 +1,4 @@
-/** `count(distinct x)`: how many different values there are, exact: a set of them a slot. NULL does not count. */
+/** `count(distinct x)`: the exact number of distinct non-NULL values, from one set per slot. */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import type { Aggregator, FunctionDefinition, RowRange } from './aggregator.ts';

@@ -1,4 +1,7 @@
-/** `count(*)`, `count(column)`: rows, or rows whose column is not NULL. 0 says nothing: the row is dropped. */
+/**
+ * `count(*)`, `count(column)`: the number of rows, or of non-NULL values. 0 counts as no result, so
+ * the row may be dropped.
+ */
 import { SqlType, type Vector } from '@tdnode/common';
 import { NO_INPUT, type FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';

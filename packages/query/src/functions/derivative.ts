@@ -1,4 +1,4 @@
-/** `derivative(column, unit, flag)`: how fast a value changes. */
+/** `derivative(column, unit, flag)`: the rate of change between consecutive values. */
 import { precisionOfTicks, SqlType, timeArithmetic } from '@tdnode/common';
 import { seriesFunction } from './series.ts';
 
@@ -21,7 +21,7 @@ export const derivative = seriesFunction({
     return {
       next(value, time) {
         const change = changeOf(beforeValue, value);
-        // In an inner select's answer two rows may have one time: nothing is as fast.
+        // Two rows of a subquery may have equal times, and then have no derivative.
         const elapsed = change === change ? Math.abs(times.between(beforeTime, time)) / unit : 0;
         beforeValue = value;
         beforeTime = time;
@@ -31,7 +31,7 @@ export const derivative = seriesFunction({
   },
 });
 
-/** Exact for integers that doubles do not hold; NaN: there is nothing before. */
+/** Subtracts exactly for integers beyond ±2⁵³. NaN if there is no previous value. */
 function changeOf(before: number | bigint, value: number | bigint): number {
   if (before !== before || (typeof before === 'number' && typeof value === 'number'))
     return Number(value) - Number(before);

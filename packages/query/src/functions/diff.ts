@@ -1,4 +1,4 @@
-/** `diff(column)`: how much a value differs from the one before it. */
+/** `diff(column)`: the difference from the previous value. */
 import { isFloatType, isUnsignedType, SqlType, typeWidth } from '@tdnode/common';
 import { seriesFunction } from './series.ts';
 import { isNumeric } from './types.ts';
@@ -33,12 +33,12 @@ export const diff = seriesFunction({
   },
 });
 
-/** Differences of these may be twice as large as their values. */
+/** Types narrower than INT, whose differences may not fit in the type itself. */
 function isSmall(type: SqlType): boolean {
   return typeWidth(type) < typeWidth(SqlType.INT);
 }
 
-/** Exact for integers, or refused; FLOAT is rounded to 32 bits. */
+/** Integers are subtracted exactly, and overflow throws. FLOAT is rounded to 32 bits. */
 function subtraction(type: SqlType): (a: number | bigint, b: number | bigint) => number | bigint {
   if (type === SqlType.FLOAT) return (a, b) => Math.fround(Number(a) - Number(b));
   if (isFloatType(type)) return (a, b) => Number(a) - Number(b);

@@ -1,4 +1,3 @@
-/** The state of `first`, `last`, `last_row`, `first_max` and `last_max`: a value with the time and the table of its row. */
 import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
@@ -8,12 +7,16 @@ import { Cells, isNull } from './cells.ts';
 /** Which row an `Edge` keeps. */
 export type EdgeRule = 'first' | 'last' | 'last_row';
 
+/**
+ * The state of `first`, `last`, `last_row`, `first_max` and `last_max`: per slot, a value with the
+ * time and origin of its row.
+ */
 export class Edge implements Aggregator {
   readonly #rule: EdgeRule;
-  /** Of rows with the same time, the largest value is kept instead of the one that came first. */
+  /** Among rows with the same time, keep the largest value instead of the first one seen. */
   readonly #prefersMax: boolean;
   readonly #values: Cells;
-  /** NaN: no row yet. */
+  /** NaN until the slot has a row. */
   #times: Float64Array = new Float64Array(0);
   #origins: Int32Array = new Int32Array(0);
 
@@ -93,7 +96,7 @@ export class Edge implements Aggregator {
     return this.#rule === 'first' ? time < before : time > before;
   }
 
-  /** Keeps a row that may improve the slot, unless it has the same time and no larger value. */
+  /** Keeps a row that passed `#mayImprove`, unless it has the same time and no larger value. */
   #offer(slot: number, vector: Vector, row: number, time: number, origin: number): boolean {
     if (time === this.#times[slot] && !this.#values.isBelow(slot, vector, row)) return false;
     this.#values.set(slot, vector, row);

@@ -1,6 +1,6 @@
 /**
- * `elapsed(ts)`: the time from the first row to the last. In windows of fixed places the time goes on between them, so that
- * a window with rows before and after it counts whole.
+ * `elapsed(ts)`: the time from the first row to the last. With interval windows the time continues
+ * across their boundaries, so a window with rows before and after it counts in full.
  */
 import {
   SqlType,
@@ -14,7 +14,7 @@ import type { ColumnStats, ScanBlock } from '../scan.ts';
 import { grown, type Aggregator, type FunctionDefinition, type RowRange } from './aggregator.ts';
 
 class Elapsed implements Aggregator {
-  /** Infinity: nothing yet. */
+  /** Infinity until the slot has a row. */
   #firsts: Float64Array = new Float64Array(0);
   #lasts: Float64Array = new Float64Array(0);
   readonly #times: TimeArithmetic;

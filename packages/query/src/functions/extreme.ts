@@ -1,4 +1,7 @@
-/** The state of `min` and `max`: the value, and time and table of the row that has it where they are asked for. */
+/**
+ * The state of `min` and `max`: the value and, if `tracksRow` is set, the time and origin of its
+ * row.
+ */
 import type { Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
@@ -78,7 +81,7 @@ export class Extreme implements Aggregator {
     return this.#origins.subarray(0, slots);
   }
 
-  /** Of equal values the earliest counts, in whichever order the tables come. */
+  /** Among equal values the earliest row wins, whatever the order of the tables. */
   #improves(slot: number, value: number | bigint, time: number): boolean {
     const before = this.#values.number(slot);
     if (before !== before) return true;

@@ -1,6 +1,7 @@
 /**
- * `histogram(column, kind, bins, normalized)`: how many values lie between neighbouring edges, a row a bin as JSON. The edges
- * are parameters of the call: whether shares are wanted first, then the edges ascending.
+ * `histogram(column, kind, bins, normalized)`: counts the values between adjacent edges, and
+ * returns one JSON row per bin. The call's parameters are the `normalized` flag followed by the
+ * edges in ascending order.
  */
 import { SqlType, invalidOperation, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
@@ -9,7 +10,7 @@ import { stringVector } from './cells.ts';
 import { asNumbers } from './ranges.ts';
 import { isNumeric } from './types.ts';
 
-/** Most bins, and bytes of a line. */
+/** The most bins, and the width of a result row in bytes. */
 const MAX_BINS = 1000;
 const LINE_BYTES = 128;
 
@@ -100,7 +101,7 @@ function refuse(why: string): never {
   throw invalidOperation('invalid parameters', why);
 }
 
-/** The edges that a description of bins means. */
+/** Converts a JSON description of bins to their edges. */
 function edgesOf(kind: string | number, description: string | number): number[] {
   let read: unknown;
   try {
@@ -120,7 +121,7 @@ function edgesOf(kind: string | number, description: string | number): number[] 
   const edges = Array.from({ length: bins + 1 }, (_, i) =>
     kind === 'linear_bin' ? first + i * step : first * step ** i,
   );
-  // Descending where the step is negative, or the factor below 1.
+  // They are descending if the width is negative or the factor is below 1.
   edges.sort((a, b) => a - b);
   return infinity === true ? [-Infinity, ...edges, Infinity] : edges;
 }

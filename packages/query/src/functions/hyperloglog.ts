@@ -1,9 +1,10 @@
 /**
- * `hyperloglog(column)`: about how many different values there are, in memory that does not grow with them.
+ * `hyperloglog(column)`: the approximate number of distinct values, in bounded memory.
  *
- * A value's hash says which of 2¹⁴ registers it belongs to, and how many zeros its other bits begin with; a register keeps
- * the most. A slot begins with a map of the registers that were met (few values are common) and goes over to an array.
- * The standard error is 0.8 %; few values are counted by the registers that are still empty, nearly exactly.
+ * A value's hash selects one of 2¹⁴ registers, which keeps the longest run of leading zeros seen in
+ * the remaining bits. A slot starts as a sparse map of registers, since low cardinalities are
+ * common, and switches to a dense array. The standard error is 0.8 %. Low cardinalities use linear
+ * counting of the empty registers, which is nearly exact.
  */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
@@ -40,7 +41,7 @@ class Sketch {
     this.#sparse = undefined;
   }
 
-  /** All registers, or three bytes for each that is not empty. */
+  /** Dense: all registers. Sparse: three bytes per non-empty register. */
   encode(): Uint8Array {
     if (this.#dense !== undefined) return this.#dense;
     const bytes = new Uint8Array(this.#sparse!.size * 3);
@@ -78,7 +79,7 @@ class Sketch {
 
 const scratch = new DataView(new ArrayBuffer(8));
 
-/** Mixes all bits of a 32-bit number into each other. */
+/** The MurmurHash3 finalizer, which mixes all 32 bits. */
 function mixed(value: number): number {
   let hash = value;
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
@@ -86,7 +87,10 @@ function mixed(value: number): number {
   return hash ^ (hash >>> 16);
 }
 
-/** Enters a value's two hashes: 14 bits choose the register, 50 are looked through for zeros. */
+/**
+ * Adds a value given as two 32-bit words. Of its 64-bit hash, 14 bits choose the register and 50
+ * give the leading zeros.
+ */
 function enter(sketch: Sketch, a: number, b: number): void {
   const high = mixed(a ^ Math.imul(b, 0x9e3779b1));
   const low = mixed(b ^ Math.imul(high, 0x27d4eb2f));
@@ -120,7 +124,8 @@ class HyperLogLog implements Aggregator {
       }
       return enter(sketch, a, b);
     }
-    // The same integer hashes alike whichever vector it comes in; those that no double holds have a hash of their own.
+    // An integer hashes alike in f64 and i64 vectors. One that a double cannot represent is hashed
+    // by its 64 bits.
     const exact =
       input.kind === 'f64' ? input.data[row]! : wideValue(input.data[row]!, input.unsigned);
     const value = Number(exact);

@@ -1,9 +1,11 @@
 /**
- * `irate(column)`: how fast a counter grew between its last two rows, a second; if it fell, it began again at 0.
+ * `irate(column)`: the per-second increase of a counter between its last two rows. A decrease
+ * counts as a reset to 0.
  *
- * State: the last two rows and the time of the first. States that lie apart in time merge into the last two rows of
- * both. Those that overlap are of different tables: as in TDengine the newest row of all is the last one, and the
- * other is the newest among the rest of the tables' last rows and the second-last row of the later table.
+ * The state is the last two rows and the time of the first. States that are disjoint in time merge
+ * into the last two rows of both. States that overlap come from different tables: as in TDengine,
+ * the last row is the newest overall, and the earlier one is the newest among the other tables'
+ * last rows and the second-last row of the later table.
  */
 import {
   SqlType,
@@ -121,7 +123,7 @@ class InstantRate implements Aggregator {
   }
 
   #offerEarlier(slot: number, time: number, value: number): void {
-    // NaN compares false: no row yet.
+    // The negation also accepts NaN, which means that there is no row yet.
     if (!(time <= this.#earlierTimes[slot]!)) this.#setEarlier(slot, time, value);
   }
 

@@ -1,9 +1,11 @@
 /**
- * `leastsquares(column, start, step)`: the straight line through the values, which stand at start, start + step,
- * start + 2·step, …; NULL takes no place. The answer is a text, cut to 47 bytes as TDengine cuts it.
+ * `leastsquares(column, start, step)`: the least-squares line through the non-NULL values, placed
+ * at x = start, start + step, start + 2·step, …. The result is a string, truncated to 47 bytes as
+ * in TDengine.
  *
- * State: count, sum of values, sum of number × value (numbers from 0), time of the first row. Two states merge in time order:
- * the later one's numbers go on where the earlier one's end.
+ * The state is the count, the sum of values, the sum of index × value (indexes from 0), and the
+ * time of the first row. Two states merge in time order: the later one's indexes continue from the
+ * earlier one's.
  */
 import { SqlType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
@@ -99,7 +101,7 @@ class LeastSquares implements Aggregator {
     const count = this.#counts[slot]!;
     const sum = this.#sums[slot]!;
     const middle = (count - 1) / 2;
-    // Around the middle number, so that nothing large is subtracted from something large.
+    // Centred on the middle index, to avoid catastrophic cancellation.
     const squares = (count * (count * count - 1)) / 12;
     const slope = (this.#products[slot]! - middle * sum) / (squares * this.#step);
     const intercept = sum / count - slope * (this.#start + middle * this.#step);
@@ -107,7 +109,7 @@ class LeastSquares implements Aggregator {
   }
 }
 
-/** Six decimals; no line through a single place: `-nan`. */
+/** Formats with six decimals. A single point defines no line, and prints `-nan`. */
 function fixed(value: number): string {
   return Number.isFinite(value) ? value.toFixed(6) : '-nan';
 }

@@ -21,7 +21,7 @@ export const mavg = seriesFunction({
         const at = count++ % size;
         sum += Number(value) - ring[at]!;
         ring[at] = Number(value);
-        // Once a round the sum is made anew: what rounding left in it does not pile up.
+        // Recompute the sum once per cycle, so that rounding errors do not accumulate.
         if (at === size - 1) sum = ring.reduce((a, b) => a + b, 0);
         return count < size ? NaN : sum / size;
       },

@@ -1,4 +1,7 @@
-/** `mode(column)`: the most frequent value, of several the least; the state is a count a value. */
+/**
+ * `mode(column)`: the most frequent value, or the smallest one in a tie. The state is a count per
+ * value.
+ */
 import type { SqlType, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { ColumnBuilder } from '../operators/column-builder.ts';

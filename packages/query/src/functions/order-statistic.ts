@@ -1,24 +1,27 @@
 /**
- * The k-th smallest of many numbers without sorting them all. Of very many a sorted sample says between which values
- * the k-th lies; only those are looked at again: counted in equal-width buckets between least and greatest,
- * of which one holds the k-th.
+ * Selects the k-th smallest of many numbers without a full sort. For large inputs, a sorted sample
+ * first brackets the k-th value. The remaining candidates are counted in equal-width buckets
+ * between their minimum and maximum, and the search repeats in the bucket that contains it.
  */
 import { maxNumber, minNumber } from './ranges.ts';
 
-/** Fewer are sorted. */
+/** Inputs up to this length are simply sorted. */
 const SORTED_BELOW = 512;
 const BUCKETS = 4096;
-/** From so many on a sample pays. */
+/** The length from which sampling pays. */
 const SAMPLED_FROM = 32_768;
 const SAMPLE = 2048;
-/** Places of the sample to either side of the wanted one: seven times the deviation of its place. */
+/** Sample positions kept on each side of the expected one: seven standard deviations. */
 const SAMPLE_MARGIN = 160;
 
-/** The values of ranks `rank` and `rank + 1` (from 0; the greatest stands for ranks beyond). */
+/**
+ * The values at ranks `rank` and `rank + 1`, counted from 0. A rank past the end gives the greatest
+ * value.
+ */
 export function neighbours(values: Float64Array, rank: number): readonly [number, number] {
   let rest = values;
   let wanted = rank;
-  /** The least value above the bucket at hand. */
+  /** The smallest value above the current candidates; NaN if there is none. */
   let above = NaN;
   const sampled = values.length < SAMPLED_FROM ? undefined : bySample(values, rank);
   if (sampled !== undefined) {
@@ -34,7 +37,7 @@ export function neighbours(values: Float64Array, rank: number): readonly [number
     const scale = BUCKETS / (greatest - least);
     if (!(scale > 0 && scale < Infinity)) break;
     const found = bucketOf(rest, least, scale, wanted);
-    if (found.values.length > rest.length * 0.9) break; // outliers: buckets do not divide them
+    if (found.values.length > rest.length * 0.9) break; // outliers keep the buckets from splitting the values
     if (found.above === found.above) above = found.above;
     rest = found.values;
     wanted -= found.below;
@@ -46,13 +49,16 @@ export function neighbours(values: Float64Array, rank: number): readonly [number
 
 interface Bucket {
   readonly values: Float64Array;
-  /** How many lie in lower buckets. */
+  /** The number of values in lower buckets. */
   readonly below: number;
-  /** The least value of higher buckets, NaN: none. */
+  /** The smallest value in higher buckets; NaN if there is none. */
   readonly above: number;
 }
 
-/** The values around a rank, judged by a sample; undefined when the sample was wrong or says too little. */
+/**
+ * The values around a rank, bracketed by a sample. Undefined if the bracket misses the rank or
+ * contains too many values.
+ */
 function bySample(values: Float64Array, rank: number): Bucket | undefined {
   const step = Math.floor(values.length / SAMPLE);
   const sample = new Float64Array(SAMPLE);
@@ -70,7 +76,7 @@ function bySample(values: Float64Array, rank: number): Bucket | undefined {
     if (value < from) below++;
     else if (value > to) {
       if (value < above) above = value;
-    } else inside[count++] = value; // beyond the end nothing is kept, and that is noticed
+    } else inside[count++] = value; // writes past the end are dropped; checked below
   }
   if (count > inside.length || rank < below || rank >= below + count) return undefined;
   return { values: inside.subarray(0, count), below, above: above === Infinity ? NaN : above };

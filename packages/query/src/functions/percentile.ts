@@ -1,6 +1,6 @@
 /**
- * `percentile(column, p)`: exact, by the values themselves, with linear interpolation between neighbours. All
- * values are kept until the end (within the query's memory budget).
+ * `percentile(column, p)`: exact, with linear interpolation between adjacent values. All values are
+ * retained until the end, within the query's memory budget.
  */
 import { SqlType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
@@ -69,7 +69,7 @@ class Percentile implements Aggregator {
     return this.#lists.heldBytes;
   }
 
-  /** All values, or the one they come to. */
+  /** Encodes all values or, with `isResult`, only their percentile. */
   #state(slot: number, isResult: boolean): Uint8Array {
     const values = this.#lists.values(slot);
     if (!isResult || values.length === 0) return bytesOf(values);
@@ -116,6 +116,7 @@ export const percentileNearest: FunctionDefinition = {
     statistics: 'none',
     example: 'select percentile_nearest(a, 50), percentile_nearest(a, 10) from t1',
   },
-  // One value does not stand for all of a slot's values: its own rank can round to 0.
+  // The result cannot be sent in place of a slot's values: the rank of a single value can round to
+  // 0.
   create: (call) => new Percentile({ ...call, isWhole: false }, true),
 };

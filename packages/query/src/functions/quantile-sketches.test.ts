@@ -1,6 +1,7 @@
 /**
- * Sketches against sorting: exact while few, rank within 1 % beyond, also after merging. The shapes are those that
- * trouble summaries: few values, one value, clusters far apart, ascending, both signs, tiny differences.
+ * Checks sketches against sorting: exact for few values, and within 1 % of the rank for many, also
+ * after merging. The distributions are those that are hard for sketches: few values, one value,
+ * distant clusters, ascending, both signs, tiny differences.
  */
 import { expect, test } from 'vitest';
 import { neighbours } from './order-statistic.ts';
@@ -49,7 +50,7 @@ const shapes: [string, (i: number, r: () => number) => number][] = [
   ['with NULL', (i, r) => (i % 4 === 0 ? NaN : r())],
 ];
 
-/** How far the value's ranks are from the wanted one, in parts of all. */
+/** The distance between the value's ranks and the requested one, as a fraction of the count. */
 function rankError(sorted: Float64Array, value: number, share: number): number {
   let below = 0;
   while (below < sorted.length && sorted[below]! < value) below++;
@@ -59,7 +60,7 @@ function rankError(sorted: Float64Array, value: number, share: number): number {
   return Math.max(0, below - place, place - upTo) / sorted.length;
 }
 
-test.each(shapes)('%s: ranks within 1 %, whole and merged', (_name, valueOf) => {
+test.each(shapes)('%s: ranks within 1 %, in one sketch and merged', (_name, valueOf) => {
   const next = random(20_210_301);
   const data = Float64Array.from({ length: ROWS }, (_, i) => valueOf(i, next));
   const sorted = data.filter((value) => value === value).sort();
@@ -92,7 +93,7 @@ test('the same values in the same order give the same state', () => {
   expect(Buffer.compare(stateOf(a), stateOf(b))).toBe(0);
 });
 
-test('few values are exact: places of TDengine', () => {
+test('few values give exact results, at the same ranks as TDengine', () => {
   const sketch = sketches();
   sketch.add(0, Float64Array.from([7, 3, 9, 1, 5, NaN, 2, 8, 4, 6, 10]), 0, 11);
   expect([0, 0.05, 0.25, 0.5, 0.905, 1].map((share) => sketch.at(0, share))).toEqual([
@@ -101,7 +102,7 @@ test('few values are exact: places of TDengine', () => {
 });
 
 test.each([...shapes.slice(0, 11), ['an outlier', (i: number) => (i === 5 ? 1e300 : i)] as const])(
-  'order statistics, %s: as if sorted',
+  'order statistics, %s: match a full sort',
   (_name, valueOf) => {
     const next = random(99);
     const data = Float64Array.from({ length: 50_000 }, (_, i) => valueOf(i, next));

@@ -1,7 +1,3 @@
-/**
- * Quantiles of any number of values: exact up to 65,536 values, which are kept as they are; beyond that from a
- * `RankTree`, with ranks right within 1 %. No chance in it: the same values in the same order give the same answer.
- */
 import type { StrVector } from '@tdnode/common';
 import { grown } from './aggregator.ts';
 import { neighbours } from './order-statistic.ts';
@@ -10,21 +6,25 @@ import { RankTree } from './rank-tree.ts';
 import { numbersOf, ValueLists } from './value-lists.ts';
 
 const EXACT_MAX = 65_536;
-/** First number of an encoded tree: no value is NaN. */
+/** The first number of an encoded tree. It is unambiguous, since no value is NaN. */
 const TREE_MARK = NaN;
 const NUMBERS_A_STRETCH = 3;
 
-/** See the head of this file; one a slot. */
+/**
+ * One quantile sketch per slot. It is exact up to 65,536 values, which are stored as they are;
+ * beyond that it is a `RankTree`, with a rank error below 1 %. It is deterministic: the same values
+ * in the same order give the same result.
+ */
 export class QuantileSketches {
   readonly #keepsEnds: boolean;
   #least: Float64Array = new Float64Array(0);
   #greatest: Float64Array = new Float64Array(0);
   readonly #values = new ValueLists();
-  /** Of the slots that have more than EXACT_MAX values. */
+  /** The trees of the slots that have more than EXACT_MAX values. */
   readonly #trees = new Map<number, RankTree>();
   #treeBytes = 0;
 
-  /** `keepsEnds`: `at(slot, 0)` and `at(slot, 1)` will be asked for. */
+  /** `keepsEnds` tracks the exact minimum and maximum, for `at(slot, 0)` and `at(slot, 1)`. */
   constructor(keepsEnds: boolean) {
     this.#keepsEnds = keepsEnds;
   }
@@ -43,7 +43,9 @@ export class QuantileSketches {
     return this.#trees.get(slot)?.total ?? this.#values.length(slot);
   }
 
-  /** Takes the numbers of `data[from, to)`; NaN is left out. `isDense`: there is none. */
+  /**
+   * Adds the numbers of `data[from, to)`, skipping NaN. `isDense` promises that there is no NaN.
+   */
   add(slot: number, data: Float64Array, from: number, to: number, isDense = false): void {
     if (this.#keepsEnds) this.#widen(slot, minNumber(data, from, to), maxNumber(data, from, to));
     const isLong = this.#trees.has(slot) || this.#values.length(slot) + to - from > EXACT_MAX;
@@ -54,7 +56,7 @@ export class QuantileSketches {
     this.#changeTree(slot, (tree) => tree.add(data, from, to, isDense));
   }
 
-  /** Takes another sketch's state. */
+  /** Merges another sketch's encoded state. */
   merge(slot: number, bytes: Uint8Array): void {
     const numbers = numbersOf(bytes);
     if (numbers.length === 0 || numbers[0] === numbers[0]) {
@@ -71,7 +73,10 @@ export class QuantileSketches {
     });
   }
 
-  /** The states: the values, or mark, least, greatest and key, level, count of each stretch. */
+  /**
+   * Encodes each slot as its values or, for a tree, as TREE_MARK, minimum, maximum, and the key,
+   * level and count of each stretch.
+   */
   toVector(slots: number): StrVector {
     const trees = new Map<number, Float64Array>();
     for (const [slot, tree] of this.#trees) {
@@ -82,7 +87,7 @@ export class QuantileSketches {
     return this.#values.toVector(slots, trees);
   }
 
-  /** The value at `share` (0 to 1) of all values of a slot, which are some. */
+  /** The quantile at `share` (0 to 1) of a non-empty slot. */
   at(slot: number, share: number): number {
     if (this.#keepsEnds && share <= 0) return this.#least[slot]!;
     if (this.#keepsEnds && share >= 1) return this.#greatest[slot]!;
@@ -122,8 +127,9 @@ function atStretch(tree: RankTree, place: number): number {
 }
 
 /**
- * The i-th smallest value stands at place i, from 1; from one value to the next greater one there is a straight line. It
- * ends after 1 % of all places: where many values are equal, a rank among them is theirs.
+ * The value at a fractional rank, where the i-th smallest value has rank i (from 1). It is
+ * interpolated linearly from the next smaller distinct value, over at most 1 % of all ranks, so
+ * that a rank within a long run of equal values gives that value.
  */
 function atPlace(values: Float64Array, place: number): number {
   const [value] = neighbours(values, Math.max(0, Math.ceil(place) - 1));

@@ -1,9 +1,9 @@
-/** Loops over rows `[from, to)` of one vector that several functions share. Hot: typed arrays in, numbers out. */
+/** Hot loops over rows `[from, to)` of one vector, shared by several functions. */
 import { isNullString } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { wideValue } from './cells.ts';
 
-/** Rows that are not NULL. */
+/** Counts the rows that are not NULL. */
 export function countValues(vector: Vector, from: number, to: number): number {
   if (vector.nullCount === 0) return to - from;
   switch (vector.kind) {
@@ -43,7 +43,7 @@ export function sumNumbers(data: Float64Array, from: number, to: number): number
   return sum;
 }
 
-/** Sum of a block without NULL, in four strands. */
+/** The sum of a range without NULLs, using four independent accumulators. */
 export function sumDense(data: Float64Array, from: number, to: number): number {
   let a = 0;
   let b = 0;
@@ -60,7 +60,7 @@ export function sumDense(data: Float64Array, from: number, to: number): number {
   return a + b + (c + d);
 }
 
-/** A numeric vector's values as doubles: the vector's own array where it is one. */
+/** A numeric vector's values as doubles. An f64 vector's array is returned without a copy. */
 export function asNumbers(vector: Vector, from: number, to: number): Float64Array {
   if (vector.kind === 'f64') return vector.data;
   const data = new Float64Array(to);

@@ -1,21 +1,23 @@
 /**
- * Counts of very many numbers by value, in little memory, with a bound on the error of every rank.
+ * A histogram of very many numbers in little memory, with a bound on the error of every rank.
  *
- * A number's 64 bits, read from the top, are a path in a tree: sign and exponent choose the page, the next twelve bits
- * the cell, then five times eight. A number is counted in the topmost cell of its path that still has
- * room, `limit` numbers; what comes later goes one level down. A cell's first overflowing value is
- * remembered and counted by itself, so that columns of few different values never go deep.
+ * A double's 64 bits, most significant first, are a path in a radix tree: the sign and exponent
+ * choose the root page, the next 12 bits its cell, and five groups of 8 bits the cells of lower
+ * pages. A number is counted in the topmost cell of its path that has fewer than `limit` numbers;
+ * later ones go one level down. The first value that overflows a cell is stored and counted
+ * exactly, so columns with few distinct values never go deep.
  *
- * Invariant: no cell above the last level counts more than `limit` = 1/800 of all numbers (or 64). Where in its
- * range a cell's numbers lie is unknown: of a path's six cells that makes a rank wrong by at most 6/800 = 0.75 %.
- * The tree depends on the order of the numbers only within that bound; addition of trees keeps it.
+ * Invariant: no cell above the last level counts more than `limit`, which is 1/800 of all numbers
+ * but at least 64. Positions within a cell are unknown, so the six cells of a path make a rank
+ * wrong by at most 6/800 = 0.75 %. The order of the input matters only within that bound, and
+ * merging trees preserves it.
  *
- * Reads numbers as pairs of 32-bit words, low word first.
+ * Assumes a little-endian host: doubles are read as two 32-bit words, low word first.
  */
 
 import { grown } from './aggregator.ts';
 
-/** Cells below a full cell, and the value counted by itself. */
+/** The overflow of a full cell: one exactly counted value, and the page below it. */
 interface Node {
   value: number;
   count: number;
@@ -27,12 +29,18 @@ interface Page {
   readonly nodes: (Node | undefined)[];
 }
 
-/** A stretch of values and how many numbers lie in it; `low` is `high` where the value is known. */
+/**
+ * A range of values and the count of numbers in it. `low` equals `high` if the value is known
+ * exactly.
+ */
 export interface Stretch {
   readonly low: number;
   readonly high: number;
   readonly count: number;
-  /** The stretch's path: a number in it, and how many levels of its bits count (6: all). */
+  /**
+   * The stretch's path: a number in it, and how many levels of its bits are significant (6 means
+   * all).
+   */
   readonly key: number;
   readonly level: number;
 }
@@ -47,12 +55,15 @@ const word = new Uint32Array(2);
 const number = new Float64Array(word.buffer);
 
 export class RankTree {
-  /** Where the cells of a page of the top level begin in `#cells`; -1: there are none yet. */
+  /** The offset of each root page in `#cells`; -1 if it is not allocated. */
   readonly #offsets = new Int32Array(ROOTS).fill(-1);
-  /** Cells of the top level, page behind page, and the number of what lies below each; 0: nothing. */
+  /** The cells of all root pages, concatenated, and the overflow id of each cell (0 for none). */
   #cells: Float64Array = new Float64Array(0);
   #below: Int32Array = new Int32Array(0);
-  /** Below full cells of the top level, by that number: the value counted by itself, its count, the others. */
+  /**
+   * The overflow of full root cells, by id: the exactly counted value, its count, and the page
+   * below.
+   */
   #values: Float64Array = new Float64Array([NaN]);
   #counts: Float64Array = new Float64Array(1);
   readonly #lower: (Page | undefined)[] = [undefined];
@@ -64,7 +75,9 @@ export class RankTree {
     return this.#total;
   }
 
-  /** Counts the numbers of `data[from, to)`; NaN is left out. `isDense`: there is none. */
+  /**
+   * Counts the numbers of `data[from, to)`, skipping NaN. `isDense` promises that there is no NaN.
+   */
   add(data: Float64Array, from: number, to: number, isDense: boolean): void {
     if (isDense) {
       this.#addRun(data, from, to);
@@ -115,7 +128,7 @@ export class RankTree {
     }
   }
 
-  /** Counts a stretch of another tree. */
+  /** Merges a stretch of another tree. */
   addStretch({ key, level, count }: Stretch): void {
     this.#grow(count);
     number[0] = key;
@@ -150,14 +163,14 @@ export class RankTree {
     }
   }
 
-  /** All cells that count anything; wide ones may hold narrower ones. */
+  /** All non-empty cells. A wide one may contain narrower ones. */
   stretches(): Stretch[] {
     return this.#collect(false);
   }
 
   /**
-   * The same ascending and without overlaps: numbers of a full cell, known only to lie somewhere in it, are taken to lie like those that
-   * came after them.
+   * Like `stretches`, but ascending and without overlaps. The numbers of a full cell are assumed to
+   * be distributed like those that overflowed it.
    */
   spread(): Stretch[] {
     return this.#collect(true);
@@ -165,7 +178,7 @@ export class RankTree {
 
   #collect(isSpread: boolean): Stretch[] {
     const all: Stretch[] = [];
-    // The bits of negative numbers ascend with their distance from 0.
+    // The bit patterns of negative numbers ascend with their magnitude.
     for (let i = 0; i < ROOTS; i++) {
       const top = i < ROOTS / 2 ? ROOTS - 1 - i : i - ROOTS / 2;
       const offset = this.#offsets[top]!;
@@ -203,7 +216,7 @@ export class RankTree {
     return offset;
   }
 
-  /** Opens what lies below a full cell of the top level; its number. */
+  /** Creates the overflow of a full root cell, and returns its id. */
   #newBelow(cell: number, value: number): number {
     const id = this.#lower.push(undefined) - 1;
     this.#values = grown(this.#values, id + 1, NaN);
@@ -220,7 +233,7 @@ export class RankTree {
     return { counts: new Float64Array(cells), nodes: [] };
   }
 
-  /** What lies below a full cell of a lower page; a new one keeps `value` by itself. */
+  /** The overflow of a full cell of a lower page. A new one counts `value` exactly. */
   #nodeOf({ nodes }: Page, cell: number, value: number): Node {
     const known = nodes[cell];
     if (known !== undefined) return known;
@@ -254,7 +267,7 @@ function cellOf(value: number, level: number): number {
   }
 }
 
-/** The bits that lead to a page. */
+/** The bit prefix that leads to a page. */
 interface Path {
   readonly level: number;
   readonly high: number;
@@ -280,7 +293,7 @@ function collect(
       lower.push({ low: value, high: value, count: node.count, key: value, level: LEVELS });
     if (node.page !== undefined) {
       collect(node.page, at, { all: lower, isSpread: into.isSpread });
-      // By distance from 0, as the cells are.
+      // By magnitude, like the cells.
       lower.sort((a, b) => Math.abs(a.low + a.high) - Math.abs(b.low + b.high));
     }
     const known = lower.reduce((sum, stretch) => sum + stretch.count, 0);
@@ -296,7 +309,7 @@ function collect(
   }
 }
 
-/** All numbers whose bits begin like the path. */
+/** The stretch of all numbers whose bits start with the path. */
 function stretchOf({ level, high, low }: Path, count: number): Stretch {
   const key = numberOf(high, low);
   const far = numberOf(

@@ -1,7 +1,3 @@
-/**
- * The state of `top` and `bottom`: the k best rows a slot, worst first, with time and table of each. A value
- * equal to the worst does not enter a full slot; of equal worst values the one seen first gives way. A block whose best value cannot enter is skipped by its statistics.
- */
 import type { SqlType, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { ColumnStats, ScanBlock } from '../scan.ts';
@@ -15,12 +11,17 @@ interface Entry {
   readonly origin: number;
 }
 
+/**
+ * The state of `top` and `bottom`: the k best rows per slot, worst first, each with its time and
+ * origin. A value equal to the worst does not enter a full slot, and among equal worst values the
+ * first one seen is evicted. A block whose statistics show that no value can enter is skipped.
+ */
 export class Ranking implements Aggregator {
   readonly #isTop: boolean;
   readonly #size: number;
   readonly #type: SqlType;
   readonly #entries: Entry[][] = [];
-  /** The value to beat, once a slot is full; the worst possible one before. */
+  /** The value to beat once a slot is full; until then, the worst possible value. */
   #bars: Float64Array = new Float64Array(0);
 
   constructor(call: FunctionCall, isTop: boolean) {

@@ -1,8 +1,8 @@
 /**
- * `rate(column)`: how fast a counter grows, a second. Where a value is less than the one before it the counter began again
- * at 0. Between the counters of different tables nothing grows: over a stable it is asked by tbname.
+ * `rate(column)`: the per-second increase of a counter. A decrease counts as a reset to 0. Counters
+ * of different tables are unrelated, so a supertable must be grouped by tbname.
  *
- * State: first and last row, and the sum of the values that were followed by a lesser one.
+ * The state is the first and last row, and the sum of the values that preceded a reset.
  */
 import {
   SqlType,

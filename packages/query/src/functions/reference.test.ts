@@ -1,6 +1,6 @@
 /**
- * The user's reference of functions, `docs/sql/functions.md`, is made from the table of functions; every example on it is
- * run and stands there with its answer. `npx vitest run -u` writes the page anew.
+ * Generates the SQL function reference, `docs/sql/functions.md`, from the function tables. Every
+ * example is run, and printed with its result. `npx vitest run -u` rewrites the page.
  */
 import { SqlType } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -174,6 +174,6 @@ function exampleTables(): string {
   return `\`\`\`sql\n${[stable, ...lines].join('\n')}\n\`\`\``;
 }
 
-test('docs/sql/functions.md says what the functions do', async () => {
+test('docs/sql/functions.md is up to date', async () => {
   await expect(await page()).toMatchFileSnapshot('../../../../docs/sql/functions.md');
 });

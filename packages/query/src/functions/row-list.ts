@@ -1,6 +1,7 @@
 /**
- * The state of `unique`, `tail` and `sample`: some rows of each slot, with value, time and table. Which ones is a rule: a rank
- * by which the first so many rows stay, and for `unique` one row a value.
+ * The state of `unique`, `tail` and `sample`: a subset of each slot's rows, with value, time and
+ * origin. A `RowRule` chooses them: the rows of lowest rank are kept, and for `unique` one row per
+ * value.
  */
 import type { SqlType, TagValue, Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
@@ -17,18 +18,18 @@ interface Row {
 }
 
 export interface RowRule {
-  /** Rows that stay in a slot; Infinity: all. */
+  /** The most rows kept per slot; Infinity keeps all. */
   readonly most: number;
-  /** Of the rows that stay the first so many are no part of the answer. */
+  /** The number of leading kept rows that are omitted from the result. */
   readonly skipped: number;
-  /** Lower ranks go before higher ones. */
+  /** Lower ranks are preferred. */
   readonly rank: (time: number, value: TagValue) => number;
-  /** One row a value, that of the lowest rank. */
+  /** Keep one row per value, that of the lowest rank. */
   readonly isDistinct: boolean;
   readonly takesNull: boolean;
 }
 
-/** Bytes of a row that is kept, roughly; a text is held besides, and once more as a key. */
+/** Estimated size of a kept row. A string adds its length twice, as value and as key. */
 const ROW_BYTES = 120;
 
 function bytesOf(value: TagValue): number {
@@ -115,7 +116,7 @@ export class RowList implements Aggregator {
     return Array.from({ length: slots }, (_, slot) => this.#list(slot)).flat();
   }
 
-  /** Whether the row stays for now. */
+  /** Returns whether the row is kept, at least until a better one evicts it. */
   #insert(slot: number, value: TagValue, time: number, origin: number): boolean {
     const { most, rank, isDistinct, takesNull } = this.#rule;
     if (value === null && !takesNull) return false;
@@ -146,7 +147,7 @@ function copied(value: TagValue): TagValue {
   return value instanceof Uint8Array ? value.slice() : value;
 }
 
-/** The declaration of a function that gives some of the rows. */
+/** Defines a function that returns a subset of the rows. */
 export function rowListFunction(
   parts: Pick<FunctionDefinition, 'name' | 'parameters' | 'optional'> & {
     readonly doc: Omit<FunctionDefinition['doc'], 'statistics'>;

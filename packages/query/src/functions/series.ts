@@ -1,13 +1,13 @@
 /**
- * Functions of neighbouring rows: for each row of a table, in time order, a value that depends on the rows before it. They
- * run as a kind of projection (`exec/run-series.ts`), so that there is no state to merge.
+ * Series functions compute, for each row of a table in time order, a value that depends on the
+ * preceding rows. They run like a projection (`exec/run-series.ts`), so there is no state to merge.
  */
 import type { SqlType } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import type { FunctionDefinition, FunctionDoc, ParameterKind, Series } from './aggregator.ts';
 import { isNumeric } from './types.ts';
 
-/** What differs from one series function to another. */
+/** The parts of a definition that differ between series functions. */
 export interface SeriesParts {
   readonly name: string;
   readonly parameters?: readonly ParameterKind[];
@@ -19,7 +19,7 @@ export interface SeriesParts {
   readonly start: (call: FunctionCall) => Series;
 }
 
-/** The declaration of a series function. */
+/** Defines a series function. */
 export function seriesFunction(parts: SeriesParts): FunctionDefinition {
   const { name, doc, parameters = [], optional = 0, accepts = isNumeric, refusal } = parts;
   return {

@@ -1,4 +1,6 @@
-/** `unique`, `tail`, `sample`: values of some of the rows, each with its time. */
+/**
+ * `unique`, `tail` and `sample`: functions that return a subset of the rows, each with its time.
+ */
 import type { TagValue } from '@tdnode/common';
 import { rowListFunction } from './row-list.ts';
 import { keyOf } from './value-key.ts';
@@ -59,7 +61,10 @@ export const sample = rowListFunction({
 
 const scratch = new DataView(new ArrayBuffer(8));
 
-/** A number that looks random and is the same for the same row, so that samples of parts make one of the whole. */
+/**
+ * A pseudo-random rank that depends only on the row, so that samples of parts merge into a sample
+ * of the whole.
+ */
 function luckOf(time: number, value: TagValue): number {
   scratch.setFloat64(0, time);
   let hash = Math.imul(scratch.getInt32(0) ^ 0x9e3779b9, 0x85ebca6b) ^ scratch.getInt32(4);

@@ -1,7 +1,8 @@
 /**
- * Each function: whole = split. Rows are divided at random places over several aggregators, their partial
- * states travel as batches and are merged in any order; the result must be that of one aggregator over all
- * rows. Statistics, where a function takes them, must say the same as the rows.
+ * Splitting the rows must not change any function's result. Rows are divided at random over several
+ * aggregators, whose partial states are encoded as batches and merged in any order; the result must
+ * equal that of one aggregator over all rows. Block statistics, if a function uses them, must give
+ * the same result as the rows.
  */
 import {
   SqlType,
@@ -77,7 +78,7 @@ function valuesOf(type: SqlType): fc.Arbitrary<TagValue> {
   return fc.option(some[type]!, { nil: null, freq: 4 });
 }
 
-/** What a function takes: sums that do not fit are refused, be it those of a part of the rows. */
+/** Input values for a function. Sums must not overflow, even for a subset of the rows. */
 function inputOf(name: string, type: SqlType): fc.Arbitrary<TagValue> {
   const values = valuesOf(type);
   // Two bits stay fixed, so that the result is never the pattern reserved for NULL.
@@ -111,7 +112,7 @@ function plain(aggregator: Aggregator): unknown[] {
         ? BigInt(Math.round(value * 1e6))
         : value;
   });
-  // Which of equal values stays depends on the order of merging; the values do not.
+  // Which of several equal values is kept depends on the merge order; the values do not.
   return aggregator.entrySlots === undefined ? values : values.map(String).sort();
 }
 
@@ -141,7 +142,7 @@ function filled(
   return aggregator;
 }
 
-/** A partial state after its travel. */
+/** A partial state after encoding and decoding. */
 function sent(aggregator: Aggregator): {
   readonly rows: number;
   readonly columns: readonly Vector[];
@@ -151,7 +152,7 @@ function sent(aggregator: Aggregator): {
 }
 
 test.each(cases.flatMap(([name, types]) => types.map((type): [string, SqlType] => [name, type])))(
-  '%s of type %i: whole = split',
+  '%s of type %i: merged partial states give the same result',
   (name, type) => {
     const call = callOf(name, type);
     fc.assert(
@@ -179,7 +180,10 @@ test.each(cases.flatMap(([name, types]) => types.map((type): [string, SqlType] =
   },
 );
 
-/** Sums of doubles depend on the order of their terms in the last digits: ±2 millionths are the same. */
+/**
+ * The last digits of a floating-point sum depend on the order of its terms, so differences of ±2
+ * millionths are ignored.
+ */
 function roundedIfFloat(values: unknown[]): unknown[] {
   return values.map((value) =>
     typeof value === 'bigint' ? (value + (value < 0n ? -4n : 4n)) / 10n : value,
@@ -197,7 +201,7 @@ function divide(rows: number, cuts: readonly number[]): [number, number][] {
 }
 
 const withStats = cases.filter(([name]) => findFunction(name)!.doc.statistics !== 'none');
-test.each(withStats)('%s: statistics say what the rows say', (name) => {
+test.each(withStats)('%s: block statistics give the same result as the rows', (name) => {
   const call = callOf(name, SqlType.INT);
   fc.assert(
     fc.property(
@@ -255,7 +259,7 @@ test.each(
       ? []
       : types.map((type): [string, SqlType] => [name, type]),
   ),
-)('%s of type %i: the state of all rows has the result', (name, type) => {
+)('%s of type %i: resultOf a complete state equals the result', (name, type) => {
   const call = callOf(name, type);
   fc.assert(
     fc.property(fc.array(inputOf(name, type), { minLength: 1, maxLength: 9 }), (values) => {

@@ -1,4 +1,4 @@
-/** `spread(column)`: greatest minus least, in doubles; also of times. */
+/** `spread(column)`: the maximum minus the minimum, in doubles. Also accepts timestamps. */
 import {
   SqlType,
   precisionOfTicks,
@@ -15,10 +15,10 @@ import { asNumbers, maxNumber, minNumber } from './ranges.ts';
 import { isOnNumberLine } from './types.ts';
 
 class Spread implements Aggregator {
-  /** Infinity: nothing yet. */
+  /** Infinity until the slot has a value. */
   #least: Float64Array = new Float64Array(0);
   #greatest: Float64Array = new Float64Array(0);
-  /** Undefined: the values are plain numbers. */
+  /** Undefined unless the input is the primary timestamp. */
   readonly #times: TimeArithmetic | undefined;
 
   constructor(call: FunctionCall) {
@@ -97,7 +97,7 @@ class TickSpread implements Aggregator {
     for (const end of this.#ends) end.add(slot, input, range, 0);
   }
 
-  /** Statistics are doubles too. */
+  /** Block statistics are doubles, so they would be rounded too. */
   addStats(): boolean {
     return false;
   }

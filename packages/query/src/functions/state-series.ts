@@ -3,7 +3,7 @@ import { SqlType, precisionOfTicks, timeArithmetic } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
 import { seriesFunction } from './series.ts';
 
-/** Names of comparisons; a call has the number of one. */
+/** The comparison operators. A call's parameter is an index into this list. */
 export const STATE_OPERATORS = ['lt', 'gt', 'le', 'ge', 'ne', 'eq'];
 const TESTS: readonly ((a: number | bigint, b: number) => boolean)[] = [
   (a, b) => a < b,
@@ -17,7 +17,7 @@ const TESTS: readonly ((a: number | bigint, b: number) => boolean)[] = [
 const NOT_HELD = -1;
 const OPERATORS = "`'lt' 'gt' 'le' 'ge' 'ne' 'eq'`";
 
-/** A FLOAT is compared with the FLOAT that the bound would be, as in `where`. */
+/** For a FLOAT column the bound is rounded to FLOAT, as in `where`. */
 function testOf({ parameters, type }: FunctionCall): (value: number | bigint) => boolean {
   const test = TESTS[parameters[0]!]!;
   const bound = type === SqlType.FLOAT ? Math.fround(parameters[1]!) : parameters[1]!;

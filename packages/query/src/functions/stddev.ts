@@ -1,6 +1,7 @@
 /**
- * Standard deviation and variance, of a population or a sample. State: count, mean and sum of squared distances from the mean;
- * two states merge as Chan, Golub and LeVeque give it, so that large means do not eat the digits.
+ * Standard deviation and variance, of a population or a sample. The state is the count, the mean
+ * and the sum of squared deviations. States merge by the formula of Chan, Golub and LeVeque, which
+ * stays accurate for large means.
  */
 import { SqlType } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
@@ -74,8 +75,9 @@ class Dispersion implements Aggregator {
   }
 
   /**
-   * One pass over distances from the first value: as it is one of the values, the squares are at least its own
-   * distance's from the mean, so that what is taken off at the end leaves all but log₂ of the count of the digits.
+   * The one-pass shifted-data algorithm, with the first value as the shift. Since the shift is one
+   * of the values, its own squared deviation is part of the result, so the final subtraction loses
+   * at most about log₂(count) bits.
    */
   #addDense(slot: number, data: Float64Array, from: number, to: number): void {
     const base = data[from]!;

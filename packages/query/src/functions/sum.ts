@@ -1,9 +1,9 @@
 /**
- * `sum(column)`: of integers a BIGINT (UBIGINT of unsigned ones) that is exact, or refused where 64 bits do not hold it; of
- * FLOAT and DOUBLE a DOUBLE.
+ * `sum(column)`: an exact BIGINT for integers (UBIGINT for unsigned ones), with an error on
+ * overflow, and a DOUBLE for FLOAT and DOUBLE.
  *
- * Integer sums are kept in a double while they fit ±2⁵³ and overflow into a BigInt, so that the usual
- * path never makes one.
+ * Integer sums stay in a double while they are within ±2⁵³ and carry into a BigInt beyond that, so
+ * the common path allocates none.
  */
 import { SqlType, isFloatType, isUnsignedType, isWideType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
@@ -17,7 +17,7 @@ import { wholeResult } from './whole-result.ts';
 const MAX_EXACT = 2 ** 53;
 
 class FloatSum implements Aggregator {
-  /** NaN: nothing yet. */
+  /** NaN until the slot has a value. */
   #sums: Float64Array = new Float64Array(0);
 
   grow(slots: number): void {
@@ -68,9 +68,9 @@ class FloatSum implements Aggregator {
 class IntegerSum implements Aggregator {
   readonly #isWide: boolean;
   readonly #unsigned: boolean;
-  /** The part within ±2⁵³; NaN: nothing yet. */
+  /** The part within ±2⁵³; NaN until the slot has a value. */
   #sums: Float64Array = new Float64Array(0);
-  /** What did not fit, by slot. */
+  /** The part that did not fit in the double, by slot. */
   readonly #carried = new Map<number, bigint>();
 
   constructor(call: FunctionCall) {
@@ -127,7 +127,7 @@ class IntegerSum implements Aggregator {
     return sum === sum;
   }
 
-  /** Throws TaosError where a sum does not fit, be it that of one vnode's rows. */
+  /** Throws TaosError if a sum overflows 64 bits, even if it is only one vnode's partial sum. */
   result(slots: number): Vector {
     if (this.#carried.size === 0) {
       return { kind: 'f64', data: this.#sums.subarray(0, slots), nullCount: -1 };

@@ -91,7 +91,7 @@ const byName = new Map<string, FunctionDefinition>(
   ),
 );
 
-/** The function's declaration, or undefined when there is none such. */
+/** The definition for a function name or alias; undefined if it is unknown. */
 export function findFunction(name: string): FunctionDefinition | undefined {
   return byName.get(name);
 }

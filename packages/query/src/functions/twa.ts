@@ -1,9 +1,10 @@
 /**
- * `twa(column)`: the mean weighted by time, the area under the straight lines between neighbouring values divided
- * by the time between first and last. In windows of fixed places the lines go on to the window's first and last
- * tick, as far as the neighbouring windows' values tell; not so where windows overlap. NULL is left out.
+ * `twa(column)`: the time-weighted average, which is the area under the linear interpolation of the
+ * non-NULL values divided by the time between the first and the last. With interval windows that do
+ * not overlap, the interpolation extends to the window's first and last tick if the adjacent
+ * windows have values.
  *
- * State: time and value of the first and of the last row, and the area between them.
+ * The state is the time and value of the first and last row, and the area between them.
  */
 import {
   SqlType,
@@ -23,7 +24,7 @@ interface Point {
 }
 
 class TimeWeightedAverage implements Aggregator {
-  /** NaN: nothing yet. */
+  /** NaN until the slot has a value. */
   #firstTimes: Float64Array = new Float64Array(0);
   #firstValues: Float64Array = new Float64Array(0);
   #lastTimes: Float64Array = new Float64Array(0);
@@ -111,7 +112,7 @@ class TimeWeightedAverage implements Aggregator {
 
   link(slots: readonly number[], bounds: (slot: number) => readonly [number, number]): void {
     const filled = slots.filter((slot) => this.hasResult(slot));
-    // As the rows are, before anything is moved to a window's edge.
+    // Snapshot the original points before any is moved to a window boundary.
     const firsts = filled.map((slot) => this.#first(slot));
     const lasts = filled.map((slot) => this.#last(slot));
     filled.forEach((slot, i) => {

@@ -1,7 +1,7 @@
-/** Which column types functions take. */
+/** Predicates for the column types that functions accept. */
 import { SqlType, sqlTypes } from '@tdnode/common';
 
-/** Integers, FLOAT, DOUBLE: what can be added up. */
+/** Integers, FLOAT and DOUBLE: the types that can be summed. */
 export function isNumeric(type: SqlType): boolean {
   switch (sqlTypes[type].family) {
     case 'signed':

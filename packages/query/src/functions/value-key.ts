@@ -1,10 +1,10 @@
 /** Single values as keys of maps and sets, and as JSON: equal values have equal keys. */
 import type { TagValue } from '@tdnode/common';
 
-/** Whole numbers are bigints only where doubles do not hold them; texts are their bytes, one character each. */
+/** An integer is a bigint only if a double cannot represent it. A string is its bytes in latin1. */
 export type Key = number | bigint | string;
 
-/** Bytes that a key holds in a map, roughly. */
+/** The estimated size of a key in a map. */
 export function keyBytes(key: Key): number {
   return 40 + (typeof key === 'string' ? key.length : 0);
 }
@@ -25,13 +25,16 @@ export function valueOfKey(key: Key): Exclude<TagValue, null> {
   return typeof key === 'string' ? Buffer.from(key, 'latin1') : key;
 }
 
-/** Numbers as they are, texts behind a `t`, wide integers behind an `i`. */
+/**
+ * The JSON form of a key: a number as it is, a string prefixed with `t`, a bigint prefixed with
+ * `i`.
+ */
 export function writtenKey(key: Key): number | string {
   if (typeof key === 'number') return key;
   return typeof key === 'string' ? `t${key}` : `i${key}`;
 }
 
-/** The reverse of `writtenKey`. */
+/** The inverse of `encodeKey`. */
 export function readKey(written: number | string): Key {
   if (typeof written === 'number') return written;
   const rest = written.slice(1);

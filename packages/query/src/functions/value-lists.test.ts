@@ -1,4 +1,4 @@
-/** Many lists that grow side by side are what plain arrays would be, however long each gets. */
+/** Many lists that grow side by side behave like plain arrays, at any length. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { numbersOf, ValueLists } from './value-lists.ts';
@@ -38,7 +38,7 @@ test('append, clear, read', () => {
   );
 });
 
-test('a few values hold little: most queries have one list', () => {
+test('a few values use little memory, since most queries have one list', () => {
   const lists = new ValueLists();
   lists.grow(1);
   lists.append(0, Float64Array.of(1, 2, 3), 0, 3);

@@ -1,36 +1,42 @@
-/**
- * Values of a column, all of them, a list a slot: what percentiles need. NULL is left out. Short lists lie together in blocks: there may
- * be nearly as many as rows, and an array of its own would cost each 200 bytes and the garbage collector its time.
- */
 import type { StrVector } from '@tdnode/common';
 import { grown, grownInts } from './aggregator.ts';
 
-/** Most numbers of a block; the first has few, each further one twice as many as the one before: most queries have one list. */
+/**
+ * The largest block, in numbers. Blocks start small and double, since most queries have only one
+ * list.
+ */
 const BLOCK = 65_536;
 const FIRST_BLOCK = 64;
-/** Numbers of the longest list that lies in a block. */
+/** The largest capacity of a list that is stored in a block. */
 const SHORT = 1024;
-/** Room of a list's first numbers; it doubles. */
+/** The initial capacity of a list, which then doubles. */
 const FIRST = 4;
-/** Numbers up to this count are copied one by one sooner. */
+/** Up to this count, a loop copies faster than `set`. */
 const FEW = 16;
 
 const NOWHERE = new Float64Array(0);
 
-/** See the head of this file. */
+/**
+ * A growable list of non-NULL numbers per slot, as percentiles need. Short lists share blocks:
+ * there may be nearly as many lists as rows, and a separate array would cost each 200 bytes and GC
+ * time.
+ */
 export class ValueLists {
   #lengths: Float64Array = new Float64Array(0);
-  /** Numbers that the list has room for; -1: it was never used. */
+  /** The capacity of each list; -1 if it was never used. */
   #rooms: Int32Array = new Int32Array(0);
-  /** Where a short list begins: `BLOCK` times the number of its block, and its place there. */
+  /**
+   * The address of a short list: `MAX_BLOCK_LENGTH` times its block number, plus its offset in the
+   * block.
+   */
   #places: Float64Array = new Float64Array(0);
   readonly #long = new Map<number, Float64Array>();
   readonly #blocks: Float64Array[] = [];
-  /** Where the last block is free from. */
+  /** The first free offset of the last block. */
   #end = 0;
-  /** Places that lists grew out of, by their room. */
+  /** Free lists: the addresses that lists have vacated, by capacity. */
   readonly #left = new Map<number, number[]>();
-  /** The array of the list that was opened last, and where it begins there. */
+  /** The array of the list that was opened last, and the list's offset in it. */
   #array: Float64Array = NOWHERE;
   #base = 0;
   heldBytes = 0;
@@ -45,13 +51,16 @@ export class ValueLists {
     return this.#lengths[slot]!;
   }
 
-  /** The values of a slot, as they came; the caller may reorder them. Good until the next `append`. */
+  /**
+   * The values of a slot in arrival order. The caller may reorder them. Valid until the next
+   * `append`.
+   */
   values(slot: number): Float64Array {
     this.#open(slot);
     return this.#array.subarray(this.#base, this.#base + this.#lengths[slot]!);
   }
 
-  /** Empties a slot, and gives its memory back. */
+  /** Empties a slot and frees its storage. */
   clear(slot: number): void {
     this.#giveBack(slot, this.#rooms[slot]!, this.#places[slot]!);
     this.#lengths[slot] = 0;
@@ -77,7 +86,10 @@ export class ValueLists {
     this.#lengths[slot] = at - this.#base;
   }
 
-  /** The lists as strings (`numbersOf` reads them); `others` has what stands for some slots instead. */
+  /**
+   * Encodes the lists as strings, which `numbersOf` decodes. `others` overrides the content of some
+   * slots.
+   */
   toVector(slots: number, others: ReadonlyMap<number, Float64Array>): StrVector {
     const offsets = new Uint32Array(slots + 1);
     for (let slot = 0; slot < slots; slot++)
@@ -117,7 +129,7 @@ export class ValueLists {
     }
   }
 
-  /** Opens a list that has room for `length` numbers. */
+  /** Opens a list, growing it to a capacity of at least `length`. */
   #reserve(slot: number, length: number): void {
     this.#open(slot);
     const room = this.#rooms[slot]!;
@@ -135,7 +147,7 @@ export class ValueLists {
     for (let i = 0; i < used; i++) this.#array[this.#base + i] = array[base + i]!;
   }
 
-  /** A list has left its place, or ended. */
+  /** Frees the storage of a list that has moved or been cleared. */
   #giveBack(slot: number, room: number, place: number): void {
     if (room > SHORT) {
       this.heldBytes -= room * 8;
@@ -168,12 +180,12 @@ export class ValueLists {
   }
 }
 
-/** Numbers as bytes of a string vector, and back (a copy: bytes may lie unaligned). */
+/** A byte view of the numbers, for a string vector. */
 export function bytesOf(values: Float64Array): Uint8Array {
   return new Uint8Array(values.buffer, values.byteOffset, values.byteLength);
 }
 
-/** The reverse of `bytesOf`. */
+/** The inverse of `bytesOf`. It copies, since the bytes may be unaligned. */
 export function numbersOf(bytes: Uint8Array): Float64Array {
   const values = new Float64Array(bytes.length >> 3);
   bytesOf(values).set(bytes);

@@ -17,13 +17,13 @@ function sumOf(...values: bigint[]): Vector {
   return aggregator.result(1);
 }
 
-test('a sum is exact up to the greatest BIGINT, and refused beyond', () => {
+test('a sum is exact up to the largest BIGINT, and fails beyond it', () => {
   expect(sumOf(MOST - 5n, 5n)).toMatchObject({ data: BigInt64Array.of(MOST) });
   expect(sumOf(MOST, 5n, -6n)).toMatchObject({ data: BigInt64Array.of(MOST - 1n) });
   expect(() => sumOf(MOST, 1n)).toThrow('sum out of range');
 });
 
-test('so are running sums and differences', () => {
+test('running sums and differences are exact, and fail on overflow', () => {
   const running = csum.start!(call(SqlType.BIGINT));
   expect(running.next(MOST, 0)).toBe(MOST);
   expect(() => running.next(1, 1)).toThrow('csum out of range');

@@ -1,10 +1,16 @@
-/** Whole numbers that a function computed and that its type may not hold: refused, for what is left of them would be another number. */
+/**
+ * The overflow check of integer results. A truncated result would be a wrong number, so overflow is
+ * an error.
+ */
 import { invalidOperation, sqlTypes, typeName, type SqlType } from '@tdnode/common';
 
-/** The types of such results. */
+/** The types that integer results can have. */
 export type WholeType = typeof SqlType.INT | typeof SqlType.BIGINT | typeof SqlType.UBIGINT;
 
-/** The value; throws TaosError where `type` does not hold it. `name`: the function's. */
+/**
+ * Returns `value`, or throws TaosError if it overflows `type`. `name` is the function's name, for
+ * the message.
+ */
 export function wholeResult(name: string, value: bigint, type: WholeType): bigint {
   const [least, most] = sqlTypes[type].range!;
   if (value >= least && value <= most) return value;

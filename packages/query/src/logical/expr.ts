@@ -59,21 +59,30 @@ export function newField(name: string, { type, bytes }: ValueType): Field {
   return { kind: 'field', id: ++lastId, name, type, bytes };
 }
 
-/** A computed column is made for a whole block of rows: a longer text in each would take hundreds of MB. */
+/**
+ * The longest string that an expression may compute. A computed column is materialized for a whole
+ * block, so longer ones would take hundreds of MB.
+ */
 const MAX_TEXT_BYTES = 65_536;
 const NO_TABLE = { name: '', tag: (): null => null };
 
-/** A call that was made, and what stands for it: itself or its value. */
+/** An interned call, and the expression that represents it: itself or its folded value. */
 interface KnownCall {
   readonly call: Call;
   readonly result: Expr;
 }
 
-/** Makes the expressions of one statement. Calls are type-checked, and folded if their arguments are constant. */
+/**
+ * Creates and interns the expressions of one statement. Calls are type-checked, and folded if their
+ * arguments are constant.
+ */
 export class Exprs {
   readonly precision: Precision;
   readonly zone: string;
-  /** By value, and calls by a hash of their arguments: building string keys took a quarter of the time of binding a condition. */
+  /**
+   * Constants are interned by value and calls by a hash of their arguments; string keys would add a
+   * third to the time of binding a condition.
+   */
   readonly #constants = new Map<Key | null, Constant[]>();
   readonly #calls = new Map<number, KnownCall[]>();
 
@@ -188,7 +197,10 @@ export class Exprs {
     return this.mapper((part) => byField.get(part));
   }
 
-  /** The executable form. `leafOf` tells which parts are read instead of computed, and must know every field. */
+  /**
+   * Compiles an expression. `leafOf` returns the step for each part that is read instead of
+   * computed, and must cover every field.
+   */
   program(expr: Expr, leafOf: (part: Expr) => Step | undefined): Program {
     const steps: Step[] = [];
     const places = new Map<Expr, number>();
@@ -291,7 +303,7 @@ export function isJunction(name: 'and' | 'or', expr: Expr): boolean {
   );
 }
 
-/** The conditions that all have to hold. */
+/** The conjuncts of a condition. */
 export function conjunctsOf(expr: Expr | undefined): Expr[] {
   return operandsOf('and', expr);
 }

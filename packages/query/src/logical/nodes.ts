@@ -36,7 +36,7 @@ export type LogicalNode =
   | LimitNode
   | SetNode;
 
-/** Where a table has the values of a field. */
+/** The origin of a field's values in a table. */
 export type Source =
   | { readonly kind: 'time' | 'tbname' }
   | { readonly kind: 'column' | 'tag'; readonly colId: number };
@@ -51,7 +51,7 @@ export interface ScanNode {
   readonly filter: Expr | undefined;
   /** By the time or by the table's name. */
   readonly order: SortKey | undefined;
-  /** No more rows than these are needed: in all, and of each table. */
+  /** The most rows that are needed: in total, and per table. */
   readonly limit: number | undefined;
   readonly tableLimit: number | undefined;
 }
@@ -76,7 +76,10 @@ export interface ProjectNode {
   readonly outputs: readonly Named[];
 }
 
-/** One row per group and time window; one per entry for `top` and its like. Without keys and windows, there is always one group. */
+/**
+ * One row per group and time window, or per entry for functions such as `top`. Without keys and
+ * windows, there is always one group.
+ */
 export interface AggregateNode {
   readonly kind: 'aggregate';
   readonly input: LogicalNode;
@@ -85,13 +88,16 @@ export interface AggregateNode {
   readonly calls: readonly AggregateCall[];
   /** Values of the row that the first selector takes. */
   readonly companions: readonly Named[];
-  /** What orders the rows of a group; undefined: their arrival. */
+  /** The time that orders the rows of a group; undefined for arrival order. */
   readonly time: Expr | undefined;
   /** A row in which no call has a result is left out; a count of 0 is no result. */
   readonly dropsEmptyRows: boolean;
   readonly order: AggregateOrder;
   readonly windowLimit: WindowLimit | undefined;
-  /** Functions of consecutive rows follow each table of a group by itself, not the group's rows merged by time. */
+  /**
+   * Functions of consecutive rows follow each table of a group separately, not the group's rows
+   * merged by time.
+   */
   readonly followsTables: boolean;
   readonly interp: Interpolation | undefined;
   /** Only rows of this range are aggregated, but calls may use the last row before it. */
@@ -134,9 +140,9 @@ export interface WindowNode {
   readonly partitionBy: readonly Expr[];
   readonly orderBy: readonly SortKey[];
   readonly calls: readonly WindowCall[];
-  /** A row in which every result is NULL is left out, as `diff` and its like have it. */
+  /** A row in which every result is NULL is dropped, as series functions such as `diff` require. */
   readonly dropsEmptyRows: boolean;
-  /** No more rows than these are needed of each partition. */
+  /** The most rows that are needed per partition. */
   readonly limit: number | undefined;
 }
 
@@ -195,7 +201,7 @@ export interface SortNode {
   readonly kind: 'sort';
   readonly input: LogicalNode;
   readonly keys: readonly SortKey[];
-  /** No more rows than these are needed. */
+  /** The most rows that are needed. */
   readonly limit: number | undefined;
 }
 

@@ -1,4 +1,6 @@
-/** What is known of the rows of a logical node: their fields, which of them may be NULL, and their order. */
+/**
+ * Derived properties of a logical node: its fields, their nullability, and the order of its rows.
+ */
 import { findFunction } from '../functions/table.ts';
 import { conjunctsOf, fieldsIn, isVolatile, notNullOperand } from './expr.ts';
 import type { Expr, Field, Named } from './expr.ts';
@@ -75,7 +77,9 @@ function isBound({ window }: Pick<AggregateNode, 'window'>, expr: Expr): boolean
   return expr === window?.start || expr === window?.end;
 }
 
-/** Rows with equal `groups` stand together, in no known order, and are sorted by `keys` among themselves. */
+/**
+ * Rows with equal `groups` are contiguous and sorted by `keys`. The groups are in no known order.
+ */
 export interface RowOrder {
   /** Empty: all rows are sorted by `keys`. */
   readonly groups: readonly Expr[];

@@ -1,4 +1,7 @@
-/** Comparisons with constants as closed ranges, and the range of time that conditions leave. */
+/**
+ * Converts comparisons with constants to closed ranges, and derives the time range that conditions
+ * imply.
+ */
 import { isFloatType, storedNanoseconds, ticksOfStored, type Precision } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import { MAX_TIME, MIN_TIME } from '../plan/all-time.ts';
@@ -136,7 +139,8 @@ function hullOf(condition: Expr, times: readonly Expr[], precision: Precision): 
   } else if (isJunction('or', condition)) {
     const hullOfSide = (at: number): TimeRange =>
       splitByTime(conjunctsOf(condition.args[at]), times, precision);
-    // The right side first: a long run of `or` nests to the left, and mostly says nothing of time.
+    // The right side first: a long chain of `or` nests to the left, and usually does not bound the
+    // time.
     const right = hullOfSide(1);
     if (right.from > MIN_TIME || right.to < MAX_TIME) parts = [hullOfSide(0), right];
   }

@@ -1,8 +1,8 @@
-/** The loops of `+ - * / %` in doubles. NULL is NaN, and so is the result of a division by 0. */
+/** Vectorized `+ - * / %` on doubles. NULL is NaN, and so is the result of a division by 0. */
 
 type Loop = (left: Float64Array, right: Float64Array, result: Float64Array, from: number) => void;
 
-/** Of each operator: from `from` to the end of `result`. */
+/** One loop per operator, over the rows from `from` to the end of `result`. */
 export const loops: { readonly [op: string]: Loop } & {
   readonly [op in '+' | '-' | '*' | '/' | '%']: Loop;
 } = {

@@ -1,25 +1,25 @@
-/** Which rows of a block a query wants: those in its time range that pass the filter. */
 import type { Condition, ScanPart } from '@tdnode/contracts';
 import { lowerBound, upperBound } from '../functions/ranges.ts';
 import type { ScanBlock } from '../scan.ts';
 import { RowFilter, isTextMissing, judgeBlock } from './filter.ts';
 
-/** The wanted rows: `[from, to)` of the block, or `selection[0, count)`. */
+/** The selected rows: `[from, to)` of the block, or `selection[0, count)`. */
 export interface WantedRows {
   from: number;
   to: number;
   /**
-   * Undefined: all of `[from, to)`. Ascending row numbers, overwritten by the next block; meaningless where
-   * only the count was asked for.
+   * Ascending row numbers, or undefined for all of `[from, to)`. Overwritten by the next block, and
+   * meaningless with `countsOnly`.
    */
   selection: Uint32Array | undefined;
   count: number;
-  /** All rows of the block, so that its statistics speak for them. */
+  /** All rows of the block are selected, so its statistics apply. */
   isWhole: boolean;
-  /** What finding them took: a test of a row counts 1. */
+  /** The cost of the selection in slice units: 1 per test and row. */
   units: number;
 }
 
+/** Selects the rows of a block that lie in the scan's time range and pass the filter. */
 export class BlockRowsFinder {
   readonly #countsOnly: boolean;
   #scan: ScanPart;
@@ -35,14 +35,17 @@ export class BlockRowsFinder {
     units: 0,
   };
 
-  /** `countsOnly`: how many rows are wanted will be asked, but not which. */
+  /** With `countsOnly`, the caller needs the number of selected rows but not their positions. */
   constructor(scan: ScanPart, condition?: Condition, countsOnly = false) {
     this.#scan = scan;
     this.#countsOnly = countsOnly;
     this.turnTo(scan, condition);
   }
 
-  /** Goes on with the blocks of another table; most tables of a query have the same condition, which is prepared once. */
+  /**
+   * Switches to another table. Most tables of a query have the same condition, so its filter is
+   * reused.
+   */
   turnTo(scan: ScanPart, condition: Condition | undefined): void {
     this.#scan = scan;
     if (condition === this.#condition) return;
@@ -51,7 +54,7 @@ export class BlockRowsFinder {
     this.#tests = this.#filter?.tests ?? 0;
   }
 
-  /** The wanted rows of a block; the object is reused. */
+  /** Selects the rows of a block. The returned object is reused. */
   find(block: ScanBlock): WantedRows {
     const rows = this.#rows;
     const { from, to } = this.#scan;

@@ -1,9 +1,10 @@
 /**
- * Windows by the clock on a zone's walls: days, weeks and months begin at their own date's midnight (plus an offset),
- * so that a day has 23 or 25 hours where clocks are changed.
+ * Windows that follow a time zone's wall clock. Days, weeks and months begin at local midnight
+ * (plus an offset), so a day has 23 or 25 hours at a DST transition.
  *
- * Windows are numbered. Where one begins is a time of the clock; when that was is asked of the zone: the first of two
- * such moments where clocks went back, the moment of the change where they skipped it.
+ * Windows are numbered, and each begins at a wall-clock time that the zone converts to an instant.
+ * An ambiguous time maps to its first occurrence, and a skipped time to the instant of the
+ * transition.
  */
 import {
   MS_PER_DAY,
@@ -19,11 +20,11 @@ import {
 import type { CalendarWindow, DayWindow } from '@tdnode/contracts';
 import type { WindowCutter } from './window-cutter.ts';
 
-/** Numbered windows; their times are milliseconds of the clock, as if it were UTC's. */
+/** Numbered windows over wall-clock times, given in milliseconds as if they were UTC. */
 interface ClockWindows {
-  /** The first window that holds the time. */
+  /** The first window that contains the time. */
   first(clock: number): number;
-  /** The last window that had begun at the time. */
+  /** The last window that begins at or before the time. */
   begun(clock: number): number;
   beginOf(window: number): number;
   endOf(window: number): number;
@@ -36,7 +37,7 @@ export function clockCutter(window: DayWindow | CalendarWindow): WindowCutter {
   const times = timeArithmetic(window.precision);
   const perMs = ticksPerSecond(window.precision) / 1000;
   const windows = window.kind === 'days' ? dayWindows(window, perMs) : monthWindows(window, perMs);
-  // What is shorter than a millisecond no clock shows.
+  // The sub-millisecond part, which is added outside the zone conversion.
   const beginRest = window.offset % perMs;
   const endRest = beginRest + (window.kind === 'days' ? window.width % perMs : 0);
   const clockAt = (ts: number): number => {
@@ -50,7 +51,7 @@ export function clockCutter(window: DayWindow | CalendarWindow): WindowCutter {
   return {
     overlaps: windows.overlaps,
     first(ts) {
-      // The clock alone misleads by one window in the hours around a change.
+      // Near a DST transition, the wall-clock time alone can be off by one window.
       let number = windows.first(clockAt(ts));
       while (endOf(number) <= ts) number++;
       while (endOf(number - 1) > ts) number--;
@@ -84,13 +85,13 @@ function monthWindows(window: CalendarWindow, perMs: number): ClockWindows {
   return { overlaps: false, first: begun, begun, beginOf, endOf: (number) => beginOf(number + 1) };
 }
 
-/** Months from year 0 to that of the clock's time. */
+/** The number of months from year 0 to a wall-clock time. */
 function monthOf(clock: number): number {
   const civil = civilFromDays(Math.floor(clock / MS_PER_DAY));
   return civilYear(civil) * 12 + civilMonth(civil) - 1;
 }
 
-/** The clock's time at which a month begins. */
+/** The wall-clock time at which a month begins. */
 function monthStart(month: number): number {
   const year = Math.floor(month / 12);
   return daysFromCivil(year, month - year * 12 + 1, 1) * MS_PER_DAY;

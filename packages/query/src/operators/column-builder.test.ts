@@ -1,9 +1,9 @@
-/** A value that is repeated stands in the column as if it had been appended row by row. */
+/** Appending a repeated value equals appending it row by row. */
 import { SqlType, isNullString } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { ColumnBuilder } from './column-builder.ts';
 
-test('texts are repeated across the growth of their memory, empty ones and NULL too', () => {
+test('repeats strings, including empty ones and NULL, across buffer growth', () => {
   const builder = new ColumnBuilder(3000, SqlType.BINARY);
   const runs = [
     ['abc', 700],

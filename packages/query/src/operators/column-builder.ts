@@ -1,12 +1,12 @@
-/**
- * Builds one output column piece by piece out of other vectors: runs of rows, selected rows, repeated
- * constants. A numeric column stays doubles until a 64-bit vector arrives that needs more.
- */
 import { isNullString, isStringType, isUnsignedType } from '@tdnode/common';
 import type { SqlType, StrVector, TagValue, Vector } from '@tdnode/common';
 
 const MIN_I64 = -(2n ** 63n);
 
+/**
+ * Builds one output column from row ranges, selected rows and repeated constants. A numeric column
+ * holds doubles until the first 64-bit integer is appended.
+ */
 export class ColumnBuilder {
   readonly #capacity: number;
   #rows = 0;
@@ -27,7 +27,6 @@ export class ColumnBuilder {
     return this.#rows;
   }
 
-  /** Bytes of string data held. */
   get byteSize(): number {
     return this.#strings?.length ?? 0;
   }
@@ -94,7 +93,7 @@ export class ColumnBuilder {
     }
   }
 
-  /** The column, sharing the builder's memory until the next `reset`. */
+  /** Returns the column, which shares the builder's memory until the next `reset`. */
   finish(): Vector {
     if (this.#isString) return this.#part().finish(this.#rows);
     if (this.#wide !== undefined) {
@@ -108,7 +107,10 @@ export class ColumnBuilder {
     return { kind: 'f64', data: this.#numbers.subarray(0, this.#rows), nullCount: -1 };
   }
 
-  /** Empties the builder. With `fresh` the vector handed out keeps its memory. */
+  /**
+   * Empties the builder. With `fresh` it allocates new memory, so the last finished vector stays
+   * valid.
+   */
   reset(fresh = false): void {
     this.#rows = 0;
     this.#wide = undefined;
@@ -133,7 +135,7 @@ export class ColumnBuilder {
     return this.#unsigned ? -1n : MIN_I64;
   }
 
-  /** Goes over to 64-bit integers, converting what is there. */
+  /** Switches to 64-bit integers, converting the existing rows. */
   #widen(): BigInt64Array {
     if (this.#wide !== undefined) return this.#wide;
     const wide = new BigInt64Array(this.#capacity);
@@ -171,7 +173,7 @@ class StringPart {
     this.#offsets[row + 1] = this.length;
   }
 
-  /** Appends one value `count` times: what is written already is doubled. */
+  /** Appends one value `count` times, doubling the copied region at each step. */
   repeat(row: number, value: Uint8Array | undefined, count: number): void {
     if (value === undefined) {
       for (let i = 0; i < count; i++) this.append(row + i, undefined);

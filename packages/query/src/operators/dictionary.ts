@@ -1,25 +1,26 @@
 /**
- * Different byte strings, numbered from 0 in order of appearance. They stand one behind the other in one buffer and are found
- * by open addressing: a million of them are a few objects to the garbage collector.
+ * Interns byte strings, numbering them from 0 in order of appearance. They are concatenated in one
+ * buffer and found by open addressing, so a million strings are only a few objects to the garbage
+ * collector.
  */
-
-/** See the head of this file. */
 export class Dictionary {
   #bytes = new Uint8Array(256);
-  /** Where each string begins; one more, where the last ends. */
+  /** The start of each string, followed by the end of the last. */
   #starts = new Uint32Array(17);
   #hashes = new Int32Array(16);
-  /** Number + 1 by hash, 0 where free; a power of two long, at most half full. */
+  /**
+   * Hash table of number + 1, with 0 for a free bucket. Its length is a power of two, and it is at
+   * most half full.
+   */
   #table = new Int32Array(32);
   #size = 0;
 
-  /** Bytes held. */
   get byteSize(): number {
     const { length } = this.#hashes;
     return this.#bytes.length + length * 8 + this.#table.length * 4;
   }
 
-  /** The number of `source[from, to)`; a new one is copied. */
+  /** Returns the number of `source[from, to)`, adding a copy if it is new. */
   number(source: Uint8Array, from: number, to: number): number {
     const hash = hashBytes(source, from, to);
     const at = this.#placeOf(hash, source, from, to);
@@ -33,7 +34,7 @@ export class Dictionary {
     return this.#table[this.#placeOf(hashBytes(source, from, to), source, from, to)]! - 1;
   }
 
-  /** Where the string stands in the table, or would. */
+  /** The bucket of the string, or the free bucket where it belongs. */
   #placeOf(hash: number, source: Uint8Array, from: number, to: number): number {
     const table = this.#table;
     const mask = table.length - 1;
@@ -45,7 +46,7 @@ export class Dictionary {
     return at;
   }
 
-  /** A string; a view that nobody may change. */
+  /** The string with this number, as a view that must not be modified. */
   bytes(number: number): Uint8Array {
     return this.#bytes.subarray(this.#starts[number], this.#starts[number + 1]);
   }

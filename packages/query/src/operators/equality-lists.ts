@@ -1,22 +1,21 @@
-/**
- * Long lists of numbers that a column is compared with, `a = 1 or a = 2 or …` and `a <> 1 and a <> 2 and …`: a row is looked up in
- * such a list once, instead of being compared with each.
- */
 import type { Condition } from '@tdnode/contracts';
 
-/** From so many numbers on a look-up is cheaper. */
+/** The list length from which a lookup is cheaper. */
 const LONG = 16;
 
-/** The numbers that a column is to have, or not to have. */
+/** The numbers that a column must equal, or must differ from. */
 export interface EqualityList {
-  /** Of the column. */
+  /** The column's position in the scan. */
   readonly index: number;
   readonly numbers: ReadonlySet<number>;
 }
 
-/** See the head of this file. */
+/**
+ * Finds long lists of comparisons of one column with numbers, such as `a = 1 or a = 2 or …` and
+ * `a <> 1 and a <> 2 and …`, so that a row costs one set lookup instead of a comparison per number.
+ */
 export class EqualityLists {
-  /** Means the same; the tests of each list are the only parts of a condition of their own. */
+  /** An equivalent condition, in which the tests of each list form a node of their own. */
   readonly condition: Condition;
   readonly #lists = new Map<Condition, EqualityList>();
 
@@ -24,12 +23,12 @@ export class EqualityLists {
     this.condition = this.#grouped(condition);
   }
 
-  /** The list that a condition is. */
+  /** The list that this node of `condition` represents, if any. */
   of(condition: Condition): EqualityList | undefined {
     return this.#lists.get(condition);
   }
 
-  /** How many tests a row takes; a look-up counts as that many. */
+  /** The cost of a condition per row, in tests. A lookup counts as `MIN_LIST_LENGTH`. */
   testsOf(condition: Condition): number {
     if (condition.kind !== 'and' && condition.kind !== 'or') return 1;
     if (this.#lists.has(condition)) return LONG;
@@ -69,7 +68,7 @@ export class EqualityLists {
   }
 }
 
-/** Column and number of `a = 7` in an `or`, of `a <> 7` in an `and`. */
+/** The column and number of `a = 7` in an `or`, or of `a <> 7` in an `and`. */
 function equalityOf(
   part: Condition,
   kind: 'and' | 'or',

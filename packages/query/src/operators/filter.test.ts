@@ -45,7 +45,7 @@ const range: fc.Arbitrary<Condition> = fc
   }));
 const many = (part: fc.Arbitrary<Condition>, kind: 'and' | 'or'): fc.Arbitrary<Condition> =>
   fc.array(part, { minLength: 1, maxLength: 4 }).map((parts) => ({ kind, parts }));
-/** Long enough to be looked up in. */
+/** Long enough to be evaluated by a set lookup. */
 const list = fc
   .record({
     index: fc.constantFrom(0, 1),
@@ -82,7 +82,7 @@ function passes(condition: Condition, row: readonly number[]): boolean {
   return x === x && (x >= tested.low && x <= tested.high) !== tested.negated;
 }
 
-test('selecting and counting find the rows that pass one by one', () => {
+test('select and count agree with testing each row', () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(value, value), { minLength: 1, maxLength: 200 }),

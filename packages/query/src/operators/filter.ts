@@ -1,13 +1,13 @@
 /**
- * Filtering the rows of a block by conditions on columns. First the block's statistics are asked whether
- * all rows or none pass; only then columns are decoded, and the selection is made: the row numbers that
- * pass, ascending.
+ * Filters the rows of a block by conditions on columns. Block statistics are checked first for
+ * whether all rows or none pass. Only then are columns decoded to build the selection: the
+ * ascending numbers of the rows that pass.
  *
- * Ranges of numbers select directly, and of several tests joined by `and` each looks only at what the ones
- * before have left; a column is not decoded when nothing is left, nor for a test that all rows of the block
- * pass. Where the block can test ranges by itself nothing is decoded to find the rows, and nothing at all of a block without any.
- * Everything else makes a mask of one byte a row, loop by loop over plain arrays. Where only the number of rows is asked for, it is
- * counted without a selection.
+ * Numeric ranges select rows directly, and each conjunct tests only the rows that the previous ones
+ * kept. A column is not decoded if no rows remain, or if the whole block passes its test. If the
+ * block can test ranges on its encoded data, no column is decoded to find the rows. Any other
+ * condition is evaluated to a mask of one byte per row. If only the count is needed, no selection
+ * is built where that can be avoided.
  */
 import { isNullString, matchesLike, type StrVector, type Vector } from '@tdnode/common';
 import type { Condition, Test } from '@tdnode/contracts';
@@ -25,7 +25,7 @@ import {
 
 export type Verdict = 'all' | 'none' | 'some';
 
-/** What statistics alone say of a filter over a whole block. */
+/** Decides from statistics alone whether all, none or some rows of a block pass. */
 export function judgeBlock(condition: Condition, block: ScanBlock): Verdict {
   switch (condition.kind) {
     case 'constant':
@@ -73,7 +73,10 @@ function judgeTest(test: Test, index: number, block: ScanBlock): Verdict {
   return stats.nullCount === 0 && (test.negated ? isOutside : isInside) ? 'all' : 'some';
 }
 
-/** Whether no row of a block passes, since it has none of the texts that a condition asks for. Reads the block. */
+/**
+ * Whether no row can pass, because the block contains none of the strings that the condition
+ * requires. Reads the block.
+ */
 export function isTextMissing(condition: Condition, block: ScanBlock): boolean {
   switch (condition.kind) {
     case 'and':
@@ -90,13 +93,18 @@ export function isTextMissing(condition: Condition, block: ScanBlock): boolean {
   }
 }
 
-/** Scratch of one filter: masks and the selection, grown to the largest block. */
+/**
+ * Evaluates one condition on blocks. Its masks and selection are reused, and grow to the largest
+ * block.
+ */
 export class RowFilter {
   readonly #condition: Condition;
   readonly #lists: EqualityLists;
   #masks: Uint8Array[] = [];
   #selection: Uint32Array = new Uint32Array(0);
-  /** A bit a row: what passed the tests so far, and the test at hand. */
+  /**
+   * One bit per row: the rows that passed all tests so far, and those that pass the current test.
+   */
   #bits = new Int32Array(0);
   #moreBits = new Int32Array(0);
 
@@ -105,7 +113,7 @@ export class RowFilter {
     this.#condition = this.#lists.condition;
   }
 
-  /** How many tests a row may take. */
+  /** The most tests that a row can cost. */
   get tests(): number {
     return this.#lists.testsOf(this.#condition);
   }
@@ -129,7 +137,7 @@ export class RowFilter {
     return count;
   }
 
-  /** Counts the rows of `[from, to)` that pass; the selection means nothing afterwards. */
+  /** Counts the rows of `[from, to)` that pass. Invalidates `selection`. */
   count(block: ScanBlock, from: number, to: number): number {
     const parts = this.#openParts(block);
     const isWhole = to - from === block.rows;
@@ -146,7 +154,10 @@ export class RowFilter {
     return this.select(block, from, to);
   }
 
-  /** Counts without decoding, where the block can test all parts by itself; `#bits` has the rows, if there are any. */
+  /**
+   * Counts without decoding, if the block can test all parts itself. If the count is not 0, `#bits`
+   * has the rows.
+   */
   #countBits(parts: readonly Condition[], block: ScanBlock): number | undefined {
     if (block.test === undefined || parts.some((part) => rangeOf(part) === undefined))
       return undefined;
@@ -181,7 +192,9 @@ export class RowFilter {
     return count;
   }
 
-  /** What must be tested row by row: all parts of an `and` that not all rows of the block pass. */
+  /**
+   * The conjuncts that must be tested per row, because statistics do not show that all rows pass.
+   */
   #openParts(block: ScanBlock): Condition[] {
     const condition = this.#condition;
     const isList = this.#lists.of(condition) !== undefined;
@@ -207,7 +220,7 @@ export class RowFilter {
     return selectMask(this.#mask(0), from, to, this.#selection);
   }
 
-  /** Keeps of the first `count` selected rows those that pass `part` too. */
+  /** Keeps those of the first `count` selected rows that also pass `part`. */
   #narrow(part: Condition, block: ScanBlock, range: MaskRange, count: number): number {
     const selection = this.#selection;
     const numbers = numbersOf(part, block);
@@ -269,7 +282,7 @@ export class RowFilter {
   }
 }
 
-/** How many rows of a block pass, where all that is asked is whether a column is NULL, and the block has counted that. */
+/** The count from block statistics, if the only test is whether a column is NULL. */
 function countNulls([part, ...others]: readonly Condition[], block: ScanBlock): number | undefined {
   if (part?.kind !== 'test' || part.test.kind !== 'null' || others.length > 0) return undefined;
   if (part.operand.source !== 'column') return undefined;
@@ -278,7 +291,7 @@ function countNulls([part, ...others]: readonly Condition[], block: ScanBlock): 
   return part.test.negated ? block.rows - stats.nullCount : stats.nullCount;
 }
 
-/** Column and bounds of a test for a range; undefined where it is another one. */
+/** The column and bounds of a range test that is not negated; otherwise undefined. */
 function rangeOf(
   part: Condition | undefined,
 ): (ValueRange & { readonly index: number }) | undefined {
@@ -288,7 +301,7 @@ function rangeOf(
   return { index: part.operand.index, low: asBound(test.low), high: asBound(test.high) };
 }
 
-/** The numbers and bounds of a test for a range of doubles; undefined where it is another one. */
+/** The values and bounds of a range test on an f64 vector; otherwise undefined. */
 function numbersOf(part: Condition | undefined, block: ScanBlock): NumberRange | undefined {
   const range = rangeOf(part);
   if (range === undefined) return undefined;
@@ -346,7 +359,10 @@ function maskTest(test: Test, vector: Vector, rows: MaskRows): void {
   }
 }
 
-/** A bound for vectors of doubles, whose integers are ±2⁵³ at most: a wider one is as good as infinite. */
+/**
+ * Converts a bound for f64 vectors. Their integers are within ±2⁵³, so a wider bound is equivalent
+ * to infinity.
+ */
 function asBound(bound: number | bigint): number {
   if (typeof bound === 'number' || (bound >= -MAX_EXACT && bound <= MAX_EXACT))
     return Number(bound);
@@ -378,7 +394,7 @@ function maskOutside(data: Float64Array, low: number, high: number, rows: MaskRo
   }
 }
 
-/** Whether numbers are on a list, or off it; NULL is neither. */
+/** Marks the numbers that are in the set or, without `isWanted`, not in it. NULL never passes. */
 function maskListed(
   data: Float64Array,
   numbers: ReadonlySet<number>,
@@ -404,7 +420,7 @@ function maskWide(
   }
 }
 
-/** What a test asks of texts; undefined: it asks for something else. */
+/** The string predicate of a test; undefined if it is not a string test. */
 function textTest(test: Test): TextTest | undefined {
   if (test.kind === 'text') {
     const { bytes: wanted, negated } = test;

@@ -1,10 +1,13 @@
-/** Copies of selected rows, packed, so that functions see contiguous ranges. Reuses its memory from block to block. */
 import type { Vector } from '@tdnode/common';
 import { isNull, stringVector } from '../functions/cells.ts';
 
-/** Most never copy anything, and a query may have thousands of them. */
+/** Shared and empty, since most gatherers never copy anything and a query may have thousands. */
 const NO_NUMBERS: Float64Array = new Float64Array(0);
 
+/**
+ * Copies selected rows into contiguous memory, so that functions see plain ranges. The memory is
+ * reused from block to block.
+ */
 export class Gatherer {
   #numbers = NO_NUMBERS;
 

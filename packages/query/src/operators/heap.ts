@@ -1,4 +1,4 @@
-/** A binary heap: `pop` gives the least by `compare`. */
+/** A binary min-heap, ordered by `compare`. */
 export class Heap<T> {
   readonly #items: T[] = [];
   readonly #compare: (a: T, b: T) => number;

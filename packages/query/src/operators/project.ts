@@ -1,4 +1,3 @@
-/** Output rows of a projection: one builder a column, filled from blocks, handed out as full batches. */
 import {
   BATCH_BYTES,
   SqlType,
@@ -15,7 +14,7 @@ import { ColumnBuilder } from './column-builder.ts';
 
 const encoder = new TextEncoder();
 
-/** Rows of one block to be appended: a run `[from, to)`, or those listed there in `selection`. */
+/** Rows of one block to append: `[from, to)`, or `selection[from, to)` if there is a selection. */
 export interface BlockRows {
   readonly selection: Uint32Array | undefined;
   readonly from: number;
@@ -39,10 +38,10 @@ export function outputType(output: RowOutput, columns: readonly ScanColumn[]): S
   }
 }
 
-/** Rows that are appended at a time where some column has texts, which may be long. */
+/** The most rows appended at a time if any column is a string, since strings may be long. */
 const TEXT_ROWS = 256;
 
-/** Bytes of texts that each row has without reading anything. */
+/** The bytes of string constants in each row. */
 export function constantBytes(outputs: readonly RowOutput[]): number {
   let bytes = 0;
   for (const output of outputs)
@@ -51,15 +50,22 @@ export function constantBytes(outputs: readonly RowOutput[]): number {
   return bytes;
 }
 
+/**
+ * Builds the output rows of a projection from blocks, with one builder per column, and encodes them
+ * as batches.
+ */
 export class Projector {
   readonly #outputs: readonly RowOutput[];
   readonly #builders: readonly ColumnBuilder[];
-  /** Of texts, where batches are made: these end when they have enough bytes. */
+  /**
+   * The builders of string columns, whose size can end a batch early. Empty if the capacity is
+   * fixed.
+   */
   readonly #texts: readonly ColumnBuilder[];
   readonly #capacity: number;
   #rows = 0;
 
-  /** `capacity`: rows that must fit; left out: batches are made. */
+  /** `capacity` is the number of rows that must fit. If omitted, the limits of a batch apply. */
   constructor(outputs: readonly RowOutput[], columns: readonly ScanColumn[], capacity?: number) {
     this.#outputs = outputs;
     const rows = capacity ?? batchRows(outputs.length, constantBytes(outputs));
@@ -70,7 +76,7 @@ export class Projector {
       capacity === undefined ? this.#builders.filter((_, i) => isStringType(types[i]!)) : [];
   }
 
-  /** Rows that may be appended now; 0: `take` must be called. */
+  /** The number of rows that may be appended. At 0, `take` must be called. */
   get room(): number {
     const rows = this.#capacity - this.#rows;
     if (this.#texts.length === 0) return rows;
@@ -83,17 +89,17 @@ export class Projector {
     return this.#rows;
   }
 
-  /** What a table gives to the outputs: tags, name, constants. */
+  /** The values of the outputs that are constant per table: tags, name and constants. */
   valuesOf(table: ScanTable): readonly TagValue[] {
     return this.#outputs.map((output) => valueOfTable(output, table));
   }
 
-  /** What a block gives to the outputs, decoded. */
+  /** The decoded vectors of the outputs that come from a block. */
   vectorsOf(block: ScanBlock): readonly (Vector | undefined)[] {
     return this.#outputs.map((output) => vectorOfBlock(output, block));
   }
 
-  /** Appends rows of a block; at most `room`. */
+  /** Appends at most `remainingCapacity` rows of a block. */
   append(
     rows: BlockRows,
     vectors: readonly (Vector | undefined)[],
@@ -115,7 +121,7 @@ export class Projector {
     return this.#builders.map((builder) => builder.finish());
   }
 
-  /** The batch so far, encoded; begins a new one. */
+  /** Encodes the rows as a batch, and starts a new one. */
   take(): Uint8Array {
     const bytes = encodeBatch({ rows: this.#rows, columns: this.vectors() });
     for (const builder of this.#builders) builder.reset();

@@ -39,7 +39,7 @@ export function selectInRange(
   return count;
 }
 
-/** Keeps of the first `count` selected rows those that pass; returns how many. */
+/** Keeps those of the first `count` selected rows that pass. Returns how many. */
 export function narrowToRange(numbers: NumberRange, selection: Uint32Array, count: number): number {
   const { data, low, high } = numbers;
   let kept = 0;

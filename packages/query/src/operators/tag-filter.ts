@@ -1,13 +1,12 @@
-/**
- * The part of a filter that a table decides alone: tests of tags and names are answered by its values, and
- * what is left tests columns only.
- */
 import { matchesLike, type TagValue } from '@tdnode/common';
 import type { Condition, Operand, Test } from '@tdnode/contracts';
 import { valueOfTable } from '../scalar/evaluate.ts';
 import type { ScanTable } from '../scan.ts';
 
-/** What is left of the filter for this table: a condition on columns (the filter itself where it has no other), or true, or false. */
+/**
+ * Evaluates a filter's tests on tags and the table name. Returns true, false, or the residual
+ * condition on columns, which is the filter object itself if nothing was decided.
+ */
 export function filterOfTable(
   condition: Condition | undefined,
   table: ScanTable,
@@ -53,7 +52,7 @@ function testTable(operand: Operand, test: Test, table: ScanTable): boolean {
   return matchText(test.pattern, encoder.encode(table.name), test.characters);
 }
 
-/** Lists of names, for a look-up a table, however long they are. */
+/** Name lists as sets, so that each table costs one lookup. */
 const nameSets = new WeakMap<Test, ReadonlySet<string>>();
 
 function namesOf(test: Extract<Test, { kind: 'names' }>): ReadonlySet<string> {

@@ -1,10 +1,13 @@
-/** What a filter asks of single tags: a vnode that knows the different values of a tag finds the tables by them. Pure. */
+/**
+ * Extracts a filter's tests on single tags, with which a vnode can find tables through its index of
+ * tag values.
+ */
 import type { TagValue } from '@tdnode/common';
 import type { Condition, Test } from '@tdnode/contracts';
 import { TABLE_NAME, type ScanTable, type TagTest } from '../scan.ts';
 import { filterOfTable } from './tag-filter.ts';
 
-/** Tests that every table passes which the filter does not rule out; there may be none. */
+/** Tests that every table matching the filter must pass. There may be none. */
 export function tagTestsOf(filter: Condition | undefined): readonly TagTest[] {
   if (filter === undefined) return [];
   if (filter.kind === 'and') return filter.parts.flatMap(tagTestsOf);
@@ -12,7 +15,7 @@ export function tagTestsOf(filter: Condition | undefined): readonly TagTest[] {
   if (colId === undefined) return [];
   const equal = equalValues(filter);
   if (equal !== undefined) return [{ colId, passes: askedOf(filter), equal }];
-  // Names are all different: asking each is what a scan does.
+  // Names are unique, so testing each one is no cheaper than a scan.
   return colId === TABLE_NAME ? [] : [{ colId, passes: askedOf(filter) }];
 }
 
@@ -37,7 +40,7 @@ function askedOf(condition: Condition): TagTest['passes'] {
   };
 }
 
-/** The values that pass, where they are known without asking. */
+/** The values that pass, if the condition lists them explicitly. */
 function equalValues(condition: Condition): readonly TagValue[] | undefined {
   if (condition.kind === 'test') return valuesOfTest(condition.test);
   if (condition.kind !== 'or') return undefined;
@@ -53,7 +56,8 @@ function valuesOfTest(test: Test): readonly TagValue[] | undefined {
       return test.negated ? undefined : [test.bytes];
     case 'range': {
       const { low, high, negated } = test;
-      // There are two zeros, and 64-bit integers may be written as either type.
+      // Zero is excluded because of -0, and bigints because a 64-bit tag may be a number or a
+      // bigint.
       return !negated && low === high && typeof low === 'number' && low !== 0 ? [low] : undefined;
     }
     default:

@@ -3,10 +3,10 @@ import { isNullString, isStringType, isUnsignedType, NULL_BIGINT } from '@tdnode
 import type { Batch, SqlType, StrVector, Vector } from '@tdnode/common';
 import { isNull } from '../functions/cells.ts';
 
-/** Among the rows of a selection: NULL. */
+/** In a selection, stands for a row of NULLs. */
 export const NO_ROW = -1;
 
-/** Row numbers, of which `NO_ROW` may be one. */
+/** Row numbers, which may include `NO_ROW`. */
 export type Selection = Int32Array | Uint32Array;
 
 /** Rows `[from, to)`. Numbers share the memory of the vector. */
@@ -178,7 +178,7 @@ function isSameValue(vector: Vector, a: number, b: number): boolean {
   return true;
 }
 
-/** Bytes that a batch holds, roughly. */
+/** The approximate size of a batch. */
 export function batchBytes({ rows, columns }: Batch): number {
   let bytes = 0;
   for (const vector of columns)

@@ -1,13 +1,13 @@
-/** Windows as functions of their starts. */
+/** The geometry of interval windows, each identified by its start. */
 export interface WindowCutter {
-  /** Start of the earliest window that holds time `ts`. */
+  /** The start of the earliest window that contains `ts`. */
   first(ts: number): number;
-  /** Where the window that begins at `start` ends; the end is not part of it. */
+  /** The exclusive end of the window that begins at `start`. */
   end(start: number): number;
   /** Start of the window after the one that begins at `start`. */
   next(start: number): number;
-  /** Ticks from one start to the next, where that is constant and stored times are ticks. */
+  /** Ticks between consecutive starts, if that is constant and stored times are ticks. */
   readonly step?: number;
-  /** Whether windows share times, so that a row may lie in several. */
+  /** Whether windows overlap, so that a row may lie in several. */
   readonly overlaps: boolean;
 }

@@ -17,7 +17,7 @@ test('fixed windows begin at their phase, before 1970 too', () => {
   expect(cutter.end(300)).toBe(1300);
 });
 
-test('sliding windows: the earliest that holds the time', () => {
+test('sliding windows: first is the earliest that contains the time', () => {
   const cutter = windowCutter({
     kind: 'fixed',
     width: 3000,
@@ -35,21 +35,23 @@ const DAY = 86_400_000;
 const days = (width: number, options: { step?: number; offset?: number; zone: string }) =>
   windowCutter({ kind: 'days', width, step: width, offset: 0, precision: 'ms', ...options });
 
-test('weeks of a zone begin on Thursday at its midnight', () => {
+test("weeks begin on Thursday at the zone's midnight", () => {
   const cutter = days(7 * DAY, { zone: 'Asia/Shanghai' });
   expect(cutter.first(at('2021-01-06T12:00:00Z'))).toBe(at('2020-12-30T16:00:00Z'));
 });
 
-/** Zone, offset of the days in hours, and where days begin around a change of the clocks. */
+/**
+ * The zone, the offset of the days in hours, and the starts of the days around a DST transition.
+ */
 test.each([
   ['America/New_York', 0, ['2013-11-02T04Z', '2013-11-03T04Z', '2013-11-04T05Z', '2013-11-05T05Z']],
   ['America/New_York', 0, ['2017-03-11T05Z', '2017-03-12T05Z', '2017-03-13T04Z', '2017-03-14T04Z']],
-  // Half past two is there twice, or not at all.
+  // 02:30 occurs twice, or not at all.
   ['Europe/Berlin', 2.5, ['2024-10-26T00:30Z', '2024-10-27T00:30Z', '2024-10-28T01:30Z']],
   ['Europe/Berlin', 2.5, ['2024-03-30T01:30Z', '2024-03-31T01:30Z', '2024-04-01T00:30Z']],
   // Midnight itself is skipped.
   ['America/Sao_Paulo', 0, ['2018-11-03T03Z', '2018-11-04T03Z', '2018-11-05T02Z']],
-])('days of %s, offset %d h, begin by its clock: %j', (zone, hours, texts) => {
+])('days in %s, offset %d h, follow the wall clock: %j', (zone, hours, texts) => {
   const starts = texts.map((text) => Date.parse(text.replace(/T(\d\d)Z/, 'T$1:00Z')));
   const cutter = days(DAY, { zone, offset: hours * 3_600_000 });
   for (let i = 0; i + 1 < starts.length; i++) {
@@ -60,7 +62,7 @@ test.each([
   }
 });
 
-test('two days, every day: the earliest that holds the time', () => {
+test('two-day windows sliding by a day: first is the earliest that contains the time', () => {
   const cutter = days(2 * DAY, { step: DAY, zone: 'Europe/Berlin' });
   expect(cutter.first(at('2024-03-31T12:00:00Z'))).toBe(at('2024-03-29T23:00:00Z'));
   expect(cutter.end(at('2024-03-29T23:00:00Z'))).toBe(at('2024-03-31T22:00:00Z'));

@@ -1,13 +1,13 @@
 /**
- * Cutting ascending times into windows. Fixed windows begin every `step` ticks; those of days and months by the
- * clock of a zone (clock-windows.ts).
+ * Cuts ascending times into interval windows. Fixed windows begin every `step` ticks; windows of
+ * days and months follow a zone's wall clock (clock-windows.ts).
  */
 import { storedNanoseconds, ticksOfStored } from '@tdnode/common';
 import type { FixedWindow, IntervalWindow, Window } from '@tdnode/contracts';
 import { clockCutter } from './clock-windows.ts';
 import type { WindowCutter } from './window-cutter.ts';
 
-/** Whether the windows lie where they do whatever rows there are. */
+/** Whether the window boundaries are independent of the rows. */
 export function hasFixedPlaces(
   window: { readonly kind: Window['kind'] } | undefined,
 ): window is IntervalWindow {
@@ -35,7 +35,7 @@ function fixedCutter(window: FixedWindow): WindowCutter {
   };
 }
 
-/** The same for stored times that are no ticks. */
+/** The fixed cutter for nanoseconds, whose stored times are not ticks. */
 function nanosecondCutter(window: FixedWindow): WindowCutter {
   const [width, step, phase] = [BigInt(window.width), BigInt(window.step), BigInt(window.phase)];
   const moved = (start: number, by: bigint): number => storedNanoseconds(ticksOfStored(start) + by);

@@ -26,7 +26,7 @@ export function neededCalls(
   const hasCompanion = companions.some(({ field }) => wanted.has(field));
   return calls.filter(({ field, name, carries }) => {
     const { isSelector, family, consecutive } = findFunction(name)!;
-    // These decide which rows there are.
+    // These calls determine which rows exist.
     const makesRows =
       dropsEmptyRows ||
       carries ||
@@ -57,7 +57,7 @@ export function aggregateMergeOf(
 ): AggregateMerge {
   const { keys, window, time, order, dropsEmptyRows } = node;
   const needed = neededCalls(node, fields);
-  // Something must be counted for a group to be there.
+  // A group exists only if it has some state, so count its rows.
   const calls: readonly Call[] =
     needed.length > 0
       ? needed
@@ -91,7 +91,7 @@ export function aggregateMergeOf(
   return { kind: 'aggregate', shape, outputs, order, dropsEmptyRows };
 }
 
-/** `tracksRow`: the time or other values of the row that it takes are wanted. */
+/** `tracksRow`: the time or other values of the selected row are needed. */
 export function functionCallOf(
   { name, input, parameters, carries }: Call,
   columns: FragmentColumns,

@@ -15,7 +15,7 @@ import {
 } from './nodes.ts';
 import { programText } from './program-text.ts';
 
-/** What was measured of a target, as text; undefined: nothing. */
+/** A target's measurements as text, or undefined if there are none. */
 export type Measured = (target: PlanTarget) => string | undefined;
 
 /** The lines of a plan. */
@@ -37,7 +37,7 @@ export function explainPlan({ root }: QueryPlan, measured: Measured = () => unde
   return lines;
 }
 
-/** A column's name; a computed one is called by its position. */
+/** A column's name. A computed column is named by its position. */
 function nameOf({ columns }: Pick<PhysicalNode, 'columns'>, at: number): string {
   return columns[at]!.name || `#${at + 1}`;
 }

@@ -11,7 +11,7 @@ export class FragmentColumns {
   readonly exprs: Exprs;
   readonly #places = new Map<Expr, number>();
 
-  /** `known`: columns that the scan has already. */
+  /** `known` lists the columns that the scan already has. */
   constructor(sources: ReadonlyMap<Expr, Source>, exprs: Exprs, known: readonly ScanColumn[] = []) {
     this.sources = sources;
     this.exprs = exprs;

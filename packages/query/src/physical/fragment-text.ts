@@ -44,7 +44,7 @@ export class FragmentText {
     this.#table = table;
   }
 
-  /** What it computes, and from which rows. */
+  /** Describes what the fragment computes, and from which rows. */
   toString(): string {
     const fragment = this.#fragment;
     const parts = [`${this.work()} from ${this.#table}`];
@@ -60,7 +60,7 @@ export class FragmentText {
     return parts.filter((part) => part !== '').join(', ');
   }
 
-  /** What it computes. */
+  /** Describes what the fragment computes. */
   work(): string {
     const fragment = this.#fragment;
     switch (fragment.kind) {

@@ -78,7 +78,9 @@ export function lowerAggregate(
   };
 }
 
-/** Here each group is one series, which is not what functions that follow each table are asked for. */
+/**
+ * At the coordinator each group is one series, which is wrong for functions that follow each table.
+ */
 function checkSeries(
   { input, lookBack, followsTables }: AggregateNode,
   keys: readonly Expr[],

@@ -1,6 +1,7 @@
 /**
- * From the logical plan to the physical one, from the root down. Each node is asked for the values that its reader needs, so unused
- * columns are never read, and expressions are computed as near to the data as possible.
+ * Lowers the logical plan to the physical one, from the root down. Each node produces only the
+ * values that its parent needs, so unused columns are never read, and expressions are computed as
+ * close to the data as possible.
  */
 import { isRepresentable } from '@tdnode/codec';
 import { BUILD_LEVEL, fragmentShape } from '@tdnode/contracts';

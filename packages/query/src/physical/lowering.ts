@@ -1,4 +1,4 @@
-/** What the parts of physical planning share. */
+/** Types and helpers shared by the lowering of all nodes. */
 import type { Fragment, Program, TableSelector } from '@tdnode/contracts';
 import { fieldsIn, type Expr, type Exprs } from '../logical/expr.ts';
 import type { LogicalNode, ScanNode, SortKey } from '../logical/nodes.ts';
@@ -6,11 +6,14 @@ import { orderOf } from '../logical/properties.ts';
 import type { PlanColumn, PlanEnvironment, PlanTable } from '../plan/metadata.ts';
 import type { Gather, Partitioning, PhysicalNode, PlanTarget, SortColumn } from './nodes.ts';
 
-/** The surroundings of one statement's physical planning. */
+/** The context of one statement's physical planning. */
 export interface Lowering {
   readonly environment: PlanEnvironment;
   readonly exprs: Exprs;
-  /** The operators that produce these values for each row of a node. Only what is asked for is read and computed. */
+  /**
+   * The operators that produce these values for each row of a node. Nothing else is read or
+   * computed.
+   */
   readonly lower: (node: LogicalNode, wanted: readonly Expr[]) => PhysicalNode;
 }
 
@@ -21,7 +24,7 @@ export type PushDown = (
   lowering: Lowering,
 ) => PhysicalNode | undefined;
 
-/** The columns of an operator's input: each expression once, at the position where it was first asked for. */
+/** The columns of an operator's input: each expression once, in order of first use. */
 export class Layout {
   readonly exprs: Expr[] = [];
   readonly #places = new Map<Expr, number>();
@@ -84,7 +87,7 @@ export function overFields(
   return projected(build([...layout.exprs]), layout, wanted, exprs);
 }
 
-/** How to hold the rows of `input` so that each partition is seen whole and in order. */
+/** The partitioning that presents each partition of `input` complete and in order. */
 export function partitioningOf(
   input: LogicalNode,
   keys: readonly Expr[],

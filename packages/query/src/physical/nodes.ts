@@ -69,7 +69,7 @@ export interface Gather extends Operator {
 export interface OrderedMerge {
   readonly kind: 'ordered';
   readonly descending: boolean;
-  /** No more rows than these are needed. */
+  /** The most rows that are needed. */
   readonly limit: number | undefined;
 }
 
@@ -124,7 +124,7 @@ export interface Fill extends UnaryOperator {
   readonly window: IntervalWindow;
   readonly range: FillRange;
   readonly isForced: boolean;
-  /** What each column is. */
+  /** The role of each column. */
   readonly roles: readonly FillRole[];
 }
 
@@ -144,11 +144,16 @@ export interface Sort extends UnaryOperator {
   readonly limit: number | undefined;
 }
 
-/** How an operator wants its rows: those with equal `keys` together, and sorted among themselves. */
+/**
+ * The arrangement that an operator requires: rows with equal `keys` are contiguous, and sorted by
+ * `order`.
+ */
 export interface Partitioning {
   readonly keys: readonly number[];
   readonly order: readonly SortColumn[];
-  /** Some of the keys whose equal values arrive together, so that not all rows need be held. */
+  /**
+   * The keys whose equal values already arrive together, so that not all rows have to be buffered.
+   */
   readonly contiguous: readonly number[];
 }
 
@@ -197,7 +202,7 @@ export interface HashJoin extends Join {
     | { readonly left: number; readonly right: number; readonly match: TimeMatch }
     | undefined;
   readonly limit: number | undefined;
-  /** A NULL in the only key makes the mark NULL instead of false, as `in` has it. */
+  /** A NULL in the only key makes the mark NULL instead of false, as `in` requires. */
   readonly isNullAware: boolean;
 }
 
@@ -231,7 +236,7 @@ export function targetsOfPlan({ root }: Pick<QueryPlan, 'root'>): readonly PlanT
   return targetsOf(root);
 }
 
-/** The plans whose results, one after the other, are the result of this one. */
+/** The plans whose concatenated results are the result of this one. */
 export function partsOfPlan(plan: QueryPlan): readonly QueryPlan[] {
   const { root } = plan;
   if (root.kind !== 'set' || root.operator !== 'union') return [plan];

@@ -43,7 +43,8 @@ function canPush(node: AggregateNode, scan: ScanNode, calls: readonly AggregateC
     ['tag', 'tbname'].includes(scan.sources.get(expr)?.kind ?? '');
   const needsTagKeys = interp !== undefined || (lookBack !== undefined && !followsTables);
   if (needsTagKeys && !keys.every(({ expr }) => isTag(expr))) return false;
-  // Among a subquery's rows of equal time, their order decides what `last` and its like take.
+  // Among a subquery's rows of equal time, their order decides which one a selector such as `last`
+  // takes.
   const hasTies = !followsTables && usesTime(node, calls);
   return (
     !(hasTies || needsWholeGroups(node, calls)) ||

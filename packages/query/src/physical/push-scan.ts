@@ -1,4 +1,7 @@
-/** A scan, with its filter, order and limit, and the expressions that are wanted of it, runs as a fragment of rows or of tags. */
+/**
+ * Pushes a scan down as a rows or tags fragment, with its filter, order, limit and output
+ * expressions.
+ */
 import type { RowsFragment, TagsFragment } from '@tdnode/contracts';
 import { conjunctsOf, type Expr } from '../logical/expr.ts';
 import type { ScanNode } from '../logical/nodes.ts';
@@ -8,7 +11,10 @@ import { gathered, selectorOf, type Lowering } from './lowering.ts';
 import type { Gather } from './nodes.ts';
 import { scanFilterOf, type ScanFilter } from './scan-filter.ts';
 
-/** The columns of a fragment over a scan, of which those of its filter are the first, and that filter. */
+/**
+ * The filter of a fragment over a scan, and the fragment's columns, starting with those of the
+ * filter.
+ */
 export function openScan(
   scan: ScanNode,
   { exprs }: Lowering,
@@ -20,7 +26,7 @@ export function openScan(
   };
 }
 
-/** `skipsRepeats`: of a scan of one tag, the reader needs each value only once. */
+/** `skipsRepeats`: in a scan of one tag, the parent needs each value only once. */
 export function pushScan(
   scan: ScanNode,
   wanted: readonly Expr[],

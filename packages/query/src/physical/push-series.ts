@@ -1,4 +1,7 @@
-/** `diff` and its like over each table of a scan run in the vnodes, which read every table in the order of time. */
+/**
+ * Pushes series functions such as `diff` down to the vnodes, if they run per table of a scan.
+ * Vnodes read every table in time order.
+ */
 import type { SeriesFragment } from '@tdnode/contracts';
 import { fieldOfScan, isPerTable, separatesTables } from '../logical/properties.ts';
 import { functionCallOf } from './aggregate-shape.ts';

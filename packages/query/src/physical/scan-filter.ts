@@ -1,6 +1,6 @@
 /**
- * A scan's filter as the vnodes apply it: a range of time, and tests that tag indexes and block statistics can decide. Whatever has
- * no such form is computed for each table or row.
+ * Converts a scan's filter to the form that vnodes apply: a time range, and tests that tag indexes
+ * and block statistics can decide. Any other condition is computed per table or row.
  */
 import { exactText, isStringType } from '@tdnode/common';
 import type { Condition, Operand, Test, TimeRange } from '@tdnode/contracts';
@@ -20,7 +20,7 @@ export interface ScanFilter extends TimeRange {
   readonly condition: Condition | undefined;
 }
 
-/** A tag's `in` list of up to so many values is looked up in the tag's index, value by value. */
+/** The longest `in` list on a tag that is looked up in the tag's index, value by value. */
 const MAX_LOOKUPS = 64;
 const NEVER: Condition = { kind: 'constant', value: false };
 

@@ -1,4 +1,4 @@
-/** Having: what passes and what does not, over every operator and kind of result, and what is refused. */
+/** `having` over every operator and result type, and its errors. */
 import { SqlType } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { column, query, text, type Value, type World } from '../../test/world.ts';
@@ -29,7 +29,7 @@ const world: World = {
   options: { blockRows: 2, hasStats: true, hasNewestRow: false },
 };
 
-/** Names of the groups that stay. */
+/** The names of the groups that pass. */
 async function groups(having: string): Promise<Value[]> {
   const { rows } = await query(`select count(*) from st group by tbname having ${having}`, world);
   return rows.map((row) => row[1]!).sort();
@@ -61,7 +61,7 @@ test.each<[string, string[]]>([
   expect(await groups(clause)).toEqual(names);
 });
 
-test('a result that is not selected is not answered either', async () => {
+test('an aggregate used only in having is not in the result', async () => {
   const { columns, rows } = await query(
     'select max(v) from st group by tbname having count(*) = 4',
     world,
@@ -70,7 +70,7 @@ test('a result that is not selected is not answered either', async () => {
   expect(rows).toEqual([[4, 'a']]);
 });
 
-test('groups that are gone do not count for slimit', async () => {
+test('groups removed by having do not count for slimit', async () => {
   const { rows } = await query(
     'select count(*) from st group by tbname having count(*) < 4 slimit 1 soffset 1',
     world,
@@ -78,7 +78,7 @@ test('groups that are gone do not count for slimit', async () => {
   expect(rows).toHaveLength(1);
 });
 
-test('windows of a group are judged one by one', async () => {
+test('having tests each window of a group separately', async () => {
   const { rows } = await query(
     'select count(*) from st interval(10a) group by tbname having sum(v) > 9',
     world,

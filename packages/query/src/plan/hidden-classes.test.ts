@@ -1,6 +1,7 @@
 /**
- * Plans of equal statements are objects of the same hidden classes. Node 20's V8 makes a class anew, in 6 µs each time, for every object
- * that gets properties behind a spread (`{ ...known, more }`); whoever reads such objects is slow, too. `{ more, ...known }` costs nothing.
+ * Plans of equal statements must share V8 hidden classes. Node 20 creates a new class, at 6 µs
+ * each, for every object with properties after a spread (`{ ...base, more }`), and code that reads
+ * such objects is slow too. `{ more, ...base }` costs nothing.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -23,7 +24,7 @@ const world: World = {
   options: { blockRows: 10, hasStats: true, hasNewestRow: false },
 };
 
-/** Paths of the objects in `a` whose class is not that of their like in `b`. */
+/** Paths of the objects in `a` whose hidden class differs from that of their counterpart in `b`. */
 function differing(a: unknown, b: unknown, path = 'plan'): string[] {
   if (typeof a !== 'object' || a === null || typeof b !== 'object' || b === null) return [];
   const parts = Object.entries(a).flatMap(([key, part]) =>
@@ -45,6 +46,6 @@ test.each([
     if (statement.kind !== 'select') throw new Error('a select is wanted');
     return planSelect(statement, environment);
   };
-  for (let i = 0; i < 50; i++) plan(); // V8 has seen by then what the objects are like
+  for (let i = 0; i < 50; i++) plan(); // by now V8 has seen the objects' shapes
   expect(differing(plan(), plan())).toEqual([]);
 });

@@ -1,7 +1,3 @@
-/**
- * The plan cache. A select that comes again with other literals in its where clause, or for another child table (the statement's
- * `shape` says so), has only that clause planned anew. A table that has changed since is planned as if it were new.
- */
 import {
   ALL_SCALARS_LEVEL,
   BUILD_LEVEL,
@@ -42,11 +38,18 @@ interface KnownPlan {
   readonly settings: string;
 }
 
-/** Plans by the shape of their statement. */
+/**
+ * The plan cache, keyed by a statement's `shape`. If a select recurs with other literals in its
+ * where clause, or for another child table, only that clause is planned again. A change to the
+ * table's schema is a cache miss.
+ */
 export class KnownPlans {
   readonly #known = new WeakMap<object, KnownPlan>();
 
-  /** The plan that `planSelect` would make; undefined: nothing like it is known. Throws TaosError for what cannot be asked. */
+  /**
+   * The plan that `planSelect` would return, or undefined on a cache miss. Throws TaosError if the
+   * where clause is invalid.
+   */
   find({ shape, branches }: SelectStatement, environment: PlanEnvironment): QueryPlan | undefined {
     const known = shape && this.#known.get(shape);
     const branch = branches[0];
@@ -72,7 +75,8 @@ export class KnownPlans {
     const { columns: read } = fragment.scan;
     const columns = new FragmentColumns(node.sources, context.exprs, read);
     const filter = scanFilterOf(conditions, scope.time?.expr, columns);
-    // A condition that is computed row by row has its literals in a column of the scan.
+    // A condition that is computed per row embeds its literals in a scan column, so the plan cannot
+    // be reused.
     if (columns.list.length > read.length || conditions.some(isVolatile)) return undefined;
     const scan = { columns: read, from: filter.from, to: filter.to };
     const targets = targetsOf(table, environment, {
@@ -94,7 +98,10 @@ export class KnownPlans {
     return { ...plan, root: refreshed(plan.root) };
   }
 
-  /** Remembers the plan of a select, if only the filter and the range of time in it come from the where clause. */
+  /**
+   * Caches the plan of a select, provided that the where clause determines only its filter and time
+   * range.
+   */
   keep({ shape, branches }: SelectStatement, environment: PlanEnvironment, plan: QueryPlan): void {
     const [branch] = branches;
     const [from] = branch?.from ?? [];
@@ -125,14 +132,20 @@ function settingsOf({ precision, timeZone, dialect }: PlanEnvironment): string {
   return precision + dialect + timeZone.name;
 }
 
-/** The same table whose schema has not changed since, or another child table of the same supertable. */
+/**
+ * Whether it is the same table with an unchanged schema, or another child table of the same
+ * supertable.
+ */
 function isLikeTable(table: PlanTable, known: PlanTable): boolean {
   if (table.uid === known.uid)
     return table.vgId === known.vgId && table.schema.version === known.schema.version;
   return table.kind === 'child' && known.kind === 'child' && table.schema === known.schema;
 }
 
-/** The leaf of a plan without branches. Aggregates at the coordinator may have the range of time in their own fragment. */
+/**
+ * The leaf of a plan without branches. Undefined also if a coordinator aggregate has the time range
+ * in its own fragment.
+ */
 function onlyGather(node: PhysicalNode): Gather | undefined {
   if (node.kind === 'gather') return node;
   const hasRange =
@@ -151,7 +164,10 @@ const CHANGING_NAMES: ReadonlySet<string | undefined> = new Set([
   '_qend',
 ]);
 
-/** Whether the other clauses mean the same every time, and add nothing to the scan's filter. */
+/**
+ * Whether the clauses other than `where` mean the same on every run, and add nothing to the scan's
+ * filter.
+ */
 function isRepeatable(branch: SelectBranch): boolean {
   const changes = (part: Expression): boolean =>
     part.kind === 'now' ||

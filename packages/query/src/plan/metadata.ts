@@ -1,23 +1,23 @@
 /**
- * What the planner must know of the world: metadata of the tables named in the statement, the clock, the
- * time zone; and the terms that logical and physical plans share.
+ * The planner's inputs (table metadata, the clock, the time zone), and the types that logical and
+ * physical plans share.
  */
 import type { Precision, Schema, SqlDialect, SqlType, TableKind, TimeZone } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 
-/** A table or stable as the mnode describes it. */
+/** A table or supertable as the mnode describes it. */
 export interface PlanTable {
   readonly uid: number;
   readonly db: string;
   readonly name: string;
   readonly kind: TableKind;
-  /** 0 for a stable. */
+  /** 0 for a supertable. */
   readonly vgId: number;
-  /** Shared between the child tables of a stable. */
+  /** Shared between the child tables of a supertable. */
   readonly schema: Schema;
 }
 
-/** A table that no vnode has: rows known when the plan is made. */
+/** A virtual table, whose rows are known at planning time. */
 export interface Listing {
   readonly columns: readonly PlanColumn[];
   /** Times are ms since 1970. */
@@ -26,9 +26,12 @@ export interface Listing {
 
 /** Everything a plan depends on besides the statement. */
 export interface PlanEnvironment {
-  /** The table, or undefined when there is none such; `db` undefined means the session's database. */
+  /**
+   * Looks up a table; undefined if it does not exist. An undefined `db` means the session's
+   * database.
+   */
   table(db: string | undefined, name: string): PlanTable | undefined;
-  /** The rows of a table of `information_schema`; undefined: it is none of these. */
+  /** The rows of an `information_schema` table; undefined for any other table. */
   listing?(db: string | undefined, name: string): Listing | undefined;
   /** The vgroups of a database. */
   vgroups(db: string): readonly number[];
@@ -36,32 +39,38 @@ export interface PlanEnvironment {
   readonly db: string | undefined;
   readonly user: string;
   readonly dialect: SqlDialect;
-  /** What `server_version()` and `client_version()` answer. */
+  /** The result of `server_version()` and `client_version()`. */
   readonly version: string;
   /** Precision of the database of the tables. */
   readonly precision: Precision;
   readonly timeZone: TimeZone;
   /** The statement's `now`, a stored time of `precision`. */
   readonly now: number;
-  /** Heads of `last(*)` are the bare column names (keepColumnName). */
+  /** Whether the result columns of `last(*)` get the bare column names. */
   readonly keepColumnName: boolean;
   /** Bytes a query may hold at the coordinator and in each fragment. */
   readonly memoryBudgetBytes: number;
-  /** The cluster's; what came later runs at the coordinator. Omitted: that of this build. */
+  /**
+   * The cluster's feature level; newer features run at the coordinator. Defaults to this build's
+   * level.
+   */
   readonly featureLevel?: number;
 }
 
-/** Head of a result column. */
+/** The name and type of a result column. */
 export interface PlanColumn {
   readonly name: string;
   readonly type: SqlType;
   readonly bytes: number;
-  /** DOUBLE only: reckoned from values, not one of them, so that its last digits say nothing. */
+  /**
+   * For DOUBLE only: the value is computed rather than stored, so its last digits may be rounding
+   * error.
+   */
   readonly isReckoned?: boolean;
 }
 
 export interface RowLimit {
-  /** Undefined: all. */
+  /** Undefined for no limit. */
   readonly limit: number | undefined;
   readonly offset: number;
 }
@@ -70,15 +79,23 @@ export interface RowLimit {
 export interface AggregateOrder {
   readonly groups: 'ascending' | 'descending' | 'appearance';
   readonly windowsDescending: boolean;
-  /** The entries of `top` and its like in one window; later keys break ties. Empty: by time. */
+  /**
+   * The order of the entries of functions such as `top` within a window; later keys break ties.
+   * Empty means by time.
+   */
   readonly entries: readonly { readonly by: 'time' | 'value'; readonly descending: boolean }[];
 }
 
 /** The times whose windows are filled. */
 export interface FillRange extends TimeRange {
-  /** No upper bound is written: `to` is now, and windows go on to the last row where that is later. */
+  /**
+   * The query has no upper bound: `to` is now, and windows extend to the last row if that is later.
+   */
   readonly isOpen: boolean;
-  /** `fill(null_open)` and its like: `from` may be `MIN_TIME`, and then each group starts at its first window. */
+  /**
+   * `fill(null_open)` and similar modes: `from` may be `MIN_TIME`, and then each group starts at
+   * its first window.
+   */
   readonly allowsOpenStart: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Deletes: which table, which vgroups, which times; and that nothing but a range of times is taken. */
+/** The table, vgroups and time range of a delete, and the rejection of any other condition. */
 import { SqlType, TaosError } from '@tdnode/common';
 import { parseStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
@@ -34,17 +34,17 @@ test.each<[string, number, number]>([
   expect(plan(`delete from t where ${where}`)).toMatchObject({ from, to, vgIds: [3] });
 });
 
-test('a range that is empty is no error', () => {
+test('an empty range is not an error', () => {
   const { from, to } = plan('delete from t where ts > 9 and ts < 5');
   expect(from).toBeGreaterThan(to);
 });
 
-test('an open range goes on to the end of time', () => {
+test('an open range extends to the largest time', () => {
   const { from, to } = plan('delete from t where ts >= 5');
   expect([from, to]).toEqual([5, Number.MAX_SAFE_INTEGER]);
 });
 
-test('a stable concerns every vgroup of its database, a table its own', () => {
+test('a supertable involves every vgroup of its database, a table only its own', () => {
   expect(plan('delete from st where ts > 1')).toMatchObject({ table: { kind: 'stable' } });
   expect(plan('delete from st where ts > 1').vgIds).toEqual([2, 3, 4]);
   expect(plan('delete from u where ts > 1').vgIds).toEqual([4]);
@@ -76,7 +76,7 @@ test.each([
   }
 });
 
-test('refuses a table that is not there, and a time that is none', () => {
+test('refuses an unknown table and an invalid time', () => {
   expect(() => plan('delete from nosuch where ts > 1')).toThrow('Table does not exist');
   expect(() => plan("delete from t where ts > 'yesterday'")).toThrow('invalid timestamp');
   expect(() => plan('delete from t where nosuch > 1')).toThrow(TaosError);
@@ -87,7 +87,7 @@ test('a delete without where does not parse', () => {
 });
 
 test.each(['2024-03-30', '2024/03/30', '30/03/2024', '2024-03'])(
-  'the unquoted date %s is refused, since it computes to a time in 1970',
+  'refuses the unquoted date %s, which evaluates to a time in 1970',
   (date) => {
     expect(() => plan(`delete from t where ts > ${date}`)).toThrow('invalid timestamp');
   },

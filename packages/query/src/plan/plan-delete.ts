@@ -1,4 +1,4 @@
-/** `delete from t where ts …`: which table, which times. */
+/** The table and time range of `delete from t where ts …`. */
 import { invalidOperation } from '@tdnode/common';
 import type { TimeRange } from '@tdnode/contracts';
 import type { Delete, Expression } from '@tdnode/sql';
@@ -16,7 +16,7 @@ export interface DeletePlan extends TimeRange {
   readonly vgIds: readonly number[];
 }
 
-/** Plans a DELETE; refuses conditions on anything but the time. */
+/** Plans a DELETE. Throws TaosError for conditions on anything but the timestamp. */
 export function planDelete(
   { table: name, where }: Delete,
   environment: PlanEnvironment,
@@ -36,7 +36,10 @@ export function planDelete(
   };
 }
 
-/** A condition that is always true, such as `1 = 1`, leaves no trace in the range, but must not delete everything. */
+/**
+ * Whether every conjunct tests the timestamp. An always-true condition such as `1 = 1` leaves no
+ * trace in the range, but must not delete everything.
+ */
 function isOfTime(where: Expression, relation: Relation): boolean {
   const isTime = (part: Expression): boolean => relation.scope.find(part)?.role === 'time';
   if (where.kind === 'between') return isTime(where.operand);
@@ -46,7 +49,7 @@ function isOfTime(where: Expression, relation: Relation): boolean {
     : isTime(where.left) || isTime(where.right);
 }
 
-/** The range of time that a condition on a table leaves, and its other parts. */
+/** Splits a condition on a table into its time range and the remaining conjuncts. */
 export function timeRangeOf(
   where: Expression | undefined,
   { scope }: Relation,

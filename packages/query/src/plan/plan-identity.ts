@@ -1,4 +1,7 @@
-/** Which result columns say what a row is about, and which are measured values. Alert rules make labels of the former. */
+/**
+ * Determines which result columns identify a row and which are measured values. Alert rules turn
+ * the former into labels.
+ */
 import type { SelectStatement } from '@tdnode/sql';
 import { bindContext } from '../bind/query.ts';
 import { DIALECTS } from '../dialect/dialects.ts';
@@ -23,7 +26,9 @@ interface Lineage {
   readonly origins: Map<Expr, Expr>;
 }
 
-/** One entry for each column of the select's result. Throws TaosError for what cannot be bound. */
+/**
+ * One entry for each column of the select's result. Throws TaosError if the select cannot be bound.
+ */
 export function planIdentity(
   select: SelectStatement,
   environment: PlanEnvironment,

@@ -8,7 +8,7 @@ import type { PhysicalNode, QueryPlan } from '../physical/nodes.ts';
 import { rewriter } from '../rules/rewriter.ts';
 import type { PlanColumn, PlanEnvironment } from './metadata.ts';
 
-/** Plans a SELECT; throws TaosError for what cannot be asked. */
+/** Plans a SELECT. Throws TaosError if it is invalid. */
 export function planSelect(select: SelectStatement, environment: PlanEnvironment): QueryPlan {
   const steps = planInSteps(select, environment);
   for (;;) {
@@ -17,7 +17,10 @@ export function planSelect(select: SelectStatement, environment: PlanEnvironment
   }
 }
 
-/** The same, one select of a union per step; yields how many columns the step planned, so that long work can let others run. */
+/**
+ * Like `planSelect`, one select of a union per step. Yields the number of columns that each step
+ * planned, so that the caller can pause during long planning.
+ */
 export function* planInSteps(
   select: SelectStatement,
   environment: PlanEnvironment,

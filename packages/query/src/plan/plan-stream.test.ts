@@ -1,4 +1,4 @@
-/** Continuous queries: columns of their tables, windows, the select for some of them, and what is refused. */
+/** Continuous queries: their target columns, windows, per-range selects and errors. */
 import { SqlType, TaosError } from '@tdnode/common';
 import { parseStatement, printStatement, type SelectStatement } from '@tdnode/sql';
 import { expect, test } from 'vitest';
@@ -44,7 +44,7 @@ test('columns are named after the results, as TDengine names them', () => {
   ]);
 });
 
-test('the times of where bound the windows; now is the time of creation', () => {
+test('the time range of where bounds the windows, with now as the creation time', () => {
   const plan = planOf(
     'select sum(a) from st where ts >= now and ts < now + 1h and g = 1 interval(1m)',
   );
@@ -55,7 +55,7 @@ test('the times of where bound the windows; now is the time of creation', () => 
   });
 });
 
-test('a run reads the rows of its windows, and what where lets pass of them', () => {
+test('a run reads the rows of its windows that pass where', () => {
   const plan = planOf(
     'select sum(a) from st where g = 1 or g = 2 interval(1m) fill(null) sliding(30s)',
   );
@@ -65,7 +65,7 @@ test('a run reads the rows of its windows, and what where lets pass of them', ()
   );
 });
 
-test('partitioned by tbname its rows carry the name of their table and its tags', () => {
+test('with partition by tbname, rows carry the name and tags of their table', () => {
   const plan = planOf(
     'select tbname, sum(a), max(a) as top from st partition by tbname interval(1m)',
   );

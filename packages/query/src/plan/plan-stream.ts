@@ -1,10 +1,3 @@
-/**
- * A continuous query: which table its results make, which windows it has, and the select for some of its windows.
- *
- * Each window gives one row, timed by the window's start, so that writing it twice changes nothing; with `partition by
- * tbname` one row a table that is read. What would give several rows a window, or reads rows that no window bounds, is
- * refused, as TDengine refuses it.
- */
 import { invalidOperation, ticksOfStored, type Column } from '@tdnode/common';
 import {
   expressionsOf,
@@ -25,39 +18,58 @@ import type { PlanColumn, PlanEnvironment } from './metadata.ts';
 import { timeRangeOf } from './plan-delete.ts';
 import { planSelect } from './plan-select.ts';
 
-/** See the head of this file. */
+/**
+ * The plan of a continuous query: the schema of its target table, its windows, and the select for a
+ * range of them.
+ *
+ * Each window gives one row, keyed by the window's start, so writes are idempotent; with
+ * `partition by tbname` it gives one row per source table. As in TDengine, a query is rejected if
+ * it would give several rows per window, or read rows that no window bounds.
+ */
 export interface StreamPlan {
-  /** Of the table that it writes: `ts`, then the results. */
+  /** The columns of the target table: `ts`, then the results. */
   readonly columns: readonly PlanColumn[];
   /**
-   * Tags of the stable that it writes, with a child table for each one that is read: in the answers of `selectOf` the name
-   * of that table and its tags stand behind the results. Undefined: it writes one table.
+   * The tags of the target supertable, which has one child table per source table. The rows of
+   * `selectOf` then end with the source table's name and tags. Undefined if the target is a single
+   * table.
    */
   readonly tags: readonly Column[] | undefined;
-  /** A call such as `last(*)` has a result for each column of the source, so `columns` changes with those. */
+  /**
+   * A call such as `last(*)` has a result per source column, so `columns` changes with the source's
+   * schema.
+   */
   readonly hasStar: boolean;
   readonly windows: WindowCutter;
-  /** Stored times that its `where` lets pass, both ends included; undefined: no bound. */
+  /** The inclusive bounds that `where` puts on stored times; undefined if unbounded. */
   readonly from: number | undefined;
   readonly to: number | undefined;
   /** Windows without rows have a row of NULLs. */
   readonly fillsNull: boolean;
-  /** Its results depend on neighbouring windows, so that windows that are run together differ from single ones. */
+  /**
+   * Results depend on adjacent windows, so computing windows together differs from computing each
+   * alone.
+   */
   readonly looksAround: boolean;
   /** A late row changes the window of the table's next row too, however much later that is. */
   readonly looksBack: boolean;
-  /** The select over rows of stored times `[from, to)`; it may give windows that are not whole. */
+  /**
+   * The select over rows with stored times in `[from, to)`. Its result may include partial windows.
+   */
   readonly selectOf: (from: number, to: number) => SelectStatement;
 }
 
-/** What TDengine puts into a column's name as `_`. */
+/** Characters that TDengine replaces with `_` in column names. */
 const NOT_IN_NAMES = /[()*,./\\+\-% ]/g;
 const NAME_BYTES_MAX = 64;
 
-/** Families that need rows beside those of their window, or give many rows. */
+/** Function families that need rows outside their window, or return several rows. */
 const NOT_IN_STREAMS: ReadonlySet<string> = new Set(['entries', 'series', 'interp', 'last_row']);
 
-/** Plans a continuous query; throws TaosError for what cannot be one. `environment.now` is its time of creation. */
+/**
+ * Plans a continuous query. Throws TaosError if the select is not allowed in one. `environment.now`
+ * is its creation time.
+ */
 export function planStream(select: SelectStatement, environment: PlanEnvironment): StreamPlan {
   const branch = onlyBranch(select);
   const source = bindTable(onlyTable(branch), environment);
@@ -99,7 +111,10 @@ export function planStream(select: SelectStatement, environment: PlanEnvironment
 
 const NEEDS_INTERVAL = 'time interval is required';
 
-/** The start of the window is the first column. Dialect 2 adds it by itself, unless a part of the window is named. */
+/**
+ * Makes the window's start the first column. Dialect 2 adds it implicitly, unless the select names
+ * a window pseudo column.
+ */
 function withStart(branch: SelectBranch, { dialect }: PlanEnvironment): SelectBranch {
   const { items, start, end } = branch;
   if (windowPartOf(items[0]!.expression) === 'start') return branch;
@@ -160,7 +175,7 @@ function onlyTable({ from }: SelectBranch): FromTable {
   return table;
 }
 
-/** `partition by tbname` of a stable: its tags. */
+/** Validates `partition by tbname` on a supertable, and returns its tags. */
 function tagsOfParts({ partitionBy, fill }: SelectBranch, scope: Scope): readonly Column[] {
   const [key, second] = partitionBy;
   const isByTable = key?.kind === 'column' && key.name === 'tbname' && second === undefined;
@@ -177,7 +192,7 @@ function tagsOfParts({ partitionBy, fill }: SelectBranch, scope: Scope): readonl
   return scope.table!.schema.tags;
 }
 
-/** The start of the window, the results, the name of the table, its tags. */
+/** Rewrites the select list to the window's start, the results, the table name and its tags. */
 function withParts(branch: SelectBranch, tags: readonly Column[]): SelectBranch {
   const span = { start: branch.start, end: branch.end };
   const columnOf = (name: string): Expression => ({
@@ -230,7 +245,7 @@ function namesOf(heads: readonly PlanColumn[]): PlanColumn[] {
   return columns;
 }
 
-/** `avg(current)` is kept in `avg_current_`. */
+/** The target column for a result: `avg(current)` is stored in `avg_current_`. */
 function columnName(head: string): string {
   const name = head.toLowerCase().replace(NOT_IN_NAMES, '_');
   return Buffer.from(name).subarray(0, NAME_BYTES_MAX).toString();

@@ -1,4 +1,7 @@
-/** What functions, windows and fill refuse, with TDengine's words; one that passes beside each family of refusals. */
+/**
+ * The errors of functions, windows and fill, with TDengine's messages, and one accepted query for
+ * each kind of error.
+ */
 import { SqlType, TaosError } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { NOW, column, query } from '../../test/world.ts';
@@ -62,7 +65,7 @@ test('a query that keeps values stays within its budget', async () => {
   expect((error as TaosError).message).toBe('Query buffer limit has reached');
 });
 
-test('fill without an upper bound ends now, or with the last row where that is later', async () => {
+test('fill without an upper bound ends now, or at the last row if that is later', async () => {
   const later: World = {
     ...world,
     tables: [

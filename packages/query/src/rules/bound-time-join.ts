@@ -58,7 +58,7 @@ function fromLastRowBefore(join: JoinNode, from: number, exprs: Exprs): LogicalN
   }));
   const last = { ...aggregated(rowsWhere('<'), keys, calls), time, followsTables: true };
   const columns: Expr[] = calls.map(({ field }) => field);
-  // Without keys, an aggregate has a row even if there is none before.
+  // Without keys, the aggregate has a row even if no earlier row exists.
   const found = filtered(
     last,
     [exprs.isNotNull(columns[fields.findIndex((field) => field === time)]!)],

@@ -10,7 +10,10 @@ import { fieldsOf } from '../logical/properties.ts';
 import { dependsOnlyOn, partition } from './rule.ts';
 import type { Rule } from './rule.ts';
 
-/** A filter over a join: all of it joins an inner join's condition, and what concerns only the left rows passes other joins. */
+/**
+ * A filter over a join. It merges entirely into an inner join's condition; for other joins, the
+ * conditions on the left rows alone move below the join.
+ */
 export const filterIntoJoin: Rule = (node, exprs) => {
   if (node.kind !== 'filter' || node.input.kind !== 'join' || node.input.type === 'full')
     return undefined;

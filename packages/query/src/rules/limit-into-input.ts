@@ -1,4 +1,4 @@
-/** Tells the input of a limit how many rows it needs at most. The limit itself stays. */
+/** Passes a limit's row count to its input as an upper bound. The limit itself stays. */
 import type { WindowLimit } from '@tdnode/contracts';
 import { findFunction } from '../functions/table.ts';
 import type { AggregateNode, LimitNode, LogicalNode } from '../logical/nodes.ts';
@@ -37,7 +37,7 @@ function bounded({ input, keys }: LimitNode, limit: number): LogicalNode | undef
   }
 }
 
-/** Functions that give the same over a table whose blocks are read from the last to the first. */
+/** Functions whose result is unchanged if a table's blocks are read in reverse order. */
 const READ_BACKWARDS: ReadonlySet<string> = new Set([
   'avg',
   'count',

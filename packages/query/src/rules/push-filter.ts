@@ -1,4 +1,7 @@
-/** Moves conditions below sorts, set operations, and operators that treat each value of their keys by itself. */
+/**
+ * Pushes conditions below sorts, set operations, and operators that process each value of their
+ * keys independently.
+ */
 import { conjunctsOf, isVolatile } from '../logical/expr.ts';
 import type { Expr, Exprs } from '../logical/expr.ts';
 import { filtered } from '../logical/nodes.ts';

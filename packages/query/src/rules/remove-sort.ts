@@ -1,4 +1,4 @@
-/** Drops a sort whose input is in that order already, and makes one sort of two. */
+/** Removes a sort whose input is already in that order, and merges consecutive sorts. */
 import { isSortedBy } from '../logical/properties.ts';
 import { sorted } from '../logical/nodes.ts';
 import type { SortKey } from '../logical/nodes.ts';

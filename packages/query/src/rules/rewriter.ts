@@ -15,7 +15,7 @@ import { sortIntoAggregate } from './sort-into-aggregate.ts';
 import { sortIntoJoin } from './sort-into-join.ts';
 import { sortIntoScan } from './sort-into-scan.ts';
 
-/** By the kind of node that they start at, in the order in which they are tried. */
+/** The rules by the kind of node that they match, in the order in which they are tried. */
 const RULES: { readonly [Kind in LogicalNode['kind']]?: readonly Rule[] } = {
   filter: [liftProjection, filterIntoScan, boundTimeJoin, filterIntoJoin, pushFilter],
   project: [liftProjection],
@@ -26,7 +26,10 @@ const RULES: { readonly [Kind in LogicalNode['kind']]?: readonly Rule[] } = {
   limit: [liftProjection, limitIntoInput],
 };
 
-/** Returns a function that rewrites plans of one statement. It remembers the nodes that it has finished. */
+/**
+ * Returns a function that rewrites plans of one statement. It memoizes the nodes that it has
+ * rewritten.
+ */
 export function rewriter(exprs: Exprs): (node: LogicalNode) => LogicalNode {
   const done = new Map<LogicalNode, LogicalNode>();
   const rewrite = (original: LogicalNode): LogicalNode => {

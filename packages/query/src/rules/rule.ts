@@ -1,4 +1,4 @@
-/** What a rewrite rule is, and what several of them need. */
+/** The type of rewrite rules, and their shared helpers. */
 import type { Expr, Exprs } from '../logical/expr.ts';
 import { fieldsIn } from '../logical/expr.ts';
 import type { LogicalNode } from '../logical/nodes.ts';

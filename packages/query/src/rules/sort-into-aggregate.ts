@@ -1,4 +1,7 @@
-/** The merge of an aggregate can order by all keys in one direction, then by window, then the entries of `top` and its like. */
+/**
+ * Folds a sort into an aggregate, whose merge can order by all keys in one direction, then by
+ * window, then by the entries of functions such as `top`.
+ */
 import { findFunction } from '../functions/table.ts';
 import type { AggregateNode, SortKey } from '../logical/nodes.ts';
 import type { AggregateOrder } from '../plan/metadata.ts';

@@ -10,7 +10,7 @@ export const sortIntoScan: Rule = (node) => {
     if (scan.kind !== 'scan' || order === undefined) return undefined;
     const by = scan.sources.get(order.expr)?.kind;
     const isSupertable = scan.table.kind === 'stable';
-    // An order by another column that the scan already has would break the ties.
+    // The scan's existing order by another column would have to break the ties.
     const losesTies = isSupertable && scan.order !== undefined && scan.order.expr !== order.expr;
     if (losesTies || (by !== 'time' && (by !== 'tbname' || !isSupertable))) return undefined;
     const ordered = { ...scan, order };

@@ -64,7 +64,7 @@ test.each<[string, number[]]>([
   expect(expected.map((_, mode) => call('week', [date, mode])[0])).toEqual(expected);
 });
 
-test('hours follow the clock across both changes', () => {
+test('hours follow the wall clock across both DST transitions', () => {
   const times = time(
     '2024-03-31T00:59Z',
     '2024-03-31T01:00Z',

@@ -1,6 +1,7 @@
 /**
- * `cast`: values in another type. What has no value there (a text that is no number, a number outside the type's range)
- * is NULL: nothing is wrapped or made up. Texts longer than their type are cut, between characters.
+ * `cast`: converts values to another type. A value that cannot be converted (a non-numeric string,
+ * a number outside the type's range) becomes NULL and never wraps. Strings longer than their type
+ * are truncated at a character boundary.
  */
 import {
   formatTimestamp,
@@ -31,7 +32,7 @@ import { isText, typeOf } from './value-types.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
-/** Room for a number or a time as text. */
+/** The width of a number or a timestamp as a string. */
 const TEXT_BYTES = 64;
 
 const byName = new Map<string, SqlType>([
@@ -40,7 +41,10 @@ const byName = new Map<string, SqlType>([
   ['integer', SqlType.INT],
 ]);
 
-/** The type that `cast(… as name(length))` means; undefined: there is none such. Throws TaosError if the cast is not supported. */
+/**
+ * The target type of `cast(… as name(length))`; undefined if there is no such type. Throws
+ * TaosError if the cast is not supported.
+ */
 export function castType(
   name: string,
   length: number | undefined,
@@ -76,7 +80,7 @@ export function varbinaryLiteral(literal: Uint8Array): Uint8Array {
   );
 }
 
-/** Takes everything; its result is what the statement says, so that the planner sets it. */
+/** Accepts any type. The planner sets the result type from the statement. */
 export const cast: ScalarFunction = {
   name: 'cast',
   doc: {
@@ -107,7 +111,10 @@ function rounded(numbers: Float64Array, from: number, to: number): Vector {
   return { kind: 'f64', data, nullCount: -1 };
 }
 
-/** A JSON string without its quotes, a boolean as a number if one is wanted, and any other value as its text. */
+/**
+ * A JSON string without its quotes, a boolean as a number unless the target is a string, and any
+ * other value as its JSON text.
+ */
 function fromJson(text: Uint8Array, target: SqlType): number | Uint8Array {
   const value = jsonValueOf(text);
   if (typeof value === 'boolean' && !isStringType(target)) return Number(value);
@@ -121,7 +128,7 @@ function converted({ type: source, vector }: Argument, row: number, target: Eval
   if (source === SqlType.VARBINARY || target.type === SqlType.VARBINARY) {
     const bytes = value as Uint8Array;
     if (target.type !== SqlType.NCHAR) return bytes.subarray(0, target.bytes);
-    // Decoding changes exactly those bytes that are not UTF-8.
+    // A round trip through a string changes the bytes exactly if they are not valid UTF-8.
     if (!Buffer.from(Buffer.from(bytes).toString()).equals(bytes)) return null;
   }
   if (isStringType(target.type)) return textOf(value, source, target);
@@ -135,7 +142,7 @@ function converted({ type: source, vector }: Argument, row: number, target: Eval
   return numberIn(target.type, /^[+-]?\d+$/.test(text) ? BigInt(text) : Number(text));
 }
 
-/** A number as a value of a type; null where it has none such. */
+/** Converts a number to a type; null if it is out of range. */
 function numberIn(type: SqlType, value: number | bigint): number | bigint | null {
   if (type === SqlType.BOOL) return Number(value) === 0 ? 0 : 1;
   if (isFloatType(type)) {

@@ -1,4 +1,4 @@
-/** `case`: of several results that of the first condition which holds. */
+/** `case`: the result of the first condition that is true. */
 import type { Vector } from '@tdnode/common';
 import { isFloatType, isNullString, isStringType } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
@@ -7,7 +7,7 @@ import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-f
 import { TextBuilder } from './text-builder.ts';
 import { commonType, isBool, isNumber } from './value-types.ts';
 
-/** Arguments: condition, result, condition, result, …, and at last the result where none holds. */
+/** The arguments are condition, result, condition, result, …, and finally the `else` result. */
 export const choose: ScalarFunction = {
   name: 'case',
   doc: {
@@ -27,7 +27,7 @@ export const choose: ScalarFunction = {
     const { from, to } = evaluation;
     const results = resultsOf(args);
     const chosen = new Uint32Array(to).fill(results.length - 1);
-    // From the last condition to the first: the first one counts.
+    // In reverse order, so that the first true condition wins.
     for (let c = results.length - 2; c >= 0; c--) {
       const condition = asNumbers(args[c * 2]!.vector, from, to);
       for (let i = from; i < to; i++) {
@@ -50,7 +50,7 @@ export function pick(
   { from, to, type }: Evaluation,
 ): Vector {
   if (isStringType(type)) return pickTexts(vectors, chosen, from);
-  // A DOUBLE may be made of 64-bit integers and fractions.
+  // The inputs of a DOUBLE result may mix 64-bit integers and fractions.
   if (isFloatType(type) || vectors.every((vector) => vector.kind === 'f64'))
     return pickNumbers(vectors, chosen, from);
   const builder = new ColumnBuilder(to, type);

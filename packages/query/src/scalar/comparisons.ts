@@ -1,4 +1,7 @@
-/** Operators that ask: comparisons, `in`, `like`, `match`, `is null`, and what joins them. Their answer is 1, 0 or NULL. */
+/**
+ * Predicates and logical operators: comparisons, `in`, `like`, `match`, `is null`, `and`, `or` and
+ * `not`. Their result is 1, 0 or NULL.
+ */
 import type { Vector } from '@tdnode/common';
 import { isNullString, matchesLike } from '@tdnode/common';
 import { isNull, valueOf, wideValue } from '../functions/cells.ts';
@@ -12,7 +15,9 @@ function flags(data: Float64Array): Vector {
   return { kind: 'f64', data, nullCount: -1 };
 }
 
-/** What a comparison answers where the left side is less, equal, greater, or one side is NULL. */
+/**
+ * Each comparison's result if the left side is less, equal or greater, or if either side is NULL.
+ */
 const ANSWERS: { readonly [op: string]: readonly [number, number, number, number] } = {
   '=': [0, 1, 0, NaN],
   '<>': [1, 0, 1, NaN],
@@ -81,7 +86,7 @@ export function orderOf(left: Vector, right: Vector, row: number): number {
   return a[i]! < b[j]! ? 0 : 2;
 }
 
-/** `and`, `or`: what decides by itself does so beside a NULL too. */
+/** `and` and `or` in three-valued logic: a decisive operand wins even if the other is NULL. */
 function junction(name: 'and' | 'or'): ScalarFunction {
   const decisive = name === 'and' ? 0 : 1;
   return {
@@ -144,7 +149,7 @@ const isDistinctFrom: ScalarFunction = {
   },
 };
 
-/** `x in (…)` with literals only: a look-up a row, however long the list is. */
+/** `x in (…)` with literals only: one set lookup per row. */
 const isIn: ScalarFunction = {
   name: 'in',
   arity: [1, Infinity],
@@ -154,7 +159,7 @@ const isIn: ScalarFunction = {
       () =>
         new Set(items.map(({ constant = null }) => (constant === null ? null : keyOf(constant)))),
     );
-    // Beside a NULL in the list nothing is certainly outside of it.
+    // If the list contains NULL, a miss is NULL instead of false.
     const outside = wanted.has(null) ? NaN : 0;
     const { vector } = x!;
     const data = new Float64Array(to).fill(NaN);
@@ -174,7 +179,7 @@ const isIn: ScalarFunction = {
   },
 };
 
-/** `like`, `match` and `nmatch`: whether a text has a form. */
+/** Defines a pattern operator such as `like` or `match`. */
 function form(
   name: string,
   formOf: (

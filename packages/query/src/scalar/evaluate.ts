@@ -1,4 +1,4 @@
-/** Running a program over rows of a block, a vector a step. */
+/** Evaluates a program over rows of a block, producing one vector per step. */
 import {
   SqlType,
   assert,
@@ -13,7 +13,7 @@ import { ColumnBuilder } from '../operators/column-builder.ts';
 import type { Argument } from './scalar-function.ts';
 import { findScalar } from './table.ts';
 
-/** Where a program's first values come from. */
+/** The source of a program's leaf values. */
 export interface ProgramInputs {
   column(colId: number): Vector;
   /** Stored times. */
@@ -24,7 +24,7 @@ export interface ProgramInputs {
 
 const encoder = new TextEncoder();
 
-/** The program's value in rows `[from, to)`, at the same places of the result. */
+/** The program's value for rows `[from, to)`, at the same indexes of the result. */
 export function evaluate(
   program: Program,
   inputs: ProgramInputs,
@@ -58,7 +58,7 @@ export function evaluate(
   return values.at(-1)!.vector;
 }
 
-/** Lives as long as the plan's step does. */
+/** The cache of `Evaluation.compiled`. An entry lives as long as its step. */
 const compiledSteps = new WeakMap<Step, object>();
 
 function compiledFor<T extends object>(step: Step, make: () => T): T {
@@ -85,7 +85,7 @@ export function valueOfTable(
   return valueOf(evaluate(program, inputs, 0, 1), 0);
 }
 
-/** A value that comes from outside; its vector is made when somebody asks for it. */
+/** An input value of a program. Its vector is created on first use. */
 class Leaf implements Argument {
   readonly #step: Exclude<Step, { kind: 'call' }>;
   readonly #inputs: ProgramInputs;
@@ -147,7 +147,7 @@ class Leaf implements Argument {
   }
 }
 
-/** Ticks of stored times. */
+/** Converts stored times to a vector of ticks. */
 function ticksVector(
   times: Float64Array,
   { precision }: Program,

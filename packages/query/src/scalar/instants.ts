@@ -8,7 +8,7 @@ import type { Argument, Evaluation, ValueType } from './scalar-function.ts';
 import { ticksOf } from './times.ts';
 import { isNumber, isText, isTime } from './value-types.ts';
 
-/** The arrays belong to the caller, who may overwrite them with results. */
+/** The caller owns the arrays and may overwrite them with results. */
 export interface Instants {
   /** Rounded down; NaN is NULL. */
   readonly ms: Float64Array;
@@ -37,7 +37,7 @@ export function floorMod(value: number, divisor: number): number {
   return rest < 0 ? rest + divisor : rest + 0;
 }
 
-/** The argument's times. Strings that are no time, and numbers outside the calendar, are NULL. */
+/** The argument's times. Invalid time strings, and numbers outside the calendar, are NULL. */
 export function instantsOf(arg: Argument, evaluation: Evaluation): Instants {
   const { from, to } = evaluation;
   const perMs = ticksPerMs(evaluation);
@@ -104,7 +104,7 @@ function joinWide({ ms, ticks }: Instants, from: number, perMs: number): Vector 
       halves[2 * i + 1] = -TWO_31;
       continue;
     }
-    // The product has more than 53 bits, so the lower 16 bits of `value` are multiplied apart.
+    // The product has more than 53 bits, so the lower 16 bits of `value` are multiplied separately.
     const upperMs = Math.floor(value / TWO_16);
     const upper = upperMs * perMs;
     const high = Math.floor(upper / TWO_16);

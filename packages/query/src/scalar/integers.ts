@@ -156,7 +156,7 @@ function integerResult(
   return keepsUnsigned && areUnsigned(args) ? UBIGINT : BIGINT;
 }
 
-/** `minuend - x`, which both unary operators are. */
+/** Computes `minuend - x`, to which both unary operators reduce. */
 function subtractFrom(
   minuend: bigint,
   symbol: string,

@@ -119,7 +119,8 @@ function sortKeyOf(value: JsonValue): Uint8Array {
   if (typeof value === 'boolean') return Uint8Array.of(kind[0]!, Number(value));
   if (typeof value === 'string') return Buffer.concat([kind, encoder.encode(value)]);
   if (value instanceof Uint8Array) return Buffer.concat([kind, value]);
-  // The nearest double, with its bits made to sort as bytes, then what an exact integer has beyond it.
+  // The nearest double, with its bits transformed to sort as bytes, then an exact integer's
+  // difference from it.
   const double = Number(value);
   const number = Buffer.alloc(10);
   number.writeDoubleBE(double);

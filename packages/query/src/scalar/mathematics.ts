@@ -1,4 +1,6 @@
-/** Functions of numbers. What has no value (the root of -1, the logarithm of 0) is NULL. */
+/**
+ * Mathematical functions. An undefined result (the square root of -1, the logarithm of 0) is NULL.
+ */
 import { isFloatType, SqlType, sqlTypes } from '@tdnode/common';
 import type { Vector } from '@tdnode/common';
 import { valueOf } from '../functions/cells.ts';
@@ -9,7 +11,7 @@ import { integerRemainder } from './integers.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
 import { DOUBLE, isNumber, typeOf } from './value-types.ts';
 
-/** A function of one number that gives a DOUBLE. */
+/** Defines a function of one number that returns a DOUBLE. */
 function ofOne(name: string, says: string, apply: (x: number) => number): ScalarFunction {
   return {
     name,
@@ -66,7 +68,7 @@ const abs: ScalarFunction = {
     const { vector } = x!;
     if (vector.kind !== 'i64') return mapNumbers(vector, from, to, Math.abs);
     if (vector.unsigned) return vector;
-    // The least integer is NULL and stays it: its negative is itself in 64 bits.
+    // NULL is the smallest 64-bit integer, whose negation wraps to itself, so it stays NULL.
     const data = new BigInt64Array(to);
     for (let i = from; i < to; i++)
       data[i] = vector.data[i]! < 0n ? -vector.data[i]! : vector.data[i]!;
@@ -74,7 +76,7 @@ const abs: ScalarFunction = {
   },
 };
 
-/** A function that makes numbers whole: integers are it already. */
+/** Defines a rounding function. Integers pass through unchanged. */
 function toWhole(name: string, says: string, apply: (x: number) => number): ScalarFunction {
   return {
     name,
@@ -86,13 +88,13 @@ function toWhole(name: string, says: string, apply: (x: number) => number): Scal
   };
 }
 
-/** Halves go away from 0. */
+/** Rounds halves away from 0. */
 function roundHalf(x: number): number {
   const whole = Math.trunc(x);
   return Math.abs(x - whole) >= 0.5 ? whole + Math.sign(x) : whole;
 }
 
-/** 10²⁰ is more than twice any integer. */
+/** 10²⁰ is more than twice any 64-bit integer. */
 const MAX_INTEGER_DIGITS = 20;
 
 /** Rounds or truncates to tens, hundreds and so on. A result that the type cannot hold is NULL. */
@@ -165,7 +167,7 @@ const log: ScalarFunction = {
   },
 };
 
-/** Exact where Math is: 2 and 10 have functions of their own. */
+/** Bases 2 and 10 use their own functions, which are exact for powers of the base. */
 function logarithm(x: number, base: number): number {
   if (base === 2) return Math.log2(x);
   return base === 10 ? Math.log10(x) : Math.log(x) / Math.log(base);
@@ -253,7 +255,10 @@ const sign: ScalarFunction = {
 /** Parsed, because `10 ** n` is not always the nearest double. */
 const POWERS_OF_TEN = Float64Array.from({ length: 309 }, (_, n) => Number(`1e${n}`));
 
-/** Cuts the decimal form of a number: 0.29 keeps both digits, although its double is a little less. */
+/**
+ * Truncates the decimal form of a number: 0.29 keeps both digits, although its double is slightly
+ * less.
+ */
 function truncateDecimals(x: number, places: number, isFloat: boolean): number {
   if (places !== places) return NaN;
   const scale = POWERS_OF_TEN[Math.min(308, Math.abs(Math.trunc(places)))]!;

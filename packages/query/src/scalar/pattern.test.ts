@@ -1,4 +1,4 @@
-/** Patterns against JavaScript's own, where both mean the same. */
+/** Checks patterns against JavaScript's RegExp, where both have the same meaning. */
 import { TaosError } from '@tdnode/common';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -22,7 +22,7 @@ const { branch } = fc.letrec<{ atom: string; branch: string }>((tie) => ({
         maxLength: 4,
       },
     )
-    // Anchors are not repeated: what that means, nobody knows.
+    // Anchors are not repeated, since that has no agreed meaning.
     .map((parts) =>
       parts.map(([atom, times]) => atom + (/^[$^]$/.test(atom) ? '' : times)).join(''),
     ),
@@ -32,7 +32,7 @@ const texts = fc
   .array(fc.constantFrom('a', 'b', 'é', '.', '1', ' '), { maxLength: 7 })
   .map((parts) => parts.join(''));
 
-test('a text matches where the same RegExp finds something', () => {
+test('a string matches if the same RegExp does', () => {
   fc.assert(
     fc.property(patterns, texts, (pattern, text) => {
       fc.pre(pattern.length <= 100);
@@ -42,20 +42,20 @@ test('a text matches where the same RegExp finds something', () => {
   );
 });
 
-test('classes of POSIX, sets with signs in them', () => {
+test('POSIX classes, and sets with special characters', () => {
   expect(matches('^[[:alpha:]_][[:alnum:]_]*$', 'meter_1')).toBe(true);
   expect(matches('^[]x-]+$', ']-x')).toBe(true);
   expect(matches('^[[:space:]]*$', ' \t')).toBe(true);
   expect(matches('a{x}', 'a{x}')).toBe(true);
 });
 
-test('a repetition counts for all before it', () => {
+test('a quantifier applies to the atom with its earlier quantifiers', () => {
   expect(matches('^a{2}{3}$', 'a'.repeat(6))).toBe(true);
   expect(matches('^a{2}+$', 'aaa')).toBe(false);
   expect(matches('^a?{2}$', '')).toBe(true);
 });
 
-test('no pattern takes more time than its length and that of the text', () => {
+test('matching time is bounded by the lengths of the pattern and the string', () => {
   expect(matches('^(a+)+$', `${'a'.repeat(5000)}b`)).toBe(false);
   expect(matches('(a|a)*(a|a)*(a|a)*b', 'a'.repeat(5000))).toBe(false);
 });

@@ -1,7 +1,7 @@
-/** What can be told of a program without running it. */
+/** Static analysis of programs. */
 import type { Program, ScanColumn, Step } from '@tdnode/contracts';
 
-/** The stored columns that these, computed or not, are read from; each once. */
+/** The distinct stored columns needed to read these stored or computed columns. */
 export function storedColumns(columns: readonly ScanColumn[]): number[] {
   const stored = new Set<number>();
   for (const { colId, program } of columns) {
@@ -11,17 +11,20 @@ export function storedColumns(columns: readonly ScanColumn[]): number[] {
   return [...stored];
 }
 
-/** Whether the program is the same for all rows of a table. */
+/** Whether the program's value is constant for all rows of a table. */
 export function isOfTable({ steps }: Program): boolean {
   return steps.every(({ kind }) => kind !== 'column' && kind !== 'time');
 }
 
-/** Equal for programs that come to the same, between steps of one zone and precision. */
+/** A key that is equal for identical programs with the same zone and precision. */
 export function keyOfProgram({ steps }: Pick<Program, 'steps'>): string {
   return steps.length === 1 ? keyOfStep(steps[0]!) : steps.map(keyOfStep).join(';');
 }
 
-/** Equal for steps that come to the same; a statement may have a hundred thousand of them. */
+/**
+ * A key that is equal for identical steps. It must be cheap: a statement may have a hundred
+ * thousand steps.
+ */
 export function keyOfStep(step: Step): string {
   switch (step.kind) {
     case 'column':

@@ -1,20 +1,21 @@
 /**
- * What a scalar function is: one declaration (its arguments, its result, its page in the reference) and one evaluation,
- * which takes and gives whole vectors. Operators (`+`, `and`, `like`, …) are functions without a page.
+ * The contract of scalar functions: a declaration (arguments, result, entry in the SQL reference)
+ * and a vectorized evaluation. Operators (`+`, `and`, `like`, …) are functions without a reference
+ * entry.
  *
- * `evaluate` reads rows `[from, to)` of its arguments and gives a vector that is good for the same rows. Loops over
- * numbers and bytes allocate nothing a value.
+ * `evaluate` reads rows `[from, to)` of its arguments and returns a vector that is valid for the
+ * same rows. Loops over numbers and bytes do not allocate per value.
  */
 import type { Precision, SqlType, TagValue, TimeZone, Vector } from '@tdnode/common';
 
-/** What is known of a value before anything runs; of the literal NULL `bytes` is 0. */
+/** The static type of a value. The literal NULL has `bytes` 0. */
 export interface ValueType {
   readonly type: SqlType;
-  /** As in a column's head: of BINARY bytes, of NCHAR characters. */
+  /** The declared width: bytes for BINARY, characters for NCHAR. */
   readonly bytes: number;
 }
 
-/** What planning knows of an argument. */
+/** An argument as the planner sees it. */
 export interface ArgumentType extends ValueType {
   /** The value of a literal, strings as UTF-8. Undefined for any other expression. */
   readonly value?: TagValue;
@@ -23,17 +24,20 @@ export interface ArgumentType extends ValueType {
 export interface Argument {
   readonly type: SqlType;
   readonly vector: Vector;
-  /** The value where it is the same in all rows and was written so; else undefined. */
+  /** The value if the argument is a literal; otherwise undefined. */
   readonly constant: TagValue | undefined;
 }
 
-/** Which rows are wanted, and what a result depends on besides its arguments. */
+/** The rows to evaluate, and what the result depends on besides the arguments. */
 export interface Evaluation extends ValueType {
   readonly from: number;
   readonly to: number;
   readonly precision: Precision;
   readonly zone: TimeZone;
-  /** What `make` gives, made once for this place in the program: sets and patterns out of constant arguments. */
+  /**
+   * Memoizes `make` for this step of the program. For sets and patterns built from constant
+   * arguments.
+   */
   readonly compiled: <T extends object>(make: () => T) => T;
 }
 
@@ -48,11 +52,11 @@ export interface ScalarFunction {
   readonly name: string;
   /** Other names for the same function. */
   readonly aliases?: readonly string[];
-  /** Undefined: an operator. */
+  /** Undefined for operators. */
   readonly doc?: ScalarDoc;
-  /** Least and greatest number of arguments. */
+  /** The minimum and maximum number of arguments. */
   readonly arity: readonly [least: number, most: number];
-  /** From this argument on all are literals: they count for all rows alike. Undefined: none need be. */
+  /** The index from which all arguments must be literals. Undefined if none must be. */
   readonly literalsFrom?: number;
   /** Equal arguments may give different results: calls must not be folded, shared, or kept in a cached plan. */
   readonly isVolatile?: true;

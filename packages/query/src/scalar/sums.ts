@@ -1,6 +1,7 @@
 /**
- * `+ - * / %` as in the select list of TDengine 2.1, in doubles, and with times: a time and a duration make a time, two
- * times a duration in ticks.
+ * `+ - * / %` in doubles, as in the select list of TDengine 2.1, and on timestamps: a timestamp
+ * plus or minus a duration is a timestamp, and the difference of two timestamps is a duration in
+ * ticks.
  */
 import { SqlType } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';

@@ -47,12 +47,12 @@ const byName = new Map<string, ScalarFunction>(
   ),
 );
 
-/** Those that have a page in the reference, by name ascending. */
+/** The functions that have an entry in the SQL reference, sorted by name. */
 export const scalarFunctions: readonly ScalarFunction[] = allScalars
   .filter(({ doc }) => doc !== undefined)
   .sort((a, b) => (a.name < b.name ? -1 : 1));
 
-/** The declaration, or undefined when there is none such. */
+/** The definition for a name or alias; undefined if it is unknown. */
 export function findScalar(name: string): ScalarFunction | undefined {
   return byName.get(name);
 }

@@ -1,9 +1,12 @@
-/** Builds a string vector row after row, out of ranges of bytes; rows before the first one are NULL. */
 import type { StrVector, Vector } from '@tdnode/common';
 import { isNullString } from '@tdnode/common';
 
 const [MINUS, ZERO] = [45, 48];
 
+/**
+ * Builds a string vector row by row from byte ranges. Rows before `from` are left empty and must
+ * not be read.
+ */
 export class TextBuilder {
   readonly #offsets: Uint32Array;
   readonly #nulls: Uint8Array;
@@ -13,7 +16,7 @@ export class TextBuilder {
   #row: number;
   #nullCount = 0;
 
-  /** For rows `[from, to)`; `bytes`: how many there will be, roughly. */
+  /** Builds rows `[from, to)`. `bytes` is an estimate of their total size. */
   constructor(from: number, to: number, bytes: number) {
     this.#offsets = new Uint32Array(to + 1);
     this.#nulls = new Uint8Array((to + 7) >> 3);
@@ -22,7 +25,7 @@ export class TextBuilder {
     this.#row = from;
   }
 
-  /** Adds bytes to the row at hand. */
+  /** Appends bytes to the current row. */
   append(source: Uint8Array, from: number, to: number): void {
     const end = this.#length + to - from;
     if (end > this.#bytes.length) this.#grow(end);
@@ -59,7 +62,10 @@ export class TextBuilder {
     this.#bytes = grown;
   }
 
-  /** Changes the case of those of the last `count` bytes that are among the 26 letters from `first` on. */
+  /**
+   * Flips the case of those of the last `count` bytes that are among the 26 letters starting at
+   * code `first`.
+   */
   flipLast(count: number, first: number): void {
     const bytes = this.#bytes;
     for (let i = this.#length - count; i < this.#length; i++) {
@@ -68,12 +74,12 @@ export class TextBuilder {
     }
   }
 
-  /** Ends the row at hand. */
+  /** Ends the current row. */
   end(): void {
     this.#offsets[++this.#row] = this.#length;
   }
 
-  /** Ends the row at hand as NULL, whatever it has. */
+  /** Ends the current row as NULL, discarding its bytes. */
   endNull(): void {
     const row = this.#row;
     this.#length = this.#offsets[row]!;
@@ -88,13 +94,13 @@ export class TextBuilder {
       offsets: this.#offsets,
       bytes: this.#bytes.subarray(0, this.#length),
       nulls: this.#nullCount > 0 ? this.#nulls : undefined,
-      // Rows before the first are not counted: nobody looks at them.
+      // Rows before the first were not built, so the count would not cover them.
       nullCount: this.#first === 0 ? this.#nullCount : -1,
     };
   }
 }
 
-/** What a function makes of the strings of one argument: `write` appends the bytes of a row. */
+/** Maps each non-NULL string of a vector. `write` appends the result of one row. */
 export function mapTexts(
   vector: Vector,
   { from, to }: { readonly from: number; readonly to: number },

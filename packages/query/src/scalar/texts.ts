@@ -1,4 +1,4 @@
-/** Functions of strings. Characters are those of UTF-8; nothing is ever cut inside one. */
+/** Basic string functions. Strings are UTF-8, and are never cut inside a character. */
 import { isNullString, SqlType } from '@tdnode/common';
 import { asNumbers } from '../functions/ranges.ts';
 import type { Argument, Evaluation, ScalarFunction, ValueType } from './scalar-function.ts';
@@ -7,7 +7,7 @@ import { BIGINT, isNumber, isText, typeOf } from './value-types.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
-/** Bytes of a character of NCHAR, as TDengine counts them. */
+/** Bytes per NCHAR character, as TDengine counts them. */
 export const NCHAR_WIDTH = 4;
 
 const toBigint = (args: readonly ValueType[]): ValueType | undefined =>
@@ -15,7 +15,7 @@ const toBigint = (args: readonly ValueType[]): ValueType | undefined =>
 const sameText = ([text]: readonly ValueType[]): ValueType | undefined =>
   isText(text!) ? typeOf(text!) : undefined;
 
-/** Bytes that begin no character. */
+/** Whether the byte is a UTF-8 continuation byte. */
 function isContinuation(byte: number): boolean {
   return (byte & 0xc0) === 0x80;
 }
@@ -53,7 +53,7 @@ const length: ScalarFunction = {
       : measureTexts(text!.vector, rows, (_, start, end) => end - start),
 };
 
-/** `lower` and `upper`: ASCII letters byte by byte, others as Unicode has them. */
+/** `lower` and `upper`: bytewise for ASCII strings, and by Unicode's rules otherwise. */
 function changeCase(name: 'lower' | 'upper', says: string): ScalarFunction {
   const first = name === 'lower' ? 65 : 97;
   const change = (text: string): string =>
@@ -77,14 +77,14 @@ function changeCase(name: 'lower' | 'upper', says: string): ScalarFunction {
   };
 }
 
-/** The type of these strings put together; undefined if one is not a string. */
+/** The type of the concatenation of these arguments; undefined if any is not a string. */
 export function joinedType(args: readonly ValueType[]): ValueType | undefined {
   if (!args.every(isText)) return undefined;
   const type = args.some((text) => text.type === SqlType.NCHAR) ? SqlType.NCHAR : SqlType.BINARY;
   return { type, bytes: args.reduce((sum, { bytes }) => sum + bytes, 0) };
 }
 
-/** Texts one after the other, `separator` between them; NULL where one is NULL. */
+/** Concatenates strings, with `separator` between them. NULL if any is NULL. */
 function join(
   texts: readonly Argument[],
   separator: Argument | undefined,
@@ -170,7 +170,7 @@ const substr: ScalarFunction = {
   },
 };
 
-/** Where the text goes on behind so many characters. */
+/** The byte offset after `count` characters, at most `end`. */
 export function afterCharacters(
   bytes: Uint8Array,
   start: number,

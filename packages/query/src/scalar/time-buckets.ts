@@ -60,7 +60,7 @@ class LocalBuckets {
   #find(ms: number, localOrigin: number): void {
     this.#origin = localOrigin;
     let index = this.#grid.index(ms + this.#zone.offsetMs(ms), localOrigin);
-    // A border in a skipped or repeated hour is not where the local time suggests.
+    // A boundary in a skipped or repeated hour is not where the local time suggests.
     if (this.#border(index) > ms) index--;
     else if (this.#border(index + 1) <= ms) index++;
     this.#start = this.#border(index);
@@ -172,7 +172,7 @@ function calendarBuckets(
   }
 }
 
-/** Buckets of `width` ticks, whatever the clock does. */
+/** Buckets of `width` ticks, regardless of zone transitions. */
 function fixedBuckets(
   width: bigint,
   { ms, ticks }: Instants,
@@ -236,7 +236,7 @@ const timeBucket: ScalarFunction = {
   },
 };
 
-/** More months than any timestamp survives, and few enough to count exactly. */
+/** Enough months to overflow any timestamp, and few enough to count exactly. */
 const MAX_MONTHS = 1e8;
 
 const plusMonths: ScalarFunction = {

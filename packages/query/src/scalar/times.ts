@@ -1,4 +1,7 @@
-/** Functions of times. They take a time, ticks in a BIGINT, or a text that is read as `insert` reads it. */
+/**
+ * Time functions. A time argument is a timestamp, a number of ticks, or a string that is parsed as
+ * in `insert`.
+ */
 import {
   formatTimestamp,
   localToUtcMs,
@@ -20,7 +23,7 @@ import { BIGINT, isNumber, isText, isTime, TIMESTAMP } from './value-types.ts';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Ticks of a text; undefined where it is no time. */
+/** Parses a time string to ticks; undefined if it is invalid. */
 export function ticksOfText(
   text: string,
   precision: Precision,
@@ -35,7 +38,7 @@ function takesTimes(args: readonly ValueType[]): boolean {
   return args.every((arg) => isTime(arg) || isText(arg) || isNumber(arg));
 }
 
-/** An argument's ticks, texts read as times. */
+/** An argument as ticks. Strings are parsed. */
 export function ticksOf({ vector, constant }: Argument, evaluation: Evaluation): Vector {
   if (vector.kind !== 'str') return vector;
   const { from, to, precision, zone } = evaluation;
@@ -58,7 +61,10 @@ export function ticksOf({ vector, constant }: Argument, evaluation: Evaluation):
   return { kind: 'f64', data: numbers, nullCount: -1 };
 }
 
-/** The result of a function of whole numbers, in doubles where both sides are, else exact in 64 bits. */
+/**
+ * Applies a binary integer function: in doubles if both vectors are f64, otherwise exactly in 64
+ * bits.
+ */
 export function combineWhole(
   left: Vector,
   right: Vector,
@@ -86,7 +92,7 @@ function whole(value: number | bigint): bigint {
   return typeof value === 'bigint' ? value : BigInt(Math.trunc(value));
 }
 
-/** Whole ticks of a unit. */
+/** The length of a unit argument in ticks: an integer of at least 1. */
 function lengthOf(unit: Argument | undefined): number {
   return typeof unit?.constant === 'number' ? Math.max(1, Math.trunc(unit.constant)) : 1;
 }
@@ -148,13 +154,16 @@ const timetruncate: ScalarFunction = {
 
 const UTC = timeZone('UTC');
 
-/** Where the stretch of `length` ms begins that holds a time, counted from midnight of 1 January 1970 by the zone's clock. */
+/**
+ * Truncates a time to a multiple of `length` ms, counted from midnight of 1 January 1970 on the
+ * zone's wall clock.
+ */
 function startOfMs(ms: number, length: number, zone: TimeZone): number {
   if (ms !== ms) return NaN;
   const offset = zone.offsetMs(ms);
   const local = ms + offset;
   const start = Math.floor(local / length) * length;
-  // Within a day the clock may be set; days begin when it says so.
+  // The offset may change within a day, so days start at local midnight.
   return length >= MS_PER_DAY ? localToUtcMs(zone, start) : start - offset;
 }
 
@@ -192,11 +201,11 @@ const toIso8601: ScalarFunction = {
   },
 };
 
-/** `z`, `+08`, `+0800`, `+08:00`, or the name of a zone; throws where there is none such. */
+/** Parses `z`, `+08`, `+0800`, `+08:00`, or the name of a zone. Throws if the zone is unknown. */
 function zoneOfOffset(text: string): TimeZone {
   if (text.toLowerCase() === 'z') return UTC;
   const match = /^([+-])(\d\d):?(\d\d)?$/.exec(text);
-  // POSIX counts westwards.
+  // POSIX offsets are positive to the west, so the sign is inverted.
   if (match === null) return timeZone(text);
   return timeZone(`GMT${match[1] === '+' ? '-' : '+'}${match[2]}:${match[3] ?? '00'}`);
 }

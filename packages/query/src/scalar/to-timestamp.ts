@@ -73,7 +73,7 @@ class TimeReader {
     for (let i = 0; i < items.length; i++) {
       const item = items[i]!;
       this.#skipSpaces();
-      // Fields after the end of the string keep their defaults, but an empty string is no time.
+      // Fields after the end of the string keep their defaults, but an empty string is invalid.
       if (this.#at === end && i > 0) break;
       if (item.kind === 'text') this.#skipText(item.bytes, items[i + 1]);
       else if (item.kind === 'name') this.#readName(item);
@@ -245,7 +245,7 @@ function fromSeconds({ vector }: Argument, evaluation: Evaluation): Vector {
   const ticks = new Float64Array(to);
   for (let i = from; i < to; i++) {
     const whole = Math.floor(seconds[i]!);
-    // Today's times have six exact decimals in a double.
+    // A double has six exact decimals for present-day times in seconds.
     const us = Math.round((seconds[i]! - whole) * 1e6);
     ms[i] = whole * 1000 + Math.floor(us / 1000);
     ticks[i] = Math.floor(((us % 1000) * perMs) / 1000);

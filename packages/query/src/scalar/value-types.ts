@@ -8,7 +8,7 @@ export const BIGINT: ValueType = { type: SqlType.BIGINT, bytes: 8 };
 export const UBIGINT: ValueType = { type: SqlType.UBIGINT, bytes: 8 };
 export const BOOL: ValueType = { type: SqlType.BOOL, bytes: 1 };
 export const TIMESTAMP: ValueType = { type: SqlType.TIMESTAMP, bytes: 8 };
-/** The literal NULL, which fits everywhere. */
+/** The type of the literal NULL, which is compatible with every type. */
 export const NULL: ValueType = { type: SqlType.BOOL, bytes: 0 };
 
 export function isNullLiteral({ bytes, type }: ValueType): boolean {
@@ -32,7 +32,7 @@ export function areUnsigned(args: readonly ArgumentType[]): boolean {
   );
 }
 
-/** The type of an argument without its literal value, which is not that of the result. */
+/** The type of an argument without its literal value, which must not leak into the result type. */
 export function typeOf({ type, bytes }: ValueType): ValueType {
   return { type, bytes };
 }
@@ -49,7 +49,7 @@ export function isBool(value: ValueType): boolean {
   return value.type === SqlType.BOOL;
 }
 
-/** The type that holds the values of all of these; undefined where there is none. */
+/** The type that can represent the values of all of these; undefined if there is none. */
 export function commonType(values: readonly ValueType[]): ValueType | undefined {
   const known = values.filter((value) => !isNullLiteral(value));
   const [first, ...more] = known;

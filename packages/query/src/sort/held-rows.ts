@@ -1,4 +1,3 @@
-/** Rows in memory, put into order where they lie. */
 import { BATCH_BYTES, decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Batch, SqlType } from '@tdnode/common';
 import { ColumnBuilder } from '../operators/column-builder.ts';
@@ -6,24 +5,30 @@ import type { SortColumn } from '../physical/nodes.ts';
 import { compareCells, compareDoubles } from './row-order.ts';
 import { sortInTurns } from './sort-in-turns.ts';
 
-/** Of a row that is put into order: its batch, its place there and twice its number; and of each key, which is laid out for it. */
+/**
+ * Sort overhead per row (its batch, its row number there, and two index entries), and per row and
+ * key for the extracted key.
+ */
 const ORDER_BYTES = 16;
 const KEY_BYTES = 8;
 
-/** What is known of the rows. */
+/** The sort keys and column types of the rows. */
 export interface RowShape {
   readonly keys: readonly SortColumn[];
   readonly types: readonly SqlType[];
 }
 
-/** Which rows of the order are wanted, and how many a batch. */
+/** A range of the sorted rows, and the most rows per batch. */
 export interface Part {
   readonly from: number;
   readonly to: number;
   readonly size: number;
 }
 
-/** See the head of this file. */
+/**
+ * The in-memory part of a sort: buffers batches, and sorts an index over their rows without moving
+ * them.
+ */
 export class HeldRows {
   readonly #shape: RowShape;
   readonly #pause: () => Promise<void>;
@@ -36,7 +41,7 @@ export class HeldRows {
     this.#pause = pause;
   }
 
-  /** Bytes that they take, with what sorting them takes. */
+  /** The size of the rows, including the memory needed to sort them. */
   get bytes(): number {
     return this.#batchBytes + this.rows * (ORDER_BYTES + this.#shape.keys.length * KEY_BYTES);
   }
@@ -49,14 +54,13 @@ export class HeldRows {
     this.rows += batch.rows;
   }
 
-  /** Forgets all. */
   clear(): void {
     this.#batches = [];
     this.#batchBytes = 0;
     this.rows = 0;
   }
 
-  /** Forgets all but the first `count` rows of the order. */
+  /** Discards all but the first `count` rows in sort order. */
   async keepFirst(count: number, size: number): Promise<void> {
     const first: Batch[] = [];
     for await (const batch of this.sorted({ from: 0, to: count, size })) first.push(batch);
@@ -64,7 +68,7 @@ export class HeldRows {
     for (const batch of first) this.add(batch);
   }
 
-  /** Rows in order; equal ones stay as they came. */
+  /** Yields a range of the rows in sort order. The sort is stable. */
   async *sorted({ from, to, size: most }: Part): AsyncGenerator<Batch> {
     const size = Math.min(most, Math.ceil((BATCH_BYTES * this.rows) / this.#batchBytes));
     const batches = this.#batches;
@@ -94,7 +98,7 @@ export class HeldRows {
     const batches = this.#batches;
     const comparisons = this.#shape.keys.map(({ column, descending }) => {
       const vectors = batches.map(({ columns }) => columns[column]!);
-      // Numbers are laid out side by side.
+      // Numeric keys are extracted into one contiguous array.
       const compare = vectors.every((vector) => vector.kind === 'f64')
         ? compareNumbers(
             Float64Array.from(batchOf, (b, i) => vectors[b]!.data[rowOf[i]!] as number),

@@ -1,24 +1,26 @@
-/** Merging sources of rows that are each in order: a heap tells whose row is next, and runs of rows are copied together. */
 import { BATCH_BYTES, isStringType } from '@tdnode/common';
 import type { Batch, SqlType } from '@tdnode/common';
 import { ColumnBuilder } from '../operators/column-builder.ts';
 import { Heap } from '../operators/heap.ts';
 import type { RowOrder } from './row-order.ts';
 
-/** Rows up to this number are cheaper copied one by one. */
+/** Runs up to this length are cheaper to copy row by row. */
 const SHORT_RUN = 8;
 
-/** What is made of the merged rows. */
+/** The output options of `mergeInOrder`. */
 export interface MergedRows {
-  /** Of the first columns, those that are wanted. */
+  /** The types of the leading columns, which are the ones to output. */
   readonly types: readonly SqlType[];
-  /** Most rows of a batch; one with long texts has fewer. */
+  /** The most rows per batch; a batch with long strings has fewer. */
   readonly size: number;
   /** Called between batches. */
   readonly pause: () => Promise<void>;
 }
 
-/** The rows of all sources in order; equal ones by source. */
+/**
+ * A k-way merge of sorted sources: a heap picks the next source, and runs of its rows are copied
+ * together. Ties go to the earlier source.
+ */
 export async function* mergeInOrder(
   sources: readonly AsyncIterator<Batch>[],
   order: RowOrder,
@@ -72,13 +74,16 @@ class Head {
     this.place = place;
   }
 
-  /** End of the run of rows that come before the other's next one: the current row at least. */
+  /**
+   * The end of the run of rows that precede `other`'s current row. The run has at least the current
+   * row.
+   */
   runEnd(order: RowOrder, to: number, other: Head): number {
     const isFirst = this.place < other.place;
     return order.runEnd(this.batch, [this.row + 1, to], { b: other.batch, j: other.row, isFirst });
   }
 
-  /** Steps to the next batch; false at the end. */
+  /** Advances to the next non-empty batch. Returns false at the end. */
   async load(): Promise<boolean> {
     for (;;) {
       const step = await this.#source.next();

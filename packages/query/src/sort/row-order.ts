@@ -1,11 +1,13 @@
-/** The order of rows by some of their columns: NULL first, numbers by size, strings by bytes. Comparing makes no values. */
 import { isNullString } from '@tdnode/common';
 import type { Batch, StrVector, Vector } from '@tdnode/common';
 import { compareKeys } from '../exec/key-column.ts';
 import { valueOf } from '../functions/cells.ts';
 import type { SortColumn } from '../physical/nodes.ts';
 
-/** See the head of this file. */
+/**
+ * Compares rows by key columns: NULL first, numbers numerically, strings bytewise. Doubles and
+ * strings are compared in place, without allocation.
+ */
 export class RowOrder {
   readonly #keys: readonly SortColumn[];
 
@@ -13,7 +15,7 @@ export class RowOrder {
     this.#keys = keys;
   }
 
-  /** Below 0: row `i` of `a` comes before row `j` of `b`. */
+  /** Negative if row `i` of `a` sorts before row `j` of `b`. */
   compare(a: Batch, i: number, b: Batch, j: number): number {
     for (const { column, descending } of this.#keys) {
       const difference = compareCells(a.columns[column]!, i, b.columns[column]!, j);
@@ -46,7 +48,10 @@ export class RowOrder {
     return true;
   }
 
-  /** End of the rows `[from, to)` of `a` that come before row `j` of `b`; `isFirst`: or with it. */
+  /**
+   * The end of the leading rows of `[from, to)` in `a` that sort before row `j` of `b`. With
+   * `isFirst`, ties are included.
+   */
   runEnd(
     a: Batch,
     [from, to]: readonly [number, number],
@@ -61,7 +66,7 @@ export class RowOrder {
     if (this.#keys.length === 1 && column.kind === 'f64' && bound.kind === 'f64') {
       const sign = key!.descending ? -1 : 1;
       const value = bound.data[j]!;
-      // Where one is NULL the run ends early, which costs a comparison and no more.
+      // A NULL ends the run early, which only costs an extra comparison.
       if (isFirst) while (i < to && sign * (column.data[i]! - value) <= 0) i++;
       else while (i < to && sign * (column.data[i]! - value) < 0) i++;
       return i;
@@ -78,7 +83,7 @@ function strictRunEnd(data: Float64Array, sign: number, from: number, to: number
   return row;
 }
 
-/** Compares a cell of a column with another of the same column, whatever form their vectors have. */
+/** Compares two values of the same column, whatever the kinds of their vectors. */
 export function compareCells(a: Vector, i: number, b: Vector, j: number): number {
   if (a.kind === 'f64' && b.kind === 'f64') return compareDoubles(a.data[i]!, b.data[j]!);
   if (a.kind === 'str' && b.kind === 'str') return compareStrings(a, i, b, j);

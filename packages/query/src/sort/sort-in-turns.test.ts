@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { sortInTurns } from './sort-in-turns.ts';
 
 test.each([0, 1, 8192, 8193, 50_000])(
-  '%i numbers are sorted, some thousand a turn',
+  'sorts %i numbers, a few thousand between pauses',
   async (length) => {
     const random = seededRandom(length);
     const values = Float64Array.from({ length }, () => Math.floor(random.next() * 1000));

@@ -1,9 +1,10 @@
-/** Sorting that lets others work in between: however many rows an answer has, nobody waits for longer than some ms. */
-
-/** Numbers that are sorted, or put together, in one turn. */
+/** Indexes sorted or merged between two pauses. */
 const TURN = 8192;
 
-/** The numbers below `length` in the order of `compare`, which tells any two apart. */
+/**
+ * Sorts the indexes below `length` with a merge sort that pauses regularly, so that it never blocks
+ * the thread for more than a few ms. `compare` must not report ties.
+ */
 export async function sortInTurns(
   length: number,
   compare: (a: number, b: number) => number,
@@ -29,7 +30,7 @@ export async function sortInTurns(
   return order;
 }
 
-/** Two neighbouring runs that become one, some numbers at a time. */
+/** An incremental merge of two adjacent runs. */
 class Merge {
   readonly #numbers: Uint32Array;
   readonly #compare: (a: number, b: number) => number;
@@ -53,7 +54,7 @@ class Merge {
     this.#at = runs.from;
   }
 
-  /** Puts up to `count` numbers into their places; false when all are there. */
+  /** Writes up to `count` more indexes to `target`. Returns false when the merge is complete. */
   put(target: Uint32Array, count: number): boolean {
     const numbers = this.#numbers;
     const to = Math.min(this.#end, this.#at + count);

@@ -1,4 +1,4 @@
-/** Sorted in memory or on disk, in one pass or several: the same rows, and nothing stays open. */
+/** In-memory, single-pass and multi-pass sorts give the same rows and leave no file open. */
 import {
   ErrorCode,
   ScratchDisk,
@@ -19,7 +19,7 @@ import { sortRows, type Sorting } from './sort-rows.ts';
 const MIB = 1024 * 1024;
 const types = [SqlType.INT, SqlType.BIGINT, SqlType.BINARY, SqlType.INT];
 
-/** A number, a wide integer, a text, and how many rows came before. */
+/** A number, a 64-bit integer, a string, and the row's input position. */
 type Row = readonly [number | null, bigint | null, string | null, number];
 
 const encoder = new TextEncoder();
@@ -31,7 +31,7 @@ function batchOf(rows: readonly Row[]): Batch {
     rows: rows.length,
     columns: [
       f64Vector(Float64Array.from(rows, ([value]) => value ?? Number.NaN)),
-      // As long as no value is wide a column of integers may be doubles too.
+      // A column of integers may also be doubles, as long as all values are within ±2⁵³.
       rows.length % 2 === 0
         ? { kind: 'i64', data: wide, unsigned: false, nullCount: -1 }
         : f64Vector(Float64Array.from(rows, ([, v]) => (v === null ? Number.NaN : Number(v)))),
@@ -41,7 +41,7 @@ function batchOf(rows: readonly Row[]): Batch {
   };
 }
 
-/** A thread with so much memory, and a disk. */
+/** A host with a memory budget and a disk. */
 class Thread {
   readonly fs = new MemoryFileSystem();
   readonly onDisk = SharedPool.ofSize(1000 * MIB);
@@ -92,7 +92,7 @@ const cells = fc.tuple(
   fc.option(fc.constantFrom('', 'a', 'ab', 'b', 'ä')),
 );
 
-test('rows by some keys, whatever memory there is', async () => {
+test('sorts by any keys under any memory budget', async () => {
   const key = fc.record({ column: fc.nat(2), descending: fc.boolean() });
   await fc.assert(
     fc.asyncProperty(
@@ -126,14 +126,14 @@ const many = Array.from({ length: 200 }, (_, b) =>
 );
 const byNumber = { keys: [{ column: 0, descending: false }], limit: undefined };
 
-test('more runs than are merged at a time', async () => {
+test('merges more runs than the fan-in', async () => {
   const inMemory = await numbers(new Thread(100 * MIB).sort(many, byNumber));
   const thread = new Thread(20_000);
   expect(await numbers(thread.sort(many, byNumber))).toEqual(inMemory);
   assertNothingOpen(thread.fs);
 });
 
-test('whoever leaves in the middle leaves nothing', async () => {
+test('ending the iteration early leaves no file behind', async () => {
   const thread = new Thread(20_000);
   const answer = thread.sort(many, byNumber);
   await answer.next();
@@ -144,7 +144,7 @@ test('whoever leaves in the middle leaves nothing', async () => {
   assertNothingOpen(thread.fs);
 });
 
-test('a disk that is nearly full is left alone', async () => {
+test('does not spill to a disk that is nearly full', async () => {
   const thread = new Thread(20_000);
   thread.fs.free = 2 * MIB;
   await expect(numbers(thread.sort(many, byNumber))).rejects.toMatchObject({

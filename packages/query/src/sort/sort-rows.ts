@@ -1,7 +1,3 @@
-/**
- * Sorting rows by any of their columns. With a limit only so many are held as could still be among the first. What has no room in
- * memory goes to disk in sorted runs, where the thread has a disk.
- */
 import { batchRows, MAX_BATCH_ROWS } from '@tdnode/common';
 import type { Batch } from '@tdnode/common';
 import { LimitCut } from '../exec/limit-cut.ts';
@@ -9,21 +5,28 @@ import type { RunningHost } from '../exec/plan-host.ts';
 import { HeldRows, type RowShape } from './held-rows.ts';
 import { SortedRuns } from './sorted-runs.ts';
 
-/** Rows beyond the limit that are held before they are sorted out. */
+/** Rows buffered beyond the limit before the excess is discarded. */
 const SPARE_ROWS = 16 * MAX_BATCH_ROWS;
 
-/** Of a query's memory, where there is a disk: more gains little, and others want it. */
+/**
+ * The share of the query's budget that a run may use if the sort can spill. More gains little, and
+ * other operators need memory too.
+ */
 const SHARE_OF_RUN = 1 / 4;
 
-/** What is to be done with the rows. */
+/** The specification of a sort. */
 export interface Sorting extends RowShape {
-  /** The most rows that are handed out. */
+  /** The most rows to output. */
   readonly limit: number | undefined;
-  /** Numbers of the columns that are handed out. */
+  /** The positions of the columns to output. */
   readonly shown: readonly number[];
 }
 
-/** The rows in order, cut, and without hidden columns. */
+/**
+ * Sorts rows by any of their columns, applies the limit, and drops hidden columns. With a limit,
+ * rows that can no longer be in the result are discarded periodically. Rows that do not fit in
+ * memory spill to disk as sorted runs, if the host has `newFile`.
+ */
 export async function* sortRows(
   rows: AsyncIterable<Batch>,
   sorting: Sorting,

@@ -1,43 +1,42 @@
-/**
- * Runs of rows on disk, each in order, and the merge of them all: the second half of a sort that memory has no room for. Few
- * enough are merged at a time that their batches need little memory; where there are more, some become one first.
- */
 import { MAX_BATCH_ROWS, decodeBatch, encodeBatch } from '@tdnode/common';
 import type { Batch, ScratchFile } from '@tdnode/common';
 import { mergeInOrder } from './merge-in-order.ts';
 import type { HeldRows, RowShape } from './held-rows.ts';
 import { RowOrder } from './row-order.ts';
 
-/** Runs that are merged at a time. */
+/** The fan-in of a merge. */
 const MERGED_RUNS = 48;
 
-/** Bytes of a batch on disk, about; fewer where memory is short. */
+/** The approximate size of a batch on disk; smaller if memory is scarce. */
 const MOST_BATCH_BYTES = 64 * 1024;
 
-/** Where a batch lies. */
+/** The location of a batch in the file. */
 interface Piece {
   readonly position: number;
   readonly length: number;
 }
 
-/** What runs stand on. */
+/** The services that `SortedRuns` needs. */
 export interface RunSurroundings {
   readonly newFile: () => ScratchFile;
   readonly pause: () => Promise<void>;
-  /** What a merge may hold. */
+  /** The memory budget of a merge. */
   readonly memoryBytes: number;
 }
 
-/** See the head of this file. */
+/**
+ * The external part of a sort: sorted runs on disk, and their merge. The fan-in is limited, so that
+ * one batch per run needs little memory; more runs than that are merged in several passes.
+ */
 export class SortedRuns {
   readonly #shape: RowShape;
   readonly #order: RowOrder;
   readonly #surroundings: RunSurroundings;
   #file: ScratchFile | undefined;
   #runs: Piece[][] = [];
-  /** Rows of a batch on disk. */
+  /** Rows per batch on disk. */
   #size = 1;
-  /** Bytes of the longest one. */
+  /** The size of the largest batch on disk, in bytes. */
   #longest = 0;
 
   constructor(shape: RowShape, surroundings: RunSurroundings) {
@@ -50,12 +49,12 @@ export class SortedRuns {
     return this.#runs.length === 0;
   }
 
-  /** Memory that the merge takes: a batch of each run. */
+  /** The memory that the merge needs: one batch per run. */
   get mergeBytes(): number {
     return Math.min(MERGED_RUNS, this.#runs.length) * this.#longest;
   }
 
-  /** Moves the first `most` rows of those held to disk, as one more run. */
+  /** Writes the buffer's first `maxRows` sorted rows to disk as a new run, and clears it. */
   async add(held: HeldRows, most: number): Promise<void> {
     if (held.rows === 0) return;
     const batchBytes = Math.min(MOST_BATCH_BYTES, this.#surroundings.memoryBytes / MERGED_RUNS);
@@ -66,20 +65,20 @@ export class SortedRuns {
     held.clear();
   }
 
-  /** All rows in order, in batches of `size`; those that are equal by run. */
+  /** All rows in order, in batches of `size`. Ties go to the earlier run. */
   async *merged(size: number): AsyncGenerator<Batch> {
     while (this.#runs.length > MERGED_RUNS) await this.#joinRuns();
     yield* this.#merge(this.#runs, size);
   }
 
-  /** Gives the disk back. */
+  /** Releases the scratch file. */
   close(): void {
     this.#file?.close();
     this.#file = undefined;
     this.#runs = [];
   }
 
-  /** Neighbouring runs become one, in another file. */
+  /** One merge pass: combines groups of adjacent runs into a new file. */
   async #joinRuns(): Promise<void> {
     const file = this.#surroundings.newFile();
     const joined: Piece[][] = [];

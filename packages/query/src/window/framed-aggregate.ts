@@ -1,6 +1,6 @@
 /**
- * Aggregates over frames. `count`, `sum`, `avg`, `min` and `max` of doubles slide in constant time per row. Any other aggregate is
- * computed once for each different frame, by its own aggregator.
+ * Aggregates over frames. `count`, `sum`, `avg`, `min` and `max` of doubles slide in constant time
+ * per row. Any other aggregate is computed once per distinct frame, by its own aggregator.
  */
 import { isFloatType, isStringType, type Batch, type SqlType, type Vector } from '@tdnode/common';
 import type { FunctionCall } from '@tdnode/contracts';
@@ -9,11 +9,14 @@ import { findFunction } from '../functions/table.ts';
 import { concatColumn, takeRows } from '../operators/vectors.ts';
 import type { Frames } from './frames.ts';
 
-/** Rows that are aggregated between two moments at which others may work, and the most frames that have a state at once. */
+/** Rows aggregated between two yield points, and the most frames that have a state at once. */
 const ROWS_A_STEP = 65_536;
 const FRAMES_A_STEP = 1024;
 
-/** The result for each row; `input` is undefined for `count(*)`. Yields the bytes that it holds wherever others may work. */
+/**
+ * The result for each row; `input` is undefined for `count(*)`. Yields its current memory use at
+ * each yield point.
+ */
 export function* framedAggregate(
   call: FunctionCall,
   input: Vector | undefined,

@@ -13,7 +13,7 @@ import type { Frame } from '../plan/metadata.ts';
 
 type Argument = ValueType & { readonly value?: TagValue };
 
-/** One call over the partitions at hand. */
+/** One call over the current partitions. */
 export interface WindowInput {
   readonly rows: WindowRows;
   readonly args: readonly Vector[];
@@ -120,7 +120,7 @@ const ntile: WindowFunction = {
 /** The rows whose value is not NULL, for `ignore nulls`. */
 class ValueRows {
   readonly #rows: Int32Array;
-  /** For each row, and for the end, how many of them come before it. */
+  /** For each row, and for the end, the number of non-NULL rows before it. */
   readonly #before: Int32Array;
 
   constructor(vector: Vector, count: number) {
@@ -168,7 +168,7 @@ function evaluateShifted({
   parameters: [offset = 0, ignoresNulls],
   type,
 }: WindowInput): Vector {
-  // A DOUBLE may be made of 64-bit integers and fractions.
+  // The inputs of a DOUBLE result may mix 64-bit integers and fractions.
   const [value, fallback] = args.map((vector): Vector =>
     isFloatType(type) ? { kind: 'f64', data: asNumbers(vector, 0, count), nullCount: -1 } : vector,
   );

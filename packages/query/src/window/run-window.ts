@@ -1,4 +1,4 @@
-/** The operator of window functions: whole partitions come in, and go out with a column more for each call. */
+/** The window function operator: reads whole partitions, and appends one column per call. */
 import {
   SqlType,
   batchRows,
@@ -56,7 +56,7 @@ export async function* runWindowFunctions(
   claim.set(0);
 }
 
-/** The column of one call. Yields the bytes that it holds wherever others may work. */
+/** The column of one call. Yields its current memory use at each yield point. */
 function* evaluateCall(
   node: WindowFunctions,
   index: number,
@@ -90,7 +90,7 @@ function* evaluateCall(
   return yield* series(call, args[0]!, times, rows, type);
 }
 
-/** `diff` and its like, which skip NULL. */
+/** Series functions such as `diff`, which skip NULL. */
 function* series(
   call: FunctionCall,
   input: Vector,
