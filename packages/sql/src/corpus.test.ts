@@ -1,13 +1,13 @@
 /**
- * The grammar against the recorded answers: what the real server executed parses, what it refused does not, and what
- * parses prints and parses again as the same tree.
+ * Checks the grammar against TDengine's recorded responses: what it executed parses, what it
+ * rejected does not, and what parses survives printing and parsing again.
  */
 import { TaosError } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { isInsert, readCorpus, withoutSpans } from '../test/corpus.ts';
 import { parseStatement, printStatement } from './index.ts';
 
-/** The code that parsing answers: 0 when it succeeds. */
+/** The error code of parsing, or 0 on success. */
 function codeOf(sql: string): number {
   try {
     parseStatement(sql);
@@ -35,7 +35,7 @@ test('every statement that the real server refused as a syntax error is refused'
   expect(accepted.map(({ id, sql }) => `${id}: ${sql.slice(0, 120)}`)).toEqual([]);
 });
 
-test('a statement that failed otherwise parses, or fails with just that code', () => {
+test('a statement that failed otherwise parses, or fails with the same code', () => {
   const wrong = corpus.filter(({ sql, code }) => {
     const answer = codeOf(sql);
     return code !== 0 && code !== 534 && answer !== 0 && answer !== code;
@@ -45,7 +45,7 @@ test('a statement that failed otherwise parses, or fails with just that code', (
   ).toEqual([]);
 });
 
-test('what parses prints as SQL of the same tree', () => {
+test('every parsed statement prints as SQL with the same tree', () => {
   for (const { sql, code } of corpus) {
     if (code === 534 || codeOf(sql) !== 0) continue;
     const tree = parseStatement(sql);

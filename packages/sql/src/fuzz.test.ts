@@ -1,6 +1,7 @@
 /**
- * Mutated statements: 50,000 of the recorded ones, 1,000,000 in the full run, changed in one to four places. They parse
- * or fail with an error of ours; what parses prints and parses again as the same tree; memory does not grow.
+ * Fuzzes the parsers with 50,000 recorded statements (1,000,000 in the full run), each mutated in
+ * one to four places. They must parse or fail with a TaosError, parsed ones must survive printing
+ * and parsing again, and memory must not grow.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -12,12 +13,12 @@ import type { InsertCatalog, TableSchema } from './index.ts';
 
 const SEED = Number(process.env['TDNODE_SEED'] ?? 20_210_726);
 const ROUNDS = process.env['TDNODE_FULL'] === '1' ? 1_000_000 : 50_000;
-/** Rounds a test, so that each stays short. */
+/** Rounds per test, so that each stays short. */
 const SHARE = ROUNDS / 10;
-/** What may be held after a share more than before: caches, code, the corpus' strings made flat. */
+/** Allowed heap growth per test, for caches, compiled code and flattened corpus strings. */
 const GROWTH_BYTES = 16 << 20;
 const LONGEST = 2000;
-/** Milliseconds that a share may take on a busy machine; a parser that hangs does not come back. */
+/** The timeout of one test on a busy machine, in ms. It only has to catch a parser that hangs. */
 const PATIENCE = 600_000;
 
 const corpus = readCorpus().map(({ sql }) => sql.slice(0, LONGEST));
@@ -44,7 +45,10 @@ function mutated(statements: readonly string[], below: Below): string {
 
 const ODD = `'"\`\\[]()<>=!;.,*-/#\0é😀 0x1e9%_+\n\t`;
 
-/** Characters cut, doubled or swapped in, tokens exchanged or made names in backquotes, two statements spliced, a part repeated many times. */
+/**
+ * Deletes, doubles or replaces characters, swaps or backquotes tokens, splices two statements, or
+ * repeats a part many times.
+ */
 function mutate(sql: string, other: string, below: Below): string {
   const at = below(sql.length + 1);
   const to = Math.min(sql.length, at + below(8));
@@ -74,7 +78,7 @@ function mutate(sql: string, other: string, below: Below): string {
   }
 }
 
-/** Runs `check` over a share of the rounds; what it throws names seed and statement. */
+/** Runs `check` over one part of the rounds. A failure names the seed and the statement. */
 function overShare(
   part: number,
   statements: readonly string[],
@@ -95,7 +99,7 @@ function overShare(
   expect(heldBytes() - before).toBeLessThan(GROWTH_BYTES);
 }
 
-/** What a parser gives, or undefined where it refuses. */
+/** The parser's result, or undefined if it rejects the input. */
 function tried<R>(parse: () => R): R | undefined {
   try {
     return parse();
@@ -138,7 +142,7 @@ function schemaOf(width: number, precision: TableSchema['precision']): TableSche
   };
 }
 
-/** A database in which every table is there, with as many columns as fall to its name. */
+/** A database in which every table exists, with a column count derived from its name. */
 const schemas = (['ms', 'us', 'ns'] as const).flatMap((precision) =>
   columns.map((_, i) => schemaOf(i + 1, precision)),
 );

@@ -7,12 +7,12 @@ const disputed = JSON.parse(readFileSync(new URL('../disputed.json', folder), 'u
   Record<string, string>
 >;
 
-/** A recorded statement; `code` 0: it was executed. */
+/** A recorded statement. `code` is 0 if it succeeded. */
 export interface Recorded {
   readonly id: string;
   readonly sql: string;
   readonly code: number;
-  /** The recorded answer is a mistake of the real server, or what it refused is a feature here. */
+  /** The recorded response is a bug of TDengine, or TDnode supports what TDengine rejected. */
   readonly superseded: boolean;
 }
 
@@ -25,7 +25,10 @@ interface Line {
   readonly expect?: { readonly status: string; readonly code?: number } | null;
 }
 
-/** Answers of the REST door itself (authorisation, paths, bodies) begin here: their statements were never parsed. */
+/**
+ * Codes from here on are errors of the REST endpoint (authorization, path, body), whose statements
+ * were never parsed.
+ */
 const FIRST_DOOR_CODE = 4352;
 
 /** All recorded statements that reached the parser. */
@@ -50,12 +53,12 @@ function addLine(recorded: Recorded[], line: Line): void {
   recorded.push({ id: line.id, sql, code, superseded });
 }
 
-/** Whether the other parser reads it. */
+/** Whether the statement is for the INSERT parser. */
 export function isInsert(sql: string): boolean {
   return /^\s*(insert|import)\s/i.test(sql);
 }
 
-/** The tree as data, without positions: those move when a statement is printed. */
+/** The tree as plain data, without spans, which change when a statement is printed. */
 export function withoutSpans(tree: Statement): unknown {
   return JSON.parse(
     JSON.stringify(tree, (key, value: unknown) =>

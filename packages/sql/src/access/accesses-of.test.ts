@@ -36,6 +36,6 @@ test.each([
   expect(accesses.map(({ db, right }) => `${right} ${db || '*'}`).join(', ')).toBe(expected);
 });
 
-test('a bare name without a database in use is refused elsewhere', () => {
+test('an unqualified name without a current database needs no rights, and is rejected later', () => {
   expect(accessesOf(parseStatement('select * from t'), undefined)).toEqual([]);
 });

@@ -1,9 +1,3 @@
-/**
- * What a statement does to which databases: whoever runs it asks this first, and refuses what its user may not do. Pure.
- *
- * Every kind of statement is listed: a new one does not compile before somebody has thought of its rights. An insert names its
- * databases among its rows (`InsertContext.mayWrite`).
- */
 import { ALL_DATABASES, type Access } from '@tdnode/common';
 import type { TopicSource } from '../ast/feed.ts';
 import type { TableName } from '../ast/name.ts';
@@ -14,21 +8,31 @@ import { tablesOf } from './tables-of.ts';
 
 type Named = Pick<TableName, 'db'>;
 
-/** The databases of new tables and their stables, each once: thousands of tables may come in one statement. */
+/**
+ * The distinct databases of new tables and their supertables. One statement may create thousands of
+ * tables.
+ */
 function databasesOf(entries: readonly ChildTableEntry[]): readonly Named[] {
   const databases = new Set<string | undefined>();
   for (const { table, stable } of entries) databases.add(table.db).add(stable.db);
   return Array.from(databases, (db) => ({ db }));
 }
 
-/** What a topic reads. */
+/** The tables or the database that a topic reads. */
 function tablesOfTopic(source: TopicSource): readonly Named[] {
   if (source.what === 'select') return tablesOf(source.select);
   return [source.what === 'stable' ? source.table : source];
 }
 
 /* oxlint-disable max-lines-per-function -- one case for each statement */
-/** `db`: the database of bare names; what has none is refused later for that. */
+/**
+ * The database rights that a statement needs, which the caller checks before running it. `db` is
+ * the database of unqualified names; a name without any database is rejected later.
+ *
+ * The switch is exhaustive, so a new kind of statement does not compile until its rights are
+ * decided. An insert names its databases among its rows, and is checked through
+ * `InsertContext.mayWrite`.
+ */
 export function accessesOf(statement: Statement, db: string | undefined): readonly Access[] {
   const to = (right: Access['right'], ...tables: readonly Named[]): Access[] =>
     tables.flatMap((table) => {
@@ -59,7 +63,7 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
       const tables = tablesOfTopic(statement.source);
       return [...to('read', ...tables), ...to('write', ...tables)];
     }
-    case 'subscribe': // the database of a topic is checked when that is looked up
+    case 'subscribe': // a topic's database is checked at lookup
       return 'select' in statement.source ? reads(statement.source.select) : [];
     case 'describe':
     case 'showCreateTable':
@@ -75,12 +79,12 @@ export function accessesOf(statement: Statement, db: string | undefined): readon
     case 'syncDatabase':
     case 'checkDatabase':
     case 'compactVnodes':
-      return [{ db: ALL_DATABASES, right: 'write' }]; // databases themselves are for who may write to all
+      return [{ db: ALL_DATABASES, right: 'write' }]; // managing databases needs write access to all of them
     case 'undrop':
     case 'purge': {
       const { object } = statement;
       const isTable = object !== undefined && object.what !== 'database';
-      return to('write', isTable ? object : { db: ALL_DATABASES }); // as for the drop
+      return to('write', isTable ? object : { db: ALL_DATABASES }); // the same right as for the drop
     }
     case 'explainBalance':
       return to('any', { db: statement.name ?? ALL_DATABASES });

@@ -1,13 +1,15 @@
-/** The tables a SELECT names, for whoever fetches their metadata or judges its rights. */
 import { tableKey } from '@tdnode/common';
 import { expressionsOf, someExpression } from '../ast/map-parts.ts';
 import type { TableName } from '../ast/name.ts';
 import type { Expression, SelectStatement } from '../ast/query.ts';
 
-/** `db` undefined: the session's database. */
+/** An undefined `db` means the session's database. */
 type NamedTable = Pick<TableName, 'db' | 'name'>;
 
-/** Every table once, those of subqueries in any clause included. */
+/**
+ * The distinct tables that a SELECT names, including those of subqueries in any clause. Used to
+ * fetch metadata and to check rights.
+ */
 export function tablesOf(select: SelectStatement): NamedTable[] {
   const only = select.shape && select.branches[0]!.from[0]!;
   if (only?.kind === 'table') return [{ db: only.db, name: only.name }];

@@ -1,4 +1,4 @@
-/** Statements that administer databases, users, accounts, dnodes and running work. */
+/** Statements that administer databases, users, accounts, dnodes and running queries. */
 import type { Right, SqlDialect } from '@tdnode/common';
 import type { Literal, Option, TableName, Word } from './name.ts';
 import type { Expression } from './query.ts';
@@ -12,7 +12,7 @@ export interface CreateDatabase extends Span {
   readonly topic: boolean;
   readonly ifNotExists: boolean;
   readonly name: string;
-  /** Written in backquotes: such a name need be no identifier. */
+  /** Written in backquotes, so it need not be an identifier. */
   readonly quoted: boolean;
   readonly options: readonly Option[];
 }
@@ -23,7 +23,7 @@ export interface AlterDatabase extends Span {
   readonly topic: boolean;
   readonly name: string;
   readonly options: readonly Option[];
-  /** `vgroups 4`: vgroups are split until there are so many. */
+  /** `vgroups 4`: vgroups are split until there are this many. */
   readonly vgroups?: number;
 }
 
@@ -100,7 +100,10 @@ export type ShowWhat =
   | 'views'
   | 'vnodes';
 
-/** `show what`: `db` of `show d.tables`, `like` of tables and stables, `table` of vgroups, `argument` of vnodes and jobs. */
+/**
+ * `show what`. `db` is that of `show d.tables`; `like` applies to tables and supertables, `table`
+ * to vgroups, and `argument` to vnodes and jobs.
+ */
 export interface Show extends Span {
   readonly kind: 'show';
   readonly what: ShowWhat;
@@ -130,7 +133,7 @@ export interface ShowCreateTable extends Span {
   readonly table: TableName;
 }
 
-/** `create user u pass 'p'`: the password must be quoted, which meaning checks. */
+/** `create user u pass 'p'`. The password must be quoted, which is checked after parsing. */
 export interface CreateUser extends Span {
   readonly kind: 'createUser';
   readonly name: string;
@@ -141,7 +144,9 @@ export interface CreateUser extends Span {
 /** The dialect of a user's statements; `default` is the server's. */
 export type UserDialect = SqlDialect | 'default';
 
-/** `alter user u pass 'p'`, `… privilege read` or `… dialect 3`: exactly one of the three is there. */
+/**
+ * `alter user u pass 'p'`, `… privilege read` or `… dialect 3`: exactly one of the three is set.
+ */
 export interface AlterUser extends Span {
   readonly kind: 'alterUser';
   readonly name: string;
@@ -159,7 +164,7 @@ export interface DropUser extends Span {
 /** `grant read, write on d.* to u`; not in 2.1.2. */
 export interface GrantRights extends Span {
   readonly kind: 'grant';
-  /** Each once. */
+  /** Without duplicates. */
   readonly rights: readonly Right[];
   /** `ALL_DATABASES` for `*.*`. */
   readonly db: string;
@@ -180,9 +185,9 @@ export interface CreateToken extends Span {
   readonly ifNotExists: boolean;
   readonly name: string;
   readonly user: string;
-  /** Undefined: it is. */
+  /** Undefined means enabled. */
   readonly enable: boolean | undefined;
-  /** Days; undefined or 0: for ever. */
+  /** In days; undefined or 0 means no expiry. */
   readonly ttl: number | undefined;
 }
 
@@ -191,7 +196,7 @@ export interface AlterToken extends Span {
   readonly kind: 'alterToken';
   readonly name: string;
   readonly enable: boolean | undefined;
-  /** Days from now; 0: for ever. */
+  /** In days from now; 0 means no expiry. */
   readonly ttl: number | undefined;
 }
 
@@ -224,7 +229,7 @@ export interface DropAccount extends Span {
   readonly name: string;
 }
 
-/** `create dnode 'fqdn:port'`: the end point as written. */
+/** `create dnode 'fqdn:port'`, with the endpoint as written. */
 export interface CreateDnode extends Span {
   readonly kind: 'createDnode';
   readonly endPoint: string;
@@ -294,7 +299,10 @@ export interface Delete extends Span {
 export interface InsertSelect extends Span {
   readonly kind: 'insertSelect';
   readonly table: TableName;
-  /** Undefined: all columns in their order. For a supertable also `tbname` and tags. */
+  /**
+   * Undefined means all columns in schema order. For a supertable it may also list `tbname` and
+   * tags.
+   */
   readonly columns: readonly string[] | undefined;
   readonly select: SelectStatement;
 }

@@ -19,7 +19,7 @@ export interface NoDataSource {
   readonly silence: DurationLiteral;
 }
 
-/** What gives the active series of a rule. */
+/** The source of a rule's active series. */
 export type AlertSource =
   | { readonly what: 'select'; readonly select: SelectStatement }
   | NoDataSource;

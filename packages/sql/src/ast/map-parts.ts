@@ -1,7 +1,7 @@
 /** Walking and rebuilding expressions. The select of a subquery is not a part of the expression around it. */
 import type { Call, Expression, Over, SelectBranch, WindowClause } from './query.ts';
 
-/** The same expression with `of(part)` in the place of each of its parts, one level down. */
+/** A copy of the expression with each direct child replaced by `of(child)`. */
 export function mapParts(expression: Expression, of: (part: Expression) => Expression): Expression {
   switch (expression.kind) {
     case 'call':
@@ -53,7 +53,7 @@ function mapCall(call: Call, of: (part: Expression) => Expression): Call {
 
 const NONE: readonly Expression[] = [];
 
-/** What an expression is made of, one level down. */
+/** The direct children of an expression. */
 export function partsOf(expression: Expression): readonly Expression[] {
   switch (expression.kind) {
     case 'call': {

@@ -1,8 +1,8 @@
 /**
- * Words, names and signed literals: the leaves that definition and administration statements share.
+ * Words, names and signed literals: the leaves shared by DDL and administration statements.
  *
- * Names are what catalogs hold: lower-cased, in quotes too, but for those in backquotes, which are as written. Words
- * that are not names (passwords, option values, end points) keep their case.
+ * Names are in catalog form: lower-cased even in quotes, but unchanged in backquotes. Words that
+ * are not names (passwords, option values, endpoints) keep their case.
  */
 import type { Span } from './span.ts';
 
@@ -24,7 +24,10 @@ export interface TableName extends Span {
 export interface Literal extends Span {
   readonly kind: 'literal';
   readonly form: 'integer' | 'float' | 'string' | 'bool' | 'null';
-  /** Numbers as written, a minus in front, no plus; strings with quotes and escapes undone; `true`, `false`, `null`. */
+  /**
+   * A number as written, with its minus sign but no plus; a string unquoted and unescaped; or
+   * `true`, `false`, `null`.
+   */
   readonly text: string;
 }
 
@@ -32,9 +35,9 @@ export interface Literal extends Span {
 export interface ColumnDefinition extends Span {
   readonly kind: 'columnDefinition';
   readonly name: string;
-  /** Written in backquotes: such a name need be no identifier. */
+  /** Written in backquotes, so it need not be an identifier. */
   readonly quoted: boolean;
-  /** Lower-cased, with ` unsigned` behind it where written; not checked: `nosuch` parses. */
+  /** Lower-cased, followed by ` unsigned` if written. Not validated: `nosuch` parses. */
   readonly type: string;
   /** `(n)`: the number as written, may be negative; undefined without parentheses. */
   readonly length: number | undefined;

@@ -22,7 +22,7 @@ export interface Purge extends Span {
 
 /** A statement that runs as a job on the mnode leader. */
 interface Job extends Span {
-  /** Written with `async`: it returns at once. */
+  /** Written with `async`: the statement returns without waiting for the job. */
   readonly isAsync: boolean;
 }
 
@@ -66,7 +66,7 @@ export interface ExplainBalance extends Span {
   readonly name: string | undefined;
 }
 
-/** Those that run as jobs. */
+/** The statements that run as jobs. */
 export type JobStatement = Backup | VerifyBackup | Restore | SplitVgroup | BalanceDatabase;
 
 /** Any of these statements. */

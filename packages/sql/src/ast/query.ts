@@ -1,6 +1,7 @@
 /**
- * The syntax tree of queries and their expressions, which contain each other. Nodes are plain readonly unions with `kind`. Names are
- * as catalogs hold them, texts are as written. An optional property is absent unless its syntax is used.
+ * The syntax tree of queries and their expressions, which contain each other. Nodes are plain
+ * readonly unions with `kind`. Names are in catalog form, and other strings as written. An optional
+ * property is absent unless its syntax is used.
  */
 import type { Span } from './span.ts';
 
@@ -10,11 +11,12 @@ export interface SelectStatement extends Span {
   readonly branches: readonly SelectBranch[];
   /** The operator before each branch but the first; absent if all are `union all`. `intersect` binds more tightly than the others. */
   readonly operators?: readonly SetOperator[];
-  /** What follows a last branch that stands in parentheses. */
+  /** The clauses after a parenthesized last branch. */
   readonly tail?: Pick<SelectBranch, 'orderBy' | 'limit'>;
   /**
-   * One object for all selects that differ in literals of their where clause, and the digits that their table's name ends with, alone, as
-   * far as that is known (`KnownSelects`). Such a select reads one table and has no subquery.
+   * Set by `ParseCache`: the same object for all selects that differ only in literals of their
+   * where clause and in the trailing digits of their table's name. Such a select reads one table
+   * and has no subquery.
    */
   readonly shape?: object;
 }
@@ -29,14 +31,14 @@ export interface SetOperator {
 export interface SelectBranch extends Span {
   readonly distinct: boolean;
   readonly items: readonly SelectItem[];
-  /** Empty: `select server_version()` and the like. */
+  /** Empty for selects such as `select server_version()`. */
   readonly from: readonly FromItem[];
   readonly where: Expression | undefined;
   readonly window: WindowClause | undefined;
   readonly sliding: DurationLiteral | undefined;
   readonly fill: FillClause | undefined;
   readonly groupBy: readonly Expression[];
-  /** Groups whose keys are not added to the answer; not in 2.1.2. */
+  /** Groups whose keys are not added to the result; not in 2.1.2. */
   readonly partitionBy: readonly Expression[];
   readonly having: Expression | undefined;
   readonly orderBy: readonly OrderItem[];
@@ -53,7 +55,9 @@ export interface SelectBranch extends Span {
   readonly namedWindows?: readonly NamedWindow[];
   /** A filter that is applied after window functions. */
   readonly qualify?: Expression;
-  /** It stands in parentheses, so its `order by` and `limit` cannot be those of the whole union. */
+  /**
+   * The branch is in parentheses, so its `order by` and `limit` are not those of the whole union.
+   */
   readonly enclosed?: true;
 }
 
@@ -66,16 +70,16 @@ export interface NamedWindow {
 /** One item between `select` and `from`. */
 export interface SelectItem extends Span {
   readonly expression: Expression;
-  /** Case as TDengine prints it in the head. */
+  /** In the case that TDengine prints as the column name. */
   readonly alias: string | undefined;
-  /** The expression's raw text, lower-cased as TDengine heads a column without alias. */
+  /** The expression's source text, lower-cased: the column name if there is no alias. */
   readonly text: string;
 }
 
-/** One item behind `from`. */
+/** One item of the `from` clause. */
 export type FromItem = FromTable | FromSelect;
 
-/** A table or stable, with its alias. */
+/** A table or supertable, with its alias. */
 export interface FromTable extends Span {
   readonly kind: 'table';
   readonly db: string | undefined;
@@ -196,7 +200,7 @@ export interface NumberLiteral extends Span {
   readonly text: string;
 }
 
-/** `'…'` or `"…"`: `value` with doubled quotes and escapes undone as TDengine undoes them. */
+/** `'…'` or `"…"`. `value` has doubled quotes and escapes resolved as in TDengine. */
 export interface StringLiteral extends Span {
   readonly kind: 'string';
   readonly value: string;
@@ -335,7 +339,7 @@ export interface Binary extends Span {
   readonly op: BinaryOperator;
   readonly left: Expression;
   readonly right: Expression;
-  /** Of `like`: `_` matches one byte of a BINARY value. Only the rewrites of dialect 2 set it. */
+  /** For `like`: `_` matches one byte of a BINARY value. Only the rewrites of dialect 2 set it. */
   readonly isBytewise?: true;
 }
 
@@ -361,7 +365,10 @@ export interface IsNull extends Span {
   readonly negated: boolean;
 }
 
-/** `cast(operand as type)`, `cast(operand as type(length))`: type lower-cased, with ` unsigned` behind it where written. */
+/**
+ * `cast(operand as type)`, `cast(operand as type(length))`. The type is lower-cased, followed by
+ * ` unsigned` if written.
+ */
 export interface Cast extends Span {
   readonly kind: 'cast';
   readonly operand: Expression;
@@ -372,7 +379,7 @@ export interface Cast extends Span {
 /** `case when a then x … else z end`, or `case subject when a then x … end`. */
 export interface Case extends Span {
   readonly kind: 'case';
-  /** What the values behind `when` are compared with; undefined: they are conditions. */
+  /** The value that each `when` is compared with; undefined if they are conditions. */
   readonly subject: Expression | undefined;
   readonly branches: readonly CaseBranch[];
   readonly otherwise: Expression | undefined;

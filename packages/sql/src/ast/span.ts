@@ -1,4 +1,4 @@
-/** Where a node stands in the statement's text: characters `[start, end)`. */
+/** A node's position in the statement: characters `[start, end)`. */
 export interface Span {
   readonly start: number;
   readonly end: number;

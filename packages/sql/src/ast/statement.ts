@@ -1,7 +1,3 @@
-/**
- * Every statement of the dialect as one union by `kind`. Nodes are plain and readonly, carry their span,
- * and hold what was written: ranges, types and names are judged by those who execute them.
- */
 import type * as admin from './admin.ts';
 import type { AlertStatement } from './alert.ts';
 import type { FeedStatement } from './feed.ts';
@@ -10,7 +6,10 @@ import type { SelectStatement } from './query.ts';
 import type { Span } from './span.ts';
 import type * as table from './table.ts';
 
-/** Any statement. */
+/**
+ * Any statement, as a union by `kind`. Nodes are plain and readonly, carry their span, and hold
+ * what was written. Ranges, types and names are validated when the statement is executed.
+ */
 export type Statement =
   | SelectStatement
   | InsertStatement
@@ -24,7 +23,7 @@ export type Statement =
   | admin.InsertSelect
   | admin.Delete;
 
-/** Statements on tables and stables. */
+/** Statements on tables and supertables. */
 export type TableStatement =
   | table.CreateStable
   | table.CreateTable
@@ -45,7 +44,7 @@ export type DatabaseStatement =
   | admin.CompactDatabase
   | admin.CheckDatabase;
 
-/** Statements that the mnode or this dnode answers: show, users, accounts, dnodes, kill. */
+/** Statements that the mnode or this dnode executes: show, users, accounts, dnodes, kill. */
 export type AdminStatement =
   | admin.Show
   | admin.ShowCreateDatabase
@@ -71,7 +70,7 @@ export type AdminStatement =
   | admin.Kill
   | admin.CompactVnodes;
 
-/** `insert into …`, `import into …`: only where it begins; its rows are parsed from bytes by `insert/`. */
+/** `insert into …`, `import into …`: a marker without rows, which `insert/` parses from bytes. */
 export interface InsertStatement extends Span {
   readonly kind: 'insert';
 }

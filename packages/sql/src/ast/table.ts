@@ -10,11 +10,11 @@ export interface CreateStable extends Span {
   readonly table: TableName;
   readonly columns: readonly ColumnDefinition[];
   readonly tags: readonly ColumnDefinition[];
-  /** Days that its rows are kept; undefined: as long as the database's. */
+  /** The retention in days; undefined for that of the database. */
   readonly keep: number | undefined;
 }
 
-/** `create table t (…)`: a table without a stable. */
+/** `create table t (…)`: a table without a supertable. */
 export interface CreateTable extends Span {
   readonly kind: 'createTable';
   readonly ifNotExists: boolean;
@@ -45,10 +45,13 @@ export interface CreateStream extends Span {
   readonly table: TableName;
   /** Undefined: named and typed after the results of the select. */
   readonly columns: readonly ColumnDefinition[] | undefined;
-  /** Of a stable with a child table for each one that is read; undefined: as the select says. */
+  /**
+   * The tags of a target supertable, which has a child table per source table. Undefined: derived
+   * from the select.
+   */
   readonly tags: readonly ColumnDefinition[] | undefined;
   readonly select: SelectStatement;
-  /** Written `create stream name … into t`; `ifNotExists` is then about the name. */
+  /** Present for `create stream name … into t`; `ifNotExists` then refers to the stream's name. */
   readonly options?: StreamClauses;
 }
 
@@ -90,7 +93,7 @@ export type AlterTableAction =
   | SetTag
   | SetKeep;
 
-/** `add column a int[, …]`: more than one parses, and is refused by meaning. */
+/** `add column a int[, …]`. Several columns parse, and are rejected later. */
 export interface AddColumn extends Span {
   readonly kind: 'addColumn';
   readonly columns: readonly ColumnDefinition[];
@@ -120,7 +123,7 @@ export interface DropTag extends Span {
   readonly name: string;
 }
 
-/** `modify tag …`: a wider string. */
+/** `modify tag …`: widens a string tag. */
 export interface ModifyTag extends Span {
   readonly kind: 'modifyTag';
   readonly columns: readonly ColumnDefinition[];
@@ -131,7 +134,7 @@ export interface RenameColumn extends Span {
   readonly kind: 'renameColumn';
   readonly name: string;
   readonly newName: string;
-  /** The new name is written in backquotes: it need be no identifier. */
+  /** The new name is written in backquotes, so it need not be an identifier. */
   readonly quoted: boolean;
 }
 
@@ -142,11 +145,11 @@ export interface RenameTag extends Span {
   readonly verb: 'rename' | 'change';
   readonly name: string;
   readonly newName: string;
-  /** The new name is written in backquotes: it need be no identifier. */
+  /** The new name is written in backquotes, so it need not be an identifier. */
   readonly quoted: boolean;
 }
 
-/** `set tag name = value[, name = value …]`: all or none. */
+/** `set tag name = value[, name = value …]`, applied atomically. */
 export interface SetTag extends Span {
   readonly kind: 'setTag';
   readonly values: readonly TagAssignment[];
@@ -158,7 +161,7 @@ export interface TagAssignment extends Span {
   readonly value: Literal;
 }
 
-/** `keep 30`: days that rows of a stable are kept. */
+/** `keep 30`: a supertable's retention in days. */
 export interface SetKeep extends Span {
   readonly kind: 'setKeep';
   readonly days: number;

@@ -1,32 +1,39 @@
 /**
- * What the insert parser must know of tables, asked by the bytes of their names: no string and no object a
- * table. Tables and databases are dense ordinals of the catalog's own.
+ * The insert parser's view of the catalog. Tables are looked up by the bytes of their names, with
+ * no string or object per table. Tables and databases are identified by dense ordinals that the
+ * catalog assigns.
  */
 import type { Precision, Schema, TagValue } from '@tdnode/common';
 import type { InsertName } from './name-token.ts';
 
-/** A schema as a catalog shares it between the child tables of a stable. Replaced, never changed. */
+/** A schema, shared between the child tables of a supertable. Immutable: a change replaces it. */
 export interface TableSchema {
-  /** Dense, small, and another one for another version of the schema. */
+  /** A small dense id, different for each version of the schema. */
   readonly ordinal: number;
-  /** The stable's uid for child tables, else the table's own. */
+  /** The supertable's uid for child tables, otherwise the table's own. */
   readonly schemaUid: number;
   readonly schema: Schema;
-  /** The database's. */
+  /** The database's timestamp precision. */
   readonly precision: Precision;
-  /** The database's: of rows under one time the first stays (0), the last (1), or they are merged (2). */
+  /**
+   * The database's rule for rows with equal timestamps: keep the first (0), keep the last (1), or
+   * merge them (2).
+   */
   readonly update: number;
   /** Ordinal of the database. */
   readonly database: number;
 }
 
-/** What the parser asks about names; answers come at once, -1 for what is not known here yet. */
+/** Synchronous name lookups. A name that is not cached yet gives -1. */
 export interface InsertCatalog {
-  /** Another number as soon as a table that was found before may be another one, or have another schema. */
+  /**
+   * Changes whenever an earlier lookup may have become stale, because its table or schema was
+   * replaced.
+   */
   readonly generation: number;
-  /** The database of that name, or -1 while it is not known. */
+  /** The ordinal of a database, or -1 if it is not cached. */
   findDatabase(name: InsertName): number;
-  /** The table or stable of that name, or -1 while it is not known. */
+  /** The ordinal of a table or supertable, or -1 if it is not cached. */
   findTable(database: number, name: InsertName): number;
   databaseName(database: number): string;
   isStable(table: number): boolean;
@@ -35,21 +42,24 @@ export interface InsertCatalog {
   schema(table: number): TableSchema;
 }
 
-/** What the caller must fetch or create before it parses the statement again. Names are as catalogs spell them. */
+/**
+ * The metadata that the caller must fetch or create before it parses the statement again. Names are
+ * in catalog form.
+ */
 export interface InsertNeeds {
   readonly databases: readonly string[];
   readonly tables: readonly { readonly db: string; readonly name: string }[];
-  /** Child tables to create where they do not exist. */
+  /** Child tables to create unless they exist. */
   readonly children: readonly ChildTable[];
 }
 
-/** A child table to be made, and of what. */
+/** A child table to create. */
 export interface ChildTable {
   readonly db: string;
   readonly stable: string;
   readonly name: string;
-  /** The supertable as the tags were read. */
+  /** The supertable's schema at the time the tags were converted. */
   readonly stableSchema: TableSchema;
-  /** One value a tag of the stable, in the schema's order. */
+  /** One value per tag of the supertable, in schema order. */
   readonly tags: readonly TagValue[];
 }

@@ -1,9 +1,3 @@
-/**
- * One column while rows are being parsed: a growable array in the type's own width, as the submit payload
- * keeps it (docs/format/submit.md). Each kind writes into an array of its own name, so that every store in
- * the row loop has one shape. 64-bit integers are doubles (form 1) until one leaves ±2⁵³; then the column
- * turns to 64-bit (form 0) and `isBig` says so.
- */
 import {
   ColumnForm,
   NULL_BIGINT,
@@ -33,34 +27,44 @@ const none = {
   i64: new BigInt64Array(0),
 };
 
-/** The values of one column of one group; emptied and used again. */
+/**
+ * The values of one column of a row group during parsing, reused from statement to statement. It is
+ * a growable array in the type's own width, as in the submit payload (docs/format/submit.md).
+ *
+ * Each array type has its own field, so that every store in the row loop is monomorphic. 64-bit
+ * integers are doubles (form 1) until one exceeds ±2⁵³; then the column switches to 64 bits (form
+ * 0) and `isBig` is set.
+ */
 export class ColumnBuffer {
   readonly column: Column;
   readonly type: SqlType;
-  /** Bytes of a BINARY, characters of an NCHAR. */
+  /** The maximum length: bytes for BINARY, characters for NCHAR. */
   readonly limit: number;
   /** The primary time column, whose NULL is 0. */
   readonly isTime: boolean;
-  /** The primary time column of an 'ns' database: stored times, which are no ticks. */
+  /** The primary time column of an 'ns' database, which holds stored times instead of ticks. */
   readonly isNanoseconds: boolean;
   u8 = none.u8;
   i8 = none.i8;
   u16 = none.u16;
   i16 = none.i16;
-  /** UINT; of strings, the offsets. */
+  /** The values of a UINT column, or the offsets of a string column. */
   u32 = none.u32;
   i32 = none.i32;
   f32 = none.f32;
   f64 = none.f64;
   i64 = none.i64;
-  /** The bytes of the array that holds the values, or a string's offsets; also as words, for copies that need not know the type. */
+  /**
+   * Byte and word views of the active array (the offsets, for strings), for copies that ignore the
+   * type.
+   */
   bytes = none.u8;
   words = none.i32;
   /** The values are in `i64`. */
   isBig = false;
-  /** Bitmap of NULLs among strings. */
+  /** The NULL bitmap of a string column. */
   nulls = none.u8;
-  /** The strings, one after the other. */
+  /** The concatenated bytes of a string column. */
   text = none.u8;
   #capacity = 0;
 
@@ -76,7 +80,7 @@ export class ColumnBuffer {
     return isWideType(this.type) && !this.isBig ? ColumnForm.WIDE_AS_DOUBLE : ColumnForm.NATIVE;
   }
 
-  /** Forgets all rows; keeps the memory. */
+  /** Discards all rows but keeps the memory. */
   reset(): void {
     if (this.isBig) this.#holdIn(this.f64);
     this.isBig = false;
@@ -87,11 +91,11 @@ export class ColumnBuffer {
     return this.#capacity * (typeWidth(this.type) + 8) + this.text.length;
   }
 
-  /** Makes room for `rows` rows; what was written stays. */
+  /** Grows to at least `rows` rows, keeping the content. */
   reserve(rows: number): void {
     if (rows <= this.#capacity) return;
     this.#capacity = rows;
-    const room = (rows + 8) & ~7; // whole words of each type, and one offset more than strings
+    const room = (rows + 8) & ~7; // whole words for any type, plus the end offset
     switch (this.type) {
       case SqlType.BOOL:
       case SqlType.UTINYINT:
@@ -192,7 +196,7 @@ export class ColumnBuffer {
     }
   }
 
-  /** Appends a string as the value of `row`; rows come in order. */
+  /** Appends a string as the value of `row`. Rows must be set in order. */
   setText(row: number, bytes: Uint8Array, from: number, to: number): void {
     const start = this.u32[row]!;
     const end = start + to - from;
@@ -204,7 +208,7 @@ export class ColumnBuffer {
     this.u32[row + 1] = end;
   }
 
-  /** A value of a 64-bit column that may be beyond ±2⁵³. */
+  /** Stores a value of a 64-bit column, which may be beyond ±2⁵³. */
   #setWide(row: number, value: number | bigint): void {
     if (this.isTime && typeof value === 'number') {
       this.f64[row] = this.isNanoseconds ? storedTicks(value) : value;
@@ -240,7 +244,7 @@ export class ColumnBuffer {
   }
 }
 
-/** What a double holds exactly, and a larger value is not rounded to. */
+/** The largest integer that is exact in a double and that no larger integer rounds to. */
 const MAX_PLAIN = BigInt(Number.MAX_SAFE_INTEGER);
 
 /** Arrays of plain numbers. */

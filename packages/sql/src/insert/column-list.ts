@@ -1,10 +1,12 @@
-/** `(name, name)`: the columns or tags that the values stand for. */
 import { syntaxError, type Column } from '@tdnode/common';
 import { operationAt } from './skip.ts';
 import { NameToken, spelled } from './name-token.ts';
 import { skipBlanks } from './token.ts';
 
-/** Reads the list at `pos`; returns the indexes in `columns`. Throws TaosError on unknown and doubled names. */
+/**
+ * Reads the list of columns or tags `(name, name)` at `pos`, and returns their indexes in
+ * `columns`. Throws TaosError for unknown and duplicate names.
+ */
 export function readColumnList(
   columns: readonly Column[],
   sql: Uint8Array,

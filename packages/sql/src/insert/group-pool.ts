@@ -1,7 +1,3 @@
-/**
- * The row groups of the statement at hand, and their memory for the next one. A table's clause finds its
- * group by the schema, the list of columns and the vgroup.
- */
 import { assert, invalidOperation, type SubmitWriter } from '@tdnode/common';
 import type { InsertCatalog, TableSchema } from './catalog.ts';
 import { readColumnList } from './column-list.ts';
@@ -13,18 +9,24 @@ export interface SubmitPart {
   readonly payload: Uint8Array<ArrayBuffer>;
 }
 
-/** Thrown when a table comes back with other columns: the statement is parsed again with all columns. */
+/**
+ * Thrown if a table recurs with a different column list. The statement is then parsed again with
+ * all columns.
+ */
 export const RepeatedTable = Symbol('a table with two lists of columns');
 
-/** Layouts and groups kept; when there are more, all are forgotten and made again. */
+/** The most layouts and groups to cache. Beyond that, the whole cache is dropped. */
 const MAX_LAYOUTS = 1024;
 const MAX_GROUPS = 4096;
 /** Bytes that all groups together may keep between statements. */
 const MAX_KEPT_BYTES = 16 * 1024 * 1024;
-/** vgIds below this make small keys. */
+/** The bound on vgIds that lets a layout id and a vgId share one numeric key. */
 const VG_IDS = 2 ** 20;
 
-/** Finds and keeps row groups; belongs to one parser. */
+/**
+ * The row groups of the current statement, whose memory is kept for the next one. A clause's group
+ * is determined by its schema, column list and vgroup. Owned by one parser.
+ */
 export class GroupPool {
   readonly #catalog: InsertCatalog;
   /** Groups that hold rows of this statement, in the order of their first row. */
@@ -35,11 +37,11 @@ export class GroupPool {
   /** Layout of all columns, by the schema's ordinal. */
   #whole: Layout[] = [];
   #listed = new Map<string, Layout>();
-  /** The group of this statement's previous clause, if that had no list of columns. */
+  /** The group of this statement's previous clause, if that had no column list. */
   #plain: RowGroup | undefined;
   #statement = 0;
   #allColumns = false;
-  /** By table: the statement that it was seen in last, and the layout that it had there. */
+  /** By table: the last statement in which it appeared, and its layout there. */
   #seenIn = new Uint32Array(64);
   #seenAs = new Uint32Array(64);
 
@@ -47,7 +49,10 @@ export class GroupPool {
     this.#catalog = catalog;
   }
 
-  /** Begins a statement. `allColumns`: lists of columns share one group, with NULL where they have nothing. */
+  /**
+   * Begins a statement. With `allColumns`, all column lists of a schema share one group, and
+   * unlisted columns are NULL.
+   */
   begin(allColumns: boolean): void {
     this.#dropExcess();
     this.used.length = 0;
@@ -60,7 +65,10 @@ export class GroupPool {
     }
   }
 
-  /** The group of a clause, with a segment open for its table. `columns`: where the list stands, or 0. */
+  /**
+   * Returns a clause's group, with a segment open for its table. `columns` is the position of the
+   * column list, or 0.
+   */
   open(table: number, sql: Uint8Array, columns: number, end: number): RowGroup {
     const schema = this.#catalog.schema(table);
     const vgId = this.#catalog.vgId(table);
@@ -91,7 +99,7 @@ export class GroupPool {
     return group;
   }
 
-  /** Writes the used groups, those of a vgroup together. */
+  /** Encodes the used groups as one payload per vgroup. */
   writeParts(writer: SubmitWriter): SubmitPart[] {
     writer.clear(MAX_KEPT_BYTES);
     const parts: SubmitPart[] = [];

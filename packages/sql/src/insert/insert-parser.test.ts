@@ -1,4 +1,4 @@
-/** The INSERT parser against values that are known beforehand, and against mutilated statements. */
+/** Checks the INSERT parser against known values, and against corrupted statements. */
 import {
   SqlType,
   TaosError,
@@ -36,7 +36,7 @@ const stable: TableSchema = {
   schema: { version: 1, columns, tags: [tag] },
 };
 
-/** Tables t0 … in d, t<i> in vgroup 2 + i % 2; st is a stable. */
+/** Tables t0 … in d, with t<i> in vgroup 2 + i % 2; st is a supertable. */
 const catalog: InsertCatalog = {
   findDatabase: (name) => (spelled(name) === 'd' ? 0 : -1),
   generation: 0,
@@ -61,7 +61,7 @@ const parse = (parser: InsertParser, sql: string): InsertResult =>
   parser.parse(encoder.encode(sql), context);
 
 type Value = number | bigint | string | null;
-/** A literal, and what it means; BAD: it is refused. */
+/** A literal and its value; BAD if it must be rejected. */
 type Literal = readonly [text: string, value: Value | typeof BAD];
 const BAD = Symbol('refused');
 
@@ -307,7 +307,7 @@ function comparable(stored: Stored): string[] {
   return lines.sort((a, b) => (a < b ? -1 : 1));
 }
 
-test('random rows are stored as they were meant, first of equal times, or refused', () => {
+test('random rows are stored as written, keeping the first of equal times, or are rejected', () => {
   const random = seededRandom(42);
   const parser = new InsertParser(catalog);
   let refused = 0;
@@ -335,7 +335,7 @@ test('plain decimals are rounded as Number does', () => {
   }
 });
 
-test('mutilated statements give a result or a TaosError', () => {
+test('corrupted statements give a result or a TaosError', () => {
   const random = seededRandom(11);
   const parser = new InsertParser(catalog);
   const spice = encoder.encode('\'"\\(),;.- \n09eExX+nulltagsusingvaluesst\x00\xff');
@@ -360,7 +360,7 @@ test('mutilated statements give a result or a TaosError', () => {
   }
 });
 
-test('rows of all tables of a stable in a vgroup are one group', () => {
+test('rows of all child tables of a supertable in one vgroup form one group', () => {
   const parser = new InsertParser(catalog);
   const result = parse(
     parser,
@@ -377,7 +377,7 @@ test('rows of all tables of a stable in a vgroup are one group', () => {
   expect([...groups[0]!.rowFrom]).toEqual([0, 1, 3, 4]);
 });
 
-test('needs name everything at once, with tags converted', () => {
+test('all missing names are reported at once, with converted tags', () => {
   const parser = new InsertParser(catalog);
   const sql =
     "insert into x.a values (1) new1 using st tags (0x10) values (1) new2 values ('(') NEW1 using st tags (2) values (2)";
@@ -392,7 +392,7 @@ test('needs name everything at once, with tags converted', () => {
   });
 });
 
-test('an error says which value, column and row, and where', () => {
+test('an error names the value, column, row and position', () => {
   const parser = new InsertParser(catalog);
   const sql = 'insert into t0 (ts, c3) values (1, 5) (2, 99999999999)';
   try {
@@ -407,7 +407,7 @@ test('an error says which value, column and row, and where', () => {
   }
 });
 
-test('a refused text is quoted as it was written', () => {
+test('a rejected string is quoted as it was written', () => {
   const sql = "insert into t0 (ts, c3) values (1, '电表')";
   expect(() => parse(new InsertParser(catalog), sql)).toThrow(
     expect.objectContaining({
@@ -416,7 +416,7 @@ test('a refused text is quoted as it was written', () => {
   );
 });
 
-test('names in backquotes are taken as they are, all others in lower case', () => {
+test('names in backquotes keep their case, and all others are lower-cased', () => {
   const parser = new InsertParser(catalog);
   const rowsOf = (sql: string): unknown => parse(parser, sql);
   expect(rowsOf('insert into `T ``1``` (ts, c4) values (1, 1)(2, 1)(3, 1)')).toMatchObject({
@@ -444,7 +444,7 @@ test('names in backquotes are taken as they are, all others in lower case', () =
   );
 });
 
-test('rows under one time in one statement: the first stays, the last, or the last value of each column', () => {
+test("rows with equal times in one statement keep the first, the last, or each column's last value", () => {
   const rowsOf = (update: number): unknown[][] => {
     const merging = { ...schema, update };
     const parser = new InsertParser({ ...catalog, schema: () => merging });
@@ -488,12 +488,12 @@ test('rows under one time in one statement: the first stays, the last, or the la
   ]);
 });
 
-test('comments stand between rows too', () => {
+test('comments are allowed between rows', () => {
   const sql = 'insert into t0 (ts) values /* one */ (1) -- two\n (2), /* three */ (3)';
   expect(parse(new InsertParser(catalog), sql)).toMatchObject({ affectedRows: 3 });
 });
 
-test('one pair of quotes may stand around both names; what cannot be a statement is passed over behind ;', () => {
+test('one pair of quotes may enclose both names, and trailing text after ; that is not a statement is ignored', () => {
   const parser = new InsertParser(catalog);
   const parsed = (sql: string) => parse(parser, `insert into ${sql}`);
   expect(parsed(`'d.t0' (ts) values (1);"`)).toMatchObject({ kind: 'rows', affectedRows: 1 });

@@ -1,18 +1,3 @@
-/**
- * The INSERT statement, from the request's bytes to submit payloads:
- *
- *   insert := ('insert' | 'import') 'into' clause ([','] clause)* [','] ';'*
- *   clause := table [columns] [using] [columns] ('values' row ([','] row)* | 'file' string)
- *   using  := 'using' table [columns] 'tags' '(' value (',' value)* ')'
- *   table  := [name '.'] name        name := word | 'word' | "word" | `any name`
- *   columns := '(' name (',' name)* ')'        row := '(' value (',' value)* [','] ')'
- *
- * A supertable takes rows if its columns include `tbname` (supertable-rows.ts).
- *
- * A table that the catalog does not know is a need: the rest of the statement is only looked through for
- * more needs, and the caller parses again when it has fetched or created them. Errors are those of
- * TDengine 2.1: clauses before the bad one may have created their tables by then.
- */
 import {
   ErrorCode,
   SubmitWriter,
@@ -35,18 +20,18 @@ import { TableOrder } from './table-order.ts';
 import { TagReader } from './tag-reader.ts';
 import { endOfName, isDigit, isNameByte, isWord } from './token.ts';
 
-/** What a statement is parsed under. */
+/** The session state under which a statement is parsed. */
 export interface InsertContext {
-  /** The session's database, or undefined without one. Looked up only when a bare name needs it. */
+  /** The session's database, if any. It is looked up only when an unqualified name needs it. */
   readonly databaseName: string | undefined;
-  /** Its ordinal in the catalog, or -1 while that is not known. */
+  /** Its ordinal in the catalog, or -1 if it is not cached. */
   readonly database: number;
   readonly zone: TimeZone;
   /** Decides the escapes in strings. Default 2. */
   readonly dialect?: SqlDialect;
-  /** The statement's time, ms. */
+  /** The value of `now`. */
   readonly nowMs: number;
-  /** Throws for a database to which this user may not write; undefined: he may write to all. */
+  /** Throws if the user may not write to the database. Undefined if the user may write to all. */
   readonly mayWrite?: ((db: string) => void) | undefined;
   /** Uids of tables whose rows are left out, because an earlier attempt has stored them. */
   readonly skippedTables?: ReadonlySet<number> | undefined;
@@ -59,12 +44,28 @@ export type InsertResult =
 
 const OPEN = 40;
 const SEMICOLON = 59;
-/** The operating system's ENOENT, as TDengine passes it on. */
+/** ENOENT, which TDengine passes on as an error code. */
 const NO_SUCH_FILE = 2;
-/** Longest table name; the catalog has none that is longer. */
+/** The longest table name that the catalog can have. */
 const MAX_NAME_BYTES = 192;
 
-/** Parses one statement at a time and keeps its memory for the next one. */
+/**
+ * Parses INSERT statements from the request's bytes to submit payloads, one at a time, reusing its
+ * memory.
+ *
+ *   insert := ('insert' | 'import') 'into' clause ([','] clause)* [','] ';'*
+ *   clause := table [columns] [using] [columns] ('values' row ([','] row)* | 'file' string)
+ *   using  := 'using' table [columns] 'tags' '(' value (',' value)* ')'
+ *   table  := [name '.'] name        name := word | 'word' | "word" | `any name`
+ *   columns := '(' name (',' name)* ')'        row := '(' value (',' value)* [','] ')'
+ *
+ * A supertable accepts rows if its column list includes `tbname` (supertable-rows.ts).
+ *
+ * A table that is not in the catalog is recorded in `InsertNeeds`. The rest of the statement is
+ * then only scanned for further missing names, and the caller parses again after it has fetched or
+ * created them. Errors follow TDengine 2.1: clauses before the invalid one may already have created
+ * their tables.
+ */
 export class InsertParser {
   readonly #catalog: InsertCatalog;
   readonly #rows = new RowReader();
@@ -80,17 +81,17 @@ export class InsertParser {
     zone: { name: 'UTC', offsetMs: () => 0 },
     nowMs: 0,
   };
-  /** The table name read last, the ordinal of its database, and whether that was named. */
+  /** The table name read last, the ordinal of its database, and whether the name was qualified. */
   #database = -1;
   #isNamed = false;
   readonly #name = new NameToken();
-  /** The database named last: statements name the same one again and again. */
+  /** The database named last, cached because statements repeat it. */
   #lastDatabase = -1;
   readonly #lastDatabaseName = new NameToken();
   readonly #order = new TableOrder();
-  /** What the catalog had forgotten when `#order` was right. */
+  /** The catalog generation for which `#order` is valid. */
   #generation = -1;
-  /** Made for the first clause of a statement that inserts into a supertable. */
+  /** Created for a statement's first clause that inserts into a supertable. */
   #supertableRows: SupertableRows | undefined;
 
   constructor(catalog: InsertCatalog) {
@@ -99,7 +100,7 @@ export class InsertParser {
     this.#tags = new TagReader(this.#rows.token);
   }
 
-  /** Parses; throws TaosError. The payloads are valid until the next call. */
+  /** Parses a statement. Throws TaosError. The payloads are valid until the next call. */
   parse(sql: Uint8Array, context: InsertContext): InsertResult {
     this.#sql = withStop(sql);
     this.#end = this.#sql.length;
@@ -139,7 +140,10 @@ export class InsertParser {
     return this.#finish();
   }
 
-  /** Behind the `;` at `pos` may stand what cannot be a statement, but no second one: it would not be carried out. */
+  /**
+   * Rejects a second statement after the `;` at `pos`, since it would not be executed. Other
+   * trailing text is ignored.
+   */
   #checkEnd(pos: number): void {
     let at = pos;
     while (at < this.#end && this.#sql[at] === SEMICOLON) at = this.#blanks(at + 1);
@@ -147,7 +151,7 @@ export class InsertParser {
       throw syntaxError('only one statement per request is allowed: another follows the ;', at);
   }
 
-  /** `insert into`, `import into` */
+  /** Reads `insert into` or `import into`. */
   #readHead(): number {
     const start = this.#blanks(0);
     const verb = endOfName(this.#sql, start, this.#end);
@@ -158,7 +162,7 @@ export class InsertParser {
     return pos;
   }
 
-  /** The position behind the word, or -1 where something else stands. */
+  /** The position after `word`, or -1 if something else is at `pos`. */
   #keyword(pos: number, word: string): number {
     const sql = this.#sql;
     const next = pos + word.length;
@@ -166,12 +170,15 @@ export class InsertParser {
     return next < this.#end && isNameByte(sql[next]!) ? -1 : next;
   }
 
-  /** Passes over blanks and comments. */
+  /** Skips whitespace and comments. */
   #blanks(pos: number): number {
     return skipComments(this.#sql, pos, this.#end);
   }
 
-  /** One table and its rows; returns the position behind, or -1 where looking for needs can go no further. */
+  /**
+   * Reads one table and its rows. Returns the position after them, or -1 if the scan for missing
+   * names cannot continue.
+   */
   #readClause(start: number): number {
     const pos = this.#blanks(this.#readTableName(start));
     const table = this.#database < 0 ? -1 : this.#catalog.findTable(this.#database, this.#name);
@@ -186,7 +193,8 @@ export class InsertParser {
   #readPredictedClauses(start: number): number {
     if (this.#generation !== this.#catalog.generation) return start;
     const { database, mayWrite } = this.#context;
-    // Whether the user may write was asked for the database named last; for the session's it is asked with each name.
+    // Write access was already checked for the database named last. For the session's database it
+    // is checked per name.
     const named = placeOf(this.#lastDatabase, true);
     const bare = mayWrite === undefined ? placeOf(database, false) : NOWHERE;
     const order = this.#order;
@@ -208,7 +216,9 @@ export class InsertParser {
     this.#order.learn(table, placeOf(this.#database, this.#isNamed), from, to);
   }
 
-  /** The rest of a clause that is not just a known table and its rows. */
+  /**
+   * Reads the rest of a clause that has a column list, `using`, a supertable or an unknown table.
+   */
   #readLongClause(table: number, start: number): number {
     let pos = start;
     const name = this.#nameOfNow();
@@ -235,7 +245,7 @@ export class InsertParser {
     return this.#readData(table, columns, pos);
   }
 
-  /** `values` and rows that each name their child table. */
+  /** Reads `values` and rows that each name their child table. */
   #readSupertableRows(clause: Omit<SupertableClause, 'values'>, pos: number): number {
     const values = this.#keyword(pos, 'values');
     if (clause.list === 0 || values < 0) throw withoutTbname();
@@ -253,7 +263,7 @@ export class InsertParser {
     return next;
   }
 
-  /** `values` and rows. */
+  /** Reads `values` and the rows. */
   #readData(table: number, columns: number, pos: number): number {
     const values = this.#keyword(pos, 'values');
     if (values >= 0) return this.#readRows(table, columns, values);
@@ -274,7 +284,10 @@ export class InsertParser {
     return next;
   }
 
-  /** `st [(tags)] tags (values)`: what it takes to create the table where it is not known; checked where it is. */
+  /**
+   * Reads `st [(tags)] tags (values)`. Records an unknown table for creation; for a known one the
+   * clause is only validated.
+   */
   #readUsing(
     name: InsertName & { readonly database: number },
     table: number,
@@ -309,7 +322,10 @@ export class InsertParser {
     return this.#blanks(this.#tags.next);
   }
 
-  /** Something is wrong here: an error now, or, when needs were found before it, once they are met. */
+  /**
+   * Throws a syntax error. If names are already missing, returns -1 instead, deferring the error
+   * until they are resolved.
+   */
   #stop(what: string, pos: number): number {
     if (this.#needs.isEmpty) throw syntaxError(what, pos);
     return -1;
@@ -321,7 +337,7 @@ export class InsertParser {
     return next;
   }
 
-  /** Passes over rows without reading their values; -1 where they are malformed. */
+  /** Skips rows without reading their values. Returns -1 if they are malformed. */
   #skipRows(start: number): number {
     let pos = start;
     for (;;) {
@@ -333,8 +349,9 @@ export class InsertParser {
   }
 
   /**
-   * `[db.]table`, a bare one of `owner` or of the session: leaves where the name lies; returns the position behind it. One
-   * pair of quotes may stand around both names.
+   * Reads `[db.]table` into `#name` and `#database`, and returns the position after it. An
+   * unqualified name belongs to database `owner`, or else to the session's. One pair of quotes may
+   * enclose both names.
    */
   #readTableName(start: number, owner?: number): number {
     const mark = this.#sql[start];
@@ -361,7 +378,7 @@ export class InsertParser {
     return pos;
   }
 
-  /** The database whose name was read last; a need where it is not known. */
+  /** Looks up the name read last as a database, and records it as missing if it is not cached. */
   #findDatabase(): number {
     const name = this.#name;
     if (this.#lastDatabase >= 0 && this.#lastDatabaseName.equals(name)) return this.#lastDatabase;
@@ -378,7 +395,7 @@ export class InsertParser {
     if (databaseName !== undefined) mayWrite!(databaseName);
   }
 
-  /** A bare name, and the session's database is not known. */
+  /** Handles an unqualified name while the session's database is unset or not cached. */
   #needDatabase(): void {
     const { databaseName } = this.#context;
     if (databaseName !== undefined) this.#needs.addDatabase(databaseName);
@@ -395,7 +412,7 @@ export class InsertParser {
     return next;
   }
 
-  /** The table name read last, to be kept while others are read. */
+  /** A copy of the table name read last, which stays valid while others are read. */
   #nameOfNow(): InsertName & { readonly database: number } {
     const { bytes, from, to, isFolded } = this.#name;
     return { database: this.#database, bytes, from, to, isFolded };
@@ -412,22 +429,28 @@ export class InsertParser {
   }
 }
 
-/** No name is looked for there. */
+/** A scope that matches no name. */
 const NOWHERE = -2;
 
-/** Where a table is looked for: in a database, which stands before it or is the session's. */
+/**
+ * Encodes the scope in which a table name is resolved: its database, and whether the name is
+ * qualified.
+ */
 function placeOf(database: number, isNamed: boolean): number {
   return database < 0 ? NOWHERE : database * 2 + (isNamed ? 1 : 0);
 }
 
-/** A server opens no file that a client names: to a client there is none. */
+/** The server never opens a file that a client names, and reports every such file as missing. */
 function noFile(position: number): TaosError {
   const detail =
     'insert from a file is not supported yet: the server does not open files named by clients';
   return new TaosError(NO_SUCH_FILE, 'No such file or directory', { detail, position });
 }
 
-/** The statement with a last byte that stops every scan (see row-reader.ts); nearly always itself. */
+/**
+ * The statement with a sentinel last byte that stops every scan (see row-reader.ts). A copy is
+ * rarely needed.
+ */
 function withStop(sql: Uint8Array): Uint8Array {
   const last = sql.length > 0 ? sql[sql.length - 1]! : 0;
   if (last === 41 || last === SEMICOLON || last === 32 || last === 10 || last === 13 || last === 9)

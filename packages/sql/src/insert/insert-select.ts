@@ -1,4 +1,7 @@
-/** Tells `insert … select`, which the statement parser reads, from `insert … values`, by the bytes before the first row. */
+/**
+ * Distinguishes `insert … select`, which the statement parser reads, from `insert … values`, by the
+ * bytes before the first row.
+ */
 import { endOfQuoted, skipComments, skipParentheses } from './skip.ts';
 import { endOfName, isWord } from './token.ts';
 

@@ -1,16 +1,15 @@
-/**
- * Texts of literals as UTF-8, one after the other in memory that they share: a statement may bring thousands of tags, and a buffer
- * for each would cost more than all else of a new table.
- */
-
-/** Memory that is taken at a time. A value that is kept keeps all of it. */
+/** The size of a chunk. A retained value keeps its whole chunk alive. */
 const CHUNK_BYTES = 16_384;
-/** Longer texts get memory of their own. */
+/** Longer strings get their own buffer. */
 const SHARED_LENGTH = 512;
 
 const encoder = new TextEncoder();
 
-/** See the head of this file. After `put` the text stands in `bytes[from, to)`, and stays there. */
+/**
+ * Encodes literals as UTF-8 into shared chunks. A statement may have thousands of tags, and a
+ * buffer for each would dominate the cost of creating a table. After `put`, the string is in
+ * `bytes[from, to)` and is never overwritten.
+ */
 export class LiteralBytes {
   bytes = new Uint8Array(0);
   from = 0;

@@ -1,27 +1,32 @@
-/** Names among the bytes of an INSERT: where they lie, and whether they are folded to lower case. */
+/** Names in the bytes of an INSERT: their position, and whether they are folded to lower case. */
 import { endOfName } from './token.ts';
 
 /** A name in a statement; valid as long as the statement's bytes are. */
 export interface InsertName {
-  /** The statement, or a copy in which doubled backquotes are undone. */
+  /** The statement, or a copy in which doubled backquotes are unescaped. */
   readonly bytes: Uint8Array;
   /** The name is `bytes[from, to)`. */
   readonly from: number;
   readonly to: number;
-  /** It stands outside of backquotes: letters, digits and `_`, which count as lower case. */
+  /**
+   * The name is not in backquotes: it has only letters, digits and `_`, and is read as lower case.
+   */
   readonly isFolded: boolean;
 }
 
 const BACKQUOTE = 96;
 
-/** The name read last; one object, used again and again. */
+/** The name read last. The object is reused. */
 export class NameToken implements InsertName {
   bytes: Uint8Array = new Uint8Array(0);
   from = 0;
   to = 0;
   isFolded = true;
 
-  /** Reads `name`, `'name'`, `"name"` or `` `any name` ``; returns the position behind it, or -1 where there is none. */
+  /**
+   * Reads `name`, `'name'`, `"name"` or `` `any name` ``. Returns the position after it, or -1 if
+   * there is none.
+   */
   read(sql: Uint8Array, start: number, end: number): number {
     const quote = start < end ? sql[start]! : 0;
     if (quote === BACKQUOTE) return this.#readExact(sql, start + 1, end);
@@ -36,7 +41,7 @@ export class NameToken implements InsertName {
     return isQuoted ? to + 1 : to;
   }
 
-  /** Becomes another name. */
+  /** Copies another name's position. */
   set({ bytes, from, to, isFolded }: InsertName): void {
     this.bytes = bytes;
     this.from = from;
@@ -44,7 +49,7 @@ export class NameToken implements InsertName {
     this.isFolded = isFolded;
   }
 
-  /** Whether this is the very same text. */
+  /** Whether both names have identical bytes and folding. */
   equals({ bytes, from, to, isFolded }: InsertName): boolean {
     if (to - from !== this.to - this.from || isFolded !== this.isFolded) return false;
     for (let i = from, j = this.from; i < to; i++, j++)
@@ -70,7 +75,10 @@ export class NameToken implements InsertName {
 
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** As the parser of all other statements: not empty, text, no control characters. */
+/**
+ * Whether a backquoted name is valid, as in all other statements: non-empty UTF-8 without control
+ * characters.
+ */
 export function isAnyName(name: Uint8Array): boolean {
   if (name.length === 0) return false;
   try {
@@ -80,7 +88,7 @@ export function isAnyName(name: Uint8Array): boolean {
   }
 }
 
-/** Of each pair of backquotes one. */
+/** Replaces each doubled backquote by a single one. */
 function withoutDoubles(name: Uint8Array): Uint8Array {
   const single = new Uint8Array(name.length);
   let length = 0;
@@ -93,7 +101,7 @@ function withoutDoubles(name: Uint8Array): Uint8Array {
 
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** The name as catalogs spell it. */
+/** The name as a string in catalog form. */
 export function spelled({ bytes, from, to, isFolded }: InsertName): string {
   const text = utf8.decode(bytes.subarray(from, to));
   return isFolded ? text.toLowerCase() : text;

@@ -1,4 +1,4 @@
-/** Times of inserts into 'ns' databases, in every form, against their ticks. */
+/** Checks every form of timestamp in inserts into 'ns' databases against its ticks. */
 import { SqlType, readSubmit, ticksOfStored, timeZone, type Column } from '@tdnode/common';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -11,7 +11,7 @@ const time: Column = { name: 'ts', type: SqlType.TIMESTAMP, bytes: 8, colId: 1 }
 const value: Column = { name: 'v', type: SqlType.INT, bytes: 4, colId: 2 };
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-test('19 digits are their ticks', () => {
+test('a 19-digit integer is read as its ticks', () => {
   const column = new ColumnBuffer(time, true, 'ns');
   column.reserve(1);
   const digits = fc.oneof(
@@ -29,7 +29,7 @@ test('19 digits are their ticks', () => {
 });
 
 test.each(['123456789012345678', '-1609459200000000001', '4607182418800017408', "'2021'", 'now'])(
-  'the general way reads %s',
+  'the general path reads %s',
   (text) => {
     const column = new ColumnBuffer(time, true, 'ns');
     column.reserve(1);
@@ -81,7 +81,7 @@ test.each<[string, bigint]>([
   expect(ticksOfStored(group!.ts[0]!)).toBe(ticks);
 });
 
-test('rows are put in order, of two at one nanosecond the first stays', () => {
+test('rows are sorted, and the first of two in the same nanosecond is kept', () => {
   const times = [T + 3n, T + 1n, -5n, T + 1n, T + 2n, 0n];
   const rows = times.map((ticks, i) => `(${ticks}, ${i})`).join(' ');
   const result = new InsertParser(catalog).parse(bytesOf(`insert into t values ${rows}`), context);

@@ -1,28 +1,29 @@
 /**
- * The times of inserts into 'ns' databases in their usual form, a whole number of 19 digits: read without a BigInt a
- * value. The first nine digits stand for ten seconds each; their ticks are kept, as two halves, for the rows that follow.
+ * Reads the usual timestamp of an 'ns' database, an integer of 19 digits, without a BigInt per
+ * value. The first nine digits count units of ten seconds; their ticks are cached, as two 32-bit
+ * halves, for the following rows.
  */
 import type { ColumnBuffer } from './column-buffer.ts';
 
 const TWO_32 = 2 ** 32;
-/** Digits in front, and what one of the number they make stands for. */
+/** The number of digits in the prefix, and the ticks per unit of its value. */
 const HEAD_DIGITS = 9;
 const HEAD_UNIT = 10_000_000_000n;
 const DIGITS = 19;
-/** From here on times might be beyond those that are stored (NS_TIME_MAX): the general way decides. */
+/** From this prefix on a time might exceed NS_TIME_MAX, so the general path decides. */
 const HEAD_END = 460_718_241;
 
 const double = new Float64Array(1);
 const halves = new Uint32Array(double.buffer);
 
-/** The head read last, and its ticks. */
+/** The prefix read last, and its ticks. */
 let head = -1;
 let headLow = 0;
 let headHigh = 0;
 
 /**
- * Reads 19 digits at `start` as the time of `row`; returns the position behind them, or -1 where there are fewer, or
- * the general way has to look at them. The statement's last byte is no digit.
+ * Reads 19 digits at `start` as the time of `row`. Returns the position after them, or -1 if there
+ * are fewer or the general path is needed. The statement's last byte must not be a digit.
  */
 export function readNanoseconds(
   column: ColumnBuffer,

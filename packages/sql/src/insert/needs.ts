@@ -1,9 +1,11 @@
-/** Collects what a statement needs before it can be parsed for good; each name once. */
 import { tableKey, type TagValue } from '@tdnode/common';
 import type { ChildTable, InsertNeeds, TableSchema } from './catalog.ts';
 import { spelled, type InsertName } from './name-token.ts';
 
-/** Collects what is missing, each once. */
+/**
+ * Collects the databases and tables that must be fetched or created before a statement can be
+ * parsed, each once.
+ */
 export class NeedList {
   #databases = new Set<string>();
   #tables = new Map<string, { readonly db: string; readonly name: string }>();
@@ -29,7 +31,7 @@ export class NeedList {
     this.#tables.set(tableKey(db, name), { db, name });
   }
 
-  /** The first clause of a table gives its tags. */
+  /** If a table has several clauses, the first one's tags are used. */
   addChild(
     db: string,
     names: { readonly table: InsertName; readonly stable: InsertName },

@@ -21,7 +21,7 @@ const ZEROS = 0x30303030;
 const MAX_EXACT = 2 ** 53;
 /** The last power of ten that is an exact double. */
 const MAX_PLACES = 22;
-/** Bytes of a number that every floating-point type holds. */
+/** A number of up to this many bytes is within the range of every floating-point type. */
 const MAX_LONG = 32;
 
 /** Reads runs of plain numbers from one text. */

@@ -1,9 +1,3 @@
-/**
- * Rows of one statement that go into one group of a submit payload: one vgroup, one schema, one list of
- * columns. Rows are appended as they are read, in segments of one table each; `settle` brings them into the
- * payload's order: a table once, its rows strictly ascending in time, of equal times the first one, the last one, or in each
- * column the last value that is not NULL, as `update` says. Rows that already are so (the normal case) are not touched.
- */
 import {
   invalidOperation,
   isStringType,
@@ -15,43 +9,54 @@ import {
 import type { TableSchema } from './catalog.ts';
 import { ColumnBuffer } from './column-buffer.ts';
 
-/** Columns of a group, in the order of the values in the text. */
+/** The columns of a group, in the order of the values in the statement. */
 export interface Layout {
-  /** Dense and small; one a schema and list of columns. */
+  /** A small dense id, one per schema and column list. */
   readonly id: number;
   readonly schema: TableSchema;
   /** Their indexes in the schema. */
   readonly bound: readonly number[];
 }
 
-/** Cells that lists of columns may leave NULL in one statement: text is no bound for them. */
+/**
+ * The most cells in a group that has unlisted columns. Their NULLs take no text, so the statement's
+ * length does not bound them.
+ */
 const MAX_UNBOUND_CELLS = 1 << 24;
 
-/** Rows of one schema, list of columns and vgroup while they are parsed. */
+/**
+ * The rows of one statement that form one group of a submit payload: one vgroup, one schema and one
+ * column list.
+ *
+ * Rows are appended as they are read, in segments of one table each. `normalize` puts them in
+ * payload order: each table once, with strictly ascending times. Of rows with equal times it keeps
+ * the first, the last, or each column's last non-NULL value, according to `update`. Rows that are
+ * already in order, the normal case, are not touched.
+ */
 export class RowGroup {
   readonly layout: Layout;
   readonly vgId: number;
   /** The time column first. */
   readonly columns: readonly ColumnBuffer[];
-  /** The columns in the order of the values in the text. */
+  /** The columns in the order of the values in the statement. */
   targets: readonly ColumnBuffer[];
   /** Columns that get NULL in each row. */
   unbound: readonly ColumnBuffer[] = [];
   readonly time: ColumnBuffer;
-  /** The number of the statement that it holds rows of. */
+  /** The number of the statement whose rows it holds. */
   statement = 0;
   rows = 0;
   capacity = 0;
   segments = 0;
   uids = new Float64Array(8);
   rowFrom = new Uint32Array(9);
-  /** Rows in payload order where they are not the rows as they came. */
+  /** The rows in payload order; undefined if that is their arrival order. */
   order: Uint32Array | undefined;
   #countedBytes = 0;
   #earlier: EarlierRows | undefined;
-  /** A segment is out of order, or a table has several. */
+  /** A segment is out of order, or a table has several segments. */
   #unsettled = false;
-  /** The next row whose time is to be compared with the row before. */
+  /** The next row whose time must be compared with its predecessor's. */
   #unchecked = 0;
 
   constructor(layout: Layout, vgId: number) {
@@ -72,14 +77,14 @@ export class RowGroup {
     return size;
   }
 
-  /** By how many bytes it has grown since the last call. */
+  /** Returns how many bytes the group has grown since the last call. */
   takeGrowth(): number {
     const before = this.#countedBytes;
     this.#countedBytes = this.byteSize;
     return this.#countedBytes - before;
   }
 
-  /** Forgets the rows of an earlier statement. */
+  /** Discards the rows of an earlier statement. */
   begin(statement: number): void {
     this.statement = statement;
     this.rows = 0;
@@ -91,7 +96,7 @@ export class RowGroup {
     if (this.unbound.length > 0) this.bind(this.layout.bound);
   }
 
-  /** The next values in the text are for these columns only (of a group of all columns). */
+  /** In a group of all columns, directs the following values to these columns only. */
   bind(bound: readonly number[]): void {
     this.targets = bound.map((index) => this.columns[index]!);
     this.unbound = this.columns.filter((column) => !this.targets.includes(column));
@@ -105,7 +110,7 @@ export class RowGroup {
     for (const column of this.columns) column.reserve(capacity);
   }
 
-  /** Begins a segment; a table that follows itself goes on with its last one. */
+  /** Begins a segment, or continues the last one if it is for the same table. */
   openSegment(uid: number): void {
     const last = this.segments - 1;
     this.#unchecked = this.rows;
@@ -124,7 +129,7 @@ export class RowGroup {
     this.segments++;
   }
 
-  /** Ends a segment: looks whether it is in order. */
+  /** Ends a segment, and checks whether its times ascend. */
   closeSegment(): void {
     const { rows } = this;
     this.rowFrom[this.segments] = rows;
@@ -138,17 +143,17 @@ export class RowGroup {
     }
   }
 
-  /** A table came back after another one. */
+  /** Records that a table has appeared earlier in the statement. */
   noteRepeat(): void {
     this.#unsettled = true;
   }
 
-  /** Brings the rows into the payload's order. */
+  /** Puts the rows in payload order. */
   settle(): void {
     if (this.#unsettled) this.#sort();
   }
 
-  /** Appends the settled rows to a payload. */
+  /** Appends the rows to a payload. Call `normalize` first. */
   write(writer: SubmitWriter): void {
     const { columns, order } = this;
     const { schemaUid, schema } = this.layout.schema;
@@ -175,7 +180,7 @@ export class RowGroup {
     this.order = order;
   }
 
-  /** Makes one segment of each table's segments, and returns the rows in that order. */
+  /** Merges each table's segments into one, and returns the rows in that order. */
   #joinSegments(): Uint32Array {
     const segmentsByUid = new Map<number, number[]>();
     for (let segment = 0; segment < this.segments; segment++) {

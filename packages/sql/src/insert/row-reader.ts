@@ -1,10 +1,3 @@
-/**
- * Reads `(…) (…), (…)` into a row group. Plain numbers, words and strings are stored straight into the column's array, without an
- * object or string per value; any other value is tokenized and converted.
- *
- * Invariant: the statement's last byte is neither a digit nor a letter nor a comma nor a quotation mark, so
- * that the scans below stop before they leave the array.
- */
 import { SqlType, syntaxError, type Precision, type TaosError } from '@tdnode/common';
 import type { DurationUnit } from '../ast/query.ts';
 import { wholeDuration } from '../lexer/duration.ts';
@@ -23,24 +16,34 @@ const POINT = 46;
 const MINUS = 45;
 const PLUS = 43;
 
-/** What values depend on throughout a statement. */
+/** The part of the value context that is constant throughout a statement. */
 type StatementContext = Omit<ValueContext, 'precision'>;
 
-/** Reads `(…) (…)` into a group; belongs to one parser. */
+/**
+ * Reads `(…) (…), (…)` into a row group. Plain numbers, words and strings are stored straight into
+ * the column's array, without an object or string per value; any other value is tokenized and
+ * converted. Owned by one parser.
+ *
+ * Invariant: the statement's last byte is not a digit, letter, comma or quote, so that every scan
+ * stops before the end of the array.
+ */
 export class RowReader {
   readonly token = new TokenReader();
   readonly #numbers = new NumberReader();
   #statement: StatementContext | undefined;
   #context: ValueContext | undefined;
 
-  /** Sets what values depend on: the statement's context (one object a statement), and the precision of times. */
+  /**
+   * Sets the value context: the statement's context, which is one object per statement, and the
+   * timestamp precision.
+   */
   begin(statement: StatementContext, precision: Precision): void {
     if (this.#statement === statement && this.#context!.precision === precision) return;
     this.#statement = statement;
     this.#context = { zone: statement.zone, precision, nowMs: statement.nowMs };
   }
 
-  /** Appends all rows at `pos` to the group; returns the position behind the last one. */
+  /** Appends all rows at `start` to the group. Returns the position after the last one. */
   readRows(group: RowGroup, sql: Uint8Array, start: number, end: number): number {
     this.#numbers.use(sql);
     let at = start < end && sql[start] === OPEN ? start : skipComments(sql, start, end);
@@ -54,7 +57,10 @@ export class RowReader {
     }
   }
 
-  /** Reads a row behind its parenthesis; returns the position behind the closing one. */
+  /**
+   * Reads a row, starting after its opening parenthesis. Returns the position after the closing
+   * one.
+   */
   #readRow(group: RowGroup, sql: Uint8Array, start: number, end: number): number {
     const { targets, unbound, rows } = group;
     const numbers = this.#numbers;
@@ -68,7 +74,9 @@ export class RowReader {
     return pos;
   }
 
-  /** Reads a value that is not a plain number, and what ends it; returns the position after that. */
+  /**
+   * Reads a value that is not a plain number, and its delimiter. Returns the position after that.
+   */
   #readValue(group: RowGroup, index: number, sql: Uint8Array, start: number, end: number): number {
     const { targets, rows } = group;
     const column = targets[index]!;
@@ -87,7 +95,10 @@ export class RowReader {
     return this.#readAny(group, index, sql, pos, end);
   }
 
-  /** Reads a value of any form and what ends it; returns the position behind that. */
+  /**
+   * The general path: reads a value of any form, and its delimiter. Returns the position after
+   * that.
+   */
   #readAny(group: RowGroup, index: number, sql: Uint8Array, start: number, end: number): number {
     const column = group.targets[index]!;
     const first = skipBlanks(sql, start, end);
@@ -123,7 +134,10 @@ export class RowReader {
     column.set(group.rows, converted.value);
   }
 
-  /** A comma, or after the last value, perhaps after one comma, the parenthesis. */
+  /**
+   * Reads a value's delimiter: a comma or, after the last value, an optional comma and the closing
+   * parenthesis.
+   */
   #readEnd(group: RowGroup, index: number, sql: Uint8Array, at: number, end: number): number {
     const column = group.targets[index]!;
     const byte = at < end ? sql[at]! : 0;
@@ -158,7 +172,7 @@ export class RowReader {
   }
 }
 
-/** `+ 1s` behind a time. */
+/** Reads an offset such as `+ 1s` after a time. */
 function readDuration(
   sql: Uint8Array,
   pos: number,
@@ -178,7 +192,7 @@ function readDuration(
   return { amount: sign === MINUS ? -amount : amount, unit, next: at + 1 };
 }
 
-/** `0.5s`: as many of a smaller unit. */
+/** Reads a fractional duration such as `0.5s` as an integer number of a smaller unit. */
 function readFraction(
   sql: Uint8Array,
   start: number,
@@ -193,10 +207,13 @@ function readFraction(
 }
 
 const latin1 = new TextDecoder('latin1');
-/** Longest duration with a fraction, bytes. */
+/** The longest fractional duration, in bytes. */
 const MAX_DURATION = 64;
 
-/** `NULL`, `true` or `false`, in any case, for a column that takes it; the position behind it, or -1. */
+/**
+ * Reads `NULL`, `true` or `false`, in any case, if the column accepts it. Returns the position
+ * after it, or -1.
+ */
 function readWord(column: ColumnBuffer, row: number, sql: Uint8Array, pos: number): number {
   const first = sql[pos]! | 32;
   if (first === LETTER_N) {
@@ -219,15 +236,15 @@ const NULL_WORD = Buffer.from('null');
 const TRUE_WORD = Buffer.from('true');
 const FALSE_WORD = Buffer.from('false');
 
-/** Whether a word whose first letter is at `pos` goes on so. */
+/** Whether the bytes at `pos` match `word` from its second letter on, ignoring case. */
 function isRest(sql: Uint8Array, pos: number, word: Uint8Array): boolean {
   for (let i = 1; i < word.length; i++) if ((sql[pos + i]! | 32) !== word[i]) return false;
   return true;
 }
 
 /**
- * Reads a quoted string without escapes, of an NCHAR ASCII only, that fits; returns the position behind it,
- * or -1.
+ * The fast path for a quoted string that fits the column, has no escapes and, for NCHAR, is ASCII.
+ * Returns the position after it, or -1.
  */
 function readPlainText(
   column: ColumnBuffer,

@@ -1,11 +1,11 @@
-/** Passing over text, and errors that quote it. */
+/** Skips parts of an INSERT, and builds errors that quote it. */
 import { invalidOperation, type TaosError } from '@tdnode/common';
 import { isBlank } from './token.ts';
 
 const SPACE = 32;
 const OPEN = 40;
 const COMMA = 44;
-/** The last byte that may begin a separator. */
+/** The highest byte value that may begin a separator. */
 const SLASH = 47;
 const BACKQUOTE = 96;
 /** Bytes of the statement that an error quotes. */
@@ -30,7 +30,7 @@ export function skipComments(sql: Uint8Array, pos: number, end: number): number 
   }
 }
 
-/** As `skipComments`, with at most one comma: what separates rows, and clauses. */
+/** Like `skipComments`, and also skips one comma: the separator of rows and of clauses. */
 export function skipSeparators(sql: Uint8Array, pos: number, end: number): number {
   if (pos + 1 < end) {
     const at = sql[pos] === SPACE ? pos + 1 : pos;
@@ -41,7 +41,7 @@ export function skipSeparators(sql: Uint8Array, pos: number, end: number): numbe
   return at < end && sql[at] === COMMA ? skipComments(sql, at + 1, end) : at;
 }
 
-/** The position behind the parenthesis that closes the one at `pos`, or -1 where none does. */
+/** The position after the parenthesis that closes the one at `pos`, or -1 if it is not closed. */
 export function skipParentheses(sql: Uint8Array, pos: number, end: number): number {
   let depth = 0;
   for (let at = pos; at < end; at++) {
@@ -68,7 +68,7 @@ export function endOfQuoted(sql: Uint8Array, pos: number, end: number): number {
 
 const utf8 = new TextDecoder();
 
-/** 512 with the statement from `pos` on, as TDengine words it. */
+/** Error 512, quoting the statement from `pos` on as TDengine does. */
 export function operationAt(sql: Uint8Array, pos: number, reason: string): TaosError {
   const rest = utf8.decode(sql.subarray(pos, Math.min(sql.length, pos + QUOTED_BYTES)));
   return invalidOperation(`'${rest.trimEnd()}' (${reason})`);

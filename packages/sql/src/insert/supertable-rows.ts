@@ -61,7 +61,10 @@ export class SupertableRows {
     this.#onlyTags = new Uint8Array(sql);
   }
 
-  /** Unknown child tables are added to the needs. Throws TaosError. */
+  /**
+   * Splits a clause's rows by child table, and records unknown ones in the `NeedList`. Throws
+   * TaosError.
+   */
   split(clause: SupertableClause): SplitRows {
     const sql = this.#sql;
     const roles = this.#readRoles(clause);
@@ -155,7 +158,7 @@ export class SupertableRows {
     return { bytes: token.bytes, from: token.from, to: token.to, isFolded: false };
   }
 
-  /** For the first row of a known table, and each row of an unknown one. */
+  /** Called for the first row of a known table, and for each row of an unknown one. */
   #checkChild(
     clause: SupertableClause,
     roles: readonly Role[],

@@ -1,4 +1,4 @@
-/** A parser that remembers which table follows which reads every statement as one that has never seen another. */
+/** A parser that has learned the order of tables reads every statement as a fresh parser does. */
 import { SqlType, seededRandom, timeZone } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import type { InsertCatalog, TableSchema } from './catalog.ts';
@@ -23,7 +23,7 @@ const schema: TableSchema = {
 
 const NAMES = ['t1', 't10', 't100', 't2', 'device_0001', 'device_0002', `long_${'x'.repeat(185)}`];
 
-/** Databases a and b with the same names; `shift` changes which table has which. */
+/** Databases a and b with the same table names; `shift` changes which table each name refers to. */
 class Tables implements InsertCatalog {
   generation = 0;
   shift = 0;
@@ -52,7 +52,7 @@ function outcome(parser: InsertParser, sql: string, context: InsertContext): unk
   }
 }
 
-test('in whatever order tables come, and whatever they are by then', () => {
+test('gives the same result in any table order, and after catalog changes', () => {
   const random = seededRandom(3);
   const below = (n: number): number => Math.floor(random.next() * n);
   const tables = new Tables();

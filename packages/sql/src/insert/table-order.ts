@@ -1,10 +1,3 @@
-/**
- * Predicts the next table of a statement that has rows of many: gateways name their devices in the same order again and again. If a
- * clause begins with the same text as the one that followed last time (`db.table values`), no name has to be parsed or looked up.
- *
- * Entries and their texts lie in the order in which tables were first seen, so a repeated order reads memory sequentially, whereas a
- * hash of 100,000 names misses the processor's cache several times per lookup.
- */
 import { isNameByte } from './token.ts';
 
 /** Longer clause heads, and tables beyond this much text, are looked up every time. */
@@ -22,7 +15,14 @@ const FIELDS = 6;
 
 const NONE = -1;
 
-/** For each table, how its clause began and which table followed. */
+/**
+ * Predicts the next table of a multi-table insert, since gateways list their devices in the same
+ * order every time. For each table it records the clause head (`db.table values`) and the table
+ * that followed. If a clause begins with the predicted head, no name has to be parsed or looked up.
+ *
+ * Entries and their texts are stored in order of first appearance, so a repeated order reads memory
+ * sequentially, whereas a hash of 100,000 names misses the CPU cache several times per lookup.
+ */
 export class TableOrder {
   #entries = new Int32Array(64 * FIELDS);
   #entriesEnd = 0;
@@ -51,7 +51,10 @@ export class TableOrder {
     this.#sql = new DataView(sql.buffer, sql.byteOffset, sql.length);
   }
 
-  /** If the predicted clause head is at `from` and belongs to one of the two places, the position after it; otherwise -1. */
+  /**
+   * If the predicted clause head is at `from` and belongs to one of the two scopes, returns the
+   * position after it; otherwise -1.
+   */
   match(from: number, end: number, place: number, otherPlace: number): number {
     if (this.#current === NONE) return -1;
     const entries = this.#entries;
@@ -65,7 +68,10 @@ export class TableOrder {
     return to;
   }
 
-  /** Records that the next clause, whose head is `[from, to)`, is for `table`. `place` says in which database such a name is found. */
+  /**
+   * Records that the next clause, whose head is `[from, to)`, is for `table`. `scope` identifies
+   * the database in which the name was resolved.
+   */
   learn(table: number, place: number, from: number, to: number): void {
     const before = this.#current;
     let entry = table < this.#entryOf.length ? this.#entryOf[table]! : this.#entriesEnd;
@@ -102,7 +108,7 @@ export class TableOrder {
     return entry;
   }
 
-  /** Returns false, and changes nothing, if there is no room for the text. */
+  /** Returns false, and changes nothing, if the text exceeds the limits. */
   #setHead(entry: number, place: number, from: number, to: number): boolean {
     const entries = this.#entries;
     const length = to - from;

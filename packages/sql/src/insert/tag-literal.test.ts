@@ -66,11 +66,11 @@ test.each([
   ['string', '123456789', SqlType.BINARY, 'string data overflow'],
   ['string', '四四四', SqlType.BINARY, 'string data overflow'],
   ['string', '四四四四四四四四四', SqlType.NCHAR, 'string data overflow'],
-] as const)('%s %s is no value of type %i', (form, text, type, why) => {
+] as const)('%s %s is not a valid value of type %i', (form, text, type, why) => {
   expect(convertLiteral(literal(form, text), tag(type)).reason).toMatch(why);
 });
 
-test('a value stays when others are converted after it', () => {
+test('a value stays intact when others are converted after it', () => {
   const texts = Array.from({ length: 3000 }, (_, i) => `${i % 7 === 0 ? '四' : 'n'}${i}`);
   texts.push('x'.repeat(2000), 'y'.repeat(100));
   const type = tag(SqlType.NCHAR, 4000);
@@ -133,7 +133,7 @@ const words = [
   '?',
 ];
 
-/** The value, or undefined where the text is none. */
+/** The value, or undefined if the text is invalid. */
 function valueOr(
   read: () => { readonly value?: TagValue; readonly reason?: string | undefined },
 ): unknown {

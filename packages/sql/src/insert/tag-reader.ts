@@ -1,16 +1,16 @@
-/**
- * `tags (1, 'a')` of an insert that creates its table: values converted to the stable's tag types. It takes what `parseTag` takes
- * in `create table … using` and `set tag`.
- */
 import { syntaxError, type Schema, type TagValue } from '@tdnode/common';
 import { readColumnList } from './column-list.ts';
 import { operationAt } from './skip.ts';
 import { isDigit, isNameByte, skipBlanks, TokenKind, type TokenReader } from './token.ts';
 import { convertTag } from './value.ts';
 
-/** Reads `tags (…)`; belongs to one parser. */
+/**
+ * Reads `tags (1, 'a')` of an insert that creates its table, and converts the values to the
+ * supertable's tag types. It accepts the same forms as `parseTag` in `create table … using` and
+ * `set tag`. Owned by one parser.
+ */
 export class TagReader {
-  /** The position behind what `read` read. */
+  /** The position after the last `read`. */
   next = 0;
   readonly #token: TokenReader;
 
@@ -19,8 +19,8 @@ export class TagReader {
   }
 
   /**
-   * Reads the parenthesis at `at.values`; `at.listed` is where a list of tag names stands, or 0. Returns one
-   * value a tag of the stable; what is not listed is NULL.
+   * Reads the parenthesized values at `at.values`. `at.listed` is the position of a list of tag
+   * names, or 0. Returns one value per tag of the supertable; unlisted tags are NULL.
    */
   read(
     schema: Schema,
@@ -55,7 +55,10 @@ export class TagReader {
     return values;
   }
 
-  /** The kind of the token that was read from [start, next): a bare word is a text, as in tags (600699, Stocks). */
+  /**
+   * The kind of the token read from [start, next). A bare word is a string, as in
+   * `tags (600699, Stocks)`.
+   */
   #kindOfTag(sql: Uint8Array, start: number, next: number): TokenKind {
     const token = this.#token;
     const isWord = next > start && isNameByte(sql[start]!) && !isDigit(sql[start]!);

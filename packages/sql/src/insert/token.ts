@@ -1,17 +1,19 @@
 /**
- * Tokens of an INSERT, read from bytes. Rules of TDengine 2.1:
+ * The tokens of an INSERT, read from bytes by the rules of TDengine 2.1:
  *
- *   integer := [+-] digits          float := [+-] digits [ '.' digits ] [ (e|E) [+-] digits ], or without the digits before the point
- *   hex     := 0x hexdigits         string := '…' or "…", read as `textOf` does
+ *   integer := [+-] digits
+ *   float   := [+-] [digits] ['.' digits] [(e|E) [+-] digits]
+ *   hex     := 0x hexdigits
+ *   string  := '…' or "…", unescaped as in `textOf`
  *   words   := null | true | false | now [()], in any case
  *
- * In a row, a sign belongs to a number only when it touches it; `5.` is no number.
+ * In a row, a sign belongs to a number only if no space separates them. `5.` is not a number.
  */
 
 import type { SqlDialect } from '@tdnode/common';
 import { unescaped } from '../lexer/quoted.ts';
 
-/** Kinds of the tokens among values. */
+/** The kinds of value tokens. */
 export const TokenKind = {
   ILLEGAL: 0,
   INTEGER: 1,
@@ -23,15 +25,18 @@ export const TokenKind = {
   FALSE: 7,
   NOW: 8,
 } as const;
-/** The number of a kind. */
+/** A value of `TokenKind`. */
 export type TokenKind = (typeof TokenKind)[keyof typeof TokenKind];
 
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** The token read last; one object, reused. */
+/** The token read last. The object is reused. */
 export class TokenReader {
   kind: TokenKind = TokenKind.ILLEGAL;
-  /** Holds the token's text (without delimiters and escapes) at [from, to): the statement, or a scratch. */
+  /**
+   * The token's unquoted, unescaped text is `bytes[from, to)`, in the statement or in a scratch
+   * buffer.
+   */
   bytes: Uint8Array = new Uint8Array(0);
   from = 0;
   to = 0;
@@ -39,7 +44,7 @@ export class TokenReader {
   dialect: SqlDialect = 2;
   #scratch = new Uint8Array(1024);
 
-  /** Reads the token at `pos`; returns the position behind it. */
+  /** Reads the token at `pos`. Returns the position after it. */
   read(sql: Uint8Array, pos: number, end: number): number {
     this.bytes = sql;
     this.from = pos;
@@ -174,7 +179,7 @@ export function isDigit(byte: number): boolean {
   return byte >= 48 && byte <= 57;
 }
 
-/** Whether a digit stands at `pos`, or a point with one behind it. */
+/** Whether a digit, or a point followed by a digit, is at `pos`. */
 function startsNumber(sql: Uint8Array, pos: number, end: number): boolean {
   if (pos >= end) return false;
   return isDigit(sql[pos]!) || (sql[pos] === 46 && pos + 1 < end && isDigit(sql[pos + 1]!));
@@ -200,14 +205,14 @@ export function isBlank(byte: number): boolean {
   return byte === 32 || (byte >= 9 && byte <= 13 && byte !== 11);
 }
 
-/** The next byte that is no blank. */
+/** The position of the next non-blank byte. */
 export function skipBlanks(sql: Uint8Array, pos: number, end: number): number {
   let at = pos;
   while (at < end && isBlank(sql[at]!)) at++;
   return at;
 }
 
-/** The position behind the letters, digits and `_` at `pos`. */
+/** The position after the letters, digits and `_` at `pos`. */
 export function endOfName(sql: Uint8Array, pos: number, end: number): number {
   let at = pos;
   while (at < end && isNameByte(sql[at]!)) at++;
@@ -228,7 +233,7 @@ function exponentDigits(sql: Uint8Array, pos: number, end: number): number {
   return at < end && isDigit(sql[at]!) ? at : 0;
 }
 
-/** Is `sql[from, to)` this lower-case ASCII word, in any case? */
+/** Whether `sql[from, to)` equals this lower-case ASCII word, ignoring case. */
 export function isWord(sql: Uint8Array, from: number, to: number, word: string): boolean {
   if (to - from !== word.length) return false;
   for (let i = 0; i < word.length; i++) {

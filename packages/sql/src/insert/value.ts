@@ -1,9 +1,11 @@
 /**
- * From a token to a value of a column or tag: every form that TDengine 2.1 takes, with its limits. The row
- * loop reads the plain forms itself; this is the way for all the others, and the only one that refuses.
+ * Converts a token to the value of a column or tag, with all the forms and limits of TDengine 2.1.
+ * The row loop reads plain forms itself; this is the general path, and the only one that rejects
+ * values.
  *
- * Numbers in quotes must be whole for integer types; fractions without quotes are rounded half away from
- * zero; 'null' in quotes is NULL except for strings and times; a type's own NULL value is out of range.
+ * Quoted numbers must be integers for integer types, while unquoted fractions are rounded half away
+ * from zero. A quoted 'null' is NULL except for strings and timestamps. The value that a type
+ * reserves for NULL is out of range.
  */
 import {
   SqlType,
@@ -27,18 +29,18 @@ import type { Literal } from '../ast/name.ts';
 import { LiteralBytes } from './literal-bytes.ts';
 import { TokenKind, TokenReader } from './token.ts';
 
-/** What a value's meaning depends on beside its text. */
+/** What a value's meaning depends on besides its text. */
 export interface ValueContext {
   readonly zone: TimeZone;
   readonly precision: Precision;
-  /** The statement's time, ms. */
+  /** The value of `now`. */
   readonly nowMs: number;
 }
 
-/** What a column or tag holds. */
+/** The type and width of a column or tag. */
 export type ValueType = Pick<Column, 'type' | 'bytes'>;
 
-/** A value, or the reason why there is none. Strings are views, valid until the next token. */
+/** A value, or the reason why it is invalid. Strings are views, valid until the next token. */
 export type Converted =
   | { readonly value: TagValue; readonly reason?: undefined }
   | { readonly reason: string };
@@ -56,7 +58,7 @@ function wordOf(type: SqlType): string {
   return typeName(type).toLowerCase().split(' ').reverse().join(' ');
 }
 
-/** Converts the token for a column; of a TIMESTAMP without a `+ duration` that may follow. */
+/** Converts the token for a column. A `+ duration` after a TIMESTAMP is left to the caller. */
 export function convert(token: TokenReader, column: Column, context: ValueContext): Converted {
   const isTime = column.type === SqlType.TIMESTAMP && token.kind > TokenKind.ILLEGAL;
   if (isTime && token.kind !== TokenKind.NULL) return toTimestamp(token, context);
@@ -64,7 +66,9 @@ export function convert(token: TokenReader, column: Column, context: ValueContex
   return converted.reason === undefined ? converted : (toInfinity(token, column.type) ?? converted);
 }
 
-/** The only way to write an infinity: a number that is too large for its type is refused. */
+/**
+ * A quoted 'Infinity' is the only way to write one; a number that overflows its type is rejected.
+ */
 function toInfinity(token: TokenReader, type: SqlType): Converted | undefined {
   const mayBe = isFloatType(type) && token.kind === TokenKind.STRING && token.to - token.from <= 9;
   return mayBe && /^[+-]?Infinity$/.test(token.text())
@@ -83,7 +87,10 @@ export function convertTag(token: TokenReader, tag: ValueType): Converted {
   return quotedTagNumber(token, tag.type) ?? converted;
 }
 
-/** A quoted number that a tag holds without loss though a column refuses it: `'1e1'`, `'5.0'`, `'5 '`, `'0x10'`. */
+/**
+ * A quoted number that a tag accepts if it converts without loss, although a column rejects it:
+ * `'1e1'`, `'5.0'`, `'5 '`, `'0x10'`.
+ */
 function quotedTagNumber(token: TokenReader, type: SqlType): Converted | undefined {
   if (token.to - token.from > MAX_QUOTED_NUMBER) return undefined;
   const text = token.text().trimEnd();
@@ -123,7 +130,7 @@ export function convertInserted(
   return convert(tokenOf(literal), column, context);
 }
 
-/** Valid until the next call. */
+/** The literal as a token, valid until the next call. */
 function tokenOf({ form, text }: Pick<Literal, 'form' | 'text'>): TokenReader {
   literalBytes.put(text);
   literalToken.kind = form === 'bool' ? truthOf(text) : kindOfForm[form];
@@ -228,12 +235,12 @@ function toTimestamp(token: TokenReader, context: ValueContext): Converted {
 
 const NANOSECONDS_PER_MS = 1_000_000n;
 
-/** May `+ duration` follow this time? */
+/** Whether `+ duration` may follow a time of this kind. */
 export function takesDuration(kind: TokenKind): boolean {
   return kind === TokenKind.NOW || kind === TokenKind.INTEGER;
 }
 
-/** A time plus `sign` × the duration `amount unit`. */
+/** Adds a signed duration to a time. */
 export function addDuration(
   time: TagValue,
   signed: { readonly amount: number; readonly unit: string },
@@ -273,7 +280,8 @@ function toBool(token: TokenReader): Converted {
 }
 
 function toFloat(token: TokenReader, type: SqlType): Converted {
-  // 3.40282347e+38 is the greatest FLOAT, written with fewer digits. A tag keeps what a column would.
+  // Round first: 3.40282347e+38 is the largest FLOAT, written with fewer digits. Tags are rounded
+  // like columns.
   const value = type === SqlType.FLOAT ? Math.fround(floatOf(token)) : floatOf(token);
   if (!Number.isFinite(value)) {
     return { reason: type === SqlType.FLOAT ? 'illegal float data' : 'illegal double data' };
@@ -298,10 +306,12 @@ function floatOf(token: TokenReader): number {
   }
 }
 
-/** Longest number in quotes that is looked at. */
+/** The longest quoted number that is parsed. */
 const MAX_QUOTED_NUMBER = 512;
 const QUOTED_NUMBER = /^\s*[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?$/;
-/** Longest run of digits that is looked at as an integer: more are out of every range, but for leading zeros. */
+/**
+ * The longest integer that is parsed. A longer one is out of range, unless it has leading zeros.
+ */
 const MAX_INTEGER_DIGITS = 512;
 
 function toInteger(token: TokenReader, type: SqlType): Converted {
@@ -312,18 +322,20 @@ function toInteger(token: TokenReader, type: SqlType): Converted {
   return { value: narrow(exact) };
 }
 
-/** Digits and a sign that a number holds exactly. */
+/** Integers of up to this many characters are exact in a double. */
 const EXACT_LENGTH = 15;
 
-/** The value of most literals of integers; undefined: it is looked at closely. */
+/**
+ * The fast path for short non-negative integer literals. Undefined if the general path is needed.
+ */
 function plainInteger(text: string, type: SqlType): number | undefined {
   const most = integerRange(type)?.[1];
   if (most === undefined || text.length > EXACT_LENGTH) return undefined;
-  const value = Number(text) + 0; // -0 is 0
+  const value = Number(text) + 0; // normalize -0
   return value >= 0 && value <= Number(most) ? value : undefined;
 }
 
-/** The whole number in the token, or undefined. */
+/** The integer in the token, or undefined. */
 function integerOf(token: TokenReader): bigint | undefined {
   if (token.to - token.from > MAX_INTEGER_DIGITS) return undefined;
   const text = token.text();
@@ -350,7 +362,7 @@ function decimal(text: string): bigint {
   return BigInt(text.startsWith('+') ? text.slice(1) : text);
 }
 
-/** As a number where that is exact. */
+/** Converts to a number if that is exact. */
 function narrow(exact: bigint): number | bigint {
   const value = Number(exact);
   return Number.isSafeInteger(value) ? value : exact;

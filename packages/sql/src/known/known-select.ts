@@ -1,25 +1,32 @@
-/** One select whose tree serves others: they differ in literals of the where clause, and in the digits that the table's name ends with. */
 import { expressionsOf, mapParts, someExpression } from '../ast/map-parts.ts';
 import type { Expression, FromTable, SelectBranch, SelectStatement } from '../ast/query.ts';
 import type { Statement } from '../ast/statement.ts';
 import { isDigit } from '../lexer/characters.ts';
 import type { PlainLiterals } from './plain-literals.ts';
 
-/** See the head of this file. */
+/**
+ * A parsed select that serves as a template for others, which differ only in literals of the where
+ * clause and in the trailing digits of the table's name.
+ */
 export class KnownSelect {
   readonly #select: SelectStatement;
   readonly #branch: SelectBranch;
   readonly #from: FromTable;
   readonly #count: number;
-  /** Which of the text's plain literals may be others, and where they stand. */
+  /**
+   * The indexes of the plain literals that may vary, and their positions in the template's text.
+   */
   readonly #free: readonly number[];
   readonly #starts: readonly number[];
   readonly #ends: readonly number[];
   readonly #areNumbers: readonly boolean[];
-  /** The text before each of them, and behind the last. */
+  /** The text before each variable literal, and after the last. */
   readonly #between: readonly string[];
 
-  /** Undefined: the statement is no select of one table by itself. */
+  /**
+   * Creates a template. Undefined unless the statement is a single select of one table, without
+   * subqueries.
+   */
   static of(text: string, statement: Statement, literals: PlainLiterals): KnownSelect | undefined {
     if (statement.kind !== 'select') return undefined;
     const [branch, ...others] = statement.branches;
@@ -50,7 +57,10 @@ export class KnownSelect {
     this.#between = [0, ...this.#ends].map((from, i) => text.slice(from, this.#starts[i]));
   }
 
-  /** The tree of another text, where that differs in literals of the where clause alone; undefined: in more. Its places are the first text's. */
+  /**
+   * The tree for another text, or undefined if that differs in more than the variable literals. Its
+   * spans refer to the template's text.
+   */
   treeOf(text: string, literals: PlainLiterals): SelectStatement | undefined {
     if (!this.#isLike(text, literals)) return undefined;
     if (this.#free.length === 0) return this.#select;
@@ -104,7 +114,7 @@ interface KnownTree {
   readonly from: FromTable;
 }
 
-/** Where the literals of the where clause begin, and whether any column is written with its table. */
+/** The start positions of the literals in the where clause, and whether any column is qualified. */
 function partsOf(branch: SelectBranch): {
   readonly starts: ReadonlySet<number>;
   readonly hasQualifiers: boolean;
@@ -117,7 +127,7 @@ function partsOf(branch: SelectBranch): {
     return mapParts(part, visit);
   };
   for (const expression of expressionsOf(branch)) visit(expression);
-  starts.clear(); // those were of all clauses
+  starts.clear(); // that pass was only for qualifiers
   if (branch.where !== undefined) visit(branch.where);
   return { starts, hasQualifiers };
 }

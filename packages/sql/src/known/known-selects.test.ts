@@ -1,4 +1,7 @@
-/** Aim: a known select is read as the parser would read it. Method: the recorded statements, each with other literals before it. */
+/**
+ * A cache hit must give the tree that the parser would. Each recorded statement is parsed after
+ * variants with other literals.
+ */
 import { TaosError } from '@tdnode/common';
 import { expect, test } from 'vitest';
 import { isInsert, readCorpus, withoutSpans } from '../../test/corpus.ts';
@@ -15,14 +18,14 @@ function treeOf(parse: (sql: string) => Statement, sql: string): unknown {
   }
 }
 
-/** Other digits, of names too, and other letters in texts. */
+/** Changes the digits, including those of names, and the letters in strings. */
 function withOthers(sql: string): string {
   return sql
     .replaceAll(/\d+\b/g, (digits) => `${digits}7`)
     .replaceAll(/'([^'\\]*)'/g, (_, text: string) => `'${text.toUpperCase()}'`);
 }
 
-test('every recorded select reads the same when others like it were read before', () => {
+test('every recorded select gives the same tree after its variants were cached', () => {
   const selects = new KnownSelects();
   let known = 0;
   for (const { sql } of readCorpus()) {
@@ -41,7 +44,7 @@ test('every recorded select reads the same when others like it were read before'
   expect(known).toBeGreaterThan(500);
 });
 
-test('selects that differ in literals of where alone have one shape', () => {
+test('selects that differ only in literals of where share a shape', () => {
   const selects = new KnownSelects();
   const shapeOf = (sql: string): object | undefined => {
     const statement = selects.parse(sql);
@@ -49,7 +52,7 @@ test('selects that differ in literals of where alone have one shape', () => {
   };
   const ask = (name: string, from: number, rest: string): string =>
     `select max(a) from t where name = '${name}' and ts >= ${from} ${rest}`;
-  expect(shapeOf(ask('a', 1, 'limit 5'))).toBeUndefined(); // what comes once is not remembered
+  expect(shapeOf(ask('a', 1, 'limit 5'))).toBeUndefined(); // the first occurrence is not cached
   selects.parse(ask('b', 20, 'limit 5'));
   const shape = shapeOf(ask('c', 300, 'limit 5'));
   expect(shape).toBeDefined();
@@ -62,7 +65,7 @@ test('selects that differ in literals of where alone have one shape', () => {
     expect(shapeOf(other), other).not.toBe(shape);
 });
 
-test('tables of devices share a shape, unless a column is written with its table', () => {
+test('tables that differ in trailing digits share a shape, unless a column is qualified', () => {
   const selects = new KnownSelects();
   const read = (sql: string): Statement => selects.parse(sql);
   for (const table of ['d1', 'd2', 'd10']) read(`select last(v1) from db.${table} where v1 > 1`);

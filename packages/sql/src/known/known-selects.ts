@@ -1,28 +1,29 @@
-/**
- * Selects that are not parsed again. Dashboards ask the same few questions over and over, with other times and names in them: one
- * that differs from a known one in plain literals of its where clause alone gets the tree of that one with these put in.
- */
 import type { Statement } from '../ast/statement.ts';
 import type { ParseOptions } from '../parser/cursor.ts';
 import { parseStatement } from '../parser/statement.ts';
 import { KnownSelect } from './known-select.ts';
 import { PlainLiterals } from './plain-literals.ts';
 
-/** Longer ones are not remembered. */
+/** Longer statements are not cached. */
 const LONGEST = 2048;
-/** Places for selects, found by hash: of two that share one the later stays. A power of two. */
+/** The size of the direct-mapped cache, a power of two. On a collision the later select wins. */
 const PLACES = 1024;
 
-/** See the head of this file. */
+/**
+ * The parse cache. Dashboards repeat a few queries with different times and names. A select that
+ * differs from a cached one only in plain literals of its where clause, or in the trailing digits
+ * of its table's name, reuses that tree with the new values substituted.
+ */
 export class KnownSelects {
   readonly #known: (KnownSelect | undefined)[] = Array.from({ length: PLACES });
-  /** Hashes of what was asked once: what comes twice is remembered. */
+  /** The hash last seen in each slot. A select is cached on its second occurrence. */
   readonly #seen = new Int32Array(PLACES);
   readonly #literals = new PlainLiterals();
 
   /**
-   * As `parseStatement`, but for places (`Span`): those of a known select are where they were in the first one's text. Both dialects
-   * share the cache, since only escapes are parsed differently and a text with escapes is never cached.
+   * Like `parseStatement`, except that on a cache hit the spans refer to the text of the cached
+   * select. Both dialects share the cache, since only escapes are parsed differently and a text
+   * with escapes is never cached.
    */
   parse(text: string, options?: Pick<ParseOptions, 'dialect'>): Statement {
     const literals = this.#literals;

@@ -1,10 +1,6 @@
-/**
- * Where a text has plain literals: quoted ones without escapes, digits that are a number by themselves, and those at the end of a name,
- * as tables of devices have them. All else counts into a hash, so that texts which differ in such literals alone have the same one.
- */
 import { isDigit, isWordCharacter } from '../lexer/characters.ts';
 
-/** A statement with more of them is read by the parser every time. */
+/** A statement with more literals is never cached. */
 const MOST_LITERALS = 256;
 
 const SINGLE_QUOTE = 0x27;
@@ -15,15 +11,22 @@ const MINUS = 0x2d;
 const SLASH = 0x2f;
 const STAR = 0x2a;
 
-/** See the head of this file. One object serves text after text. */
+/**
+ * Finds the plain literals of a statement: strings without escapes, integers, and the trailing
+ * digits of names, as device tables have. Everything else is hashed, so statements that differ only
+ * in such literals have the same hash. The object is reused for every statement.
+ */
 export class PlainLiterals {
-  /** Literal `i` stands at `[starts[i], ends[i])`, its quotes included. */
+  /** Literal `i` is at `[starts[i], ends[i])`, including its quotes. */
   readonly starts = new Int32Array(MOST_LITERALS);
   readonly ends = new Int32Array(MOST_LITERALS);
   count = 0;
   hash = 0;
 
-  /** Finds them all; false: the text has comments, names in quotes or escapes, which only the lexer reads. */
+  /**
+   * Scans a statement. Returns false if it has too many literals, or comments, quoted names or
+   * escapes, which need the lexer.
+   */
   find(text: string): boolean {
     this.count = 0;
     this.hash = text.length === 0 ? 0 : 1;
@@ -65,7 +68,7 @@ export class PlainLiterals {
   }
 }
 
-/** Behind the closing quote; 0: there is none, or something is escaped. */
+/** The position after the closing quote; 0 if there is none, or the string has an escape. */
 function endOfQuoted(text: string, start: number, quote: number): number {
   for (let at = start + 1; at < text.length; at++) {
     const code = text.charCodeAt(at);
@@ -81,14 +84,17 @@ function endOfWord(text: string, start: number): number {
   return end;
 }
 
-/** Where the digits begin that a word ends with; `end`: it ends with none. */
+/** The start of a word's trailing digits; `end` if it has none. */
 function startOfDigits(text: string, begin: number, end: number): number {
   let start = end;
   while (start > begin && isDigit(text.charCodeAt(start - 1))) start--;
   return start;
 }
 
-/** What begins a comment, a name in backquotes or brackets, or ends the text early. */
+/**
+ * Whether the character begins a comment or a name in backquotes or brackets, or is a NUL, which
+ * ends the text.
+ */
 function isSpecial(code: number, next: number): boolean {
   if (code === MINUS) return next === MINUS;
   if (code === SLASH) return next === STAR;

@@ -1,4 +1,4 @@
-/** Classes of ASCII characters, one byte a character; whatever lies outside ASCII belongs to none. */
+/** ASCII character classes, as a lookup table. Other characters belong to no class. */
 
 const SPACE = 1;
 const DIGIT = 2;
@@ -11,7 +11,10 @@ for (const character of 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_')
   classes[character.charCodeAt(0)] = WORD;
 }
 
-/** Blank, tab, line feed, carriage return, form feed, vertical tab. NaN, beyond the end, is none. */
+/**
+ * Space, tab, line feed, carriage return, form feed or vertical tab. False for NaN, which
+ * `charCodeAt` gives past the end.
+ */
 export function isSpace(code: number): boolean {
   return code < 128 && classes[code] === SPACE;
 }
@@ -21,12 +24,15 @@ export function isDigit(code: number): boolean {
   return code >= 0x30 && code <= 0x39;
 }
 
-/** Letters, digits and `_`: what an identifier goes on with. */
+/** Letters, digits and `_`: the characters that continue an identifier. */
 export function isWordCharacter(code: number): boolean {
   return code < 128 && (classes[code]! & WORD) !== 0;
 }
 
-/** Whether a statement may begin with it: a letter, or the parenthesis around a select. */
+/**
+ * Whether a statement may begin with this character: a letter, `_`, or the parenthesis around a
+ * select.
+ */
 export function mayBeginStatement(code: number): boolean {
   return code === 0x28 || (isWordCharacter(code) && !isDigit(code));
 }

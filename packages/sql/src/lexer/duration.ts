@@ -1,4 +1,7 @@
-/** Durations with a fraction (`1.5h`) or in words (`1 day`) as whole numbers of one unit, which is all that the planner sees. */
+/**
+ * Converts durations with a fraction (`1.5h`) or in words (`1 day`) to an integer number of one
+ * unit, the only form that the planner sees.
+ */
 import type { DurationUnit } from '../ast/query.ts';
 
 /** Nanoseconds of the units that have a fixed length, longest first. */
@@ -13,7 +16,10 @@ const UNITS: readonly (readonly [unit: DurationUnit, nanoseconds: bigint])[] = [
   ['b', 1n],
 ];
 
-/** The duration in the longest unit that makes it whole; undefined for months, years and parts of a nanosecond. */
+/**
+ * The duration in the longest unit, up to its own, that makes the amount an integer. Undefined for
+ * months, years and fractions of a nanosecond.
+ */
 export function wholeDuration(
   number: string,
   unit: DurationUnit,
@@ -57,7 +63,10 @@ export function unitOfWord(word: string): DurationUnit | undefined {
   return UNIT_WORDS.get(word);
 }
 
-/** The duration of a text such as `10s`, `1.5 hours` or `1 day 2 hours`. Months and years cannot be mixed with other units. */
+/**
+ * Parses a string such as `10s`, `1.5 hours` or `1 day 2 hours`. Months and years cannot be mixed
+ * with other units.
+ */
 export function durationOfText(text: string): ReturnType<typeof wholeDuration> {
   const parts = [...text.toLowerCase().matchAll(/\s*(\d{1,18}(?:\.\d{1,18})?)\s*([a-z]+)\s*/gy)];
   if (parts.reduce((length, [part]) => length + part.length, 0) !== text.length) return undefined;

@@ -3,8 +3,9 @@ import { isDigit, isWordCharacter } from './characters.ts';
 import { keywordAt } from './keyword.ts';
 
 /**
- * Letters, digits and `_`, not beginning with a digit, and no keyword of either sort: `desc` and `tbname`
- * parse where a name is expected but do not name anything (512 `invalid column name`).
+ * Letters, digits and `_`, not beginning with a digit, and neither a reserved nor a fallback
+ * keyword. `desc` and `tbname` parse where a name is expected, but are not valid names (512
+ * `invalid column name`).
  */
 export function isIdentifier(name: string): boolean {
   if (!isWord(name)) return false;
@@ -12,7 +13,10 @@ export function isIdentifier(name: string): boolean {
   return keywordAt(name, 0, name.length) === 0 && lower !== 'true' && lower !== 'false';
 }
 
-/** Letters, digits and `_`, not beginning with a digit: what `insert` finds outside of backquotes. */
+/**
+ * Letters, digits and `_`, not beginning with a digit: a name that `insert` reads without
+ * backquotes.
+ */
 export function isWord(name: string): boolean {
   if (name.length === 0 || isDigit(name.charCodeAt(0))) return false;
   for (let i = 0; i < name.length; i++) {

@@ -1,8 +1,9 @@
 /**
- * The words of the grammar. A reserved word never is a name; a fallback word is one wherever the grammar
- * expects a name and nothing else (`select desc from t` parses, and fails later by meaning).
+ * The keywords. A reserved word is never a name. A fallback word is a name wherever the grammar
+ * expects only a name (`select desc from t` parses, and fails in the binder).
  *
- * Lookup costs no allocation: words are bucketed by length and first letter, and compared ignoring case.
+ * Lookup does not allocate: words are bucketed by length and first letter, and compared ignoring
+ * case.
  */
 import { FIRST_KEYWORD } from './token-kind.ts';
 
@@ -184,7 +185,7 @@ export const Keyword = Object.fromEntries(
   words.map((word, index) => [word, FIRST_KEYWORD + index]),
 ) as { readonly [K in KeywordName]: number };
 
-/** By (length, first letter): the indexes into `words` that are worth comparing. */
+/** The indexes into `words`, bucketed by length and first letter. */
 const buckets: number[][] = Array.from({ length: 16 * 32 }, () => []);
 for (const [index, word] of words.entries())
   buckets[bucketOf(word.length, word.charCodeAt(0))]!.push(index);
@@ -205,7 +206,7 @@ export function keywordAt(text: string, start: number, end: number): number {
   return 0;
 }
 
-/** Whether `text` at `start` goes on with `word` (lower-case letters and `_`) in any case. */
+/** Whether `text` has `word` (lower-case letters and `_`) at `start`, ignoring case. */
 function spells(text: string, start: number, word: string): boolean {
   for (let i = 0; i < word.length; i++) {
     const expected = word.charCodeAt(i);
@@ -215,7 +216,7 @@ function spells(text: string, start: number, word: string): boolean {
   return true;
 }
 
-/** Whether a token of this kind is a word of the grammar. */
+/** Whether a token of this kind is a keyword. */
 export function isKeyword(kind: number): boolean {
   return kind >= FIRST_KEYWORD;
 }

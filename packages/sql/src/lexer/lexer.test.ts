@@ -22,7 +22,7 @@ function tokens(sql: string): string[] {
   }
 }
 
-test('keywords are found in any case and only whole', () => {
+test('keywords match in any case, and only as whole words', () => {
   expect(tokens('SELECT Select selects _select')).toEqual([
     'select SELECT',
     'select Select',
@@ -31,7 +31,7 @@ test('keywords are found in any case and only whole', () => {
   ]);
 });
 
-test('every keyword is found under its own number, and no two share one', () => {
+test('every keyword has its own token kind', () => {
   const kinds = Object.entries(Keyword).map(([word, kind]) => {
     const lexer = new Lexer(word.toUpperCase());
     lexer.advance();
@@ -41,7 +41,7 @@ test('every keyword is found under its own number, and no two share one', () => 
   expect(new Set(kinds).size).toBe(kinds.length);
 });
 
-test('numbers, durations, and what only looks like them', () => {
+test('numbers, durations and their lookalikes', () => {
   expect(tokens('1 01 1.5 1e0 1.5E-3 10s 1N 1x 1.5s 1.5sec 1 s')).toEqual([
     'INTEGER 1',
     'INTEGER 01',
@@ -77,12 +77,12 @@ test('strings: either quote, doubled quotes, backslashes; unclosed ones are refu
   expect(tokens(`'a\\'`)).toEqual([`ILLEGAL 'a\\'`]);
 });
 
-test('comments and blanks separate; an unclosed comment runs to the end', () => {
+test('comments and whitespace separate tokens; an unclosed comment runs to the end', () => {
   expect(tokens('a/* x */b -- c\nd\t\r\n e /* f')).toEqual(['ID a', 'ID b', 'ID d', 'ID e']);
   expect(tokens('a --b')).toEqual(['ID a']);
 });
 
-test('operators of two characters, and those that are not the dialect’s', () => {
+test('two-character operators, and operators that the dialect lacks', () => {
   expect(tokens('= == <> != < <= > >=').map((token) => token.split(' ')[0])).toEqual([
     'EQUAL',
     'EQUAL',
@@ -107,7 +107,7 @@ test('the text ends at a NUL character', () => {
   expect(tokens('a\0b')).toEqual(['ID a']);
 });
 
-test('fallback keywords parse as names but are no identifiers', () => {
+test('fallback keywords parse as names but are not identifiers', () => {
   expect(fallsBackToName(Keyword.desc)).toBe(true);
   expect(fallsBackToName(Keyword.select)).toBe(false);
   expect(['a', '_a', 'a1', 'count', 'db', 'A'].filter(isIdentifier)).toHaveLength(6);

@@ -1,15 +1,8 @@
-/**
- * The lexer: a cursor over the statement that holds one token as three numbers (kind, start, end) and makes
- * no object per token.
- *
- * Blanks and comments (`--` to the end of the line, `/*` to the end of the comment) separate tokens. The text
- * ends at its end or at a NUL character; the parser ends a statement at the first `;` and never looks behind it.
- */
 import { isDigit, isSpace, isWordCharacter } from './characters.ts';
 import { keywordAt } from './keyword.ts';
 import { TokenKind } from './token-kind.ts';
 
-/** Kinds of the tokens that are one character and begin no longer one. */
+/** The kinds of single-character tokens. */
 const singles = new Uint8Array(128);
 singles[0x28] = TokenKind.LEFT_PAREN;
 singles[0x29] = TokenKind.RIGHT_PAREN;
@@ -30,7 +23,13 @@ singles[0x7e] = TokenKind.TILDE;
 const units = new Uint8Array(128);
 for (const unit of 'buasmhdwnyBUASMHDWNY') units[unit.charCodeAt(0)] = 1;
 
-/** A position in a text; `next` goes on by one token. */
+/**
+ * A cursor over a statement. It holds the current token as three numbers (kind, start, end), and
+ * allocates no object per token.
+ *
+ * Whitespace and comments (`--` line comments and C-style block comments) separate tokens. A NUL
+ * character ends the text.
+ */
 export class Lexer {
   readonly text: string;
   /** The current token: kind, and characters `[start, end)`. */
@@ -71,7 +70,7 @@ export class Lexer {
     return at;
   }
 
-  /** Just behind the next `mark`, or the end of the text. */
+  /** The position after the next `mark`, or the end of the text. */
   private endOf(mark: string, from: number): number {
     const found = this.text.indexOf(mark, from);
     return found < 0 ? this.text.length : found + mark.length;
@@ -86,7 +85,7 @@ export class Lexer {
     else this.set(isBool(text, start, end) ? TokenKind.BOOL : TokenKind.ID, end);
   }
 
-  /** `.5` is a number; behind a name the dot belongs to the name. */
+  /** Whether the dot starts a number such as `.5`. After a name it is a qualifier dot. */
   private isFraction(start: number): boolean {
     const before = this.text.charCodeAt(start - 1);
     const endsName =
@@ -94,7 +93,10 @@ export class Lexer {
     return isDigit(this.text.charCodeAt(start + 1)) && !endsName;
   }
 
-  /** `12`, `1.5`, `1e3`, `1.5E-3`, `10s`, `0.5s`; `0x1` and `0b1` are refused; of `1.` only the `1` is a number. */
+  /**
+   * Reads `12`, `1.5`, `1e3`, `1.5E-3`, `10s` or `0.5s`. `0x1` and `0b1` are illegal, and of `1.`
+   * only the `1` is read.
+   */
   private readNumber(start: number, first: number): void {
     const text = this.text;
     let end = skipDigits(text, start + 1);
@@ -140,7 +142,7 @@ export class Lexer {
     else this.readComparison(start, code);
   }
 
-  /** A backslash takes the next character with it; a doubled quote stands for itself. */
+  /** A backslash escapes the next character, and a doubled quote stands for one. */
   private readString(start: number, quote: number): void {
     const text = this.text;
     for (let at = start + 1; at < text.length; at++) {
@@ -157,7 +159,7 @@ export class Lexer {
     this.set(TokenKind.ILLEGAL, text.length);
   }
 
-  /** Up to the next backquote that is not doubled; a backslash is a character like others. */
+  /** Reads up to the next backquote that is not doubled. A backslash is an ordinary character. */
   private readQuotedName(start: number): void {
     const text = this.text;
     let close = text.indexOf('`', start + 1);
@@ -166,7 +168,9 @@ export class Lexer {
     else this.set(TokenKind.QUOTED_NAME, close + 1);
   }
 
-  /** `[a]` is a word with its brackets; it names nothing, but that is for others to say. */
+  /**
+   * `[a]` is an identifier that includes its brackets. It names nothing, which later stages report.
+   */
   private readBrackets(start: number): void {
     const close = this.text.indexOf(']', start + 1);
     if (close < 0) this.set(TokenKind.ILLEGAL, this.text.length);

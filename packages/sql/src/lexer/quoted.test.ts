@@ -11,7 +11,7 @@ test('names and expressions keep backslashes and end at a quote that is not doub
   expect(dequote(`'a"b'`)).toBe('a"b');
 });
 
-test('in texts a backslash stands for itself, but before a quotation mark or another', () => {
+test('in strings a backslash is literal, except before a quote or another backslash', () => {
   expect(textOf(`'it\\'s'`, 2)).toBe(`it's`);
   expect(textOf(`'c:\\temp'`, 2)).toBe('c:\\temp');
   expect(textOf(`'c:\\\\temp'`, 2)).toBe('c:\\temp');
@@ -59,12 +59,12 @@ test.each([2, 3] as const)(
   },
 );
 
-test('in regular expressions a backslash stands for itself, but before a quotation mark', () => {
+test('in regular expressions a backslash is literal, except before a quote', () => {
   expect(patternOf(`'it\\'s%'`)).toBe(`it's%`);
   expect(patternOf(`'a\\_b'`)).toBe('a\\_b');
 });
 
-test('quoting is undone by its reader', () => {
+test('each quoting function is inverted by its reader', () => {
   const texts = fc.string({ unit: fc.constantFrom('a', 'n', '%', '\n', ' ', "'", '"', '\\', 'é') });
   fc.assert(
     fc.property(texts, (text) => {
@@ -77,7 +77,7 @@ test('quoting is undone by its reader', () => {
   );
 });
 
-test('heads are lower-case outside quotes', () => {
+test('column names are lower-cased outside quotes', () => {
   expect(lowerOutsideQuotes('SUM(I) + MAX(F)')).toBe('sum(i) + max(f)');
   expect(lowerOutsideQuotes(`I + 'A' + "B"`)).toBe(`i + 'A' + "B"`);
   expect(lowerOutsideQuotes(`'it\\'s A' + A`)).toBe(`'it\\'s A' + a`);

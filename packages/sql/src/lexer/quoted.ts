@@ -1,8 +1,11 @@
 /**
- * What stands between quotes. A text is read alike wherever it stands, as a value, a tag, a password or in a condition: a
- * doubled quote is one, and in dialect 2 a backslash goes only where it escapes something: `'it\'s'` is `it's`, `'c:\temp'`
- * what it looks like. Dialect 3 has more escapes (`unescaped`). Names and aliases keep backslashes and end at the first quote that is not doubled. In regular
- * expressions a backslash stands for itself, but before the quotation mark.
+ * Quoting and unquoting. A string is read the same way as a value, a tag, a password or in a
+ * condition. A doubled quote stands for one. In dialect 2 a backslash is dropped only where it
+ * escapes something: `'it\'s'` is `it's`, and `'c:\temp'` is unchanged. Dialect 3 has more escapes
+ * (`unescaped`).
+ *
+ * Names and aliases keep backslashes, and end at the first quote that is not doubled. In regular
+ * expressions a backslash is literal, except before the quote.
  */
 import type { SqlDialect } from '@tdnode/common';
 
@@ -17,7 +20,7 @@ export function unescaped(code: number, dialect: SqlDialect): number {
   return code === 110 ? 10 : code === 114 ? 13 : code === 116 ? 9 : code;
 }
 
-/** A quoted token's content with doubled quotes undone, backslashes kept. */
+/** A quoted token's content, with doubled quotes unescaped and backslashes kept. */
 export function dequote(token: string): string {
   const quote = token[0]!;
   const content = token.slice(1, -1);
@@ -33,7 +36,10 @@ export function dequote(token: string): string {
   return result;
 }
 
-/** The text that a quoted token stands for; `TokenReader` does the same to the bytes of an INSERT. */
+/**
+ * The string that a quoted token stands for. `TokenReader` does the same for the bytes of an
+ * INSERT.
+ */
 export function textOf(token: string, dialect: SqlDialect): string {
   const quote = token[0]!;
   const content = token.slice(1, -1);
@@ -48,7 +54,10 @@ export function textOf(token: string, dialect: SqlDialect): string {
   return result;
 }
 
-/** The regular expression in a quoted token: as a text, but a backslash stands for itself where no quotation mark follows. */
+/**
+ * The regular expression in a quoted token. Like `textOf`, but a backslash is literal unless the
+ * quote follows.
+ */
 export function patternOf(token: string): string {
   const quote = token[0]!;
   const content = token.slice(1, -1);
@@ -63,7 +72,7 @@ export function patternOf(token: string): string {
   return result;
 }
 
-/** The name that a backquoted token stands for, byte for byte: only a doubled backquote is one. */
+/** The name that a backquoted token stands for. The only escape is a doubled backquote. */
 export function dequoteName(token: string): string {
   return token.slice(1, -1).replaceAll('``', '`');
 }
@@ -78,14 +87,20 @@ export function quoteEscaped(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }
 
-/** `text` as a token that `dequote` reads back: between the quotes that no backslash in it hides. */
+/**
+ * `text` as a token that `dequote` reads back. Uses double quotes if the text has a backslash
+ * before a single quote.
+ */
 export function quote(text: string): string {
   const mark = hasEscaped(text, "'") ? '"' : "'";
   const tail = hasEscaped(text, '') ? mark : '';
   return mark + text.replaceAll(mark, mark + mark) + tail + mark;
 }
 
-/** Whether a backslash takes `next` with it; with `next` empty, whether one stands alone at the end. */
+/**
+ * Whether a backslash escapes `next` or, if `next` is empty, whether the text ends in an unpaired
+ * backslash.
+ */
 function hasEscaped(text: string, next: string): boolean {
   for (let at = text.indexOf('\\'); at >= 0; at = text.indexOf('\\', at + 2)) {
     if ((text[at + 1] ?? '') === next) return true;
@@ -93,7 +108,7 @@ function hasEscaped(text: string, next: string): boolean {
   return false;
 }
 
-/** Lower-case outside quotes: how an expression's text heads its column. */
+/** Lower-cases everything outside quotes, which turns an expression's text into its column name. */
 export function lowerOutsideQuotes(text: string): string {
   if (!/['"`]/.test(text)) return text.toLowerCase();
   return text.replaceAll(/'(?:\\[^]|[^'\\])*'|"(?:\\[^]|[^"\\])*"|`[^`]*`|[^'"`]+/g, (part) =>

@@ -32,11 +32,14 @@ export const TokenKind = {
   GREATER_EQUAL: 24,
   /** A name in backquotes. */
   QUOTED_NAME: 25,
-  /** `||`, `&`, `|`, `^`, `<<` or `>>`: they bind alike, and the token's text tells them apart. */
+  /**
+   * `||`, `&`, `|`, `^`, `<<` or `>>`. They have the same precedence, and the token's text
+   * distinguishes them.
+   */
   OPERATOR: 26,
   TILDE: 27,
   ARROW: 28,
 } as const;
 
-/** The first number of the keywords; everything below it is in `TokenKind`. */
+/** The kind of the first keyword. All smaller kinds are in `TokenKind`. */
 export const FIRST_KEYWORD = 64;

@@ -43,7 +43,7 @@ function parseNoData(cursor: Cursor): ast.NoDataSource {
   return { what: 'noData', table, where, silence: parseDuration(cursor) };
 }
 
-/** pairs ::= '(' word STRING (',' word STRING)* ')' — any word will do, also a keyword */
+/** pairs ::= '(' word STRING (',' word STRING)* ')' — any word is accepted, even a keyword */
 function parsePairs(cursor: Cursor): ast.AlertPair[] {
   const names = new Set<string>();
   return cursor.listInParens(() => {

@@ -1,4 +1,4 @@
-/** Productions for dnodes, settings of the running server, and running work. */
+/** Productions for dnodes, runtime settings, `kill` and `compact`. */
 import type * as ast from '../ast/admin.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';

@@ -1,4 +1,4 @@
-/** Productions for the expressions with words inside: `cast` and `case`, which 2.1.2 does not have. */
+/** Productions for `cast` and `case`, which 2.1.2 does not have. */
 import { syntaxError } from '@tdnode/common';
 import type { Case, CaseBranch, Cast, Expression } from '../ast/query.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
@@ -7,7 +7,7 @@ import { parseName, parseSigned } from './name.ts';
 
 type Parse = (cursor: Cursor) => Expression;
 
-/** cast ::= 'cast' '(' expression 'as' type ')' — the word is taken */
+/** cast ::= 'cast' '(' expression 'as' type ')' — `cast` is already consumed */
 export function parseCast(cursor: Cursor, start: number, parseExpression: Parse): Cast {
   cursor.expect(TokenKind.LEFT_PAREN, '(');
   const operand = cursor.nested(parseExpression);
@@ -32,7 +32,10 @@ export function parseType(cursor: Cursor): Pick<Cast, 'type' | 'length'> {
   return { type, length };
 }
 
-/** case ::= 'case' expression? ('when' expression 'then' expression)+ ('else' expression)? 'end' — the word is taken */
+/**
+ * case ::= 'case' expression? ('when' expression 'then' expression)+ ('else' expression)? 'end' —
+ * `case` is already consumed
+ */
 export function parseCase(cursor: Cursor, start: number, parseExpression: Parse): Case {
   let height = 0;
   const parsePart = (): Expression => {

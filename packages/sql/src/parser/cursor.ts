@@ -1,9 +1,3 @@
-/**
- * The parser's toolkit: a cursor over the tokens with the moves that every production is made of.
- *
- * Productions are functions `parseX(cursor)`, one token of lookahead (two after unreserved words), never going back. A production that does
- * not fit throws 534 with the offending word and its position.
- */
 import {
   ErrorCode,
   TaosError,
@@ -18,19 +12,21 @@ import { Lexer } from '../lexer/lexer.ts';
 import { textOf } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 
-/** How a statement is read, and what it may cost before it is refused; the defaults fit whatever 2.1.2 accepts. */
+/**
+ * The dialect and resource limits of the parser. The defaults allow everything that 2.1.2 accepts.
+ */
 export interface ParseOptions {
   /** Decides the escapes in strings. Default 2. */
   readonly dialect?: SqlDialect;
-  /** Characters; more is refused with 537. Default 1048576. */
+  /** In characters; a longer statement fails with 537. Default 1048576. */
   readonly maxSqlLength?: number;
-  /** Tokens; more is refused with 534. Default 1048576. */
+  /** A statement with more tokens fails with 534. Default 1048576. */
   readonly maxTokens?: number;
-  /** Parentheses, calls and nested selects inside each other. Default 100. */
+  /** The nesting depth of parentheses, calls and subqueries. Default 100. */
   readonly maxDepth?: number;
   /**
-   * Height of an expression's tree: operators inside each other, as in `a + a + a + …`; runs of `and` and `or`
-   * build low trees. It makes recursion over trees safe. Default 512.
+   * The height of an expression tree, as in `a + a + a + …`; chains of `and` and `or` are balanced.
+   * The limit makes recursion over trees safe. Default 512.
    */
   readonly maxHeight?: number;
 }
@@ -40,42 +36,51 @@ export interface CommonTable {
   readonly name: string;
   readonly columns: readonly string[] | undefined;
   readonly select: SelectStatement;
-  /** Its characters and its depth, with those of the entries that it refers to. */
+  /** Its length in characters and its depth, including the entries that it refers to. */
   readonly length: number;
   readonly depth: number;
 }
 
-/** What productions are written with: look, expect, take. */
+/**
+ * The token cursor of the recursive descent parser.
+ *
+ * Productions are functions `parseX(cursor)` with one token of lookahead (two after unreserved
+ * words) and no backtracking. A production that does not match throws TaosError 534 with the
+ * offending token and its position.
+ */
 export class Cursor {
   /** Kind of the current token. */
   kind: number = TokenKind.END;
   /** Characters `[start, end)` of the current token. */
   start = 0;
   end = 0;
-  /** Where the token before ended: the end of a node that is complete. */
+  /** The end of the previous token, which is the end of a node that has just been parsed. */
   previousEnd = 0;
   /** Height of the expression parsed last; a leaf has 0. */
   height = 0;
-  /** `and` and `or` that were taken so far. */
+  /** The number of `and` and `or` operators consumed so far. */
   conditions = 0;
-  /** Arithmetic operators and functions that were taken so far. */
+  /** The number of arithmetic operators and functions consumed so far. */
   operations = 0;
-  /** Selects around the current token, without the outermost. */
+  /** The number of selects that enclose the current token, excluding the outermost. */
   selects = 0;
   /** The common table expressions in scope; a later one hides an earlier one of the same name. */
   commonTables: readonly CommonTable[] = [];
   /** Characters that references to common table expressions have added to the statement. */
   inlinedLength = 0;
-  /** The longest chain of common table expressions that the select at hand refers to. */
+  /** The longest chain of common table expressions that the current select refers to. */
   inlinedDepth = 0;
-  /** Parses a select in parentheses. The select grammar sets it, since it depends on the expression grammar that needs it. */
+  /**
+   * Parses a select in parentheses. The select grammar injects it, to avoid an import cycle with
+   * the expression grammar.
+   */
   parseSubquery: ((cursor: Cursor) => SelectStatement) | undefined = undefined;
 
   private readonly lexer: Lexer;
   private readonly maxDepth: number;
   private readonly maxHeight: number;
   private readonly dialect: SqlDialect;
-  /** Whether only opening parentheses stand between `like` and the current token. */
+  /** Whether only opening parentheses separate `like` from the current token. */
   private isAfterLike = false;
   private tokensLeft: number;
   private depth = 0;
@@ -107,7 +112,10 @@ export class Cursor {
     if (this.tokensLeft-- <= 0) this.fail('a shorter statement');
   }
 
-  /** The token after the current one, with its text in lower case. It tells a word that is not reserved from a name. */
+  /**
+   * The token after the current one, with its text in lower case. Used to distinguish an unreserved
+   * word from a name.
+   */
   peek(): { readonly kind: number; readonly word: string } {
     const lexer = new Lexer(this.lexer.text);
     lexer.end = this.end;
@@ -115,7 +123,7 @@ export class Cursor {
     return { kind: lexer.kind, word: this.slice(lexer.start, lexer.end).toLowerCase() };
   }
 
-  /** A lexer that stands on the current token, for the few decisions that need to look further ahead. */
+  /** A new lexer at the current token, for the few decisions that need more lookahead. */
   scout(): Lexer {
     const lexer = new Lexer(this.lexer.text);
     lexer.end = this.start;
@@ -144,14 +152,14 @@ export class Cursor {
     return this.isAfterLike && this.dialect === 3 ? withEscapedWildcards(value) : value;
   }
 
-  /** Takes a token of this kind, if it is the current one. */
+  /** Consumes the current token if it is of this kind. */
   optional(kind: number): boolean {
     if (this.kind !== kind) return false;
     this.next();
     return true;
   }
 
-  /** Takes a token of this kind; `what` names it in the error. */
+  /** Consumes a token of this kind, or throws. `what` names it in the error. */
   expect(kind: number, what: string): void {
     if (this.kind !== kind) this.fail(what);
     this.next();
@@ -169,12 +177,12 @@ export class Cursor {
     this.expect(Keyword[name], name);
   }
 
-  /** Whether the current token is this word, which is no keyword of 2.1.2. */
+  /** Whether the current token is this word, which is not a keyword in 2.1.2. */
   atWord(word: string): boolean {
     return this.kind === TokenKind.ID && this.text().toLowerCase() === word;
   }
 
-  /** Takes a word that is no keyword of 2.1.2. */
+  /** Consumes a word that is not a keyword in 2.1.2, or throws. */
   expectWord(word: string): void {
     if (!this.atWord(word)) this.fail(word);
     this.next();
@@ -203,7 +211,7 @@ export class Cursor {
     return items;
   }
 
-  /** Runs `parse` one level deeper; too deep is refused. */
+  /** Runs `parse` one level deeper. Throws beyond `maxDepth`. */
   nested<T>(parse: (cursor: Cursor) => T): T {
     if (++this.depth > this.maxDepth) this.fail(`at most ${this.maxDepth} levels of nesting`);
     const result = parse(this);
@@ -211,7 +219,7 @@ export class Cursor {
     return result;
   }
 
-  /** Notes the height of the tree just built, in operators; too high is refused. */
+  /** Records the height of the tree just built. Throws beyond `maxHeight`. */
   setHeight(height: number): void {
     if (height > this.maxHeight) this.fail(`at most ${this.maxHeight} nested operators`);
     this.height = height;
@@ -229,14 +237,17 @@ export class Cursor {
     );
   }
 
-  /** Throws 534: what begins at `start` and has been taken is not what is expected. */
+  /** Throws 534: the text consumed since `start` is not what is expected. */
   failAt(start: number, expected: string): never {
     const found = shorten(this.slice(start, this.previousEnd));
     throw syntaxError(`expected ${expected}, found "${found}" at character ${start + 1}`, start);
   }
 }
 
-/** Numbers and `true`: tokens that are names where nothing else fits (`order by 1`, `drop dnode 2`). */
+/**
+ * Numbers and booleans, which serve as names where nothing else fits (`order by 1`,
+ * `drop dnode 2`).
+ */
 function isLiteralName(kind: number): boolean {
   return kind === TokenKind.INTEGER || kind === TokenKind.FLOAT || kind === TokenKind.BOOL;
 }

@@ -125,7 +125,10 @@ export function parseFlushDatabase(cursor: Cursor): ast.FlushDatabase {
   return { ...parseCheckDatabase(cursor), kind: 'flushDatabase' };
 }
 
-/** option* — any order, repeats kept. Unless `splits`, `vgroups` is among those that change nothing. */
+/**
+ * option* — in any order, with repeats kept. `vgroups` is accepted and ignored unless `splits` is
+ * set.
+ */
 export function parseOptions(cursor: Cursor, names: OptionNames, splits = false): Option[] {
   const options: Option[] = [];
   for (;;) {

@@ -6,7 +6,10 @@ import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { integerOf } from './name.ts';
 
-/** duration ::= DURATION | STRING — with a fraction it is a whole number of a smaller unit: `1.5s` is `1500a` */
+/**
+ * duration ::= DURATION | STRING — a fraction becomes an integer number of a smaller unit: `1.5s`
+ * is `1500a`
+ */
 export function parseDuration(cursor: Cursor): DurationLiteral {
   const { start, end } = cursor;
   const text = cursor.text();

@@ -67,7 +67,7 @@ test.each([
   expect(parse(sql)).toBe(tree);
 });
 
-test('a span takes in the parentheses around it', () => {
+test('a span includes the enclosing parentheses', () => {
   const sql = ' ((a) + b) * 2 ';
   const tree = parseExpression(new Cursor(sql));
   expect(sql.slice(tree.start, tree.end)).toBe('((a) + b) * 2');

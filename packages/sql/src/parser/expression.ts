@@ -1,9 +1,9 @@
 /**
- * Productions for expressions, loosest binding first:
- * or, and, not, equality (= <> is like match between in), comparison (< <= > >=), other operators (|| & | ^ << >>), sum (+ -),
- * product (* / %), postfix (:: ->), primary.
+ * Productions for expressions, from the lowest precedence to the highest: or, and, not, equality (=
+ * <> is like match between in), comparison (< <= > >=), other operators (|| & | ^ << >>), sum (+
+ * -), product (* / %), postfix (:: ->), primary.
  *
- * Operators group to the left, but for `and` and `or`, whose runs become balanced trees.
+ * Operators are left-associative, except that chains of `and` and `or` become balanced trees.
  */
 import { invalidOperation } from '@tdnode/common';
 import type { BinaryOperator, Comparison, Expression, Subquery } from '../ast/query.ts';
@@ -19,14 +19,15 @@ import { atSignedSubject, atSubquery } from './lookahead.ts';
 import { takeQuotedName } from './name.ts';
 
 /**
- * Conditions joined by `and` and `or` in one statement. Each is looked at for every row; the 65,480 bytes that a statement of
- * 2.1.2 has by default have room for no more.
+ * The most `and` and `or` operators in one statement, since each condition is evaluated for every
+ * row. No more fit in the 65,480 bytes that 2.1.2 allows by default.
  */
 const MAX_CONDITIONS = 8192;
 
 /**
- * Arithmetic operators and functions in one statement: four for each column of the widest table. Each is planned, sent to every vgroup and made
- * ready there in one piece, which takes some µs.
+ * The most arithmetic operators and functions in one statement: four per column of the widest
+ * table. Each takes a few µs to plan, send to every vgroup and prepare there, with no yield in
+ * between.
  */
 const MAX_OPERATIONS = 4096;
 
@@ -60,8 +61,8 @@ function parseNegation(cursor: Cursor): Expression {
 }
 
 /**
- * operand (op operand)* — the operands, those of parenthesised runs of the same operator among them, as a
- * balanced tree: `and` and `or` do not mind how they are grouped, and a list of conditions may be long.
+ * operand (op operand)* — builds a balanced tree, also across parenthesized chains of the same
+ * operator. `and` and `or` are associative, and a list of conditions may be long.
  */
 function parseLogical(
   cursor: Cursor,
@@ -88,7 +89,7 @@ function parseLogical(
   return { ...balance(op, operands, 0, operands.length), start: first.start, end };
 }
 
-/** Appends the operands of a run of `op`, or the expression itself when it is none. */
+/** Appends the operands of a chain of `op`, or the expression itself if it is not one. */
 function collectOperands(
   expression: Expression,
   op: 'and' | 'or',
@@ -102,7 +103,7 @@ function collectOperands(
   return into;
 }
 
-/** `operands[from, to)` joined by `op`, the longer half to the left. */
+/** `operands[from, to)` joined by `op`, with the larger half on the left. */
 function balance(
   op: 'and' | 'or',
   operands: readonly Expression[],
@@ -152,7 +153,7 @@ function parsePostfix(cursor: Cursor): Expression {
   }
 }
 
-/** operand (operator operand)*, grouped to the left */
+/** operand (operator operand)*, left-associative */
 function parseRun(
   cursor: Cursor,
   parseOperand: (cursor: Cursor) => Expression,
@@ -262,7 +263,7 @@ function parseTest(cursor: Cursor, left: Expression): Expression | undefined {
   }
 }
 
-/** regex ::= STRING | comparison — of a string the backslashes stay: the regular expression reads them */
+/** regex ::= STRING | comparison — a string keeps its backslashes for the regular expression */
 function parseRegex(cursor: Cursor, left: Expression, op: BinaryOperator): Expression {
   cursor.next();
   const { kind, start, end } = cursor;
@@ -407,7 +408,7 @@ function parsePrimary(cursor: Cursor): Expression {
   }
 }
 
-/** '(' expression ')' — the span takes in the parentheses, as column heads do */
+/** '(' expression ')' — the span includes the parentheses, as column names do */
 function parseParens(cursor: Cursor): Expression {
   const start = cursor.start;
   cursor.next();
@@ -471,7 +472,10 @@ function isTypedTime(word: string, quoted: string): boolean {
   return (word === 'timestamp' || word === 'date') && /^'\d{4}-\d/.test(quoted);
 }
 
-/** The current token as a name; a string keeps its quotes and so names nothing, as in 2.1.2 */
+/**
+ * Consumes the current token as a name. As in 2.1.2, a string keeps its quotes and so matches no
+ * column.
+ */
 function takeReferenceName(cursor: Cursor): string {
   if (cursor.kind === TokenKind.QUOTED_NAME) return takeQuotedName(cursor);
   const name = cursor.text().toLowerCase();
@@ -479,7 +483,7 @@ function takeReferenceName(cursor: Cursor): string {
   return name;
 }
 
-/** Whether what follows the word `case` says that it names a column. */
+/** Whether the token after the word `case` shows that it is a column name. */
 function endsColumn(cursor: Cursor): boolean {
   if (cursor.kind === TokenKind.LEFT_PAREN || cursor.kind === TokenKind.TILDE) return false;
   const startsValue = cursor.atName() || cursor.atKeyword('null') || cursor.atKeyword('exists');

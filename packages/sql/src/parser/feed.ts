@@ -49,7 +49,7 @@ export function parseDropConsumerGroup(cursor: Cursor, start: number): ast.DropC
   cursor.expectKeyword('group');
   const ifExists = parseIfExists(cursor);
   const isForced = parseForce(cursor);
-  // Clients choose group ids, so capitals count.
+  // Clients choose group ids, so they are case-sensitive.
   const written = cursor.kind === TokenKind.ID ? cursor.text() : undefined;
   const quoted = cursor.kind === TokenKind.STRING ? cursor.stringValue() : undefined;
   if ((written ?? quoted) !== undefined) cursor.next();

@@ -9,9 +9,12 @@ import { atFetch } from './limit.ts';
 import { parseName, parseSigned, parseTableName } from './name.ts';
 import { atWindow } from './windows.ts';
 
-/** Items of one `from` clause: joins are planned and run recursively. */
+/** The most items in one `from` clause, since joins are planned and run recursively. */
 const MAX_SOURCES = 256;
-/** Each reference to a common table expression is planned by itself, so chains of them could grow exponentially. */
+/**
+ * Each reference to a common table expression is planned separately, so chains of them could grow
+ * exponentially.
+ */
 const MAX_INLINED_LENGTH = 1_048_576;
 const MAX_INLINED_DEPTH = 48;
 

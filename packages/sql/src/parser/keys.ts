@@ -3,10 +3,13 @@ import { invalidOperation } from '@tdnode/common';
 import type { Expression, OrderItem } from '../ast/query.ts';
 import type { Cursor } from './cursor.ts';
 
-/** Keys of `group by`, `partition by` and `order by`: each is looked for among the items, and compared for every row. */
+/**
+ * The most keys of `group by`, `partition by` and `order by`. Each is searched for among the items,
+ * and compared for every row.
+ */
 const MAX_KEYS = 128;
 
-/** 'by' item (',' item)* — behind `group`, `partition` and `order` */
+/** 'by' item (',' item)* — after `group`, `partition` and `order` */
 export function parseBy<T>(cursor: Cursor, parse: (cursor: Cursor) => T): T[] {
   cursor.expectKeyword('by');
   let count = 0;

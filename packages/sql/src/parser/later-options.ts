@@ -1,6 +1,7 @@
 /**
- * Options of `create database` as TDengine 3 writes them, which its connectors' examples begin with: those that are 2.1's under other names
- * and units become these, those that tune storage of another kind are taken and change nothing.
+ * TDengine 3's options of `create database`, which the examples of its connectors use. Those with a
+ * 2.1 equivalent are converted to its name and unit; those that tune TDengine 3's own storage are
+ * accepted and ignored.
  */
 import type { Literal } from '../ast/name.ts';
 import { durationOfText, millisecondsOf } from '../lexer/duration.ts';
@@ -8,10 +9,10 @@ import { FIRST_KEYWORD, TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 import { parseLiteral } from './name.ts';
 
-/** 2.1's name of an option, and its value. */
+/** The 2.1 equivalent of an option. */
 interface LaterOption {
   readonly name: string;
-  /** The value as 2.1 counts it; undefined: there is none of this kind. */
+  /** Converts the value to 2.1's unit; undefined if it is invalid. */
   readonly valueOf: (text: string) => number | undefined;
 }
 
@@ -23,7 +24,7 @@ function whole(text: string): number | undefined {
   return /^\d+$/u.test(text) ? Number(text) : undefined;
 }
 
-/** Minutes, hours or days, by letter; a bare number is days. */
+/** Converts minutes, hours or days to days, rounding up. A bare number is days. */
 function days(text: string): number | undefined {
   const [, amount, unit] = /^(\d+)([mhd]?)$/iu.exec(text) ?? [];
   if (amount === undefined) return undefined;
@@ -54,7 +55,7 @@ const known: Readonly<Record<string, LaterOption>> = {
 /** The limits of the change feed, in seconds and KiB. */
 const retention: ReadonlySet<string> = new Set(['wal_retention_period', 'wal_retention_size']);
 
-/** What TDnode has no use for: it places tables and writes files in its own way. */
+/** Options that TDnode ignores, since it places tables and writes files differently. */
 const idle: ReadonlySet<string> = new Set([
   'cachesize',
   'compact_interval',
@@ -74,7 +75,10 @@ const idle: ReadonlySet<string> = new Set([
   'wal_segment_size',
 ]);
 
-/** An option of TDengine 3 at the cursor: 2.1's name and value, or 'idle'; undefined: there is none. */
+/**
+ * Parses a TDengine 3 option. Returns its 2.1 name and value, 'idle' if it is ignored, or undefined
+ * if there is none.
+ */
 export function parseLaterOption(
   cursor: Cursor,
 ): { readonly name: string; readonly value: Literal } | 'idle' | undefined {
@@ -100,14 +104,14 @@ export function parseDays(cursor: Cursor): Literal {
   return value === undefined ? cursor.fail('a number of days') : integerHere(cursor, value);
 }
 
-/** A number in the place of the current token, which is taken. */
+/** Consumes the current token, and returns an integer literal with its span. */
 function integerHere(cursor: Cursor, value: number): Literal {
   const { start, end } = cursor;
   cursor.next();
   return { kind: 'literal', form: 'integer', text: String(value), start, end };
 }
 
-/** Any value is accepted; 0 stands for one that sets no limit of the database's own. */
+/** Any value is accepted. 0 means that the database sets no limit of its own. */
 function parseRetention(cursor: Cursor, word: string): Literal {
   const { start } = cursor;
   const isDuration = cursor.kind === TokenKind.DURATION && word === 'wal_retention_period';

@@ -1,4 +1,4 @@
-/** Productions for the clauses that limit rows and groups. A negative limit is none. */
+/** Productions for the clauses that limit rows and groups. A negative limit means no limit. */
 import type * as ast from '../ast/query.ts';
 import { Keyword } from '../lexer/keyword.ts';
 import type { KeywordName } from '../lexer/keyword.ts';

@@ -12,7 +12,7 @@ const QUERY_WORDS: ReadonlySet<string> = new Set([
   'order',
   'limit',
 ]);
-/** What ends an expression, or belongs to a `case` that is further in or further out. */
+/** Words that end an expression, or belong to an inner or outer `case`. */
 const NOT_IN_SUBJECT: ReadonlySet<string> = new Set([
   'case',
   'then',

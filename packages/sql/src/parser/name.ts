@@ -13,7 +13,7 @@ import { dequote, dequoteName } from '../lexer/quoted.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
 
-/** name ::= ID | STRING | fallback keyword — lower-cased | QUOTED_NAME — as it is */
+/** name ::= ID | STRING | fallback keyword | QUOTED_NAME — lower-cased, except for QUOTED_NAME */
 export function parseName(cursor: Cursor, what = 'a name'): string {
   if (!cursor.atName())
     cursor.fail(isKeyword(cursor.kind) ? `${what} (reserved words need backquotes)` : what);
@@ -32,17 +32,17 @@ export function takeQuotedName(cursor: Cursor): string {
   return name;
 }
 
-/** Nobody could see such a name in a list, and keys of maps rest on their absence. */
+/** Control characters are invisible in listings, and composite map keys rely on their absence. */
 const CONTROL_CHARACTER = /\p{Cc}/u;
 
-/** The content of quotes as a name: it has characters, and no control characters */
+/** Validates a quoted name: it must not be empty or contain control characters. */
 function checkedName(cursor: Cursor, name: string): string {
   if (name !== '' && !CONTROL_CHARACTER.test(name)) return name;
   const what = name === '' ? 'an empty name' : 'a name with a control character';
   throw invalidOperation('invalid name', `${what} at character ${cursor.start + 1}`);
 }
 
-/** word ::= name — case kept, quotes remembered, escapes undone */
+/** word ::= name — keeps the case, records whether it was quoted, and resolves escapes */
 export function parseWord(cursor: Cursor, what = 'a word'): Word {
   if (!cursor.atName()) cursor.fail(what);
   const { start, end } = cursor;
@@ -53,7 +53,7 @@ export function parseWord(cursor: Cursor, what = 'a word'): Word {
   return { kind: 'word', text, quoted, start, end };
 }
 
-/** tableName ::= name ('.' name)? — one pair of quotes may stand around both: `'db.t'` */
+/** tableName ::= name ('.' name)? — one pair of quotes may enclose both: `'db.t'` */
 export function parseTableName(cursor: Cursor): TableName {
   const { start, kind } = cursor;
   const first = parseName(cursor, 'a table name');
@@ -69,7 +69,7 @@ export function parseTableName(cursor: Cursor): TableName {
   return { kind: 'tableName', db: first, name, start, end: cursor.previousEnd };
 }
 
-/** tableName, of a table that is to be made: nothing could write to one whose name no `insert` finds */
+/** tableName of a new table. Rejects a name that `insert` could not refer to. */
 export function parseNewTableName(cursor: Cursor): TableName {
   const table = parseTableName(cursor);
   if (cursor.atName() && cursor.start === table.end) cursor.fail('a table name'); // 1t
@@ -79,7 +79,7 @@ export function parseNewTableName(cursor: Cursor): TableName {
   return table;
 }
 
-/** '.' name — blanks around the dot parse, but name no table in 2.1.2: 512 behind it, 866 before it */
+/** '.' name — as in 2.1.2, a space after the dot is error 512, and one before it 866 */
 export function parseAfterDot(cursor: Cursor): string {
   const blankBefore = cursor.start > cursor.previousEnd;
   cursor.expect(TokenKind.DOT, '.');
@@ -105,7 +105,10 @@ export function parseIfNotExists(cursor: Cursor): boolean {
   return true;
 }
 
-/** literal ::= ('+' | '-')? (INTEGER | FLOAT) | STRING | BOOL | 'null' | ID — a bare word is a text */
+/**
+ * literal ::= ('+' | '-')? (INTEGER | FLOAT) | STRING | BOOL | 'null' | ID — a bare word is a
+ * string
+ */
 export function parseLiteral(cursor: Cursor): Literal {
   const start = cursor.start;
   const minus = cursor.kind === TokenKind.MINUS;
@@ -119,12 +122,12 @@ export function parseLiteral(cursor: Cursor): Literal {
   return { kind: 'literal', form, text: minus ? `-${text}` : text, start, end };
 }
 
-/** A whole number that only tags and values of an INSERT have; elsewhere `0x` is refused. */
+/** A hexadecimal integer, which only tags and INSERT values accept. */
 const HEX = /^0x[\da-f]{1,16}(?!\w)/i;
 
 /**
- * tag ::= literal | HEX | keyword — a bare word is a text whatever it means elsewhere. `TagReader` takes the
- * same values from an INSERT.
+ * tag ::= literal | HEX | keyword — a bare word is a string, even if it is a keyword. `TagReader`
+ * accepts the same values in an INSERT.
  */
 export function parseTag(cursor: Cursor): Literal {
   const { kind, start, end } = cursor;
@@ -141,7 +144,7 @@ export function parseTag(cursor: Cursor): Literal {
   }
   const literal = parseLiteral(cursor);
   if (literal.form === 'string' || literal.form === 'null') return literal;
-  // As it is written: a text keeps +49 and False.
+  // Keep the source text, so that a string tag stores +49 or False as written.
   if (kind === TokenKind.MINUS) return literal;
   const text = kind === TokenKind.PLUS ? `+${literal.text}` : cursor.slice(start, literal.end);
   return { ...literal, text };
@@ -162,7 +165,7 @@ function literalText(cursor: Cursor, form: Literal['form']): string {
   return form === 'bool' || form === 'null' ? text.toLowerCase() : text;
 }
 
-/** Where integers saturate, as 64-bit ones do. */
+/** Integers saturate here, like 64-bit ones. */
 const MAX_INTEGER = 2 ** 63;
 
 /** The value of a run of digits, at most 2⁶³. */

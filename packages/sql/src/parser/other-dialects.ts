@@ -1,8 +1,8 @@
-/** Statements and clauses of other databases, refused with an explanation for people who write them from habit. */
+/** Error hints for statements and clauses of other databases. */
 import { syntaxError, type TaosError } from '@tdnode/common';
 import type { Cursor } from './cursor.ts';
 
-/** First words, and what takes their place. */
+/** Hints by a statement's first word. */
 const INSTEAD: ReadonlyMap<string, string> = new Map([
   ['begin', 'transactions are not supported'],
   ['commit', 'transactions are not supported'],
@@ -14,7 +14,9 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
   ['update', 'in a database with update 1, insert overwrites the row with the same timestamp'],
 ]);
 
-/** What is expected where this word, in lower case, begins a text. */
+/**
+ * The "expected" text of the syntax error for a statement that begins with this lower-case word.
+ */
 export function statementInsteadOf(word: string): string {
   const instead = INSTEAD.get(word);
   return instead === undefined ? 'a statement' : `a statement (${instead})`;

@@ -1,4 +1,7 @@
-/** What can be told about a statement from its tokens alone. All but `soleCondition` accept any text. */
+/**
+ * Facts about a statement that follow from its tokens alone. All functions but `soleCondition`
+ * accept any text.
+ */
 import type { Expression } from '../ast/query.ts';
 import { isInsertSelect } from '../insert/insert-select.ts';
 import { Keyword, isKeyword } from '../lexer/keyword.ts';
@@ -12,7 +15,7 @@ interface Token {
   readonly kind: number;
   readonly text: string;
   readonly end: number;
-  /** Open parentheses before it. */
+  /** The number of open parentheses before it. */
   readonly depth: number;
 }
 

@@ -1,4 +1,4 @@
-/** Productions for rights, as TDengine 3 writes them. */
+/** Productions for `grant` and `revoke`, in TDengine 3's syntax. */
 import { ALL_DATABASES, invalidOperation, type Right } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import { TokenKind } from '../lexer/token-kind.ts';

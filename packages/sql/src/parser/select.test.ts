@@ -1,4 +1,7 @@
-/** The syntax beyond TDengine 2.1: it prints as it parses, reserves no word, and names all tables that it reads. */
+/**
+ * The syntax beyond TDengine 2.1 survives printing, reserves no word, and reports all tables that
+ * it reads.
+ */
 import { expect, test } from 'vitest';
 import { withoutSpans } from '../../test/corpus.ts';
 import { parseStatement, printStatement, tablesOf, type SelectStatement } from '../index.ts';
@@ -35,7 +38,7 @@ test.each(WORDS.split(/\s+/))('%s is still a name', (word) => {
   });
 });
 
-test('the tables of a query are those of every clause, and no common table expression', () => {
+test('the tables of a query include those of every clause, but no common table expression', () => {
   const sql = `with c as (select 1 from t1), t9 as (select 1) select (select 1 from t2), max(a) over (order by (select 1 from t3))
     from c join t4 on a in (select 1 from t5), d.c, t9 where exists (select 1 from t6) state_window((select 1 from t7))
     union (select 1) order by (select 1 from t8)`;

@@ -1,6 +1,6 @@
 /**
- * Productions for queries and their clauses. Clauses that cut rows into groups and windows come in any order, and so do
- * `order by` and `having`: TDengine 2 and 3 differ in it, and tools write both.
+ * Productions for queries and their clauses. Grouping and window clauses may come in any order, and
+ * so may `order by` and `having`: TDengine 2 and 3 differ in this, and tools generate both.
  */
 import { invalidOperation } from '@tdnode/common';
 import type * as ast from '../ast/query.ts';
@@ -15,11 +15,11 @@ import { parseLimit, parseRowLimit } from './limit.ts';
 import { parseName } from './name.ts';
 import { atWindow, parseDurationClause, parseFill, parseWindow } from './windows.ts';
 
-/** Selects that a union may have. */
+/** The most selects in a union. */
 const MAX_BRANCHES = 500;
-/** Items that a select may have: no table has more columns. */
+/** The most items in a select; no table has more columns. */
 const MAX_ITEMS = 4096;
-/** Selects that may stand inside each other: each plans all columns of what it reads anew. */
+/** The deepest nesting of selects. Each level plans all columns of its input again. */
 const MAX_INNER = 16;
 
 /** query ::= with? select (setOperator select)* — after a select in parentheses: order? limit? */
@@ -173,7 +173,10 @@ type Cuts = Pick<
   'window' | 'fill' | 'sliding' | 'groupBy' | 'partitionBy' | 'range' | 'every'
 >;
 
-/** cut ::= window | fill | sliding | group | partition | range | every — each once at most, in any order */
+/**
+ * cut ::= window | fill | sliding | group | partition | range | every — each at most once, in any
+ * order
+ */
 function parseCuts(cursor: Cursor): Cuts {
   let { window, fill, sliding, groupBy, partitionBy }: Cuts = emptyTail;
   let points: Pick<Cuts, 'range' | 'every'> | undefined;
@@ -218,7 +221,10 @@ function parseItem(cursor: Cursor): ast.SelectItem {
   return { expression, alias, text, start, end: cursor.previousEnd };
 }
 
-/** The head of a column without alias: a string's content, any other expression's text in lower case. */
+/**
+ * The name of a column without an alias: a string's content, or any other expression's text in
+ * lower case.
+ */
 function headOf(cursor: Cursor, expression: ast.Expression): string {
   if (expression.kind === 'string') return expression.value;
   return lowerOutsideQuotes(cursor.slice(expression.start, expression.end));

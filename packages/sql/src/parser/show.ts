@@ -28,7 +28,7 @@ const showByKind: ReadonlyMap<number, ast.ShowWhat> = new Map(
   kinds.map((what) => [Keyword[what], what]),
 );
 
-/** Lists whose names are no keywords. */
+/** Lists whose names are not keywords. */
 const unreserved = [
   'alerts',
   'backups',
@@ -97,7 +97,9 @@ function parseViews(cursor: Cursor, start: number, db: string | undefined): ast.
   return { ...plainShow(cursor, start, 'views'), db, like };
 }
 
-/** `cluster`, `tokens` and `views` are no keywords: databases and tables may have that name. */
+/**
+ * `cluster`, `tokens` and `views` are not reserved, so databases and tables may have these names.
+ */
 function parseShowCluster(cursor: Cursor, start: number): ast.Show {
   if (cursor.kind === TokenKind.END || cursor.kind === TokenKind.SEMICOLON)
     return plainShow(cursor, start, 'cluster');
@@ -118,7 +120,7 @@ function parseShowUser(cursor: Cursor, start: number): ast.Show {
   return plainShow(cursor, start, 'user privileges');
 }
 
-/** A list that is chosen by nothing. */
+/** A `show` without database, pattern or argument. */
 function plainShow(cursor: Cursor, start: number, what: ast.ShowWhat): ast.Show {
   const nothing = { db: undefined, like: undefined, table: undefined, argument: undefined };
   return { kind: 'show', what, ...nothing, start, end: cursor.previousEnd };

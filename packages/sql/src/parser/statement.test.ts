@@ -4,7 +4,7 @@ import { printStatement } from '../printer/statement.ts';
 import type { ParseOptions } from './cursor.ts';
 import { parseStatement } from './statement.ts';
 
-/** The error that parsing ends with. */
+/** The error that parsing throws. */
 function refusal(sql: string, options?: ParseOptions): TaosError {
   try {
     parseStatement(sql, options);
@@ -15,7 +15,7 @@ function refusal(sql: string, options?: ParseOptions): TaosError {
   throw new Error(`parses: ${sql}`);
 }
 
-test('a refusal says what was expected, what was found and where', () => {
+test('a syntax error says what was expected, what was found and where', () => {
   expect(refusal('select * form t')).toMatchObject({
     code: 534,
     message: 'Syntax error in SQL',
@@ -45,7 +45,7 @@ test('an option or type that is not supported is named', () => {
   });
 });
 
-test('a word before join is no alias, elsewhere it is', () => {
+test('a word is not an alias before join, but is elsewhere', () => {
   const joined = parseStatement('select * from a full outer join b x on a.ts = x.ts where v > 1');
   if (joined.kind !== 'select') throw new Error('a select is wanted');
   expect(printStatement(joined)).toBe(
@@ -59,25 +59,25 @@ test('a word before join is no alias, elsewhere it is', () => {
   expect(refusal('create table t (ts timestamp, state int)').detail).toMatch(/need backquotes/);
 });
 
-test('a second statement is refused: it would not be carried out', () => {
+test('a second statement is rejected, since it would not be executed', () => {
   expect(parseStatement('use d; ; -- the end').kind).toBe('use');
   expect(refusal('use d; drop database d').code).toBe(534);
   expect(refusal('; use d').code).toBe(534);
   expect(refusal('use d; (select 1)').code).toBe(534);
 });
 
-test('what stands behind ; and cannot be a statement is passed over', () => {
+test('trailing text after ; that is not a statement is ignored', () => {
   for (const rest of ['1', '"', '", NULL);', ' 1 (ts timestamp)'])
     expect(parseStatement(`use d;${rest}`)).toMatchObject({ kind: 'use', name: 'd' });
 });
 
-test('one pair of quotes may stand around the names of a database and its table', () => {
+test('one pair of quotes may enclose the database and the table name', () => {
   expect(parseStatement("describe 'abc.Dd'")).toMatchObject({ table: { db: 'abc', name: 'dd' } });
   expect(parseStatement('describe `abc.Dd`')).toMatchObject({ table: { name: 'abc.Dd' } });
   expect(refusal("describe 'abc.'").code).toBe(512);
 });
 
-test('a table is made under a name that insert finds, or under any in backquotes', () => {
+test('a new table needs a name that insert can parse, or backquotes', () => {
   for (const name of ['600699', "'pump 1'", "'6a'", "'温度'", "'d.6a'"])
     expect(refusal(`create table ${name} using st tags (1)`)).toMatchObject({ code: 512 });
   expect(refusal("create table '6a' (ts timestamp, v int)").code).toBe(512);
@@ -106,7 +106,7 @@ test('limits: length, tokens, depth, operators', () => {
   expect(refusal(`select * from t where ${runs}`).code).toBe(534);
 });
 
-test('the highest trees that parse can be walked; long lists of conditions are low', () => {
+test('the deepest trees that parse can be walked, and long lists of conditions are balanced', () => {
   const wherePrints = (where: string): boolean => {
     const tree = parseStatement(`delete from t where ${where}`);
     return tree.kind === 'delete' && printStatement(tree) === `delete from t where ${where}`;
@@ -118,7 +118,7 @@ test('the highest trees that parse can be walked; long lists of conditions are l
   expect(wherePrints(`a = 1${' or a = 2'.repeat(8000)}`)).toBe(true);
 });
 
-test('selects are as wide as tables are, and no statement asks for more than it could by 2.1.2', () => {
+test('a select may be as wide as a table, and is no costlier than 2.1.2 allows', () => {
   const wide = (items: number): string => `select a${',a'.repeat(items - 1)} from t`;
   parseStatement(wide(4096));
   expect(refusal(wide(4097)).code).toBe(512);
@@ -157,7 +157,7 @@ test('names are lower-cased, words and quoted aliases are not', () => {
   });
 });
 
-test('what parses and is refused at once, with the code of 2.1.2', () => {
+test('some forms match the grammar but are rejected with the code of 2.1.2', () => {
   expect(refusal('select * from d .t').code).toBe(866);
   expect(refusal('select * from d. t').message).toBe(
     'invalid SQL: invalid operation: invalid table name',

@@ -1,4 +1,4 @@
-/** The start of the grammar: one statement, and behind its `;` none. */
+/** The entry point of the grammar. */
 import type { Delete, Explain, InsertSelect } from '../ast/admin.ts';
 import type { ExplainBalance } from '../ast/operations.ts';
 import type { Statement } from '../ast/statement.ts';
@@ -25,12 +25,14 @@ import * as token from './token.ts';
 import * as user from './user.ts';
 
 /**
- * Parses one statement. A second one behind `;` is refused: it would not be carried out. What cannot be one, a quotation
- * mark of the program that sent it, is passed over.
+ * Parses one statement. A second statement after `;` is rejected, since it would not be executed.
+ * Other trailing text, such as a client's stray quote, is ignored.
  *
- * `insert … values` and `import` come back as a marker that spans the rest of the text: their rows are parsed from
- * bytes elsewhere. Throws TaosError: 534 for what is not in the grammar, 537 for a text that is too long, and
- * in three places (see docs/sql-grammar.md) the 512 or 866 that 2.1.2 answers for a form that its grammar takes.
+ * `insert … values` and `import` are returned as a marker that spans the rest of the text;
+ * `InsertParser` reads their rows from bytes.
+ *
+ * Throws TaosError 534 for a syntax error, 537 for an overlong statement, and in three places (see
+ * docs/sql-grammar.md) the 512 or 866 that 2.1.2 returns for a form that its grammar accepts.
  */
 export function parseStatement(sql: string, options?: ParseOptions): Statement {
   const cursor = new Cursor(sql, options);

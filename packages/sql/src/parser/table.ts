@@ -1,4 +1,4 @@
-/** Productions for statements that define tables and stables. */
+/** Productions for statements that define tables and supertables. */
 import type * as ast from '../ast/table.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';
@@ -83,7 +83,7 @@ export function parseCreateStable(
   cursor.expectKeyword('tags');
   return parseTags(cursor, { ifNotExists, table, columns, start });
 }
-/** children ::= (ifNotExists tableName using)* — entries stand side by side, without commas */
+/** children ::= (ifNotExists tableName using)* — entries are not separated by commas */
 function parseMoreChildren(
   cursor: Cursor,
   first: ast.ChildTableEntry,

@@ -1,4 +1,4 @@
-/** Productions for tokens, as TDengine 3 writes them. */
+/** Productions for access tokens, in TDengine 3's syntax. */
 import type * as ast from '../ast/admin.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import type { Cursor } from './cursor.ts';

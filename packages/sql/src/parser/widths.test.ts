@@ -1,4 +1,7 @@
-/** What a statement may have many of, and how many: each costs the thread that plans for everybody. */
+/**
+ * Limits on repeated parts of a statement, since each part costs time on the shared planning
+ * thread.
+ */
 import { expect, test } from 'vitest';
 import { parseStatement } from '../index.ts';
 
@@ -20,9 +23,9 @@ test.each([
     16,
     (n: number) => `${'select a from ('.repeat(n)}select a from t${')'.repeat(n)}`,
   ],
-  // One condition is joined to nothing.
+  // n conditions have n - 1 operators.
   ['terms', 8193, (n: number) => `select a from t where ${list(n, (i) => `a=${i}`, ' or ')}`],
-])('%s: %i, and not one more', (_what, most, statement) => {
+])('%s: at most %i', (_what, most, statement) => {
   expect(parseStatement(statement(most)).kind).toBe('select');
   expect(() => parseStatement(statement(most + 1))).toThrow('too many');
 });

@@ -1,4 +1,4 @@
-/** Statements but INSERT with a `?` for each value that comes later: the values take their places as literals. */
+/** Prepared statements other than INSERT: each `?` is replaced by its bound value as a literal. */
 import { invalidOperation } from '@tdnode/common';
 import type { Literal, TableName } from '../ast/name.ts';
 import { isIdentifier } from '../lexer/identifier.ts';
@@ -7,7 +7,7 @@ import { Lexer } from '../lexer/lexer.ts';
 import { TokenKind } from '../lexer/token-kind.ts';
 import { printLiteral } from '../printer/name.ts';
 
-/** Where the `?` of a statement are; those within quotes and comments are text. */
+/** The positions of a statement's `?` placeholders, excluding those in quotes and comments. */
 export function placeholdersOf(sql: string): number[] {
   const lexer = new Lexer(sql);
   const places: number[] = [];
@@ -16,7 +16,7 @@ export function placeholdersOf(sql: string): number[] {
   return places;
 }
 
-/** The statement with a literal in the place of each `?`; throws 512 unless there are as many. */
+/** Replaces each `?` by a literal. Throws TaosError 512 if the number of values differs. */
 export function fillPlaceholders(
   sql: string,
   values: readonly Pick<Literal, 'form' | 'text'>[],
@@ -37,8 +37,8 @@ export function fillPlaceholders(
 }
 
 /**
- * A table's name as a client binds it: `t`, `db.t`, either in backquotes. What is an identifier is lower-cased as in a statement,
- * anything else stands for itself.
+ * Parses a table name that a client binds: `t` or `db.t`, with either part optionally in
+ * backquotes. Identifiers are lower-cased as in a statement; anything else is taken literally.
  */
 export function boundTableName(text: string): Pick<TableName, 'db' | 'name'> {
   const [, db, name] = /^(?:(`(?:[^`]|``)+`|\w+)\.)?(`(?:[^`]|``)+`|\w+)$/u.exec(text) ?? [];

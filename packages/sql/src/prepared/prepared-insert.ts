@@ -1,11 +1,13 @@
 /**
- * An INSERT whose values come apart from its text, as connectors prepare it:
+ * A prepared INSERT, whose values are bound separately from its text:
  *
  *   prepared ::= ('insert' | 'import') 'into' ('?' | table) using? columns? 'values' '(' '?' (',' '?')* ')' ';'?
- *   using    ::= 'using' stable columns? 'tags' '(' tag (',' tag)* ')'      tag ::= '?' | literal | keyword
+ *   using    ::= 'using' stable columns? 'tags' '(' tag (',' tag)* ')'
+ *   tag      ::= '?' | literal | keyword
  *   columns  ::= '(' name (',' name)* ')'
  *
- * `insert into stable (tbname, ts, …) values (?, ?, …)` binds the name of the child table as a value.
+ * `insert into <supertable> (tbname, ts, …) values (?, ?, …)` binds the child table's name as a
+ * value.
  */
 import type { Literal, TableName } from '../ast/name.ts';
 import { isInsertSelect } from '../insert/insert-select.ts';
@@ -14,26 +16,26 @@ import { TokenKind } from '../lexer/token-kind.ts';
 import { Cursor, type ParseOptions } from '../parser/cursor.ts';
 import { parseName, parseTableName, parseTag } from '../parser/name.ts';
 
-/** What a prepared INSERT says of tables and columns. */
+/** The tables and columns that a prepared INSERT names. */
 export interface PreparedInsert {
-  /** undefined: a `?`. */
+  /** Undefined for a `?`. */
   readonly table: TableName | undefined;
   readonly using:
     | {
         readonly stable: TableName;
-        /** undefined: all tags in their order. */
+        /** Undefined means all tags in schema order. */
         readonly tagNames: readonly string[] | undefined;
-        /** undefined: a `?`. */
+        /** An element is undefined for a `?`. */
         readonly tags: readonly (Literal | undefined)[];
       }
     | undefined;
-  /** undefined: all columns in their order. */
+  /** Undefined means all columns in schema order. */
   readonly columns: readonly string[] | undefined;
-  /** Values of a row. */
+  /** The number of values per row. */
   readonly values: number;
 }
 
-/** Whether a statement is an INSERT of values, whatever else it may be. */
+/** Whether a statement begins as an INSERT of values. The rest is not validated. */
 export function isPreparedInsert(sql: string): boolean {
   const { kind } = new Cursor(sql);
   return (kind === Keyword.insert && !isInsertSelect(sql)) || kind === Keyword.import;

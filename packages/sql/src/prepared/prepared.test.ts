@@ -33,7 +33,7 @@ describe('a prepared insert', () => {
   });
 });
 
-test('values take the places of ?, but not in texts, names and comments', () => {
+test('values replace ?, except in strings, names and comments', () => {
   const sql = "select '?', `?` from t -- ?\n where a = ? and s = ?";
   expect(placeholdersOf(sql)).toHaveLength(2);
   const filled = fillPlaceholders(sql, [
@@ -48,7 +48,7 @@ test('values take the places of ?, but not in texts, names and comments', () => 
   );
 });
 
-test('a bound name of a table is read as a statement would, and anything else stands for itself', () => {
+test('a bound table name is parsed as in a statement, or else taken literally', () => {
   expect(boundTableName('D1001')).toEqual({ db: undefined, name: 'd1001' });
   expect(boundTableName('Power.`D``1`')).toEqual({ db: 'power', name: 'D`1' });
   expect(boundTableName('sensor-1.a')).toEqual({ db: undefined, name: 'sensor-1.a' });

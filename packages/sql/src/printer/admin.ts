@@ -1,4 +1,4 @@
-/** Statements on databases, users, accounts, dnodes and running work as SQL. */
+/** Prints statements on databases, users, accounts, dnodes and running queries. */
 import { ALL_DATABASES } from '@tdnode/common';
 import type * as ast from '../ast/admin.ts';
 import type { AdminStatement, DatabaseStatement } from '../ast/statement.ts';

@@ -1,12 +1,12 @@
 /**
- * Expressions as SQL, with parentheses only where the grammar needs them: none inside a run of `and` or `or`,
- * however the tree groups it, because the parser groups it anew.
+ * Prints expressions, with parentheses only where the grammar needs them. A chain of `and` or `or`
+ * gets none, whatever its grouping, because the parser rebalances it.
  */
 import type { Binary, Call, Case, Expression, FrameBound, OrderItem, Over } from '../ast/query.ts';
 import { quote, quoteEscaped } from '../lexer/quoted.ts';
 import { printName } from './name.ts';
 
-/** How tightly a form binds; `parser/expression.ts` has the same order. */
+/** Precedence levels, in the same order as in `parser/expression.ts`. */
 const Level = {
   OR: 1,
   AND: 2,
@@ -124,7 +124,7 @@ export function printOrderItem(
 
 function printCase({ subject, branches, otherwise }: Case): string {
   const parts = ['case'];
-  // In parentheses: else a sign would make a column of the word before it.
+  // Parenthesized, since a leading sign would make `case` parse as a column.
   if (subject !== undefined) parts.push(`(${printExpression(subject)})`);
   for (const { when, result } of branches)
     parts.push(`when ${printExpression(when)} then ${printExpression(result)}`);
@@ -183,14 +183,14 @@ function printRight({ op, right }: Binary, level: number): string {
   return printAt(right, level);
 }
 
-/** Two signs side by side would begin a comment. */
+/** Parenthesizes a nested sign, since `--` would begin a comment. */
 function printSigned(operand: Expression): string {
   return operand.kind === 'unary'
     ? `(${printExpression(operand)})`
     : printAt(operand, Level.POSTFIX);
 }
 
-/** In parentheses when it binds more loosely than its place allows. */
+/** Prints an expression, in parentheses if its precedence is below `level`. */
 function printAt(expression: Expression, level: number): string {
   const text = printExpression(expression);
   return levelOf(expression) < level ? `(${text})` : text;

@@ -4,13 +4,16 @@ import { isIdentifier } from '../lexer/identifier.ts';
 import { fallsBackToName, keywordAt } from '../lexer/keyword.ts';
 import { quote, quoteEscaped, quoteName } from '../lexer/quoted.ts';
 
-/** A name as SQL reads it back: bare where it may be defined so, else in backquotes. */
+/**
+ * A name that parses back unchanged: bare if it is a lower-case identifier, otherwise in
+ * backquotes.
+ */
 export function printName(name: string): string {
   const isPlain = (isIdentifier(name) && name === name.toLowerCase()) || name === 'tbname';
   return isPlain ? name : quoteName(name);
 }
 
-/** A type, a fill mode: bare wherever the grammar takes the word, keyword or not. */
+/** A type or a fill mode: bare if the grammar accepts the word there, even if it is a keyword. */
 export function printWordName(name: string): string {
   return fallsBackToName(keywordAt(name, 0, name.length)) ? name : printName(name);
 }
@@ -20,12 +23,12 @@ export function printTableName({ db, name }: Pick<TableName, 'db' | 'name'>): st
   return db === undefined ? printName(name) : `${printName(db)}.${printName(name)}`;
 }
 
-/** A password, privilege, end point or value. */
+/** A password, privilege, endpoint or value. */
 export function printWord({ text, quoted }: Word): string {
   return quoted ? quoteEscaped(text) : text;
 }
 
-/** An end point or a dnode's number, whose quotes the tree does not keep. */
+/** An endpoint or a dnode id. The tree does not record whether it was quoted. */
 export function printDnode(text: string): string {
   return isIdentifier(text) || /^\d+$/.test(text) ? text : quoteEscaped(text);
 }
@@ -48,14 +51,17 @@ function printColumn({ name, quoted, type, length }: ColumnDefinition): string {
   return `${defined} ${printWordName(base)}${unsigned ? ' unsigned' : ''}`;
 }
 
-/** A new name: what is no identifier may be defined in backquotes only, and is refused where it was without. */
+/**
+ * A name being defined. Only backquotes make a non-identifier valid, so they are printed only if
+ * the original had them.
+ */
 export function printDefined(name: string, quoted: boolean): string {
   if (quoted) return quoteName(name);
   const isPlain = isIdentifier(name) || fallsBackToName(keywordAt(name, 0, name.length));
   return isPlain ? name : quote(name);
 }
 
-/** All options, each with a blank in front. */
+/** All options, each with a leading space. */
 export function printOptions(options: readonly Option[]): string {
   return options.map((option) => ` ${printOption(option)}`).join('');
 }

@@ -1,6 +1,6 @@
 /**
- * SELECT as SQL. A select item prints as its `text`, because that text also heads its column: whoever builds an
- * item keeps `text` and `expression` in step.
+ * Prints SELECT. A select item prints as its `text`, because that is also its column name, so code
+ * that builds an item must keep `text` and `expression` consistent.
  */
 import type * as ast from '../ast/query.ts';
 import type { ColumnReference, DurationLiteral, Expression } from '../ast/query.ts';

@@ -102,7 +102,7 @@ test.each([
   'select count(*) from t state_window(s) fill(null)',
   'select _wstart, count(distinct a) from t as x partition by tbname, a + 1 interval(1m) fill(null) order by 1, abs(b) desc',
   'select case a when 1 then -b else cast(c as nchar(4)) end from t where not (a not in (1)) and s nmatch "^a\\.b$"',
-])('printing is stable: %s', (sql) => {
+])('printing is idempotent: %s', (sql) => {
   const printed = reprint(sql);
   expect(reprint(printed)).toBe(printed);
 });
@@ -217,7 +217,10 @@ test('any expression prints as SQL that parses to it', () => {
   );
 });
 
-/** The tree as data: no positions, and each run of `and` or `or` as one list, since the parser groups it anew. */
+/**
+ * The tree as plain data without spans, and with each chain of `and` or `or` flattened, since the
+ * parser rebalances it.
+ */
 function withoutSpans(expression: Expression): unknown {
   return JSON.parse(JSON.stringify(expression), (key, value: unknown) =>
     key === 'start' || key === 'end' ? undefined : asRun(value),

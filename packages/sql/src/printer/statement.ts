@@ -1,4 +1,6 @@
-/** The inverse of the parser: a tree as SQL that parses to the same tree, spans apart. */
+/**
+ * The inverse of the parser: prints a tree as SQL that parses to the same tree, apart from spans.
+ */
 import type { InsertStatement, Statement } from '../ast/statement.ts';
 import { printAdminStatement, printDatabaseStatement } from './admin.ts';
 import { printAlertStatement } from './alert.ts';

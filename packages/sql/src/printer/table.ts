@@ -1,4 +1,4 @@
-/** Statements on tables and stables as SQL. */
+/** Prints statements on tables and supertables. */
 import type * as ast from '../ast/table.ts';
 import type { TableStatement } from '../ast/statement.ts';
 import { printColumns, printDefined, printLiteral, printName, printTableName } from './name.ts';
