@@ -1,4 +1,7 @@
-/** The columns of a `select`: `*` and patterns become the fields and tags that there are, and all get the names that InfluxDB gives them. Pure. */
+/**
+ * The result columns of a `select`: expands `*` and patterns to the existing fields and tags, and
+ * names all columns as InfluxDB does. Pure.
+ */
 import { compileRe2, type Re2Pattern } from '@tdnode/query';
 import { isNumeric } from './compile/values.ts';
 import { TAKES_ANY_KIND } from './functions.ts';
@@ -14,7 +17,7 @@ export interface Column {
 
 type Item = Select['items'][number];
 
-/** The tags that tell the series apart; names that no series has stay. */
+/** The tags that distinguish the series. Names that no series has are kept. */
 export function groupTagsOf({ tags }: Pick<Select, 'tags'>, known: readonly string[]): string[] {
   if (tags === '*') return [...known];
   const names = tags.flatMap((tag) =>
@@ -25,7 +28,7 @@ export function groupTagsOf({ tags }: Pick<Select, 'tags'>, known: readonly stri
 
 const compiled = new WeakMap<object, Re2Pattern>();
 
-/** The regular expression of a node of a statement, compiled once; throws TaosError. */
+/** The regular expression of a syntax node, compiled once. Throws TaosError. */
 export function patternOf(
   node: { readonly text: string } | { readonly pattern: string },
 ): Re2Pattern {
@@ -35,7 +38,7 @@ export function patternOf(
   return pattern;
 }
 
-/** The columns; throws TaosError for a pattern that is none. */
+/** The result columns of a select. Throws TaosError for an invalid pattern. */
 export function columnsOf(
   select: Select,
   names: Names,
@@ -43,7 +46,7 @@ export function columnsOf(
 ): readonly Column[] {
   const items = select.items
     .flatMap((item) => expanded(item, names, groupTags))
-    .filter(({ expression }) => !isTime(expression)); // it is the first column always
+    .filter(({ expression }) => !isTime(expression)); // time is always the first column
   const taken = new Map<string, number>();
   for (const { alias } of items) if (alias !== undefined) taken.set(alias, 1);
   return items.map(({ expression, alias }) => {
@@ -85,7 +88,7 @@ function expanded(
     }));
 }
 
-/** `top(field, tag, 3)`: the greatest value of each value of the tag, and the tag as a column. */
+/** `top(field, tag, 3)` picks the largest value per tag value, and adds the tag as a column. */
 function withTagsOfExtremes(
   expression: Extract<Expression, { kind: 'call' }>,
   alias: string | undefined,
@@ -99,7 +102,7 @@ function matches(wildcard: Expression, name: string): boolean {
   return wildcard.kind === 'pattern' ? patternOf(wildcard).test(shownName(name)) : true;
 }
 
-/** `*` or a pattern as first argument, however deep. */
+/** Finds `*` or a pattern as the first argument, at any depth of nested calls. */
 function wildcardIn(
   call: Extract<Expression, { kind: 'call' }>,
 ): { readonly function: string; readonly wildcard: Expression } | undefined {

@@ -1,4 +1,4 @@
-/** The functions of InfluxQL by kind, and questions about the calls in an expression. Pure. */
+/** The InfluxQL functions by family, and helpers that inspect the calls in an expression. Pure. */
 import { InfluxQueryError } from './query-error.ts';
 import type { Call, Expression } from './syntax.ts';
 
@@ -20,7 +20,10 @@ const families = new Map(
   ),
 );
 
-/** Functions that return values of points, so that the time and other values of those points can stand beside them. */
+/**
+ * Functions that return values of points, so that the time and other values of those points can be
+ * selected with them.
+ */
 export const SELECTORS: ReadonlySet<string> = new Set(
   'bottom first last max min percentile sample top'.split(' '),
 );

@@ -29,7 +29,10 @@ export function requireDatabase(
 
 const ALL: NamedSource = { kind: 'matching', db: undefined, policy: undefined, pattern: '' };
 
-/** The measurements of sources, each once; of no source, all. Names that do not exist are left out. */
+/**
+ * The distinct measurements of the sources, or all if there is no source. Names that do not exist
+ * are omitted.
+ */
 export async function measurementsOf(
   sources: readonly NamedSource[],
   session: QuerySession,

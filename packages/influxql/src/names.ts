@@ -4,7 +4,7 @@ import { PLACEHOLDER_TAG, kindOf, qualifiedName, sentName, type FieldKind } from
 import { POLICY_TAG } from './policy.ts';
 import type { Expression, Select } from './syntax.ts';
 
-/** What the points of a source have, by their stored names. */
+/** The fields and tags of a source, by their stored names. */
 export interface Names {
   readonly fields: ReadonlyMap<string, FieldKind>;
   readonly tags: readonly string[];
@@ -40,7 +40,7 @@ export function withStoredNames(select: Select, names: Names): Select {
   };
 }
 
-/** As `withStoredNames`, of one expression. */
+/** Like `withStoredNames`, for one expression. */
 export function storedExpression(expression: Expression, names: Names): Expression {
   switch (expression.kind) {
     case 'reference':

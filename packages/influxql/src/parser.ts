@@ -1,9 +1,11 @@
-/** From the text of `q` to statements; throws InfluxSyntaxError. Pure. */
 import { withParameters } from './parameters.ts';
 import type { Delete, Expression, Fill, InfluxStatement, Select, Show, Source } from './syntax.ts';
 import { InfluxSyntaxError, durationOf, tokensOf, unexpected, type Token } from './tokens.ts';
 
-/** The statements of a request, separated by semicolons; `parameters` is the JSON object with the values of `$name`. */
+/**
+ * Parses the semicolon-separated statements of a request's `q`. `parameters` is the JSON object
+ * with the values of `$name`. Throws InfluxSyntaxError.
+ */
 export function parseInfluxQl(text: string, parameters?: string): InfluxStatement[] {
   const parser = new Parser(withParameters(tokensOf(text), parameters));
   const statements: InfluxStatement[] = [];
@@ -15,7 +17,7 @@ export function parseInfluxQl(text: string, parameters?: string): InfluxStatemen
   }
 }
 
-/** Operators from the loosest to the tightest. */
+/** Operators from the lowest precedence to the highest. */
 const LEVELS: readonly ReadonlySet<string>[] = [
   new Set(['or']),
   new Set(['and']),
@@ -24,7 +26,10 @@ const LEVELS: readonly ReadonlySet<string>[] = [
   new Set(['*', '/', '%', '&']),
 ];
 
-/** Parentheses, calls and subqueries within each other, and operators in a row. Trees are walked recursively. */
+/**
+ * Limits on nested parentheses, calls and subqueries, and on chained operators, since trees are
+ * walked recursively.
+ */
 const MAX_NESTING = 128;
 const MAX_OPERATORS = 4096;
 

@@ -1,4 +1,4 @@
-/** A statement that parses and cannot be run. */
+/** The error for a statement that parses but cannot be run. */
 export class InfluxQueryError extends Error {
   override readonly name = 'InfluxQueryError';
 }

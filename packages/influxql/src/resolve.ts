@@ -9,14 +9,14 @@ import { InfluxQueryError } from './query-error.ts';
 import type { QuerySession } from './session.ts';
 import type { Expression, Select } from './syntax.ts';
 
-/** Subqueries within each other. */
+/** The deepest nesting of subqueries. */
 const MAX_DEPTH = 8;
 
 /** A select with stored names, its result columns and its sources. */
 export interface ResolvedSelect {
   readonly select: Select;
   readonly columns: readonly Column[];
-  /** The tags that tell its series apart. */
+  /** The tags that distinguish its series. */
   readonly groupTags: readonly string[];
   readonly sources: readonly (Measurement | ResolvedSelect)[];
   /** The fields and tags that it has as a subquery. */

@@ -7,7 +7,10 @@ export interface SeriesHead {
   readonly columns: readonly string[];
 }
 
-/** Rows as JSON arrays separated by commas. With a head they start a series, and without they continue one. */
+/**
+ * Rows as comma-separated JSON arrays. With a `head` they start a series; otherwise they continue
+ * one.
+ */
 export interface SeriesPart {
   readonly head: SeriesHead | undefined;
   readonly rows: string;

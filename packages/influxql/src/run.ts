@@ -1,4 +1,4 @@
-/** Runs the statements of a `/query` request, each to a member of `results`. */
+/** Runs the statements of a `/query` request. Each produces one element of `results`. */
 import { TaosError, sentenceOf } from '@tdnode/common';
 import { printName, printTableName } from '@tdnode/sql';
 import { POINT_DATABASE_KEEP, POINT_DATABASE_OPTIONS } from '@tdnode/taosc';
@@ -52,7 +52,7 @@ async function* run(statement: InfluxStatement, session: QuerySession): Statemen
   }
 }
 
-/** Telegraf begins with this whoever its user is, so a database that exists needs no right to create one. */
+/** Telegraf sends this at startup for any user, so it needs no rights if the database exists. */
 async function* createDatabase(
   name: string,
   duration: bigint | undefined,
@@ -72,7 +72,7 @@ async function* createDatabase(
   }
   const kept = existing.options.keep[2];
   if (keep === undefined || keep === kept) return;
-  // Shortening it here would delete data that nobody asked to have deleted.
+  // Shortening the retention here would delete data that the user did not ask to delete.
   const warning = `database ${name} exists and keeps data for ${kept} days; to change that, run the SQL: alter database ${printName(name)} keep ${keep}`;
   yield { warning };
 }

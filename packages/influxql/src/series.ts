@@ -110,7 +110,7 @@ const perUnit: { readonly [E in Exclude<Epoch, undefined>]: bigint } = {
   h: 3_600_000_000_000n,
 };
 
-/** A time as JSON: a number, or a text by the clock of a zone (UTC). */
+/** A time as JSON: a number, or a string in the zone's local time (UTC by default). */
 function timeJson(nanoseconds: bigint, { epoch, zone }: SeriesFormat): string {
   if (epoch !== undefined) return String(nanoseconds / perUnit[epoch]);
   const second = 1_000_000_000n;

@@ -5,7 +5,7 @@ import type { DataService, GeneratedSqlContext } from '@tdnode/taosc';
 /** How times are written: in units since 1970, or as strings. */
 export type Epoch = 'ns' | 'u' | 'ms' | 's' | 'm' | 'h' | undefined;
 
-/** Who asks, the request's parameters, and its budget. */
+/** The caller's context, the request's parameters, and its memory budget. */
 export interface QuerySession {
   readonly data: DataService;
   readonly context: GeneratedSqlContext;
@@ -18,7 +18,7 @@ export interface QuerySession {
   readonly epoch: Epoch;
 }
 
-/** Counts bytes before they are allocated; throws TaosError if the budget does not have them. */
+/** Charges bytes before they are allocated. Throws TaosError if they exceed the budget. */
 export function reserve({ memory }: Pick<QuerySession, 'memory'>, bytes: number): void {
   const refusal = memory.add(bytes);
   if (refusal !== undefined) throw refusal;

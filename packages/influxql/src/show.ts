@@ -1,4 +1,4 @@
-/** Runs `show …`: what databases and measurements have. */
+/** Runs `show …` statements, which list metadata of databases and measurements. */
 import { printName, printTableName } from '@tdnode/sql';
 import { firstTexts, writeSeriesKey } from '@tdnode/taosc';
 import { NEVER, whereClause } from './compile/condition.ts';
@@ -26,12 +26,12 @@ interface Listing {
 
 type Rows = readonly (readonly string[])[];
 
-/** Bytes of a tag's value apart from its text. */
+/** The memory overhead of one tag value, in addition to its text. */
 const VALUE_BYTES = 96;
 
 const ROWS_PER_PART = 1024;
 
-/** The lists that are asked for; throws TaosError and InfluxQueryError. */
+/** Yields the requested lists. Throws TaosError and InfluxQueryError. */
 export async function* show(statement: Show, outer: QuerySession): AsyncGenerator<SeriesPart> {
   const session = { ...outer, db: statement.db ?? outer.db };
   const list = statement.cardinality === undefined ? listings : cardinalities;

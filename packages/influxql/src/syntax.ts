@@ -1,6 +1,9 @@
-/** What the part of InfluxQL that clients and Grafana send consists of, as trees (docs/protocol/influx.md has the list). */
+/**
+ * The syntax tree of the InfluxQL subset that clients and Grafana send (listed in
+ * docs/protocol/influx.md).
+ */
 
-/** A value, a condition, or something computed. */
+/** Any expression, including conditions. */
 export type Expression =
   | {
       readonly kind: 'binary';
@@ -13,7 +16,6 @@ export type Expression =
   | { readonly kind: 'string' | 'pattern'; readonly text: string }
   | { readonly kind: 'number'; readonly value: number; readonly text: string }
   | { readonly kind: 'boolean'; readonly value: boolean }
-  /** Nanoseconds. */
   | { readonly kind: 'duration'; readonly nanoseconds: bigint }
   | { readonly kind: 'star'; readonly cast: string | undefined };
 
@@ -24,7 +26,7 @@ export type Call = Extract<Expression, { kind: 'call' }>;
 /** A field or tag. */
 export type Reference = Extract<Expression, { kind: 'reference' }>;
 
-/** `fill(…)`: how windows without points look; a number is that number. */
+/** `fill(…)`: how windows without points are filled. A number is the fill value. */
 export type Fill = 'null' | 'none' | 'previous' | 'linear' | number;
 
 /** The database and retention policy before a measurement's name. */
@@ -33,13 +35,13 @@ export interface Qualifiers {
   readonly policy: string | undefined;
 }
 
-/** What a `select` reads: a measurement, all whose names match, or the answer of another one. */
+/** What a `select` reads: a measurement, all measurements that match a pattern, or a subquery. */
 export type Source =
   | ({ readonly kind: 'measurement'; readonly name: string } & Qualifiers)
   | ({ readonly kind: 'matching'; readonly pattern: string } & Qualifiers)
   | { readonly kind: 'query'; readonly select: Select };
 
-/** `group by time(every, offset)`, nanoseconds. */
+/** `group by time(every, offset)`, in nanoseconds. */
 export interface Window {
   readonly every: bigint;
   readonly offset: bigint;
@@ -55,7 +57,7 @@ export interface Select {
   readonly sources: readonly Source[];
   readonly where: Expression | undefined;
   readonly window: Window | undefined;
-  /** Names of tags, and patterns of names; '*': by all tags. */
+  /** The `group by` tags, as names and patterns, or '*' for all tags. */
   readonly tags: readonly (string | { readonly pattern: string })[] | '*';
   readonly fill: Fill | undefined;
   readonly isDescending: boolean;
@@ -66,7 +68,7 @@ export interface Select {
   readonly zone: string | undefined;
 }
 
-/** `show …` of things that databases and measurements have. */
+/** `show …`: a listing of databases, measurements or their metadata. */
 export interface Show {
   readonly kind: 'show';
   readonly what:
@@ -77,12 +79,12 @@ export interface Show {
     | 'field keys'
     | 'tag values'
     | 'series';
-  /** `show … cardinality`: how many there are, in all or (`exact`) per measurement. */
+  /** `show … cardinality`: a count, in total or (`exact`) per measurement. */
   readonly cardinality: 'total' | 'exact' | undefined;
   readonly db: string | undefined;
-  /** Of `from` and of `with measurement`; none: all. */
+  /** From `from` or `with measurement`. Empty means all measurements. */
   readonly sources: readonly Source[];
-  /** Tags whose values are asked for: names, and patterns of names. */
+  /** The tags whose values are listed, as names and patterns. */
   readonly keys: readonly (string | { readonly pattern: string })[];
   readonly where: Expression | undefined;
   readonly limit: number | undefined;
@@ -92,7 +94,7 @@ export interface Show {
 /** `delete` of points, and `drop series`. */
 export interface Delete {
   readonly kind: 'delete' | 'dropSeries';
-  /** None: all measurements. */
+  /** Empty means all measurements. */
   readonly sources: readonly Source[];
   readonly where: Expression | undefined;
 }

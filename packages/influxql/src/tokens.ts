@@ -1,6 +1,6 @@
-/** Words, names, texts, numbers and signs of InfluxQL. */
+/** The InfluxQL lexer. */
 
-/** A token and where it begins, characters from 0. */
+/** A token and its zero-based character offset. */
 export interface Token {
   readonly kind:
     | 'word'
@@ -12,12 +12,12 @@ export interface Token {
     | 'parameter'
     | 'sign'
     | 'end';
-  /** Without quotes; of a word in its own case. */
+  /** Without quotes; a word keeps its case. */
   readonly text: string;
   readonly at: number;
 }
 
-/** What does not parse: InfluxDB's message. */
+/** A syntax error, with InfluxDB's message. */
 export class InfluxSyntaxError extends Error {
   override readonly name = 'InfluxSyntaxError';
 
@@ -52,7 +52,7 @@ export function tokensOf(text: string): Token[] {
   return tokens;
 }
 
-/** Behind a value a slash divides. */
+/** After a value, a slash is a division. */
 function mayBeginPattern(before: Token | undefined): boolean {
   if (before === undefined || before.kind === 'sign')
     return before !== undefined && before.text !== ')' && before.text !== '*';
@@ -95,7 +95,7 @@ const NANOSECONDS: Readonly<Record<string, bigint>> = {
   w: 604_800_000_000_000n,
 };
 
-/** Nanoseconds of `1h30m`. */
+/** Parses a duration such as `1h30m` to nanoseconds. */
 export function durationOf(text: string): bigint {
   let sum = 0n;
   for (const [, amount, unit] of text.matchAll(/(\d+)(\D+)/gu))

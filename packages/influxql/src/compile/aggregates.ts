@@ -12,10 +12,12 @@ import { isNull, isNumeric, NULL, type Value } from './values.ts';
 /** The planner fills fewer windows than this per series. */
 const MAX_WINDOWS = 1_000_000n;
 
-/** Stands for the standard deviation of one point, which is NULL, but has a row and is not filled. */
+/**
+ * A marker for the standard deviation of one point, which is NULL but has a row and is not filled.
+ */
 const ONE_POINT = -1;
 
-/** Where SQL's name is another one. */
+/** Functions that have a different name in SQL. */
 const SQL_NAMES: Readonly<Record<string, string>> = {
   first: 'first_max',
   last: 'last_max',
@@ -24,7 +26,7 @@ const SQL_NAMES: Readonly<Record<string, string>> = {
   stddev: 'stddev_samp',
 };
 
-/** Where the result has another kind than the argument. */
+/** Functions whose result has a different kind than their argument. */
 const RESULT_KINDS: Readonly<Record<string, FieldKind>> = {
   count: 'integer',
   mean: 'float',
@@ -143,7 +145,7 @@ export function selectorRows(call: Call, input: Rows, scope: Scope): Rows {
   return filtered(rows, hasAny([rows.values[0]!]));
 }
 
-/** Aggregates each series as a whole; its row gets a constant time. */
+/** Aggregates each series over the whole range, giving one row with a constant time. */
 export function wholeRange(rows: Rows, time: bigint | undefined, { query, tick }: Scope): Rows {
   const fixedTime = time ?? 0n;
   return query.step(
@@ -167,7 +169,10 @@ export function perWindow(rows: Rows, scope: Scope): Rows {
   );
 }
 
-/** A number is filled in later, because it also stands for values that are missing for other reasons. */
+/**
+ * A numeric fill is applied later, because it also replaces values that are missing for other
+ * reasons.
+ */
 function fillClause({ fill, range: { from, to }, windows, isDescending }: Scope): string {
   if (fill === 'none') return '';
   if (from !== undefined && to !== undefined && (to - from) / windows!.every >= MAX_WINDOWS)

@@ -1,6 +1,7 @@
 /**
- * The select list as rows. In InfluxQL each call is a series of its own, and arithmetic joins these by time. Calls that can share
- * their input become one branch of the query, and most selects have only one. Pure.
+ * Compiles the select list to rows. In InfluxQL each call is a separate series, and arithmetic
+ * joins these by time. Calls that can share their input become one branch of the query, and most
+ * selects have only one. Pure.
  */
 import {
   arePointwise,
@@ -36,7 +37,7 @@ function selectorOf(operands: readonly Operand[]): Call | undefined {
   return other === undefined && SELECTORS.has(call?.name ?? '') ? call : undefined;
 }
 
-/** Throws InfluxQueryError for unknown functions and for columns that cannot stand beside each other. */
+/** Throws InfluxQueryError for unknown functions and for columns that cannot be combined. */
 export function checkColumns(columns: readonly Expression[]): void {
   const visit = (expressions: readonly Expression[]): void => {
     for (const operand of operandsOf(expressions)) if (operand.kind === 'call') visit(operand.args);

@@ -1,8 +1,9 @@
 /**
- * Conditions of InfluxQL as SQL. Pure.
+ * Compiles InfluxQL conditions to SQL. Pure.
  *
- * A tag that a series lacks is NULL in SQL and the empty string in InfluxQL, and so is a name that does not exist. A comparison of
- * values of different types, or with a field that a point lacks, is false.
+ * A tag that a series lacks is NULL in SQL and the empty string in InfluxQL, and so is a name that
+ * does not exist. A comparison of values of different types, or with a field that a point lacks, is
+ * false.
  */
 import { compileRe2 } from '@tdnode/query';
 import type { Operand } from '../functions.ts';

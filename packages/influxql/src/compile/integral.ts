@@ -12,7 +12,10 @@ function area(a: string, b: string, length: string, part: string): string {
   return `(${a} + (${b} - ${a}) * ${part} / ${length} / 2) * ${part}`;
 }
 
-/** A line that leaves a window counts for it up to its end; the rest counts for the window of the next point. Nothing is filled. */
+/**
+ * A segment that crosses a window's end counts for that window up to the end, and for the next
+ * point's window after it. Nothing is filled.
+ */
 export function integralRows(call: Call, input: Rows, scope: Scope): Rows {
   const { windows, query, tick } = scope;
   const ticksPerUnit = Number(unitArgument(call) ?? SECOND) / Number(tick);

@@ -10,7 +10,7 @@ export interface Rows {
   readonly from: string;
   readonly where: readonly string[];
   readonly time: string;
-  /** The tags that tell the series apart. */
+  /** The tags that distinguish the series. */
   readonly keys: readonly Value[];
   readonly values: readonly Value[];
   /** Whether `from` is a measurement. */
@@ -59,7 +59,7 @@ export function isEmpty({ where }: Rows): boolean {
   return allOf(where) === NEVER;
 }
 
-/** Collects the steps of one query. All names that it makes are different. */
+/** Collects the steps of one query, and generates unique names for them and their columns. */
 export class QueryBuilder {
   readonly #steps: string[] = [];
   #columns = 0;

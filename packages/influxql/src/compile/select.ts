@@ -71,7 +71,8 @@ export function compileSelect(
   const context = { query, name, precision: database.options.precision, clock, isDescending };
   const rows = selectRows(resolved, undefined, context);
   if (isEmpty(rows)) return undefined;
-  // Sorting by more than the time would keep the vnodes from merging, so only the few rows of a limit are.
+  // Sorting by more than the time would prevent an ordered merge of the vnodes' rows, so ties are
+  // broken only under a limit.
   const ties = resolved.select.limit ? rows.values.filter(({ isTag }) => isTag === true) : [];
   let at = 1;
   const place = (value: Value): number | undefined => (isNull(value) ? undefined : at++);
@@ -154,7 +155,7 @@ function pointsOf(
   return {
     ...filtered(rows, conditionSql(where, { clock, resolve: cast, within })),
     keys: groupTags.map(tagOf),
-    // A series of a subquery has all tags that it is grouped by, if only empty ones.
+    // A series of a subquery has every tag that it is grouped by, even if the value is empty.
     values: references
       .map(cast)
       .map((value): Value =>
@@ -182,7 +183,7 @@ function storedInput(
   range: TimeRange,
 ): Input {
   const { columns, tags } = table.schema;
-  // With a qualifier, no name of the user's is taken for one of the query's own.
+  // The qualifier keeps user names from colliding with generated ones.
   const nameOf = ({ name }: Column): string => `m.${printName(name)}`;
   const values = new Map([
     ...columns.map((one) => [one.name, storedValue(one, nameOf(one), false)] as const),
@@ -220,7 +221,10 @@ function subqueryInput(
   return { rows: { ...rows, isStored: false }, resolve, where };
 }
 
-/** `limit` counts the rows of each series, and `slimit` the series in ascending order. A limit of 0 is none. */
+/**
+ * `limit` counts the rows of each series, and `slimit` the series in ascending order. A limit of 0
+ * means no limit.
+ */
 function limited(rows: Rows, { select }: ResolvedSelect, { query, isDescending }: Context): Rows {
   const clause = (words: readonly string[], count = 0, offset: number): string =>
     count + offset === 0

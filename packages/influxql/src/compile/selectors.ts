@@ -52,7 +52,7 @@ export function percentileRows(call: Call, rows: Rows, scope: Scope): Rows {
   );
 }
 
-/** Points that are evenly spread: any choice is a sample, and this one is the same each time. */
+/** Evenly spaced points: any choice is a valid sample, and this one is deterministic. */
 export function sampleRows(call: Call, rows: Rows, scope: Scope): Rows {
   const number = `row_number() ${overWindow(rows, `order by ${rows.time}`, scope)}`;
   const count = `count(*) ${overWindow(rows, '', scope)}`;

@@ -53,7 +53,7 @@ export class Windows {
   readonly #tick: bigint;
   readonly #offset: bigint;
   readonly #inRange: bigint;
-  /** Set if the windows follow its clock, and so are shorter or longer where that is changed. */
+  /** Set if the windows follow the zone's wall clock, and so change length at DST transitions. */
   readonly #zone: Clock['zone'];
 
   /** Throws InfluxQueryError. */
@@ -87,7 +87,10 @@ export class Windows {
     return this.#instantOf(number * this.every + this.#offset);
   }
 
-  /** The start of the window that holds a time, as SQL. Only whole days follow a change of the clock. */
+  /**
+   * The start of the window that contains a time, as SQL. Only windows of whole days follow DST
+   * transitions.
+   */
   startSql(time: string): string {
     const origin = timestampSql(this.startOf(this.#inRange), this.#tick);
     return `time_bucket(${durationSql(this.every)}, ${time}, ${origin})`;

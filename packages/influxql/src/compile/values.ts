@@ -14,11 +14,14 @@ export interface Value {
   readonly isTag?: boolean;
   /** `fill(number)` is already applied, and the remaining NULLs stay. */
   readonly isFilled?: boolean;
-  /** The column itself, if InfluxDB has no such type: a TIMESTAMP field, or a tag that is no string. SQL's rules compare it. */
+  /**
+   * The column itself, if InfluxDB has no such type: a TIMESTAMP field, or a tag that is not a
+   * string. It is compared by SQL's rules.
+   */
   readonly native?: string | undefined;
 }
 
-/** What has no value in any row. */
+/** The value that is NULL in every row. */
 export const NULL: Value = { sql: 'null', kind: undefined };
 
 /** Whether no row has a value. Such a value needs no column. */
