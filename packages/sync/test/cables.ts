@@ -1,10 +1,13 @@
-/** For tests of the transport: dnodes on loopback, and a cable between them that can be cut in each direction. */
+/**
+ * Helpers for transport tests: nodes on loopback, and a TCP proxy between them that can drop either
+ * direction.
+ */
 import { createServer, connect, type AddressInfo, type Server, type Socket } from 'node:net';
 import { seededRandom, silentLogger, systemClock } from '@tdnode/common';
 import type { TransportTiming } from '../src/transport/limits.ts';
 import { Transport, type PeerEvent, type TransportOptions } from '../src/transport/transport.ts';
 
-/** Quick to dial, slow to give up: a busy machine breaks no connection. */
+/** Fast dials and long timeouts, so that a busy machine breaks no connection. */
 export const CALM: TransportTiming = {
   heartbeatMs: 30,
   silenceMs: 20_000,
@@ -14,7 +17,7 @@ export const CALM: TransportTiming = {
   standbyMs: 200,
 };
 
-/** For tests of silence: a quarter of the real times. */
+/** For tests of silence detection: a quarter of the standard times. */
 export const ALERT: TransportTiming = {
   ...CALM,
   heartbeatMs: 75,
@@ -22,17 +25,17 @@ export const ALERT: TransportTiming = {
   handshakeMs: 500,
 };
 
-/** A transport that remembers what happened to it. */
+/** A transport that records its events and frames. */
 export interface TestNode {
   readonly transport: Transport;
   readonly port: number;
   readonly events: PeerEvent[];
   readonly frames: { readonly from: number; readonly vgId: number; readonly bytes: Uint8Array }[];
-  /** Resolves when `holds` does, asked after each event and frame. */
+  /** Resolves once `condition` is true. It is checked after each event and frame. */
   until(holds: () => boolean): Promise<void>;
 }
 
-/** Opens a transport on a port of its own. */
+/** Starts a transport on a free loopback port. */
 export async function openNode(
   dnodeId: number,
   options: Partial<TransportOptions> = {},
@@ -75,19 +78,19 @@ export async function openNode(
   return { transport, port: await transport.start(), events, frames, until };
 }
 
-/** Two ends of a cable. */
+/** A TCP proxy that can drop or modify traffic. */
 export interface Cable {
   readonly port: number;
   /** Whether bytes pass from the dialler to the acceptor, and back. */
   readonly passes: { forth: boolean; back: boolean };
-  /** What somebody on the way does to the bytes. */
+  /** Modifies bytes in transit. */
   tamper: (bytes: Buffer) => void;
-  /** Connections that were made through it. */
+  /** The number of connections made through the proxy. */
   count(): number;
   close(): Promise<void>;
 }
 
-/** A proxy to `port`. */
+/** Starts a proxy to `port`. */
 export async function openCable(port: number): Promise<Cable> {
   const passes = { forth: true, back: true };
   const sockets = new Set<Socket>();

@@ -1,7 +1,3 @@
-/**
- * One replica of the model: a core, a log in memory whose tail a crash may take, files as a mere version. It
- * does what an Output asks for in the order that the contract gives.
- */
 import { seededRandom, type Random } from '@tdnode/common';
 import { ReplicaCore } from '../src/core/core.ts';
 import type { Input, Output } from '../src/core/step-types.ts';
@@ -23,7 +19,7 @@ export interface Entry {
   readonly config?: Config;
 }
 
-/** What is on the way: a message with the entries that its driver attached, or files. */
+/** A packet in the model's network: a message with its entries, or a snapshot. */
 export type Packet =
   | { readonly kind: 'message'; readonly message: Message; readonly entries: readonly Entry[] }
   | {
@@ -66,14 +62,17 @@ class ModelLog implements LogView {
   }
 }
 
-/** What the replica tells the model around it. */
+/** The replica's callbacks into the model. */
 export interface ModelHooks {
   send(packet: Packet): void;
-  /** After everything an Output asked for was done. */
+  /** Called after an output has been executed, except for its `write`. */
   stepped(replica: ModelReplica, output: Output): void;
 }
 
-/** See the head of this file. */
+/**
+ * One replica of the model: a core, an in-memory log whose tail a crash may lose, and flushed files
+ * represented by a version. It executes each `Output` in the order that the contract specifies.
+ */
 export class ModelReplica {
   readonly id: ReplicaId;
   readonly log = new ModelLog();
@@ -82,22 +81,22 @@ export class ModelReplica {
   readonly #initial: Config;
   hardState: HardState = { term: 0, votedFor: NOBODY };
   baseConfig: ConfigAt;
-  /** What a crash leaves at least. */
+  /** Versions up to this one survive a crash. */
   durable = 0;
-  /** Versions in files. */
+  /** The flushed version. */
   files = 0;
-  /** What a power cut leaves at least. */
+  /** Versions up to this one survive a power failure. */
   synced = 0;
   /** Whether `persist` leaves entries unsynced, as at `walLevel` 1. */
   syncsLater = false;
   core!: ReplicaCore;
   isUp = false;
-  /** Why it is none of the group's any more. */
+  /** See `Output.superseded`. */
   superseded: string | undefined;
   last: Output | undefined;
 
   #isFull = false;
-  /** What the core asked for last and the disk refused. */
+  /** The internal entries that are waiting for disk space. */
   #waiting: Entry[] = [];
 
   constructor(options: CoreOptions, initial: Config, hooks: ModelHooks) {
@@ -109,7 +108,7 @@ export class ModelReplica {
     this.boot();
   }
 
-  /** Starts the core from what is on the disk; `takesOver`: by an operator's order, as the only member. */
+  /** Starts the core from the stored state. `takesOver` orders a forced takeover. */
   boot(takesOver = false): void {
     this.isUp = true;
     this.#waiting = [];
@@ -132,7 +131,7 @@ export class ModelReplica {
     this.#obey(this.core.start(), []);
   }
 
-  /** Loses what was not durable, but for a lucky part. */
+  /** Crashes, losing a random part of the entries that were not durable. */
   crash(random: Random = seededRandom(1)): void {
     this.isUp = false;
     const unsure = this.log.lastVersion - this.durable;
@@ -141,7 +140,7 @@ export class ModelReplica {
     this.last = undefined;
   }
 
-  /** The power fails at `walLevel` 1: what was not synced is gone, or part of it. */
+  /** Loses power at `walLevel` 1, and with it a random part of the unsynced entries. */
   cutPower(random: Random): void {
     this.isUp = false;
     const unsure = this.log.lastVersion - Math.max(this.synced, this.log.base);
@@ -149,7 +148,7 @@ export class ModelReplica {
     this.last = undefined;
   }
 
-  /** The dnode is gone with its disk: a new, empty learner in its place. */
+  /** Replaces the replica with an empty learner, as after the loss of its disk. */
   wipe(): void {
     this.log.base = 0;
     this.log.baseTerm = 0;
@@ -162,7 +161,10 @@ export class ModelReplica {
     this.superseded = undefined;
   }
 
-  /** While its disk is full, entries of the group's own wait, as long as this is the master of their term. */
+  /**
+   * While the disk is full, internal entries wait. They are written afterwards if the replica still
+   * leads in their term.
+   */
   get isFull(): boolean {
     return this.#isFull;
   }
@@ -182,14 +184,14 @@ export class ModelReplica {
     return output;
   }
 
-  /** A client's write; false when it is refused. */
+  /** Proposes a client's write. Returns its version, or undefined if it is refused. */
   propose(data: string): number | undefined {
     if (this.core.refusal() !== undefined) return undefined;
     this.#write({ term: this.core.term, data });
     return this.log.lastVersion;
   }
 
-  /** The log becomes durable up to its end. */
+  /** Makes the whole log durable. */
   persist(): void {
     const version = this.log.lastVersion;
     const needed = Math.min(version, Math.max(this.core.config.version, this.core.wanted));
@@ -200,7 +202,7 @@ export class ModelReplica {
     this.step({ kind: 'persisted', version, term: this.log.termOf(version), synced: this.synced });
   }
 
-  /** Everything final goes into files; the log forgets all but `keep` of it. */
+  /** Flushes all final entries, and drops all but the last `keep` of them from the log. */
   compact(keep: number): void {
     if (this.syncsLater) this.step({ kind: 'wantFinal', version: this.core.commit });
     this.files = Math.max(this.files, this.core.final);
@@ -212,7 +214,7 @@ export class ModelReplica {
     this.log.base = base;
   }
 
-  /** Files arrived. */
+  /** Installs a snapshot if the core needs it. */
   install(packet: Packet & { readonly kind: 'files' }): void {
     const { version, term, config } = packet;
     if (!this.core.wantsFiles(version, term)) return;
@@ -234,7 +236,7 @@ export class ModelReplica {
     this.step({ kind: 'appended', lastVersion, bytes: 1, configs });
   }
 
-  /** The contract of Output, in its order. */
+  /** Executes an output in the order that the contract specifies. */
   #obey(output: Output, entries: readonly Entry[], first = 0): void {
     const { log } = this;
     if (output.superseded !== undefined) {

@@ -1,33 +1,32 @@
-/**
- * Several cores and an arbitrator in memory, with a network that is a list, and checkers that look after every
- * step: one master a term, what is committed stays and is equal everywhere, a new master has all of it, what
- * `quorum` ≥ 2 acknowledged is committed.
- */
 import { seededRandom, type Random } from '@tdnode/common';
 import { ArbitratorCore, NEW_ARBITRATOR_STATE } from '../src/core/arbitrator.ts';
 import type { Output } from '../src/core/step-types.ts';
 import { ARBITRATOR, type Config, type CoreOptions, type ReplicaId } from '../src/core/types.ts';
 import { ModelReplica, type Entry, type Packet } from './model-replica.ts';
 
-/** How a model is set up. */
+/** The options of a `Model`. */
 export interface ModelOptions {
   readonly voters: readonly ReplicaId[];
   /** Hosts that exist without being members yet. */
   readonly spares?: readonly ReplicaId[];
   readonly arbitrator?: boolean;
   readonly core: Omit<CoreOptions, 'id'>;
-  /** Power cuts may take what was committed: nobody is held to that. */
+  /** Disables the checks on committed entries, which power failures may lose. */
   readonly losesPower?: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * Several cores and an arbitrator in memory, connected by a list of packets. After every step it
+ * checks that each term has one leader, that committed entries are stable and identical everywhere,
+ * that a new leader has all of them, and that `quorum` ≥ 2 acknowledges only committed entries.
+ */
 export class Model {
   readonly replicas = new Map<ReplicaId, ModelReplica>();
   readonly random: Random;
   arbitrator: ArbitratorCore;
   isArbitratorUp = true;
   network: Packet[] = [];
-  /** Pairs `from>to` whose packets vanish. */
+  /** The `from>to` pairs whose packets are dropped. */
   cut = new Set<string>();
   readonly committed: Entry[] = [];
   readonly masters = new Map<number, ReplicaId>();
@@ -57,7 +56,7 @@ export class Model {
     return this.replicas.get(id)!;
   }
 
-  /** The master of the highest term. */
+  /** The running leader with the highest term. */
   get master(): ModelReplica | undefined {
     return [...this.replicas.values()]
       .filter(({ isUp, core }) => isUp && core.role === 'master')
@@ -81,27 +80,33 @@ export class Model {
       this.network.push({ kind: 'message', message, entries: [] });
   }
 
-  /** An operator has `id` take the group over: what it does not have counts as gone. */
+  /** Forces a takeover by `id`. Committed entries that it lacks count as lost. */
   takeOver(id: ReplicaId): void {
     const replica = this.replica(id);
     this.committed.length = Math.min(this.committed.length, replica.log.lastVersion + 1);
     replica.boot(true);
   }
 
-  /** A power cut took the last `count` entries of `replica`, which the disk had never been asked to keep: they count as gone. */
+  /**
+   * Removes the last `count` entries of `replica`, as a power failure does with unsynced ones. They
+   * count as lost.
+   */
   forget(replica: ModelReplica, count: number): void {
     replica.log.entries.length -= count;
     if (count > 0)
       this.committed.length = Math.min(this.committed.length, replica.log.lastVersion + 1);
   }
 
-  /** The arbitrator forgets all but what it wrote. */
+  /** Restarts the arbitrator from its persistent state. */
   restartArbitrator(): void {
     this.arbitrator = new ArbitratorCore(this.arbitrator.state, this.#options.core);
     this.isArbitratorUp = true;
   }
 
-  /** Takes the packet at `index` off the network and delivers it, if there is a way. */
+  /**
+   * Delivers the packet at `index` unless its link is cut. With `isCopy`, the packet also stays in
+   * the network.
+   */
   deliverAt(index: number, isCopy = false): void {
     const packet = this.network[index]!;
     if (!isCopy) this.network.splice(index, 1);
@@ -121,14 +126,14 @@ export class Model {
       this.replica(to).step({ kind: 'message', message: packet.message }, packet.entries);
   }
 
-  /** The packet at `index` is lost; of files the sender hears that. */
+  /** Drops the packet at `index`. The sender of a snapshot is notified. */
   dropAt(index: number): void {
     const [packet] = this.network.splice(index, 1);
     if (packet?.kind === 'files' && this.replica(packet.from).isUp)
       this.replica(packet.from).step({ kind: 'filesSent', to: packet.to, version: undefined });
   }
 
-  /** Delivers and persists until nothing moves; `trace` sees each packet before it goes. */
+  /** Persists and delivers until the network is empty. `trace` is called before each delivery. */
   stabilize(trace?: (packet: Packet) => void): void {
     for (let round = 0; round < 10_000; round++) {
       for (const replica of this.replicas.values()) if (replica.isUp) replica.persist();
@@ -165,7 +170,7 @@ export class Model {
       throw new Error(`${id}: ${output.acknowledged} acknowledged, ${output.commit} committed`);
   }
 
-  /** State machine safety: nobody ever commits anything else at a version. */
+  /** State Machine Safety: all replicas commit the same entry at each version. */
   #checkCommitted({ id, log }: ModelReplica, commit: number): void {
     for (let version = Math.max(log.firstVersion, 1); version <= commit; version++) {
       const entry = log.at(version);
@@ -177,7 +182,7 @@ export class Model {
     }
   }
 
-  /** Leader completeness: whoever is elected has everything committed. */
+  /** Leader Completeness: a new leader has every committed entry. */
   #checkComplete({ id, log }: ModelReplica): void {
     for (let version = log.firstVersion; version < this.committed.length; version++) {
       const agreed = this.committed[version];
@@ -187,7 +192,7 @@ export class Model {
     }
   }
 
-  /** Log matching: equal version and term, equal up to there. */
+  /** Log Matching: logs with the same term at a version are identical up to it. */
   checkLogs(): void {
     const all = [...this.replicas.values()];
     for (const a of all) for (const b of all) if (a.id < b.id) checkPair(a, b);

@@ -1,25 +1,26 @@
 /**
- * The commands of testdata/*.txt over a model: what a script says, what a reader sees.
+ * Runs the commands of testdata/*.txt on a model and prints the results.
  *
- *   cluster 1 2 3 [spares=4,5] [arbitrator] [told=true] [quorum=2] [bytes=n] [messages=n]   a new group, nobody leads;
- *                              told: what the hosts are told of an arbitrator
- *   tick 1 2 [times=n] [passed=n]   time passes for these (0: the arbitrator); passed: ticks at once, after a pause
- *   campaign 1                 ticks until 1 asks for pre-votes
- *   propose 1 a b c            writes, one by one
- *   persist 1                  1's log becomes durable
- *   deliver 2 [drop=3]         everything on the way to 2 arrives, but what comes from 3 is lost
- *   stabilize [quiet]          all logs become durable, all packets arrive, again and again
- *   cut 1 2 | cut 1>2 | heal   cables: 1 from all in the list and back, or one way
- *   lost 1 2                   1 notices that its connection to 2 broke
- *   crash 1 [lost=n] | boot 1  1 loses what is not durable, and the last n entries that were (a power cut, `walLevel 1`);
- *                              comes back; `boot 2 alone`: takes the group over, as an operator ordered
- *   wipe 1                     1 is down and gets a new, empty disk
- *   full 1 | room 1            1's disk takes no entries of the group's own; takes them again
- *   compact 1 [keep=n]         what is committed goes into 1's files
+ *   cluster 1 2 3 [spares=4,5] [arbitrator] [told=true] [quorum=2] [bytes=n] [messages=n]
+ *                              creates a group without a leader; told: the hosts' `hasArbitrator`
+ *   tick 1 2 [times=n] [passed=n]
+ *                              ticks these (0: the arbitrator); passed: ticks elapsed in a pause
+ *   campaign 1                 ticks until 1 requests pre-votes
+ *   propose 1 a b c            proposes the writes one by one
+ *   persist 1                  makes 1's log durable
+ *   deliver 2 [drop=3]         delivers all packets for 2, dropping those from 3
+ *   stabilize [quiet]          persists and delivers until the network is empty
+ *   cut 1 2 | cut 1>2 | heal   cuts 1 off from the listed replicas, or cuts one direction
+ *   lost 1 2                   notifies 1 that its connection to 2 broke
+ *   crash 1 [lost=n]           1 loses its non-durable entries and n more (a power failure)
+ *   boot 1 [alone]             restarts 1; alone: with a forced takeover
+ *   wipe 1                     gives 1, which is down, an empty disk
+ *   full 1 | room 1            1's disk refuses internal entries, or accepts them again
+ *   compact 1 [keep=n]         flushes 1's final entries and compacts its log
  *   change 1 addLearner=4 | promote=4 | remove=2 | arbitrator=true
  *   transfer 1 to=2
  *   status | log 1 | arbitrator
- *   reads 1 2                  whether these may answer reads
+ *   reads 1 2                  prints whether these may serve reads
  */
 import type { ScriptCommand } from '@tdnode/testkit';
 import type { Message } from '../src/messages/message.ts';
@@ -27,7 +28,7 @@ import { ARBITRATOR, type ConfigChange, type InSyncSet } from '../src/core/types
 import { Model } from './model.ts';
 import type { ModelReplica, Packet } from './model-replica.ts';
 
-/** A runner of one script. */
+/** Creates the command handler for one script. */
 export function scriptRunner(): (command: ScriptCommand) => string {
   let model = new Model({ voters: [1], core: { quorum: 1, applyOn: 'persisted' } });
   return (command) => {
@@ -190,7 +191,7 @@ function ends(packet: Packet): { readonly from: number; readonly to: number } {
   return packet.kind === 'message' ? packet.message : packet;
 }
 
-/** What is on the way. */
+/** Prints the packets in flight. */
 function packets(model: Model): string {
   return model.network.map(packetText).join('\n');
 }

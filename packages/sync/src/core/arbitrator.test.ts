@@ -3,7 +3,7 @@ import type { Message } from '../messages/message.ts';
 import { ArbitratorCore, type ArbitratorOutput, type ArbitratorState } from './arbitrator.ts';
 import { NOBODY } from './types.ts';
 
-/** In term 3, voted for 1, both in sync since version 7. */
+/** Term 3, voted for 1, with both replicas in sync in era 7. */
 const KNOWN: ArbitratorState = {
   term: 3,
   votedFor: 1,
@@ -65,7 +65,7 @@ test.each([
   expect(output.state).toEqual(isNew ? { ...KNOWN, term: 4, votedFor: 2 } : undefined);
 });
 
-test('while a master is heard, nobody else is helped, unless it handed over or its connection broke', () => {
+test('denies votes while a leader is live, unless it transfers leadership or its connection breaks', () => {
   const core = new ArbitratorCore(KNOWN, { electionTicks: 3 });
   answer(core, heartbeat(3));
   expect(isGranted(answer(core, vote(2)))).toBe(false);
@@ -94,14 +94,14 @@ test.each([
   expect(output.messages).toMatchObject([{ kind: 'inSyncAck', term, inSync: { members } }]);
 });
 
-test('its vote in the term of a master that speaks is spent', () => {
+test('counts accepting a leader as its vote in that term', () => {
   const core = new ArbitratorCore(KNOWN, { electionTicks: 1 });
   expect(answer(core, heartbeat(4)).state).toMatchObject({ term: 4, votedFor: 1 });
   core.step({ kind: 'tick' });
   expect(isGranted(answer(core, vote(2)))).toBe(false);
 });
 
-test('what does not change is not written again', () => {
+test('does not rewrite an unchanged state', () => {
   const core = new ArbitratorCore({ ...KNOWN, votedFor: NOBODY }, {});
   expect(answer(core, heartbeat(3)).state).toBeDefined();
   expect(answer(core, heartbeat(3)).state).toBeUndefined();

@@ -1,36 +1,29 @@
-/**
- * The arbitrator's part in one vgroup of two replicas: a voter that stores no data but remembers who has all
- * of it. docs/protocol/sync.md has the safety argument.
- *
- * Invariants: at most one vote a term; a vote only for a member of the in-sync set of the candidate's own era;
- * the set is changed only by the master of the term that it is in; term and epoch never fall.
- */
 import { assert } from '@tdnode/common';
 import type { Envelope } from '../messages/envelope.ts';
 import type { Message } from '../messages/message.ts';
 import type { Vote } from '../messages/vote.ts';
 import { ARBITRATOR, NOBODY, type HardState, type InSyncSet, type ReplicaId } from './types.ts';
 
-/** What the arbitrator keeps per vgroup, fsynced before any answer leaves. */
+/** The state that the arbitrator persists per vgroup. It is synced before any response is sent. */
 export interface ArbitratorState extends HardState {
-  /** Nobody in it: not told yet, nobody gets a vote. */
+  /** Empty until a leader has registered a set; no vote is granted until then. */
   readonly inSync: InSyncSet;
 }
 
-/** What the driver has to do, in this order. */
+/** The actions that the driver must perform, in field order. */
 export interface ArbitratorOutput {
-  /** Write and fsync before the messages leave. */
+  /** Must be written and synced before the messages are sent. */
   readonly state?: ArbitratorState;
   readonly messages: readonly Message[];
 }
 
-/** One event; `peerLost`: the connection to a replica broke (a hint, as for replicas). */
+/** An event for the arbitrator. `peerLost` is a hint that the connection to a replica broke. */
 export type ArbitratorInput =
   | { readonly kind: 'tick' }
   | { readonly kind: 'peerLost'; readonly peer: ReplicaId }
   | { readonly kind: 'message'; readonly message: Message };
 
-/** An arbitrator that was never asked about a vgroup. */
+/** The initial state for a vgroup that has never contacted the arbitrator. */
 export const NEW_ARBITRATOR_STATE: ArbitratorState = {
   term: 0,
   votedFor: NOBODY,
@@ -39,24 +32,34 @@ export const NEW_ARBITRATOR_STATE: ArbitratorState = {
 
 const ELECTION_TICKS = 10;
 
-/** See the head of this file. */
+/**
+ * The arbitrator's state machine for one two-replica vgroup: a voter that stores no data but
+ * records which replicas have every committed entry. See docs/protocol/sync.md for the safety
+ * argument.
+ *
+ * Invariants:
+ * - It grants at most one vote per term.
+ * - It votes only for a member of the in-sync set of the candidate's era.
+ * - Only the leader of its current term can change the set.
+ * - The term and the set's epoch never decrease.
+ */
 export class ArbitratorCore {
   readonly #electionTicks: number;
   #state: ArbitratorState;
   #saved: ArbitratorState;
   #master: ReplicaId = NOBODY;
-  /** Ticks since the master was heard. */
+  /** Ticks since the last message from the leader. */
   #silentTicks = 0;
   #messages: Message[] = [];
 
-  /** `electionTicks` as the replicas have it; 10. */
+  /** `electionTicks` must match the replicas' setting. Default: 10. */
   constructor(state: ArbitratorState, options: { readonly electionTicks?: number }) {
     this.#state = state;
     this.#saved = state;
     this.#electionTicks = options.electionTicks ?? ELECTION_TICKS;
   }
 
-  /** Takes one event. */
+  /** Processes one event and returns the resulting actions. */
   step(input: ArbitratorInput): ArbitratorOutput {
     this.#messages = [];
     if (input.kind === 'tick') this.#silentTicks++;
@@ -72,7 +75,7 @@ export class ArbitratorCore {
     return this.#state;
   }
 
-  /** Who was heard last as master; NOBODY. */
+  /** The last known leader, or NO_REPLICA. */
   get master(): ReplicaId {
     return this.#master;
   }
@@ -88,7 +91,10 @@ export class ArbitratorCore {
     }
   }
 
-  /** A master speaks, elected without our vote perhaps: its term is ours and our vote in it is spent. */
+  /**
+   * Adopts a leader's term. The leader may have been elected without the arbitrator's vote, so
+   * accepting it counts as the vote for that term.
+   */
   #hear({ from, term }: Envelope): void {
     const isNew = term > this.#state.term || this.#state.votedFor === NOBODY;
     if (isNew) this.#state = { ...this.#state, term, votedFor: from };
@@ -135,7 +141,8 @@ export class ArbitratorCore {
       this.#answerVote(message, isWelcome && message.term > this.#state.term);
       return;
     }
-    // A term is taken over only together with a vote: a replica that is not welcome cannot end a good one.
+    // Adopt a higher term only when granting the vote, so that an ineligible candidate cannot
+    // depose a healthy leader.
     if (isWelcome && message.term > this.#state.term) {
       this.#state = { ...this.#state, term: message.term, votedFor: message.from };
       this.#master = NOBODY;

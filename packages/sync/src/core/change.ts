@@ -1,12 +1,13 @@
 /**
- * Changes of the members and the handover of the mastership.
+ * Membership changes and leadership transfer.
  *
- * One voter at a time, and only when the last change and an entry of this term are final: then any majority
- * of the old config and any of the new have a replica in common. A change of the two voters that use the arbitrator
- * waits until the arbitrator knows only this master as in sync: then nobody else is elected with its help.
+ * Voters change one at a time, and only once the previous config and an entry of the current term
+ * are final, so any majority of the old config overlaps any majority of the new one. A change to a
+ * pair of voters that uses the arbitrator waits until the in-sync set contains only the leader, so
+ * the arbitrator cannot elect the other replica under the old config.
  *
- * An only voter hands over by giving its vote away, once the standby has everything. From that entry on it leads nobody
- * but the heir, and only until the heir has the entry too.
+ * A sole voter transfers leadership by writing a config that moves its vote to the standby, once
+ * the standby has the whole log. It then leads only until the standby has that entry too.
  */
 import { applyChange, holders, leavesArbitrator } from './config.ts';
 import { isAnswering } from './commit.ts';
@@ -21,7 +22,7 @@ import {
   type ReplicaId,
 } from './types.ts';
 
-/** Why `change` cannot be begun now. */
+/** Returns why `change` cannot start now, or undefined if it can. */
 function changeRefusal(
   state: CoreState,
   leading: MasterState,
@@ -46,8 +47,9 @@ function promotedBy(change: ConfigChange): ReplicaId | undefined {
 }
 
 /**
- * Whether enough of `config`'s voters follow for it to go on by itself. One that answers is not enough: its log may hold what this
- * master's lacks after a power cut of all, and then its copy is of no use.
+ * Whether a majority of `config`'s voters are responsive and streaming. Responsiveness alone is not
+ * enough: after all hosts lose power, a follower's log may have entries that the leader lacks, and
+ * its copy may be unusable.
  */
 function canServe(state: CoreState, leading: MasterState, config: Config): boolean {
   const following = config.voters.filter((id) => {
@@ -61,12 +63,12 @@ function canServe(state: CoreState, leading: MasterState, config: Config): boole
 function isUpToDate(state: CoreState, leading: MasterState, id: ReplicaId): boolean {
   const follower = leading.followers.get(id);
   if (follower?.progress !== 'stream' || !isAnswering(state, follower)) return false;
-  // While writes come in all the time nobody ever has everything: then it is enough to be close behind.
+  // Under continuous writes a follower is never fully caught up, so a small lag is enough.
   const isClose = follower.hasCaughtUp && follower.lagTicks <= state.settings.electionTicks;
   return follower.matched >= state.commit || isClose;
 }
 
-/** Begins a change, or says why not. */
+/** Starts a membership change, or sets `draft.refused`. */
 export function onChange(state: CoreState, leading: MasterState, change: ConfigChange): void {
   const reason = changeRefusal(state, leading, change);
   if (reason !== undefined) {
@@ -77,7 +79,9 @@ export function onChange(state: CoreState, leading: MasterState, change: ConfigC
   leading.waitingElapsed = 0;
 }
 
-/** Writes the change that waits as soon as it may; promotes a learner that has caught up. */
+/**
+ * Starts automatic promotions and demotions, and writes the pending change as soon as that is safe.
+ */
 export function settleChange(state: CoreState, leading: MasterState): void {
   if (leading.isWriting) return;
   promoteLearner(state, leading);
@@ -100,7 +104,9 @@ function writeConfig(state: CoreState, leading: MasterState, config: Config): vo
   (state.draft.write ??= []).push({ kind: 'config', config });
 }
 
-/** With two replicas the config follows what this host was told of an arbitrator. */
+/**
+ * In a group of two, starts a change that makes the config match this host's arbitrator setting.
+ */
 function followHost(state: CoreState, leading: MasterState): void {
   const { hasArbitrator } = state.settings;
   const config = currentConfig(state);
@@ -109,7 +115,10 @@ function followHost(state: CoreState, leading: MasterState): void {
     begin(state, leading, { kind: 'setArbitrator', isUsed: hasArbitrator });
 }
 
-/** Two voters whom no arbitrator helps need each other: the second one becomes the standby. */
+/**
+ * Without an arbitrator, each of two voters would depend on the other, so the follower is demoted
+ * to standby.
+ */
 function freeFromSecond(state: CoreState, leading: MasterState): void {
   const { voters, arbitrator } = currentConfig(state);
   if (voters.length !== 2 || arbitrator || state.settings.hasArbitrator === true) return;
@@ -122,7 +131,7 @@ function promoteLearner(state: CoreState, leading: MasterState): void {
     if (begin(state, leading, { kind: 'promote', id })) return;
 }
 
-/** Begins a change that nobody asked for, if it may begin now. */
+/** Starts an automatic change if it is allowed now. Returns whether it started. */
 function begin(state: CoreState, leading: MasterState, change: ConfigChange): boolean {
   if (changeRefusal(state, leading, change) !== undefined) return false;
   leading.waitingChange = change;
@@ -131,22 +140,26 @@ function begin(state: CoreState, leading: MasterState, change: ConfigChange): bo
 }
 
 /**
- * Gives a change up that the arbitrator has not allowed for an election timeout: whoever asked asks again. Begins the
- * change that the host wants.
+ * Abandons a change or a leadership transfer that has been pending for an election timeout; the
+ * requester must retry. Also reconciles the config with this host's arbitrator setting.
  */
 export function tickChange(state: CoreState, leading: MasterState): void {
   const { electionTicks, id } = state.settings;
   if (leading.waitingChange !== undefined && ++leading.waitingElapsed >= electionTicks)
     leading.waitingChange = undefined;
   if (leading.transferTo !== NOBODY) leading.transferElapsed++;
-  // A vote that was given away, or is on its way into the log, does not come back.
+  // A transfer cannot be abandoned once the config that gives up the vote is in the log or is being
+  // written.
   if (!currentConfig(state).voters.includes(id)) leading.transferTo = nearestVoter(state, leading);
   else if (leading.transferElapsed >= electionTicks && leading.writingConfig === undefined)
     leading.transferTo = NOBODY;
   followHost(state, leading);
 }
 
-/** To whom a master without a vote hands over: who answers and lacks the least. */
+/**
+ * Chooses the transfer target of a leader that is not a voter: the responsive voter with the
+ * highest match index.
+ */
 function nearestVoter(state: CoreState, { followers, transferTo }: MasterState): ReplicaId {
   let nearest = followers.get(transferTo);
   for (const id of currentConfig(state).voters) {
@@ -158,7 +171,7 @@ function nearestVoter(state: CoreState, { followers, transferTo }: MasterState):
   return nearest?.id ?? transferTo;
 }
 
-/** Begins to hand the mastership over: no more proposals, and the other gets what it lacks. */
+/** Starts a leadership transfer: proposals are refused while the target catches up. */
 export function onTransfer(state: CoreState, leading: MasterState, to: ReplicaId): void {
   const follower = leading.followers.get(to);
   const isHolder = holders(currentConfig(state)).includes(to);
@@ -168,14 +181,18 @@ export function onTransfer(state: CoreState, leading: MasterState, to: ReplicaId
   }
   leading.transferTo = to;
   leading.transferElapsed = 0;
-  // A vote that was given away does not come back: the heir first proves that its disk takes entries.
+  // Moving the vote is irreversible, so the standby must first prove that its disk accepts a new
+  // entry.
   if (currentConfig(state).standby === to && !leading.isWriting) {
     leading.isWriting = true;
     (state.draft.write ??= []).push({ kind: 'noop' });
   }
 }
 
-/** Once the receiver of a handover has everything it gets the vote, if it has none, and is told to campaign. */
+/**
+ * Once the transfer target has the whole log, moves the vote to it if it is the standby, and then
+ * sends it `timeoutNow`.
+ */
 export function settleTransfer(state: CoreState, leading: MasterState): void {
   const follower = leading.followers.get(leading.transferTo);
   if (follower === undefined || follower.matched < state.log.lastVersion) return;
@@ -186,7 +203,8 @@ export function settleTransfer(state: CoreState, leading: MasterState): void {
     if (!leading.isWriting && isCommitted) writeConfig(state, leading, next!);
     return;
   }
-  // Once each heartbeat would do; it campaigns in its own time and the term guard ends ours.
+  // Repeat on every `heartbeatTicks`-th tick. The target's higher term eventually makes this leader
+  // step down.
   if (leading.transferElapsed % state.settings.heartbeatTicks !== 0) return;
   leading.hasAbdicated = true;
   state.draft.messages.push({ kind: 'timeoutNow', ...envelope(state, follower.id) });

@@ -1,19 +1,25 @@
 /**
- * How far a master's log is agreed upon: commit, final, and what its clients may be told.
+ * Computes the leader's three marks.
  *
- * commit: held durably by a majority of the voters (with the arbitrator in use: by every replica that it counts,
- * or was asked to count, as in sync), and not below the first entry of this term, for only together with one of
- * this term is an older entry safe (the paper's figure 8). A group of one voter needs no such entry: nobody else
- * could have been elected without its vote.
+ * `commit` is the highest version persisted on a majority of the voters or, while the arbitrator is
+ * in use, on every replica that is or may become a member of the in-sync set. It advances only to
+ * an entry of the current term, because older entries are safe only together with one (figure 8 of
+ * the Raft paper). A sole voter needs no such entry, since no other replica can have been elected
+ * without its vote.
  *
- * final: the same rule on what is synced. A host that loses power forgets entries that it had only written, so Raft's proof holds
- * for this mark alone, and only it may reach files. Where every write is synced the two marks are equal.
+ * `final` applies the same rule to synced entries. A power failure loses entries that were only
+ * written, so Raft's safety proof holds for this mark alone, and only final entries may be flushed.
+ * If every write is synced, the two marks are equal.
  *
- * acknowledged: quorum 1: durable here, while all voters follow. Without one of them it is committed first: the next
- * one to go, in good order or not, must not leave what was promised on this replica alone. The same after a handover that
- * came to nothing: its heir may still be elected, and would not have it. quorum ≥ 2: durable in so many replicas *and*
- * committed, so that every later master has it. An only voter commits alone; metadata waits for its standby all the same,
- * as long as that follows.
+ * `acknowledged` is the highest version whose clients get a response:
+ * - With quorum 1, local persistence suffices while all voters are streaming. Otherwise the entry
+ *   must be committed, so that the next stop or crash cannot leave an acknowledged write on one
+ *   replica only. The same applies after `timeoutNow` was sent, because the target may still be
+ *   elected without the entry.
+ * - With quorum ≥ 2, the entry must be persisted on that many replicas and also committed, so that
+ *   every later leader has it.
+ * - With `majority` (metadata), the entry must be committed. A sole voter commits alone, but still
+ *   waits for a standby that keeps up.
  */
 import { holders, usesArbitrator } from './config.ts';
 import type { Follower } from './follower.ts';
@@ -21,10 +27,13 @@ import { effectiveQuorum, majority, versionHeldBy } from './quorum.ts';
 import { currentConfig, type CoreState, type MasterState } from './state.ts';
 import type { ReplicaId } from './types.ts';
 
-/** A follower that has not come forward for this many election timeouts is not waited for: its disk hangs. */
+/**
+ * The leader stops waiting for a follower that makes no progress for this many election timeouts,
+ * as when its disk hangs.
+ */
 export const STUCK_TIMEOUTS = 4;
 
-/** Moves commit, final, acknowledged and appliable as far as they may go. */
+/** Advances `commit`, `final`, `acknowledged` and `appliable` as far as the rules allow. */
 export function advanceCommit(state: CoreState, leading: MasterState): void {
   const commit = agreedOn(state, leading, heldBy);
   if (commit > state.commit) {
@@ -38,7 +47,10 @@ export function advanceCommit(state: CoreState, leading: MasterState): void {
   state.appliable = Math.max(state.appliable, state.commit, own);
 }
 
-/** The highest version that enough replicas have by the measure `has`; 0 while that is of an earlier term. */
+/**
+ * The highest version that a quorum has according to `has`, or 0 if it precedes the leader's term
+ * and there are several voters.
+ */
 function agreedOn(state: CoreState, leading: MasterState, has: typeof heldBy): number {
   const config = currentConfig(state);
   const { voters } = config;
@@ -46,12 +58,13 @@ function agreedOn(state: CoreState, leading: MasterState, has: typeof heldBy): n
   const held = usesArbitrator(config)
     ? Math.min(...leading.required.map(hasUpTo))
     : versionHeldBy(voters.map(hasUpTo), majority(voters.length));
-  // The master counts, always: what goes into its files is in its log.
+  // The quorum always includes the leader, so it never flushes an entry that its own log could
+  // lose.
   const agreed = Math.min(held, hasUpTo(state.settings.id));
   return agreed >= leading.termStart || voters.length === 1 ? agreed : 0;
 }
 
-/** The same for a replica that is alone: what it holds is agreed upon. */
+/** The fast path of `advanceCommit` for a single-replica group, where persisted means committed. */
 export function commitAlone(state: CoreState, leading: MasterState): void {
   const { persisted } = state;
   state.commit = persisted;
@@ -72,8 +85,9 @@ function syncedBy(state: CoreState, leading: MasterState, id: ReplicaId): number
 }
 
 /**
- * How many replicas, the master counted, have to hold a write and to answer. A master of two that the arbitrator helps may be
- * alone: commit waits until the arbitrator has struck the other one.
+ * The number of responsive replicas, including the leader, that a write needs. For `majority` with
+ * an arbitrator this is 1, because the commit itself waits until the other replica is removed from
+ * the in-sync set.
  */
 export function neededHolders(state: CoreState): number {
   const config = currentConfig(state);
@@ -92,13 +106,14 @@ function acknowledgeable(state: CoreState, leading: MasterState): number {
     return Math.min(versionHeldBy(held, quorum), state.commit);
   }
   if (leading.hasAbdicated) return state.commit;
-  // Going on alone waits until the arbitrator has struck the silent other from the in-sync set.
+  // Before acknowledging alone, wait until the arbitrator has removed the unresponsive replica from
+  // the in-sync set.
   if (usesArbitrator(config))
     return hasSilentRequired(state, leading) ? state.commit : state.persisted;
   return isFollowedByAll(state, leading, config.voters) ? state.persisted : state.commit;
 }
 
-/** Whether every other voter answers and gets the log as it is written. */
+/** Whether every other voter is responsive and streaming. */
 function isFollowedByAll(
   state: CoreState,
   leading: MasterState,
@@ -112,7 +127,10 @@ function isFollowedByAll(
   return true;
 }
 
-/** Metadata waits for a standby that follows; one that is silent, hangs or has to catch up first holds nobody up. */
+/**
+ * The standby's match index, which limits metadata acknowledgements. Infinity if there is no
+ * standby, or it is unresponsive, stuck or far behind.
+ */
 function heldByStandby(state: CoreState, { followers }: MasterState): number {
   const { standby } = currentConfig(state);
   const follower = standby === undefined ? undefined : followers.get(standby);
@@ -129,7 +147,10 @@ function hasSilentRequired(state: CoreState, leading: MasterState): boolean {
   return false;
 }
 
-/** Whether a follower answered within the election timeout and its connection is not known to be broken. */
+/**
+ * Whether a follower has responded within the election timeout and its connection is not known to
+ * be broken.
+ */
 export function isAnswering(state: CoreState, follower: Follower): boolean {
   return !follower.isLost && follower.silentTicks < state.settings.electionTicks;
 }

@@ -1,4 +1,6 @@
-/** The config that goes with files has to keep the arbitrator's era when the entry with which it began is gone. */
+/**
+ * Snapshot metadata must preserve the arbitrator's era after the entry that began it is compacted.
+ */
 import { expect, test } from 'vitest';
 import { ReplicaCore } from './core.ts';
 import type { ConfigAt, LogView } from './types.ts';
@@ -19,7 +21,7 @@ const pair = { voters: [1, 2], learners: [], arbitrator: true };
 const withLearner = { voters: [1, 2], learners: [3], arbitrator: true };
 const three = { voters: [1, 2, 3], learners: [], arbitrator: true };
 
-test('a config has the version of its era while the arbitrator is in use, else its own', () => {
+test('configAt returns the era as the version while the arbitrator is in use', () => {
   const core = coreWith([
     { version: 0, config: pair },
     { version: 4, config: withLearner },
@@ -30,7 +32,7 @@ test('a config has the version of its era while the arbitrator is in use, else i
   expect(core.configAt(9)).toEqual({ version: 6, config: three });
 });
 
-test('begun again from there, the era is the same', () => {
+test('a core restarted from that config has the same era', () => {
   const again = coreWith([
     coreWith([
       { version: 0, config: pair },

@@ -1,12 +1,15 @@
-/** A config as the payload of its log entry: docs/protocol/sync.md. */
+/** Encodes a config as the payload of a log entry. See docs/protocol/sync.md. */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import type { Config } from './types.ts';
 
-/** Bits of the byte behind the ids. */
+/** Bits of the flags byte. */
 const ARBITRATOR_USED = 1;
 const HAS_STANDBY = 2;
 
-/** Byte layout: count u8 and ids u32 of voters, the same of learners, flags u8, the standby's id u32 if there is one. */
+/**
+ * Writes the voters and the learners (each a u8 count and u32 ids), u8 flags, and the standby's u32
+ * id if there is one.
+ */
 export function encodeConfig(writer: ByteWriter, config: Config): void {
   const { voters, learners, arbitrator, standby } = config;
   for (const ids of [voters, learners]) {
@@ -17,7 +20,7 @@ export function encodeConfig(writer: ByteWriter, config: Config): void {
   if (standby !== undefined) writer.u32(standby);
 }
 
-/** The config written by `encodeConfig`; look at `reader.error` afterwards. */
+/** Reads a config written by `encodeConfig`. The caller must check `reader.error`. */
 export function decodeConfig(reader: ByteReader): Config {
   const voters = readIds(reader);
   const learners = readIds(reader);

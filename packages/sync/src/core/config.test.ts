@@ -62,7 +62,7 @@ test('the arbitrator votes with two voters only', () => {
   expect(electorate(config([1, 2]))).toEqual([1, 2]);
 });
 
-test('an era is a run of configs with the same two voters; a new one begins after any other', () => {
+test('an era is a run of configs with the same two voters, and any other config ends it', () => {
   const configs = [
     { version: 0, config: config([1, 2], [], true) },
     { version: 5, config: config([1, 2], [3], true) },

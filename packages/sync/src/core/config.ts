@@ -1,9 +1,10 @@
 /**
- * Configs and their changes: learner first, then one voter at a time; but what a single voter decides may follow it in
- * one step, as nobody could be elected without its vote. Pure values.
+ * Pure functions on configs. A new replica joins as a learner, and voters change one at a time. A
+ * sole voter may add several voters at once, because no replica can be elected under the old config
+ * without its vote.
  *
- * Invariants: ids are ascending and nowhere twice; a config in force has at least one voter, and one with a standby has
- * exactly one, and no arbitrator.
+ * Invariants: ids are ascending and unique. An active config has at least one voter. A config with
+ * a standby has exactly one voter and no arbitrator.
  */
 import {
   ARBITRATOR,
@@ -13,34 +14,38 @@ import {
   type ReplicaId,
 } from './types.ts';
 
-/** The arbitrator is asked while there are exactly two voters: with any other number a majority says more. */
+/**
+ * Whether the arbitrator takes part, which requires exactly two voters. Other group sizes use a
+ * plain majority.
+ */
 export function usesArbitrator(config: Config): boolean {
   return config.arbitrator && config.voters.length === 2;
 }
 
-/** Whose votes count. */
+/** The ids whose votes count: the voters, and the arbitrator if it takes part. */
 export function electorate(config: Config): readonly ReplicaId[] {
   return usesArbitrator(config) ? [...config.voters, ARBITRATOR] : config.voters;
 }
 
-/** Whose copies count for `quorum`: the voters, or the only voter and its standby. Ascending. */
+/** The replicas that count towards `quorum`, in ascending order. */
 export function holders({ voters, standby }: Config): readonly ReplicaId[] {
   return standby === undefined ? voters : ascending([...voters, standby]);
 }
 
-/** Everybody who gets the log. */
+/** All replicas that receive the log, including learners. */
 export function replicas(config: Config): readonly ReplicaId[] {
   return [...holders(config), ...config.learners];
 }
 
-/** Whether both ask the same two replicas and the arbitrator. */
+/** Whether both configs use the arbitrator with the same two voters. */
 function isSameEra(a: Config, b: Config): boolean {
   return usesArbitrator(a) && usesArbitrator(b) && a.voters.join() === b.voters.join();
 }
 
 /**
- * The version of the config with which the present use of the arbitrator by these two voters began; it tells
- * the in-sync set of this time from one that was left behind by an earlier. -1 when it is not in use.
+ * Returns the era: the version of the config from which the current two voters have used the
+ * arbitrator without interruption, or -1 if it is not in use. The era distinguishes the current
+ * in-sync set from a stale one.
  */
 export function arbitratorEra(configs: readonly ConfigAt[]): number {
   const last = configs.at(-1)!;
@@ -52,14 +57,15 @@ export function arbitratorEra(configs: readonly ConfigAt[]): number {
 }
 
 /**
- * Whether the arbitrator has to agree before one becomes the other: it is in use, and the next voters may decide without
- * one of the two. When it is only switched off, whatever the two elect or commit without it, both have.
+ * Whether a change needs the arbitrator's consent: it is in use and the voters change, so the next
+ * majority may exclude one of the two. Merely disabling it needs no consent, because every later
+ * election and commit involves both replicas.
  */
 export function leavesArbitrator(from: Config, to: Config): boolean {
   return usesArbitrator(from) && from.voters.join() !== to.voters.join();
 }
 
-/** The config after `change`; undefined when the change makes no sense with it. */
+/** Returns the config after `change`, or undefined if the change is invalid for it. */
 export function applyChange(config: Config, change: ConfigChange): Config | undefined {
   const { voters, learners, arbitrator, standby } = config;
   switch (change.kind) {
@@ -89,7 +95,10 @@ export function applyChange(config: Config, change: ConfigChange): Config | unde
   }
 }
 
-/** The second of two becomes the standby, unless an arbitrator helps; a third brings the standby its vote. */
+/**
+ * Without an arbitrator, the second replica becomes the standby. Otherwise the learner, and any
+ * standby, become voters.
+ */
 function promoted(config: Config, id: ReplicaId): Config {
   const { voters, arbitrator } = config;
   const learners = without(config.learners, id);

@@ -1,10 +1,3 @@
-/**
- * The replication core of one replica: Raft (Ongaro and Ousterhout; Ongaro's thesis for pre-vote, learners,
- * handover) with TDengine's names, as a state machine without sockets, files, timers or luck of its own.
- * docs/protocol/sync.md has the state table and the safety argument.
- *
- * This file is the face: one door for events, one term guard for all messages, one place that makes the Output.
- */
 import { assert } from '@tdnode/common';
 import type { Message } from '../messages/message.ts';
 import { onChange, onTransfer, settleTransfer } from './change.ts';
@@ -64,18 +57,25 @@ import {
   type Role,
 } from './types.ts';
 
-/** One replica's view of one peer, for `show vgroups` and for tests. */
+/** The leader's view of one follower, for `show vgroups` and tests. */
 export interface PeerView {
   readonly id: ReplicaId;
   readonly role: Role;
-  /** Durable and equal to the master's log up to here. */
+  /** The match index: the follower has persisted the leader's log up to this version. */
   readonly matched: number;
   readonly progress: 'probe' | 'stream' | 'files';
-  /** Payload bytes on the way. */
+  /** Payload bytes sent and not yet acknowledged. */
   readonly inFlightBytes: number;
 }
 
-/** See the head of this file. Everything readable here changes only in `step`. */
+/**
+ * The Raft state machine of one replica, with pre-vote, learners and leadership transfer from
+ * Ongaro's thesis. It has no sockets, files, timers or randomness: the driver passes each event to
+ * `step` and executes the returned `Output`. Its observable state changes only in `start` and
+ * `step`.
+ *
+ * See docs/protocol/sync.md for the state table and the safety argument.
+ */
 export class ReplicaCore {
   readonly #state: CoreState;
   readonly #takesOver: boolean;
@@ -87,7 +87,10 @@ export class ReplicaCore {
     this.#takesOver = start.takesOver === true;
   }
 
-  /** To be called once, first of all: a group of one replica is master at once. Contract as for `step`. */
+  /**
+   * Must be called once, before any `step`, and has the same contract. A single-replica group
+   * becomes leader immediately.
+   */
   start(): Output {
     const state = this.#state;
     state.draft = { messages: [] };
@@ -103,7 +106,10 @@ export class ReplicaCore {
     return this.#finish(undefined);
   }
 
-  /** Takes one event, says what to do. Throws only on a broken invariant: then the replica has to stop. */
+  /**
+   * Processes one event and returns the resulting actions. Throws only on a broken invariant, after
+   * which the replica must stop.
+   */
   step(input: Input): Output {
     const state = this.#state;
     state.draft = { messages: [] };
@@ -150,7 +156,7 @@ export class ReplicaCore {
         break;
       case 'appendFailed':
       case 'filesInstalled':
-        // Of the time before the election.
+        // Stale events from before this replica was elected.
         break;
     }
   }
@@ -168,7 +174,7 @@ export class ReplicaCore {
         if (this.#takePersisted(input)) onSlavePersisted(state);
         break;
       case 'wantFinal':
-        state.wanted = Math.max(state.wanted, input.version); // the next heartbeat's answer tells the master
+        state.wanted = Math.max(state.wanted, input.version); // reported to the leader in the next heartbeatAck
         break;
       case 'appendFailed':
         onAppendFailed(state);
@@ -191,7 +197,10 @@ export class ReplicaCore {
     }
   }
 
-  /** News of an entry that was cut meanwhile is no news. */
+  /**
+   * Records a `persisted` event. Returns false if it reports no progress or its entry has since
+   * been truncated.
+   */
   #takePersisted(input: Extract<Input, { kind: 'persisted' }>): boolean {
     const state = this.#state;
     const { log } = state;
@@ -204,7 +213,7 @@ export class ReplicaCore {
     return true;
   }
 
-  /** The common term guard; whoever passes it is in our term. */
+  /** Applies Raft's term rules to every message before dispatching it. */
   #onMessage(message: Message): void {
     const state = this.#state;
     assert(message.to === state.settings.id, 'a message reaches whom it is for');
@@ -214,7 +223,8 @@ export class ReplicaCore {
       return;
     }
     if (message.kind === 'vote') {
-      // Whoever hears a master neither moves on nor votes, or a replica that was cut off could end a good term.
+      // A replica with a live leader neither adopts the term nor votes, so that a rejoining replica
+      // cannot disrupt the group.
       const isUnwelcome = hearsMaster(state) && !message.isTransfer;
       if (message.term > state.term && isUnwelcome) {
         answerVote(state, message, false);
@@ -242,7 +252,7 @@ export class ReplicaCore {
     else becomeUnsynced(this.#state, message.term);
   }
 
-  /** A master of the past learns of the present. */
+  /** Responds to a leader of an older term with the current term, so that it steps down. */
   #onStale(message: Message): void {
     if (message.kind !== 'append' && message.kind !== 'heartbeat') return;
     const state = this.#state;
@@ -304,17 +314,20 @@ export class ReplicaCore {
       appliable: state.appliable,
       commit: state.commit,
     };
-    // Most steps order nothing, and are a thousand times cheaper than those that do.
+    // Skip the copy on the hot path: most steps produce only messages.
     if (hasOrders(draft)) Object.assign(output, draft);
     const isSaved = term === savedTerm && votedFor === savedVote;
-    // A lone replica's term is in its log; nobody else has to be able to rely on its votes.
+    // A single-replica group can recover its term from the log, and no peer relies on its vote.
     if (isSaved || (isAlone(state) && output.messages.length === 0)) return output;
     state.savedTerm = term;
     state.savedVote = votedFor;
     return { hardState: { term, votedFor }, ...output };
   }
 
-  /** Why a proposal would be refused now; undefined: write it to the log under `term`, then step `appended`. */
+  /**
+   * Returns why a proposal would be refused now. If undefined, the driver writes the proposal under
+   * `term` and then steps `appended`.
+   */
   refusal(): Refusal | undefined {
     const state = this.#state;
     const { leading } = state;
@@ -338,7 +351,7 @@ export class ReplicaCore {
     return this.#state.term;
   }
 
-  /** Who is thought to be master; NOBODY. */
+  /** The known leader, or NO_REPLICA. */
   get master(): ReplicaId {
     return this.#state.master;
   }
@@ -347,29 +360,32 @@ export class ReplicaCore {
     return this.#state.commit;
   }
 
-  /** Versions up to this one are synced by a majority and here. They are never cut, and may go into files. */
+  /**
+   * Versions up to this one are synced locally and on a majority. They are never truncated and may
+   * be flushed.
+   */
   get final(): number {
     return this.#state.final;
   }
 
-  /** What the core knows to be on this disk. */
+  /** The highest version that the driver has reported as synced. */
   get synced(): number {
     return this.#state.synced;
   }
 
-  /** The log is to be synced up to here as soon as it has these versions. */
+  /** The driver must sync the log up to this version as soon as the log has it. */
   get wanted(): number {
     return this.#state.wanted;
   }
 
-  /** The newest config in the log: in force, committed or not. */
+  /** The latest config in the log. It is in effect whether or not it is committed. */
   get config(): ConfigAt {
     return this.#state.configs.at(-1)!;
   }
 
   /**
-   * The config in force at `version`: goes with the files that end there, or stands where the log begins. While the
-   * arbitrator is in use its version is that of the era, which outlives the entry with which it began.
+   * Returns the config in effect at `version`, for snapshot metadata. While the arbitrator is in
+   * use, the returned version is the era, so that the era survives log compaction.
    */
   configAt(version: number): ConfigAt {
     const { configs } = this.#state;
@@ -380,8 +396,9 @@ export class ReplicaCore {
   }
 
   /**
-   * Whether files up to `version` (whose term is `term`) may take the log's place. Not when the log has that entry:
-   * what follows it may have been acknowledged. Ask right before the log is emptied.
+   * Whether a snapshot that ends at `version` and `term` may replace the log. It may not if the log
+   * has that entry, because later entries may have been acknowledged. Call this immediately before
+   * discarding the log.
    */
   wantsFiles(version: number, term: number): boolean {
     const { final, log, leading } = this.#state;
@@ -389,17 +406,23 @@ export class ReplicaCore {
     return version > log.lastVersion || log.termOf(version) !== term;
   }
 
-  /** Whether the group has this one replica, and it has all that the group needs. */
+  /** Whether this replica is the group's only member. */
   get isAlone(): boolean {
     return isAlone(this.#state);
   }
 
-  /** Whether reads up to `appliable` may be answered here: a master, or a slave that hears its master. */
+  /**
+   * Whether reads up to `appliable` may be served: on the leader, or on a caught-up follower with a
+   * live leader.
+   */
   get isReadable(): boolean {
     return this.role === 'master' || (this.role === 'slave' && hearsMaster(this.#state));
   }
 
-  /** The master still needs the log from this version on for followers that are online; else lastVersion + 1. */
+  /**
+   * The first version that a responsive follower still needs from the log, or lastVersion + 1.
+   * Followers that are receiving a snapshot do not count.
+   */
   get keepLogFrom(): number {
     const { leading, log } = this.#state;
     let from = log.lastVersion + 1;
@@ -410,7 +433,7 @@ export class ReplicaCore {
     return from;
   }
 
-  /** The master's view of the others; empty elsewhere. */
+  /** The leader's view of its followers. Empty on other replicas. */
   get peers(): readonly PeerView[] {
     const { leading } = this.#state;
     return [...(leading?.followers.values() ?? [])].map((follower) => ({
@@ -434,7 +457,10 @@ function hasOrders(draft: Draft): boolean {
   return (truncateAfter ?? append ?? write ?? files ?? refused ?? superseded) !== undefined;
 }
 
-/** The master is probably gone: others may be voted for at once, and luck spreads the campaigns over a few ticks. */
+/**
+ * Called when the connection to the leader breaks. Allows votes for other candidates immediately,
+ * and campaigns after a few ticks of jitter.
+ */
 function hurryElection(state: CoreState): void {
   const { electionTicks, heartbeatTicks } = state.settings;
   state.electionElapsed = electionTicks;

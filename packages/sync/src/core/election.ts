@@ -1,13 +1,14 @@
 /**
- * Elections: pre-vote, vote, and who may get one.
+ * Leader election with pre-vote.
  *
- * Sentences of the paper that hold here: a replica votes for at most one candidate in a term, first come first
- * served; it denies its vote when its own log is more up to date (the last term decides, then the length); a
- * replica that hears a master within the election timeout neither moves to a higher term nor grants a vote,
- * unless the master itself hands over.
+ * The rules are Raft's. A replica votes for at most one candidate per term, first come first
+ * served. It denies its vote if its own log is more up to date (by last term, then by length). A
+ * replica that has had a message from a leader within the election timeout neither adopts a
+ * candidate's term nor votes, except during a leadership transfer.
  *
- * An only voter could lead at once. It asks its standby first, for a few election timeouts: a power cut may have taken
- * the end of a log that was not synced, and the standby still has it. Then the standby leads until the voter has it too.
+ * A sole voter could lead immediately, but first waits a few election timeouts for its standby,
+ * which may have unsynced entries that the voter lost in a power failure. In that case the standby
+ * leads until the voter has them again.
  */
 import { arbitratorEra, electorate } from './config.ts';
 import { countVotes } from './quorum.ts';
@@ -23,13 +24,19 @@ import { ARBITRATOR, NOBODY, NO_IN_SYNC, type ReplicaId } from './types.ts';
 import type { Vote } from '../messages/vote.ts';
 import type { VoteAck } from '../messages/vote-ack.ts';
 
-/** Ticks that pass at once when a process was paused, or its thread was busy. */
+/**
+ * A tick that reports this many elapsed ticks means that the process was paused or its thread was
+ * blocked.
+ */
 const PAUSE_TICKS = 2;
 
-/** An only voter leads without having heard its standby after so many election timeouts. */
+/** A sole voter stops waiting for its standby after this many election timeouts. */
 const STANDBY_TIMEOUTS = 3;
 
-/** Time without a master's sign of life. Learners wait too, but never campaign. */
+/**
+ * Advances the election timer of a non-leader. On timeout the replica starts a pre-vote or, if it
+ * may not campaign, forgets its leader.
+ */
 export function tickElection(
   state: CoreState,
   { luck, passed }: { readonly luck: number; readonly passed: number },
@@ -37,13 +44,14 @@ export function tickElection(
   state.electionElapsed += passed;
   if (state.electionTimeout === 0)
     state.electionTimeout = state.electionBase + Math.floor(luck * state.electionSpread) + 1;
-  // It was this replica that was away: what its master said meanwhile has yet to be read.
+  // This replica was paused, so messages from the leader may still be waiting to be read.
   if (passed >= PAUSE_TICKS) {
     const patience = state.electionElapsed + 2 * state.settings.heartbeatTicks;
     state.electionTimeout = Math.max(state.electionTimeout, patience);
   }
   if (state.role === 'preCandidate') state.unheardTicks += passed;
-  // Votes that waited here for so long speak of the past: another may have been elected since, and deposed.
+  // Votes queued during a long pause are stale: another leader may have been elected, and even
+  // deposed, since.
   const isCampaigning = state.role === 'candidate' || state.role === 'preCandidate';
   if (isCampaigning && passed >= state.settings.electionTicks) {
     becomeUnsynced(state, state.term);
@@ -54,13 +62,18 @@ export function tickElection(
   else becomeUnsynced(state, state.term);
 }
 
-/** Asks whether a campaign would be won. */
+/**
+ * Starts a pre-vote, which tests whether an election would succeed without incrementing the term.
+ */
 export function preCampaign(state: CoreState): void {
   becomePreCandidate(state);
   if (!settleVotes(state)) askForVotes(state, state.term + 1);
 }
 
-/** Campaigns for real; `isTransfer`: the old master asked for it. */
+/**
+ * Starts an election in the next term. `isTransfer` means that the leader requested it with
+ * `timeoutNow`.
+ */
 export function campaign(state: CoreState, isTransfer: boolean): void {
   becomeCandidate(state, isTransfer);
   if (!settleVotes(state)) askForVotes(state, state.term);
@@ -85,7 +98,7 @@ function askForVotes(state: CoreState, term: number): void {
   }
 }
 
-/** The standby, while its only voter waits for its word. */
+/** Returns the standby while the sole voter is still waiting for its pre-vote response. */
 function awaitedStandby(state: CoreState): ReplicaId | undefined {
   const { standby } = currentConfig(state);
   const { electionTicks } = state.settings;
@@ -96,27 +109,30 @@ function awaitedStandby(state: CoreState): ReplicaId | undefined {
   return standby !== undefined && isWaiting && !state.votes.has(standby) ? standby : undefined;
 }
 
-/** Acts on the votes so far; true when the campaign went on to its next stage. */
+/** Counts the votes so far. Returns true if the replica advanced to candidate or leader. */
 function settleVotes(state: CoreState): boolean {
   if (awaitedStandby(state) !== undefined) return false;
   const result = countVotes(electorate(currentConfig(state)), state.votes);
-  // Lost: waits until its time is up, then tries again.
+  // After a lost vote, the replica retries at its next election timeout.
   if (result !== 'won') return false;
   if (state.role === 'preCandidate') campaign(state, false);
   else becomeMaster(state);
   return true;
 }
 
-/** Whether a master was heard so recently that no other is wanted. */
+/** Whether this replica is the leader or has had a message from it within the election timeout. */
 export function hearsMaster(state: CoreState): boolean {
   if (state.role === 'master') return true;
   return state.master !== NOBODY && state.electionElapsed < state.settings.electionTicks;
 }
 
 /**
- * A request for a vote, after the term guard. A learner votes too: the candidate's config may be the newer one. Who has more than the
- * candidate campaigns instead: after a power cut of all, clients were answered for that; and without a learner's vote, or what it
- * holds, the candidate may never win.
+ * Handles a vote request whose term has been checked. Learners vote too, because the candidate's
+ * config may be newer than theirs.
+ *
+ * A replica whose log is ahead of a pre-candidate's campaigns itself, even as a learner. After all
+ * hosts lose power its extra entries may have been acknowledged, and the candidate may be unable to
+ * win without its vote.
  */
 export function onVote(state: CoreState, message: Vote): void {
   if (message.isPreVote) {
@@ -143,8 +159,8 @@ export function onVote(state: CoreState, message: Vote): void {
 }
 
 /**
- * The answer to a vote; a granted pre-vote answers in the term that was asked for, a refused one at least in the asker's
- * own: it is no news of the past.
+ * Responds to a vote request. A granted pre-vote carries the proposed term. A rejected one carries
+ * at least the pre-candidate's current term, so that it is not dropped as stale.
  */
 export function answerVote(state: CoreState, message: Vote, isGranted: boolean): void {
   state.draft.messages.push({
@@ -158,27 +174,33 @@ export function answerVote(state: CoreState, message: Vote, isGranted: boolean):
   });
 }
 
-/** Whether this replica was made to learn and has learnt nothing: its vote would say nothing about any log. */
+/**
+ * Whether this is a learner with an empty log. It must not vote, because its vote says nothing
+ * about the candidate's log.
+ */
 function hasNoVoice({ role, log }: CoreState): boolean {
   return role === 'learner' && log.lastVersion === 0;
 }
 
-/** Election restriction: a candidate whose log lacks something of ours gets no vote. */
+/**
+ * The election restriction: whether the candidate's log is at least as up to date as this
+ * replica's.
+ */
 function isUpToDate(state: CoreState, { lastTerm, lastVersion }: Vote): boolean {
   const { log } = state;
   const ownTerm = log.termOf(log.lastVersion);
   return lastTerm > ownTerm || (lastTerm === ownTerm && lastVersion >= log.lastVersion);
 }
 
-/** The master hands over: this replica, which has everything, campaigns at once. */
+/** Handles `timeoutNow` from the leader by campaigning immediately, without a pre-vote. */
 export function onTimeoutNow(state: CoreState, from: ReplicaId): void {
   if (state.role === 'follower' && from === state.master) campaign(state, true);
 }
 
-/** A vote for a candidate or pre-candidate. */
+/** Handles a vote response on a candidate or pre-candidate. */
 export function onVoteAck(state: CoreState, message: VoteAck): void {
   if (message.isPreVote !== (state.role === 'preCandidate')) return;
-  // It will ask for our vote.
+  // The standby is ahead and will campaign itself, so keep waiting.
   if (message.isBehind && message.from === awaitedStandby(state)) return;
   if (message.isBehind && giveWay(state)) return;
   state.votes.set(message.from, message.isGranted);
@@ -187,8 +209,9 @@ export function onVoteAck(state: CoreState, message: VoteAck): void {
 }
 
 /**
- * Leaves the election to a replica that has more; true: it did. Once: that one may not reach a majority, or not be one of those
- * whom the arbitrator helps.
+ * Leaves the election to a replica with a more up-to-date log, and returns whether it did. This
+ * happens only once until a leader is accepted, because that replica may be unable to reach a
+ * majority or may not be in the in-sync set.
  */
 function giveWay(state: CoreState): boolean {
   if (state.role !== 'preCandidate' || state.hasGivenWay) return false;
@@ -197,7 +220,10 @@ function giveWay(state: CoreState): boolean {
   return true;
 }
 
-/** What the arbitrator says in our own term stays true until we change it: see docs/protocol/sync.md. */
+/**
+ * Keeps the in-sync set that came with the arbitrator's vote. Only the leader of this term can
+ * change it, so it stays valid.
+ */
 function rememberInSync(state: CoreState, message: VoteAck): void {
   const isArbitrator = message.from === ARBITRATOR;
   if (isArbitrator && message.isGranted && !message.isPreVote) state.voteInSync = message.inSync;

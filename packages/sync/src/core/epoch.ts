@@ -1,10 +1,11 @@
 /**
- * Epochs of a vgroup: they begin where an operator made what one replica has the truth, because the master's host is gone
- * for good (`taosd --take-over`). An epoch is the high part of the term; so every message, state file, log record and
- * report carries it, and the later epoch wins whatever elections there were in the earlier one.
+ * A new epoch begins with each forced takeover (`taosd --take-over`), in which an operator makes
+ * one replica authoritative because the leader's host is permanently lost. The epoch is the high
+ * part of the term, so every message, state file, log record and report carries it, and a later
+ * epoch wins however many elections the earlier one had.
  */
 
-/** Elections of one epoch: one a second for two years. Terms are u32: there are 64 epochs. */
+/** Enough for one election per second for two years. Terms are u32, which leaves 64 epochs. */
 const TERMS_PER_EPOCH = 2 ** 26;
 
 /** The epoch that a term belongs to; 0 for a vgroup that was never taken over. */

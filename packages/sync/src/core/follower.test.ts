@@ -4,7 +4,7 @@ import { Follower } from './follower.ts';
 
 const WINDOW = { bytesMax: 100, messagesMax: 3 };
 
-test('probe sends one and waits; accepted, it streams on', () => {
+test('probe sends one append and switches to stream once it is accepted', () => {
   const follower = new Follower(2, 8);
   expect(follower.mayStream(WINDOW)).toBe(false);
   follower.sent(7, 0);
@@ -13,7 +13,7 @@ test('probe sends one and waits; accepted, it streams on', () => {
   expect([follower.progress, follower.next, follower.matched]).toEqual(['stream', 8, 7]);
 });
 
-test('files end when the follower holds what the log begins behind', () => {
+test('the snapshot state ends when the follower reaches the start of the log', () => {
   const follower = new Follower(2, 1);
   follower.becomeFiles();
   expect(follower.mayStream(WINDOW)).toBe(false);
@@ -23,7 +23,7 @@ test('files end when the follower holds what the log begins behind', () => {
   expect([follower.progress, follower.next]).toEqual(['stream', 10]);
 });
 
-test('back to probe, what was on the way is forgotten', () => {
+test('returning to probe forgets the appends in flight', () => {
   const follower = new Follower(2, 1);
   follower.accepted(0, 1);
   follower.sent(4, 60);
@@ -31,7 +31,7 @@ test('back to probe, what was on the way is forgotten', () => {
   expect([follower.next, follower.inFlightBytes, follower.inFlightCount]).toEqual([1, 0, 0]);
 });
 
-test('the window holds whatever is sent and answered; one message may always go', () => {
+test('in-flight appends stay within the window, but one can always be sent', () => {
   const event = fc.oneof(
     fc.record({ kind: fc.constant('send' as const), bytes: fc.integer({ min: 1, max: 300 }) }),
     fc.record({ kind: fc.constant('ack' as const), ahead: fc.nat(4) }),

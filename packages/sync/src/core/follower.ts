@@ -1,61 +1,62 @@
-/**
- * The master's view of one follower: a little machine of its own.
- *
- *                    refused, lost or silent                     the log begins
- *        ┌──────────────────────────────────────────┐           behind `next`
- *        ▼                                          │     ┌──────────────────────▶ files ─┐
- *      probe ──────────── accepted ───────────▶ stream    │                               │
- *        │  one message at a time, then waits     many on the way, `next` runs ahead      │
- *        ├────────────────────────────────────────────────┘                               │
- *        ▲                 files sent, or sending them came to nothing                    │
- *        └────────────────────────────────────────────────────────────────────────────────┘
- *
- * Invariants: matched < next; in probe and files nothing is on the way but at most one probe; what is on the
- * way stays within the window (one message may always go, however long its entry).
- */
 import { assert } from '@tdnode/common';
 import type { ReplicaId } from './types.ts';
 
-/** An append on the way: its last version and the bytes of its payloads. */
+/** An unacknowledged append: its last version and payload size. */
 interface InFlight {
   readonly to: number;
   readonly bytes: number;
 }
 
-/** How much may be on the way to one follower. */
+/** Limits on the appends in flight to one follower. */
 export interface Window {
   readonly bytesMax: number;
   readonly messagesMax: number;
 }
 
-/** See the head of this file. */
+/**
+ * The leader's replication progress for one follower.
+ *
+ * | state | sends | next state |
+ * |---|---|---|
+ * | `probe` | one append at a time | `stream` once accepted |
+ * | `stream` | pipelined appends | `probe` after a rejection or loss |
+ * | `files` | a snapshot | `probe` when the transfer completes or fails |
+ *
+ * Either of the first two changes to `files` if the log starts after `next`.
+ *
+ * Invariants: `matched` < `next`. Outside `stream`, at most one probe is in flight. In-flight
+ * appends stay within the window, except that a single append may have any size.
+ */
 export class Follower {
   readonly id: ReplicaId;
   progress: 'probe' | 'stream' | 'files' = 'probe';
-  /** Durable there and equal to the master's log. */
+  /** Raft's matchIndex: the follower has persisted the leader's log up to this version. */
   matched = 0;
-  /** Of `matched`, what is on its disk. */
+  /** The part of `matched` that the follower has synced. */
   synced = 0;
-  /** First version of the next append. */
+  /** Raft's nextIndex: the first version of the next append. */
   next: number;
-  /** Probe: one is on the way, wait for its answer (or a heartbeat's). */
+  /** In `probe`, pauses sending until the follower responds to the probe or to a heartbeat. */
   isProbeSent = false;
-  /** It has answered this master. */
+  /** Whether the follower has responded in this term. */
   hasAnswered = false;
-  /** Ticks since it last answered in this term. */
+  /** Ticks since its last response in this term. */
   silentTicks = 0;
-  /** Ticks since it last came forward, while there is something to come forward to. */
+  /** Ticks for which it has been behind without making progress. */
   stuckTicks = 0;
-  /** For at least so many ticks it has lacked something of the master's log. */
+  /** A lower bound on its replication lag, in ticks. */
   lagTicks = 0;
-  /** It has had, once, everything that the master had shortly before. */
+  /** Whether it has ever reached `#mark`, a recent end of the leader's log. */
   hasCaughtUp = false;
-  /** The master's last version `#markTicks` ago; what comes in all the time does not hide how far behind it is. */
+  /**
+   * The leader's last version `#markTicks` ago. A fixed mark makes the lag measurable under
+   * continuous writes.
+   */
   #mark: number;
   #markTicks = 0;
-  /** Its connection broke and it has not answered since. */
+  /** Whether its connection broke and it has not responded since. */
   isLost = false;
-  /** The commit that it was last told. */
+  /** The commit index last sent to it. */
   commitSent = 0;
   finalSent = 0;
   #inFlight: InFlight[] = [];
@@ -67,7 +68,7 @@ export class Follower {
     this.#mark = next - 1;
   }
 
-  /** One tick: how long does it take to get what the master has? */
+  /** Updates `stuckTicks` and `lagTicks`. Called once per tick. */
   measureLag(lastVersion: number): void {
     this.stuckTicks = this.matched < lastVersion ? this.stuckTicks + 1 : 0;
     this.#markTicks++;
@@ -81,14 +82,14 @@ export class Follower {
     this.#markTicks = 0;
   }
 
-  /** It answered. */
+  /** Records a response from the follower. */
   heard(): void {
     this.hasAnswered = true;
     this.silentTicks = 0;
     this.isLost = false;
   }
 
-  /** Start over behind what it surely has. */
+  /** Restarts probing at `next` and forgets the appends in flight. */
   becomeProbe(next = this.matched + 1): void {
     assert(next >= 1, 'the first version is 1');
     this.progress = 'probe';
@@ -105,7 +106,10 @@ export class Follower {
     this.#clearInFlight();
   }
 
-  /** Durable and equal up to `version`. */
+  /**
+   * Records that the follower has persisted the log up to `version`. Switches to `stream` unless it
+   * still needs a snapshot to reach `firstVersion`.
+   */
   accepted(version: number, firstVersion: number): void {
     if (version > this.matched) {
       this.matched = version;
@@ -121,12 +125,12 @@ export class Follower {
     this.next = this.matched + 1;
   }
 
-  /** Its disk has everything up to `version`; to be called after `accepted`. */
+  /** Records that the follower has synced up to `version`. Must be called after `accepted`. */
   hasSynced(version: number): void {
     this.synced = Math.max(this.synced, Math.min(version, this.matched));
   }
 
-  /** Whether another append with entries may go now. */
+  /** Whether the follower is streaming and its window allows another append. */
   mayStream(window: Window): boolean {
     return (
       this.progress === 'stream' &&
@@ -135,12 +139,12 @@ export class Follower {
     );
   }
 
-  /** Bytes that the next append may carry. */
+  /** The bytes left in the window. */
   roomBytes(window: Window): number {
     return Math.max(0, window.bytesMax - this.#inFlightBytes);
   }
 
-  /** Entries up to `to` went out. */
+  /** Records an append that ends at version `to`. */
   sent(to: number, bytes: number): void {
     if (this.progress === 'stream') {
       this.#inFlight.push({ to, bytes });
@@ -151,7 +155,7 @@ export class Follower {
     }
   }
 
-  /** Appends on the way. */
+  /** The number of unacknowledged appends. */
   get inFlightCount(): number {
     return this.#inFlight.length;
   }

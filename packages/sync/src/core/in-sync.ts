@@ -1,10 +1,11 @@
 /**
- * The master's side of the in-sync set, with two voters and an arbitrator.
+ * The leader's management of the in-sync set, with two voters and an arbitrator.
  *
- * `required` is what commit waits for. Invariant: it contains every replica that the arbitrator counts as in sync
- * now or may count once what was asked arrives. So a replica that the arbitrator would help to become master has
- * every committed version. Growing, the master first requires, then asks; shrinking, it first asks, then no
- * longer requires. One question at a time, repeated with each heartbeat until answered.
+ * A commit waits for all `required` replicas. Invariant: `required` contains every replica that is
+ * in the arbitrator's set, or will be once the pending request arrives. Any replica that the
+ * arbitrator would vote for therefore has every committed version. To add a replica, the leader
+ * first requires it and then updates the arbitrator; to remove one, it does the reverse. One
+ * request is pending at a time, and is resent with each heartbeat until confirmed.
  */
 import { applyChange, arbitratorEra, leavesArbitrator, usesArbitrator } from './config.ts';
 import { STUCK_TIMEOUTS, isAnswering } from './commit.ts';
@@ -12,7 +13,10 @@ import { wantFinal } from './replicate.ts';
 import { currentConfig, envelope, type CoreState, type MasterState } from './state.ts';
 import { ARBITRATOR, type InSyncSet, type ReplicaId } from './types.ts';
 
-/** What the arbitrator said, in this master's term: true until this master changes it. */
+/**
+ * Records the set that the arbitrator reported in this term. It stays valid until this leader
+ * changes it.
+ */
 export function onArbitratorSays(leading: MasterState, said: InSyncSet): void {
   leading.arbitratorSilentTicks = 0;
   if (leading.registered !== undefined && said.epoch < leading.registered.epoch) return;
@@ -20,7 +24,10 @@ export function onArbitratorSays(leading: MasterState, said: InSyncSet): void {
   if (leading.asked !== undefined && said.epoch >= leading.asked.epoch) leading.asked = undefined;
 }
 
-/** Decides what commit waits for and what the arbitrator should know, and asks it. */
+/**
+ * Recomputes `required`, and sends the arbitrator a new in-sync set if the registered one is
+ * outdated.
+ */
 export function settleInSync(state: CoreState, leading: MasterState): void {
   const { voters } = currentConfig(state);
   const { registered } = leading;
@@ -30,7 +37,8 @@ export function settleInSync(state: CoreState, leading: MasterState): void {
     return;
   }
   const era = arbitratorEra(state.configs);
-  // Of a config that the arbitrator knows it was told when that was committed, though this master may not know it since its start.
+  // A set is registered only after its era's config is final, so a matching era proves that even to
+  // a leader that has just restarted.
   const isAgreed = era <= state.final || registered.era === era;
   if (leading.asked === undefined && isAgreed) {
     const wanted = wantedMembers(state, leading);
@@ -52,7 +60,7 @@ export function settleInSync(state: CoreState, leading: MasterState): void {
   );
 }
 
-/** Sends the open question (again). */
+/** Sends or resends the pending in-sync request. */
 export function askArbitrator(state: CoreState, { asked }: MasterState): void {
   if (asked === undefined) return;
   state.draft.messages.push({ kind: 'inSync', ...envelope(state, ARBITRATOR), inSync: asked });
@@ -71,17 +79,17 @@ function isWanted(state: CoreState, leading: MasterState, id: ReplicaId): boolea
   const { registered, termStart } = leading;
   const isIn = registered!.era === arbitratorEra(state.configs) && registered!.members.includes(id);
   if (isIn) return follower.stuckTicks < STUCK_TIMEOUTS * state.settings.electionTicks;
-  // All that any earlier master may have committed lies before this term's first entry.
+  // Everything that an earlier leader may have committed precedes this term's first entry.
   if (follower.matched < Math.max(state.commit, termStart)) return false;
-  // It may be elected without this master, so its disk must have all that is final.
+  // A member can be elected without this leader, so it must have synced every final entry.
   const needed = Math.max(state.final, termStart);
   if (follower.synced < needed) wantFinal(state, leading, needed);
   return follower.synced >= needed;
 }
 
 /**
- * A change waits, or is on its way into the log, that ends this use of the arbitrator: it may only know this master by
- * then, and until the end.
+ * Whether a pending or half-written config change ends the era. The in-sync set must then contain
+ * only the leader until the change is in the log.
  */
 function isLeaving(state: CoreState, { waitingChange, writingConfig }: MasterState): boolean {
   const config = currentConfig(state);
@@ -90,7 +98,7 @@ function isLeaving(state: CoreState, { waitingChange, writingConfig }: MasterSta
   return next !== undefined && leavesArbitrator(config, next);
 }
 
-/** Whether the arbitrator knows nobody but this master as in sync, and no other question is open. */
+/** Whether the registered set of this era contains only the leader, and no request is pending. */
 export function isSoleInSync(state: CoreState, { registered, asked }: MasterState): boolean {
   return (
     asked === undefined &&

@@ -1,6 +1,6 @@
 /**
- * Sentences of the paper (Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm"), each held
- * against one core and its messages. The numbers are the paper's sections.
+ * Checks rules from the Raft paper (Ongaro and Ousterhout, "In Search of an Understandable
+ * Consensus Algorithm") against a single core. The numbers in the titles are the paper's sections.
  */
 import { expect, test } from 'vitest';
 import type { Message } from '../messages/message.ts';
@@ -71,7 +71,7 @@ const step = (core: ReplicaCore, message: Message): Output =>
 const isGranted = ({ messages }: Output): boolean =>
   messages.some((message) => message.kind === 'voteAck' && message.isGranted);
 
-test('5.1: a stale term is rejected, and its sender told', () => {
+test('5.1: rejects a stale term and responds with the current one', () => {
   const output = step(coreOf([1, 1], 3), append(2, [2, 1], [2]));
   expect(output.append).toBeUndefined();
   expect(output.messages).toMatchObject([{ kind: 'heartbeatAck', term: 3 }]);
@@ -86,7 +86,7 @@ test('5.2: each server votes for at most one candidate in a term, first come fir
   expect(isGranted(step(core, vote(2, 2, [0, 0])))).toBe(true);
 });
 
-test('5.2: a vote is remembered over a restart', () => {
+test('5.2: a vote survives a restart', () => {
   expect(isGranted(step(coreOf([], 2, 2), vote(2, 3, [0, 0])))).toBe(false);
   expect(isGranted(step(coreOf([], 2, 2), vote(2, 2, [0, 0])))).toBe(true);
 });
@@ -104,7 +104,7 @@ test.each([
   },
 );
 
-/** Figure 7: what a follower may look like when the leader of term 8 comes to power. */
+/** Figure 7: the log of the new leader of term 8. The cases are its possible followers. */
 const LEADER = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
 
 test.each([
@@ -115,7 +115,7 @@ test.each([
   ['e', [1, 1, 1, 4, 4, 4, 4], undefined, false],
   ['f', [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3], undefined, false],
 ] as const)(
-  '5.3, figure 7 %s: an append behind 10/6 is accepted where the logs agree',
+  '5.3, figure 7 %s: accepts an append after version 10, term 6 only if the logs match',
   (_, terms, cut, fits) => {
     const output = step(coreOf(terms, 7), append(8, [10, 6], [8]));
     expect(output.truncateAfter).toBe(cut);
@@ -124,12 +124,12 @@ test.each([
     const [answer] = output.messages;
     expect(answer).toMatchObject({ kind: 'appendAck', isRefused: true, version: 10 });
     const hint = (answer as { readonly hintVersion: number }).hintVersion;
-    // Nothing above the hint is equal; sending from behind it on is enough.
+    // No entry above the hint matches, so the leader can skip them all.
     for (let v = hint + 1; v <= terms.length; v++) expect(terms[v - 1]).not.toBe(LEADER[v - 1]);
   },
 );
 
-test('5.3: what is there already is not written again; only a contradiction cuts', () => {
+test('5.3: does not rewrite existing entries, and truncates only on a conflict', () => {
   const same = step(coreOf([1, 1, 2], 2), append(2, [1, 1], [1]));
   expect([same.append, same.truncateAfter]).toEqual([undefined, undefined]);
   expect(same.messages).toMatchObject([{ kind: 'appendAck', version: 2, isRefused: false }]);
@@ -187,7 +187,7 @@ test('5.4.2, figure 8: an entry of an earlier term is not committed by counting 
   expect(master.core.commit).toBe(2);
 });
 
-test('6: a server that hears a leader disregards votes, unless the leader handed over', () => {
+test('6: a server with a live leader ignores vote requests, except during a transfer', () => {
   const core = coreOf([1], 1);
   step(core, append(1, [1, 1], []));
   expect(isGranted(step(core, vote(9, 3, [5, 5])))).toBe(false);
@@ -196,7 +196,7 @@ test('6: a server that hears a leader disregards votes, unless the leader handed
   expect(isGranted(step(core, handover))).toBe(true);
 });
 
-test('4.2.1 of the thesis: whoever was made to learn and has learnt nothing has no voice', () => {
+test('4.2.1 of the thesis: a learner with an empty log does not vote', () => {
   const config: Config = { voters: [2, 3], learners: [], arbitrator: false };
   const core = new ReplicaCore(
     {
@@ -212,13 +212,16 @@ test('4.2.1 of the thesis: whoever was made to learn and has learnt nothing has 
   expect(isGranted(step(core, { ...vote(2, 3, [9, 1]), isPreVote: true } as Message))).toBe(false);
 });
 
-/** Only files of release 0.1.0 come to this: they may hold what a power cut took from a majority. */
+/**
+ * This happens only with files of release 0.1.0, which may contain entries that a majority lost in
+ * a power failure.
+ */
 test.each([
   ['the entry after which others begin', [3, 2], [2, 2]],
   ['an entry among others', [1, 1], [2, 2, 2]],
   ['it, and has not got that far yet', [1, 1], [2]],
 ] as const)(
-  '5.4: what is final here is never cut: the copy is set aside when the master lacks %s',
+  '5.4: never truncates final entries, and is superseded if the leader lacks %s',
   (_, prev, terms) => {
     const core = coreOf([1, 1, 1, 1], 1, NOBODY, 3);
     const output = step(core, append(2, prev, terms));
@@ -229,7 +232,7 @@ test.each([
   },
 );
 
-test('5.3: nobody says of a new master that it has more than it has shown', () => {
+test('5.3: acknowledges final entries only as far as the new leader has sent them', () => {
   const core = coreOf([1, 1, 1, 1], 1, NOBODY, 3);
   const versions = [append(2, [1, 1], [1]), append(2, [2, 1], [1])].map((message) =>
     step(core, message).messages.map((answer) => 'version' in answer && answer.version),

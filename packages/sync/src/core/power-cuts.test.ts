@@ -1,6 +1,7 @@
 /**
- * Power cuts at `walLevel` 1, of one host and of all: they take committed entries from some and leave them with others.
- * Whatever they did, no replica's files are ever contradicted; once all are back there is a master, all agree, and with its end another one leads.
+ * Power failures at `walLevel` 1, on one host or all, which remove committed entries from some
+ * replicas only. No replica's flushed files may ever be contradicted. Once all hosts are back, the
+ * group must elect a leader, converge, and survive that leader's crash.
  */
 import { seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -18,7 +19,7 @@ const SHAPES: readonly ModelOptions[] = [
   { voters: [1, 2, 3, 4, 5], core: { quorum: 2, applyOn: 'persisted' } },
 ];
 
-/** One random event; the steps between the numbers are weights out of 1000. */
+/** Performs one random event. The gaps between the thresholds are weights out of 1000. */
 function randomEvent(model: Model, next: number): void {
   const { random } = model;
   const ids = [...model.replicas.keys()];
@@ -54,7 +55,10 @@ function randomEvent(model: Model, next: number): void {
   }
 }
 
-/** Runs until all members have what the master has; undefined: they do not come to that. */
+/**
+ * Runs until all members have committed the leader's log. Returns the leader, or undefined if they
+ * do not converge.
+ */
 function agree(model: Model): number | undefined {
   for (let round = 0; round < 400; round++) {
     model.tickAll();
@@ -83,7 +87,7 @@ function run(shape: ModelOptions, seed: number): void {
   const { voters, arbitrator } = model.replica(master!).core.config.config;
   if (voters.length > 2 || arbitrator) {
     for (let round = 0; round < 12; round++) {
-      model.tickAll(); // the arbitrator hears who is in sync
+      model.tickAll(); // lets the leader register the in-sync set
       model.stabilize();
     }
     model.master!.crash();
@@ -97,6 +101,6 @@ function run(shape: ModelOptions, seed: number): void {
     expect(superseded, `seed ${seed}`).toBeUndefined();
 }
 
-test(`${SHAPES.length * SEEDS} groups agree after power cuts`, () => {
+test(`${SHAPES.length * SEEDS} groups converge after power failures`, () => {
   for (const shape of SHAPES) for (let seed = 1; seed <= SEEDS; seed++) run(shape, seed);
 });

@@ -1,11 +1,11 @@
-/** The arithmetic against slow, obvious versions: all subsets, counted. */
+/** Compares the quorum arithmetic with brute-force enumeration of all subsets. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { countVotes, effectiveQuorum, majority, versionHeldBy } from './quorum.ts';
 
 const versions = fc.array(fc.nat(20), { minLength: 1, maxLength: 7 });
 
-/** The highest version v for which some subset of `count` replicas all hold v. */
+/** The highest version that all replicas in some subset of size `count` have. */
 function slowVersionHeldBy(matched: readonly number[], count: number): number {
   let best = 0;
   for (let subset = 0; subset < 1 << matched.length; subset++) {
@@ -15,7 +15,7 @@ function slowVersionHeldBy(matched: readonly number[], count: number): number {
   return best;
 }
 
-test('versionHeldBy is the best that any subset of that size holds', () => {
+test('quorumVersion is the highest version that any subset of that size has', () => {
   fc.assert(
     fc.property(versions, fc.integer({ min: 0, max: 8 }), (matched, count) => {
       expect(versionHeldBy(matched, count)).toBe(slowVersionHeldBy(matched, count));
@@ -23,18 +23,18 @@ test('versionHeldBy is the best that any subset of that size holds', () => {
   );
 });
 
-test('any two majorities have a replica in common, and nothing smaller does', () => {
+test('any two majorities overlap, and smaller sets need not', () => {
   for (let n = 1; n <= 9; n++) {
     expect(2 * majority(n)).toBeGreaterThan(n);
     expect(2 * (majority(n) - 1)).toBeLessThanOrEqual(n);
   }
 });
 
-test('majorities of configs that differ by one voter have a replica in common', () => {
+test('majorities of configs that differ by one voter overlap', () => {
   for (let n = 1; n <= 9; n++) expect(majority(n) + majority(n + 1)).toBeGreaterThan(n + 1);
 });
 
-test('a vote is won, lost or pending as all ways in which it may go on say', () => {
+test('a vote is won or lost only if all remaining outcomes agree', () => {
   const vote = fc.constantFrom(true, false, undefined);
   fc.assert(
     fc.property(fc.array(vote, { minLength: 1, maxLength: 6 }), (cast) => {
@@ -61,6 +61,6 @@ test.each([
   [0, 2, 1],
   ['majority', 3, 2],
   ['majority', 4, 3],
-] as const)('quorum %s of %i voters asks for %i', (quorum, voters, expected) => {
+] as const)('quorum %s of %i voters requires %i', (quorum, voters, expected) => {
   expect(effectiveQuorum(quorum, voters)).toBe(expected);
 });

@@ -1,14 +1,14 @@
-/**
- * Arithmetic of agreement: only numbers, no messages. The tests hold every function against a slow, obvious one.
- */
+/** Quorum arithmetic. The tests compare it with brute-force implementations. */
 import type { ReplicaId } from './types.ts';
 
-/** How many of `count` are more than half. */
+/** The smallest number that is more than half of `count`. */
 export function majority(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** The highest version that at least `count` of the replicas hold; `matched` has one entry a replica. */
+/**
+ * The highest version that at least `count` replicas have. `matched` has one element per replica.
+ */
 export function versionHeldBy(matched: readonly number[], count: number): number {
   if (count < 1 || count > matched.length) return 0;
   if (matched.length === 1) return matched[0]!;
@@ -18,7 +18,7 @@ export function versionHeldBy(matched: readonly number[], count: number): number
 /** The outcome of a vote so far. */
 export type VoteResult = 'won' | 'lost' | 'pending';
 
-/** Counts `votes` (true: granted) of `electorate`; votes of others do not count. */
+/** Counts the `votes` (true if granted) of the `electorate`. Other votes are ignored. */
 export function countVotes(
   electorate: readonly ReplicaId[],
   votes: ReadonlyMap<ReplicaId, boolean>,
@@ -35,7 +35,10 @@ export function countVotes(
   return electorate.length - refused < needed ? 'lost' : 'pending';
 }
 
-/** How many replicas have to hold a version before its client is answered: never more than there are. */
+/**
+ * The number of replicas that must have a version before it is acknowledged, capped at
+ * `voterCount`.
+ */
 export function effectiveQuorum(quorum: number | 'majority', voterCount: number): number {
   if (quorum === 'majority') return majority(voterCount);
   return Math.max(1, Math.min(quorum, voterCount));

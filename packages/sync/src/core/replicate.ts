@@ -1,16 +1,19 @@
-/** What the master sends to its followers, within their windows. */
+/** Sends the leader's appends and heartbeats, within each follower's window. */
 import type { TermRun } from '../messages/append.ts';
 import { usesArbitrator } from './config.ts';
 import type { Follower } from './follower.ts';
 import { currentConfig, envelope, type CoreState, type MasterState } from './state.ts';
 import { ARBITRATOR } from './types.ts';
 
-/** Sends every follower what it may have now. */
+/** Calls `sendAppends` for every follower. */
 export function sendAll(state: CoreState, leading: MasterState): void {
   for (const follower of leading.followers.values()) sendAppends(state, leading, follower);
 }
 
-/** Appends for one follower, until it has all or its window is full; asks for files when the log is too short. */
+/**
+ * Sends appends until the follower has everything or its window is full. Requests a snapshot if the
+ * log starts too late for it.
+ */
 export function sendAppends(state: CoreState, leading: MasterState, follower: Follower): void {
   if (follower.progress === 'files' || follower.isProbeSent) return;
   if (follower.next < state.log.firstVersion) {
@@ -23,7 +26,7 @@ export function sendAppends(state: CoreState, leading: MasterState, follower: Fo
   }
   while (follower.next <= sendLimit(state, leading) && follower.mayStream(state.settings))
     sendOne(state, leading, follower);
-  // Followers learn the commit from the next append; when none is coming, from a heartbeat.
+  // Appends carry the commit and final marks. If none is in flight, send new marks in a heartbeat.
   const hasNews = follower.commitSent < state.commit || follower.finalSent < state.final;
   if (follower.inFlightCount === 0 && hasNews) sendHeartbeat(state, follower);
 }
@@ -37,13 +40,16 @@ export function wantFinal(state: CoreState, leading: MasterState, version: numbe
     if (follower.synced < wanted) sendHeartbeat(state, follower);
 }
 
-/** Has the driver send files to a follower that the log cannot help. */
+/** Asks the driver to send a snapshot to a follower that cannot catch up from the log. */
 function askForFiles(state: CoreState, follower: Follower): void {
   follower.becomeFiles();
   (state.draft.files ??= []).push(follower.id);
 }
 
-/** A config entry leaves only when it is durable here: its master never forgets that it holds. */
+/**
+ * The last version that may be sent. A config entry is sent only once it is durable locally, so the
+ * leader cannot lose a config that others already use.
+ */
 function sendLimit({ log, persisted }: CoreState, { unsentConfig }: MasterState): number {
   return unsentConfig > persisted ? unsentConfig - 1 : log.lastVersion;
 }
@@ -75,7 +81,9 @@ function sendOne(state: CoreState, leading: MasterState, follower: Follower): vo
   follower.sent(to, bytes);
 }
 
-/** Terms of [from, to] as runs. Nearly always all are of one term: then two look-ups tell. */
+/**
+ * Run-length encodes the terms of [from, to]. The usual case of a single term takes two lookups.
+ */
 function termRuns({ log }: CoreState, from: number, to: number): readonly TermRun[] {
   if (to < from) return [];
   const runs: TermRun[] = [{ version: from, term: log.termOf(from) }];
@@ -87,7 +95,7 @@ function termRuns({ log }: CoreState, from: number, to: number): readonly TermRu
   return runs;
 }
 
-/** A sign of life for every follower and the arbitrator. */
+/** Sends a heartbeat to every follower, and to the arbitrator if it is in use. */
 export function sendHeartbeats(state: CoreState, leading: MasterState): void {
   for (const follower of leading.followers.values()) sendHeartbeat(state, follower);
   if (!usesArbitrator(currentConfig(state))) return;

@@ -1,19 +1,20 @@
 /**
- * The doors from role to role: nothing else changes role, term, vote or master. Each asserts where it comes from.
+ * Role transitions. Each function asserts its preconditions.
  *
  * | from | event | to |
  * |---|---|---|
- * | any | a higher term | slave of its master if that spoke, else unsynced |
- * | slave | master silent | pre-candidate (keeps its term) |
- * | pre-candidate | a majority would vote for it | candidate (next term, votes for itself) |
- * | candidate | a majority votes for it | master |
- * | candidate, pre-candidate | a master of this term speaks | slave |
- * | candidate, pre-candidate | time is up | pre-candidate again |
- * | slave, learner | a pre-candidate asks that has less | pre-candidate |
- * | pre-candidate | another has more, for the first time | unsynced |
- * | master | no majority answered for an election timeout | unsynced |
+ * | any | higher term | follower; unsynced unless the sender is the leader |
+ * | follower | election timeout | pre-candidate, same term |
+ * | pre-candidate | a majority grants its pre-vote | candidate, next term |
+ * | candidate | a majority grants its vote | leader |
+ * | (pre-)candidate | message from this term's leader | follower |
+ * | (pre-)candidate | election timeout | pre-candidate |
+ * | follower, learner | pre-vote request with an older log | pre-candidate |
+ * | pre-candidate | first learns of a newer log | unsynced |
+ * | leader | no majority responds for an election timeout | unsynced |
  *
- * A master may be without a vote: then it brings the voters what they lack, takes no writes, and hands over.
+ * A leader may be a non-voter. It then accepts no writes, brings the voters up to date and
+ * transfers leadership.
  */
 import { assert } from '@tdnode/common';
 import { firstTermOfNextEpoch } from './epoch.ts';
@@ -27,7 +28,7 @@ import {
 } from './state.ts';
 import { NOBODY, type ReplicaId } from './types.ts';
 
-/** A follower or learner of nobody known, in `term`. */
+/** Becomes a follower or learner without a known leader, in `term`. */
 export function becomeUnsynced(state: CoreState, term: number): void {
   assert(term >= state.term, 'terms never fall');
   if (term > state.term) {
@@ -37,7 +38,7 @@ export function becomeUnsynced(state: CoreState, term: number): void {
   follow(state, NOBODY);
 }
 
-/** A follower or learner of `master`. */
+/** Becomes a follower or learner of `leader`, and resets the election timer. */
 export function becomeSlave(state: CoreState, term: number, master: ReplicaId): void {
   assert(term >= state.term, 'terms never fall');
   if (term === state.term && state.master === master && state.role !== 'master') {
@@ -50,7 +51,8 @@ export function becomeSlave(state: CoreState, term: number, master: ReplicaId): 
   );
   if (term > state.term) state.votedFor = NOBODY;
   state.term = term;
-  // Counted as a vote, so that a replica that comes back without its vote cannot help a second master.
+  // Accepting a leader counts as a vote, so a replica that lost its stored vote cannot elect a
+  // second leader in this term.
   if (state.votedFor === NOBODY) state.votedFor = master;
   state.unheardTicks = 0;
   state.hasGivenWay = false;
@@ -58,8 +60,9 @@ export function becomeSlave(state: CoreState, term: number, master: ReplicaId): 
 }
 
 /**
- * Whether this replica campaigns without being asked: a voter does; and who wrote that its only vote is another's now, and
- * does not know whether that one has heard of it.
+ * Whether this replica campaigns on an election timeout. Voters do. So does a former sole voter
+ * while the config that moved its vote is not final, because the new voter may not have received
+ * it.
  */
 export function mayCampaign(state: CoreState): boolean {
   const { configs, settings, final } = state;
@@ -69,7 +72,7 @@ export function mayCampaign(state: CoreState): boolean {
   return version > final && before?.length === 1 && before[0] === settings.id;
 }
 
-/** Asks around whether an election would be won, without disturbing anybody. */
+/** Becomes a pre-candidate, without changing the term. */
 export function becomePreCandidate(state: CoreState): void {
   assert(state.role !== 'master', 'a master does not campaign');
   leaveRole(state);
@@ -78,7 +81,7 @@ export function becomePreCandidate(state: CoreState): void {
   resetElection(state, 2 * state.settings.heartbeatTicks, state.settings.electionTicks);
 }
 
-/** Takes the next term and votes for itself. */
+/** Increments the term and votes for itself. */
 export function becomeCandidate(state: CoreState, isTransfer: boolean): void {
   assert(state.role !== 'master', 'a master does not campaign');
   leaveRole(state);
@@ -90,7 +93,7 @@ export function becomeCandidate(state: CoreState, isTransfer: boolean): void {
   resetElection(state, 2 * state.settings.heartbeatTicks, state.settings.electionTicks);
 }
 
-/** Begins to lead: nobody's log is known yet. */
+/** Becomes leader, with every follower in the `probe` state. */
 export function becomeMaster(state: CoreState): void {
   assert(state.role === 'candidate' || isAlone(state), 'a master was elected, or is alone');
   const { log, voteInSync } = state;
@@ -127,7 +130,10 @@ export function becomeMaster(state: CoreState): void {
   }
 }
 
-/** Begins an epoch of its own: the only member, and all that it has is committed. */
+/**
+ * Performs a forced takeover: starts a new epoch as the only member, which commits the whole local
+ * log.
+ */
 export function takeOver(state: CoreState): void {
   const { log, settings } = state;
   const config = { voters: [settings.id], learners: [], arbitrator: false };
@@ -140,7 +146,7 @@ export function takeOver(state: CoreState): void {
   state.draft.write = [{ kind: 'config', config }];
 }
 
-/** Brings the role and the followers in line with the config in force. */
+/** Updates the role and the leader's follower list to match the current config. */
 export function adoptConfig(state: CoreState): void {
   const { voters } = currentConfig(state);
   const isVoter = voters.includes(state.settings.id);
@@ -165,11 +171,12 @@ export function adoptConfig(state: CoreState): void {
       leading.followers.set(id, new Follower(id, state.log.lastVersion + 1));
   }
   leading.required = voters;
-  // An heir that was removed takes nothing over; alone nobody counts the time after which a handover is given up.
+  // Cancel a transfer to a removed replica here: a single-replica group does not tick, so it would
+  // never time out.
   if (isVoter && !leading.followers.has(leading.transferTo)) leading.transferTo = NOBODY;
 }
 
-/** Begins to wait anew: for `base` ticks and, by luck, up to `spread` more. */
+/** Restarts the election timer with a timeout of `base` ticks plus a random 1 to `spread` ticks. */
 export function resetElection(state: CoreState, base: number, spread: number): void {
   state.electionElapsed = 0;
   state.electionTimeout = 0;

@@ -1,6 +1,6 @@
 /**
- * Scenarios as text: testdata/*.txt. With SYNC_REWRITE=1 the files take today's answers; their difference is the
- * change of behaviour.
+ * Runs the scenarios in testdata/*.txt. SYNC_REWRITE=1 rewrites their expected output, so that the
+ * diff shows the change in behaviour.
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { rewriteScript, runScript } from '@tdnode/testkit';

@@ -1,7 +1,8 @@
 /**
- * Random schedules of several cores: packets are lost, doubled and reordered, replicas crash and lose what was not
- * durable, disks fill up, cables are cut one way or both, members change, the mastership moves. The model's checkers
- * look after every step; at the end everything heals and has to agree. The seed of a failure is in the message.
+ * Random schedules over several cores, with lost, duplicated and reordered packets, crashes, full
+ * disks, one-way and two-way partitions, membership changes and leadership transfers. The model
+ * checks its invariants after every step, and the group must converge once the faults end. A
+ * failure reports its seed.
  */
 import { seededRandom } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -25,7 +26,7 @@ const SHAPES: readonly ModelOptions[] = [
   },
 ];
 
-/** One random event; the steps between the numbers are weights out of 1000. */
+/** Performs one random event. The gaps between the thresholds are weights out of 1000. */
 function randomEvent(model: Model, next: number): void {
   const { random } = model;
   const pick = <T>(list: readonly T[]): T => list[Math.floor(random.next() * list.length)]!;
@@ -43,7 +44,7 @@ function randomEvent(model: Model, next: number): void {
     model.tick(id);
   } else if (luck < 920) {
     const writer = random.next() < 0.9 ? model.master : replica.isUp ? replica : undefined;
-    // A full disk rarely has room for a client's entry when it had none for the group's own.
+    // A disk that refused an internal entry only rarely accepts a client's.
     if (writer?.isFull !== true || random.next() < 0.1) writer?.propose(`w${next}`);
   } else if (luck < 935) {
     if (replica.isUp) replica.compact(Math.floor(random.next() * 4));
@@ -71,7 +72,7 @@ function randomEvent(model: Model, next: number): void {
   }
 }
 
-/** The way to one other is cut, perhaps the way back too. */
+/** Cuts the link to one peer, in one or both directions. */
 function cutOne(model: Model, id: number, to: number): void {
   model.cut.add(`${id}>${to}`);
   if (model.random.next() < 0.5) model.cut.add(`${to}>${id}`);
@@ -79,7 +80,7 @@ function cutOne(model: Model, id: number, to: number): void {
   if (replica.isUp) replica.step({ kind: 'peerLost', peer: to });
 }
 
-/** A host's cable is pulled; perhaps the others notice at once. While it is alone, its clients write on. */
+/** Isolates a host, with or without `peerLost` events, and proposes a write on it. */
 function isolate(model: Model, id: number): void {
   const isNoticed = model.random.next() < 0.5;
   const replica = model.replica(id);
@@ -96,7 +97,9 @@ function isolate(model: Model, id: number): void {
     replica.persist();
 }
 
-/** One packet goes, mostly in order (else nothing would ever come together); some are lost, some come twice. */
+/**
+ * Delivers, drops or duplicates one packet. Most are in order, or the group would make no progress.
+ */
 function deliverOne(model: Model): void {
   const { random, network } = model;
   if (network.length === 0) return;
@@ -106,7 +109,7 @@ function deliverOne(model: Model): void {
   else model.deliverAt(at, fate < 0.06);
 }
 
-/** Faults end: within a few seconds of ticks there is a master, and its members have what it has. */
+/** Ends all faults, and checks that a leader emerges and all members catch up. */
 function heal(model: Model): void {
   model.cut.clear();
   model.isArbitratorUp = true;
@@ -135,7 +138,7 @@ function heal(model: Model): void {
 }
 
 function simulate(options: ModelOptions, seed: number): number {
-  // Short timeouts: campaigns meet more often.
+  // Short timeouts make elections collide more often.
   const core = { electionTicks: 6, ...options.core };
   const model = new Model({ ...options, core }, seededRandom(seed));
   for (let i = 0; i < EVENTS; i++) {

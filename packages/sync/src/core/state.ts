@@ -1,9 +1,10 @@
 /**
- * The state of one replica's core, and the output that a step is building. Functions in the other files of
- * this folder work on it; `roles.ts` alone changes `role`, `term`, `votedFor` and `master`.
+ * The state of one replica's core, and the output of the current step. The other files in this
+ * folder operate on it; role transitions are in `roles.ts`.
  *
- * Invariants: final ≤ commit ≤ persisted ≤ log.lastVersion on a voter that ever matched; final and term never fall;
- * `configs` is ascending by version, its first is in force where the log begins.
+ * Invariants: final ≤ commit ≤ persisted ≤ log.lastVersion on a voter whose log has ever matched a
+ * leader's. `final` and `term` never decrease. `configs` is sorted by version, and its first
+ * element is in effect at the start of the log.
  */
 import type { Message } from '../messages/message.ts';
 import { replicas } from './config.ts';
@@ -24,7 +25,7 @@ import {
   type ReplicaId,
 } from './types.ts';
 
-/** The options with their defaults in. */
+/** `CoreOptions` with defaults applied. */
 export interface Settings extends Window {
   readonly id: ReplicaId;
   /** Changed by `alter database`. */
@@ -37,7 +38,7 @@ export interface Settings extends Window {
   readonly hasArbitrator: boolean | undefined;
 }
 
-/** An Output while it is built. */
+/** The `Output` under construction. */
 export interface Draft {
   messages: Message[];
   superseded?: string;
@@ -48,35 +49,49 @@ export interface Draft {
   refused?: Refusal;
 }
 
-/** What only a master has; made anew with every mastership. */
+/** Raft's volatile leader state, created anew for each term in which the replica leads. */
 export interface MasterState {
   readonly followers: Map<ReplicaId, Follower>;
-  /** Version of the first entry of this term: what is below counts as committed only together with it. */
+  /**
+   * The version of this term's first entry. Earlier entries are committed only together with it.
+   */
   readonly termStart: number;
   heartbeatElapsed: number;
-  /** Ticks since the arbitrator answered. */
+  /** Ticks since the arbitrator's last response. */
   arbitratorSilentTicks: number;
   acknowledged: number;
-  /** A noop or config was asked for by Output.write and has not been reported as appended: a full disk makes it wait. */
+  /**
+   * Whether an entry requested through `Output.write` has not been appended yet, as when the disk
+   * is full.
+   */
   isWriting: boolean;
-  /** That config. Whatever was found before it was asked for must stay true until it is appended. */
+  /** The config being written, if any. Its preconditions must hold until it is appended. */
   writingConfig: Config | undefined;
-  /** A version that may not leave before it is persisted: the newest config entry. */
+  /** The version of the latest config entry, which must not be sent before it is persisted. */
   unsentConfig: number;
   transferTo: ReplicaId;
   transferElapsed: number;
-  /** Somebody was told to campaign, and may do so at any time: whoever votes for it does not ask whether we are here. */
+  /**
+   * Whether `timeoutNow` was sent in this term. The target may then be elected at any time, because
+   * voters ignore a live leader during a transfer.
+   */
   hasAbdicated: boolean;
-  /** A change that waits until the arbitrator knows only this master as in sync. */
+  /**
+   * A change that is accepted but not yet written. It may have to wait until the in-sync set
+   * contains only the leader.
+   */
   waitingChange: ConfigChange | undefined;
   waitingElapsed: number;
-  /** Replicas that must hold a version before it is committed, while the arbitrator is in use. */
+  /**
+   * The replicas that must persist a version before it is committed, while the arbitrator is in
+   * use.
+   */
   required: readonly ReplicaId[];
-  /** What the arbitrator keeps, as far as it said so in this term. */
+  /** The in-sync set that the arbitrator last reported in this term. */
   registered: InSyncSet | undefined;
-  /** What the arbitrator was asked to keep and has not confirmed. */
+  /** The in-sync set that was sent to the arbitrator and is not confirmed yet. */
   asked: InSyncSet | undefined;
-  /** Sizes of what is not committed yet. */
+  /** The last version and size of each uncommitted batch. */
   uncommitted: { readonly version: number; readonly bytes: number }[];
   uncommittedBytes: number;
 }
@@ -91,50 +106,64 @@ export interface CoreState {
   savedVote: ReplicaId;
   master: ReplicaId;
   configs: ConfigAt[];
-  /** Held by a majority, perhaps in page caches only: a power cut of several hosts can take it back. */
+  /**
+   * Persisted on a majority, possibly only in page caches, so a power failure on several hosts can
+   * undo it.
+   */
   commit: number;
-  /** Synced by a majority and here: never cut. */
+  /** Synced locally and on a majority, and therefore never truncated. */
   final: number;
   persisted: number;
-  /** On this disk up to here. */
+  /** The local log is synced up to this version. */
   synced: number;
-  /** Some replica waits for this version to become final, so every replica syncs up to it without waiting for its timer. */
+  /**
+   * Some replica is waiting for this version to become final, so every replica syncs up to it
+   * without waiting for its timer.
+   */
   wanted: number;
   appliable: number;
-  /** Slave: equal to the present master's log up to here. */
+  /** On a follower: the log is known to match the current leader's up to this version. */
   matched: number;
-  /** Slave: the highest commit heard of from the present master. */
+  /** On a follower: the highest commit index received from the current leader. */
   knownCommit: number;
-  /** Slave: the highest final version heard of. */
+  /** On a follower: the highest final version received. */
   knownFinal: number;
-  /** Slave: has once in this term held all that the master said was committed. */
+  /** On a follower: whether it has reached the leader's commit index at least once in this term. */
   isCaughtUp: boolean;
-  /** Ticks since the master was heard, or since the campaign began. */
+  /** Ticks since the last message from the leader, or since the campaign began. */
   electionElapsed: number;
-  /** An only voter that would lead: ticks for which it has asked its standby in vain. */
+  /**
+   * Ticks spent as pre-candidate since the last leader. Limits how long a sole voter waits for its
+   * standby.
+   */
   unheardTicks: number;
-  /** Campaign at this many; 0: to be drawn at the next tick. */
+  /** The randomized election timeout in ticks, or 0 if the next tick must choose one. */
   electionTimeout: number;
-  /** The most that luck adds at the next draw, and what it adds to. */
+  /** The next timeout is `electionBase` plus a jitter of up to `electionSpread`. */
   electionBase: number;
   electionSpread: number;
   votes: Map<ReplicaId, boolean>;
   isTransferCampaign: boolean;
-  /** Has left an election to one that has more, since it last followed somebody. */
+  /** Whether it has deferred to a replica with a newer log since it last followed a leader. */
   hasGivenWay: boolean;
-  /** What the arbitrator said with its vote. */
+  /** The in-sync set that came with the arbitrator's vote. */
   voteInSync: InSyncSet | undefined;
   leading: MasterState | undefined;
-  /** Peers whose connection broke and that were not heard since: a new master does not wait for them. */
+  /**
+   * Peers that have sent nothing since their connection broke. A new leader does not wait for them.
+   */
   readonly lostPeers: Set<ReplicaId>;
   draft: Draft;
 }
 
 const MIB = 1024 * 1024;
-/** A new group's first master campaigns after so many ticks and one more: the others are being made as well. */
+/**
+ * The designated first leader of a new group waits this many ticks, plus one, so that the other
+ * replicas can be created.
+ */
 const FIRST_MASTER_TICKS = 1;
 
-/** The state after a start: nobody's follower yet. */
+/** Returns the initial state: a follower or learner without a leader. */
 export function createState(start: CoreStart, options: CoreOptions): CoreState {
   const heartbeatTicks = options.heartbeatTicks ?? 2;
   const electionTicks = options.electionTicks ?? Math.max(10, 3 * heartbeatTicks);
@@ -187,34 +216,34 @@ export function createState(start: CoreStart, options: CoreOptions): CoreState {
   };
 }
 
-/** The config in force: the newest in the log. */
+/** The config in effect, which is the latest one in the log. */
 export function currentConfig(state: CoreState): Config {
   return state.configs.at(-1)!.config;
 }
 
-/** Nobody else takes part: no messages, no elections, no waiting. */
+/** Whether this replica is the group's only member, so that it needs no messages or elections. */
 export function isAlone(state: CoreState): boolean {
   const { learners, standby } = currentConfig(state);
   return isOnlyVoter(state) && learners.length === 0 && standby === undefined;
 }
 
-/** Whether this replica alone decides who leads and what is committed. */
+/** Whether this replica is the sole voter. There may also be learners or a standby. */
 export function isOnlyVoter(state: CoreState): boolean {
   const { voters } = currentConfig(state);
   return voters.length === 1 && voters[0] === state.settings.id;
 }
 
-/** The others that get the log. */
+/** The other replicas that receive the log. */
 export function otherReplicas(state: CoreState): readonly ReplicaId[] {
   return replicas(currentConfig(state)).filter((id) => id !== state.settings.id);
 }
 
-/** A refusal as this replica sees things. */
+/** Builds a refusal that names the known leader. */
 export function refusalOf(state: CoreState, reason: RefusalReason): Refusal {
   return { reason, master: state.master };
 }
 
-/** Sender, receiver and term of a message from here. */
+/** Builds the envelope of an outgoing message. */
 export function envelope(
   state: CoreState,
   to: ReplicaId,

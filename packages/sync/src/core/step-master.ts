@@ -1,8 +1,9 @@
 /**
- * A master's part: take proposals, count acknowledgements, keep its followers and its term.
+ * The leader's event handlers: proposals, acknowledgements and ticks.
  *
- * Leader append-only: a master never cuts or changes its own log. After every event `settle` brings what follows
- * from it in line, in one order: in-sync set, commit, changes, handover, sends.
+ * A leader never truncates or overwrites its own log (Raft's Leader Append-Only property). After
+ * each event, `reconcile` updates the derived state in a fixed order: in-sync set, commit,
+ * membership changes, appends. A leadership transfer advances last.
  */
 import { assert } from '@tdnode/common';
 import type { AppendAck } from '../messages/append-ack.ts';
@@ -19,8 +20,9 @@ import { currentConfig, isAlone, isOnlyVoter, type CoreState, type MasterState }
 import { ARBITRATOR, NOBODY, type ConfigAt, type ReplicaId } from './types.ts';
 
 /**
- * Right after the election: an entry of the new term, whose append tells the others (a lone replica needs none).
- * The first heartbeat follows at the next tick, whatever becomes of the entry.
+ * Called after winning an election. Requests a no-op entry for the new term, whose append also
+ * announces the leader; a single-replica group needs none. The first heartbeat is sent at the next
+ * tick even if the entry cannot be written.
  */
 export function beginMastership(state: CoreState, leading: MasterState): void {
   leading.heartbeatElapsed = state.settings.heartbeatTicks;
@@ -28,12 +30,12 @@ export function beginMastership(state: CoreState, leading: MasterState): void {
     settle(state, leading);
   } else {
     leading.isWriting = true;
-    state.wanted = leading.termStart; // flushes and changes of members wait for it
+    state.wanted = leading.termStart; // flushes and membership changes wait for it to be final
     (state.draft.write ??= []).push({ kind: 'noop' });
   }
 }
 
-/** Brings everything in line that follows from an event. */
+/** Updates the in-sync set, the marks and any pending change, and then sends appends. */
 export function settle(state: CoreState, leading: MasterState): void {
   settleInSync(state, leading);
   advanceCommit(state, leading);
@@ -42,7 +44,7 @@ export function settle(state: CoreState, leading: MasterState): void {
   sendAll(state, leading);
 }
 
-/** Entries are in this master's log. */
+/** Handles entries that the driver has appended to the leader's log. */
 export function onAppended(
   state: CoreState,
   leading: MasterState,
@@ -54,7 +56,8 @@ export function onAppended(
 ): void {
   assert(entry.lastVersion === state.log.lastVersion, 'the log is as the driver says');
   const hasConfigs = entry.configs !== undefined && entry.configs.length > 0;
-  // A client's entries may come before a config that waits for room on the disk; a noop they replace.
+  // Client entries can stand in for a pending no-op, but not for a config that is waiting for disk
+  // space.
   if (leading.writingConfig === undefined || hasConfigs) {
     leading.isWriting = false;
     leading.writingConfig = undefined;
@@ -69,7 +72,7 @@ export function onAppended(
   settle(state, leading);
 }
 
-/** The own log has become durable further. */
+/** Called when the leader's own log is persisted or synced further. */
 export function onMasterPersisted(state: CoreState, leading: MasterState): void {
   if (isAlone(state)) {
     commitAlone(state, leading);
@@ -80,7 +83,7 @@ export function onMasterPersisted(state: CoreState, leading: MasterState): void 
   settleTransfer(state, leading);
 }
 
-/** A follower took entries, or found that its log differs. */
+/** Handles a follower's acceptance or rejection of an append. */
 export function onAppendAck(state: CoreState, leading: MasterState, message: AppendAck): void {
   const follower = leading.followers.get(message.from);
   if (follower === undefined) return;
@@ -92,12 +95,12 @@ export function onAppendAck(state: CoreState, leading: MasterState, message: App
   if (leading.transferTo === follower.id) settleTransfer(state, leading);
 }
 
-/** Goes back to where the logs may agree: a whole conflicting term in one step, not an entry at a time. */
+/** Moves `next` back to where the logs may match, skipping a whole conflicting term at once. */
 function onRefusal(state: CoreState, follower: Follower, message: AppendAck): void {
   const { log } = state;
   if (follower.progress === 'files') return;
   if (follower.progress === 'stream') {
-    // A refusal of something that it has accepted since is old news.
+    // Ignore a stale rejection of a version that the follower has since accepted.
     if (message.version > follower.matched) follower.becomeProbe();
     return;
   }
@@ -107,7 +110,7 @@ function onRefusal(state: CoreState, follower: Follower, message: AppendAck): vo
   follower.becomeProbe(Math.max(1, version + 1));
 }
 
-/** A follower or the arbitrator hears us. */
+/** Handles a heartbeat response from a follower or the arbitrator. */
 export function onHeartbeatAck(
   state: CoreState,
   leading: MasterState,
@@ -127,8 +130,8 @@ export function onHeartbeatAck(
   } else if (follower.progress === 'stream') {
     follower.accepted(Math.min(message.persistedVersion, log.lastVersion), log.firstVersion);
     follower.hasSynced(message.syncedVersion);
-    // It was sent more before this heartbeat than it has accepted: something was lost on the way, or it was
-    // restarted and has not compared its log with ours since.
+    // The follower has accepted less than was sent before the heartbeat: an append was lost, or it
+    // restarted and has not matched its log since.
     if (message.lastVersion < message.sentVersion) follower.becomeProbe();
   }
   wantFinal(state, leading, message.wanted);
@@ -137,11 +140,13 @@ export function onHeartbeatAck(
 }
 
 /**
- * Time passed: count silence, step down without a majority, heartbeat. Silence is measured, not counted: a master that
- * was paused for an election timeout has heard nobody for as long, and steps down before it does anything else.
+ * Steps down without a majority, and otherwise sends heartbeats. Silence is measured in elapsed
+ * time, not in calls, so a leader that was paused for an election timeout steps down before it does
+ * anything else.
  */
 export function tickMaster(state: CoreState, leading: MasterState, passed: number): void {
-  // Nobody takes an only voter's place while it is paused: then the silence was its own.
+  // A sole voter cannot be replaced while it is paused, so its pause does not count against its
+  // followers.
   const silence = isOnlyVoter(state) ? 1 : passed;
   leading.arbitratorSilentTicks += silence;
   for (const follower of leading.followers.values()) {
@@ -162,7 +167,7 @@ export function tickMaster(state: CoreState, leading: MasterState, passed: numbe
   if (leading.transferTo !== NOBODY) settleTransfer(state, leading);
 }
 
-/** Check-quorum: a majority of the electorate answered within the election timeout. */
+/** CheckQuorum: whether a majority of the electorate has responded within the election timeout. */
 function hearsMajority(state: CoreState, leading: MasterState): boolean {
   const ids = electorate(currentConfig(state));
   const { electionTicks } = state.settings;
@@ -174,7 +179,10 @@ function hearsMajority(state: CoreState, leading: MasterState): boolean {
   return heard.length >= majority(ids.length);
 }
 
-/** The connection to a follower broke: what was on the way may be lost, and it may be gone. */
+/**
+ * Handles a broken connection to a follower. Appends in flight may be lost, so sending pauses until
+ * it responds.
+ */
 export function onFollowerLost(state: CoreState, leading: MasterState, peer: ReplicaId): void {
   const follower = leading.followers.get(peer);
   if (follower === undefined) return;
@@ -184,7 +192,7 @@ export function onFollowerLost(state: CoreState, leading: MasterState, peer: Rep
   settle(state, leading);
 }
 
-/** Files reached a follower, or did not. */
+/** Handles the end of a snapshot transfer. `version` is undefined if it failed. */
 export function onFilesSent(
   state: CoreState,
   leading: MasterState,
@@ -194,12 +202,12 @@ export function onFilesSent(
   if (follower?.progress !== 'files') return;
   const { version } = sent;
   follower.becomeProbe(version === undefined ? follower.matched + 1 : version + 1);
-  // Sending again waits for a sign of life.
+  // After a failure, wait for a response from the follower before retrying.
   follower.isProbeSent = version === undefined;
   if (version !== undefined) sendAppends(state, leading, follower);
 }
 
-/** Whether enough replicas answer for `quorum`; the master counts. */
+/** Whether enough replicas, including the leader, are responsive to satisfy `quorum`. */
 export function hasQuorum(state: CoreState, leading: MasterState): boolean {
   const members = holders(currentConfig(state));
   const needed = neededHolders(state);

@@ -1,8 +1,10 @@
 /**
- * A slave's (or learner's) part: match the master's log, follow its commit, say how far it got.
+ * The event handlers of a follower or learner: matching the leader's log, following its commit
+ * index and reporting progress.
  *
- * Log matching: if two logs have an entry with the same version and term, they are equal up to it. So an
- * append is accepted only right behind an entry that both have, and what contradicts it is cut.
+ * Log Matching: two logs that have an entry with the same version and term are identical up to it.
+ * An append is therefore accepted only directly after an entry that both logs have, and conflicting
+ * entries are truncated.
  */
 import { assert } from '@tdnode/common';
 import type { Append } from '../messages/append.ts';
@@ -11,7 +13,10 @@ import { adoptConfig, becomeSlave } from './roles.ts';
 import { envelope, type CoreState } from './state.ts';
 import { NOBODY, NO_IN_SYNC, type ConfigAt } from './types.ts';
 
-/** The master's entries, or a question whether the logs agree at `prevVersion`. */
+/**
+ * Handles Raft's AppendEntries. An append without entries only probes whether the logs match at
+ * `prevVersion`.
+ */
 export function onAppend(state: CoreState, message: Append): void {
   becomeSlave(state, message.term, message.from);
   const { log, final } = state;
@@ -19,7 +24,7 @@ export function onAppend(state: CoreState, message: Append): void {
     state.draft.superseded = `the vgroup went on without version ${final}, which is in files here`;
     return;
   }
-  // What is final is equal everywhere: only what lies above needs a look.
+  // Final entries are identical on all replicas, so only later ones need comparing.
   const base = Math.max(message.prevVersion, final);
   if (message.prevVersion > final && !matches(state, message)) {
     refuse(state, message);
@@ -31,16 +36,20 @@ export function onAppend(state: CoreState, message: Append): void {
     state.draft.append = { from, to: message.lastVersion };
     takeConfigs(state, message.configs, from);
   }
-  // What is final here counts only as far as the master has shown that it has it too.
+  // Even final entries count as matched only as far as the leader has shown that it has them.
   state.matched = Math.max(state.matched, message.lastVersion);
   hearMarks(state, message);
   if (from > message.lastVersion) acknowledge(state);
 }
 
 /**
- * Whether the master has something else where this log is final. That happens only with files of release 0.1.0, which flushed
- * entries that a power cut could still take from the others. One look is enough, at the last final entry that the master shows.
- * Where the own log begins later, a higher term tells: terms never fall in a log.
+ * Whether the leader's log conflicts with an entry that is final here. This happens only with files
+ * of release 0.1.0, which flushed entries that the other replicas could still lose in a power
+ * failure.
+ *
+ * By Log Matching, it suffices to compare the last final entry that the message covers. If the
+ * local log starts after that entry, a higher term proves a conflict, because terms never decrease
+ * along a log.
  */
 function contradictsFinal({ log, final }: CoreState, message: Append): boolean {
   const { prevVersion, prevTerm, lastVersion, terms } = message;
@@ -54,7 +63,10 @@ function matches({ log }: CoreState, { prevVersion, prevTerm }: Append): boolean
   return prevVersion <= log.lastVersion && log.termOf(prevVersion) === prevTerm;
 }
 
-/** The first version of the message that the log lacks or contradicts; one above its last when it has them all. */
+/**
+ * The first version in the message that the log lacks or conflicts with, or a version past the
+ * message's end if there is none.
+ */
 function firstNew({ log }: CoreState, { lastVersion, terms }: Append, from: number): number {
   const end = Math.min(lastVersion, log.lastVersion);
   let run = 0;
@@ -65,7 +77,9 @@ function firstNew({ log }: CoreState, { lastVersion, terms }: Append, from: numb
   return Math.max(from, end + 1);
 }
 
-/** Where the master may look next: nothing of ours above it can be equal to its log. */
+/**
+ * Rejects an append, with a hint: no local entry above `hintVersion` can match the leader's log.
+ */
 function refuse(state: CoreState, message: Append): void {
   const { log, final } = state;
   let hintVersion = Math.min(message.prevVersion, log.lastVersion);
@@ -115,7 +129,10 @@ function hearMarks(state: CoreState, { commit, final }: Append | Heartbeat): voi
   followCommit(state);
 }
 
-/** A slave's marks: the master's, as far as its log is matched and held, or synced, here. */
+/**
+ * Advances the follower's marks to the leader's, as far as the local log is matched and persisted
+ * (`commit`) or synced (`final`).
+ */
 export function followCommit(state: CoreState): void {
   const reach = Math.min(state.matched, state.persisted);
   state.commit = Math.max(state.commit, Math.min(state.knownCommit, reach));
@@ -127,7 +144,7 @@ export function followCommit(state: CoreState): void {
   if (reach >= state.knownCommit) state.isCaughtUp = true;
 }
 
-/** Tells the master how far this log is durable and equal to its own. */
+/** Reports to the leader how far the log is matched and persisted. */
 export function acknowledge(state: CoreState): void {
   state.draft.messages.push({
     kind: 'appendAck',
@@ -140,7 +157,7 @@ export function acknowledge(state: CoreState): void {
   });
 }
 
-/** The master is there. */
+/** Resets the election timer, adopts the leader's marks and reports progress. */
 export function onHeartbeat(state: CoreState, message: Heartbeat): void {
   becomeSlave(state, message.term, message.from);
   state.wanted = Math.max(state.wanted, message.wanted);
@@ -157,21 +174,26 @@ export function onHeartbeat(state: CoreState, message: Heartbeat): void {
   });
 }
 
-/** The log has become durable up to `version`. */
+/**
+ * Called when the follower's log is persisted or synced further. Acknowledges that to the leader.
+ */
 export function onSlavePersisted(state: CoreState): void {
   if (state.master === NOBODY) return;
   followCommit(state);
   if (state.matched > 0) acknowledge(state);
 }
 
-/** The entries that Output.append asked for are not in the log: the master's heartbeat will find out. */
+/**
+ * Undoes the effects of an `Output.append` that could not be written. The leader detects the gap at
+ * its next heartbeat.
+ */
 export function onAppendFailed(state: CoreState): void {
   const { lastVersion } = state.log;
   state.matched = Math.min(state.matched, lastVersion);
   dropConfigs(state, lastVersion);
 }
 
-/** Files up to `at.version` took the place of the log. */
+/** Resets the marks and the config after a snapshot that ends at `version` has replaced the log. */
 export function onFilesInstalled(
   state: CoreState,
   { version, config }: { readonly version: number; readonly config: ConfigAt },
@@ -183,7 +205,7 @@ export function onFilesInstalled(
   state.synced = version;
   state.persisted = version;
   state.appliable = version;
-  state.matched = 0; // the files may be an earlier master's: the present one shows first that it has the same there
+  state.matched = 0; // the snapshot may be from an earlier leader, so the current one must match it first
   state.knownCommit = Math.max(state.knownCommit, version);
   state.knownFinal = Math.max(state.knownFinal, version);
   state.configs = [config];

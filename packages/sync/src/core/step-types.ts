@@ -1,6 +1,4 @@
-/**
- * What goes into `ReplicaCore.step` and what comes out: the contract between the core and its driver.
- */
+/** The input and output of `ReplicaCore.step`: the contract between the core and its driver. */
 import type { Message } from '../messages/message.ts';
 import type {
   Config,
@@ -12,21 +10,24 @@ import type {
   Role,
 } from './types.ts';
 
-/** One event. */
+/** An event for the core. */
 export type Input =
   /**
-   * Time passed. `passed`: how much since the last tick, in ticks, by a clock that nobody sets; 1 when the timer was
-   * punctual. Whoever was paused (a stopped process, a virtual machine that moved) has to hear of it before anything
-   * else that happens after the pause. `luck` in [0, 1) spreads election timeouts. Not needed while the group has one
-   * replica.
+   * A timer tick. `elapsedTicks` is the monotonic time since the last one, which is 1 for a
+   * punctual timer. After a pause (a stopped process, a migrated virtual machine), the tick must be
+   * stepped before any other event. `jitter`, in [0, 1), randomizes election timeouts. A
+   * single-replica group needs no ticks.
    */
   | { readonly kind: 'tick'; readonly luck: number; readonly passed: number }
-  /** A message came in. Its entries' bytes stay with the driver until Output.append asks for them. */
+  /**
+   * A message arrived. The driver keeps the payloads of its entries until `Output.append` requests
+   * them.
+   */
   | { readonly kind: 'message'; readonly message: Message }
   /**
-   * The master wrote entries up to `lastVersion` into its log (not necessarily on the disk yet), all under
-   * `core.term`, after `core.refusal()` was undefined or because Output.write asked for them. `configs`: those
-   * among them that are config entries.
+   * The leader wrote entries up to `lastVersion` under `core.term`; they need not be persisted yet.
+   * They are either proposals that `core.refusal()` allowed or entries from `Output.write`.
+   * `configs` lists the config entries among them.
    */
   | {
       readonly kind: 'appended';
@@ -35,9 +36,9 @@ export type Input =
       readonly configs?: readonly ConfigAt[];
     }
   /**
-   * The log holds everything up to `version` as durably as the database asks for (walLevel, fsync); `term`
-   * is that entry's, so that news of an entry cut meanwhile is recognised. `synced`: how much of that is on the disk; left
-   * out: all of it.
+   * The log is as durable up to `version` as the database requires (`walLevel`, `fsync`). `term` is
+   * that entry's term, which identifies a report about a truncated entry. `synced` is how much of
+   * it is synced; by default, all.
    */
   | {
       readonly kind: 'persisted';
@@ -45,63 +46,79 @@ export type Input =
       readonly term: number;
       readonly synced?: number;
     }
-  /** Somebody here waits for `version` to become final: `core.wanted` rises, here and on the other replicas. */
+  /**
+   * A local caller is waiting for `version` to become final. Raises `core.wanted` on all replicas.
+   */
   | { readonly kind: 'wantFinal'; readonly version: number }
-  /** What the last Output.append asked for could not be written; the log is as LogView says. */
+  /** The last `Output.append` could not be written. `LogView` shows the actual log. */
   | { readonly kind: 'appendFailed' }
-  /** The connection to `peer` broke. A hint that makes fail-over fast; never needed for safety. */
+  /**
+   * The connection to `peer` broke. This hint speeds up failover and is never needed for safety.
+   */
   | { readonly kind: 'peerLost'; readonly peer: ReplicaId }
-  /** `core.wantsFiles` was true; immutable files up to `version` arrived and are durable; the log is empty and goes on after `version`. */
+  /**
+   * A snapshot that `core.needsSnapshot` allowed is durably installed. The log is empty and
+   * continues after `version`.
+   */
   | {
       readonly kind: 'filesInstalled';
       readonly version: number;
       readonly term: number;
       readonly config: ConfigAt;
     }
-  /** The follower `to` confirmed files up to `version`, or (undefined) sending them came to nothing. */
+  /**
+   * Follower `to` confirmed a snapshot up to `version`. Undefined means that the transfer failed.
+   */
   | { readonly kind: 'filesSent'; readonly to: ReplicaId; readonly version: number | undefined }
-  /** Change the members: answered by Output.write or Output.refused. */
+  /** Requests a membership change, which leads to `Output.write` or `Output.refused`. */
   | { readonly kind: 'change'; readonly change: ConfigChange }
-  /** The database's `quorum` was altered: holds from now on. */
+  /** The database's `quorum` was altered, with immediate effect. */
   | { readonly kind: 'quorum'; readonly quorum: number }
-  /** Hand the mastership to `to`: Output.refused, or it happens (or lapses after an election timeout). */
+  /**
+   * Requests a leadership transfer to `to`. Unless `Output.refused` is set, it completes or is
+   * abandoned after an election timeout.
+   */
   | { readonly kind: 'transfer'; readonly to: ReplicaId };
 
-/** An entry that the master makes itself. The driver encodes it with a record type of its own. */
+/** A log entry that Raft itself creates. The driver encodes it with a reserved record type. */
 export type OwnEntry =
   | { readonly kind: 'noop' }
   | { readonly kind: 'config'; readonly config: Config };
 
-/** Entries of the message just stepped that go into the log; versions [from, to], both included. */
+/** The entries of the stepped message that must be appended: versions `from` to `to`, inclusive. */
 export interface AppendOrder {
   readonly from: number;
   readonly to: number;
 }
 
 /**
- * What the driver has to do, in this order, before it steps again:
+ * The actions that the driver must perform, in this order, before the next step:
  *
- * 1. `hardState`: write and fsync it. A vote or a term that leaves this host must not be forgotten.
- * 2. `truncateAfter`: cut the log (durably) and, if something above was applied, rebuild memory from files + log.
- * 3. `append`: write these entries, taken from the message that was stepped, into the log. If that fails, send
- *    the messages all the same and step `appendFailed`.
- * 4. `messages`: send them; an append's payloads are read from the log. They may be lost, repeated, reordered.
- * 5. `write`: put these entries into the log under `core.term`, then step `appended`. If the log refuses, try
- *    again while `term` stays and this replica is master: until then nothing of this term commits.
- * 6. `files`: begin to send files to these followers; step `filesSent` at the end. Each is asked once.
- * 7. Apply up to `appliable`; answer clients up to `acknowledged`; let versions up to `core.final` go into files.
- * 8. Begin to sync the log if that lacks something up to `core.wanted`.
+ * 1. `hardState`: write and sync it. A term or vote must be durable before it is sent.
+ * 2. `truncateAfter`: truncate the log durably. If truncated entries were applied, rebuild memory
+ *    from the flushed files and the log.
+ * 3. `append`: write these entries of the stepped message to the log. If that fails, still send the
+ *    messages, and then step `appendFailed`.
+ * 4. `messages`: send them, reading an append's payloads from the log. They may be lost, duplicated
+ *    or reordered.
+ * 5. `write`: write these entries under `core.term`, and then step `appended`. If the write fails,
+ *    retry for as long as this replica leads in `term`; nothing of this term commits until then.
+ * 6. `files`: start a snapshot transfer to each of these followers, and step `filesSent` when it
+ *    ends. Each transfer is requested once.
+ * 7. Apply up to `appliable`, respond to clients up to `acknowledged`, and allow flushes up to
+ *    `core.final`.
+ * 8. Start a sync if the log is not synced up to `core.wanted`.
  *
- * `superseded`, if it is there, comes before all of these, and is the end: the replica takes no further step.
+ * `superseded` overrides all of these: the replica takes no further step.
  *
- * When what was written at 3 or 5 (or proposed) has become durable, step `persisted`; the acknowledgements that
- * depend on it are in *that* step's Output, so no message here waits for the log. Writes and fsyncs of several
- * steps may be batched, as long as 1 happens before 4 of the same Output.
+ * When proposals or the entries of 3 and 5 become durable, step `persisted`. The acknowledgements
+ * that depend on them are in that step's output, so no message here waits for the log. Writes and
+ * syncs of several steps may be batched, as long as 1 precedes 4 of the same output.
  */
 export interface Output {
   /**
-   * Why this copy is none of the group's any more: the group went on in another epoch, or without its files. It has to be set aside, and this host
-   * needs a new one.
+   * Why this copy can no longer be part of the group: a later epoch has begun, or the leader's log
+   * conflicts with its flushed files. The copy must be set aside and replaced.
    */
   readonly superseded?: string;
   readonly hardState?: HardState;
@@ -110,14 +127,16 @@ export interface Output {
   readonly messages: readonly Message[];
   readonly write?: readonly OwnEntry[];
   readonly files?: readonly ReplicaId[];
-  /** The answer to `change` or `transfer` when it is no. */
+  /** Set if a `change` or `transfer` is refused. */
   readonly refused?: Refusal;
   readonly role: Role;
   readonly term: number;
-  /** Clients waiting for versions up to this one get their answer. Meaningful on the master. */
+  /** On the leader, clients that wait for versions up to this one may get their response. */
   readonly acknowledged: number;
-  /** Versions up to this one may be applied, and read. Never falls but with `truncateAfter`. */
+  /** Versions up to this one may be applied and read. Decreases only with `truncateAfter`. */
   readonly appliable: number;
-  /** Versions up to this one are held by a majority. Never falls but with `truncateAfter`, after a power cut of several hosts. */
+  /**
+   * The commit index. Decreases only with `truncateAfter`, after a power failure on several hosts.
+   */
   readonly commit: number;
 }

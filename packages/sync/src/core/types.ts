@@ -1,156 +1,211 @@
 /**
- * The words of the replication core: who takes part, what is durable, what the log looks like from here.
- * docs/protocol/sync.md says how they work together.
+ * Types of the Raft core: membership, persistent state, the log and options. See
+ * docs/protocol/sync.md.
  *
- * Invariants: versions and terms are integers ≥ 0; version 0 and term 0 stand before the first entry.
+ * A version is a Raft log index. Versions and terms are non-negative integers; version 0 and term 0
+ * precede the first entry.
  */
 
-/** A replica, from 1 on: one life of a dnode's copy (`replicaIdOf` of package common); nothing here looks into it. */
+/**
+ * Identifies one incarnation of a dnode's replica (see `replicaIdOf` in `common`). At least 1, and
+ * opaque to the core.
+ */
 export type ReplicaId = number;
 
-/** The arbitrator's id in messages and votes; no dnode has it. */
+/** The arbitrator's id in messages and votes. No dnode has this id. */
 export const ARBITRATOR: ReplicaId = 0;
 
-/** No replica: nobody voted for, no master known. */
+/** Stands for no vote or no known leader. */
 export const NOBODY: ReplicaId = -1;
 
-/** What a replica is inside the core. A learner (and a standby, which is one that stays) follows without a vote. */
+/**
+ * A replica's role within the core. A learner replicates the log but is not a voter; a standby is a
+ * permanent learner.
+ */
 export type CoreRole = 'follower' | 'learner' | 'preCandidate' | 'candidate' | 'master';
 
-/** A replica's role as `show vgroups` prints it. `offline` is only ever others' view of a silent replica. */
+/**
+ * A replica's role as `show vgroups` prints it. `offline` appears only in the view that others have
+ * of an unresponsive replica.
+ */
 export type Role = 'master' | 'slave' | 'syncing' | 'unsynced' | 'offline';
 
-/** Who takes part in a vgroup. */
+/** A Raft configuration: the members of a vgroup. */
 export interface Config {
-  /** Replicas with a vote, ascending. */
+  /** In ascending order. */
   readonly voters: readonly ReplicaId[];
   /**
-   * The second of two replicas that no arbitrator helps: it has everything and counts for `quorum`, but the first one
-   * decides alone, and so outlives it. Only beside a single voter.
+   * The second of two replicas without an arbitrator, present only with a sole voter. It replicates
+   * the log and counts towards `quorum`, but the voter can continue without it.
    */
   readonly standby?: ReplicaId;
-  /** Replicas that catch up before they get a vote, or become the standby, ascending. */
+  /** Replicas that are catching up before they become voters or the standby, in ascending order. */
   readonly learners: readonly ReplicaId[];
-  /** Whether the arbitrator is asked while there are exactly two voters. */
+  /** Whether the arbitrator takes part while there are exactly two voters. */
   readonly arbitrator: boolean;
 }
 
-/** A config and the version of the entry that brought it; 0: the one a vgroup was created with. */
+/** A config and the version of its log entry, which is 0 for the vgroup's initial config. */
 export interface ConfigAt {
   readonly version: number;
   readonly config: Config;
 }
 
-/** One change of a config. All but the first and `remove` are made by the master itself, as soon as they may be. */
+/**
+ * A membership change. The leader starts all kinds but `addLearner` and `remove` automatically, as
+ * soon as they are allowed.
+ */
 export type ConfigChange =
   | { readonly kind: 'addLearner'; readonly id: ReplicaId }
-  /** A learner that has caught up gets a vote, or becomes the standby of the only voter. */
+  /** Makes a caught-up learner a voter, or the standby of a sole voter. */
   | { readonly kind: 'promote'; readonly id: ReplicaId }
   | { readonly kind: 'remove'; readonly id: ReplicaId }
   | { readonly kind: 'setArbitrator'; readonly isUsed: boolean }
-  /** The second of two voters whom no arbitrator helps becomes the standby of the other. */
+  /** Makes one of two voters without an arbitrator the standby of the other. */
   | { readonly kind: 'demote'; readonly id: ReplicaId }
-  /** The standby and the only voter change places. */
+  /** Swaps the standby and the sole voter. */
   | { readonly kind: 'moveVote'; readonly id: ReplicaId };
 
-/** What must survive a crash besides the log: written and fsynced before anything else happens. */
+/** Raft's persistent state besides the log. It is synced before any other action of a step. */
 export interface HardState {
   readonly term: number;
-  /** Who got this replica's vote in `term`; NOBODY. */
+  /** The candidate that received this replica's vote in `term`, or NO_REPLICA. */
   readonly votedFor: ReplicaId;
 }
 
 /**
- * The log as the core reads it; the driver implements it over its `Log`. Always up to date: what the core
- * was told as `appended`, and what an Output asked to append or cut, is in it at the next step.
+ * The core's read-only view of the log, implemented by the driver. By the next step it must reflect
+ * every `appended` event, and every append and truncation of earlier outputs.
  */
 export interface LogView {
-  /** The oldest version that entries can still be read from; lastVersion + 1 when there are none. */
+  /** The oldest readable version, or lastVersion + 1 if the log is empty. */
   readonly firstVersion: number;
-  /** The newest version, on the disk or not. */
+  /** The latest version, whether or not it is persisted. */
   readonly lastVersion: number;
-  /** Term of `version`, which lies in [firstVersion - 1, lastVersion]; 0 for version 0. */
+  /**
+   * The term of `version`, which must be in [firstVersion - 1, lastVersion]. Version 0 has term 0.
+   */
   termOf(version: number): number;
   /**
-   * The most entries from `from` (≤ lastVersion) on whose payloads fit `maxBytes`: last version and bytes.
-   * At least one entry, however long. Called for every message: has to be cheap.
+   * Returns the last version and size of a run of entries that starts at `from` (≤ lastVersion) and
+   * fits in `maxBytes`. The run has at least one entry, however large. Called for every append, so
+   * it must be cheap.
    */
   take(from: number, maxBytes: number): { readonly to: number; readonly bytes: number };
 }
 
-/** Settings of one replica's core. Times are in ticks: the driver decides how long one is. */
+/** Options of one replica's core. Times are in ticks, whose length the driver chooses. */
 export interface CoreOptions {
   readonly id: ReplicaId;
-  /** Replicas, the master counted, that must hold a version before its client is answered. */
+  /**
+   * The number of replicas, including the leader, that must persist a version before it is
+   * acknowledged.
+   */
   readonly quorum: number | 'majority';
-  /** When the master applies: as soon as it has persisted (data), or once committed (metadata). */
+  /**
+   * When the leader applies an entry: once it is persisted locally (data), or once it is committed
+   * (metadata).
+   */
   readonly applyOn: 'persisted' | 'committed';
-  /** A master's heartbeat goes out every so many ticks. 2. */
+  /** The heartbeat interval. Default: 2. */
   readonly heartbeatTicks?: number;
   /**
-   * A slave that heard nothing for this many ticks, and up to as many more by luck, campaigns; a master that
-   * no majority answered for this long steps down. At least 3 × heartbeatTicks. 10.
+   * The election timeout, at least 3 × `heartbeatTicks`. A follower campaigns after a random one to
+   * two timeouts without a leader, and a leader steps down after one without a majority. Default:
+   * 10, or that minimum if it is larger.
    */
   readonly electionTicks?: number;
-  /** Payload bytes of one append message; a longer entry travels alone. 1 MiB. */
+  /** The payload limit of one append; a larger entry is sent alone. Default: 1 MiB. */
   readonly appendBytesMax?: number;
-  /** Payload bytes on the way to one follower: bounds what a slow slave holds in the master. 16 MiB. */
+  /**
+   * The limit on payload in flight to one follower, which bounds the leader memory that a slow
+   * follower uses. Default: 16 MiB.
+   */
   readonly inFlightBytesMax?: number;
-  /** Append messages on the way to one follower. 256. */
+  /** The limit on appends in flight to one follower. Default: 256. */
   readonly inFlightMessagesMax?: number;
-  /** Payload bytes not yet committed before proposals are refused: they cannot go into files. 256 MiB. */
+  /**
+   * Proposals are refused above this much uncommitted payload, because it cannot be flushed.
+   * Default: 256 MiB.
+   */
   readonly uncommittedBytesMax?: number;
   /**
-   * Whether this host was told of an arbitrator: as master of two voters it changes the config to that. Left out: the
-   * config stays as it is.
+   * Whether this host has an arbitrator configured. As the leader of two replicas, it changes the
+   * config to match. If omitted, the config is left unchanged.
    */
   readonly hasArbitrator?: boolean;
-  /** Whether this replica should be the first master of a group that is new: it campaigns at once. */
+  /**
+   * Whether this replica should be the first leader of a new group. It then campaigns after two
+   * ticks.
+   */
   readonly leadsFirst?: boolean;
 }
 
-/** Which of two replicas hold everything committed, as the arbitrator keeps it. */
+/** The replicas of a pair that have every committed entry, as stored by the arbitrator. */
 export interface InSyncSet {
   readonly members: readonly ReplicaId[];
-  /** Grows with every change that a master makes. */
+  /**
+   * Incremented by the leader for each change of the set. Unrelated to the epochs of `epoch.ts`.
+   */
   readonly epoch: number;
-  /** Version of the config entry with which this use of the arbitrator began; see `arbitratorEra`. */
+  /**
+   * The version of the config with which this pair began to use the arbitrator. See
+   * `arbitratorEra`.
+   */
   readonly era: number;
 }
 
-/** What everybody but the arbitrator says about the in-sync set. */
+/** The placeholder for the in-sync set in responses that are not from the arbitrator. */
 export const NO_IN_SYNC: InSyncSet = { members: [], epoch: 0, era: 0 };
 
-/** What a core starts from after a crash or for the first time. */
+/** The recovered or initial state from which a core starts. */
 export interface CoreStart {
-  /** All that is in it counts as persisted: where the database asks for fsync, do one first. */
+  /** The whole log counts as persisted and synced, so the driver must sync it first. */
   readonly log: LogView;
-  /** As last written; term 0 and NOBODY the first time. */
+  /** As last saved; initially term 0 and NO_REPLICA. */
   readonly hardState: HardState;
-  /** All config entries of the log, ascending, and before them the one that holds at its beginning. Not empty. */
+  /**
+   * The config in effect at the start of the log, followed by the log's config entries in order.
+   * Never empty.
+   */
   readonly configs: readonly ConfigAt[];
-  /** A version known to be committed (what is in files); the log has it or begins right after it. */
+  /**
+   * A version known to be final: the flushed version. The log contains it or starts directly after
+   * it.
+   */
   readonly commit: number;
-  /** An operator's order: the master is gone for good, what is here is the truth from now on. See `epoch.ts`. */
+  /**
+   * Whether an operator has ordered a forced takeover, which makes this replica authoritative. See
+   * `epoch.ts`.
+   */
   readonly takesOver?: boolean;
 }
 
-/** Why a proposal, a change or a handover is not accepted. */
+/** Why a proposal, a membership change or a leadership transfer is refused. */
 export type RefusalReason =
-  /** This replica is not the master; `master` may know who is. Ask there. */
+  /** This replica is not the leader. Retry at `leader`, if it is known. */
   | 'notMaster'
-  /** Fewer replicas answer than `quorum` asks for. Writes wait until one is back, reads go on. */
+  /**
+   * Fewer replicas are responsive than `quorum` requires. Writes are refused until one returns;
+   * reads continue.
+   */
   | 'noQuorum'
-  /** Too much is not committed yet. Try again shortly. */
+  /** Too much is uncommitted. Retry shortly. */
   | 'flowControl'
-  /** The mastership is being handed over. Try again shortly, at the new master. */
+  /** A leadership transfer is in progress. Retry shortly at the new leader. */
   | 'transferring'
-  /** Another change is not committed yet, or the master has not committed in its term yet. */
+  /**
+   * The previous change or this term's first entry is not final yet, or the new voter has not
+   * caught up.
+   */
   | 'changePending'
-  /** The change makes no sense with this config (already there, not there, the last voter, the master itself). */
+  /**
+   * The change is invalid: it adds an existing member, names an unknown one, or removes the last
+   * voter or the leader.
+   */
   | 'invalidChange';
 
-/** A refusal, with who is thought to be master. */
+/** A refusal, with the known leader as a hint. */
 export interface Refusal {
   readonly reason: RefusalReason;
   readonly master: ReplicaId;

@@ -3,7 +3,7 @@ import { Applier } from './applier.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 
-/** An applier over a log that is cut, and how often its machine was told to forget. */
+/** Creates an applier, and records the versions to which its machine is rolled back. */
 function newApplier(versions: { readonly filesVersion: number }): {
   applier: Applier;
   forgotten: number[];
@@ -20,13 +20,13 @@ function newApplier(versions: { readonly filesVersion: number }): {
   };
 }
 
-test('a cut above all that the machine has is none of its business', () => {
+test('truncating above the applied version causes no rollback', () => {
   const { applier, forgotten } = newApplier({ filesVersion: 3 });
   applier.cutAfter(4);
   expect(forgotten).toEqual([]);
 });
 
-test('a cut below what is applied takes it back to there', () => {
+test('truncating below the applied version rolls the machine back', () => {
   const { applier, forgotten } = newApplier({ filesVersion: 3 });
   applier.applied = 9;
   applier.cutAfter(4);

@@ -1,17 +1,16 @@
-/**
- * How far the log's records are in the state machine, and how they get there. The group's own records are not the
- * machine's business: it is told only that the versions went by.
- */
 import { OWN_TYPES, type LogRecord } from '@tdnode/wal';
 import type { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 
-/** Records are given to the machine in runs of at most so many. */
+/** The maximum number of records per `StateMachine.apply` call. */
 const RUN_RECORDS = 1024;
 
-/** See the head of this file. */
+/**
+ * Applies log records to the state machine and tracks the applied version. Raft's internal records
+ * are filtered out; the machine sees only that their versions have passed.
+ */
 export class Applier {
-  /** Versions up to this one are in the machine; a master that applies its proposals itself says so here. */
+  /** Raft's lastApplied. A leader that applies its own proposals sets it directly. */
   applied: number;
   readonly #machine: StateMachine;
   readonly #log: ReplicaLog;
@@ -22,7 +21,7 @@ export class Applier {
     this.applied = machine.filesVersion;
   }
 
-  /** Gives the machine everything up to `version` that it does not have. */
+  /** Applies all unapplied records up to `version`. */
   apply(version: number): void {
     if (version <= this.applied) return;
     let run: LogRecord[] = [];
@@ -37,7 +36,10 @@ export class Applier {
     this.applied = version;
   }
 
-  /** The log was cut after `version`: what the machine has above it never happened. */
+  /**
+   * Rolls the machine back if it has applied entries above `version`, after which the log was
+   * truncated.
+   */
   cutAfter(version: number): void {
     if (this.applied <= version) return;
     const records = ownless(this.#log.read(this.#machine.filesVersion + 1, version));

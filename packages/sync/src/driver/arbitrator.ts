@@ -1,7 +1,3 @@
-/**
- * The arbitrator's driver: one core per vgroup, its state in a file of its own, fsynced before any answer leaves.
- * A vgroup is known from its first message on.
- */
 import {
   ByteReader,
   ByteWriter,
@@ -25,26 +21,30 @@ import { messageHead } from './frames.ts';
 const MAGIC = 0x42_52_41_54;
 const HEADER_BYTES = 8;
 
-/** What an arbitrator stands on. */
+/** The dependencies of an `Arbitrator`. */
 export interface ArbitratorServices {
   readonly fs: FileSystem;
   readonly logger: Logger;
-  /** Folder of the state files; it is there. */
+  /** An existing folder for the state files. */
   readonly folder: string;
   readonly send: (dnodeId: number, parts: readonly Uint8Array[]) => void;
   readonly electionTicks?: number;
 }
 
-/** See the head of this file. */
+/**
+ * The arbitrator's driver. It keeps one core and one state file per vgroup, and syncs the file
+ * before sending any response. A vgroup is registered by its first message.
+ */
 export class Arbitrator {
   readonly #services: ArbitratorServices;
   readonly #cores = new Map<number, ArbitratorCore>();
 
-  /** Opens what is kept in the folder. Throws CorruptionError. */
+  /** Loads the state files. Throws CorruptionError. */
   constructor(services: ArbitratorServices) {
     this.#services = services;
     const { fs, folder } = services;
-    // What is read has to be on the disk: the process before may have been killed between a new name and its sync.
+    // The previous process may have been killed between a rename and its sync, so make the folder
+    // durable before reading it.
     fs.syncFolder(folder);
     for (const name of fs.list(folder)) {
       const match = /^vgroup(\d+)$/.exec(name);
@@ -52,17 +52,17 @@ export class Arbitrator {
     }
   }
 
-  /** The vgroups that were ever asked about, ascending. */
+  /** The ids of all known vgroups, in ascending order. */
   get vgroups(): number[] {
     return [...this.#cores.keys()].sort((a, b) => a - b);
   }
 
-  /** What is kept about a vgroup. */
+  /** The stored state of a vgroup, or the initial state if it is unknown. */
   state(vgId: number): ArbitratorState {
     return this.#cores.get(vgId)?.state ?? NEW_ARBITRATOR_STATE;
   }
 
-  /** Takes one frame of a replica. */
+  /** Handles a frame from a replica. Malformed frames are ignored. */
   receive(frame: Uint8Array<ArrayBuffer>): void {
     const decoded = decodeMessage(new ByteReader(frame));
     if (decoded === undefined || decoded.message.to !== ARBITRATOR) return;
@@ -71,12 +71,12 @@ export class Arbitrator {
     this.#carryOut(vgId, core.step({ kind: 'message', message }));
   }
 
-  /** Time passed. */
+  /** Advances the timers of all vgroups by one tick. */
   tick(): void {
     for (const [vgId, core] of this.#cores) this.#carryOut(vgId, core.step({ kind: 'tick' }));
   }
 
-  /** The connection to a dnode broke. */
+  /** Called when the connection to a dnode breaks. */
   peerLost(dnodeId: number): void {
     for (const [vgId, core] of this.#cores) {
       const { master } = core;

@@ -1,26 +1,29 @@
-/**
- * What a replica does about a record of its log that the disk does not give back, and that somebody else lacks.
- *
- * Memory has what the record did, so it serves on, and hands the mastership to a slave that has the record. After that, or
- * where there is no such slave, memory goes into files and the log begins after the damage; who still lacks the record gets
- * these files. A record that is not committed may go into no files: if everybody else is there and nobody has it, the
- * replica ends and names the versions.
- */
 import { CorruptionError, type Logger } from '@tdnode/common';
 import type { DamagedRecordError } from '@tdnode/wal';
 import { NOBODY, type ReplicaId } from '../core/types.ts';
 import type { Core } from './replica-services.ts';
 
-/** Within so many ticks a new master has heard what the others have, and a slave has taken over. */
+/**
+ * How long the leader waits to learn its followers' progress and transfer leadership, before it
+ * flushes instead.
+ */
 const PATIENCE_TICKS = 30;
 
-/** Whose damage it is. */
+/** What the handler needs for logging. */
 export interface DamageOptions {
   readonly logger: Logger;
   readonly vgId: number;
 }
 
-/** See the head of this file. */
+/**
+ * Decides what a replica does about an unreadable WAL record that a follower still needs.
+ *
+ * The record's effect is in memory, so the leader keeps serving and transfers leadership to a
+ * follower that has the record. After that, or if there is no such follower, it flushes and
+ * restarts its log after the damage; followers that still lack the record get a snapshot. An
+ * uncommitted record cannot be flushed, so if all peers are online and none has it, the replica
+ * stops and reports the lost versions.
+ */
 export class Damage {
   readonly #options: DamageOptions;
   #seen: DamagedRecordError | undefined;
@@ -31,12 +34,17 @@ export class Damage {
     this.#options = options;
   }
 
-  /** Whether what memory has is to go into files now, and these take the place of the damaged log. */
+  /**
+   * Whether the state machine must flush now, so that the damaged part of the log can be dropped.
+   */
   get needsFiles(): boolean {
     return this.#needsFiles;
   }
 
-  /** To be called each tick. Returns who is to be master instead. Throws CorruptionError when nobody can go on. */
+  /**
+   * Called on each tick. Returns the follower to transfer leadership to, if any. Throws
+   * CorruptionError if the record is lost on all replicas.
+   */
   heir(
     damage: DamagedRecordError | undefined,
     core: Pick<Core, 'role' | 'peers' | 'commit' | 'refusal'>,
@@ -48,7 +56,7 @@ export class Damage {
     const { peers, role } = core;
     const best = bestSlave(core, version);
     this.#needsFiles = role !== 'master' || ++this.#ticks > PATIENCE_TICKS;
-    // Again from time to time, for files may be as impossible.
+    // Retry the transfer periodically, because the flush may be impossible too.
     if (!this.#needsFiles || this.#ticks % PATIENCE_TICKS === 0)
       return core.refusal()?.reason === 'transferring' || best === NOBODY ? undefined : best;
     const isLost = best === NOBODY && version > core.commit;
@@ -69,7 +77,7 @@ export class Damage {
   }
 }
 
-/** The slave that has most, and `version` at least; NOBODY. */
+/** The follower with the highest match index of at least `version`, or NO_REPLICA. */
 function bestSlave({ peers }: Pick<Core, 'peers'>, version: number): ReplicaId {
   const slaves = peers.filter(({ role, matched }) => role === 'slave' && matched >= version);
   return slaves.toSorted((a, b) => b.matched - a.matched)[0]?.id ?? NOBODY;

@@ -1,17 +1,19 @@
 /**
- * Making a replica where there was none: its state file, with the members it begins with. A log and files that are
- * there already are of a vnode that was alone until now: their versions have term 0.
+ * Creates and checks a replica's state file. A WAL and data files that predate the state file
+ * belong to a vnode that was not replicated; their versions have term 0.
  */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { NOBODY, type Config, type ReplicaId } from '../core/types.ts';
 import { STATE_FILE, loadState, saveState } from './replica-state.ts';
 
-/** Whether `folder` holds a replica's state. */
+/** Whether `folder` has a replica state file. */
 export function hasReplica(fs: FileSystem, folder: string): boolean {
   return fs.exists(`${folder}/${STATE_FILE}`);
 }
 
-/** What is wrong with the state in `folder`; undefined: it can be read, or there is none. */
+/**
+ * Returns the corruption of the state file in `folder`, or undefined if it is readable or missing.
+ */
 export function damageOfState(fs: FileSystem, folder: string): CorruptionError | undefined {
   try {
     loadState(fs, folder);
@@ -22,17 +24,17 @@ export function damageOfState(fs: FileSystem, folder: string): CorruptionError |
   }
 }
 
-/** What a replica begins with. */
+/** The state with which a replica is created. */
 export interface FirstState {
-  /** Who it is. */
+  /** The replica's own id. */
   readonly owner: ReplicaId;
-  /** The members as it first has them. */
+  /** The initial membership. */
   readonly config: Config;
-  /** Left out: there are none. */
+  /** The flushed version of existing data files. Default: 0. */
   readonly filesVersion?: number;
 }
 
-/** Writes the first state of replica `owner` into `folder`; files there hold everything up to `filesVersion`. */
+/** Writes the initial state file of replica `owner` into `folder`. */
 export function foundReplica(
   fs: FileSystem,
   folder: string,

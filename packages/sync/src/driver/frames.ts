@@ -1,6 +1,7 @@
 /**
- * What travels between two replicas: a message, padding to a multiple of 8, and for an append its records, bytes
- * as they lie in the log. docs/protocol/sync.md. Kinds from `RESTORE_KINDS` on are package restore's.
+ * Frames between replicas: a message, padded to a multiple of 8, followed in an append by its
+ * records in WAL format. See docs/protocol/sync.md. Kinds from `FIRST_SNAPSHOT_KIND` on are defined
+ * in `../snapshot`.
  */
 import { ByteReader, ByteWriter, dnodeOf } from '@tdnode/common';
 import { DamagedRecordError } from '@tdnode/wal';
@@ -10,28 +11,28 @@ import type { Message } from '../messages/message.ts';
 import { checkRecords, type ReplicaLog } from './replica-log.ts';
 import type { SendLane } from '../transport/send-queue.ts';
 
-/** Kinds of frames that carry files begin here. */
+/** Frame kinds from this one on belong to snapshot transfers and refills. */
 export const RESTORE_KINDS = 64;
 
-/** Where a frame says its kind. */
+/** The offset of the kind byte in a frame. */
 const KIND_OFFSET = 4;
 
-/** A frame of the core, taken apart. */
+/** A decoded frame for the core. */
 export interface ReplicaFrame {
   readonly message: Message;
-  /** What follows an append; begins at a multiple of 8 of its buffer. */
+  /** The records of an append, 8-byte aligned in their buffer. */
   readonly records: Uint8Array<ArrayBuffer>;
 }
 
-/** Whether the frame is about files. */
+/** Whether the frame belongs to a snapshot transfer or a refill. */
 export function isRestoreFrame(frame: Uint8Array): boolean {
   return (frame[KIND_OFFSET] ?? 0) >= RESTORE_KINDS;
 }
 
-/** Every message is written here first, and copied with its true length. */
+/** A scratch buffer. Each message is encoded here and then copied at its exact length. */
 const writer = new ByteWriter(256);
 
-/** The bytes of a message, before any records. */
+/** Encodes a message with its padding, without records. */
 export function messageHead(vgId: number, message: Message): Uint8Array<ArrayBuffer> {
   writer.reset();
   encodeMessage(writer, vgId, message);
@@ -40,8 +41,8 @@ export function messageHead(vgId: number, message: Message): Uint8Array<ArrayBuf
 }
 
 /**
- * The parts of a frame, an append's records among them. Undefined: the disk has damaged one of these. Nothing is sent then,
- * as if it had been lost on the way; `Damage` sees to the rest.
+ * Returns the parts of a frame, including an append's records. Returns undefined if a record is
+ * damaged on disk; the frame then counts as lost, and `WalDamageHandler` deals with the damage.
  */
 export function frameParts(
   vgId: number,
@@ -58,13 +59,19 @@ export function frameParts(
   }
 }
 
-/** Nobody waits for signs of life, nor for acknowledgements where the master's own disk is enough. */
+/**
+ * Chooses the lazy lane for messages that no client waits for: heartbeats, their responses, and
+ * `appendAck` at quorum 1.
+ */
 export function laneOf({ kind }: Message, quorum: CoreOptions['quorum']): SendLane {
   if (kind === 'heartbeat' || kind === 'heartbeatAck') return 'lazy';
   return kind === 'appendAck' && quorum === 1 ? 'lazy' : 'live';
 }
 
-/** Takes a frame apart; undefined when it is none of this vgroup. The records are a view when they lie well. */
+/**
+ * Decodes a frame. Returns undefined if it is malformed or of another vgroup. The records are
+ * copied only if they are misaligned.
+ */
 export function readFrame(frame: Uint8Array<ArrayBuffer>, vgId: number): ReplicaFrame | undefined {
   const reader = new ByteReader(frame);
   const decoded = decodeMessage(reader);
@@ -76,8 +83,8 @@ export function readFrame(frame: Uint8Array<ArrayBuffer>, vgId: number): Replica
 }
 
 /**
- * The frame taken apart, if it is for replica `id` of the vgroup and sound; else what is wrong with it. Undefined: it is for
- * another life of this dnode's copy, by somebody who has not heard yet that there is a new one.
+ * Decodes and validates a frame for replica `id`. Returns an error message if it is invalid, or
+ * undefined if it is addressed to another incarnation on this dnode and should be dropped silently.
  */
 export function checkedFrame(
   frame: Uint8Array<ArrayBuffer>,

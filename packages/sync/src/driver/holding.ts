@@ -1,20 +1,18 @@
-/**
- * When what was written to the log counts as held: at once, or when the disk has answered.
- *
- * Whoever hears that records are held may write more: that is brought to the disk in the same call.
- */
 import type { ReplicaLog } from './replica-log.ts';
 import type { StateMachine } from './state-machine.ts';
 
-/** See the head of this file. */
+/**
+ * Reports up to which version the WAL is durable: immediately, or when a background sync completes.
+ * The callback may append more records, which are handled in the same call.
+ */
 export class Holding {
-  /** Whether the log has records that nobody was told of yet. */
+  /** Whether the log has records that were not yet reported as durable. */
   isDue = false;
   readonly #log: ReplicaLog;
   readonly #machine: Pick<StateMachine, 'filesVersion'>;
   readonly #held: (version: number) => void;
 
-  /** `held` hears up to which version. */
+  /** `onDurable` is called with the highest durable version. */
   constructor(
     log: ReplicaLog,
     machine: Pick<StateMachine, 'filesVersion'>,
@@ -25,7 +23,9 @@ export class Holding {
     this.#held = held;
   }
 
-  /** All that was written is held once `secure` has done what it takes. */
+  /**
+   * Calls `makeDurable` and reports the whole log as durable, until no unreported records remain.
+   */
   now(secure: () => void): void {
     while (this.isDue) {
       this.isDue = false;
@@ -34,15 +34,19 @@ export class Holding {
     }
   }
 
-  /** What is in files is held: who is alone puts there what its log may still have on its way to the disk. */
+  /**
+   * Reports flushed records as durable. A single-replica group may flush records before its WAL has
+   * synced them.
+   */
   inFiles(): void {
     const { filesVersion } = this.#machine;
     if (this.isDue && filesVersion > this.#log.log.syncedVersion) this.#held(filesVersion);
   }
 
   /**
-   * What is on the disk is held. The rest goes there, off this thread if the file system can do that, one sync at a time: when
-   * the log says that it has ended (`Log.onSynced`), this is to be called again. Throws what the disk threw meanwhile.
+   * Reports the synced records and starts a sync of the rest, in the background if the file system
+   * supports that. One sync runs at a time, so call this again after `Log.onSynced`. Throws if a
+   * sync has failed.
    */
   later(): void {
     const { log } = this.#log;
@@ -51,7 +55,7 @@ export class Holding {
       if (!log.isSyncing) log.syncLater();
       if (log.failure !== undefined) throw log.failure;
       const { syncedVersion } = log;
-      // Files that came in may have more than the log ever had.
+      // An installed snapshot may have moved the start of the log past the synced version.
       if (syncedVersion >= this.#log.firstVersion) this.#held(syncedVersion);
       this.isDue = log.lastVersion > syncedVersion;
       if (log.isSyncing) return;

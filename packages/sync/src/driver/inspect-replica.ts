@@ -1,4 +1,4 @@
-/** What a replica's folder says of it while nobody has it open; changes nothing. */
+/** Reads the folder of a replica that is not open, without modifying it. */
 import { ByteReader, CorruptionError, type FileSystem } from '@tdnode/common';
 import { firstLogVersion, visitSound } from '@tdnode/wal';
 import { decodeConfig } from '../core/config-codec.ts';
@@ -6,17 +6,20 @@ import type { Config } from '../core/types.ts';
 import { OwnRecordType } from './replica-log.ts';
 import { loadState } from './replica-state.ts';
 
-/** See the head of this file. */
+/** The membership and log range found in a replica's folder. */
 export interface ReplicaSummary {
-  /** The newest members that are known here. */
+  /** The latest config in the log or the snapshot metadata. */
   readonly config: Config;
-  /** The newest version that is here. */
+  /** The latest version in the log or the snapshot metadata. */
   readonly lastVersion: number;
   /** The log has every version after this one. */
   readonly logStart: number;
 }
 
-/** Reads `folder`; undefined: no replica was ever there, a vnode alone perhaps. Throws CorruptionError. */
+/**
+ * Summarizes `folder`. Returns undefined if it has no state file, as for an unreplicated vnode.
+ * Throws CorruptionError.
+ */
 export function inspectReplica(fs: FileSystem, folder: string): ReplicaSummary | undefined {
   const state = loadState(fs, folder);
   if (state === undefined) return undefined;
@@ -28,7 +31,7 @@ export function inspectReplica(fs: FileSystem, folder: string): ReplicaSummary |
     lastVersion = version;
     if (type === OwnRecordType.config) config = decodeConfig(new ByteReader(payload));
   });
-  // Opening a log removes flushed segments and leaves their anchor.
+  // Opening a log removes flushed segments but leaves their snapshot metadata.
   const first = fs.exists(`${folder}/wal`) ? firstLogVersion(fs, `${folder}/wal`) : undefined;
   const start = state.anchors.find(({ version }) => version >= (first ?? 0) - 1) ?? anchor;
   return { config, lastVersion, logStart: start.version };

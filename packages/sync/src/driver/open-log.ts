@@ -1,16 +1,3 @@
-/**
- * Opening a replica's log: what the state file, the log and the state machine's files say must fit together.
- *
- * A crash may have come between any two of: noting an anchor, switching files, cutting or starting over the log.
- * So: if the files hold more than the log, or something else than it does at their last version, the log is
- * started over after them; the anchor noted before the switch knows the term there.
- *
- * An anchor above the files was noted for files that did not come: a power cut may have taken its version from the log, and
- * the next entry there is of another term. So it is forgotten before anything is written.
- *
- * A group of one notes an anchor only when the last one's term or config no longer holds (`stable-state.ts`): where its
- * files end, it is as the last one says.
- */
 import { CorruptionError, dnodeOf, type Clock, type FileSystem, type Logger } from '@tdnode/common';
 import { Log, repairLogWithoutLoss } from '@tdnode/wal';
 import { replicas } from '../core/config.ts';
@@ -25,7 +12,7 @@ import {
   type ReplicaState,
 } from './replica-state.ts';
 
-/** What is to be opened. */
+/** The arguments of `openLog`. */
 export interface OpenLog {
   readonly fs: FileSystem;
   readonly clock: Clock;
@@ -33,26 +20,40 @@ export interface OpenLog {
   /** The replica's folder; its log is in `wal/`. */
   readonly folder: string;
   readonly segmentBytes?: number;
-  /** This replica, where no state names it yet. */
+  /** The replica's id, used if the state file does not name one yet. */
   readonly id: ReplicaId;
-  /** The members when the group was made; counts only the first time. */
+  /** The initial membership, used only if there is no state file. */
   readonly config: Config;
   readonly machine: Pick<StateMachine, 'filesVersion'>;
   /** See `ReplicaServices.heldFrom`. */
   readonly heldFrom?: (logBytes: number) => number;
 }
 
-/** What was opened. */
+/** The recovered state and log. */
 export interface OpenedLog {
   readonly state: ReplicaState;
   readonly log: ReplicaLog;
 }
 
-/** See the head of this file. Throws CorruptionError. */
+/**
+ * Opens a replica's log and reconciles it with the state file and the state machine's flushed
+ * files. Throws CorruptionError.
+ *
+ * A crash can occur between any two of: saving snapshot metadata, switching files, and truncating
+ * or resetting the log. Therefore:
+ * - If the files are ahead of the log or conflict with it at their last version, the log is reset
+ *   to follow them. The metadata saved before the switch has the term at that version.
+ * - Metadata above the flushed version describes files that were never installed. It is dropped
+ *   before anything is written, because a power failure may have removed its version from the log,
+ *   and another term may reuse that version.
+ * - A single-replica group saves metadata only when the term or config changes (see `StateFile`),
+ *   so the last saved term and config also apply at its flushed version.
+ */
 export function openLog(options: OpenLog): OpenedLog {
   const { fs, folder, machine } = options;
   const { filesVersion } = machine;
-  // What is read has to be on the disk: the process before may have been killed between a new name and its sync.
+  // The previous process may have been killed between a rename and its sync, so make the folder
+  // durable before reading it.
   fs.syncFolder(folder);
   const found = ownState(options, loadState(fs, folder) ?? firstState(options));
   const noted = found.anchors.findLast(({ version }) => version === filesVersion);
@@ -79,7 +80,10 @@ export function openLog(options: OpenLog): OpenedLog {
   }
 }
 
-/** A replica with peers repairs damage that costs no record, because it could not vote otherwise. */
+/**
+ * Opens the WAL. A replica with peers automatically repairs damage that loses no record, because it
+ * could not vote otherwise.
+ */
 function openWal(options: OpenLog, hasPeers: boolean): Log {
   const { fs, folder, clock, logger, segmentBytes, machine } = options;
   const open = (keepsFlushed = false): Log =>
@@ -106,7 +110,7 @@ function openWal(options: OpenLog, hasPeers: boolean): Log {
   }
 }
 
-/** A group as it was made: nothing is known of later versions. */
+/** The state of a newly created group. */
 function firstState({ id, config }: OpenLog): ReplicaState {
   return {
     owner: id,
@@ -115,14 +119,14 @@ function firstState({ id, config }: OpenLog): ReplicaState {
   };
 }
 
-/** Whether the group has this one replica. */
+/** Whether replica `id` is the group's only member. */
 function isOnly(config: Config, id: ReplicaId): boolean {
   return replicas(config).length === 1 && config.voters[0] === id;
 }
 
 /**
- * The state with its owner's name. A state that a replica of another dnode wrote came here by a copy of its folder: two
- * replicas with one vote and one memory would break every majority.
+ * Fills in and checks the state's owner. A state file of another dnode means that its folder was
+ * copied, and two replicas with one identity and vote would break majority overlap.
  */
 function ownState({ folder, id }: OpenLog, state: ReplicaState): ReplicaState {
   const owner = state.owner === 0 ? dnodeOf(id) : state.owner;
@@ -131,7 +135,7 @@ function ownState({ folder, id }: OpenLog, state: ReplicaState): ReplicaState {
   throw new CorruptionError(`${folder}/${STATE_FILE}`, 12, what);
 }
 
-/** Whether the log is not a continuation of the files. */
+/** Whether the log conflicts with the flushed files that the snapshot metadata describes. */
 function contradicts(log: Log, { version, term }: Anchor): boolean {
   if (log.firstVersion <= version) return log.termOf(version) !== term;
   return log.lastVersion > version && log.termOf(version + 1) < term;

@@ -1,11 +1,10 @@
-/** Entries that the group itself writes, as records of its log. */
 import { ByteWriter } from '@tdnode/common';
 import { RECORD_HEADER_BYTES, recordBytes } from '@tdnode/wal';
 import { encodeConfig } from '../core/config-codec.ts';
 import type { OwnEntry } from '../core/step-types.ts';
 import { OwnRecordType } from './replica-log.ts';
 
-/** A record for `Log.add`, at 0 of `bytes`. */
+/** Encodes a no-op or config entry as a record for `Log.add`, at offset 0 of `bytes`. */
 export function encodeOwnEntry(entry: OwnEntry): {
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly length: number;

@@ -1,4 +1,3 @@
-/** Puts the entries that the group itself writes into the log; what a full disk refuses waits, and is tried again. */
 import type { Input, OwnEntry } from '../core/step-types.ts';
 import type { ConfigAt } from '../core/types.ts';
 import { encodeOwnEntry } from './own-entry.ts';
@@ -10,7 +9,10 @@ interface Order {
   readonly term: number;
 }
 
-/** See the head of this file. */
+/**
+ * Writes Raft's no-op and config entries to the log. Entries that the disk refuses, as when it is
+ * full, are kept for a retry.
+ */
 export class OwnWriter {
   readonly #log: ReplicaLog;
   #waiting: Order | undefined;
@@ -19,12 +21,15 @@ export class OwnWriter {
     this.#log = log;
   }
 
-  /** Whether entries wait for room on the disk. */
+  /** Whether entries are waiting for a retry. */
   get isWaiting(): boolean {
     return this.#waiting !== undefined;
   }
 
-  /** Writes entries; what the core has to hear, or undefined: they wait. Throws what is no refusal of the disk. */
+  /**
+   * Writes the entries and returns the `appended` event, or undefined if the disk refused them.
+   * Rethrows other errors.
+   */
   write(order: Order): Extract<Input, { kind: 'appended' }> | undefined {
     const { log } = this.#log;
     const configs: ConfigAt[] = [];
@@ -46,7 +51,10 @@ export class OwnWriter {
     }
   }
 
-  /** Tries those that wait again, if they are of a master of `term`; undefined: no master any more. */
+  /**
+   * Retries the waiting entries if they were requested in `term`, and drops them otherwise. Pass
+   * undefined if the replica is not the leader.
+   */
   retry(term: number | undefined): Extract<Input, { kind: 'appended' }> | undefined {
     const order = this.#waiting;
     this.#waiting = undefined;

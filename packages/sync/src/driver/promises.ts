@@ -1,28 +1,34 @@
-/**
- * What this replica has told clients that it keeps: with `quorum 1` a master promises what it alone holds yet.
- *
- * Invariant: nothing above the last version of the log is promised; a cut or files of another replica take promises back.
- */
 import type { Log } from '@tdnode/wal';
 
-/** See the head of this file. */
+/**
+ * Tracks which versions may have been acknowledged to clients. With `quorum 1`, these include
+ * versions that only the leader has.
+ *
+ * Invariant: no version above the end of the log counts as acknowledged; a truncation or snapshot
+ * lowers the mark.
+ */
 export class Promises {
-  /** Clients waiting for versions up to this one may be answered. */
+  /** Clients that wait for versions up to this one may get their response. */
   acknowledged = 0;
-  /** Of what the log held at the start nobody knows any more whether it was acknowledged. */
+  /**
+   * The last version at startup. Any entry up to it may have been acknowledged before the restart.
+   */
   #found: number;
 
   constructor(lastVersion: number) {
     this.#found = lastVersion;
   }
 
-  /** The log has other entries above `version` from now on, or none. */
+  /** Called when the entries above `version` are discarded. */
   cutAfter(version: number): void {
     this.acknowledged = Math.min(this.acknowledged, version);
     this.#found = Math.min(this.#found, version);
   }
 
-  /** The highest version that may have been promised to a client and lies above `commit`; 0: there is none. */
+  /**
+   * The highest possibly acknowledged version if client entries up to it are above `commit`, or
+   * else 0.
+   */
   owedAbove(commit: number, log: Pick<Log, 'ownedVersions'>): number {
     const last = Math.max(this.acknowledged, this.#found);
     if (last <= commit) return 0;

@@ -1,12 +1,6 @@
-/**
- * The newest records in memory, as the bytes that were written: what followers are sent and what is applied
- * next need not be read back from the disk. Bounded; the buffers are those that the memory table keeps anyway.
- *
- * Invariant: the chunks follow each other without gaps and end with the log's last version.
- */
 import { RECORD_HEADER_BYTES, RecordField, recordBytes, type LogRecord } from '@tdnode/wal';
 
-/** More bytes than that are not kept, but always the newest batch. */
+/** The cache size. The latest batch is kept even if it is larger. */
 const TAIL_BYTES = 2 * 1024 * 1024;
 
 interface Chunk {
@@ -15,12 +9,17 @@ interface Chunk {
   bytes: Uint8Array<ArrayBuffer>;
 }
 
-/** See the head of this file. */
+/**
+ * A bounded cache of the latest WAL records, so that replicating and applying them needs no disk
+ * read. It shares its buffers with the memtable.
+ *
+ * Invariant: the chunks are contiguous and end at the log's last version.
+ */
 export class RecordTail {
   #chunks: Chunk[] = [];
   #bytes = 0;
 
-  /** Takes whole records, the first of which has version `from`. */
+  /** Adds complete records, starting at version `from`. */
   add(from: number, parts: readonly Uint8Array[]): void {
     let version = from;
     for (const part of parts) {
@@ -36,19 +35,21 @@ export class RecordTail {
     if (drop > 0) this.#chunks.splice(0, drop);
   }
 
-  /** Forgets the chunks that end at or before `version`: once that is flushed, the tail alone would keep their buffers. */
+  /**
+   * Drops the chunks that end at or before `version`. After a flush, only this cache would keep
+   * their buffers alive.
+   */
   dropUpTo(version: number): void {
     while (this.#chunks.length > 0 && this.#chunks[0]!.to <= version)
       this.#bytes -= this.#chunks.shift()!.bytes.length;
   }
 
-  /** Forgets everything. */
   clear(): void {
     this.#chunks = [];
     this.#bytes = 0;
   }
 
-  /** The records [from, to] as whole records; undefined when they are not all here. */
+  /** Returns the records [from, to] with their headers, or undefined unless all are cached. */
   slice(from: number, to: number): Uint8Array<ArrayBuffer>[] | undefined {
     const first = this.#chunks[0];
     const last = this.#chunks.at(-1);
@@ -64,7 +65,7 @@ export class RecordTail {
   }
 }
 
-/** The records in parts of whole ones, which were checked when they came in. */
+/** Iterates over already verified records. Each part must contain only complete records. */
 export function* recordsOf(parts: readonly Uint8Array<ArrayBuffer>[]): Generator<LogRecord, void> {
   for (const bytes of parts) {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

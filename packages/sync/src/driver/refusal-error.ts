@@ -1,4 +1,4 @@
-/** Refusals of the core as the errors that clients know. */
+/** Maps the core's refusals to client errors. */
 import { ErrorCode, TaosError, dnodeOf } from '@tdnode/common';
 import type { Refusal, RefusalReason } from '../core/types.ts';
 
@@ -14,7 +14,7 @@ const ERRORS: Readonly<Record<RefusalReason, readonly [number, string]>> = {
   ],
 };
 
-/** The error for a proposal or change that was refused; nothing of it was written. */
+/** The error for a refused proposal or change. Nothing was written. */
 export function refusalError({ reason, master }: Refusal): TaosError {
   const [code, text] = ERRORS[reason];
   const hint =
@@ -24,21 +24,24 @@ export function refusalError({ reason, master }: Refusal): TaosError {
   return new TaosError(code as never, undefined, { detail: `${text}${hint}` });
 }
 
-/** The error for proposals that were written but not acknowledged when the mastership ended. */
+/** The error for proposals that were written but not acknowledged when leadership was lost. */
 export function deposedError(): TaosError {
   return new TaosError(ErrorCode.VND_NOT_SYNCED, undefined, {
     detail: 'leadership was lost before enough replicas had the write: it may or may not survive',
   });
 }
 
-/** The end of a replica whose copy is none of the group's any more: see `Output.superseded`. */
+/** Stops a replica whose copy can no longer be part of the group. See `Output.superseded`. */
 export class SupersededError extends TaosError {
   constructor(detail: string) {
     super(ErrorCode.TDB_FILE_CORRUPTED, undefined, { detail });
   }
 }
 
-/** Refusals of the log are TaosErrors; all else is a bug or a dead disk. */
+/**
+ * Whether the log refused a write, which it reports as a TaosError. Any other error is a bug or a
+ * failed disk.
+ */
 export function isRefusal(error: unknown): boolean {
   return error instanceof Error && error.name === 'TaosError';
 }

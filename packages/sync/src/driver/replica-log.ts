@@ -1,9 +1,3 @@
-/**
- * One replica's log as the core reads it and as the driver writes it: the log on the disk, its newest records in
- * memory, and the anchors for what the log no longer holds.
- *
- * Invariant: everything from `firstVersion` on can be read, but for `damage`, and `termOf(firstVersion - 1)` is known.
- */
 import { ByteReader, CorruptionError, assert } from '@tdnode/common';
 import {
   DamagedRecordError,
@@ -20,19 +14,28 @@ import { RecordTail, recordsOf } from './record-tail.ts';
 import { isRefusal } from './refusal-error.ts';
 import type { Anchor } from './replica-state.ts';
 
-/** Types of the records that the group itself writes; a state machine uses lower ones. */
+/** The record types of Raft's internal entries. State machines use lower ones. */
 export const OwnRecordType = { noop: 0xf0, config: 0xf1 } as const;
 
-/** Records are read back from the log in runs of about so many bytes. */
+/** The approximate size of one read from the WAL. */
 const READ_BYTES = 4 * 1024 * 1024;
 
-/** See the head of this file. */
+/**
+ * A replica's Raft log, as the core reads it and the driver writes it: the WAL, a cache of its
+ * latest records, and the snapshot metadata (`base`) for the compacted prefix.
+ *
+ * Invariant: every record from `firstVersion` on is readable, except for `damage`, and
+ * `termOf(firstVersion - 1)` is known.
+ */
 export class ReplicaLog implements LogView {
   readonly log: Log;
   readonly #tail = new RecordTail();
   #keepsTail = true;
   #damage: DamagedRecordError | undefined;
-  /** The damage lies in a segment that ends here; undefined: the disk took no new one yet. */
+  /**
+   * The last version of the segment with the damage. Undefined until a new segment has been
+   * started.
+   */
   #sealedTo: number | undefined;
   base: Anchor;
 
@@ -41,9 +44,9 @@ export class ReplicaLog implements LogView {
     this.base = base;
   }
 
-  /** Whether new records are kept for followers and for `apply`. */
+  /** Whether new records are cached for followers and for `apply`. */
   set keepsTail(keeps: boolean) {
-    // The tail has no gaps: it begins anew when it is kept again.
+    // The cache must have no gaps, so it restarts empty when it is enabled again.
     if (!keeps) this.#tail.clear();
     this.#keepsTail = keeps;
   }
@@ -60,7 +63,7 @@ export class ReplicaLog implements LogView {
     return version === this.base.version ? this.base.term : this.log.termOf(version);
   }
 
-  /** The newest record that could not be read back, as long as it belongs to the log. */
+  /** The latest unreadable record, as long as it is part of the log. */
   get damage(): DamagedRecordError | undefined {
     const { version } = this.#damage ?? { version: 0 };
     return version >= this.firstVersion && version <= this.lastVersion ? this.#damage : undefined;
@@ -70,7 +73,7 @@ export class ReplicaLog implements LogView {
     return this.log.take(from, maxBytes);
   }
 
-  /** The configs that the log's entries brought, after the anchor's. */
+  /** The config of `base`, followed by the log's config entries. */
   configs(): ConfigAt[] {
     const configs = [this.base.config];
     for (const version of this.log.ownedVersions()) {
@@ -82,7 +85,7 @@ export class ReplicaLog implements LogView {
     return configs;
   }
 
-  /** Writes the batch that was added to the log. Returns the bytes written. */
+  /** Writes the current batch and returns its size in bytes. */
   writeBatch(): number {
     const from = this.log.lastVersion + 1;
     const parts = this.log.writeBatch();
@@ -92,7 +95,10 @@ export class ReplicaLog implements LogView {
     return bytes;
   }
 
-  /** Puts entries of a checked frame into the log, in one write. Throws TaosError when the disk refuses. */
+  /**
+   * Appends the records [from, to] of a validated frame in one write. Throws TaosError if the disk
+   * refuses it.
+   */
   append(records: Uint8Array<ArrayBuffer>, { from, to }: AppendOrder): void {
     const { log } = this;
     assert(from === log.lastVersion + 1, 'entries follow the log');
@@ -109,34 +115,42 @@ export class ReplicaLog implements LogView {
     this.writeBatch();
   }
 
-  /** Cuts everything above `version` off, durably. */
+  /** Durably removes all entries above `version`. */
   truncateAfter(version: number): void {
     this.log.truncateAfter(version);
     this.#tail.clear();
     if (version < (this.#damage?.version ?? 0)) this.#damage = undefined;
-    this.#sealedTo = undefined; // that segment may go on now
+    this.#sealedTo = undefined; // the sealed segment may be written again
   }
 
-  /** Where the log has to begin for followers that need it from `from` on: what is damaged can be sent to nobody. */
+  /**
+   * The first version to retain for followers that need the log from `from` on. A damaged segment
+   * cannot be sent, so it is not retained.
+   */
   neededFrom(from: number): number {
     if (this.damage === undefined) return from;
     this.#seal();
     return Math.max(from, (this.#sealedTo ?? this.lastVersion) + 1);
   }
 
-  /** Forgets whole segments below `version`; `noteBase` has the place where the log begins then on the disk before. */
+  /**
+   * Drops whole segments below `version`. `saveBase` is called first, to save the snapshot metadata
+   * for the new start of the log.
+   */
   dropBefore(version: number, noteBase: (version: number) => Anchor): void {
     const last = this.log.firstVersionAfterDrop(version) - 1;
     if (last > this.base.version) this.base = noteBase(last);
     this.log.dropBefore(version);
   }
 
-  /** Records up to `version` are flushed: a follower that still needs them is sent them from the disk. */
+  /**
+   * Evicts flushed records from the cache. A follower that still needs them is served from disk.
+   */
   flushed(version: number): void {
     this.#tail.dropUpTo(version);
   }
 
-  /** Goes on after the files that `base` is about; what the log held is forgotten. */
+  /** Discards the log and continues after the snapshot that `base` describes. */
   reset(base: Anchor): void {
     this.log.reset(base.version);
     this.#tail.clear();
@@ -144,7 +158,10 @@ export class ReplicaLog implements LogView {
     this.base = base;
   }
 
-  /** The records [from, to] with their headers: from memory, or else from the disk. Throws DamagedRecordError. */
+  /**
+   * Returns the records [from, to] with their headers, from the cache or else from disk. Throws
+   * DamagedRecordError.
+   */
   bytes(from: number, to: number): readonly Uint8Array<ArrayBuffer>[] {
     const inMemory = this.#tail.slice(from, to);
     if (inMemory !== undefined) return inMemory;
@@ -162,19 +179,22 @@ export class ReplicaLog implements LogView {
     }
   }
 
-  /** Ends the segment with the damage: files soon take its place, and a start before that knows it for what it is. */
+  /**
+   * Seals the damaged segment, so that it can be dropped after the next flush and an earlier
+   * restart does not mistake the damage for a torn tail.
+   */
   #seal(): void {
     if (this.#sealedTo !== undefined) return;
     try {
       this.log.seal();
       this.#sealedTo = this.log.lastVersion;
     } catch (error) {
-      // A full disk: writes are refused with the same error, and the next commit tries again.
+      // The disk is full. Writes fail with the same error, and the next flush retries.
       if (!isRefusal(error)) throw error;
     }
   }
 
-  /** The records [from, to], in runs that bound the memory. */
+  /** Iterates over the records [from, to], reading them in bounded runs. */
   *read(from: number, to: number): Generator<LogRecord, void> {
     for (let next = from; next <= to;) {
       const last = Math.min(to, this.log.take(next, READ_BYTES).to);
@@ -185,8 +205,8 @@ export class ReplicaLog implements LogView {
 }
 
 /**
- * Checks the records that came with an append: sound, and versions [from, to] in order. Returns what is wrong, or
- * undefined.
+ * Checks that an append's records are intact and have exactly the versions [from, to]. Returns an
+ * error message, or undefined.
  */
 export function checkRecords(records: Uint8Array, from: number, to: number): string | undefined {
   let version = from;

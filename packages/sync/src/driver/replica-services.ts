@@ -1,4 +1,4 @@
-/** What a replica is made of and how it works: given by whoever owns it. */
+/** The dependencies and options that a replica's owner provides. */
 import type { SendLane } from '../transport/send-queue.ts';
 import type { Clock, FileSystem, Logger, Random } from '@tdnode/common';
 import type { ReplicaCore } from '../core/core.ts';
@@ -6,7 +6,7 @@ import type { Config, CoreOptions, CoreStart, ReplicaId } from '../core/types.ts
 import type { Bandwidth } from '../restore/bandwidth.ts';
 import type { StateMachine } from './state-machine.ts';
 
-/** The core's face, as far as the driver uses it. */
+/** The part of the core's API that the driver uses. */
 export type Core = Pick<
   ReplicaCore,
   | 'step'
@@ -28,7 +28,7 @@ export type Core = Pick<
   | 'peers'
 >;
 
-/** What a replica stands on. */
+/** The dependencies of a `Replica`. */
 export interface ReplicaServices {
   readonly fs: FileSystem;
   readonly clock: Clock;
@@ -36,44 +36,46 @@ export interface ReplicaServices {
   readonly logger: Logger;
   readonly machine: StateMachine;
   /**
-   * Sends one frame, made of `parts`, to the replica of this vgroup on a dnode (0: to the arbitrator); they must be
-   * copied or handed to the system before it returns, as the log's
-   * buffers are among them. May lose it; must not call back.
+   * Sends a frame to this vgroup's replica on a dnode, or to the arbitrator (0). `parts` include
+   * the log's buffers, so they must be copied or passed to the OS before the call returns. It may
+   * drop the frame, and must not call back into the replica.
    */
   readonly send: (dnodeId: number, parts: readonly Uint8Array[], lane: SendLane) => void;
   /**
-   * The disk has answered: `Replica.persist` is to be called, in a turn of its own. Left out: `persist` waits for the disk, and so
-   * does its thread.
+   * Called when a background sync completes; the owner must then schedule `Replica.persist`. If
+   * omitted, `persist` blocks its thread on the sync.
    */
   readonly onSynced?: () => void;
-  /** Bounds what goes out as files, over all replicas that share it. Left out: no bound. */
+  /** Limits the total snapshot rate of the replicas that share it. Default: unlimited. */
   readonly bandwidth?: Bandwidth;
   /**
-   * The first version that readers outside the group still need, given the log's size in bytes; Infinity: none. Such a log keeps its
-   * flushed segments when it is opened, for which it is asked with 0 bytes. Omitted: there are no such readers.
+   * Returns the first version that readers outside the group still need, given the log's size in
+   * bytes, or Infinity if they need none. It is called with 0 on opening, to decide whether flushed
+   * segments are kept. Omitted if there are no such readers.
    */
   readonly heldFrom?: (logBytes: number) => number;
-  /** Makes the core; the simulation plants bugs here. */
+  /** Creates the core. The simulation uses this to observe it. */
   readonly createCore?: (start: CoreStart, options: CoreOptions) => Core;
 }
 
-/** How one replica works. */
+/** The options of a `Replica`. */
 export interface ReplicaOptions extends CoreOptions {
-  /** This dnode's replica; counts only the first time, later on its state file says who it is. */
+  /** The replica's id. Once there is a state file, the id in it takes precedence. */
   readonly id: ReplicaId;
   readonly vgId: number;
-  /** How often `Replica.tick` is called, ms: what is late is known by it. */
+  /** The interval at which `Replica.tick` is called. Pauses are measured against it. */
   readonly tickMs: number;
-  /** The replica's folder; it is there, and has `wal/`. */
+  /** The replica's folder. It must exist and contain `wal/`. */
   readonly folder: string;
-  /** The members when the group was made; counts only the first time. */
+  /** The initial membership, used only if there is no state file. */
   readonly config: Config;
   /**
-   * When a record counts as held, for the master's own part and for a follower's acknowledgement. `synced`: it is
-   * on the disk (walLevel 2, fsync 0; the mnode). `written`: the operating system has it (walLevel 1, or fsync
-   * above 0): a crash of the process loses nothing, a power cut on `quorum` hosts at once may.
+   * When a record counts as persisted, on the leader and on followers:
+   * - `synced`: once it is on disk (walLevel 2 with fsync 0, and the mnode).
+   * - `written`: once the OS has it (walLevel 1, or fsync above 0). A process crash loses nothing,
+   *   but a simultaneous power failure on `quorum` hosts may.
    */
   readonly durability: 'written' | 'synced';
-  /** Bytes of one log segment; left out: the log's own default. */
+  /** The size of a WAL segment. Defaults to that of `Log`. */
   readonly segmentBytes?: number;
 }

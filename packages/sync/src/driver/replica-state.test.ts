@@ -1,4 +1,4 @@
-/** The state file: the page's example, damage, and power cuts while it is replaced. */
+/** The state file: the documented example, corruption, and power failures during a save. */
 import { expect, test } from 'vitest';
 import { CorruptionError, silentLogger } from '@tdnode/common';
 import { CrashError, FaultyFileSystem, ManualClock, MemoryFileSystem } from '@tdnode/testkit';
@@ -24,18 +24,18 @@ test('the example of docs/format/replica.md', () => {
   expect(copy.subarray(72).every((byte) => byte === 0)).toBe(true);
 });
 
-/** The same state as it was written before copies had lives: nobody is named in it. */
+/** The same state in format 1, which predates incarnations and has no owner. */
 const FIRST_FORMAT =
   '544e4452010000004c95d8f7000000000000000000001c40020000000100000000000014400000000000000840' +
   '00000000000000000201000000020000000000';
 
-test('a state without an owner belongs to the first life of its dnode', () => {
+test('a state without an owner belongs to incarnation 0 of its dnode', () => {
   const fs = diskWith(Buffer.from(FIRST_FORMAT, 'hex'));
   expect(loadState(fs, '/r')).toEqual({ ...example, owner: 0 });
   expect(openOn(fs, 2).state.owner).toBe(2);
 });
 
-test('a state that was copied from another dnode is refused, one of this dnode keeps its life', () => {
+test('refuses a state copied from another dnode, and keeps the incarnation of its own', () => {
   const fs = diskWith(encodeState(example, 1));
   expect(() => openOn(fs, 3)).toThrow('this is the copy of dnode 2, and this is dnode 3');
   expect(openOn(fs, 2).state.owner).toBe(example.owner);
@@ -55,14 +55,14 @@ function openOn(fs: MemoryFileSystem, id: number): ReturnType<typeof openLog> {
   return openLog({ ...common, id, config: config.config, machine: { filesVersion: 5 } });
 }
 
-test('what is saved is loaded; a folder without a state has none', () => {
+test('loads what was saved, and returns undefined without a file', () => {
   const fs = new MemoryFileSystem();
   expect(loadState(fs, '/')).toBeUndefined();
   saveState(fs, '/', example);
   expect(loadState(fs, '/')).toEqual(example);
 });
 
-test('one damaged copy costs nothing, whatever the damage; two are noticed', () => {
+test('tolerates any corruption of one copy, and detects corruption of both', () => {
   const fs = new MemoryFileSystem();
   saveState(fs, '/', example);
   const whole = fs.readFile('/replica');
@@ -84,7 +84,7 @@ test('one damaged copy costs nothing, whatever the damage; two are noticed', () 
   }
 });
 
-test('a full disk takes a term and a vote', () => {
+test('saves a term and vote on a full disk', () => {
   const disk = new MemoryFileSystem();
   saveState(disk, '/', example);
   const fs = new FaultyFileSystem(disk);
@@ -94,12 +94,12 @@ test('a full disk takes a term and a vote', () => {
   expect(loadState(disk.crash({ data: 'drop', names: 'drop' }), '/')).toEqual(next);
 });
 
-test('changes that fail half-way, one after the other, never bring an older term back', () => {
+test('consecutive torn saves never revert to an older term', () => {
   const disk = new MemoryFileSystem();
   saveState(disk, '/', example);
   const fs = new FaultyFileSystem(disk);
   let { term } = example.hardState;
-  // Of two writes a change has the second one fails, then the first one, and so on.
+  // Each save makes two writes; vary which of them fails.
   for (const after of [1, 0, 1, 1, 0, 0, 1]) {
     fs.fail({ operation: 'write', code: 'EIO', after, shortBytes: 30 });
     const next: ReplicaState = { ...example, hardState: { term: term + 1, votedFor: 2 } };
@@ -110,7 +110,7 @@ test('changes that fail half-way, one after the other, never bring an older term
   }
 });
 
-test('a file of format 1 is of the present format after the next change', () => {
+test('the next save upgrades a file of format 1', () => {
   const fs = diskWith(Buffer.from(FIRST_FORMAT, 'hex'));
   const next: ReplicaState = { ...example, hardState: { term: 8, votedFor: 1 } };
   saveState(fs, '/r', next);
@@ -141,7 +141,7 @@ test('a power cut at any operation leaves the old state or the new one', () => {
   }
 });
 
-test('a state whose saver was killed before it was on the disk is there when a replica has opened with it', () => {
+test('opening a replica syncs a state that a killed process left unsynced', () => {
   const next: ReplicaState = { ...example, hardState: { term: 8, votedFor: 1 } };
   const disk = new MemoryFileSystem();
   disk.makeFolder('/r/wal');

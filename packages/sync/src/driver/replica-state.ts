@@ -1,63 +1,75 @@
 /**
- * What a replica must not forget besides its log: docs/format/replica.md. Term and vote, and *anchors*: terms
- * and configs of versions that the log may no longer hold, because they are in files.
+ * The replica's state file (docs/format/replica.md): the term, the vote, and snapshot metadata for
+ * flushed versions that the log may no longer contain.
  *
- * Invariants: anchors ascend by version; the first one is where the log's own knowledge begins. The file has two copies
- * of the state, written in place one after the other, each fsynced, the newest one last: so the newest is always whole, also
- * where a write before has failed half-way, and a full disk, which takes no new file, still takes a term and a vote.
+ * The file has two copies of the state. They are overwritten in place and synced one after the
+ * other, the newest copy last. An intact copy therefore survives even consecutive torn writes, and
+ * a term and vote can be saved on a full disk.
  */
 import { crc32 } from 'node:zlib';
 import { ByteReader, ByteWriter, CorruptionError, type FileSystem } from '@tdnode/common';
 import { decodeConfig, encodeConfig } from '../core/config-codec.ts';
 import type { ConfigAt, HardState, ReplicaId } from '../core/types.ts';
 
-/** A version, the term it was written under, and the config in force there. */
+/**
+ * Raft's snapshot metadata: the last included version, its term, and the config in effect there.
+ */
 export interface Anchor {
   readonly version: number;
   readonly term: number;
   readonly config: ConfigAt;
 }
 
-/** See the head of this file. */
+/** A replica's persistent state besides its log. */
 export interface ReplicaState {
-  /** Whose state this is; 0: written before copies had lives, by life 0 of the dnode that has it. */
+  /**
+   * The replica's id. 0 in files that predate incarnations, meaning incarnation 0 of the local
+   * dnode.
+   */
   readonly owner: ReplicaId;
   readonly hardState: HardState;
-  /** Never empty. */
+  /** Sorted by version and never empty. The first describes the start of the log. */
   readonly anchors: readonly Anchor[];
-  /** No record in the last snapshot that was received has a later write time. Omitted: there was none. */
+  /** An upper bound on the write times in the last received snapshot. Omitted if there was none. */
   readonly snapshotTime?: number;
 }
 
-/** Name of the file in the replica's folder. */
+/** The state file's name in the replica's folder. */
 export const STATE_FILE = 'replica';
 
 const MAGIC = 0x52_44_4e_54;
 const FORMAT_VERSION = 2;
-/** The same with one more field at the end, a term that release 0.1.0 needed after a power cut. Read only; the field is ignored. */
+/**
+ * Format 2 with a trailing term that release 0.1.0 needed after a power failure. It is only read,
+ * and that field is ignored.
+ */
 const FLOOR_FORMAT_VERSION = 3;
-/** One copy a file, replaced by another file; the checksum begins later. Read only. */
+/** A single copy per file, whose checksum starts at `OLD_BODY_OFFSET`. It is only read. */
 const OLD_FORMAT_VERSION = 1;
 const OLD_BODY_OFFSET = 16;
-/** A copy has a page of its own, so that no write touches both. */
+/** Each copy has its own page, so that no write touches both. */
 const COPY_BYTES = 4096;
 const COPIES = 2;
-/** Where a copy's checksummed bytes begin. */
+/** The offset at which a copy's checksummed bytes begin. */
 const CHECKED_OFFSET = 12;
 
 interface Copy {
   readonly state: ReplicaState;
-  /** Grows with every change. */
+  /** Incremented with every save. */
   readonly sequence: number;
-  /** Where in the file it stands. */
+  /** The copy's offset in the file. */
   readonly at: number;
 }
 
-/** The state in `folder`; undefined when there is none yet. Throws CorruptionError when no copy is sound. */
+/**
+ * Loads the state from `folder`, or returns undefined if there is no file. Throws CorruptionError
+ * if no copy is intact.
+ */
 export function loadState(fs: FileSystem, folder: string): ReplicaState | undefined {
   const path = `${folder}/${STATE_FILE}`;
   if (!fs.exists(path)) return undefined;
-  // The process before may have been killed between a write and its sync: what is read is on the disk from now on.
+  // The previous process may have been killed between a write and its sync, so make the file
+  // durable before reading it.
   const handle = fs.open(path, 'write');
   try {
     handle.sync();
@@ -69,7 +81,10 @@ export function loadState(fs: FileSystem, folder: string): ReplicaState | undefi
   return newest.state;
 }
 
-/** Whether there is a state file with fewer than two sound copies. A sound file of format 1 has one and does not count. */
+/**
+ * Whether the state file exists and has a corrupt copy. A file of format 1 has only one copy to
+ * check.
+ */
 export function hasCorruptCopy(fs: FileSystem, folder: string): boolean {
   const path = `${folder}/${STATE_FILE}`;
   if (!fs.exists(path)) return false;
@@ -80,7 +95,7 @@ export function hasCorruptCopy(fs: FileSystem, folder: string): boolean {
   );
 }
 
-/** Replaces the state in `folder`; it is on the disk when this returns. */
+/** Durably replaces the state in `folder`. */
 export function saveState(fs: FileSystem, folder: string, state: ReplicaState): void {
   const path = `${folder}/${STATE_FILE}`;
   const bytes = fs.exists(path) ? fs.readFile(path) : new Uint8Array(0);
@@ -116,7 +131,7 @@ function createFile(fs: FileSystem, folder: string, state: ReplicaState): void {
   fs.syncFolder(folder);
 }
 
-/** The newest sound copy; what is wrong with the first one when there is none. */
+/** Returns the newest intact copy or, if there is none, the error of the first. */
 function newestCopy(path: string, bytes: Uint8Array): Copy | CorruptionError {
   let newest: Copy | undefined;
   let failure: CorruptionError | undefined;
@@ -155,7 +170,7 @@ function readCopy(path: string, bytes: Uint8Array, at: number): Copy | Corruptio
   return { state, sequence, at };
 }
 
-/** One copy, filled up with zeros. */
+/** Encodes one copy, padded with zeros. */
 export function encodeState(
   { owner, hardState, anchors, snapshotTime = 0 }: ReplicaState,
   sequence: number,
@@ -178,7 +193,7 @@ export function encodeState(
   return copy;
 }
 
-/** Version f64, term f64, then the config's version f64 and the config. */
+/** Writes the version, the term and the config's version (each f64), followed by the config. */
 export function writeAnchor(writer: ByteWriter, { version, term, config }: Anchor): void {
   writer.f64(version);
   writer.f64(term);
@@ -186,7 +201,7 @@ export function writeAnchor(writer: ByteWriter, { version, term, config }: Ancho
   encodeConfig(writer, config.config);
 }
 
-/** What `writeAnchor` wrote; look at `reader.error` afterwards. */
+/** Reads what `writeSnapshotMeta` wrote. The caller must check `reader.error`. */
 export function readAnchor(reader: ByteReader): Anchor {
   const version = reader.f64();
   const term = reader.f64();

@@ -1,8 +1,9 @@
 /**
- * What the driver costs a group of one replica: turns of some records each, written through a bare log and through
- * a replica, in turns of both so that the machine's mood hits both alike.
+ * Measures the driver's overhead in a single-replica group. It writes the same batches through a
+ * bare log and through a replica, alternating so that machine noise affects both equally. Run it
+ * after `npm run build`:
  *
- *   node packages/sync/src/driver/replica.bench.mjs [records a turn] [bytes a record] [turns]      (after npm run build)
+ *   node packages/sync/src/driver/replica.bench.mjs [batch records] [record bytes] [batches]
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * The driver alone and in a pair over a wire made of arrays: what is written and synced when, and what is sent
- * before what. Faults are the business of the simulation (package sim).
+ * Tests the driver alone and in small groups over an in-memory network: the order of writes, syncs
+ * and messages. Package `sim` tests it under random faults.
  */
 import { expect, test } from 'vitest';
 import { TaosError, seededRandom, silentLogger } from '@tdnode/common';
@@ -23,7 +23,7 @@ class Machine implements StateMachine {
   readonly applied: number[] = [];
   readonly events: string[] = [];
   acknowledged = 0;
-  /** How often it was told that the log has records to be synced. */
+  /** The number of `unsynced` calls. */
   told = 0;
 
   unsynced(): void {
@@ -111,7 +111,7 @@ class Host {
   }
 }
 
-/** Delivers until nobody says anything more. */
+/** Delivers frames and persists until no more are sent. */
 function talk(hosts: readonly Host[]): void {
   for (let isQuiet = false; !isQuiet;) {
     isQuiet = true;
@@ -139,7 +139,7 @@ function pair(options: Partial<ReplicaOptions> = {}): [Host, Host] {
   return hosts;
 }
 
-test('alone: master at once; a turn is one write for a batch and one sync', () => {
+test('a single replica leads immediately, with one write per batch and one sync per persist', () => {
   const host = new Host(1);
   expect(host.replica.role).toBe('master');
   const before = host.fs.operations;
@@ -183,7 +183,7 @@ test("records keep the leader's write time, which never goes back", () => {
   expect(lastTimes(restarted, 1)).toEqual([500]);
 });
 
-test('a write is sent before it is synced, and answered when the other has it', () => {
+test('a write is sent before it is synced, and acknowledged once the follower has it', () => {
   const [master, slave] = pair();
   const before = master.fs.operations;
   master.write(7);
@@ -199,7 +199,7 @@ test('a write is sent before it is synced, and answered when the other has it', 
   expect(slave.machine.applied).toEqual([7]);
 });
 
-test('a master whose disk took longer than the others waited for it answers nobody', () => {
+test('a leader whose sync outlasts the election timeout steps down without acknowledging', () => {
   const config = { voters: [1, 2, 3], learners: [], arbitrator: false };
   const hosts = [1, 2, 3].map((id) => new Host(id, { config, quorum: 1 }));
   const master = hosts[0]!;
@@ -220,7 +220,7 @@ test('a master whose disk took longer than the others waited for it answers nobo
   expect(master.machine.events.at(-2)).toBe('reject');
 });
 
-test('who was master answers no reads as a slave while it shows what the vgroup may have gone on without', () => {
+test('a former leader serves no reads while it has applied uncommitted entries', () => {
   const config = { voters: [1, 2, 3], learners: [], arbitrator: false };
   const hosts = [1, 2, 3].map((id) => new Host(id, { config, quorum: 2 }));
   const old = hosts[0]!;
@@ -250,7 +250,7 @@ test('who was master answers no reads as a slave while it shows what the vgroup 
   expect(old.replica.isReadable).toBe(false);
 });
 
-test('a config that is written while a slow sync ends is sent when it is on the disk itself', () => {
+test('a config written at the end of a slow sync is sent only after its own sync', () => {
   const [master] = pair({ hasArbitrator: true });
   const configsSent = (): number =>
     master.sent.filter(({ frame }) => {
@@ -269,7 +269,7 @@ test('a config that is written while a slow sync ends is sent when it is on the 
   expect(configsSent()).toBe(1);
 });
 
-test('clients are answered when a disk that works off the thread has answered; what came meanwhile shares a sync', () => {
+test('acknowledges after a background sync, and writes made meanwhile share the next one', () => {
   const disk = new MemoryFileSystem();
   const due: (() => void)[] = [];
   disk.later = (work) => void due.push(work);
@@ -294,7 +294,7 @@ test('clients are answered when a disk that works off the thread has answered; w
   replica.close();
 });
 
-test('a slave says nothing of what it has not persisted', () => {
+test('a follower does not acknowledge entries before they are persisted', () => {
   const [master, slave] = pair();
   master.write(7);
   for (const { frame } of master.sent.splice(0)) slave.replica.receive(frame);
@@ -303,7 +303,7 @@ test('a slave says nothing of what it has not persisted', () => {
   expect(slave.sent).toHaveLength(1);
 });
 
-test('walLevel 1: what a slave has taken is to be synced, though the master is gone before it counts', () => {
+test('walLevel 1: a follower schedules a sync of appended entries before they are committed', () => {
   const [master, slave] = pair({ durability: 'written' });
   slave.machine.told = 0;
   master.write(7);
@@ -312,7 +312,7 @@ test('walLevel 1: what a slave has taken is to be synced, though the master is g
   expect([slave.machine.applied, slave.machine.told]).toEqual([[], 1]);
 });
 
-test('walLevel 1: a write is committed without a sync, and final once a majority has synced it, whoever asks', () => {
+test('walLevel 1: a write commits without a sync, and any replica can request that it become final', () => {
   const config = { voters: [1, 2, 3], learners: [], arbitrator: false };
   const hosts = [1, 2, 3].map((id) => new Host(id, { config, quorum: 2, durability: 'written' }));
   const [master, , late] = hosts as [Host, Host, Host];
@@ -345,7 +345,7 @@ test('walLevel 1: a write is committed without a sync, and final once a majority
   expect(syncs).toEqual(['sync']);
 });
 
-test('a frame with a flipped bit is dropped, and the entry comes again', () => {
+test('a frame with a flipped bit is dropped, and the entry is resent', () => {
   const [master, slave] = pair();
   master.write(7);
   const { frame } = master.sent.splice(0)[0]!;
@@ -363,13 +363,13 @@ test('a frame with a flipped bit is dropped, and the entry comes again', () => {
   expect(slave.replica.lastVersion).toBe(master.replica.lastVersion);
 });
 
-test('who is not master takes no writes and says who is', () => {
+test('a follower refuses writes and names the leader', () => {
   const [, slave] = pair();
   expect(() => slave.write(1)).toThrow(TaosError);
   expect(slave.replica.refusal()).toEqual({ reason: 'notMaster', master: 1 });
 });
 
-test('a full disk refuses the batch; the next one goes through', () => {
+test('a full disk refuses the batch without stopping the replica', () => {
   const host = new Host(1);
   const last = host.replica.lastVersion;
   host.fs.fail({ operation: 'write', code: 'ENOSPC', shortBytes: 5 });
@@ -378,7 +378,7 @@ test('a full disk refuses the batch; the next one goes through', () => {
   expect(host.replica.failure).toBeUndefined();
 });
 
-test('who becomes master shows all of its log at once, even when it cannot write', () => {
+test('a new leader applies its whole log immediately, even if it cannot write', () => {
   const [master, slave] = pair({ hasArbitrator: true });
   master.write(7);
   for (const { frame } of master.sent.splice(0)) slave.replica.receive(frame);
@@ -394,7 +394,7 @@ test('who becomes master shows all of its log at once, even when it cannot write
   expect(slave.machine.applied).toEqual([7]);
 });
 
-test('a failed sync ends the replica, and nothing more leaves', () => {
+test('a failed sync stops the replica, which sends nothing more', () => {
   const [master] = pair();
   master.write(1);
   master.sent.length = 0;
@@ -414,7 +414,7 @@ test('a vote is on the disk before it is sent', () => {
   const { term } = slave.replica;
   slave.fs.fail({ operation: 'write', code: 'EIO', pathPart: '/replica' });
   expect(() => {
-    // Neither has heard the other for long: the next campaign needs a vote.
+    // Let both time out, so that the next election needs a vote.
     for (const { replica } of [master, slave]) for (let i = 0; i < 30; i++) replica.tick();
     for (let i = 0; i < 60; i++) {
       for (const { replica } of [master, slave]) replica.tick();

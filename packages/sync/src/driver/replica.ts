@@ -1,12 +1,3 @@
-/**
- * One replica of one vgroup: the core, its log, its durable state, and the state machine behind it. DESIGN.md.
- *
- * The owner calls it from one thread: `receive` and `tick`, `beginBatch`/`add`/`writeBatch` for proposals, and `persist` at the
- * end of each turn, where acknowledgements come from: one write a batch, one fsync a turn, in the order of `Output`.
- * Invariants: nothing leaves before the term and vote that it depends on are on the disk; an acknowledgement, own or to a master,
- * never covers a record that is not persisted; `applied` ≤ log.lastVersion.
- * A failed fsync, or a broken invariant, ends it (`failure`): it falls silent, and the others go on without it.
- */
 import { assert, dnodeOf } from '@tdnode/common';
 import { OWN_TYPES, type LogPiece, type LogRecord } from '@tdnode/wal';
 import { holders } from '../core/config.ts';
@@ -32,9 +23,23 @@ import type { StagedFile } from './state-machine.ts';
 import { TickClock } from './tick-clock.ts';
 import { endTakeOver, isTakeOverOrdered } from './take-over.ts';
 
-/** See the head of this file. */
+/**
+ * One replica of a vgroup. It drives the Raft core and connects it to the WAL, the state file and
+ * the state machine. See DESIGN.md.
+ *
+ * The owner calls it from one thread: `receive` and `tick`; `beginBatch`, `add` and `writeBatch`
+ * for proposals; and `persist` at the end of each event loop iteration, which produces the
+ * acknowledgements. This costs one write per batch and one fsync per iteration.
+ *
+ * Invariants: no message is sent before the term and vote that it depends on are synced. No
+ * acknowledgement, to a client or to the leader, covers a record that is not persisted. `applied` ≤
+ * log.lastVersion.
+ *
+ * A failed fsync or a broken invariant stops the replica (see `failure`), and the group continues
+ * without it.
+ */
 export class Replica {
-  /** Who this is: the owner that the state file names. */
+  /** The id from the state file. */
   readonly id: ReplicaId;
   readonly #services: ReplicaServices;
   #options: ReplicaOptions;
@@ -51,13 +56,16 @@ export class Replica {
   #configVersion = -1;
   #role: Role = 'unsynced';
   #term = 0;
-  /** Inputs, and the records that came with messages. */
+  /** Pending inputs, each with the records of its message, if any. */
   #queue: (readonly [Input, (Uint8Array<ArrayBuffer> | undefined)?])[] = [];
   #isStepping = false;
   #refused: Refusal | undefined;
   #failure: unknown;
 
-  /** Opens the replica; the machine is open. Nothing is applied and nothing leaves before `start`. Throws CorruptionError. */
+  /**
+   * Opens the replica over an open state machine. Nothing is applied or sent before `start`. Throws
+   * CorruptionError.
+   */
   static open(services: ReplicaServices, options: ReplicaOptions): Replica {
     return new Replica(services, options);
   }
@@ -97,7 +105,10 @@ export class Replica {
     this.#noteMembers();
   }
 
-  /** Begins: a group of one is master when this returns, and has applied its log. */
+  /**
+   * Starts the replica. When this returns, a single-replica group is leader and has applied its
+   * log.
+   */
   start(): void {
     this.#guard(() => {
       this.#runQueue(this.#core.start());
@@ -106,12 +117,12 @@ export class Replica {
     });
   }
 
-  /** Whether this copy is none of the group's any more: it has to be set aside, and this host needs a new one. */
+  /** Whether this copy can no longer be part of the group, and must be set aside and replaced. */
   get isSuperseded(): boolean {
     return this.#failure instanceof SupersededError;
   }
 
-  /** Why it has ended; undefined while it works. */
+  /** The error that stopped the replica, or undefined while it runs. */
   get failure(): unknown {
     return this.#failure;
   }
@@ -124,17 +135,17 @@ export class Replica {
     return this.#core.term;
   }
 
-  /** Who is thought to be master; NOBODY. */
+  /** The known leader, or NO_REPLICA. */
   get master(): ReplicaId {
     return this.#core.master;
   }
 
-  /** Versions up to this one are held by a majority. */
+  /** The commit index: versions up to this one are persisted on a majority. */
   get commit(): number {
     return this.#core.commit;
   }
 
-  /** Whether the group has this one replica: it needs no ticks then. */
+  /** Whether this replica is the group's only member. */
   get isAlone(): boolean {
     return this.#stable.isAlone;
   }
@@ -144,27 +155,36 @@ export class Replica {
     return !this.isAlone || this.#own.isWaiting || (this.logFailure ?? this.#failure) !== undefined;
   }
 
-  /** Whether its log has a record that cannot be read back, and files are to take its place now. */
+  /**
+   * Whether the log has an unreadable record and the state machine must flush now, so that the
+   * record can be dropped.
+   */
   get isDamaged(): boolean {
     return this.#damage.needsFiles && this.#log.damage !== undefined;
   }
 
-  /** Set once a sync has failed: nobody knows what the disk has of the log. */
+  /** Set once a WAL sync has failed, after which the WAL's contents on disk are unknown. */
   get logFailure(): unknown {
     return this.#log.log.failure;
   }
 
-  /** Versions up to this one are synced by a majority: nobody undoes them. */
+  /** Versions up to this one are synced on a majority and are never truncated. */
   get finalVersion(): number {
     return this.#core.final;
   }
 
-  /** Versions up to this one may go into files. The files of a group of one can contradict nobody, so it does not wait for its log. */
+  /**
+   * Versions up to this one may be flushed. A single-replica group does not wait for its WAL,
+   * because its files cannot conflict with another replica.
+   */
   get flushLimit(): number {
     return this.isAlone ? Infinity : this.#core.final;
   }
 
-  /** Has all replicas sync up to `version` now, not when their timers say so. `finalVersion` follows at a later `persist`. */
+  /**
+   * Asks all replicas to sync up to `version` without waiting for their timers. `finalVersion`
+   * advances in a later `persist`.
+   */
   requestFinal(version: number): void {
     if (version <= Math.max(this.#core.final, this.#core.wanted)) return;
     this.#guard(() => {
@@ -173,17 +193,20 @@ export class Replica {
     });
   }
 
-  /** Versions up to this one are in the machine. */
+  /** The highest version applied to the state machine. */
   get applied(): number {
     return this.#applier.applied;
   }
 
-  /** Clients waiting for versions up to this one may be answered. */
+  /** Clients that wait for versions up to this one may get their response. */
   get acknowledged(): number {
     return this.#promises.acknowledged;
   }
 
-  /** The highest version that clients may have been promised here and that is not agreed upon yet; 0: there is none. */
+  /**
+   * The highest version that may have been acknowledged to a client but is not committed, or 0 if
+   * there is none.
+   */
   get owedVersion(): number {
     return this.#promises.owedAbove(this.#core.commit, this.#log.log);
   }
@@ -192,27 +215,33 @@ export class Replica {
     return this.#log.lastVersion;
   }
 
-  /** The newest config in the log. */
+  /** The latest config in the log. */
   get config(): ConfigAt {
     return this.#core.config;
   }
 
-  /** Whether a slave may answer reads; one that was master may not while it shows what may still be undone. */
+  /**
+   * Whether reads may be served. A former leader may not serve them while it has applied
+   * uncommitted entries.
+   */
   get isReadable(): boolean {
     return this.#core.isReadable && (this.#role === 'master' || this.applied <= this.commit);
   }
 
-  /** The master's view of the others. */
+  /** The leader's view of its followers. Empty on other replicas. */
   get peers(): readonly PeerView[] {
     return this.#core.peers;
   }
 
-  /** Why a proposal would be refused now. */
+  /** Returns why a proposal would be refused now, or undefined. */
   refusal(): Refusal | undefined {
     return this.#core.refusal();
   }
 
-  /** Begins a batch of proposals; throws the TaosError for clients when this replica takes none. */
+  /**
+   * Starts a batch of proposals. Throws a TaosError for the client if this replica cannot accept
+   * writes.
+   */
   beginBatch(): void {
     this.wake();
     if (this.#failure !== undefined) throw this.#failure;
@@ -224,32 +253,41 @@ export class Replica {
     this.#log.log.beginBatch();
   }
 
-  /** Adds a proposal as `Log.add` does: 32 bytes of room before the payload. Returns its version. */
+  /**
+   * Adds a proposal and returns its version. As for `Log.add`, 32 bytes must be free before the
+   * payload.
+   */
   add(bytes: Uint8Array, at: number, length: number, type: number): number {
     assert(type < OWN_TYPES, 'record types of the group are its own');
     return this.#log.log.add(bytes, at, length, type);
   }
 
-  /** Writes the batch to the log and sends it on. Throws TaosError, and nothing was written, when the disk refuses. */
+  /**
+   * Writes the batch to the WAL and sends it to the followers. If the disk refuses it, throws
+   * TaosError and writes nothing.
+   */
   writeBatch(): void {
     const bytes = this.#log.writeBatch();
     if (bytes === 0) return;
     this.#holding.isDue = true;
-    const { lastVersion } = this.#log; // the caller applies it at once
+    const { lastVersion } = this.#log; // the caller applies the batch immediately
     if (this.#options.applyOn === 'persisted') this.#applier.applied = lastVersion;
     if (!this.isAlone) this.#guard(() => this.#step({ kind: 'appended', lastVersion, bytes }));
   }
 
   /**
-   * The end of a turn: what was written counts as held (fsynced if so asked), is applied and, only here, acknowledged. Where that
-   * waits for a disk that works off this thread, `ReplicaServices.onSynced` follows.
+   * Makes written records durable (syncing them if required), and then applies and acknowledges
+   * them. Call it at the end of each event loop iteration. If the sync runs in the background,
+   * `ReplicaServices.onSynced` signals when to call it again.
    */
   persist(): void {
     this.wake();
     this.#guard(() => this.#persist(this.#services.onSynced !== undefined));
   }
 
-  /** Takes one frame that came from another replica; it may be kept. Unsound ones are dropped. */
+  /**
+   * Handles a frame from another replica, and may retain its buffer. Invalid frames are dropped.
+   */
   receive(frame: Uint8Array<ArrayBuffer>): void {
     this.wake();
     this.#guard(() => {
@@ -262,7 +300,7 @@ export class Replica {
     });
   }
 
-  /** Time passed; how long a tick is, is the owner's choice. */
+  /** Advances the timers. The owner calls it every `tickMs`. */
   tick(): void {
     this.#guard(() => {
       if (this.logFailure !== undefined) throw this.logFailure;
@@ -274,12 +312,15 @@ export class Replica {
     });
   }
 
-  /** To be called before a read is answered: who was paused hears of it first, and may not be master any more. */
+  /**
+   * Catches up on missed ticks. Call it before serving a read, because a paused leader may have to
+   * step down.
+   */
   wake(): void {
     if (this.#ticks.isOverdue) this.#guard(() => this.#tick());
   }
 
-  /** The connection to a dnode, or to the arbitrator (0), broke. */
+  /** Called when the connection to a dnode, or to the arbitrator (0), breaks. */
   peerLost(dnodeId: number): void {
     this.wake();
     this.#guard(() => {
@@ -287,23 +328,27 @@ export class Replica {
     });
   }
 
-  /** Takes changed options of the database. */
+  /** Applies altered database options. */
   setOptions({ quorum, durability }: Pick<ReplicaOptions, 'quorum' | 'durability'>): void {
     this.#options = { ...this.#options, quorum, durability };
     if (quorum !== 'majority') this.#guard(() => this.#step({ kind: 'quorum', quorum }));
   }
 
-  /** Changes the members; undefined: under way, and done when `config` says so and it is committed. */
+  /**
+   * Starts a membership change, or returns why it is refused. The change is complete once `config`
+   * shows it and is committed.
+   */
   change(change: ConfigChange): Refusal | undefined {
-    // Others are going to rely on it: where the disk has no room for that, nothing begins.
+    // Other replicas will rely on the term and vote, so save them first. If that fails, the change
+    // does not start.
     if (this.isAlone) {
       this.#stable.saveHardState({ term: this.term, votedFor: this.#options.id });
-      this.#guard(() => this.sync()); // its files may be ahead of its log's last sync
+      this.#guard(() => this.sync()); // the flushed files may be ahead of the synced WAL
     }
     return this.#ask({ kind: 'change', change });
   }
 
-  /** Hands the mastership to `to`; undefined: under way. */
+  /** Starts a leadership transfer to `to`, or returns why it is refused. */
   transfer(to: ReplicaId): Refusal | undefined {
     return this.#ask({ kind: 'transfer', to });
   }
@@ -315,7 +360,7 @@ export class Replica {
     this.transfer(followers[Math.floor(this.#services.random.next() * followers.length)]!.id);
   }
 
-  /** Rewrites the state file from memory if a copy in it is corrupt. Throws what the disk throws. */
+  /** Rewrites the state file from memory if one of its copies is corrupt. Throws on I/O errors. */
   verifyState(): void {
     if (!this.#stable.restore()) return;
     const { vgId, folder } = this.#options;
@@ -323,15 +368,18 @@ export class Replica {
     this.#services.logger.error('SYN', `vgId:${vgId}, ${what}`);
   }
 
-  /** To be called before files that hold everything up to `version` become the machine's. Throws what the disk throws. */
+  /**
+   * Saves the snapshot metadata for `version`. Must be called before the machine installs files
+   * flushed up to that version. Throws on I/O errors.
+   */
   noteFiles(version: number): void {
     assert(version <= this.flushLimit, 'only what is final goes into files');
     this.#stable.filesWillEnd(this.#anchorOf(version), this.#services.machine.filesVersion);
   }
 
   /**
-   * Has `reload` give the machine other files, which end at `version`, and applies the log again from there. The log must
-   * reach back to that version. If this throws, the replica has ended.
+   * Calls `reload`, which replaces the machine's files with ones that end at `version`, and replays
+   * the log from there. The log must reach back to that version. An error stops the replica.
    */
   reloadMachine(version: number, reload: () => void): void {
     this.#guard(() => {
@@ -343,7 +391,10 @@ export class Replica {
     });
   }
 
-  /** Forgets log segments that are in files, as far as followers that are online do not need them. */
+  /**
+   * Drops flushed WAL segments that no responsive follower, snapshot transfer or outside reader
+   * needs.
+   */
   dropLog(): void {
     const { filesVersion } = this.#services.machine;
     this.#guard(() => this.#holding.inFiles());
@@ -357,22 +408,22 @@ export class Replica {
     );
   }
 
-  /** Brings the log to the disk, whatever `durability` says. */
+  /** Syncs the WAL, regardless of `durability`. */
   sync(): void {
     this.#log.log.sync();
   }
 
-  /** Begins to bring the log to the disk, off this thread where that can be done. */
+  /** Starts a WAL sync, in the background if the file system supports that. */
   syncLater(): void {
     this.#log.log.syncLater();
   }
 
-  /** Versions up to this one are on this replica's disk. */
+  /** The local WAL is synced up to this version. */
   get syncedVersion(): number {
     return this.#log.log.syncedVersion;
   }
 
-  /** The oldest version that the log can still give. */
+  /** The oldest version in the log. */
   get firstVersion(): number {
     return this.#log.firstVersion;
   }
@@ -382,14 +433,17 @@ export class Replica {
     return this.#log.termOf(version);
   }
 
-  /** Records [from, to] of the log, the group's own among them (types of `OWN_TYPES` and above). */
+  /**
+   * The records [from, to], including Raft's internal ones (types from `FIRST_INTERNAL_TYPE` on).
+   */
   records(from: number, to: number): Iterable<LogRecord> {
     return this.#log.read(from, to);
   }
 
   /**
-   * Final records from `from` on, with their headers: about `maxBytes`, none if `from` is not final yet. Undefined: the log does not
-   * have that version any more, or never had the one before. Throws DamagedRecordError.
+   * Copies about `maxBytes` of final records, with their headers, starting at `from`. The result is
+   * empty if `from` is not final yet, and undefined if it was dropped or lies beyond lastVersion +
+   * 1. Throws DamagedRecordError.
    */
   copyFinal(
     from: number,
@@ -403,7 +457,10 @@ export class Replica {
     return { bytes: log.readRecords(from, last)[0]!, last };
   }
 
-  /** As `copyFinal`, backwards: records that end with `to`. Undefined: the log does not have that version, or it is not final. */
+  /**
+   * Like `copyFinal`, but for records that end at `to`. Returns undefined if that version is not in
+   * the log or not final.
+   */
   copyFinalUpTo(to: number, maxBytes: number): Uint8Array<ArrayBuffer> | undefined {
     const { log } = this.#log;
     if (to < log.firstVersion || to > Math.min(this.#core.final, log.lastVersion)) return undefined;
@@ -415,13 +472,13 @@ export class Replica {
     return this.#log.log.pieces();
   }
 
-  /** Closes the log; the machine is its owner's. */
+  /** Closes the WAL and any transfers. The owner closes the state machine. */
   close(): void {
     this.#restore.close();
     this.#log.log.close();
   }
 
-  /** Runs `work` unless the replica has ended; what it throws ends it. */
+  /** Runs `work` unless the replica has stopped. An error stops the replica and is rethrown. */
   #guard(work: () => void): void {
     if (this.#failure !== undefined) return;
     try {
@@ -449,7 +506,7 @@ export class Replica {
     if (!this.#isStepping) this.#runQueue();
   }
 
-  /** One input at a time: each Output is carried out whole before the next step. */
+  /** Steps the queued inputs in order, fully executing each output before the next step. */
   #runQueue(first?: Output): void {
     this.#isStepping = true;
     try {
@@ -461,7 +518,7 @@ export class Replica {
     }
   }
 
-  /** Does what the core says, in the order of `Output`'s list. */
+  /** Performs the core's actions in the order that `Output` specifies. */
   #carryOut(output: Output, records: Uint8Array<ArrayBuffer> | undefined): void {
     if (output.superseded !== undefined) throw new SupersededError(output.superseded);
     if (output.refused !== undefined) this.#refused = output.refused;
@@ -521,13 +578,16 @@ export class Replica {
     else this.#holding.now(() => this.#secure());
     this.#syncWanted();
     const { syncedVersion } = this.#log.log;
-    // A group of one may have flushed, and dropped from its log, more than it has synced.
+    // A single-replica group may have flushed and dropped more of its log than it has synced.
     if (syncedVersion <= this.#core.synced || syncedVersion < this.#log.firstVersion - 1) return;
     this.#noteHeld(syncedVersion);
-    if (this.#holding.isDue) this.#persist(mayBeLater); // a change of members had waited for it
+    if (this.#holding.isDue) this.#persist(mayBeLater); // a membership change was waiting for this sync
   }
 
-  /** A config entry counts as held only on the disk, whatever the database thinks of its rows: it says who decides. */
+  /**
+   * Syncs the WAL if required. A config entry is synced at any `durability`, because it determines
+   * the quorum.
+   */
   #secure(): void {
     const hasConfigOnDisk = this.#core.config.version <= this.#log.log.syncedVersion;
     if (this.#options.durability === 'written' && hasConfigOnDisk)
@@ -535,7 +595,10 @@ export class Replica {
     else this.sync();
   }
 
-  /** Begins the sync that some replica waits for; `ReplicaServices.onSynced` follows. */
+  /**
+   * Starts the sync that some replica is waiting for. `ReplicaServices.onSynced` signals its
+   * completion.
+   */
   #syncWanted(): void {
     const { log } = this.#log;
     const wanted = Math.min(this.#core.wanted, log.lastVersion);
@@ -545,7 +608,7 @@ export class Replica {
   }
 
   #noteHeld(version: number): void {
-    if (this.#ticks.isOverdue) this.#tick(); // others may not have waited; what it writes is not synced yet
+    if (this.#ticks.isOverdue) this.#tick(); // the group may have moved on; entries that this tick writes are not synced yet
     const synced = this.#log.log.syncedVersion;
     this.#step({ kind: 'persisted', version, term: this.#log.termOf(version), synced });
   }
@@ -563,14 +626,14 @@ export class Replica {
     }
     if (this.#core.config.version !== this.#configVersion) this.#noteMembers();
     if (role === this.#role && term === this.#term) return;
-    // Readers come to a master as soon as it is one; before its first entry is persisted, too.
+    // A new leader serves reads immediately, even before its first entry is persisted.
     if (role === 'master') this.#applyOwn();
     this.#role = role;
     this.#term = term;
     machine.onRole(role, term);
   }
 
-  /** A group of one keeps nothing for followers. */
+  /** Called after a config change. A single-replica group caches no records for followers. */
   #noteMembers(): void {
     this.#configVersion = this.#core.config.version;
     this.#stable.isAlone = this.#core.isAlone;
@@ -583,7 +646,10 @@ export class Replica {
     return { version, term: this.#log.termOf(version), config: this.#core.configAt(version) };
   }
 
-  /** Files have arrived whole: they take the place of everything, the log goes on after them. */
+  /**
+   * Installs a complete snapshot, which replaces the machine's state and the log. See DESIGN.md for
+   * the order of the steps.
+   */
   #install(files: readonly StagedFile[], anchor: Anchor, time: number): void {
     const { machine } = this.#services;
     const { version, term, config } = anchor;

@@ -1,23 +1,24 @@
-/**
- * The replica's state file in use: what `state` says is on the disk before anything that depends on it leaves this
- * host. Keeps three anchors at most: where the log begins, where the files end, where they are about to end.
- *
- * Nobody else depends on the anchors of a group of one. One that differs from the last in the file by its version only
- * waits in memory for the next write: `open-log.ts` finds it again. So a lone replica writes here once a term.
- */
 import type { FileSystem } from '@tdnode/common';
 import { replicas } from '../core/config.ts';
 import type { HardState, ReplicaId } from '../core/types.ts';
 import { hasCorruptCopy, saveState, type Anchor, type ReplicaState } from './replica-state.ts';
 
-/** See the head of this file. */
+/**
+ * The open state file of a replica. State is synced before any message that depends on it is sent.
+ * The file keeps snapshot metadata for at most three versions: the start of the log, the flushed
+ * version and the version being flushed.
+ *
+ * No peer depends on the metadata of a single-replica group. If only its version differs from the
+ * last saved one, it stays in memory until the next save, and `openLog` reconstructs it after a
+ * crash. Such a replica therefore writes this file once per term.
+ */
 export class StableState {
   readonly #fs: FileSystem;
   readonly #folder: string;
   #state: ReplicaState;
-  /** What the file says. */
+  /** The state as last written to disk. */
   #saved: ReplicaState;
-  /** Whether the group has this one replica. */
+  /** Whether this replica is the group's only member. */
   isAlone = false;
 
   constructor(fs: FileSystem, folder: string, state: ReplicaState) {
@@ -27,57 +28,61 @@ export class StableState {
     this.#saved = state;
   }
 
-  /** Whose state it is. */
   get id(): ReplicaId {
     return this.#state.owner;
   }
 
-  /** Term and vote. */
   get hardState(): HardState {
     return this.#state.hardState;
   }
 
-  /** The anchor at `version`, if there is one. */
+  /** The snapshot metadata at exactly `version`, if any. */
   anchor(version: number): Anchor | undefined {
     return this.#state.anchors.find((anchor) => anchor.version === version);
   }
 
-  /** Throws what the disk throws, and nothing has changed; so do the others. */
+  /**
+   * Saves the term and vote. Like all methods that save, it throws on an I/O error and leaves the
+   * state unchanged.
+   */
   saveHardState(hardState: HardState): void {
     const { term, votedFor } = this.hardState;
     if (term === hardState.term && votedFor === hardState.votedFor) this.settle();
     else this.#save({ ...this.#state, hardState });
   }
 
-  /** Files are about to end at `next`; now they do at `filesVersion`. */
+  /**
+   * Records the metadata of a flush that is about to be installed. The current files end at
+   * `filesVersion`.
+   */
   filesWillEnd(next: Anchor, filesVersion: number): void {
     if (this.anchor(next.version) !== undefined) return;
     const isKept = ({ version }: Anchor, i: number): boolean => i === 0 || version === filesVersion;
     this.#setAnchors([...this.#state.anchors.filter(isKept), next]);
   }
 
-  /** Files of another replica, up to `next`, are about to take the place of all. */
+  /** Saves the metadata of a received snapshot that is about to replace the files. */
   filesWillBeReplaced(next: Anchor, filesVersion: number, snapshotTime: number): void {
     const isKept = ({ version }: Anchor): boolean => version <= filesVersion;
     const anchors = [...this.#state.anchors.filter(isKept), next];
     this.#save({ ...this.#state, anchors, snapshotTime });
   }
 
-  /** The log begins after `base`, which is returned, from now on. */
+  /** Records that the log starts after `base`, and returns `base`. */
   logBegins(base: Anchor): Anchor {
     const later = this.#state.anchors.filter(({ version }) => version > base.version);
     this.#setAnchors([base, ...later]);
     return base;
   }
 
-  /** Writes the file again if a copy in it is corrupt; returns whether it did. */
+  /** Rewrites the file if one of its copies is corrupt. Returns whether it did. */
   restore(): boolean {
     if (!hasCorruptCopy(this.#fs, this.#folder)) return false;
     this.#save(this.#state);
     return true;
   }
 
-  /** Writes what has waited: others are about to hear of it. */
+  /** Saves deferred changes. Called before messages are sent. */
   settle(): void {
     if (this.#saved !== this.#state) this.#save(this.#state);
   }

@@ -1,97 +1,117 @@
-/**
- * What a replica drives: whoever keeps the state that the log's records make (a vnode, the mnode's store).
- *
- * All calls come from within a call to the `Replica`, in its thread; none may call back into it, but `apply`
- * and `install` may take their time. Files here are immutable ones that hold everything up to some version.
- */
 import type { TaosError } from '@tdnode/common';
 import type { LogRecord } from '@tdnode/wal';
 import type { ReplicaId, Role } from '../core/types.ts';
 
-/** See the head of this file. */
+/**
+ * The replicated state machine that a `Replica` drives: a vnode or the mnode's store. Its *files*
+ * are immutable and contain everything up to some version; they serve as the Raft snapshot.
+ *
+ * Every call is made synchronously from a `Replica` method and must not call back into the replica.
+ * `apply` and `install` may be slow.
+ */
 export interface StateMachine {
   /**
-   * Takes records, ascending, into memory; everything up to `upTo` is applied then (versions that are missing
-   * were the group's own). Payloads begin at a multiple of 8 and may be kept. A master that applies what it has
-   * written (`applyOn: 'persisted'`) applies its own proposals itself, right after `Replica.writeBatch`.
+   * Applies records in order, after which everything up to `upTo` counts as applied; missing
+   * versions are Raft's internal entries. Payloads are 8-byte aligned and may be retained. With
+   * `applyOn: 'persisted'`, the leader's machine applies its own proposals itself, directly after
+   * `Replica.writeBatch`.
    */
   apply(records: readonly LogRecord[], upTo: number): void;
   /**
-   * The log ends at `toVersion` now: what the machine has of later versions never happened. Rebuilds memory from files and
-   * `records`, which are all records above the files' version.
+   * Undoes everything above `toVersion`, after which the log was truncated. Rebuilds memory from
+   * the files and `records`, which are all remaining records above `filesVersion`.
    */
   rollback(toVersion: number, records: Iterable<LogRecord>): void;
   /**
-   * The log has records that the disk may not have yet, whoever wrote them: `Replica.syncLater` is to be called before long. Left out:
-   * for machines whose log is always synced.
+   * Called when the log may have unsynced records, on the leader or a follower. The machine must
+   * schedule `Replica.syncLater`. Omit it if the log is always synced.
    */
   unsynced?(): void;
-  /** The role, as `show vgroups` prints it, or the term changed. */
+  /** Called when the role, as `show vgroups` prints it, or the term changes. */
   onRole(role: Role, term: number): void;
-  /** Proposals with versions up to this one are safe as far as the database asks for: answer their clients. */
+  /**
+   * Called when proposals up to this version are as durable as the database requires, so their
+   * clients can get a response.
+   */
   acknowledge(upTo: number): void;
-  /** A majority has synced versions up to this one. Left out: for machines that never wait for it. */
+  /** Called on the leader with the final version. Omit it if the machine never waits for that. */
   finalize?(upTo: number): void;
-  /** Proposals that were not acknowledged may or may not survive: tell their clients so. */
+  /**
+   * Called when leadership is lost. Unacknowledged proposals may or may not survive, and must fail
+   * with `error`.
+   */
   reject(error: TaosError): void;
-  /** Highest version that the files on disk hold. */
+  /** The flushed version: the highest one that the files contain. */
   readonly filesVersion: number;
-  /** Pins the files of now, for another replica to copy. Undefined: one is corrupt; it is asked again at every tick. */
+  /**
+   * Pins the current files for another replica to copy. Returns undefined if one is corrupt; the
+   * call is then repeated on every tick.
+   */
   openSnapshot(): SnapshotSource | undefined;
-  /** A file of a snapshot turned out not to match its checksum. */
+  /** Called when a file of a snapshot does not match its checksum. */
   noteCorrupt?(name: string): void;
-  /** Omitted: the machine takes no part in refills. */
+  /** Omitted if the machine takes no part in refills. */
   readonly refill?: RefillMachine;
-  /** Where files that come in are kept until they are all there; a folder of its own, made when missing. */
+  /**
+   * A dedicated folder in which incoming files are staged until all have arrived. It is created if
+   * missing.
+   */
   readonly stagingFolder: string;
   /**
-   * Files of now that are never changed: what a source offers and is among them need not be sent. Left out: there are none.
+   * The current immutable files. Offered files that are among them need not be transferred. If
+   * omitted, all are transferred.
    */
   keptFiles?(): readonly KeptFile[];
   /**
-   * Puts these files in the place of all that the machine has, memory included, in one step: after a crash it
-   * has either the old files or the new ones. Then `filesVersion` is `version`.
+   * Atomically replaces the machine's files and memory with a snapshot: after a crash it has either
+   * the old files or the new ones. `filesVersion` is `version` afterwards.
    */
   install(files: readonly StagedFile[], version: number): void;
 }
 
-/** An immutable file as its source describes it. */
+/** An immutable file as the snapshot's sender describes it. */
 export interface SnapshotFile {
-  /** Path below the machine's folder, with `/`; letters, digits, `_`, `-` and `.` between them. */
+  /**
+   * The path relative to the machine's folder: components of letters, digits, `_`, `-` and `.`,
+   * separated by `/`.
+   */
   readonly name: string;
   readonly size: number;
   /** CRC-32 of all its bytes. */
   readonly crc: number;
 }
 
-/** A file that a machine has, as it knows it, and where it is. */
+/** A local file that can be reused instead of being transferred. */
 export interface KeptFile extends SnapshotFile {
   readonly path: string;
 }
 
-/** A pinned state of the files. */
+/** A snapshot whose files are pinned for sending. */
 export interface SnapshotSource {
-  /** Everything up to here is in the files; noted with `Replica.noteFiles` before. */
+  /** The last version that the files contain. It must have been passed to `Replica.noteFiles`. */
   readonly version: number;
   readonly files: readonly SnapshotFile[];
-  /** Bytes of one file; fewer than `length` only at its end. */
+  /** Reads part of a file. Returns fewer than `length` bytes only at its end. */
   read(file: number, offset: number, length: number): Uint8Array;
-  /** The files may be removed again. */
+  /** Unpins the files. */
   release(): void;
 }
 
-/** A file that has arrived, sound and on the disk. */
+/** A received file that is verified and synced. */
 export interface StagedFile {
   readonly name: string;
-  /** Where it lies now; to be moved or copied from there. */
+  /** Its path in the staging folder, from which the machine moves or copies it. */
   readonly path: string;
 }
 
-/** The answer to one request, while it is being prepared. */
+/** The response to a refill request, while it is being prepared. */
 export interface Supply {
   /**
-   * The files, once; the caller then releases them. `working`: they are being written. `waiting`: this replica cannot begin
-   * yet, so the requester had better try another. `behind`: it lacks log entries for it. `declined`: its copy is unusable too.
+   * Returns the files, once; the caller then releases them. Otherwise returns a status:
+   * - `working`: the files are being written.
+   * - `waiting`: this replica cannot start yet, so the requester should try another.
+   * - `behind`: it lacks the necessary log entries.
+   * - `declined`: its own copy is unusable too.
    */
   poll(): SnapshotSource | 'working' | 'waiting' | 'behind' | 'declined';
   /** Called instead of taking the files. */
@@ -102,28 +122,33 @@ export interface Supply {
 export interface RefillMachine {
   /** Where incoming files are gathered; not the folder that snapshots use. */
   readonly stagingFolder: string;
-  /** What is missing here: the same array as long as the request is valid. Undefined: nothing. */
+  /**
+   * Describes what is missing locally, or returns undefined if nothing is. It returns the same
+   * array for as long as the request is valid.
+   */
   request(): Uint8Array | undefined;
   /**
-   * The current request for a replica that is too far behind to satisfy it, and whose files a snapshot is about to replace: it asks for
-   * as much as that replica has. Omitted or undefined: a part is of no use.
+   * A variant of the current request for a replica that is too far behind to satisfy it and is
+   * about to be overwritten by a snapshot. It asks for as much as that replica has. Omitted or
+   * undefined if a partial result is useless.
    */
   partialRequest?(): Uint8Array | undefined;
-  /** Whether an operator has given up what is missing, should no replica supply it. */
+  /** Whether an operator has accepted the loss of data that no replica supplies. */
   readonly isLossAccepted?: boolean;
-  /** A replica has the files and begins to send them. */
+  /** Called when a replica has the files and starts sending them. */
   offered(from: ReplicaId): void;
   /**
-   * Takes the files that answer the current request. `later`: call again when more of the log is applied. `merged`: the next request,
-   * if any, is the rest of this one. `replaced`: it is a new one.
+   * Installs the files received for the current request. Returns `later` to be called again when
+   * more of the log is applied, `merged` if the next request, if any, is the remainder of this one,
+   * or `replaced` if it is a new one.
    */
   install(
     files: readonly StagedFile[],
     version: number,
     from: ReplicaId,
   ): 'later' | 'merged' | 'replaced';
-  /** Every other replica has answered, and something is still missing. */
+  /** Called when every other replica has responded and something is still missing. */
   exhausted(): void;
-  /** Begins to answer another replica's request. */
+  /** Starts preparing the response to another replica's request. */
   supply(request: Uint8Array, to: ReplicaId): Supply;
 }

@@ -1,13 +1,12 @@
-/**
- * The time between the ticks of one replica, by a clock that nobody sets. Timers say that time passed, not how much:
- * after a pause of the process or the machine the first one comes as if nothing had happened.
- */
 import type { Clock } from '@tdnode/common';
 
-/** From so many ticks without a call on, the replica hears of the time before it does anything else. */
+/** After this many missed ticks, the replica must process a tick before anything else. */
 const OVERDUE_TICKS = 2;
 
-/** See the head of this file. */
+/**
+ * Measures the time between a replica's ticks on the monotonic clock. A timer alone cannot reveal a
+ * pause of the process or machine, because it fires only once afterwards.
+ */
 export class TickClock {
   readonly #clock: Clock;
   readonly #tickMs: number;
@@ -24,7 +23,7 @@ export class TickClock {
     return this.#clock.monotonic() - this.#at >= OVERDUE_TICKS * this.#tickMs;
   }
 
-  /** Ticks since the last call: one at least, as a timer may come early. */
+  /** Returns the ticks elapsed since the last call: at least 1, because a timer may fire early. */
   take(): number {
     const now = this.#clock.monotonic();
     const passed = (now - this.#at) / this.#tickMs;

@@ -1,20 +1,26 @@
-/** `appendAck`: how far a follower's log is durable and equal to the master's, or where it differs. */
+/** `appendAck`: the response to an append, with the follower's match index or a conflict hint. */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import type { Envelope } from './envelope.ts';
 
 export interface AppendAck extends Envelope {
   readonly kind: 'appendAck';
-  /** Accepted: durable and equal up to here. Refused: the prevVersion that did not match. */
+  /**
+   * If accepted, the log is matched and persisted up to this version. If rejected, the
+   * `prevVersion` that did not match.
+   */
   readonly version: number;
-  /** Accepted: how much of that is on the disk. Refused: 0. */
+  /** If accepted, the part of `version` that is synced. Otherwise 0. */
   readonly syncedVersion: number;
   readonly isRefused: boolean;
-  /** Refused: the highest version at which the logs may be equal, and its term in the follower's log. */
+  /**
+   * If rejected, the highest version at which the logs may match. `hintTerm` is its term in the
+   * follower's log.
+   */
   readonly hintVersion: number;
   readonly hintTerm: number;
 }
 
-/** Byte layout behind the envelope: docs/protocol/sync.md. */
+/** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
 export function encodeAppendAck(writer: ByteWriter, message: AppendAck): void {
   writer.f64(message.version);
   writer.f64(message.syncedVersion);
@@ -23,7 +29,7 @@ export function encodeAppendAck(writer: ByteWriter, message: AppendAck): void {
   writer.u32(message.hintTerm);
 }
 
-/** The fields that `encodeAppendAck` wrote. */
+/** Reads the fields that `encodeAppendAck` wrote. */
 export function decodeAppendAck(reader: ByteReader, envelope: Envelope): AppendAck {
   return {
     kind: 'appendAck',

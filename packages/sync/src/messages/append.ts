@@ -1,12 +1,12 @@
-/** `append`: the master's entries (prevVersion, lastVersion] for a follower, and what stands before them. */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import { decodeConfig, encodeConfig } from '../core/config-codec.ts';
 import type { ConfigAt } from '../core/types.ts';
 import type { Envelope } from './envelope.ts';
 
 /**
- * Entries follow `prevVersion`, whose term the follower compares: log matching. lastVersion = prevVersion: a mere
- * probe. (`from` and `to` are the envelope's: sender and receiver.)
+ * `append`: Raft's AppendEntries, with the entries (prevVersion, lastVersion]. The follower accepts
+ * it only if its entry at `prevVersion` has `prevTerm`. If `lastVersion` equals `prevVersion`, it
+ * is an empty probe.
  */
 export interface Append extends Envelope {
   readonly kind: 'append';
@@ -14,11 +14,14 @@ export interface Append extends Envelope {
   readonly prevTerm: number;
   /** Version of the last entry. */
   readonly lastVersion: number;
-  /** The master's commit, which may lie above `lastVersion`. */
+  /** The leader's commit index, which may exceed `lastVersion`. */
   readonly commit: number;
-  /** The master's final version. */
+  /** The leader's final version. */
   readonly final: number;
-  /** Terms of the entries, as runs: ascending, the first begins at prevVersion + 1; empty when there are no entries. */
+  /**
+   * The entries' terms as ascending runs, starting at prevVersion + 1. Empty if there are no
+   * entries.
+   */
   readonly terms: readonly TermRun[];
   /** The config entries among them. */
   readonly configs: readonly ConfigAt[];
@@ -30,7 +33,7 @@ export interface TermRun {
   readonly term: number;
 }
 
-/** Byte layout behind the envelope: docs/protocol/sync.md. */
+/** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
 export function encodeAppend(writer: ByteWriter, message: Append): void {
   writer.f64(message.prevVersion);
   writer.u32(message.prevTerm);
@@ -49,7 +52,7 @@ export function encodeAppend(writer: ByteWriter, message: Append): void {
   }
 }
 
-/** The fields that `encodeAppend` wrote. */
+/** Reads the fields that `encodeAppend` wrote. */
 export function decodeAppend(reader: ByteReader, envelope: Envelope): Append {
   return {
     kind: 'append',
@@ -64,7 +67,10 @@ export function decodeAppend(reader: ByteReader, envelope: Envelope): Append {
   };
 }
 
-/** As many as the count before them says, but never more than there are bytes for. */
+/**
+ * Reads a count-prefixed list. It stops at the end of the input, so a corrupt count cannot exhaust
+ * memory.
+ */
 function readList<T>(reader: ByteReader, read: () => T): T[] {
   const list: T[] = [];
   for (let left = reader.varint(); left > 0 && reader.error === undefined; left--)

@@ -1,4 +1,7 @@
-/** Every message: there and back, cut at every byte, and its bytes held against the protocol's version. */
+/**
+ * Round-trips every message, truncates it at every byte, and ties its encoding to the protocol
+ * version.
+ */
 import { createHash } from 'node:crypto';
 import { ByteReader, ByteWriter } from '@tdnode/common';
 import { expect, test } from 'vitest';
@@ -69,12 +72,12 @@ function bytesOf(message: Message): Uint8Array<ArrayBuffer> {
   return writer.copy();
 }
 
-test('the examples are all kinds', () => {
+test('the examples cover all kinds', () => {
   expect(MESSAGES.map(({ kind }) => kind).sort()).toEqual(Object.keys(MESSAGE_KINDS).sort());
 });
 
 test.each(MESSAGES)(
-  '$kind: what is written is read, and nothing of it may be missing',
+  '$kind: round-trips, and is rejected if truncated',
   (message) => {
     const bytes = bytesOf(message);
     const reader = new ByteReader(bytes);
@@ -85,14 +88,14 @@ test.each(MESSAGES)(
   },
 );
 
-test.each([0, 10, 63, 64, 255])('kind %i is none of these', (kind) => {
+test.each([0, 10, 63, 64, 255])('rejects unknown kind %i', (kind) => {
   const bytes = bytesOf({ ...envelope, kind: 'timeoutNow' });
   bytes[4] = kind;
   expect(bytes).toHaveLength(FRAME_HEADER_BYTES);
   expect(decodeMessage(new ByteReader(bytes))).toBeUndefined();
 });
 
-test('a count that lies takes no memory', () => {
+test('rejects a count that exceeds the input', () => {
   const bytes = bytesOf({
     ...(MESSAGES[0] as Message & { kind: 'append' }),
     terms: [],
@@ -102,7 +105,7 @@ test('a count that lies takes no memory', () => {
   expect(decodeMessage(new ByteReader(bytes))).toBeUndefined();
 });
 
-/** One line a version: when this fails, add a version to `version.ts` and its line here. */
+/** One hash per version. If the test fails, add a version to `version.ts` and its hash here. */
 const HASHES: Readonly<Record<number, string>> = {
   1: '754e6e1554c3cf2d',
   2: 'b71769271219c13f',

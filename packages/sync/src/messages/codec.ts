@@ -1,6 +1,7 @@
 /**
- * Messages as bytes: docs/protocol/sync.md. One frame: vgId u32, kind u8, reserved u8[3], from u32, to u32,
- * term u32, then the fields of the kind; what follows the message (an append's records) is the driver's.
+ * Encodes and decodes messages (docs/protocol/sync.md). A frame is vgId u32, kind u8, reserved
+ * u8[3], from u32, to u32 and term u32, followed by the fields of its kind. The driver handles the
+ * records that follow an append.
  */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import { decodeAppend, encodeAppend } from './append.ts';
@@ -14,7 +15,10 @@ import type { Message, MessageKind } from './message.ts';
 import { decodeVote, encodeVote } from './vote.ts';
 import { decodeVoteAck, encodeVoteAck } from './vote-ack.ts';
 
-/** The kinds' numbers in a frame; 0 is none, and from 64 on they are not the core's. */
+/**
+ * The wire number of each kind. 0 is unused, and numbers from 64 on belong to snapshot transfers
+ * and refills.
+ */
 export const MESSAGE_KINDS: Readonly<Record<MessageKind, number>> = {
   append: 1,
   appendAck: 2,
@@ -27,10 +31,10 @@ export const MESSAGE_KINDS: Readonly<Record<MessageKind, number>> = {
   inSyncAck: 9,
 };
 
-/** Bytes before the fields of a kind. */
+/** The size of the header that precedes the fields of a kind. */
 export const FRAME_HEADER_BYTES = 20;
 
-/** Writes the frame of `message`; the writer stands behind it afterwards. */
+/** Writes the header and fields of `message`. */
 export function encodeMessage(writer: ByteWriter, vgId: number, message: Message): void {
   writer.u32(vgId);
   writer.u32(MESSAGE_KINDS[message.kind]);
@@ -62,7 +66,9 @@ function encodeFields(writer: ByteWriter, message: Message): void {
   }
 }
 
-/** Reads one frame; undefined when it is none (too short, or an unknown kind). Never throws. */
+/**
+ * Reads one message. Returns undefined if it is truncated or of an unknown kind, and never throws.
+ */
 export function decodeMessage(
   reader: ByteReader,
 ): { readonly vgId: number; readonly message: Message } | undefined {

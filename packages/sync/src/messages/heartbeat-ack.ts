@@ -1,4 +1,7 @@
-/** `heartbeatAck`: a follower (or the arbitrator) hears its master. */
+/**
+ * `heartbeatAck`: a follower's or the arbitrator's response to a heartbeat. Also the response to a
+ * leader of an older term.
+ */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import { decodeInSyncSet, encodeInSyncSet } from './in-sync-set.ts';
 import type { InSyncSet } from '../core/types.ts';
@@ -6,13 +9,13 @@ import type { Envelope } from './envelope.ts';
 
 export interface HeartbeatAck extends Envelope {
   readonly kind: 'heartbeatAck';
-  /** What the follower accepted from this master so far; the arbitrator: 0. */
+  /** The highest version that the follower has accepted from this leader. 0 from the arbitrator. */
   readonly lastVersion: number;
-  /** Of it, what is durable: repeats an appendAck that was lost. */
+  /** The part of `lastVersion` that is persisted. It makes up for a lost `appendAck`. */
   readonly persistedVersion: number;
-  /** Of that, what is on the disk. */
+  /** The part of `persistedVersion` that is synced. */
   readonly syncedVersion: number;
-  /** From the heartbeat. */
+  /** Echoed from the heartbeat. */
   readonly sentVersion: number;
   /** The follower waits for this version to become final. */
   readonly wanted: number;
@@ -20,7 +23,7 @@ export interface HeartbeatAck extends Envelope {
   readonly inSync: InSyncSet;
 }
 
-/** Byte layout behind the envelope: docs/protocol/sync.md. */
+/** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
 export function encodeHeartbeatAck(writer: ByteWriter, message: HeartbeatAck): void {
   writer.f64(message.lastVersion);
   writer.f64(message.persistedVersion);
@@ -30,7 +33,7 @@ export function encodeHeartbeatAck(writer: ByteWriter, message: HeartbeatAck): v
   encodeInSyncSet(writer, message.inSync);
 }
 
-/** The fields that `encodeHeartbeatAck` wrote. */
+/** Reads the fields that `encodeHeartbeatAck` wrote. */
 export function decodeHeartbeatAck(reader: ByteReader, envelope: Envelope): HeartbeatAck {
   return {
     kind: 'heartbeatAck',

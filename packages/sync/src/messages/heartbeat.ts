@@ -1,20 +1,23 @@
-/** `heartbeat`: the master is there; what is committed. */
+/** `heartbeat`: maintains the leader's authority and carries its marks. */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import type { Envelope } from './envelope.ts';
 
 export interface Heartbeat extends Envelope {
   readonly kind: 'heartbeat';
-  /** The master's commit; the follower takes of it what it has matched. */
+  /** The leader's commit index. The follower adopts it as far as its log is matched. */
   readonly commit: number;
-  /** The same of the master's final version. */
+  /** The leader's final version, adopted in the same way. */
   readonly final: number;
-  /** The follower is to sync its log up to here now. */
+  /** The follower must sync its log up to this version now. */
   readonly wanted: number;
-  /** The last version sent to this follower before this message: comes back, so that a loss shows. */
+  /**
+   * The last version sent to this follower before the heartbeat. It is echoed, so that the leader
+   * can detect a loss.
+   */
   readonly sentVersion: number;
 }
 
-/** Byte layout behind the envelope: docs/protocol/sync.md. */
+/** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
 export function encodeHeartbeat(writer: ByteWriter, message: Heartbeat): void {
   writer.f64(message.commit);
   writer.f64(message.final);
@@ -22,7 +25,7 @@ export function encodeHeartbeat(writer: ByteWriter, message: Heartbeat): void {
   writer.f64(message.sentVersion);
 }
 
-/** The fields that `encodeHeartbeat` wrote. */
+/** Reads the fields that `encodeHeartbeat` wrote. */
 export function decodeHeartbeat(reader: ByteReader, envelope: Envelope): Heartbeat {
   return {
     kind: 'heartbeat',

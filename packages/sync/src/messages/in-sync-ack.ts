@@ -1,4 +1,4 @@
-/** `inSyncAck`: the in-sync set that the arbitrator keeps now, durably. */
+/** `inSyncAck`: the in-sync set that the arbitrator has durably stored. */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import { decodeInSyncSet, encodeInSyncSet } from './in-sync-set.ts';
 import type { InSyncSet } from '../core/types.ts';
@@ -9,12 +9,12 @@ export interface InSyncAck extends Envelope {
   readonly inSync: InSyncSet;
 }
 
-/** Byte layout behind the envelope: docs/protocol/sync.md. */
+/** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
 export function encodeInSyncAck(writer: ByteWriter, message: InSyncAck): void {
   encodeInSyncSet(writer, message.inSync);
 }
 
-/** The fields that `encodeInSyncAck` wrote. */
+/** Reads the fields that `encodeInSyncAck` wrote. */
 export function decodeInSyncAck(reader: ByteReader, envelope: Envelope): InSyncAck {
   return { kind: 'inSyncAck', ...envelope, inSync: decodeInSyncSet(reader) };
 }

@@ -1,4 +1,4 @@
-/** `inSync`: the master tells the arbitrator which replicas hold everything that is committed. */
+/** `inSync`: the leader asks the arbitrator to store which replicas have every committed entry. */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import { decodeInSyncSet, encodeInSyncSet } from './in-sync-set.ts';
 import type { InSyncSet } from '../core/types.ts';
@@ -6,16 +6,16 @@ import type { Envelope } from './envelope.ts';
 
 export interface InSync extends Envelope {
   readonly kind: 'inSync';
-  /** Its epoch is above the one kept so far; an older one is a repeated message. */
+  /** Stored only if its epoch exceeds the stored one; otherwise the message is a duplicate. */
   readonly inSync: InSyncSet;
 }
 
-/** Byte layout behind the envelope: docs/protocol/sync.md. */
+/** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
 export function encodeInSync(writer: ByteWriter, message: InSync): void {
   encodeInSyncSet(writer, message.inSync);
 }
 
-/** The fields that `encodeInSync` wrote. */
+/** Reads the fields that `encodeInSync` wrote. */
 export function decodeInSync(reader: ByteReader, envelope: Envelope): InSync {
   return { kind: 'inSync', ...envelope, inSync: decodeInSyncSet(reader) };
 }

@@ -1,4 +1,7 @@
-/** All messages between replicas (and the arbitrator) of one vgroup; a file each. docs/protocol/sync.md. */
+/**
+ * The messages between a vgroup's replicas and its arbitrator, each defined in its own file. See
+ * docs/protocol/sync.md.
+ */
 import type { Append } from './append.ts';
 import type { AppendAck } from './append-ack.ts';
 import type { Heartbeat } from './heartbeat.ts';

@@ -1,4 +1,4 @@
-/** `timeoutNow`: the master hands over; the receiver, which has everything, campaigns at once. */
+/** `timeoutNow`: tells the up-to-date target of a leadership transfer to campaign immediately. */
 import type { Envelope } from './envelope.ts';
 
 export interface TimeoutNow extends Envelope {

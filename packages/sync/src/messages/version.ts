@@ -1,15 +1,15 @@
 /**
- * Versions of the replication protocol, newest last. A change of any message's bytes adds a line here; peers of
- * different versions do not talk. The schema test fails when the bytes changed and the version did not.
+ * The versions of the replication protocol, newest last. Any change to a message's encoding needs a
+ * new one, which `codec.test.ts` enforces. Peers with different versions refuse to connect.
  */
 export const PROTOCOL_VERSIONS = [
   /** append, appendAck, heartbeat, heartbeatAck, vote, voteAck, timeoutNow, inSync, inSyncAck. */
   1,
-  /** A config may have a standby; `voteAck` says whether the asker's log is behind. */
+  /** A config may have a standby, and `voteAck` reports whether the candidate's log is behind. */
   2,
-  /** Masters tell their final version and ask for syncs; followers tell what they have synced. */
+  /** Leaders send their final version and request syncs; followers report their synced version. */
   3,
 ] as const;
 
-/** The one spoken by this program. */
+/** The version that this build uses. */
 export const PROTOCOL_VERSION: number = PROTOCOL_VERSIONS.at(-1)!;

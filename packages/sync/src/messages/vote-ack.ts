@@ -1,4 +1,4 @@
-/** `voteAck`: yes or no to a vote or pre-vote. */
+/** `voteAck`: the response to a vote or pre-vote request. */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import { decodeInSyncSet, encodeInSyncSet } from './in-sync-set.ts';
 import type { InSyncSet } from '../core/types.ts';
@@ -8,19 +8,19 @@ export interface VoteAck extends Envelope {
   readonly kind: 'voteAck';
   readonly isPreVote: boolean;
   readonly isGranted: boolean;
-  /** The asker's log lacks something that the sender's has. */
+  /** Whether the candidate's log is less up to date than the sender's. */
   readonly isBehind: boolean;
   /** Arbitrator only, else NO_IN_SYNC. */
   readonly inSync: InSyncSet;
 }
 
-/** Byte layout behind the envelope: docs/protocol/sync.md. */
+/** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
 export function encodeVoteAck(writer: ByteWriter, message: VoteAck): void {
   writer.u8((message.isPreVote ? 1 : 0) | (message.isGranted ? 2 : 0) | (message.isBehind ? 4 : 0));
   encodeInSyncSet(writer, message.inSync);
 }
 
-/** The fields that `encodeVoteAck` wrote. */
+/** Reads the fields that `encodeVoteAck` wrote. */
 export function decodeVoteAck(reader: ByteReader, envelope: Envelope): VoteAck {
   const flags = reader.u8();
   return {

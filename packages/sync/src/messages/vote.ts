@@ -1,21 +1,23 @@
-/** `vote`: a candidate (or, before it dares to take a new term, a pre-candidate) asks for a vote. */
+/** `vote`: Raft's RequestVote, from a candidate or pre-candidate. */
 import type { ByteReader, ByteWriter } from '@tdnode/common';
 import type { Envelope } from './envelope.ts';
 
 export interface Vote extends Envelope {
   readonly kind: 'vote';
-  /** The end of the candidate's log: election restriction. */
+  /** The candidate's last entry, for the election restriction. */
   readonly lastVersion: number;
   readonly lastTerm: number;
-  /** For the arbitrator: the era that the candidate's config belongs to. */
+  /** The era of the candidate's config, which the arbitrator checks. */
   readonly era: number;
-  /** Only asked whether it would be granted; `term` is one above the sender's own. */
+  /**
+   * A pre-vote only asks whether the vote would be granted. `term` is then one above the sender's.
+   */
   readonly isPreVote: boolean;
-  /** The master itself handed over: voters that still hear it answer all the same. */
+  /** Set during a leadership transfer, so that voters with a live leader still vote. */
   readonly isTransfer: boolean;
 }
 
-/** Byte layout behind the envelope: docs/protocol/sync.md. */
+/** Writes the fields that follow the envelope. See docs/protocol/sync.md for the layout. */
 export function encodeVote(writer: ByteWriter, message: Vote): void {
   writer.f64(message.lastVersion);
   writer.u32(message.lastTerm);
@@ -23,7 +25,7 @@ export function encodeVote(writer: ByteWriter, message: Vote): void {
   writer.u8((message.isPreVote ? 1 : 0) | (message.isTransfer ? 2 : 0));
 }
 
-/** The fields that `encodeVote` wrote. */
+/** Reads the fields that `encodeVote` wrote. */
 export function decodeVote(reader: ByteReader, envelope: Envelope): Vote {
   const lastVersion = reader.f64();
   const lastTerm = reader.u32();

@@ -1,12 +1,9 @@
-/**
- * A bound on what goes out as files, shared by all replicas of a thread: so many bytes a second, spent as they
- * accrue, and never more saved up than a fifth of a second's.
- */
+/** The bucket accumulates credit for at most this long. */
 import type { Clock } from '@tdnode/common';
 
 const SAVED_MS = 200;
 
-/** See the head of this file. */
+/** A token bucket that limits the snapshot send rate of all replicas on a thread. */
 export class Bandwidth {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
@@ -19,7 +16,10 @@ export class Bandwidth {
     this.#at = clock.monotonic();
   }
 
-  /** Whether `bytes` may go out now; if so they are spent. May run into debt by one piece. */
+  /**
+   * Spends `bytes` and returns true if there is any credit. The balance may go negative by one
+   * chunk.
+   */
   spend(bytes: number): boolean {
     const now = this.#clock.monotonic();
     this.#credit += Math.min(now - this.#at, SAVED_MS) * this.#bytesPerMs;

@@ -1,13 +1,14 @@
 /**
- * Frames that carry files: docs/protocol/sync.md, "Files". They begin like every frame between replicas: vgId u32,
- * kind u8, reserved u8[3], from u32, to u32, term f64; then the fields of the kind.
+ * Frames of snapshot transfers and refills: see "Snapshot files" and "Refills" in
+ * docs/protocol/sync.md. Each starts with vgId u32, kind u8, reserved u8[3], from u32, to u32, term
+ * f64 and offerId f64, followed by the fields of its kind.
  */
 import { ByteReader, ByteWriter } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import { readAnchor, writeAnchor, type Anchor } from '../driver/replica-state.ts';
 import type { SnapshotFile } from '../driver/state-machine.ts';
 
-/** Kinds, in the order of a transfer. */
+/** The wire number of each kind. */
 const Kind = {
   offer: 64,
   request: 65,
@@ -19,7 +20,7 @@ const Kind = {
   behind: 71,
 } as const;
 
-/** A frame about a transfer, which `offerId` names together with its sender. */
+/** A frame of the transfer that `offerId` and the offering replica identify. */
 export type RestoreFrame = {
   readonly from: ReplicaId;
   readonly to: ReplicaId;
@@ -29,7 +30,7 @@ export type RestoreFrame = {
   | {
       readonly kind: 'offer';
       readonly anchor: Anchor;
-      /** No record in the files has a later write time. */
+      /** An upper bound on the write times in the files. */
       readonly time: number;
       readonly files: readonly SnapshotFile[];
     }
@@ -45,9 +46,9 @@ export type RestoreFrame = {
       readonly offset: number;
       readonly bytes: Uint8Array;
     }
-  /** Everything up to `version` is there, durably. */
+  /** The receiver has everything up to `version`, or declines the offer. */
   | { readonly kind: 'done'; readonly version: number }
-  /** Asks for a refill; `offerId` is chosen by the sender, and the answers repeat it. */
+  /** Requests a refill. The requester chooses `offerId`, and the responses repeat it. */
   | { readonly kind: 'need'; readonly request: Uint8Array }
   /** The files for a refill are being written. */
   | { readonly kind: 'busy' }
@@ -64,10 +65,10 @@ export type FrameBody = RestoreFrame extends infer F
     : never
   : never;
 
-/** Sends a frame to another replica; it may get lost. */
+/** Sends a frame to another replica. It may be lost. */
 export type SendFrame = (to: ReplicaId, body: FrameBody) => void;
 
-/** The frame as bytes. */
+/** Encodes a frame for vgroup `vgId`. */
 export function encodeRestoreFrame(vgId: number, frame: RestoreFrame): Uint8Array {
   const writer = new ByteWriter(frame.kind === 'chunk' ? frame.bytes.length + 64 : 256);
   writer.u32(vgId);
@@ -111,7 +112,7 @@ export function encodeRestoreFrame(vgId: number, frame: RestoreFrame): Uint8Arra
   return writer.view();
 }
 
-/** The frame in `bytes`; undefined when it is none of this vgroup. */
+/** Decodes a frame. Returns undefined if it is malformed or of another vgroup. */
 export function decodeRestoreFrame(bytes: Uint8Array, vgId: number): RestoreFrame | undefined {
   const reader = new ByteReader(bytes);
   const isOurs = reader.u32() === vgId;

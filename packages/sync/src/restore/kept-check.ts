@@ -1,14 +1,13 @@
-/**
- * Looks through a file that was here before a copy began, a part at a time: disks forget, and a copy is the moment to notice
- * it, since the other replica has what was in the file.
- */
 import { crc32 } from 'node:zlib';
 import type { FileHandle } from '@tdnode/common';
 import type { SnapshotFile } from '../driver/state-machine.ts';
 
 const READ_BYTES = 1024 * 1024;
 
-/** See the head of this file. It closes the handle when it has a result. */
+/**
+ * Incrementally verifies a local file before a snapshot reuses it. If it has become corrupt, the
+ * sender can still replace it. Closes the handle once it has a result.
+ */
 export class KeptCheck {
   readonly #handle: FileHandle;
   readonly #file: SnapshotFile;
@@ -20,7 +19,10 @@ export class KeptCheck {
     this.#file = file;
   }
 
-  /** Reads up to `bytes` more; `read` says how many. A file that the disk does not give is as bad as one with other bytes. */
+  /**
+   * Verifies up to `bytes` more; `read` is the number actually read. An unreadable file counts as
+   * corrupt.
+   */
   run(bytes: number): { readonly result: 'more' | 'sound' | 'rotten'; readonly read: number } {
     const { size, crc } = this.#file;
     const from = this.#at;

@@ -1,4 +1,4 @@
-/** Files over wires of every speed: who asks, asks for each byte about once. */
+/** Over links of any speed, the receiver requests each byte about once. */
 import { MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import { crc32 } from 'node:zlib';
@@ -8,7 +8,7 @@ const TICK_MS = 100;
 const SECONDS = 15;
 
 for (const bytesPerSecond of [20_000, 100_000, 1_000_000]) {
-  test(`${bytesPerSecond / 1000} KB/s: what is sent is what is needed`, () => {
+  test(`${bytesPerSecond / 1000} KB/s: requests little more than the file size`, () => {
     const content = new Uint8Array(bytesPerSecond * SECONDS).map((_, i) => i % 251);
     const fs = new MemoryFileSystem();
     const file = { name: 'tsdb/1.seg', size: content.length, crc: crc32(content) };
@@ -44,7 +44,7 @@ for (const bytesPerSecond of [20_000, 100_000, 1_000_000]) {
       expect(target.tick()).toBe(true);
     }
     expect(sentBytes).toBeLessThan(1.25 * content.length);
-    // The wire never idled for long.
+    // The link was rarely idle.
     expect(ticks).toBeLessThan(1.2 * SECONDS * (1000 / TICK_MS));
   });
 }

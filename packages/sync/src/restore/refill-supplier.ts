@@ -1,10 +1,9 @@
-/** The source of refills: prepares files for replicas that ask, and serves them like a snapshot. */
 import type { ReplicaId } from '../core/types.ts';
 import type { RefillMachine, SnapshotSource, Supply } from '../driver/state-machine.ts';
 import type { RestoreFrame, SendFrame } from './frames.ts';
 import type { FileSource } from './source.ts';
 
-/** A request that is not repeated within so many ticks is dropped. */
+/** A request that is not repeated within this many ticks is dropped. */
 const SILENT_TICKS = 30;
 
 /** What the supplier needs from its replica. */
@@ -22,7 +21,10 @@ interface Preparation {
   silentTicks: number;
 }
 
-/** Answers the refill requests of other replicas. Requests are known by their random ids. */
+/**
+ * The sending side of refills. It prepares files for other replicas' requests, which are identified
+ * by random ids, and serves them like a snapshot.
+ */
 export class RefillSupplier {
   readonly #services: SupplierServices;
   readonly #preparing = new Map<number, Preparation>();
@@ -74,7 +76,7 @@ export class RefillSupplier {
     this.#preparing.clear();
   }
 
-  /** Answers if the outcome is known; otherwise returns the status to report, if any. */
+  /** Responds if the outcome is known; otherwise returns the status to report, if any. */
   #poll(offerId: number, { to, supply }: Preparation): 'busy' | 'behind' | undefined {
     const outcome = supply.poll();
     if (outcome === 'waiting') return undefined;

@@ -1,7 +1,3 @@
-/**
- * The damaged end of a refill: asks the other voters in rounds, one at a time, until nothing is missing. Any replica may ask
- * any other, whatever their roles, because files hold only what is final. docs/protocol/sync.md, "Refills".
- */
 import type { FileSystem, Random } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { RefillMachine } from '../driver/state-machine.ts';
@@ -11,13 +7,13 @@ import { FileTarget } from './target.ts';
 
 /** A request is repeated at this interval. */
 const ASK_TICKS = 5;
-/** A replica that does not answer within so many ticks is skipped in this round. */
+/** A replica that does not respond within this many ticks is skipped in this round. */
 const SILENT_TICKS = 20;
-/** Pause after a round in which some replica did not answer. */
+/** The pause after a round in which some replica did not respond. */
 const RETRY_TICKS = 10;
-/** Pause after a round in which all answered, and after a full disk. */
+/** The pause after a round in which all responded, and after a full disk. */
 const REST_TICKS = 300;
-/** Without progress for so many ticks, a refill counts as stalled. */
+/** A refill without progress for this many ticks counts as stalled. */
 const STALLED_TICKS = 300;
 
 /** What a refill needs from its replica. */
@@ -43,14 +39,18 @@ interface Attempt {
   target: FileTarget | undefined;
 }
 
-/** Restores what the machine lacks from the other replicas. */
+/**
+ * The receiving side of a refill. It requests missing data from the other voters, one at a time and
+ * in rounds, until nothing is missing. Roles do not matter, because files contain only final
+ * entries. See "Refills" in docs/protocol/sync.md.
+ */
 export class Refill {
   readonly #services: RefillServices;
   #request: Uint8Array | undefined;
   #attempt: Attempt | undefined;
-  /** Who is still to be asked in this round; undefined between rounds. */
+  /** The peers that remain to be tried in this round. Undefined between rounds. */
   #round: ReplicaId[] | undefined;
-  /** Peers that were behind and have given what they had. */
+  /** Peers that were behind and have already supplied what they had. */
   readonly #drained = new Set<ReplicaId>();
   #hasEveryoneAnswered = true;
   #pauseTicks = 0;
@@ -62,8 +62,8 @@ export class Refill {
   }
 
   /**
-   * Whether something is missing that another replica may have. One that is offline is waited for without limit, unless an operator
-   * has accepted the loss.
+   * Whether data is missing that another replica may still supply. An offline replica is waited for
+   * indefinitely, unless an operator has accepted the loss.
    */
   get isPromising(): boolean {
     const { machine } = this.#services;

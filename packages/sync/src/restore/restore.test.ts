@@ -1,4 +1,4 @@
-/** What a transfer leaves behind when its source falls silent. */
+/** Tests the cleanup after snapshot transfers that do not complete normally. */
 import { seededRandom, silentLogger, type FileSystem } from '@tdnode/common';
 import { FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
@@ -28,7 +28,7 @@ const OFFER = encodeRestoreFrame(VG_ID, {
   files: [own, { name: 'tsdb/other.seg', size: 10, crc: 5 }],
 });
 
-/** A follower whose vnode has one file, which is offered together with another that never comes. */
+/** A follower that has one of the two offered files and never receives the other. */
 function follower(
   fs: FileSystem,
   logger = silentLogger,
@@ -56,7 +56,7 @@ function follower(
   });
 }
 
-test('what was staged stays for the next offer, and goes when none comes', () => {
+test('staged files are kept for the next offer, and removed if none comes', () => {
   const fs = new MemoryFileSystem();
   const restore = follower(fs);
   restore.receive(OFFER);
@@ -67,7 +67,7 @@ test('what was staged stays for the next offer, and goes when none comes', () =>
   expect(fs.list('/')).toEqual(['own.seg']);
 });
 
-test('a full disk is tried now and then, not with every offer', () => {
+test('a full disk is retried periodically, not on every offer', () => {
   const fs = new FaultyFileSystem(new MemoryFileSystem());
   const errors: string[] = [];
   const error = (_module: string, text: string): void => void errors.push(text);

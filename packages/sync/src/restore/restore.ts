@@ -1,10 +1,3 @@
-/**
- * Files first: a replica that is too far behind copies the immutable files of another, then gets the log from
- * their version on. This is both ends of it for one replica; docs/protocol/sync.md, "Files".
- *
- * Every frame may be lost, repeated or late: requests are repeated until answered, an offer is known by its sender
- * and number, and a replica that already has what is offered says `done` at once.
- */
 import type { FileSystem, Logger, Random } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { Anchor } from '../driver/replica-state.ts';
@@ -24,23 +17,32 @@ import { FileTarget } from './target.ts';
 
 export type { Bandwidth } from './bandwidth.ts';
 
-/** So much of the log is kept for a follower that is getting files, however few these are. */
+/**
+ * The log retained for a follower that is receiving a snapshot may grow to this size, however small
+ * the snapshot is.
+ */
 const KEPT_LOG_BYTES = 1024 * 1024 * 1024;
 
-/** What is staged is kept for so many ticks without an offer: ten minutes, for vnodes. */
+/** Staged files are kept for this many ticks without an offer: ten minutes for vnodes. */
 const STAGED_TICKS = 6000;
 
-/** A full disk is left alone for so many ticks: ten seconds, for vnodes. */
+/** After a full disk, offers are ignored for this many ticks: ten seconds for vnodes. */
 const FULL_TICKS = 100;
 
-/** An offer that the files are not fit for is given up after so many ticks; the core then asks again. */
+/**
+ * An offer that is postponed because of damaged files fails after this many ticks. The core then
+ * requests it again.
+ */
 const POSTPONED_TICKS = 60;
 
-/** Numbers of offers begin with the term of their mastership: a master of the past goes on offering for a while. */
+/**
+ * An offer id includes the leader's term, so that the offers that a deposed leader keeps repeating
+ * can be ignored.
+ */
 const OFFERS_A_TERM = 65_536;
 const termOf = (offerId: number): number => Math.floor(offerId / OFFERS_A_TERM);
 
-/** What the transfer stands on. */
+/** The dependencies of a `SnapshotTransfer`. */
 export interface RestoreServices {
   readonly vgId: number;
   readonly id: ReplicaId;
@@ -52,32 +54,43 @@ export interface RestoreServices {
   readonly send: (to: ReplicaId, parts: readonly Uint8Array[], lane: 'bulk') => void;
   readonly anchorOf: (version: number) => Anchor;
   readonly term: () => number;
-  /** Whether files up to the anchor's version may take the place of the log. */
+  /** Whether this snapshot may replace the log. */
   readonly wants: (anchor: Anchor) => boolean;
-  /** Puts the files in place; everything about `anchor` holds when it returns. */
+  /** Installs the snapshot. It and its metadata are durable when this returns. */
   readonly install: (files: readonly StagedFile[], anchor: Anchor, time: number) => void;
   /** The latest write time in the log. */
   readonly lastTime: () => number;
   /** The other voters. */
   readonly peers: () => readonly ReplicaId[];
   readonly isMaster: () => boolean;
-  /** The follower has everything up to `version`, or (undefined) was given up. */
+  /**
+   * Reports that the follower has everything up to `version`, or (undefined) that the transfer
+   * failed.
+   */
   readonly sent: (to: ReplicaId, version: number | undefined) => void;
 }
 
-/** See the head of this file. */
+/**
+ * Sends and receives the snapshots of one replica. A follower that is too far behind copies the
+ * leader's immutable files and then continues from the log. See "Snapshot files" in
+ * docs/protocol/sync.md.
+ *
+ * Any frame may be lost, duplicated or delayed. Requests are repeated until they get a response, an
+ * offer is identified by its sender and id, and a replica that does not need an offered snapshot
+ * responds with `done` immediately.
+ */
 export class Restore {
   readonly #services: RestoreServices;
   readonly #sources = new Map<ReplicaId, FileSource>();
-  /** Followers whose offer waits for a repair, and for how many ticks. */
+  /** Followers whose offer is waiting for a repair, with the ticks waited so far. */
   readonly #postponed = new Map<ReplicaId, number>();
   readonly #refill: Refill | undefined;
   readonly #supplier: RefillSupplier | undefined;
   #target: FileTarget | undefined;
   #offers = 0;
-  /** Since the last transfer to here. */
+  /** Ticks since the last incoming transfer. */
   #idleTicks = 0;
-  /** No offer is taken for so many more. */
+  /** The remaining ticks for which offers are ignored. */
   #fullTicks = 0;
 
   constructor(services: RestoreServices) {
@@ -95,7 +108,7 @@ export class Restore {
     this.#supplier = new RefillSupplier({
       machine: machine.refill,
       send,
-      // The receiver keeps its own log, so it uses only the anchor's version.
+      // The receiver keeps its own log, so it uses only the version in the metadata.
       serve: (to, offerId, files) =>
         this.#serve(to, offerId, files, {
           ...anchorOf(machine.filesVersion),
@@ -105,20 +118,23 @@ export class Restore {
     });
   }
 
-  /** Begins to send the current files to `to`, as soon as they are fit for it. */
+  /** Starts sending a snapshot to `to`, as soon as the files are fit to be sent. */
   offer(to: ReplicaId): void {
     this.#sources.get(to)?.close();
     this.#sources.delete(to);
     if (!this.#tryOffer(to)) this.#postponed.set(to, 0);
   }
 
-  /** Corrupt files are never offered. Files with holes are, but only once no other replica can fill these: see `Refill.isPromising`. */
+  /**
+   * Corrupt files are never offered. Files with holes are, but only once no other replica can fill
+   * them: see `Refill.mayStillRecover`.
+   */
   #tryOffer(to: ReplicaId): boolean {
     const { machine, anchorOf } = this.#services;
     const snapshot = this.#refill?.isPromising === true ? undefined : machine.openSnapshot();
     if (snapshot === undefined) return false;
     this.#postponed.delete(to);
-    // Numbers of offers stay apart from those before a restart by the term.
+    // The term keeps offer ids distinct from those before a restart.
     const offerId = this.#services.term() * OFFERS_A_TERM + (++this.#offers % OFFERS_A_TERM);
     this.#sources.set(to, this.#serve(to, offerId, snapshot, anchorOf(snapshot.version)));
     return true;
@@ -131,8 +147,9 @@ export class Restore {
   }
 
   /**
-   * The log is needed from this version on, by those who are getting files now; Infinity: by nobody. `logBytes`: what it
-   * takes already. Once that is more than the files, they are sent anew instead.
+   * The first log version that followers will need after their snapshots, or Infinity. Once the
+   * log's size, `logBytes`, exceeds both the snapshot and `KEPT_LOG_BYTES`, it is not retained,
+   * because a new snapshot is cheaper.
    */
   keepLogFrom(logBytes: number): number {
     let from = Infinity;
@@ -141,7 +158,7 @@ export class Restore {
     return from;
   }
 
-  /** Takes a frame of a transfer. */
+  /** Handles a frame of a snapshot transfer or refill. */
   receive(bytes: Uint8Array): void {
     const { vgId, id } = this.#services;
     const frame = decodeRestoreFrame(bytes, vgId);
@@ -186,7 +203,7 @@ export class Restore {
     }
   }
 
-  /** Time passed. */
+  /** Advances the timers of all transfers by one tick. */
   tick(): void {
     for (const [to, source] of this.#sources) {
       if (source.tick()) continue;
@@ -223,14 +240,17 @@ export class Restore {
     this.#installIfComplete();
   }
 
-  /** What was staged is for the next offer. When none comes it goes: it takes room, and keeps files that others removed. */
+  /**
+   * Removes staged files if no offer has resumed them for `STAGED_TICKS`. They use space, and their
+   * hard links keep deleted files alive.
+   */
   #forgetStaged(): void {
     if (++this.#idleTicks !== STAGED_TICKS) return;
     const { fs, machine } = this.#services;
     if (fs.exists(machine.stagingFolder)) fs.removeFolder(machine.stagingFolder);
   }
 
-  /** Lets go of everything; what is staged stays. */
+  /** Stops all transfers. Staged files are kept. */
   close(): void {
     this.#stopSending();
     this.#refill?.close();
@@ -273,7 +293,10 @@ export class Restore {
     this.#installIfComplete();
   }
 
-  /** Writes to the staging folder: a full disk ends the transfer, not the replica; a later offer tries again. */
+  /**
+   * Runs `work`, which writes to the staging folder. A full disk ends the transfer, not the
+   * replica, and a later offer retries.
+   */
   #staged(from: ReplicaId, work: () => void): void {
     try {
       work();
@@ -290,7 +313,8 @@ export class Restore {
     const staging = target?.complete;
     if (target === undefined || staging === undefined) return;
     this.#target = undefined;
-    // What the log brought meanwhile may be more than the files; they stay for a while, in case they are wanted after all.
+    // The log may have caught up meanwhile. The staged files then stay for a while, in case they
+    // are needed after all.
     if (this.#services.wants(target.anchor)) {
       // Files that are being sent are pinned by name, and the snapshot has other files of these names.
       this.#stopSending();

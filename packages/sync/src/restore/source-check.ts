@@ -1,10 +1,11 @@
-/** Recomputes the checksum of an offered file, a part at a time, after its receiver got other bytes than were promised. */
 import { crc32 } from 'node:zlib';
 import type { SnapshotSource } from '../driver/state-machine.ts';
 
 const READ_BYTES = 1024 * 1024;
 
-/** The running checksum of one file of a snapshot. */
+/**
+ * Incrementally recomputes the checksum of an offered file, after its receiver found a mismatch.
+ */
 export class SourceCheck {
   readonly file: number;
   readonly #snapshot: SnapshotSource;
@@ -16,7 +17,10 @@ export class SourceCheck {
     this.file = file;
   }
 
-  /** Reads up to `bytes` more; the CRC-32 of the whole once that is known. Throws what reading throws. */
+  /**
+   * Reads up to `bytes` more. Returns the file's CRC-32 once all of it is read. Throws on read
+   * errors.
+   */
   run(bytes: number): number | undefined {
     const { size } = this.#snapshot.files[this.file]!;
     const end = Math.min(size, this.#at + bytes);

@@ -1,10 +1,3 @@
-/**
- * The side that has the files: offers them to one follower, answers its requests as bandwidth allows, and lets go
- * of them when it is done or has fallen silent. The follower asks, so it alone knows how far it is.
- *
- * A follower that got a file whole and asks for its beginning again has found it damaged. It would do so for ever: the file is
- * looked through here, and if it is not what it was, the transfer ends and says so.
- */
 import { CorruptionError } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { Anchor } from '../driver/replica-state.ts';
@@ -13,20 +6,31 @@ import type { Bandwidth } from './bandwidth.ts';
 import type { RestoreFrame } from './frames.ts';
 import { SourceCheck } from './source-check.ts';
 
-/** The longest piece of a file in one frame. */
+/** The maximum size of a chunk. */
 export const CHUNK_BYTES = 256 * 1024;
-/** Requests of one follower that wait for bandwidth; more are dropped, it will ask again. */
+/**
+ * The maximum number of requests that wait for bandwidth. Further ones are dropped, and the
+ * receiver repeats them.
+ */
 const WAITING_MAX = 16;
-/** The offer is repeated after so many ticks without a request. */
+/** The offer is repeated after this many ticks without a request. */
 const OFFER_TICKS = 5;
-/** A follower that asked for nothing for so many ticks is given up. */
+/** The transfer is abandoned after this many ticks without a request. */
 const SILENT_TICKS = 60;
-/** What is looked at in a tick of a file that may be damaged: some ms of the thread. */
+/** Bytes of a suspect file that are verified per tick, which takes a few milliseconds. */
 const CHECKED_BYTES = 8 * 1024 * 1024;
 
 type Request = Extract<RestoreFrame, { kind: 'request' }>;
 
-/** See the head of this file. */
+/**
+ * The sending side of one transfer. It offers the files, serves requests as bandwidth allows, and
+ * releases the files when the receiver is done or unresponsive. The receiver drives the transfer,
+ * so only it tracks progress.
+ *
+ * A receiver that requests a completely sent file from the start has found a checksum mismatch, and
+ * could retry forever. The sender then verifies the file and, if it is corrupt, ends the transfer
+ * and sets `corrupt`.
+ */
 export class FileSource {
   readonly to: ReplicaId;
   readonly offerId: number;
@@ -37,9 +41,9 @@ export class FileSource {
   readonly #send: (body: SourceBody) => void;
   #waiting: Request[] = [];
   #silentTicks = 0;
-  /** The files cannot be read any more. */
+  /** Whether reading the files has failed. */
   #isLost = false;
-  /** Files that have gone out to their last byte. */
+  /** The files that were sent up to their last byte. */
   readonly #whole = new Set<number>();
   #check: SourceCheck | undefined;
   /** The name of the corrupt file that ended the transfer. */
@@ -64,17 +68,17 @@ export class FileSource {
     this.#offer();
   }
 
-  /** Version up to which the files go. */
+  /** The snapshot's last version. */
   get version(): number {
     return this.#snapshot.version;
   }
 
-  /** Bytes of the files. */
+  /** The total size of the files. */
   get sizeBytes(): number {
     return this.#snapshot.files.reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** One request, answered now or as bandwidth comes. */
+  /** Serves a request, immediately or when bandwidth allows. */
   request(request: Request): void {
     this.#silentTicks = 0;
     const file = this.#snapshot.files[request.file];
@@ -86,7 +90,7 @@ export class FileSource {
     this.#pump();
   }
 
-  /** Time passed; false: the follower is given up. */
+  /** Advances the timers. Returns false if the transfer must be abandoned. */
   tick(): boolean {
     this.#pump();
     this.#look();
@@ -97,7 +101,7 @@ export class FileSource {
     return this.#silentTicks < SILENT_TICKS;
   }
 
-  /** Lets go of the files. */
+  /** Releases the snapshot. */
   close(): void {
     this.#snapshot.release();
   }
@@ -134,7 +138,10 @@ export class FileSource {
     }
   }
 
-  /** A disk that cannot give the bytes, or files that were replaced meanwhile, end the transfer, not the replica. */
+  /**
+   * Runs `read`. An I/O error or a file that was replaced meanwhile ends the transfer, not the
+   * replica.
+   */
   #reading<T>(file: number, read: () => T): T | undefined {
     try {
       return read();
@@ -148,7 +155,7 @@ export class FileSource {
   }
 }
 
-/** What a source says; the head is added by who sends it. */
+/** A frame from the sending side, without the header fields that the caller adds. */
 export type SourceBody =
   | Pick<Extract<RestoreFrame, { kind: 'offer' }>, 'kind' | 'anchor' | 'time' | 'files'>
   | Pick<Extract<RestoreFrame, { kind: 'chunk' }>, 'kind' | 'file' | 'offset' | 'bytes'>;

@@ -1,4 +1,4 @@
-/** Files on their way in: in order, resumed, checked. */
+/** Tests that staged files are written in order, resumed and verified. */
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { CrashError, FaultyFileSystem, MemoryFileSystem } from '@tdnode/testkit';
@@ -33,7 +33,7 @@ function expectWhole(fs: MemoryFileSystem, staging: Staging): void {
   staged.forEach(({ path }, i) => expect(fs.readFile(path)).toEqual(contents[i]));
 }
 
-test('files arrive piece by piece; what is not the next piece is left out', () => {
+test('stages files chunk by chunk and ignores chunks out of order', () => {
   const fs = new MemoryFileSystem();
   const staging = new Staging(fs, '/restore', files);
   expect(staging.write(0, 100, new Uint8Array(10))).toBe(false);
@@ -46,7 +46,7 @@ test('files arrive piece by piece; what is not the next piece is left out', () =
   expect(fs.openPaths).toEqual([]);
 });
 
-test('a new start goes on where the last one stopped', () => {
+test('resumes where the last attempt stopped', () => {
   const fs = new MemoryFileSystem();
   const first = new Staging(fs, '/restore', files);
   fill(first, 128, 3);
@@ -58,7 +58,7 @@ test('a new start goes on where the last one stopped', () => {
   second.close();
 });
 
-test('what a power cut spoiled is fetched again', () => {
+test('refetches a file that a power failure corrupted', () => {
   const fs = new MemoryFileSystem();
   const first = new Staging(fs, '/restore', files);
   fill(first, 128, 3);
@@ -71,7 +71,10 @@ test('what a power cut spoiled is fetched again', () => {
   second.close();
 });
 
-/** Stages until the process is killed before change `operations` of the disk; whether it was. */
+/**
+ * Stages the files, killing the process after `operations` disk operations. Returns whether it was
+ * killed.
+ */
 function killedWhileStaging(fs: MemoryFileSystem, operations: number): boolean {
   const faulty = new FaultyFileSystem(fs);
   faulty.stopAfter(operations);
@@ -84,7 +87,7 @@ function killedWhileStaging(fs: MemoryFileSystem, operations: number): boolean {
   }
 }
 
-test('files taken up after a kill anywhere outlive a power cut once they are installed', () => {
+test('files resumed after a kill at any point survive a power failure once installed', () => {
   let kills = 0;
   for (let isKilled = true; isKilled; kills++) {
     const fs = new MemoryFileSystem();
@@ -104,7 +107,7 @@ test('files taken up after a kill anywhere outlive a power cut once they are ins
   expect(kills).toBeGreaterThan(3 * contents.length);
 });
 
-/** The files as a store has them. */
+/** Creates the files in a local store. */
 function keptIn(fs: MemoryFileSystem): KeptFile[] {
   fs.makeFolder('/tsdb');
   return files.map((file, i) => {
@@ -116,13 +119,13 @@ function keptIn(fs: MemoryFileSystem): KeptFile[] {
   });
 }
 
-test('what is on this disk already is not fetched, if name, size and checksum are the same', () => {
+test('reuses local files with the same name, size and checksum', () => {
   const fs = new MemoryFileSystem();
   const kept = keptIn(fs);
   const others = [{ ...kept[0]!, crc: 1 }, kept[1]!, kept[2]!];
   const staging = new Staging(fs, '/restore', files, others);
   expect(staging.next).toEqual({ file: 0, offset: 0, left: 1000 });
-  for (const { path } of kept) fs.unlink(path); // their owner goes on
+  for (const { path } of kept) fs.unlink(path); // the store deletes them meanwhile
   fill(staging, 1000, 1);
   expect(staging.next).toBeUndefined();
   expect(staging.check(Infinity)).toEqual([]);
@@ -130,7 +133,7 @@ test('what is on this disk already is not fetched, if name, size and checksum ar
   staging.close();
 });
 
-test('a file on this disk whose bytes have changed is fetched, and its owner keeps what it has', () => {
+test("fetches a corrupt local file and leaves the store's copy unchanged", () => {
   const fs = new MemoryFileSystem();
   const kept = keptIn(fs);
   fs.damage(kept[0]!.path, (bytes) => void (bytes[999]! ^= 1));
@@ -148,7 +151,7 @@ test('a file on this disk whose bytes have changed is fetched, and its owner kee
   expect(fs.openPaths).toEqual([]);
 });
 
-test('files of another offer are thrown away', () => {
+test('removes the files of another offer', () => {
   const fs = new MemoryFileSystem();
   const first = new Staging(fs, '/restore', files);
   fill(first, 1000);
@@ -167,6 +170,6 @@ test.each([
   ['a//b', false],
   ['.hidden', false],
   ['', false],
-])('%j may be a name: %s', (name, isSafe) => {
+])('%j is a safe name: %s', (name, isSafe) => {
   expect(isSafeName(name)).toBe(isSafe);
 });

@@ -1,11 +1,3 @@
-/**
- * Files on their way in, in a folder of their own. A file is known by its checksum, size and name, so that a new
- * offer, of the same source or another, goes on where the last one stopped.
- *
- * Invariants: `<key>.part` grows at its end only, and what a crash left of it counts only once the checksum of the
- * whole says so; `<key>.kept` is a second name of a file that its owner has and nobody has looked through yet; a file
- * named `<key>` is whole, sound and on the disk.
- */
 import { crc32 } from 'node:zlib';
 import type { FileHandle, FileSystem } from '@tdnode/common';
 import type { KeptFile, SnapshotFile, StagedFile } from '../driver/state-machine.ts';
@@ -13,28 +5,40 @@ import { KeptCheck } from './kept-check.ts';
 
 const NAME = /^[\w-][\w.-]*(\/[\w-][\w.-]*)*$/;
 const READ_BYTES = 1024 * 1024;
-/** Opening and renaming a file takes about as long as reading so much. */
+/** Opening and renaming a file takes about as long as reading this many bytes. */
 const FILE_COST_BYTES = 64 * 1024;
 
-/** Whether a file of this name may be put below a machine's folder. */
+/** Whether a received file name is safe to use as a path within a machine's folder. */
 export function isSafeName(name: string): boolean {
   return NAME.test(name);
 }
 
-/** See the head of this file. */
+/**
+ * The folder in which incoming files are assembled. A file's key is its checksum, size and name, so
+ * a new offer from any sender resumes where the last one stopped.
+ *
+ * Invariants:
+ * - `<key>.part` is append-only. Bytes that survive a crash are trusted only once the whole file's
+ *   checksum matches.
+ * - `<key>.kept` is a hard link to a local file that is not verified yet.
+ * - `<key>` is complete, verified and synced.
+ */
 export class Staging {
   readonly #fs: FileSystem;
   readonly #folder: string;
   readonly #files: readonly SnapshotFile[];
   #handle: FileHandle | undefined;
-  /** Indexes of files that were here before and are yet to be looked through. */
+  /** The indexes of reused local files that are not verified yet. */
   #unchecked: number[] = [];
   #check: KeptCheck | undefined;
-  /** The file that is being written, and its bytes so far. */
+  /** The file being written, and its length so far. */
   #file = 0;
   #offset = 0;
 
-  /** Takes up what is there of `files`, also of those that are `kept` elsewhere, and throws away what is not of them. */
+  /**
+   * Resumes `files` from what is already staged or `kept` locally, and removes all other staged
+   * files.
+   */
   constructor(
     fs: FileSystem,
     folder: string,
@@ -45,9 +49,11 @@ export class Staging {
     this.#folder = folder;
     this.#files = files;
     fs.makeFolder(folder);
-    // An earlier folder of this name may have been removed just now: that must not come after what is synced in here.
+    // Sync the parent first, so that the removal of an earlier folder of this name cannot take
+    // effect after files here are synced.
     fs.syncFolder(folder.slice(0, folder.lastIndexOf('/')) || '/');
-    // A process before may have been killed between a file's name and its sync: what is taken up is on the disk first.
+    // The previous process may have been killed between a rename and its sync, so make resumed
+    // files durable first.
     fs.syncFolder(folder);
     const wanted = new Set(files.map(keyOf).flatMap((key) => [key, `${key}.part`, `${key}.kept`]));
     for (const name of fs.list(folder)) if (!wanted.has(name)) fs.unlink(`${folder}/${name}`);
@@ -56,7 +62,10 @@ export class Staging {
     this.#advance();
   }
 
-  /** The next piece that is missing; undefined: all is here, or `isChecking`. */
+  /**
+   * The next missing range. Undefined if nothing is missing so far; files may still fail
+   * verification while `isChecking`.
+   */
   get next():
     | { readonly file: number; readonly offset: number; readonly left: number }
     | undefined {
@@ -65,12 +74,15 @@ export class Staging {
     return { file: this.#file, offset: this.#offset, left: file.size - this.#offset };
   }
 
-  /** Whether files that were here before are yet to be looked through. */
+  /** Whether reused local files remain to be verified. */
   get isChecking(): boolean {
     return this.#unchecked.length > 0;
   }
 
-  /** Looks at up to so many bytes of those; returns the names of files that are not what they were, and so are missing. */
+  /**
+   * Verifies up to `bytes` of the reused files. Returns the names of corrupt ones, which must then
+   * be fetched.
+   */
   check(bytes: number): string[] {
     const rotten: string[] = [];
     let left = bytes;
@@ -96,7 +108,9 @@ export class Staging {
     return rotten;
   }
 
-  /** Takes a piece as far as it is new; false when nothing of it is next. */
+  /**
+   * Writes the new part of a chunk. Returns false if the chunk does not continue the current file.
+   */
   write(file: number, offset: number, bytes: Uint8Array): boolean {
     const wanted = this.#files[this.#file];
     if (wanted === undefined || file !== this.#file || offset > this.#offset) return false;
@@ -113,7 +127,7 @@ export class Staging {
     return this.#files.map((file) => ({ name: file.name, path: this.#path(file) }));
   }
 
-  /** Removes the folder: the files were installed. */
+  /** Removes the folder, after the files were installed. */
   remove(): void {
     this.close();
     this.#fs.removeFolder(this.#folder);
@@ -127,8 +141,8 @@ export class Staging {
   }
 
   /**
-   * Gives files that are on this disk already a name here: they outlast what their owner does meanwhile, and take no room.
-   * A disk without second names gets them sent.
+   * Hard-links local files into the folder, so that they use no space and survive deletion by the
+   * state machine. Files that cannot be linked are transferred.
    */
   #takeOver(kept: readonly KeptFile[]): void {
     const fs = this.#fs;
@@ -142,7 +156,7 @@ export class Staging {
     }
   }
 
-  /** Finishes files that have all their bytes, and opens the next one that has not. */
+  /** Finishes complete files and opens the next incomplete one. */
   #advance(): void {
     for (;;) {
       const file = this.#files[this.#file];
@@ -158,7 +172,7 @@ export class Staging {
     }
   }
 
-  /** A file is missing after all. What was begun after it is gone on with later. */
+  /** Goes back to a file that failed verification. Partial files after it are resumed later. */
   #goBackTo(index: number): void {
     if (this.#file < index) return;
     this.#handle?.close();
@@ -177,7 +191,10 @@ export class Staging {
     this.#offset = 0;
   }
 
-  /** A whole file gets its name; a wrong one begins anew. */
+  /**
+   * Renames a complete file to its final name. If its checksum is wrong, restarts it and returns
+   * false.
+   */
   #finish(file: SnapshotFile): boolean {
     const handle = this.#handle!;
     if (checksum(handle, file.size) !== file.crc) {

@@ -1,7 +1,3 @@
-/**
- * The side that gets the files: asks for the next pieces, a few at a time, again when they do not come, and gives
- * the whole to be installed. What it has stays staged when the source falls silent or this replica crashes.
- */
 import type { FileSystem } from '@tdnode/common';
 import type { ReplicaId } from '../core/types.ts';
 import type { KeptFile } from '../driver/state-machine.ts';
@@ -10,22 +6,26 @@ import type { RestoreFrame } from './frames.ts';
 import { PIECES_AHEAD, Pace } from './pace.ts';
 import { Staging } from './staging.ts';
 
-/** A source from which nothing came for so many ticks is given up. */
+/** The transfer is abandoned after this many ticks without a chunk. */
 const SILENT_TICKS = 60;
-/** What is looked at in a tick of files that were here before: some ms of the thread. */
+/** Bytes of reused local files that are verified per tick, which takes a few milliseconds. */
 const CHECKED_BYTES = 8 * 1024 * 1024;
 
-/** See the head of this file. */
+/**
+ * The receiving side of one transfer. It requests a few chunks at a time, repeats requests that
+ * time out, and exposes the staged files once they are complete. Staged data survives an
+ * unresponsive sender and a crash.
+ */
 export class FileTarget {
   readonly from: ReplicaId;
   readonly offerId: number;
   readonly anchor: Anchor;
-  /** No record in the files has a later write time. */
+  /** An upper bound on the write times in the files. */
   readonly time: number;
   readonly #staging: Staging;
   readonly #ask: (file: number, offset: number, length: number) => void;
   readonly #onRotten: ((name: string) => void) | undefined;
-  /** Up to where pieces of the present file have been asked for. */
+  /** The file being requested, and the offset up to which it has been requested. */
   #askedFile = -1;
   #askedTo = 0;
   readonly #pace = new Pace();
@@ -37,7 +37,7 @@ export class FileTarget {
       readonly fs: FileSystem;
       readonly folder: string;
       readonly kept?: readonly KeptFile[];
-      /** Told of each of them whose bytes are not what they were. */
+      /** Called for each kept file that fails verification. */
       readonly onRotten?: (name: string) => void;
     },
     offer: Extract<RestoreFrame, { kind: 'offer' }>,
@@ -53,13 +53,13 @@ export class FileTarget {
     this.#askNext();
   }
 
-  /** The staged files, once all are there. */
+  /** The staged files, once all are complete and verified. */
   get complete(): Staging | undefined {
     const { next, isChecking } = this.#staging;
     return next === undefined && !isChecking ? this.#staging : undefined;
   }
 
-  /** A piece came. */
+  /** Handles a received chunk. */
   chunk({ file, offset, bytes }: Extract<RestoreFrame, { kind: 'chunk' }>): void {
     this.#silentTicks = 0;
     if (!this.#staging.write(file, offset, bytes)) return;
@@ -68,7 +68,7 @@ export class FileTarget {
     this.#askNext();
   }
 
-  /** Time passed; false: the source is given up. */
+  /** Advances the timers. Returns false if the transfer must be abandoned. */
   tick(): boolean {
     if (this.#staging.isChecking) this.#check();
     this.#silentTicks++;
@@ -90,7 +90,8 @@ export class FileTarget {
     const rotten = this.#staging.check(CHECKED_BYTES);
     for (const name of rotten) this.#onRotten?.(name);
     if (rotten.length > 0) this.#askNext();
-    // Nothing is wanted now, and something may be: the source is to stay.
+    // A file may still fail verification, so send an empty request to keep the sender from timing
+    // out.
     if (this.#staging.next === undefined && this.#staging.isChecking) this.#ask(0, 0, 0);
   }
 

@@ -1,7 +1,3 @@
-/**
- * The port that other dnodes dial: takes WebSocket upgrades that are signed with the cluster's secret, of this
- * cluster, and meant for this dnode; everything else gets one sentence and is closed.
- */
 import type { IncomingMessage, Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -21,54 +17,61 @@ import type { WebSocket, WebSocketServer } from 'ws';
 import { PROTOCOL_VERSION } from '../messages/version.ts';
 import { MAX_MESSAGE_BYTES, MAX_SOCKETS, SHARE_OF_FILES } from './limits.ts';
 
-/** Where transports meet; who dials whom is in the query, so that the signature covers it. */
+/**
+ * The URL path of the transport. The two dnode ids are in the query string, so that the signature
+ * covers them.
+ */
 export const SYNC_PATH = '/sync';
 const MAX_HEADER_BYTES = 8192;
 const HEADERS_TIMEOUT_MS = 5000;
 
-/** Who dialled. */
+/** The dnode that opened a connection. */
 export interface SyncCaller {
   readonly dnodeId: number;
-  /** As its own cluster knows it. */
+  /** The endpoint under which its cluster knows it. */
   readonly endPoint: string;
   readonly clusterId: string;
-  /** That signed its request. */
+  /** The key that signed its request. */
   readonly key: Uint8Array;
 }
 
-/** What an acceptor stands on. */
+/** The dependencies and options of an `Acceptor`. */
 export interface AcceptorOptions {
   readonly auth: Authenticator;
   readonly selfId: number;
   readonly clusterId: string;
   readonly tls: TlsOptions | undefined;
-  /** Connections at a time; left out: as many as limits.ts says. */
+  /** The maximum number of open connections. The default is derived from `MAX_SOCKETS`. */
   readonly maxSockets?: number | undefined;
-  /** Why frames of this dnode are not wanted, in a sentence. */
+  /** Returns why an authenticated dnode is refused, or undefined to accept it. */
   readonly refusalOf: (caller: SyncCaller) => string | undefined;
   /** See `TransportOptions`. */
   readonly refusalOfUnproved:
     | ((claimed: Pick<SyncCaller, 'endPoint' | 'clusterId'>) => string | undefined)
     | undefined;
   readonly onConnection: (caller: SyncCaller, socket: WebSocket, raw: Socket) => void;
-  /** Somebody was sent away. */
+  /** Called when a connection is refused. */
   readonly onRefused: (address: string, reason: string) => void;
 }
 
-/** See the head of this file. */
+/**
+ * The listener for connections from other dnodes. It accepts WebSocket upgrades that are signed
+ * with the cluster secret, come from this cluster and are addressed to this dnode. Any other
+ * request gets an error message and is closed.
+ */
 export class Acceptor {
   readonly #options: AcceptorOptions;
   #server: Server | undefined;
   #upgrader: WebSocketServer | undefined;
   readonly #sockets = new Set<Socket>();
-  /** Of dnodes that have proved the secret: no stranger takes their place. */
+  /** The connections of authenticated dnodes, which are never evicted to make way for others. */
   readonly #proved = new Set<string>();
 
   constructor(options: AcceptorOptions) {
     this.#options = options;
   }
 
-  /** Opens the port and returns its number. */
+  /** Starts listening and returns the port. */
   async listen({ host, port }: { readonly host?: string; readonly port: number }): Promise<number> {
     const { WebSocketServer: Upgrader } = await import('ws');
     this.#upgrader = new Upgrader({
@@ -123,7 +126,7 @@ export class Acceptor {
     });
   }
 
-  /** Closes the port and what is still open on it. */
+  /** Closes the listener and its open connections. */
   async close(): Promise<void> {
     const server = this.#server;
     if (server === undefined) return;
@@ -167,7 +170,7 @@ export class Acceptor {
     }
   }
 
-  /** The dialling dnode; throws TaosError with a sentence for both. */
+  /** Authenticates the caller. Throws a TaosError whose detail is logged on both sides. */
   #check(request: IncomingMessage): SyncCaller {
     const { auth, selfId, clusterId, refusalOf } = this.#options;
     const path = request.url ?? '';
@@ -206,7 +209,10 @@ export class Acceptor {
   }
 }
 
-/** The other end of a connection: the same for its socket and what TLS makes of it. */
+/**
+ * Identifies a connection by its remote address, which is the same for the TCP socket and its TLS
+ * wrapper.
+ */
 function nameOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

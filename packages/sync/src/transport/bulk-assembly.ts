@@ -1,14 +1,13 @@
-/** Puts the pieces of bulk frames together again: one frame at a time, in the order they were sent. */
 import { MAX_FRAME_BYTES } from './limits.ts';
 import { WireError, type BulkChunk } from './wire-message.ts';
 
-/** See the head of this file. */
+/** Reassembles bulk frames from their chunks, one frame at a time and in the order sent. */
 export class BulkAssembly {
   #vgId = 0;
   #frame: Uint8Array | undefined;
   #used = 0;
 
-  /** Takes a piece; the whole frame, in a buffer of its own, when this was the last. */
+  /** Adds a chunk. After the last one, returns the complete frame in its own buffer. */
   add({ vgId, total, bytes }: BulkChunk): { vgId: number; bytes: Uint8Array } | undefined {
     if (total !== undefined) this.#begin(vgId, total);
     const frame = this.#frame;

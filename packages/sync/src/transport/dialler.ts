@@ -1,4 +1,4 @@
-/** Opens one socket to a peer's transport; the name is resolved anew. */
+/** The maximum length of a peer's refusal message that is kept. */
 import type { Socket } from 'node:net';
 import { hashOf, networkFailure, type Authenticator, type TlsOptions } from '@tdnode/rpc';
 import type * as Ws from 'ws';
@@ -10,7 +10,7 @@ import type { PeerAddress } from './peer.ts';
 const MAX_REFUSAL_BYTES = 2000;
 const EMPTY_HASH = hashOf(new Uint8Array(0));
 
-/** What a dialler stands on. */
+/** The dependencies and options of `dial`. */
 export interface DiallerOptions {
   readonly auth: Authenticator;
   readonly selfId: number;
@@ -18,14 +18,17 @@ export interface DiallerOptions {
   readonly handshakeMs: number;
 }
 
-/** What becomes of a dial; one of the two is called, once. */
+/** The callbacks of a dial. Unless it is aborted, exactly one of them is called, once. */
 export interface DialOutcome {
-  /** `key` signed the request. */
+  /** `key` is the key that signed the request. */
   readonly onOpen: (socket: Ws.WebSocket, raw: Socket, key: Uint8Array) => void;
   readonly onFailed: (reason: string) => void;
 }
 
-/** Dials; `ws` is loaded by the caller, so that those who only use this package's core do not carry it. */
+/**
+ * Opens a WebSocket to a peer's transport, resolving its host name each time. The caller passes in
+ * `ws`, so that users of the core alone do not load it.
+ */
 export function dial(
   { WebSocket: Dialled }: typeof Ws,
   address: PeerAddress,
@@ -42,7 +45,8 @@ export function dial(
     perMessageDeflate: false,
     maxPayload: MAX_MESSAGE_BYTES,
     skipUTF8Validation: true,
-    // Masks protect proxies from browsers; between dnodes they would cost a pass over every byte. ws skips a zero mask.
+    // Masking protects proxies from browsers; between dnodes it would only cost a pass over every
+    // byte. ws skips a zero mask.
     generateMask: (mask: Buffer) => void mask.fill(0),
     ...(tls?.ca === undefined ? {} : { ca: tls.ca }),
   });
@@ -80,7 +84,9 @@ export function dial(
   };
 }
 
-/** In words where Node has a code; the library's own refusals are words already. */
+/**
+ * Describes a dial error. Node's error codes are translated; errors from `ws` are already readable.
+ */
 function sentenceOf(place: string, error: Error): string {
   if (!('code' in error)) return `${place}: ${error.message}`;
   const { detail, message } = networkFailure(place, error);

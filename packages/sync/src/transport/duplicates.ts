@@ -1,25 +1,29 @@
 /**
- * Which of two connections of the same pair stays. Normally only the dnode with the lower id dials; both dial when
- * the lower one cannot get through, or when one gave up a connection that the other still believes in. The
- * same rule on both sides, so both keep the same one:
+ * Decides which of two connections between the same pair of dnodes is kept. Normally only the lower
+ * id dials. Both dial if the lower id cannot get through, or if one side has abandoned a connection
+ * that the other still considers up. Both sides apply the same rule, so they keep the same
+ * connection:
  *
- *   - a peer that was restarted: the new one; the old one leads to a dead program;
- *   - the same side dialled both: the new one; it would not have dialled without giving up the old one;
- *   - dialled by the lower id: the new one;
- *   - dialled by the higher id while one dialled by the lower is up: the new one if the peer says that it has seen
- *     the old one up (so it gave it up), else the old one: the two crossed on the way.
+ * - If the peer has restarted, the new one: the old one leads to a dead process.
+ * - If the same side dialled both, the new one: that side has abandoned the old one.
+ * - If the lower id dialled the new one, the new one.
+ * - If the higher id dialled it, the new one only if that side had the old one up and so has
+ *   abandoned it. Otherwise the two dials crossed, and the old one is kept.
  */
 
-/** What is known of a connection. */
+/** The properties of a connection that `replaces` compares. */
 export interface ConnectionFacts {
-  /** Random, made by the dialler. */
+  /** A random id chosen by the dialler. */
   readonly id: string;
   readonly isDialledByLower: boolean;
-  /** The running program at the other end. */
+  /** Identifies the peer's process, and changes when it restarts. */
   readonly peerInstance: string;
 }
 
-/** Whether `next`, just proved, replaces `current`, which is up. `seen`: the last connection the dialler of `next` had up. */
+/**
+ * Whether the newly authenticated `next` replaces `current`. `seen` is the id of the last
+ * connection that the dialler of `next` had up.
+ */
 export function replaces(next: ConnectionFacts, current: ConnectionFacts, seen: string): boolean {
   if (next.peerInstance !== current.peerInstance) return true;
   if (next.isDialledByLower === current.isDialledByLower) return true;

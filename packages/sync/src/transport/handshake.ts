@@ -1,61 +1,61 @@
 /**
- * How both ends of a connection prove that they know the cluster's secret now, not only when some request was
- * recorded: four messages after the signed upgrade request.
+ * The challenge-response handshake that follows the signed upgrade request. Both ends prove that
+ * they have the cluster secret now, which a replayed request cannot.
  *
- *   acceptor → dialler  CHALLENGE  nonce A, instance A
- *   dialler  → acceptor PROOF      nonce D, instance D, connection id, HMAC('dial', all of it)
- *   acceptor → dialler  WELCOME    HMAC('accept', all of it)
- *   dialler  → acceptor READY      the last connection that the dialler had up (duplicates.ts), HMAC('ready', all of it)
+ *   acceptor → dialler   CHALLENGE  nonce A, instance A
+ *   dialler  → acceptor  PROOF      nonce D, instance D, connection id, HMAC('dial', transcript)
+ *   acceptor → dialler   WELCOME    HMAC('accept', transcript)
+ *   dialler  → acceptor  READY      its last connection (duplicates.ts), HMAC('ready', transcript)
  *
- * Pure but for the nonces, which are arguments. Each side is a small machine: `receive` takes a message and says
- * what to send, and whether the connection is proved.
+ * Each side is a pure state machine; the nonces are arguments. `receive` takes a message and
+ * returns what to send and whether the peer is authenticated.
  */
 import { proofOf, sameText } from '@tdnode/rpc';
 import { WireError, WireKind, encodeWords, parseWords } from './wire-message.ts';
 
-/** What both ends know before the first message. */
+/** The inputs of one side of a handshake. */
 export interface HandshakeContext {
-  /** That signed the upgrade request. */
+  /** The key that signed the upgrade request. */
   readonly key: Uint8Array;
   readonly dialler: number;
   readonly acceptor: number;
-  /** The dialler's. */
+  /** The dialler's cluster id. */
   readonly clusterId: string;
-  /** The running program on this end. */
+  /** Identifies the local process. */
   readonly instance: string;
-  /** Random, of this end. */
+  /** This side's random nonce. */
   readonly nonce: string;
 }
 
-/** What a message led to. */
+/** The result of receiving a handshake message. */
 export interface HandshakeStep {
   readonly send?: Uint8Array;
-  /** The other end is who it says, and may be used. */
+  /** Set once the peer is authenticated and the connection may be used. */
   readonly proved?: {
     readonly connectionId: string;
     readonly peerInstance: string;
-    /** Of READY; empty on the dialler's side. */
+    /** The connection id from READY. Empty on the dialler's side. */
     readonly seen: string;
-    /** What both ends said, which no other connection has. */
+    /** The transcript, which is unique to this connection. */
     readonly session: string;
   };
 }
 
-/** One end's part. */
+/** One side of a handshake. */
 export interface Handshake {
-  /** What this end says first, unasked. */
+  /** The message that this side sends first, if any. */
   readonly opening: Uint8Array | undefined;
   receive(message: Uint8Array): HandshakeStep;
-  /** The dialler's last message, once it wants the connection. */
+  /** Builds READY, which the dialler sends once it has decided to keep the connection. */
   ready(seen: string): Uint8Array;
 }
 
-/** The words that both proofs cover. */
+/** The fields that the HMACs cover. */
 function transcript(context: HandshakeContext, words: readonly string[]): readonly string[] {
   return [String(context.dialler), String(context.acceptor), context.clusterId, ...words];
 }
 
-/** The dialler's part. */
+/** Creates the dialler's side of a handshake. */
 export function diallerHandshake(context: HandshakeContext, connectionId: string): Handshake {
   let words: readonly string[] | undefined;
   return {
@@ -90,7 +90,7 @@ export function diallerHandshake(context: HandshakeContext, connectionId: string
   };
 }
 
-/** The acceptor's part. */
+/** Creates the acceptor's side of a handshake. */
 export function acceptorHandshake(context: HandshakeContext): Handshake {
   let dialled: { connectionId: string; peerInstance: string } | undefined;
   let words: readonly string[] = [];
@@ -123,7 +123,7 @@ export function acceptorHandshake(context: HandshakeContext): Handshake {
         throw new WireError('the last handshake message was modified in transit');
       return { proved: { ...dialled, seen, session: words.join(' ') } };
     },
-    ready: () => new Uint8Array(0), // only a dialler says so
+    ready: () => new Uint8Array(0), // only the dialler sends READY
   };
 }
 

@@ -1,54 +1,70 @@
-/**
- * The transport's limits and times, each with its reason. docs/protocol/transport.md lists them.
- */
+/** The transport's limits and timeouts, also listed in docs/protocol/transport.md. */
 import { scaledTimeoutMs } from '@tdnode/common';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** One frame of a vgroup: a log record of 40 MiB (the largest write) and what goes with it. */
+/** The maximum frame size: the largest write (a 40 MiB WAL record) plus overhead. */
 export const MAX_FRAME_BYTES = 48 * MIB;
-/** A message holds frames until it has so many bytes: enough to spare system calls, little enough to go in one turn. */
+/**
+ * Frames are batched into messages of about this size: large enough to save system calls, small
+ * enough to send in one event loop iteration.
+ */
 export const BATCH_BYTES = 256 * KIB;
-/** What `ws` may take for one message: a batch that was almost full when the largest frame came. */
+/** The maximum WebSocket message: an almost full batch plus the largest frame. */
 export const MAX_MESSAGE_BYTES = MAX_FRAME_BYTES + BATCH_BYTES + 64;
-/** Live bytes that wait for one peer before `send` says no. */
+/** The live bytes that may be queued for one peer before `send` returns false. */
 export const LIVE_QUEUE_BYTES = 64 * MIB;
-/** Small frames (votes, heartbeats of vgroups) are taken beyond that, so that data never keeps them out. */
+/**
+ * Frames up to this size (votes, Raft heartbeats) may exceed the queue limit, so that data never
+ * blocks them.
+ */
 export const SMALL_FRAME_BYTES = 4 * KIB;
-/** How far beyond. */
+/** The amount by which small frames may exceed `LIVE_QUEUE_BYTES`. */
 export const SMALL_RESERVE_BYTES = 1 * MIB;
-/** How long a lazy frame waits for one that is in a hurry, ms: under load one comes, and spares a message and a wake-up. */
+/**
+ * How long a lazy frame waits to be batched with an urgent one. Under load, this saves a message
+ * and a wake-up.
+ */
 export const LAZY_MS = 3;
-/** Live bytes handed to the socket ahead of what it sent: the rest waits where heartbeats can still pass it. */
+/**
+ * The live bytes that may be buffered in the socket. The rest stays in the queue, where link
+ * heartbeats can overtake it.
+ */
 export const LIVE_AHEAD_BYTES = 1 * MIB;
-/** Bulk bytes that wait for one peer; one frame of each vgroup is taken in any case. */
+/** The bulk bytes that may be queued for one peer. Each vgroup may always queue one frame. */
 export const BULK_QUEUE_BYTES = 4 * MIB;
-/** Bulk goes in pieces of so many bytes, so that live frames go between them. */
+/** Bulk frames are sent in chunks of this size, so that live frames can be interleaved. */
 export const BULK_CHUNK_BYTES = 64 * KIB;
-/** Bulk bytes on the way and not acknowledged: what a live frame may have to wait for (4 ms at 1 Gbit/s). */
+/**
+ * The limit on unacknowledged bulk bytes, which bounds the delay of a live frame (4 ms at 1
+ * Gbit/s).
+ */
 export const BULK_WINDOW_BYTES = 512 * KIB;
-/** The receiver acknowledges bulk after so many bytes. */
+/** The receiver acknowledges bulk data after this many bytes. */
 export const BULK_ACK_BYTES = 128 * KIB;
-/** Bulk bytes a second of one dnode to all its peers, unless set otherwise. */
+/** The default limit on a dnode's total bulk send rate. */
 export const BULK_BYTES_PER_SECOND = 64 * MIB;
-/** Sockets that may be open: peers, and as many that still prove who they are. */
+/** The maximum number of open sockets: peers, and as many again that are still authenticating. */
 export const MAX_SOCKETS = 2048;
-/** What part of the process' open files these may be, where there are few. */
+/** The share of the process's open-file limit that these sockets may use. */
 export const SHARE_OF_FILES = 1 / 8;
 
-/** Times in ms; tests may shorten them together. */
+/** The transport's intervals and timeouts. Tests may shorten them together. */
 export interface TransportTiming {
-  /** A heartbeat leaves so often in both directions. */
+  /** The interval of link heartbeats, in each direction. */
   readonly heartbeatMs: number;
-  /** A connection on which one direction was silent so long is broken. With a heartbeat more: 1.5 s. */
+  /**
+   * A connection is broken once either direction is silent for this long. Detection takes up to one
+   * more heartbeat: 1.5 s by default.
+   */
   readonly silenceMs: number;
-  /** From the first byte to READY. */
+  /** The time allowed from the first byte to READY. */
   readonly handshakeMs: number;
-  /** First and longest pause between dials; half of each is luck. */
+  /** The initial and maximum backoff between dials. Half of each pause is jitter. */
   readonly dialPauseMs: number;
   readonly dialPauseMaxMs: number;
-  /** The dnode with the higher id dials only after so long without a connection. */
+  /** The dnode with the higher id dials only after this long without a connection. */
   readonly standbyMs: number;
 }
 

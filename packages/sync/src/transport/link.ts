@@ -1,11 +1,3 @@
-/**
- * One socket between two transports, from the handshake to its end: dispatches messages, sends what the queue
- * holds while the socket takes it, live before bulk, and finds out when a direction is dead.
- *
- * Without TLS a tag follows each message: what was changed, left out or repeated on the way ends the link.
- *
- * Invariants: before the handshake is done no frame goes either way; `onEnd` is called once, and nothing after it.
- */
 import type { Socket } from 'node:net';
 import type { Clock } from '@tdnode/common';
 import { MessageTags, TAG_BYTES } from '@tdnode/rpc';
@@ -33,15 +25,15 @@ import {
   parseNumber,
 } from './wire-message.ts';
 
-/** Close codes of our own. */
+/** The WebSocket close codes that the transport uses. */
 export const CloseCode = { duplicate: 4009, refused: 4003, malformed: 1002, going: 1001 } as const;
 
-/** What a link stands on, and whom it tells. */
+/** The dependencies and callbacks of a `Link`. */
 export interface LinkOptions {
   readonly socket: WebSocket;
   readonly raw: Socket;
   readonly handshake: Handshake;
-  /** That both ends proved to know. */
+  /** The key with which both ends authenticated. */
   readonly key: Uint8Array;
   readonly hasTls: boolean;
   readonly isDialled: boolean;
@@ -56,14 +48,22 @@ export interface LinkOptions {
   readonly onEnd: (link: Link, reason: string) => void;
 }
 
-/** See the head of this file. */
+/**
+ * One connection between two transports, from handshake to close. It dispatches incoming messages,
+ * drains the send queue (live before bulk) as fast as the socket accepts it, and detects a dead
+ * direction. Without TLS, each message carries an authentication tag, so a modified, dropped or
+ * replayed message closes the link.
+ *
+ * Invariants: no frame is sent or delivered before the handshake completes. `onEnd` is called once,
+ * and no callback follows it.
+ */
 export class Link {
   readonly #options: LinkOptions;
   readonly #queue = new SendQueue();
   readonly #assembly = new BulkAssembly();
   readonly #beganAt: number;
   #facts: ConnectionFacts | undefined;
-  /** Of what is sent, and of what comes; undefined with TLS. */
+  /** The message tags of each direction. Undefined with TLS. */
   #tags: { readonly out: MessageTags; readonly in: MessageTags } | undefined;
   #liveness: Liveness | undefined;
   #isEnded = false;
@@ -85,7 +85,7 @@ export class Link {
     if (handshake.opening !== undefined) socket.send(handshake.opening);
   }
 
-  /** What is known of a proved link. */
+  /** Undefined until the peer is authenticated. */
   get facts(): ConnectionFacts | undefined {
     return this.#facts;
   }
@@ -94,12 +94,15 @@ export class Link {
     return this.#options.isDialled;
   }
 
-  /** Bytes that wait here. */
+  /** The live and bulk bytes that are not sent yet. */
   get queuedBytes(): number {
     return this.#queue.liveBytes + this.#queue.bulkBytes;
   }
 
-  /** From now on frames go. The dialler says so to the other end, with the last connection that it had up. */
+  /**
+   * Puts the link into use. The dialler sends READY with `seen`, the last connection that it had
+   * up.
+   */
   begin(seen: string): void {
     const { clock, timing, raw } = this.#options;
     if (this.isDialled) this.#options.socket.send(this.#options.handshake.ready(seen));
@@ -108,12 +111,15 @@ export class Link {
     this.#beat(raw.bytesRead);
   }
 
-  /** Copies a frame in, or says that there is no room. `pump` sends it. */
+  /**
+   * Copies a frame into the queue, for `pump` to send. Returns false if the queue is full or the
+   * link has ended.
+   */
   offer(vgId: number, parts: readonly Uint8Array[], lane: Lane): boolean {
     return !this.#isEnded && this.#queue.offer(vgId, parts, lane);
   }
 
-  /** Sends what the socket takes. */
+  /** Sends queued frames for as long as the socket accepts them. */
   pump(): void {
     if (this.#isEnded) return;
     const { socket } = this.#options;
@@ -129,7 +135,7 @@ export class Link {
     this.#pumpBulk();
   }
 
-  /** Every heartbeat: a handshake that takes too long, or a dead direction, ends the link. */
+  /** Sends a heartbeat, or ends the link if the handshake has timed out or a direction is dead. */
   tick(now: number): void {
     const { timing, raw } = this.#options;
     if (this.#liveness === undefined) {
@@ -141,16 +147,16 @@ export class Link {
     else this.terminate(verdict);
   }
 
-  /** Ends the link and says why to the other end. */
+  /** Closes the link and sends the reason to the peer. */
   close(code: number, reason: string): void {
     if (this.#isEnded) return;
     this.#options.socket.close(code, reason);
-    // A peer that does not answer the close is cut off like any silent one.
+    // Terminate the socket if the peer does not complete the close handshake.
     setTimeout(() => this.#options.socket.terminate(), this.#options.timing.heartbeatMs).unref();
     this.#end(reason);
   }
 
-  /** Ends the link at once. */
+  /** Ends the link without a close handshake. */
   terminate(reason: string): void {
     this.#options.socket.terminate();
     this.#end(reason);
@@ -167,7 +173,7 @@ export class Link {
     this.#send(encodeNumber(WireKind.heartbeat, bytesRead));
   }
 
-  /** Sends a message other than live frames. */
+  /** Sends a message other than a batch of live frames. */
   #send(message: Uint8Array, done?: () => void): void {
     const { socket } = this.#options;
     const tag = this.#tags?.out.next(message);
@@ -186,8 +192,8 @@ export class Link {
     while (this.#queue.hasBulk && !this.#queue.hasLive && !this.#isEnded) {
       const size = this.#queue.nextBulkBytes;
       const onTheWay = this.#bulkSent - this.#bulkAcked;
-      if (onTheWay > 0 && onTheWay + size > BULK_WINDOW_BYTES) return; // the acknowledgement goes on
-      if (socket.bufferedAmount > BULK_CHUNK_BYTES) return; // the callback goes on
+      if (onTheWay > 0 && onTheWay + size > BULK_WINDOW_BYTES) return; // resumed by the next bulkAck
+      if (socket.bufferedAmount > BULK_CHUNK_BYTES) return; // resumed by the send callback
       const waitMs = bulkRate.take(size, clock.monotonic());
       if (waitMs > 0) {
         this.#bulkTimer = setTimeout(() => {
@@ -228,7 +234,7 @@ export class Link {
     onProved(this, proved);
   }
 
-  /** The message without its tag. */
+  /** Verifies and strips the message's tag. */
   #checked(data: Buffer): Buffer {
     if (this.#tags === undefined) return data;
     const message = data.subarray(0, -TAG_BYTES);
@@ -270,7 +276,7 @@ export class Link {
   }
 }
 
-/** The message at a multiple of 8 of its buffer: as it came, or copied. */
+/** Returns the message 8-byte aligned, copying it only if necessary. */
 function aligned(data: Buffer): Uint8Array {
   return (data.byteOffset & 7) === 0 ? data : new Uint8Array(data);
 }

@@ -3,7 +3,10 @@ import { Liveness } from './liveness.ts';
 
 const pace = { silenceMs: 1200, tickMs: 300 };
 
-/** Ticks every 300 ms from 300 on; what the peer sends and reports is given by the time. */
+/**
+ * Ticks every 300 ms and returns the time and verdict of the first failure. `read` and `reported`
+ * give the byte counts at each time.
+ */
 function deadAt(
   read: (now: number) => number,
   reported: (now: number) => number,
@@ -20,7 +23,7 @@ function deadAt(
 const grows = (now: number): number => now;
 const stops = (now: number): number => Math.min(now, 3000);
 
-test('both directions, or one of them, dead for 1.2 s is seen within 1.5 s', () => {
+test('detects a failure of either direction within 1.5 s', () => {
   expect(deadAt(grows, grows)).toEqual([0, 'alive']);
   expect(deadAt(stops, stops)).toEqual([4500, 'peer is silent']);
   expect(deadAt(stops, grows)).toEqual([4500, 'peer is silent']);
@@ -33,15 +36,15 @@ test('both directions, or one of them, dead for 1.2 s is seen within 1.5 s', () 
   ).toEqual([1500, 'peer is silent']);
 });
 
-test('a count that goes back is no progress', () => {
+test('a decreasing count is not progress', () => {
   expect(deadAt(grows, (now) => (now < 3000 ? 100 : 50))).toEqual([1800, 'peer does not hear us']);
 });
 
-test('time that our own thread stood still counts for nobody', () => {
+test('a blocked local thread does not count as peer silence', () => {
   const liveness = new Liveness(pace, 0);
   liveness.reported(1, 300);
   expect(liveness.tick(1, 300)).toBe('alive');
-  expect(liveness.tick(1, 5300)).toBe('alive'); // what came meanwhile is read after this tick
+  expect(liveness.tick(1, 5300)).toBe('alive'); // data that arrived meanwhile is read after this tick
   liveness.reported(2, 5600);
   expect(liveness.tick(2, 5600)).toBe('alive');
   const silent = [5900, 6200, 6500, 6800, 7100].map((now) => liveness.tick(2, now));

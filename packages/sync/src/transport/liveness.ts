@@ -1,16 +1,15 @@
-/**
- * Whether both directions of a connection carry bytes. TCP notices a cut cable after minutes and a cut in one
- * direction perhaps never, so each side sends heartbeats that say how many bytes it has read: silence means that
- * we do not hear the peer, a count that stands still means that the peer does not hear us.
- *
- * Pure: times are arguments, monotonic ms. If our own thread stood still, what arrived meanwhile is not read yet,
- * so a late tick gives the time it was late to the peer.
- */
-
-/** What a tick found. */
+/** The result of a liveness check. */
 export type LivenessVerdict = 'alive' | 'peer is silent' | 'peer does not hear us';
 
-/** See the head of this file. */
+/**
+ * Detects whether both directions of a connection carry data. TCP takes minutes to notice a dead
+ * link and may never notice a one-way failure, so each side sends heartbeats with the number of
+ * bytes that it has read. Silence means that the incoming direction is dead; a count that stops
+ * growing means that the outgoing one is.
+ *
+ * Times are arguments, in monotonic ms. A late tick extends the deadlines by its delay, because a
+ * blocked thread has not yet read what arrived meanwhile.
+ */
 export class Liveness {
   readonly #silenceMs: number;
   readonly #tickMs: number;
@@ -28,14 +27,14 @@ export class Liveness {
     this.#tickedAt = now;
   }
 
-  /** The peer says that it has read so many bytes of ours. */
+  /** Records the number of bytes that the peer reports having read. */
   reported(bytes: number, now: number): void {
     if (bytes <= this.#reported) return;
     this.#reported = bytes;
     this.#reportedAt = now;
   }
 
-  /** Looks every `tickMs`; `bytesRead` is what came from the socket so far. */
+  /** Checks both directions. Call it every `tickMs` with the total bytes read from the socket. */
   tick(bytesRead: number, now: number): LivenessVerdict {
     const late = now - this.#tickedAt - this.#tickMs;
     this.#tickedAt = now;

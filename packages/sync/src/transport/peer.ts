@@ -1,8 +1,3 @@
-/**
- * One other dnode: the connection that is up, if there is one, and the dialling that makes one. The side with the
- * lower id dials at once, the other only after a while without a connection. Pauses grow, with luck in them, and
- * the name is resolved again for every dial.
- */
 import type { Random } from '@tdnode/common';
 import { replaces } from './duplicates.ts';
 import type { HandshakeStep } from './handshake.ts';
@@ -15,11 +10,14 @@ export interface PeerAddress {
   readonly host: string;
   /** The port of its transport: serverPort + 10. */
   readonly port: number;
-  /** It never dials (an arbitrator does not know us): dial at once, whatever the ids say. */
+  /**
+   * Set for a peer that never dials, such as the arbitrator. It is dialled immediately, regardless
+   * of the ids.
+   */
   readonly neverDials?: boolean;
 }
 
-/** What a peer stands on, and whom it tells. */
+/** The dependencies and callbacks of a `Peer`. */
 export interface PeerOptions {
   readonly selfId: number;
   readonly timing: TransportTiming;
@@ -29,22 +27,26 @@ export interface PeerOptions {
   readonly onDown: (reason: string) => void;
 }
 
-/** A dial under way. */
+/** A dial in progress. */
 export interface Dialling {
   abort(): void;
 }
 
-/** See the head of this file. */
+/**
+ * Maintains the connection to one other dnode. The side with the lower id dials immediately, the
+ * other only after a while without a connection. Retries use exponential backoff with jitter, and
+ * each dial resolves the host name again.
+ */
 export class Peer {
   readonly dnodeId: number;
   readonly #options: PeerOptions;
-  /** Undefined: it came by itself and is not dialled. */
+  /** Undefined for a peer that only connects inbound and is never dialled. */
   #address: PeerAddress | undefined;
   #link: Link | undefined;
   #dialling: Dialling | undefined;
   #timer: NodeJS.Timeout | undefined;
   #failures = 0;
-  /** The last connection that was up here. */
+  /** The id of the last connection that was up. */
   #seen = '';
   #isClosed = false;
 
@@ -53,12 +55,12 @@ export class Peer {
     this.#options = options;
   }
 
-  /** The connection that is up. */
+  /** The current connection, if one is up. */
   get link(): Link | undefined {
     return this.#link;
   }
 
-  /** Where it is from now on; a dial to another place is given up. */
+  /** Sets the peer's address. If it has changed, a dial in progress is aborted. */
   setAddress(address: PeerAddress): void {
     const old = this.#address;
     this.#address = address;
@@ -69,7 +71,10 @@ export class Peer {
     this.#schedule();
   }
 
-  /** A link of this peer is proved: it becomes the one that is up, or is closed as a duplicate. */
+  /**
+   * Called when a link is authenticated. It becomes the current connection, or is closed as a
+   * duplicate.
+   */
   proved(link: Link, { seen }: NonNullable<HandshakeStep['proved']>): void {
     if (link.isDialled) this.#dialling = undefined;
     const current = this.#link;
@@ -93,7 +98,7 @@ export class Peer {
     this.#options.onUp();
   }
 
-  /** A link ended. */
+  /** Called when a link ends. Redials if it was the current one. */
   ended(link: Link, reason: string): void {
     if (link !== this.#link) return;
     this.#link = undefined;
@@ -101,14 +106,14 @@ export class Peer {
     this.#schedule();
   }
 
-  /** A dial came to nothing. */
+  /** Schedules a retry after a failed dial. */
   dialFailed(): void {
     this.#dialling = undefined;
     this.#failures++;
     this.#schedule();
   }
 
-  /** Gives the peer up. */
+  /** Closes the connection and stops dialling. */
   close(reason: string): void {
     this.#isClosed = true;
     this.#clearTimer();

@@ -23,7 +23,7 @@ import {
   parseWords,
 } from './wire-message.ts';
 
-test('what goes in comes out, in order, in messages near the batch size', () => {
+test('preserves frames and their order, in messages near the batch size', () => {
   const random = seededRandom(3);
   const queue = new SendQueue();
   const sizes = Array.from({ length: 800 }, () => Math.floor(random.next() ** 8 * 600_000));
@@ -42,7 +42,7 @@ test('what goes in comes out, in order, in messages near the batch size', () => 
   expect([queue.liveBytes, queue.hasLive]).toEqual([0, false]);
 });
 
-test('vgroups that fill the bulk queue keep no other out', () => {
+test('a vgroup that fills the bulk queue does not starve others', () => {
   const queue = new SendQueue();
   const piece = new Uint8Array(BULK_QUEUE_BYTES / 16);
   for (let i = 0; i < 16; i++) expect(queue.offer(2, [piece], 'bulk')).toBe(true);
@@ -53,7 +53,7 @@ test('vgroups that fill the bulk queue keep no other out', () => {
   }
 });
 
-test('the live bound holds, small frames have a reserve, room is told once', () => {
+test('bounds the live queue, reserves space for small frames and reports draining once', () => {
   const queue = new SendQueue();
   const large = new Uint8Array(LIVE_QUEUE_BYTES / 4 - 16);
   for (let i = 0; i < 4; i++) expect(queue.offer(2, [large], 'live')).toBe(true);
@@ -68,7 +68,7 @@ test('the live bound holds, small frames have a reserve, room is told once', () 
   expect([queue.takeRoomAgain(), queue.takeRoomAgain()]).toEqual([true, false]);
 });
 
-test('bulk goes in pieces and is put together again', () => {
+test('splits bulk frames into chunks and reassembles them', () => {
   const queue = new SendQueue();
   const frames = [0, 1, BULK_CHUNK_BYTES, BULK_CHUNK_BYTES + 1, 300_000].map((size) =>
     new Uint8Array(size).fill(size & 255),
@@ -89,7 +89,7 @@ test('bulk goes in pieces and is put together again', () => {
   expect(queue.bulkBytes).toBe(0);
 });
 
-test('pieces out of place and lengths beyond the limit are refused', () => {
+test('rejects misplaced chunks and excessive lengths', () => {
   const bytes = new Uint8Array(4);
   expect(() => new BulkAssembly().add({ vgId: 2, total: undefined, bytes })).toThrow(WireError);
   expect(() => new BulkAssembly().add({ vgId: 2, total: MAX_FRAME_BYTES + 1, bytes })).toThrow(
@@ -102,7 +102,7 @@ test('pieces out of place and lengths beyond the limit are refused', () => {
   expect(() => begun.add({ vgId: 2, total: 9, bytes })).toThrow(WireError);
 });
 
-test('a live message cut anywhere is refused or shorter by whole frames', () => {
+test('a truncated live message is rejected unless it ends between frames', () => {
   const writer = beginLive(new ByteWriter(64));
   addLive(writer, 2, [new Uint8Array(5).fill(1)]);
   addLive(writer, 3, [new Uint8Array(8).fill(2)]);
@@ -120,18 +120,18 @@ test('a live message cut anywhere is refused or shorter by whole frames', () => 
   }
 });
 
-test('words come back, and no more of them', () => {
+test('strings round-trip, and a wrong count is rejected', () => {
   const message = encodeWords(2, ['a', '', 'ü']);
   expect(parseWords(message, 3)).toEqual(['a', '', 'ü']);
   expect(() => parseWords(message, 2)).toThrow(WireError);
   expect(() => parseWords(message, 4)).toThrow(WireError);
 });
 
-test('the bandwidth bound holds over time', () => {
+test('the token bucket enforces its rate over time', () => {
   const bucket = new TokenBucket(1_000_000, 0);
   let taken = 0;
   for (let now = 0; now < 10_000; now++) while (bucket.take(10_000, now) === 0) taken += 10_000;
   expect(taken).toBeGreaterThanOrEqual(9_900_000);
   expect(taken).toBeLessThanOrEqual(10_110_000);
-  expect(new TokenBucket(1000, 0).take(64_000, 0)).toBe(0); // a piece above the most there can be
+  expect(new TokenBucket(1000, 0).take(64_000, 0)).toBe(0); // a request above the capacity
 });

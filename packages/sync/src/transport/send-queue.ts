@@ -1,7 +1,3 @@
-/**
- * What waits for one peer: live frames, gathered into messages as they come, and bulk frames, cut into pieces as
- * they go. `offer` says no rather than drop; what was taken is lost only with the connection, which the sender hears of.
- */
 import { ByteWriter, assert } from '@tdnode/common';
 import {
   BATCH_BYTES,
@@ -14,10 +10,13 @@ import {
 } from './limits.ts';
 import { addLive, beginLive, sizeOf, type BulkChunk } from './wire-message.ts';
 
-/** Live frames go first; bulk is for files. */
+/** Live frames have priority; bulk frames carry snapshots and refills. */
 export type Lane = 'live' | 'bulk';
 
-/** How a frame is sent. Lazy: live, but it waits a moment for one that is in a hurry, since nobody waits for it. */
+/**
+ * How a frame is sent. A lazy frame is a live one that is not urgent, and waits briefly to be
+ * batched with another.
+ */
 export type SendLane = Lane | 'lazy';
 
 interface BulkFrame {
@@ -27,17 +26,24 @@ interface BulkFrame {
 }
 
 const SMALLEST_MESSAGE_BYTES = 4096;
-/** Messages whose memory is kept for later ones: as many as are usually on their way into the socket. */
+/**
+ * The number of message buffers kept for reuse: about as many as are usually being written to the
+ * socket.
+ */
 const KEPT_MESSAGES = 4;
-/** Larger ones are not kept. */
+/** Larger buffers are not reused. */
 const KEPT_BYTES = 2 * BATCH_BYTES;
 
-/** See the head of this file. */
+/**
+ * The outgoing frames for one peer. Live frames are batched into messages as they are queued, and
+ * bulk frames are split into chunks as they are sent. `offer` refuses frames instead of dropping
+ * them, so an accepted frame is lost only with the connection, of which the sender is notified.
+ */
 export class SendQueue {
   readonly #messages: ByteWriter[] = [];
   readonly #spare: ByteWriter[] = [];
   #open: ByteWriter | undefined;
-  /** Bytes of live messages that the socket has not sent: waiting here or handed over. */
+  /** The bytes of unsent live messages, whether queued here or buffered in the socket. */
   #liveBytes = 0;
   readonly #bulk: BulkFrame[] = [];
   #bulkBytes = 0;
@@ -59,7 +65,7 @@ export class SendQueue {
     return this.#bulk.length > 0;
   }
 
-  /** Copies the frame in, or says that there is no room now. */
+  /** Copies the frame into the queue. Returns false if the queue is full. */
   offer(vgId: number, parts: readonly Uint8Array[], lane: Lane): boolean {
     const size = sizeOf(parts);
     assert(size <= MAX_FRAME_BYTES, `a frame of ${size} bytes`);
@@ -81,7 +87,8 @@ export class SendQueue {
   }
 
   #offerBulk(vgId: number, parts: readonly Uint8Array[], size: number): boolean {
-    // Every vgroup gets one frame in: those with full windows do not keep the others out.
+    // Each vgroup may queue one frame even if the queue is full, so that busy vgroups cannot starve
+    // the others.
     const isFull = this.#bulkBytes + size > BULK_QUEUE_BYTES;
     if (isFull && this.#bulk.some((frame) => frame.vgId === vgId)) return false;
     const bytes = new Uint8Array(size);
@@ -95,25 +102,31 @@ export class SendQueue {
     return true;
   }
 
-  /** The next message of live frames. `sent` must be called with it once the socket has it. */
+  /**
+   * Removes the next message of live frames. The caller must pass it to `sent` once the socket has
+   * written it.
+   */
   takeLive(): ByteWriter | undefined {
     if (this.#messages.length === 0) this.#seal();
     return this.#messages.shift();
   }
 
-  /** The socket has sent a message that `takeLive` gave, `length` bytes long then: its memory is used again. */
+  /**
+   * Releases a message from `takeLive` for reuse. `length` is the length that it had when it was
+   * taken.
+   */
   sent(message: ByteWriter, length: number = message.length): void {
     this.#liveBytes -= length - 8; // the header was never counted
     if (length <= KEPT_BYTES && this.#spare.length < KEPT_MESSAGES) this.#spare.push(message);
   }
 
-  /** Bytes of the piece that `takeBulk` would give. */
+  /** The size of the chunk that `takeBulk` would return. */
   get nextBulkBytes(): number {
     const frame = this.#bulk[0];
     return frame === undefined ? 0 : Math.min(BULK_CHUNK_BYTES, frame.bytes.length - frame.sent);
   }
 
-  /** The next piece of bulk. */
+  /** Removes the next bulk chunk. */
   takeBulk(): BulkChunk | undefined {
     const frame = this.#bulk[0];
     if (frame === undefined) return undefined;
@@ -125,7 +138,10 @@ export class SendQueue {
     return { vgId: frame.vgId, total, bytes };
   }
 
-  /** Whether somebody was refused and there is room again; true once. */
+  /**
+   * Returns true, once, when a frame was refused and the queue has since drained to half its
+   * limits.
+   */
   takeRoomAgain(): boolean {
     const hasRoom =
       this.#liveBytes <= LIVE_QUEUE_BYTES / 2 && this.#bulkBytes <= BULK_QUEUE_BYTES / 2;

@@ -1,6 +1,4 @@
-/** A bandwidth bound: bytes may go as long as there are tokens, which grow by time, up to a tenth of a second's. Pure. */
-
-/** See the head of this file. */
+/** A rate limiter with a burst of 100 ms. The caller passes in the time. */
 export class TokenBucket {
   readonly #perMs: number;
   readonly #most: number;
@@ -14,7 +12,10 @@ export class TokenBucket {
     this.#at = now;
   }
 
-  /** Takes so many bytes and returns 0, or takes none and returns the ms after which to try again. A piece above the most there can be goes when the bucket is full. */
+  /**
+   * Takes `bytes` tokens and returns 0, or takes none and returns the milliseconds to wait. A
+   * request above the capacity succeeds when the bucket is full.
+   */
   take(bytes: number, now: number): number {
     this.#tokens = Math.min(this.#most, this.#tokens + (now - this.#at) * this.#perMs);
     this.#at = now;

@@ -1,4 +1,7 @@
-/** Transports over real sockets on loopback, with a cable between them that can be cut. Times are shorter than the real ones. */
+/**
+ * Tests transports over loopback sockets, through a proxy that can drop traffic, with shortened
+ * timings.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { once } from 'node:events';
@@ -40,13 +43,13 @@ const at = (dnodeId: number, port: number): { dnodeId: number; host: string; por
 const isUp = (events: TestNode['events']): boolean => events.at(-1)?.kind === 'up';
 const isDown = (events: TestNode['events']): boolean => events.at(-1)?.kind === 'down';
 
-/** Two dnodes, 1 dialling 2 by a cable. */
+/** Two connected dnodes; 1 dials 2 through a proxy. */
 async function pair(
   options?: Partial<TransportOptions>,
 ): Promise<{ a: TestNode; b: TestNode; wire: Cable }> {
   const [a, b] = [await node(1, options), await node(2, options)];
   const wire = await cable(b.port);
-  b.transport.setPeers([at(1, 1)]); // nothing listens there: 2 is only dialled
+  b.transport.setPeers([at(1, 1)]); // nothing listens there, so only 1 can connect
   a.transport.setPeers([at(2, wire.port)]);
   await Promise.all([a.until(() => isUp(a.events)), b.until(() => isUp(b.events))]);
   return { a, b, wire };
@@ -94,7 +97,7 @@ test('parts may be changed as soon as send returned', async () => {
 });
 
 test.each(['live', 'bulk'] as const)(
-  'a %s frame that somebody changes on the way is never taken, and ends the connection',
+  'a %s frame modified in transit is never delivered, and closes the connection',
   async (lane) => {
     const { a, b, wire } = await pair();
     wire.tamper = (bytes) => {
@@ -107,7 +110,7 @@ test.each(['live', 'bulk'] as const)(
   },
 );
 
-test('lazy frames keep their place among live ones, and go by themselves when none comes', async () => {
+test('lazy frames stay in order with live ones, and are sent alone if none follows', async () => {
   const { a, b } = await pair();
   for (let i = 0; i < 6; i++)
     a.transport.send(2, 3, [Uint8Array.of(i)], i % 2 === 0 ? 'lazy' : 'live');
@@ -118,7 +121,7 @@ test('lazy frames keep their place among live ones, and go by themselves when no
   expect(b.frames[6]!.bytes[0]).toBe(6);
 });
 
-test('a peer that is not there takes nothing', async () => {
+test('send returns false for a peer that is not connected', async () => {
   const a = await node(1);
   expect(a.transport.send(2, 2, [bytesOf('x')], 'live')).toBe(false);
   a.transport.setPeers([at(2, 1)]);
@@ -130,7 +133,7 @@ test.each([
   ['both directions', { forth: false, back: false }],
   ['what the dialler sends', { forth: false, back: true }],
   ['what the acceptor sends', { forth: true, back: false }],
-])('silent loss of %s is seen by both, and healed', async (_name, cut) => {
+])('both sides detect silent loss of %s and reconnect', async (_name, cut) => {
   const { a, b, wire } = await pair({ timing: ALERT });
   Object.assign(wire.passes, cut);
   await Promise.all([a.until(() => isDown(a.events)), b.until(() => isDown(b.events))]);
@@ -142,7 +145,7 @@ test.each([
   expect(Buffer.from(b.frames[0]!.bytes).toString()).toBe('again');
 });
 
-test('a peer that was restarted on another port is found where it is now', async () => {
+test('reconnects to a peer that restarted on another port', async () => {
   const a = await node(1);
   const first = await openNode(2);
   first.transport.setPeers([at(1, 1)]);
@@ -158,7 +161,7 @@ test('a peer that was restarted on another port is found where it is now', async
   await second.until(() => second.frames.length === 1);
 });
 
-test('when both dial at once, one connection stays, the same on both sides', async () => {
+test('when both dial at once, both keep the same connection', async () => {
   for (let round = 0; round < 8; round++) {
     const timing = { ...CALM, standbyMs: 0, dialPauseMs: 0 };
     const [a, b] = [await node(1, { timing }), await node(2, { timing })];
@@ -177,12 +180,12 @@ test('when both dial at once, one connection stays, the same on both sides', asy
 
 test('the higher id dials when the lower one cannot', async () => {
   const [a, b] = [await node(1), await node(2)];
-  a.transport.setPeers([at(2, 1)]); // a firewall: nothing answers there
+  a.transport.setPeers([at(2, 1)]); // as behind a firewall: nothing responds there
   b.transport.setPeers([at(1, a.port)]);
   await Promise.all([a.until(() => isUp(a.events)), b.until(() => isUp(b.events))]);
 });
 
-/** Logs of what `options` of the dialler bring at dnode 2. */
+/** Dials dnode 2 with `options`, and returns the refusal that each side logs. */
 async function refusal(
   options: Partial<TransportOptions>,
   toId = 2,
@@ -195,7 +198,7 @@ async function refusal(
         ...silentLogger,
         warn: (_module, text) => {
           if (text.includes('refused the connection: ') || text.includes('is refused: '))
-            tell(text); // not: a dial in vain
+            tell(text); // ignores other dial failures
         },
       },
       line,
@@ -211,7 +214,7 @@ async function refusal(
   return lines;
 }
 
-test('a wrong secret, a foreign cluster, a wrong host and a stranger are refused with a sentence on both sides', async () => {
+test('refuses a wrong secret, cluster or target and an unknown dnode, and logs why on both sides', async () => {
   const wrong = await refusal({ keys: () => [new Uint8Array(32).fill(4)] });
   expect(wrong.far).toContain("is not signed with this cluster's secret");
   expect(wrong.near).toContain("is not signed with this cluster's secret");
@@ -240,7 +243,7 @@ test.each([
   expect(events).toEqual([]);
 });
 
-test('an arbitrator takes whoever proves the secret, and is dialled at once', async () => {
+test('an arbitrator accepts any authenticated dnode, and is dialled immediately', async () => {
   const arbitrator = await node(0, { clusterId: '', refusalOfStranger: () => undefined });
   const a = await node(1);
   a.transport.setPeers([{ ...at(0, arbitrator.port), neverDials: true }]);
@@ -256,7 +259,7 @@ test('a peer that leaves the list is closed and not dialled again', async () => 
   expect(a.transport.send(2, 2, [bytesOf('x')], 'live')).toBe(false);
 });
 
-test('a full queue says no, keeps room for small frames, and says when there is room', async () => {
+test('a full queue refuses large frames, accepts small ones and reports when it drains', async () => {
   const { a, b } = await pair();
   const large = new Uint8Array(MAX_FRAME_BYTES / 4);
   let taken = 0;
@@ -268,7 +271,7 @@ test('a full queue says no, keeps room for small frames, and says when there is 
   expect(a.transport.send(2, 2, [large], 'live')).toBe(true);
 });
 
-test('live frames pass bulk, and bulk arrives whole', async () => {
+test('live frames overtake bulk, which arrives intact', async () => {
   const { a, b } = await pair();
   const file = new Uint8Array(40 * BULK_CHUNK_BYTES + 17).map((_, i) => i & 255);
   expect(a.transport.send(2, 2, [file], 'bulk')).toBe(true);
@@ -282,7 +285,7 @@ test('live frames pass bulk, and bulk arrives whole', async () => {
   );
 });
 
-test('a replayed opening, and one that stops half-way, bring no connection', async () => {
+test('a replayed or incomplete upgrade request establishes no connection', async () => {
   const [a, b] = [await node(1), await node(2)];
   let opening = Buffer.alloc(0);
   const listener = createServer((socket) => {
@@ -313,12 +316,12 @@ test('a replayed opening, and one that stops half-way, bring no connection', asy
   await new Promise((resolve) => listener.close(resolve));
 });
 
-test('connections of a stranger shut no dnode out, and never take the place of one', async () => {
+test('unauthenticated connections neither lock out nor evict a dnode', async () => {
   const [a, b] = [await node(1), await node(2, { maxSockets: 3 })];
   const stranger = { port: b.port, host: '127.0.0.1', localAddress: '127.0.0.3' };
   const crowd = (): Promise<unknown>[] =>
     Array.from({ length: 6 }, () => {
-      const socket = connect(stranger).on('error', () => {}); // cut off
+      const socket = connect(stranger).on('error', () => {}); // evicted by the acceptor
       closing.push(async () => void socket.destroy());
       return once(socket, 'connect').catch(() => undefined);
     });
@@ -332,7 +335,7 @@ test('connections of a stranger shut no dnode out, and never take the place of o
   expect(a.events).toHaveLength(1);
 });
 
-test('over TLS', async () => {
+test('carries live and bulk frames over TLS', async () => {
   const folder = mkdtempSync(path.join(tmpdir(), 'tdnode-tls-'));
   closing.push(async () => rmSync(folder, { recursive: true }));
   const [keyFile, certFile] = [path.join(folder, 'key.pem'), path.join(folder, 'cert.pem')];

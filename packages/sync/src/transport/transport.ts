@@ -1,15 +1,3 @@
-/**
- * Replication's wires: one connection per pair of dnodes, carrying the frames of all vgroups as opaque bytes.
- * Page: docs/protocol/transport.md.
- *
- * What a sender may rely on:
- *   - frames of one lane and one peer arrive in the order of `send`, whole, at most once;
- *   - `send` says false for a frame that was not taken: the peer is down, or its queue is full (then `room` follows);
- *   - a frame that was taken is lost only with its connection, and `down` says so: after it nothing is on the way;
- *   - a peer of which either direction is dead is down within 1.5 s;
- *   - lazy frames are live ones that may wait LAZY_MS for company: others' order is theirs too;
- *   - live frames do not wait behind bulk, which is bounded in bandwidth and in bytes on the way.
- */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Clock, Logger, Random } from '@tdnode/common';
@@ -24,15 +12,15 @@ import { Peer, type Dialling, type PeerAddress } from './peer.ts';
 import type { Lane, SendLane } from './send-queue.ts';
 import { TokenBucket } from './token-bucket.ts';
 
-/** What a transport stands on. */
+/** The dependencies and options of a `Transport`. */
 export interface TransportOptions {
-  /** This dnode; `endPoint` as others know it, for their logs. */
+  /** This dnode. `endPoint` is the name under which peers know and log it. */
   readonly self: { readonly dnodeId: number; readonly endPoint: string };
-  /** Port 0: any. */
+  /** Port 0 selects any free port. */
   readonly listen: { readonly host?: string; readonly port: number };
-  /** `transport` of the cluster's keys (`deriveClusterKeys`). */
+  /** The cluster's `transport` keys (see `deriveClusterKeys`). */
   readonly keys: WireKeys;
-  /** Empty: of any cluster (an arbitrator). */
+  /** Empty to accept dnodes of any cluster, as the arbitrator does. */
   readonly clusterId: string;
   readonly clock: Clock;
   readonly random: Random;
@@ -40,26 +28,48 @@ export interface TransportOptions {
   readonly tls?: TlsOptions | undefined;
   /** See `AcceptorOptions`. */
   readonly maxSockets?: number;
-  /** Takes dnodes that prove the secret and are not in `setPeers`, but for those that it has a sentence for (an arbitrator). */
+  /**
+   * If set, authenticated dnodes need not be in `setPeers`, and are accepted unless this returns an
+   * error message. Used by the arbitrator.
+   */
   readonly refusalOfStranger?: (caller: SyncCaller) => string | undefined;
-  /** What to say to one who does not prove the secret, by what it says of itself; undefined: that it does not. */
+  /**
+   * Returns the error message for a caller that fails authentication, based on its claimed
+   * identity. Undefined selects the default message.
+   */
   readonly refusalOfUnproved?: AcceptorOptions['refusalOfUnproved'];
   readonly bulkBytesPerSecond?: number;
   readonly timing?: TransportTiming;
 }
 
-/** What happens to a peer. */
+/** A change in a peer's connection. */
 export type PeerEvent =
   | { readonly kind: 'up'; readonly dnodeId: number }
-  /** Everything on the way, in both directions, is lost. */
+  /** All frames in flight, in both directions, are lost. */
   | { readonly kind: 'down'; readonly dnodeId: number; readonly reason: string }
-  /** `send` said no for want of room, and there is room again. */
+  /** The queue has drained after `send` found it full. */
   | { readonly kind: 'room'; readonly dnodeId: number };
 
-/** Takes a frame; `bytes` may be kept, and shares its buffer with other frames. It begins at a multiple of 8. */
+/**
+ * Receives a frame. `bytes` is 8-byte aligned, shares its buffer with other frames, and may be
+ * retained.
+ */
 export type FrameListener = (from: number, vgId: number, bytes: Uint8Array, lane: Lane) => void;
 
-/** See the head of this file. */
+/**
+ * The replication transport: one connection per pair of dnodes, which carries the frames of all
+ * vgroups as opaque bytes. See docs/protocol/transport.md.
+ *
+ * Guarantees:
+ * - Frames of one lane to one peer arrive in order, complete and at most once.
+ * - `send` returns false if the peer is down or its queue is full. In the latter case a `room`
+ *   event follows.
+ * - An accepted frame is lost only with its connection. A `down` event reports that, after which
+ *   nothing is in flight.
+ * - A peer with a dead direction is reported down within 1.5 s, at the default timing.
+ * - Lazy frames are ordered with live ones, but may wait LAZY_MS to be batched.
+ * - Live frames do not queue behind bulk frames, whose rate and in-flight bytes are bounded.
+ */
 export class Transport {
   readonly #options: TransportOptions;
   readonly #timing: TransportTiming;
@@ -75,7 +85,7 @@ export class Transport {
   readonly #peerListeners: ((event: PeerEvent) => void)[] = [];
   #ws: typeof Ws | undefined;
   #ticker: NodeJS.Timeout | undefined;
-  /** Links with lazy frames since the timer began. */
+  /** The links that have queued lazy frames since the timer started. */
   readonly #lazy = new Set<Link>();
   #lazyTimer: NodeJS.Timeout | undefined;
   #isPumping = false;
@@ -112,7 +122,7 @@ export class Transport {
     });
   }
 
-  /** Opens the port and begins to dial; returns the port. */
+  /** Starts listening and returns the port. */
   async start(): Promise<number> {
     this.#ws = await import('ws');
     const port = await this.#acceptor.listen(this.#options.listen);
@@ -120,7 +130,9 @@ export class Transport {
     return port;
   }
 
-  /** The other dnodes, all of them; those that are missing are given up. After `start`. */
+  /**
+   * Sets the complete list of other dnodes, and disconnects those not in it. Call it after `start`.
+   */
   setPeers(addresses: readonly PeerAddress[]): void {
     const wanted = new Map(addresses.map((address) => [address.dnodeId, address]));
     wanted.delete(this.#options.self.dnodeId);
@@ -132,19 +144,20 @@ export class Transport {
     for (const [id, address] of wanted) this.#peer(id).setAddress(address);
   }
 
-  /** Whether frames for this peer are taken at all. */
+  /** Whether there is a connection to this peer. */
   isUp(dnodeId: number): boolean {
     return this.#peers.get(dnodeId)?.link !== undefined;
   }
 
-  /** Bytes that wait for this peer. */
+  /** The bytes queued for this peer. */
   queuedBytes(dnodeId: number): number {
     return this.#peers.get(dnodeId)?.link?.queuedBytes ?? 0;
   }
 
   /**
-   * Copies a frame (its parts, one after the other) and sends it with the others of this turn, a lazy one with the next
-   * live one for its peer, or after LAZY_MS; false: not taken.
+   * Copies a frame, the concatenation of `parts`, and sends it at the end of this event loop
+   * iteration. A lazy frame is sent with the peer's next live one, or after LAZY_MS. Returns false
+   * if the frame is not accepted.
    */
   send(dnodeId: number, vgId: number, parts: readonly Uint8Array[], lane: SendLane): boolean {
     const link = this.#peers.get(dnodeId)?.link;
@@ -163,17 +176,17 @@ export class Transport {
     return true;
   }
 
-  /** Calls back with each frame. */
+  /** Registers a listener for incoming frames. */
   onFrame(listener: FrameListener): void {
     this.#frameListeners.push(listener);
   }
 
-  /** Calls back when a peer goes up, down, or has room again. */
+  /** Registers a listener for peer events. */
   onPeer(listener: (event: PeerEvent) => void): void {
     this.#peerListeners.push(listener);
   }
 
-  /** Closes everything; peers hear of it. */
+  /** Closes the listener and all connections. */
   async close(): Promise<void> {
     this.#isClosed = true;
     clearInterval(this.#ticker);
@@ -235,7 +248,7 @@ export class Transport {
     const { self } = this.#options;
     const context = {
       ...this.#context(dnodeId, self.dnodeId, key),
-      clusterId, // an arbitrator has none of its own
+      clusterId, // the caller's, because an arbitrator has no cluster id
     };
     const end = { socket, raw, key, isDialled: false };
     this.#link(this.#peer(dnodeId), end, acceptorHandshake(context), () => {});

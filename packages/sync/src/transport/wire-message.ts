@@ -1,8 +1,7 @@
 /**
- * Messages between transports. Each is one binary WebSocket message, little-endian, and begins with its kind and
- * seven bytes of its own; what follows starts at a multiple of 8. Page: docs/protocol/transport.md.
- *
- * The frames of vgroups inside are opaque here. `parseLive` gives them as views at multiples of 8 into the message.
+ * The messages between transports (docs/protocol/transport.md). Each is one binary WebSocket
+ * message, little-endian, with an 8-byte header that starts with its kind. The vgroup frames inside
+ * are opaque here; `parseLive` returns them as 8-byte aligned views.
  */
 import { ByteReader, ByteWriter } from '@tdnode/common';
 import { MAX_FRAME_BYTES } from './limits.ts';
@@ -21,12 +20,15 @@ export const WireKind = {
 const HEADER_BYTES = 8;
 const FIRST_CHUNK = 1;
 
-/** A peer sent what no transport sends. */
+/** Thrown when a peer violates the transport protocol. */
 export class WireError extends Error {
   override readonly name = 'WireError';
 }
 
-/** A message that is only its kind and a number: heartbeat (bytes read so far), bulkAck (bulk bytes taken so far). */
+/**
+ * Encodes a message with a single number: a heartbeat (bytes read so far) or a bulkAck (bulk bytes
+ * received so far).
+ */
 export function encodeNumber(kind: number, value: number): Uint8Array {
   const writer = new ByteWriter(16);
   writeHeader(writer, kind);
@@ -34,14 +36,14 @@ export function encodeNumber(kind: number, value: number): Uint8Array {
   return writer.view();
 }
 
-/** The number in such a message. */
+/** Parses a message from `encodeNumber`. */
 export function parseNumber(message: Uint8Array): number {
   const reader = new ByteReader(message);
   reader.skip(HEADER_BYTES);
   return checked(reader, reader.f64());
 }
 
-/** A message of words: the handshake. */
+/** Encodes a handshake message, which is a list of strings. */
 export function encodeWords(kind: number, words: readonly string[]): Uint8Array {
   const writer = new ByteWriter(256);
   writeHeader(writer, kind);
@@ -49,7 +51,7 @@ export function encodeWords(kind: number, words: readonly string[]): Uint8Array 
   return writer.view();
 }
 
-/** Exactly so many words. */
+/** Parses exactly `count` strings. Throws WireError otherwise. */
 export function parseWords(message: Uint8Array, count: number): string[] {
   const reader = new ByteReader(message);
   reader.skip(HEADER_BYTES);
@@ -58,7 +60,7 @@ export function parseWords(message: Uint8Array, count: number): string[] {
   return checked(reader, words);
 }
 
-/** Begins a message of live frames in the writer's memory. */
+/** Resets `writer` and starts a message of live frames in it. */
 export function beginLive(writer: ByteWriter): ByteWriter {
   writer.reset();
   writeHeader(writer, WireKind.live);
@@ -75,7 +77,7 @@ export function addLive(writer: ByteWriter, vgId: number, parts: readonly Uint8A
   writer.align(8);
 }
 
-/** Calls `visit` with each frame of a live message; `message` starts at a multiple of 8 of its buffer. */
+/** Calls `visit` for each frame of a live message. `message` must be 8-byte aligned. */
 export function parseLive(
   message: Uint8Array,
   visit: (vgId: number, bytes: Uint8Array) => void,
@@ -94,15 +96,15 @@ export function parseLive(
   checked(reader, undefined);
 }
 
-/** A piece of a bulk frame; the first says how long the whole is. */
+/** A chunk of a bulk frame. */
 export interface BulkChunk {
   readonly vgId: number;
-  /** Of the whole frame, in the first chunk only. */
+  /** The size of the whole frame, in the first chunk only. */
   readonly total: number | undefined;
   readonly bytes: Uint8Array;
 }
 
-/** The message of a piece. */
+/** Encodes a chunk as a message. */
 export function encodeBulk({ vgId, total, bytes }: BulkChunk): Uint8Array {
   const writer = new ByteWriter(2 * HEADER_BYTES + bytes.length);
   writer.u8(WireKind.bulk);
@@ -114,7 +116,7 @@ export function encodeBulk({ vgId, total, bytes }: BulkChunk): Uint8Array {
   return writer.view();
 }
 
-/** The piece in a message, as a view. */
+/** Parses a chunk. Its bytes are a view of `message`. */
 export function parseBulk(message: Uint8Array): BulkChunk {
   const reader = new ByteReader(message);
   reader.u8();
@@ -125,7 +127,7 @@ export function parseBulk(message: Uint8Array): BulkChunk {
   return checked(reader, { vgId, total, bytes: reader.bytes(reader.remaining) });
 }
 
-/** Bytes of all parts. */
+/** The total length of `parts`. */
 export function sizeOf(parts: readonly Uint8Array[]): number {
   let size = 0;
   for (const part of parts) size += part.length;
