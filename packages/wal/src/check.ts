@@ -1,35 +1,40 @@
-/**
- * Looks at a log without changing it, and says what opening it would do: docs/recovery.md. The rules are
- * those of `recover.ts`; this file only keeps count instead of cutting and throwing.
- */
+/** Read-only inspection of a WAL. See docs/recovery.md. */
 import type { FileSystem } from '@tdnode/common';
 import { SEGMENT_HEADER_BYTES } from './format.ts';
 import { listSegments, scanOne, type SegmentInfo } from './recover.ts';
 import { findRecords, readSegment, scanSegment, visitSegment } from './segment-reader.ts';
 import type { LogRecord } from './format.ts';
 
-/** The first bad place of a log. */
+/** The first damage in a log. */
 export interface LogDamage {
   readonly file: string;
-  /** Bytes from the start of the file. */
+  /** The byte offset in the file. */
   readonly offset: number;
   readonly what: string;
-  /** Whether it lies above all that is known to be synced: opening the log saves and cuts it. */
+  /**
+   * Whether it is a torn tail, above every version known to be synced. Opening the log saves and
+   * truncates it.
+   */
   readonly isTorn: boolean;
-  /** Bytes from the bad place to the end of its file that opening or repairing the log cuts off. */
+  /**
+   * The bytes from the damage to the end of its file, which opening or repairing the log removes.
+   */
   readonly tailBytes: number;
-  /** First version that is not sound. */
+  /** The first version that is not intact. */
   readonly firstVersion: number;
-  /** Highest version found behind the bad place; `firstVersion - 1` when there is none. */
+  /** The highest version found after the damage, or `firstVersion - 1` if there is none. */
   readonly lastVersion: number;
 }
 
-/** One segment file. */
+/** The result for one segment file. */
 export interface LogFileCheck {
   readonly file: string;
   readonly bytes: number;
   readonly firstVersion: number;
-  /** Last sound version before a bad place; undefined: not read, all its versions are in files. */
+  /**
+   * The last intact version before any damage. Undefined if the segment is fully flushed, follows
+   * the damage or has a bad header.
+   */
   readonly lastVersion: number | undefined;
 }
 
@@ -39,7 +44,11 @@ export interface LogCheck {
   readonly damage: LogDamage | undefined;
 }
 
-/** See the head of this file. `committedVersion`: up to which version the log is not needed. */
+/**
+ * Reports what opening the log would do, without modifying it. It applies the rules of
+ * `recover.ts`, but records the damage instead of truncating or throwing. Segments that end at or
+ * before `flushedVersion` are not read.
+ */
 export function checkLog(fs: FileSystem, folder: string, committedVersion: number): LogCheck {
   const segments = listSegments(fs, folder);
   const files: LogFileCheck[] = [];
@@ -101,7 +110,7 @@ export function checkLog(fs: FileSystem, folder: string, committedVersion: numbe
   return { files, damage: undefined };
 }
 
-/** The version before the first one of a segment of which nothing is sound. */
+/** The version that precedes a segment with no intact content. */
 function previousVersion(
   files: readonly LogFileCheck[],
   committedVersion: number,
@@ -117,7 +126,10 @@ function firstNeeded(segments: readonly SegmentInfo[], committedVersion: number)
   return at;
 }
 
-/** Sound records from a bad place on: the highest version, and what they know of synced ones. */
+/**
+ * Scans the intact records after the damage for their highest version and highest known-synced
+ * version.
+ */
 function seenBehind(
   fs: FileSystem,
   rest: readonly SegmentInfo[],
@@ -146,12 +158,12 @@ function bytesOf(fs: FileSystem, segment: SegmentInfo): number {
   }
 }
 
-/** First version that the log's file names promise; undefined: there is no log. */
+/** The log's first version according to its file names, or undefined if there is no log. */
 export function firstLogVersion(fs: FileSystem, folder: string): number | undefined {
   return listSegments(fs, folder)[0]?.firstVersion;
 }
 
-/** Gives the sound records from the log's beginning to its first bad place, in order; changes nothing. */
+/** Visits the records in order, up to the first damage, without modifying the log. */
 export function visitSound(
   fs: FileSystem,
   folder: string,

@@ -1,8 +1,8 @@
-/** A checked log as rows of `taosd --check`. */
+/** Formats the result of `checkLog` for `taosd --check`. */
 import type { FileFinding } from '@tdnode/common';
 import type { LogCheck, LogDamage } from './check.ts';
 
-/** One row a segment file; `part` names the log. */
+/** Returns one finding per segment file. `part` names the log. */
 export function logFindings(check: LogCheck, part: string): FileFinding[] {
   return check.files.map(({ file, bytes }): FileFinding => {
     const { damage } = check;
@@ -28,7 +28,7 @@ function affectedBy(damage: LogDamage): string {
   return versionsText(firstVersion, Math.max(firstVersion, lastVersion));
 }
 
-/** `version 7` or `versions 7 to 9`. */
+/** Formats a range as `version 7` or `versions 7 to 9`. */
 export function versionsText(first: number, last: number): string {
   return first === last ? `version ${first}` : `versions ${first} to ${last}`;
 }

@@ -1,4 +1,4 @@
-/** The layout of segments and records, against the page and against flipped bits. */
+/** Checks the segment and record layout against docs/format/wal.md and against bit flips. */
 import { pageDump } from '@tdnode/testkit';
 import { expect, test } from 'vitest';
 import {
@@ -13,7 +13,7 @@ import {
 } from './format.ts';
 import { visitSegment } from './segment-reader.ts';
 
-test("the page's example is what this code writes and reads", () => {
+test('writes and reads the documented example', () => {
   const time = 1_600_000_000_000;
   const page = pageDump('format/wal.md');
   expect(readSegmentHeader(page)).toEqual({ firstVersion: 42, knownSynced: 41, time });
@@ -60,7 +60,7 @@ test('a segment of format 1 is read, without write times', () => {
   expect(readRecordHeader(bytes, SEGMENT_HEADER_BYTES)).toEqual(header);
 });
 
-test('large versions and times survive; a sync too far back counts as unknown', () => {
+test('large versions and times round-trip, and a distant known-synced version reads as unknown', () => {
   const bytes = new Uint8Array(recordBytes(0));
   const version = 2 ** 53 - 1;
   const header = {
@@ -77,7 +77,7 @@ test('large versions and times survive; a sync too far back counts as unknown', 
   expect(readRecordHeader(bytes, 0)).toEqual({ ...header, knownSynced: 0 });
 });
 
-test('any flipped bit of a record is noticed', () => {
+test('detects any flipped bit in a record', () => {
   const bytes = new Uint8Array(recordBytes(13));
   writeRecordHeader(bytes, 0, {
     length: 13,
@@ -94,7 +94,7 @@ test('any flipped bit of a record is noticed', () => {
   }
 });
 
-test('another format version is refused by its number', () => {
+test('refuses an unknown format version and names it', () => {
   const header = writeSegmentHeader(1, 0);
   header[8] = 9;
   expect(readSegmentHeader(header)).toMatch(/WAL format 9/);

@@ -1,8 +1,8 @@
 /**
- * Numbers and layout of a log segment file: docs/format/wal.md. Writer and reader share only this.
+ * The layout of a WAL segment file, shared by the writer and the reader. See docs/format/wal.md.
  *
- * A segment is a header of 32 bytes and records; a record is a header of 32 bytes and a payload padded to a
- * multiple of 8, so that every payload starts at a multiple of 8. All numbers are little-endian.
+ * A segment is a 32-byte header followed by records. A record is a 32-byte header and a payload
+ * padded to a multiple of 8, so every payload is 8-byte aligned. All numbers are little-endian.
  */
 import { crc32 } from 'node:zlib';
 
@@ -15,19 +15,22 @@ export const FORMAT_VERSION = 2;
 /** Flag of a record that has a write time. Without it, bytes 24 to 31 are the known-synced version as a double. */
 const TIMED = 1;
 
-/** A distance to the known-synced version that is too large for its field, and so says nothing. */
+/**
+ * Stored when the distance to the known-synced version overflows its field. It reads back as
+ * version 0.
+ */
 const UNKNOWN_DISTANCE = 0xffff_ffff;
 
 /** Bytes before the first record. */
 export const SEGMENT_HEADER_BYTES = 32;
 
-/** Bytes before each payload; whoever lays out records for `Log.add` leaves such a gap. */
+/** Bytes before each payload. Callers of `Log.add` must leave this much space. */
 export const RECORD_HEADER_BYTES = 32;
 
-/** No record is longer: more is taken for a damaged length. Far above the 8 MiB that a request may have. */
+/** A larger length is treated as corruption. This is far above the size of any real write. */
 export const MAX_PAYLOAD_BYTES = 256 * 1024 * 1024;
 
-/** Where the fields of a record header lie. */
+/** The offsets of a record header's fields. */
 export const RecordField = {
   length: 0,
   crc: 4,
@@ -40,39 +43,41 @@ export const RecordField = {
   timeLow: 28,
 } as const;
 
-/** What a record header says. */
+/** A decoded record header. */
 export interface RecordHeader {
-  /** Bytes of the payload, without its padding. */
+  /** The payload size, without padding. */
   readonly length: number;
   readonly type: number;
   readonly term: number;
   readonly version: number;
-  /** Highest version known to be on the disk when this record was made. */
+  /** The highest version known to be synced when this record was written. */
   readonly knownSynced: number;
-  /** When the leader logged it, in ms since 1970; 0 if unknown. */
+  /** When the leader logged the record, in ms since 1970, or 0 if unknown. */
   readonly time: number;
 }
 
-/** One record as `Log.read` gives it. */
+/** A record as `Log.read` delivers it. */
 export interface LogRecord {
   readonly version: number;
   readonly term: number;
   readonly type: number;
-  /** Starts at a multiple of 8; may be kept. */
+  /** 8-byte aligned, and may be retained. */
   readonly payload: Uint8Array<ArrayBuffer>;
 }
 
-/** The next multiple of 8. */
+/** Rounds up to a multiple of 8. */
 export function padded(length: number): number {
   return (length + 7) & ~7;
 }
 
-/** Bytes that a record with such a payload takes. */
+/** The size of a record with a payload of `length` bytes, including header and padding. */
 export function recordBytes(length: number): number {
   return RECORD_HEADER_BYTES + padded(length);
 }
 
-/** Fills the header at `at` of `bytes`, whose payload is in place; zeroes the padding. */
+/**
+ * Writes the header at offset `at` and zeroes the padding. The payload must already be in place.
+ */
 export function writeRecordHeader(bytes: Uint8Array, at: number, header: RecordHeader): void {
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, RECORD_HEADER_BYTES);
   const end = at + recordBytes(header.length);
@@ -95,7 +100,10 @@ function recordCrc(bytes: Uint8Array, at: number, end: number): number {
   return crc32(bytes.subarray(at + RecordField.type, end), seed);
 }
 
-/** The header of the record at `at` when the whole record is there and sound; else what is wrong. */
+/**
+ * Verifies the record at `at` and returns its header, or an error message if it is truncated or
+ * corrupt.
+ */
 export function readRecordHeader(bytes: Uint8Array, at: number): RecordHeader | string {
   if (bytes.length - at < RECORD_HEADER_BYTES) return 'record header cut off';
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, RECORD_HEADER_BYTES);
@@ -109,7 +117,7 @@ export function readRecordHeader(bytes: Uint8Array, at: number): RecordHeader | 
   return headerOf(view);
 }
 
-/** The header at `at` of a record that `readRecordHeader` has accepted before. */
+/** Returns the header of a record that `readRecordHeader` has already verified. */
 export function verifiedRecordHeader(bytes: Uint8Array, at: number): RecordHeader {
   return headerOf(new DataView(bytes.buffer, bytes.byteOffset + at, RECORD_HEADER_BYTES));
 }
@@ -139,15 +147,15 @@ function timeOf(header: DataView): number {
   return high * 2 ** 32 + header.getUint32(RecordField.timeLow, true);
 }
 
-/** What a segment header says. */
+/** A decoded segment header. */
 export interface SegmentHeader {
   readonly firstVersion: number;
   readonly knownSynced: number;
-  /** No earlier record of the log has a later write time; 0 if unknown. */
+  /** An upper bound on the write times of all earlier records, or 0 if unknown. */
   readonly time: number;
 }
 
-/** The header of a segment file. The known-synced version and the time are stored as in a record. */
+/** Encodes a segment header. The known-synced version and the time are stored as in a record. */
 export function writeSegmentHeader(
   firstVersion: number,
   knownSynced: number,
@@ -171,7 +179,7 @@ function segmentCrc(bytes: Uint8Array, format: number): number {
   return crc32(bytes.subarray(16, SEGMENT_HEADER_BYTES), seed);
 }
 
-/** What a segment header says, or what is wrong with it. */
+/** Decodes a segment header, or returns an error message. */
 export function readSegmentHeader(bytes: Uint8Array): SegmentHeader | string {
   if (bytes.length < SEGMENT_HEADER_BYTES) return 'segment header cut off';
   if (SEGMENT_MAGIC.some((byte, i) => bytes[i] !== byte)) return 'not a WAL segment';
@@ -190,12 +198,15 @@ export function readSegmentHeader(bytes: Uint8Array): SegmentHeader | string {
 
 const NAME = /^(\d{16})\.log$/;
 
-/** File name of the segment that begins with this version: sixteen digits, so that names sort as numbers. */
+/**
+ * The file name of the segment that starts at this version, zero-padded so that names sort
+ * numerically.
+ */
 export function segmentName(firstVersion: number): string {
   return `${String(firstVersion).padStart(16, '0')}.log`;
 }
 
-/** The version that a segment's name says, or undefined when the name is not one of a segment. */
+/** The first version in a segment's file name, or undefined for other names. */
 export function segmentVersion(name: string): number | undefined {
   const match = NAME.exec(name);
   return match === null ? undefined : Number(match[1]);

@@ -30,7 +30,7 @@ function open(fs: FileSystem, options: Partial<LogOptions> = {}): Log {
   return Log.open(fs, '/wal', { clock, logger: silentLogger, ...options });
 }
 
-/** The payload of version `v`: its length differs from version to version. */
+/** The payload of version `v`, whose length varies with the version. */
 function payloadOf(v: number): Uint8Array {
   return new Uint8Array(1 + ((v * 7) % 50)).fill(v);
 }
@@ -52,7 +52,7 @@ function fill(log: Log, count: number): void {
 const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, i) => from + i);
 
-test('what is appended is read again, over segments and openings', () => {
+test('reads appended records back across segments and reopens', () => {
   const fs = newFolder();
   let log = open(fs, { segmentBytes: 300 });
   fill(log, 20);
@@ -67,7 +67,7 @@ test('what is appended is read again, over segments and openings', () => {
   assertNothingOpen(fs);
 });
 
-test('a batch of records lying in one buffer is one write, headers in the gaps', () => {
+test('writes a batch from one buffer with a single write, filling in the headers', () => {
   const fs = new FaultyFileSystem(newFolder());
   const log = open(fs);
   const before = fs.operations;
@@ -85,7 +85,7 @@ test('a batch of records lying in one buffer is one write, headers in the gaps',
   expect(versionsIn(log)).toEqual(range(1, 5));
 });
 
-test('segments below a version are dropped, also the one being written', () => {
+test('drops the segments below a version, including the active one', () => {
   const fs = newFolder();
   const log = open(fs, { segmentBytes: 300 });
   fill(log, 20);
@@ -99,7 +99,7 @@ test('segments below a version are dropped, also the one being written', () => {
   expect(versionsIn(open(fs, { committedVersion: 20 }))).toEqual([21]);
 });
 
-test('cutting after a version forgets what is above it', () => {
+test('truncateAfter removes the versions above it', () => {
   const fs = newFolder();
   const log = open(fs, { segmentBytes: 300 });
   fill(log, 20);
@@ -110,7 +110,7 @@ test('cutting after a version forgets what is above it', () => {
   expect(versionsIn(open(fs))).toEqual(range(1, 9));
 });
 
-test('a log that ends below what is in files goes on behind it', () => {
+test('a log that ends below the flushed version continues after it', () => {
   const fs = newFolder();
   const log = open(fs);
   fill(log, 3);
@@ -151,7 +151,7 @@ test('with a sync after each append, a power cut at any operation loses nothing 
   }
 });
 
-test('without syncs a power cut leaves a whole prefix, and what was cut off is saved', () => {
+test('without syncs, a power failure leaves an intact prefix and the torn tail is saved', () => {
   for (let seed = 0; seed < 60; seed++) {
     const memory = newFolder();
     const log = open(memory, { segmentBytes: 20_000 });
@@ -184,7 +184,7 @@ function damaged(
   return fs;
 }
 
-test('damage in a closed segment is corruption, whatever it hits', () => {
+test('any damage in a closed segment is corruption', () => {
   const size = damaged(() => {}, 0).readFile(`/wal/${segmentName(1)}`).length;
   for (let at = 0; at < size; at++) {
     const fs = damaged((bytes) => void (bytes[at]! ^= 1 << (at % 8)), 0);
@@ -196,7 +196,7 @@ test('damage in a closed segment is corruption, whatever it hits', () => {
   }
 });
 
-test('damage in the last segment is corruption below the synced version, else the end of the log', () => {
+test('damage in the last segment is corruption up to the synced version, and a torn tail above it', () => {
   const outcomes = { corrupt: 0, cut: 0 };
   const original = damaged(() => {}, -1);
   const name = original.list('/wal').at(-1)!;
@@ -224,7 +224,7 @@ test('damage in the last segment is corruption below the synced version, else th
   expect(outcomes.cut).toBeGreaterThan(0);
 });
 
-test('a tail cut at any byte ends the log at the last whole record', () => {
+test('a tail truncated at any byte ends the log at the last complete record', () => {
   const fs0 = newFolder();
   const log0 = open(fs0);
   fill(log0, 6);
@@ -250,7 +250,7 @@ test('a tail cut at any byte ends the log at the last whole record', () => {
 test.each([
   ['ENOSPC', ErrorCode.VND_NO_DISKSPACE],
   ['EIO', ErrorCode.WAL_APP_ERROR],
-])('%s: the batch fails whole, writes are refused for a second, then go on', (code, expected) => {
+])('%s: the whole batch fails, and writes resume after a second', (code, expected) => {
   const memory = newFolder();
   const fs = new FaultyFileSystem(memory);
   const log = open(fs);
@@ -276,7 +276,7 @@ test.each([
   expect(versionsIn(open(memory))).toEqual(range(1, 4));
 });
 
-test('when the failed write cannot be cut back at once, it is before the next one', () => {
+test('a failed write that cannot be truncated immediately is truncated before the next one', () => {
   const memory = newFolder();
   const fs = new FaultyFileSystem(memory);
   const log = open(fs);
@@ -290,7 +290,7 @@ test('when the failed write cannot be cut back at once, it is before the next on
   expect(versionsIn(log)).toEqual([1]);
 });
 
-test('no space for a new segment: refused, and begun again later', () => {
+test('refuses a batch if a new segment cannot be created, and retries later', () => {
   const memory = newFolder();
   const fs = new FaultyFileSystem(memory);
   const log = open(fs, { segmentBytes: 100 });
@@ -311,7 +311,7 @@ test('no space for a new segment: refused, and begun again later', () => {
   expect(versionsIn(open(memory))).toEqual(range(1, 10));
 });
 
-test('a failed sync is final until the log is opened again', () => {
+test('a failed sync is permanent until the log is reopened', () => {
   const memory = newFolder();
   const fs = new FaultyFileSystem(memory);
   const log = open(fs);
@@ -327,7 +327,7 @@ test('a failed sync is final until the log is opened again', () => {
   fill(open(memory), 1);
 });
 
-test('any run of records is found, measured and read as it was written', () => {
+test('locates, measures and reads any run of records', () => {
   const fs = new MemoryFileSystem();
   const log = Log.open(fs, '/', {
     clock: new ManualClock(),
@@ -358,7 +358,7 @@ test('any run of records is found, measured and read as it was written', () => {
   reopened.close();
 });
 
-test('a record that is damaged after it was written is never given out', () => {
+test('never returns a record that was corrupted after it was written', () => {
   const fs = newFolder();
   const log = open(fs, { segmentBytes: 300 });
   fill(log, 20);
@@ -382,7 +382,7 @@ test.each([
   ['unlink', 1],
   ['truncate', 0],
   ['syncFolder', 2],
-] as const)('a cut that fails at %s %i leaves no closed file behind', (operation, after) => {
+] as const)('a truncation that fails at %s %i keeps no closed handle', (operation, after) => {
   const memory = newFolder();
   const fs = new FaultyFileSystem(memory);
   const log = open(fs, { segmentBytes: 300 });
@@ -403,7 +403,7 @@ test.each([
   expect(later.lastVersion).toBeGreaterThanOrEqual(4);
 });
 
-test('a log that is started over goes on after the given version, also when opened again', () => {
+test('a reset log continues after the given version, also when reopened', () => {
   const fs = new MemoryFileSystem();
   const options = { clock: new ManualClock(), logger: silentLogger, segmentBytes: 200 };
   const log = Log.open(fs, '/', options);
@@ -417,7 +417,7 @@ test('a log that is started over goes on after the given version, also when open
   reopened.close();
 });
 
-test('a segment that could not be begun does not lie in the way later', () => {
+test('a segment whose creation failed does not break later writes', () => {
   const disk = new MemoryFileSystem();
   const fs = new FaultyFileSystem(disk);
   const options = { clock: new ManualClock(), logger: silentLogger };
@@ -435,7 +435,7 @@ test('a segment that could not be begun does not lie in the way later', () => {
   reopened.close();
 });
 
-test('what a killed process wrote is brought to the disk before it counts', () => {
+test('opening syncs the records that a killed process left unsynced', () => {
   const disk = newFolder();
   const killed = open(disk, { segmentBytes: 300 });
   fill(killed, 5);
@@ -449,10 +449,10 @@ test('what a killed process wrote is brought to the disk before it counts', () =
   expect(versionsIn(after)).toEqual(range(1, 21));
 });
 
-test('a segment whose maker was killed before its name was on the disk is there after a power cut', () => {
+test('opening syncs the name of a segment whose creator was killed', () => {
   const disk = newFolder();
   const dying = new FaultyFileSystem(disk);
-  // Created, its header written and synced; the folder is not.
+  // The segment is created and its header synced, but the folder is not synced.
   dying.stopAfter(3);
   expect(() => open(dying)).toThrow(CrashError);
   const log = open(disk);
@@ -462,7 +462,7 @@ test('a segment whose maker was killed before its name was on the disk is there 
   expect(versionsIn(after)).toEqual(range(1, 3));
 });
 
-test('a segment with two syncs in the background is closed after both, in whatever order they end', () => {
+test('a segment with two background syncs is closed after both, in either order', () => {
   const fs = newFolder();
   const due: (() => void)[] = [];
   fs.later = (work) => void due.push(work);
@@ -486,7 +486,7 @@ test('a segment with two syncs in the background is closed after both, in whatev
   assertNothingOpen(fs);
 });
 
-test('a sync that is waited for ends those in the background', () => {
+test('a synchronous sync completes the background ones', () => {
   const fs = newFolder();
   const due: (() => void)[] = [];
   fs.later = (work) => void due.push(work);
@@ -504,7 +504,7 @@ test('a sync that is waited for ends those in the background', () => {
   assertNothingOpen(fs);
 });
 
-test('the write time outlasts the records that had it', () => {
+test('the latest write time is kept after its records are dropped', () => {
   const fs = newFolder();
   const ahead = new ManualClock(clock.now() + 5000);
   const log = open(fs, { clock: ahead });

@@ -1,16 +1,3 @@
-/**
- * The log of one vnode (or of the mnode): versions 1, 2, 3, … in segment files. docs/format/wal.md.
- *
- * Writing is by batches: `beginBatch`, `add` for each record (its header is filled into the gap before its
- * payload, nothing is copied), `writeBatch` (one write), then `sync` where the caller promises that much.
- *
- * Invariants: a batch is in the log whole or not at all, as long as the machine runs; versions have no
- * gaps; `syncedVersion` ≤ `lastVersion`; a segment is begun only at the head of a batch.
- *
- * Failures: a write that fails is cut back, the batch is refused with a TaosError, and for a second so is
- * every other one; then the next is tried again. After a failed sync nobody knows what is on the disk: the
- * log refuses everything until it is opened anew. What was read or applied before stays valid.
- */
 import {
   assert,
   type Clock,
@@ -38,31 +25,45 @@ import { writeWholeSegment, type NewRecord } from './whole-segment.ts';
 import { readSegment, visitSegment } from './segment-reader.ts';
 import { isDiskError, writeRefusal } from './write-refusal.ts';
 
-/** How a log is opened. */
+/** The options of `Log.open`. */
 export interface LogOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  /** A new segment is begun when the last one has this many bytes; 64 MiB. */
+  /** A new segment is started once the last one reaches this size. Default: 64 MiB. */
   readonly segmentBytes?: number;
-  /** Versions up to this one are in files already; the log need not hold them. 0. */
+  /** Versions up to this one are flushed, so the log need not contain them. Default: 0. */
   readonly committedVersion?: number;
-  /** Whether segments that are in files already stay in the log when it is opened, for an archive that may lack them. */
+  /** Whether opening keeps flushed segments, for an archive that may still need them. */
   readonly keepsFlushed?: boolean;
 }
 
-/** Consecutive records that are kept or removed together. */
+/** A segment: consecutive records that are retained or dropped together. */
 export interface LogPiece {
   readonly firstVersion: number;
   readonly lastVersion: number;
   readonly bytes: number;
-  /** None of them was written later, ms since 1970. */
+  /** An upper bound on their write times, in ms since 1970. */
   readonly lastTime: number;
 }
 
 const SEGMENT_BYTES = 64 * 1024 * 1024;
 const RETRY_MS = 1000;
 
-/** See the head of this file. */
+/**
+ * The write-ahead log of a vnode or the mnode: consecutive versions in segment files. See
+ * docs/format/wal.md.
+ *
+ * Records are written in batches: `beginBatch`, `add` for each record (which fills in the header
+ * before the payload, without copying), `writeBatch` (one system call), and `sync` if durability is
+ * required.
+ *
+ * Invariants: barring a power failure, a batch is written completely or not at all. Versions have
+ * no gaps. `syncedVersion` ≤ `lastVersion`. A batch never spans segments.
+ *
+ * A failed write is truncated away and throws a TaosError, as do all writes for the next second.
+ * After a failed sync the contents on disk are unknown, so the log refuses all writes until it is
+ * reopened. Records already read or applied stay valid.
+ */
 export class Log {
   readonly #fs: FileSystem;
   readonly #folder: string;
@@ -72,21 +73,21 @@ export class Log {
   readonly #syncs: SyncQueue;
   #segments: IndexedSegment[];
   #handle: FileHandle;
-  /** Bytes of the last segment that are whole records. */
+  /** The size of the last segment, up to its last complete record. */
   #size: number;
   #lastVersion: number;
   #term = 0;
-  /** Latest write time in the log, which new records do not fall below. */
+  /** The latest write time in the log. New records never get an earlier one. */
   #lastTime: number;
-  /** Write time of the records that the current batch originates. */
+  /** The write time of the current batch's records, unless `add` is given one. */
   #batchTime = 0;
   #parts: Uint8Array[] = [];
   #batchRecords = 0;
   #isClosed = false;
-  /** Set after a failed write: until when, and with what, writes are refused. */
+  /** Set after a failed write: the error with which writes are refused, and until when. */
   #refusal: { error: TaosError; until: number; needsCut: boolean } | undefined;
 
-  /** Opens or makes the log in `folder` (which exists); throws CorruptionError. */
+  /** Opens or creates the log in the existing `folder`. Throws CorruptionError. */
   static open(fs: FileSystem, folder: string, options: LogOptions): Log {
     return new Log(fs, folder, options);
   }
@@ -115,57 +116,63 @@ export class Log {
     }
   }
 
-  /** First version that the log still holds. */
+  /** The oldest version in the log. */
   get firstVersion(): number {
     return this.#segments[0]!.firstVersion;
   }
 
-  /** Version of the last record; the next one gets this plus one. */
+  /** The version of the last record. */
   get lastVersion(): number {
     return this.#lastVersion;
   }
 
-  /** Highest version that is known to be on the disk. */
+  /** The highest version known to be synced. */
   get syncedVersion(): number {
     return this.#syncs.syncedVersion;
   }
 
-  /** Whether records are on their way to the disk in the background; `onSynced` follows. */
+  /** Whether a background sync is in progress. `onSynced` is called when it ends. */
   get isSyncing(): boolean {
     return this.#syncs.isSyncing;
   }
 
-  /** Called when `isSyncing` or `failure` may have changed by itself; must not call back. */
+  /**
+   * Called when a background sync may have changed `isSyncing` or `failure`. It must not call back
+   * into the log.
+   */
   set onSynced(listener: () => void) {
     this.#syncs.onEnded = listener;
   }
 
-  /** Set once a sync, in the background perhaps, has failed: the log takes nothing more. */
+  /** Set once any sync has failed, after which the log accepts no writes. */
   get failure(): TaosError | undefined {
     return this.#syncs.failure;
   }
 
-  /** The term that new records are written under. */
+  /** The Raft term of new records. */
   set term(term: number) {
     this.#term = term;
   }
 
-  /** The latest write time that the log knows of, also of records that it has dropped. */
+  /** The latest known write time, including that of dropped records. */
   get lastTime(): number {
     return this.#lastTime;
   }
 
-  /** Keeps new records from having a write time before `time`, that of records which this log never had. */
+  /**
+   * Ensures that new records get a write time of at least `time`, which comes from records that
+   * this log never had.
+   */
   raiseTime(time: number): void {
     this.#lastTime = Math.max(this.#lastTime, time);
   }
 
-  /** Segment files, the one being written included. */
+  /** The number of segment files, including the active one. */
   get segmentCount(): number {
     return this.#segments.length;
   }
 
-  /** Bytes of all segments. */
+  /** The total size of all segments. */
   get sizeBytes(): number {
     const closed = this.#segments.slice(0, -1);
     return closed.reduce((sum, { index }) => sum + index.endOf(index.lastVersion), this.#size);
@@ -196,9 +203,9 @@ export class Log {
   }
 
   /**
-   * Adds the record whose payload of `length` bytes lies at `at + 32` of `bytes`; the 32 bytes before it and
-   * the padding behind it to a multiple of 8 are written over. Returns the version that it will have.
-   * A follower passes the `time` that the leader gave the record.
+   * Adds a record to the batch and returns the version that it will have. Its payload is the
+   * `length` bytes at `at + 32`; the 32 bytes before it and its padding to a multiple of 8 are
+   * overwritten. A follower passes the `time` that the leader gave the record.
    */
   add(bytes: Uint8Array, at: number, length: number, type: number, time = this.#batchTime): number {
     this.#lastTime = Math.max(this.#lastTime, time);
@@ -228,8 +235,8 @@ export class Log {
   }
 
   /**
-   * Writes the batch; throws TaosError and leaves the log as it was when the disk refuses. Returns the bytes
-   * as they were written: whole records, the first parts first.
+   * Writes the batch and returns the written records as buffers, in order. If the disk refuses it,
+   * throws TaosError and leaves the log unchanged.
    */
   writeBatch(): readonly Uint8Array[] {
     if (this.#batchRecords === 0) return [];
@@ -247,7 +254,7 @@ export class Log {
     return parts;
   }
 
-  /** Notes whole records that were just written. */
+  /** Adds newly written records to the index. */
   #noteRecords(part: Uint8Array): void {
     const { index } = this.#segments.at(-1)!;
     const view = new DataView(part.buffer, part.byteOffset, part.length);
@@ -260,7 +267,7 @@ export class Log {
     }
   }
 
-  /** One record, copied: for callers with few writes. Returns its version. */
+  /** Copies and writes a single record, and returns its version. For callers that write rarely. */
   append(type: number, payload: Uint8Array): number {
     const bytes = new Uint8Array(recordBytes(payload.length));
     bytes.set(payload, RECORD_HEADER_BYTES);
@@ -270,18 +277,18 @@ export class Log {
     return version;
   }
 
-  /** All records reach the disk before it returns. Throws TaosError; then the log is of no more use. */
+  /** Syncs all records. Throws TaosError, after which the log must be reopened. */
   sync(): void {
     this.#syncs.syncNow(this.#handle, this.#lastVersion);
   }
 
-  /** Starts to bring all records to the disk, off this thread where the file system can do that. */
+  /** Starts syncing all records, in the background if the file system supports that. */
   syncLater(): void {
     if (this.#lastVersion > this.#syncs.syncedVersion)
       this.#syncs.syncLater(this.#handle, this.#lastVersion, false);
   }
 
-  /** Gives every record from `fromVersion` on, in order. Payloads may be kept. */
+  /** Visits every record from `fromVersion` on, in order. Payloads may be retained. */
   read(fromVersion: number, visit: (record: LogRecord) => void): void {
     this.#segments.forEach(({ path }, i) => {
       const next = this.#segments[i + 1];
@@ -290,19 +297,19 @@ export class Log {
     });
   }
 
-  /** Term of a version that the log still holds. */
+  /** The term of a version in the log. */
   termOf(version: number): number {
     return this.#segmentOf(version).index.termOf(version);
   }
 
-  /** Versions of records of a type of `OWN_TYPES` or above, ascending. */
+  /** The versions of records with a type from `FIRST_INTERNAL_TYPE` on, in ascending order. */
   ownedVersions(): number[] {
     return this.#segments.flatMap(({ index }) => index.owned);
   }
 
   /**
-   * The most records from `from` on that fit `maxBytes` with their headers, within one segment; at least one,
-   * however long. `from` is a version that the log holds.
+   * Measures the longest run of records that starts at `from`, stays within one segment and fits in
+   * `maxBytes` with headers. It has at least one record, however large. `from` must be in the log.
    */
   take(from: number, maxBytes: number): { readonly to: number; readonly bytes: number } {
     const { index } = this.#segmentOf(from);
@@ -311,7 +318,7 @@ export class Log {
     return { to, bytes: index.endOf(to) - start };
   }
 
-  /** As `take`, backwards: the first version of the most records that end with `to`. */
+  /** Like `take`, but backwards: returns the first version of a run that ends at `to`. */
   takeUpTo(to: number, maxBytes: number): number {
     const { index } = this.#segmentOf(to);
     const start = index.endOf(to) - maxBytes;
@@ -320,8 +327,8 @@ export class Log {
   }
 
   /**
-   * Reads the records [from, to], headers and all, as they lie in the log: one part a segment. Throws
-   * DamagedRecordError when the disk does not give back what was written: nobody should be sent that.
+   * Reads and verifies the records [from, to] with their headers, as one buffer per segment. Throws
+   * DamagedRecordError, so that a corrupt record is never sent.
    */
   readRecords(from: number, to: number): Uint8Array<ArrayBuffer>[] {
     const parts: Uint8Array<ArrayBuffer>[] = [];
@@ -354,8 +361,8 @@ export class Log {
   }
 
   /**
-   * Forgets everything and goes on after `version`, which is in files: what the log held is not what they hold.
-   * A crash in between leaves a shorter log or an empty one. When it throws, the log must be opened anew.
+   * Discards all records and continues after `version`, the end of files that replace the log. A
+   * crash leaves a shorter or empty log. If this throws, the log must be reopened.
    */
   reset(version: number): void {
     this.truncateAfter(this.firstVersion - 1);
@@ -372,14 +379,14 @@ export class Log {
   }
 
   /**
-   * Puts `records` in the place of all others, for a log whose newest records say what the older ones did. After a crash
-   * there are the old ones or the new ones. Returns the bytes of the log. Throws what the disk throws; either may stand
-   * in the log then.
+   * Atomically replaces all records with `records`, which summarize the old ones, and returns the
+   * log's new size. After a crash or an I/O error, the log has either the old records or the new
+   * ones.
    */
   replaceBy(records: Iterable<NewRecord>): number {
     const firstVersion = this.#lastVersion + 1;
     const written = writeWholeSegment(this.#fs, this.#folder, firstVersion, records);
-    // An empty last segment had the new one's name.
+    // An empty last segment has the same name, and was just overwritten.
     if (this.#segments.at(-1)!.firstVersion === firstVersion) this.#segments.pop();
     this.#segments.push(written.segment);
     this.#syncs.drop(this.#handle);
@@ -392,20 +399,20 @@ export class Log {
     return this.#size;
   }
 
-  /** Forgets versions below `version`, as whole segments: they are in files and nobody asks for them. */
+  /** Removes the segments that lie entirely below `version`. The caller must have flushed them. */
   dropBefore(version: number): void {
     if (this.#lastVersion < version && this.#size > SEGMENT_HEADER_BYTES) {
       const old = this.#handle;
       this.#handle = this.#createSegment();
-      this.#syncs.drop(old); // its file goes now
+      this.#syncs.drop(old); // its file is removed below
     }
     const kept = this.#segments.findLastIndex(({ firstVersion }) => firstVersion <= version);
     if (kept > 0) this.#unlinkSegments(kept);
   }
 
   /**
-   * Cuts all versions above `version` off: they were never agreed upon. When it throws, either nothing has changed, or
-   * the log must be opened anew and may then still hold some of them.
+   * Durably removes all versions above `version`. If this throws, either nothing has changed, or
+   * the log must be reopened and may still contain some of them.
    */
   truncateAfter(version: number): void {
     assert(version >= this.firstVersion - 1, 'the log still holds the version it is cut at');
@@ -423,7 +430,7 @@ export class Log {
     index.truncate(version);
     this.#lastVersion = version;
     try {
-      // The newest first: whatever a crash leaves has no gap.
+      // Newest first, so that a crash leaves no gap.
       for (const later of this.#segments.splice(kept + 1).toReversed()) {
         this.#fs.unlink(later.path);
         this.#fs.syncFolder(this.#folder);
@@ -435,7 +442,7 @@ export class Log {
     this.sync();
   }
 
-  /** Brings everything to the disk (unless that has failed before) and closes the files. */
+  /** Syncs the log, unless a sync has already failed, and closes its files. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -447,8 +454,8 @@ export class Log {
   }
 
   /**
-   * Begins a new segment whose head says that all before it was on the disk: no start takes damage there for a torn end
-   * any more. Throws TaosError when the disk refuses.
+   * Syncs, and starts a segment whose header records that, so that recovery cannot mistake earlier
+   * damage for a torn tail. Throws TaosError if the disk refuses it.
    */
   seal(): void {
     this.beginBatch();
@@ -460,7 +467,7 @@ export class Log {
     }
   }
 
-  /** Begins a new segment; the old one reaches the disk in the background. */
+  /** Starts a new segment and syncs the old one in the background. */
   roll(): void {
     if (this.#size === SEGMENT_HEADER_BYTES) return;
     const old = this.#handle;
@@ -488,7 +495,10 @@ export class Log {
     return handle;
   }
 
-  /** A segment that was not begun must not lie there when records of its versions go into the one before. */
+  /**
+   * Removes a segment whose creation failed, because its versions will be written to the previous
+   * segment.
+   */
   #removeUnfinished(path: string): void {
     try {
       this.#fs.unlink(path);
@@ -498,7 +508,10 @@ export class Log {
     }
   }
 
-  /** For a log that is being opened: when it throws, nobody has the log, and nothing is open. */
+  /**
+   * Removes all but the last segment during `open`. On failure it closes the handle, since the
+   * caller never gets the log.
+   */
   #unlinkAllBefore(): void {
     try {
       this.#unlinkSegments(this.#segments.length - 1);
@@ -508,10 +521,10 @@ export class Log {
     }
   }
 
-  /** Removes the first `count` segments, and what was cut off segments that are gone. */
+  /** Removes the first `count` segments, and the `.cut` files of removed segments. */
   #unlinkSegments(count: number): void {
     if (count === 0) return;
-    // One by one, oldest first: whatever a power cut undoes, what is left has no gap.
+    // One at a time and oldest first, so that a power failure leaves no gap.
     for (const { path } of this.#segments.splice(0, count)) {
       this.#fs.unlink(path);
       this.#fs.syncFolder(this.#folder);
@@ -536,7 +549,10 @@ export class Log {
     return error;
   }
 
-  /** Cuts the last segment back to whole records; throws `error` (and will try again) when that fails. */
+  /**
+   * Truncates the last segment to its complete records. If that fails, throws `error`, and a later
+   * batch retries.
+   */
   #cutBack(error: TaosError): void {
     try {
       this.#handle.truncate(this.#size);

@@ -1,10 +1,10 @@
-/** Runs of records that are read back from the log, and what is wrong with them when the disk has forgotten. */
+/** Reads and verifies runs of records from a segment file. */
 import { CorruptionError, type FileSystem } from '@tdnode/common';
 import { readRecordHeader, recordBytes } from './format.ts';
 
-/** A record that was written well and cannot be read back. Other replicas may have it. */
+/** A record that was written successfully but cannot be read back. Other replicas may have it. */
 export class DamagedRecordError extends CorruptionError {
-  /** Of the record; those after it in the same segment were not looked at. */
+  /** The record's version. Later records of the segment were not checked. */
   readonly version: number;
 
   constructor(
@@ -17,14 +17,14 @@ export class DamagedRecordError extends CorruptionError {
   }
 }
 
-/** Where a run lies in its segment file: bytes `[start, end)`, whole records from `firstVersion` on. */
+/** The bytes `[start, end)` of a segment file: complete records from `firstVersion` on. */
 export interface RecordRun {
   readonly firstVersion: number;
   readonly start: number;
   readonly end: number;
 }
 
-/** Reads a run and checks each record of it. Throws DamagedRecordError, or what the disk throws. */
+/** Reads a run and verifies each record. Throws DamagedRecordError or an I/O error. */
 export function readRun(fs: FileSystem, path: string, run: RecordRun): Uint8Array<ArrayBuffer> {
   const { start, end } = run;
   const bytes = new Uint8Array(end - start);
@@ -46,7 +46,7 @@ export function readRun(fs: FileSystem, path: string, run: RecordRun): Uint8Arra
   return bytes;
 }
 
-/** What is wrong with a sound record that has another version than its place; undefined: nothing. */
+/** Returns an error message if a record does not have the version that its position implies. */
 export function wrongVersion(found: number, expected: number): string | undefined {
   return found === expected ? undefined : `version ${found} where ${expected} was expected`;
 }

@@ -8,13 +8,16 @@ import {
 } from './format.ts';
 import type { LogRecord, RecordHeader } from './format.ts';
 
-/** A record, with its write time and where its header begins. */
+/** A record with its write time and the offset of its header. */
 export interface CopiedRecord extends LogRecord {
   readonly time: number;
   readonly offset: number;
 }
 
-/** Each record in `bytes`. Throws CorruptionError, naming `source`, at one that is cut off or has a wrong checksum. */
+/**
+ * Iterates over the records in `bytes`. Throws CorruptionError, naming `source`, at one that is
+ * truncated or has a wrong checksum.
+ */
 export function recordsIn(
   bytes: Uint8Array<ArrayBuffer>,
   source: string,
@@ -26,7 +29,10 @@ export function recordsIn(
   });
 }
 
-/** Each record in bytes that this process has just read from a log, which verified their checksums. */
+/**
+ * Iterates over records that this process has just read from a log, without verifying their
+ * checksums again.
+ */
 export function verifiedRecordsIn(bytes: Uint8Array<ArrayBuffer>): Generator<CopiedRecord, void> {
   return walk(bytes, (offset) => verifiedRecordHeader(bytes, offset));
 }

@@ -1,10 +1,3 @@
-/**
- * Finds out, when a log is opened, what of it is good: docs/format/wal.md, "Recovery".
- *
- * One rule: a bad record whose version some sound record knows to have been synced is corruption and is
- * never skipped; above that it is where a power cut stopped the disk. Then all from there on is saved
- * beside the segment (`.cut`) and cut off. Segments whose versions are all in files are removed unread.
- */
 import { CorruptionError, type FileHandle, type FileSystem, type Logger } from '@tdnode/common';
 import { segmentVersion } from './format.ts';
 import { SegmentIndex } from './segment-index.ts';
@@ -16,27 +9,37 @@ export interface SegmentInfo {
   readonly path: string;
 }
 
-/** A segment and where its records lie. */
+/** A segment with the index of its records. */
 export interface IndexedSegment extends SegmentInfo {
   readonly index: SegmentIndex;
-  /** No record in it has a later write time. Omitted, and meaningless in the last segment: the log's latest. */
+  /**
+   * An upper bound on its write times. If omitted, and always for the last segment, the log's
+   * latest write time applies.
+   */
   lastTime?: number;
 }
 
-/** The state of a log that was found on the disk. */
+/** The state of a log after recovery. */
 export interface Recovered {
-  /** In order; the last one is to be written on. Empty: there is no log yet. */
+  /** In order, ending with the active segment. Empty if there is no log yet. */
   readonly segments: IndexedSegment[];
-  /** Last version in the log; `committedVersion` when it holds none. */
+  /** The last version in the log, or `flushedVersion` if there is no log. */
   readonly lastVersion: number;
   readonly knownSynced: number;
-  /** Latest write time in the log; 0 when there is none. */
+  /** The latest write time in the log, or 0 if there is none. */
   readonly lastTime: number;
-  /** Bytes of the last segment. */
+  /** The size of the last segment. */
   readonly lastBytes: number;
 }
 
-/** See the head of this file. Throws CorruptionError. `committedVersion`: what is in files, not needed here. */
+/**
+ * Determines which part of a log is valid when it is opened. See "Recovery" in docs/format/wal.md.
+ *
+ * If any intact record or header shows that a bad record's version was synced, that is corruption:
+ * it is never skipped, and CorruptionError is thrown. Otherwise it is a tail torn by a power
+ * failure, which is saved next to the segment (`.cut`) and truncated. Segments that end at or
+ * before `flushedVersion` are removed unread, unless `keepsFlushed` is set.
+ */
 export function recoverLog(
   fs: FileSystem,
   folder: string,
@@ -80,8 +83,8 @@ export function recoverLog(
 }
 
 /**
- * Brings what was found to the disk. A process that was killed may have left it in the system's memory only, and from
- * now on every record counts as known to be synced: a power cut must not make that a lie.
+ * Syncs the recovered segments. A killed process may have left them only in the page cache, and new
+ * records will state that they are synced.
  */
 export function syncFound(fs: FileSystem, folder: string, found: Recovered): void {
   const { segments, knownSynced, lastVersion } = found;
@@ -102,7 +105,7 @@ export function listSegments(fs: FileSystem, folder: string): SegmentInfo[] {
   return segments;
 }
 
-/** The segments; removes those of which nothing is needed any more. */
+/** Removes fully flushed segments, except the last, and returns the rest. */
 function dropCommitted(fs: FileSystem, folder: string, committedVersion: number): SegmentInfo[] {
   const segments = listSegments(fs, folder);
   while (segments.length > 1 && segments[1]!.firstVersion <= committedVersion + 1) {
@@ -111,7 +114,7 @@ function dropCommitted(fs: FileSystem, folder: string, committedVersion: number)
   return segments;
 }
 
-/** What is sound of a segment that is to follow `lastVersion`. */
+/** Scans a segment that must start directly after `lastVersion`. */
 export function scanOne(fs: FileSystem, segment: SegmentInfo, lastVersion: number): SegmentScan {
   const scan = scanSegment(readSegment(fs, segment.path), segment.firstVersion);
   if (segment.firstVersion === lastVersion + 1) return scan;
@@ -120,7 +123,7 @@ export function scanOne(fs: FileSystem, segment: SegmentInfo, lastVersion: numbe
   return { ...scan, goodBytes: 0, lastVersion, bad, index };
 }
 
-/** Throws when the bad place, the first of `rest`, is at or below what was known to be synced. */
+/** Throws CorruptionError if the first bad record, in `rest[0]`, was known to be synced. */
 function refuseCorruption(
   fs: FileSystem,
   rest: readonly SegmentInfo[],
@@ -140,7 +143,7 @@ function refuseCorruption(
   );
 }
 
-/** Saves and cuts the bad tail. Returns whether the first segment of `rest` is still one. */
+/** Saves and truncates the torn tail. Returns whether `rest[0]` is still part of the log. */
 function cutTail(
   fs: FileSystem,
   folder: string,
@@ -161,7 +164,7 @@ function cutTail(
   return true;
 }
 
-/** Changes a file, brings it to the disk and closes it. */
+/** Calls `change`, and then syncs and closes the file. */
 function changeFile(handle: FileHandle, change: (handle: FileHandle) => void): void {
   try {
     change(handle);

@@ -1,8 +1,8 @@
 /**
- * Aim: `checkLog` says of a damaged log what `Log.open` then does, and `repairLog` makes one that refuses to open
- * open with every record before the bad place, keeping the rest beside it.
- * Method: a log of several segments, each synced record by record; every byte of it flipped, every length cut,
- * every segment removed; also with the first versions in files already.
+ * Checks that `checkLog` predicts what `Log.open` does with a damaged log, and that `repairLog`
+ * makes it open with every record before the damage while saving the rest. The log has several
+ * segments and is synced after each record. The tests flip every byte, truncate at every length and
+ * remove every segment, with and without flushed versions.
  */
 import { CorruptionError, silentLogger } from '@tdnode/common';
 import { ManualClock, MemoryFileSystem, assertNothingOpen } from '@tdnode/testkit';
@@ -42,7 +42,10 @@ const files = disk.list('/wal').map((name) => `/wal/${name}`);
 const copyOf = (fs: MemoryFileSystem): MemoryFileSystem =>
   fs.crash({ data: 'keep', names: 'keep' });
 
-/** Versions above `committed` that the log gives, after a look at their payloads; 'corrupt': it does not open. */
+/**
+ * The versions above `flushed` that the log returns, with their payloads checked, or 'corrupt' if
+ * it does not open.
+ */
 function versionsOf(fs: MemoryFileSystem, committed: number): number[] | 'corrupt' {
   try {
     const log = open(fs, committed);
@@ -62,12 +65,12 @@ function versionsOf(fs: MemoryFileSystem, committed: number): number[] | 'corrup
 const range = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, i) => from + i);
 
-/** Bytes of all files: a repair takes none away. */
+/** The total size of all files, which a repair must not reduce. */
 function bytesIn(fs: MemoryFileSystem): number {
   return fs.list('/wal').reduce((sum, name) => sum + fs.readFile(`/wal/${name}`).length, 0);
 }
 
-/** Looks at a harmed log, opens it, repairs it, opens it again. */
+/** Checks, opens, repairs and reopens a damaged log. */
 function expectOutcome(fs: MemoryFileSystem, committed: number, where: string): void {
   const { damage } = checkLog(fs, '/wal', committed);
   const opened = copyOf(fs);
@@ -77,7 +80,7 @@ function expectOutcome(fs: MemoryFileSystem, committed: number, where: string): 
   const repair = repairLog(fs, '/wal', committed);
   if (versions !== 'corrupt') {
     expect(repair, where).toBeUndefined();
-    // A cut of the last segment between two records leaves a log that is whole, and shorter.
+    // Truncating the last segment between two records leaves a shorter but valid log.
     const last =
       damage === undefined ? Math.max(committed, versions.at(-1) ?? 0) : damage.firstVersion - 1;
     expect(
@@ -108,7 +111,7 @@ test('the log has several segments, and no damage', () => {
   expect(repairLog(copyOf(disk), '/wal', 0)).toBeUndefined();
 });
 
-test.each([0, 4])('any bit flipped, with versions up to %i in files', (committed) => {
+test.each([0, 4])('handles any flipped bit, with versions up to %i flushed', (committed) => {
   for (const file of files) {
     for (let at = 0; at < disk.readFile(file).length; at++) {
       const fs = copyOf(disk);
@@ -118,7 +121,7 @@ test.each([0, 4])('any bit flipped, with versions up to %i in files', (committed
   }
 });
 
-test.each([0, 4])('cut at any length, with versions up to %i in files', (committed) => {
+test.each([0, 4])('handles truncation at any length, with versions up to %i flushed', (committed) => {
   for (const file of files) {
     for (let at = 0; at < disk.readFile(file).length; at++) {
       const fs = copyOf(disk);
@@ -129,7 +132,7 @@ test.each([0, 4])('cut at any length, with versions up to %i in files', (committ
 });
 
 test.each([0, 4])(
-  'any segment but the last missing, with versions up to %i in files',
+  'handles any missing segment but the last, with versions up to %i flushed',
   (committed) => {
     for (const file of files.slice(0, -1)) {
       const fs = copyOf(disk);
@@ -139,7 +142,7 @@ test.each([0, 4])(
   },
 );
 
-test('a record in the middle: where it is, what is lost, and the log goes on', () => {
+test('reports the position and lost versions of a corrupt middle record, and the log continues', () => {
   const fs = copyOf(disk);
   const second = files[1]!;
   const at = 32 + 32;
@@ -164,7 +167,7 @@ test('a record in the middle: where it is, what is lost, and the log goes on', (
   log.close();
 });
 
-test('a log is begun behind what is in files', () => {
+test('creates an empty log after the flushed version', () => {
   const fs = new MemoryFileSystem();
   fs.makeFolder('/wal');
   beginLog(fs, '/wal', 41);

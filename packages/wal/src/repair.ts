@@ -1,12 +1,12 @@
 /**
- * Makes a corrupt log one that opens: docs/recovery.md. What is taken away stays beside it (`.damaged-<n>`).
+ * Repairs a corrupt log so that it opens. See docs/recovery.md. Removed data is kept next to the
+ * log as `.damaged-<n>` files.
  *
- *   bad place above what is in files   the whole records before it stay, everything from it on goes aside: a
- *                                      record may need the one before it, so none behind a gap can be applied
- *   bad place below                    those records are in files; what follows `committedVersion` without a gap
- *                                      becomes the new log
+ * - If the damage is above the flushed version, the records before it stay and the rest is set
+ *   aside. A record may depend on its predecessor, so nothing after a gap can be applied.
+ * - If it is in flushed records, the contiguous records after `flushedVersion` become the new log.
  *
- * Invariant: at every moment all bytes of the log are under some name of the folder.
+ * Invariant: at every moment, all bytes of the log exist in some file of the folder.
  */
 import { copyAside, setAside, type FileSystem } from '@tdnode/common';
 import { SEGMENT_HEADER_BYTES, segmentName, writeSegmentHeader } from './format.ts';
@@ -16,13 +16,16 @@ import { findRecords, readSegment, scanSegment } from './segment-reader.ts';
 
 /** What a repair did. */
 export interface LogRepair {
-  /** Files it made of what it took away. */
+  /** The files in which removed data was saved. */
   readonly aside: readonly string[];
-  /** Versions that are lost, both ends included; undefined: none. */
+  /** The inclusive range of lost versions, if any. */
   readonly lost: { readonly firstVersion: number; readonly lastVersion: number } | undefined;
 }
 
-/** Repairs what is corrupt; a torn tail is left to the next start. Undefined: nothing was to be done. */
+/**
+ * Repairs corruption, and leaves a torn tail to the next `Log.open`. Returns undefined if there is
+ * nothing to repair.
+ */
 export function repairLog(
   fs: FileSystem,
   folder: string,
@@ -37,8 +40,8 @@ export function repairLog(
 }
 
 /**
- * As `repairLog`, if every version above `committedVersion` that the log is known to have had is intact: the damage is in flushed
- * records or a header. Otherwise it changes nothing and returns undefined.
+ * Like `repairLog`, but only if every known version above `flushedVersion` is intact, because the
+ * damage is in flushed records or a header. Otherwise it changes nothing and returns undefined.
  */
 export function repairLogWithoutLoss(
   fs: FileSystem,
@@ -59,7 +62,7 @@ export function repairLogWithoutLoss(
   return isIntact ? rewrite(fs, folder, { damage, committedVersion }) : undefined;
 }
 
-/** Everything from the bad place on goes aside. */
+/** Sets aside everything from the damage on. */
 function cut(fs: FileSystem, folder: string, damage: LogDamage): LogRepair {
   const segments = listSegments(fs, folder);
   const bad = segments.findIndex(({ path }) => path === damage.file);
@@ -78,7 +81,10 @@ function cut(fs: FileSystem, folder: string, damage: LogDamage): LogRepair {
   return { aside, lost: { firstVersion: damage.firstVersion, lastVersion } };
 }
 
-/** The segments before the bad one stay where they are needed; what follows `committedVersion` is copied. */
+/**
+ * Copies the intact unflushed records into a new segment and sets the old ones aside. Segments
+ * before the damage stay if they are still needed.
+ */
 function rewrite(
   fs: FileSystem,
   folder: string,
@@ -98,13 +104,16 @@ function rewrite(
   fs.syncFolder(folder);
   for (const old of gone) if (old.path !== path) aside.push(setAside(fs, old.path));
   fs.syncFolder(folder);
-  // A segment of versions that are known already tells nothing of the one that was expected.
+  // A segment that only repeats earlier versions is no evidence that the expected version existed.
   const isExpected = isNeeded && segments[bad]!.firstVersion >= damage.firstVersion;
   const lastVersion = Math.max(damage.lastVersion, isExpected ? damage.firstVersion : 0);
   return { aside, lost: next > lastVersion ? undefined : { firstVersion: next, lastVersion } };
 }
 
-/** The records from `firstVersion` on, without a gap, as they stand in any of the segments, and the latest write time in these. */
+/**
+ * Collects the contiguous intact records from `firstVersion` on from any of the segments, and the
+ * segments' latest write time.
+ */
 function soundRecords(
   fs: FileSystem,
   segments: readonly SegmentInfo[],
@@ -125,7 +134,7 @@ function soundRecords(
   return { parts, next, time };
 }
 
-/** Makes an empty log that goes on after `committedVersion`, in a folder without one. */
+/** Creates an empty log that continues after `flushedVersion`, in a folder that has none. */
 export function beginLog(fs: FileSystem, folder: string, committedVersion: number): void {
   const path = `${folder}/${segmentName(committedVersion + 1)}`;
   writeNew(fs, path, [writeSegmentHeader(committedVersion + 1, committedVersion)]);

@@ -1,14 +1,7 @@
-/**
- * Where the records of one segment file lie, and under which terms they were written: four bytes a record, so
- * that any run of records can be found, measured and read without a scan. docs/format/wal.md.
- *
- * Invariants: every record ends at a multiple of 8, so ends are kept in units of 8 bytes; `terms` are runs,
- * ascending by version; `owned` are the versions of records with a type of `OWN_TYPES` or above, ascending.
- */
 import { assert } from '@tdnode/common';
 import { SEGMENT_HEADER_BYTES } from './format.ts';
 
-/** Types from here on belong to whoever drives the log, not to who writes into it: an index finds them. */
+/** Record types from this one on are reserved for the log's driver (Raft), and are indexed. */
 export const OWN_TYPES = 0xf0;
 
 const UNIT = 8;
@@ -19,7 +12,13 @@ export interface TermRun {
   readonly term: number;
 }
 
-/** See the head of this file. */
+/**
+ * The in-memory index of one segment: the offsets and terms of its records, so that any run can be
+ * located, measured and read without a scan. See docs/format/wal.md.
+ *
+ * Records end at multiples of 8, so each end offset is stored as four bytes in units of 8. Terms
+ * are stored as runs, in ascending order.
+ */
 export class SegmentIndex {
   readonly firstVersion: number;
   #ends = new Uint32Array(64);
@@ -31,17 +30,17 @@ export class SegmentIndex {
     this.firstVersion = firstVersion;
   }
 
-  /** Version of the last record; one below the first version when there is none. */
+  /** The version of the last record, or `firstVersion - 1` if the segment is empty. */
   get lastVersion(): number {
     return this.firstVersion + this.#count - 1;
   }
 
-  /** Versions of records that belong to the driver of the log. */
+  /** The versions of records with a type from `FIRST_INTERNAL_TYPE` on, in ascending order. */
   get owned(): readonly number[] {
     return this.#owned;
   }
 
-  /** Notes the next record, which ends at `end` (bytes from the start of the file). */
+  /** Adds the next record, which ends at file offset `end`. */
   push(end: number, term: number, type: number): void {
     if (this.#count === this.#ends.length) {
       const grown = new Uint32Array(this.#count * 2);
@@ -54,7 +53,7 @@ export class SegmentIndex {
     if (type >= OWN_TYPES) this.#owned.push(version);
   }
 
-  /** Forgets records above `version`. */
+  /** Removes the records above `version`. */
   truncate(version: number): void {
     if (version >= this.lastVersion) return;
     this.#count = Math.max(0, version - this.firstVersion + 1);
@@ -62,12 +61,12 @@ export class SegmentIndex {
     this.#owned = this.#owned.filter((owned) => owned <= version);
   }
 
-  /** Where the record of `version` begins, bytes from the start of the file. */
+  /** The file offset at which the record of `version` starts. */
   startOf(version: number): number {
     return version === this.firstVersion ? SEGMENT_HEADER_BYTES : this.endOf(version - 1);
   }
 
-  /** Where the record of `version` ends. */
+  /** The file offset at which the record of `version` ends. */
   endOf(version: number): number {
     assert(
       version >= this.firstVersion && version <= this.lastVersion,
@@ -76,14 +75,13 @@ export class SegmentIndex {
     return this.#ends[version - this.firstVersion]! * UNIT;
   }
 
-  /** Term of the record of `version`. */
   termOf(version: number): number {
     for (let i = this.#terms.length - 1; i >= 0; i--)
       if (this.#terms[i]!.version <= version) return this.#terms[i]!.term;
     return assert(false, 'the segment has the version') as never;
   }
 
-  /** The last version whose record ends at or before `limit` (bytes from the start of the file). */
+  /** The last version whose record ends at or before file offset `limit`. */
   lastWithin(limit: number): number {
     let low = 0;
     let high = this.#count;

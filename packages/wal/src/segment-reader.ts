@@ -1,6 +1,6 @@
 /**
- * Reads one segment file: which of its records are sound, where the first bad place is, and what the file
- * knows of versions that were on the disk.
+ * Scans one segment file for its intact records, its first damage and its highest known-synced
+ * version.
  */
 import type { FileSystem } from '@tdnode/common';
 import {
@@ -18,24 +18,30 @@ import { SegmentIndex } from './segment-index.ts';
 
 /** What a scan of one segment found. */
 export interface SegmentScan {
-  /** Bytes of the header and of all records before the first bad place. */
+  /** The size of the header and all records before the first damage. */
   readonly goodBytes: number;
-  /** Version of the last good record; one below the first version when there is none. */
+  /** The version of the last good record, or one below the first version if there is none. */
   readonly lastVersion: number;
-  /** Highest known-synced version that any sound record says, those after a bad place too. */
+  /**
+   * The highest known-synced version in the header or any intact record, including those after the
+   * damage.
+   */
   readonly knownSynced: number;
-  /** Latest write time in the header and the good records; 0 when there is none. */
+  /** The latest write time in the header and the good records, or 0 if there is none. */
   readonly lastTime: number;
-  /** What is wrong at `goodBytes`; undefined when the file is sound to its end. */
+  /** What is wrong at `goodBytes`, or undefined if the whole file is intact. */
   readonly bad: string | undefined;
-  /** The sound records before the first bad place. */
+  /** The index of the records before the first damage. */
   readonly index: SegmentIndex;
 }
 
-/** Versions this far above the expected one are taken for damage when looking for records after a bad place. */
+/**
+ * When searching for records after damage, a version this far above the expected one is
+ * implausible.
+ */
 const VERSIONS_AHEAD_MAX = 1e9;
 
-/** The whole file in a buffer of its own. */
+/** Reads the whole file into a new buffer. */
 export function readSegment(fs: FileSystem, path: string): Uint8Array<ArrayBuffer> {
   const handle = fs.open(path, 'read');
   try {
@@ -46,7 +52,7 @@ export function readSegment(fs: FileSystem, path: string): Uint8Array<ArrayBuffe
   }
 }
 
-/** Checks all of a segment that is to begin with `firstVersion`. */
+/** Verifies a whole segment that must start at `firstVersion`. */
 export function scanSegment(bytes: Uint8Array, firstVersion: number): SegmentScan {
   const index = new SegmentIndex(firstVersion);
   const header = readSegmentHeader(bytes);
@@ -75,14 +81,17 @@ export function scanSegment(bytes: Uint8Array, firstVersion: number): SegmentSca
   return { goodBytes: at, lastVersion: version - 1, knownSynced, lastTime, bad: undefined, index };
 }
 
-/** A sound record and where it lies. */
+/** An intact record and its position. */
 export interface FoundRecord {
   readonly at: number;
   readonly end: number;
   readonly header: RecordHeader;
 }
 
-/** Looks for sound records behind a bad place: pages reach the disk in any order. */
+/**
+ * Searches for intact records after damage. There may be some even in a torn tail, because pages
+ * reach the disk in any order.
+ */
 export function* findRecords(
   bytes: Uint8Array,
   from: number,
@@ -113,8 +122,8 @@ function knownSyncedAfter(bytes: Uint8Array, from: number, expected: number): nu
 }
 
 /**
- * Calls `visit` with the sound records from `fromVersion` on, in order, as long as it does not return
- * false; returns the offset after the last one seen. `bytes` must have passed `scanSegment`.
+ * Visits the records from `fromVersion` on until `visit` returns false, and returns the offset at
+ * which it stopped. `bytes` must have passed `scanSegment`.
  */
 export function visitSegment(
   bytes: Uint8Array<ArrayBuffer>,

@@ -1,22 +1,20 @@
-/**
- * Keeps count of what is on the disk while syncs run in the background.
- *
- * Files are synced in the order of their versions, but background syncs may end in any order: the synced
- * version moves over the finished ones at the head of the queue only. A failed sync is final.
- */
 import { ErrorCode, TaosError, type FileHandle } from '@tdnode/common';
 
 interface PendingSync {
   readonly handle: FileHandle;
-  /** The file holds versions up to this one. */
+  /** The last version that this sync covers. */
   version: number;
   readonly closeAfter: boolean;
   isDone: boolean;
 }
 
-/** See the head of this file. */
+/**
+ * Tracks the synced version while syncs run in the background. Syncs are queued in version order
+ * but may complete in any order, so the synced version advances only over the completed prefix of
+ * the queue. A failed sync is permanent.
+ */
 export class SyncQueue {
-  /** Called whenever a sync in the background has ended, well or not, or is of no use any more. */
+  /** Called when a background sync completes, fails or is abandoned. */
   onEnded: () => void = () => {};
   #syncedVersion: number;
   #pending: PendingSync[] = [];
@@ -30,7 +28,7 @@ export class SyncQueue {
     return this.#syncedVersion;
   }
 
-  /** Whether one works in the background. */
+  /** Whether a background sync is pending. */
   get isSyncing(): boolean {
     return this.#pending.length > 0;
   }
@@ -40,7 +38,7 @@ export class SyncQueue {
     return this.#failure;
   }
 
-  /** Syncs all that is pending and `handle`, whose last version is `version`, before it returns. */
+  /** Synchronously syncs all pending files and `handle`, whose last version is `version`. */
   syncNow(handle: FileHandle, version: number): void {
     if (this.#failure !== undefined) throw this.#failure;
     try {
@@ -57,7 +55,10 @@ export class SyncQueue {
     this.#syncedVersion = Math.max(this.#syncedVersion, version);
   }
 
-  /** Syncs in the background where the file system can, else now; the handle is closed after it if asked. */
+  /**
+   * Syncs in the background if the file system supports that, and otherwise immediately.
+   * `closeAfter` closes the handle afterwards.
+   */
   syncLater(handle: FileHandle, version: number, closeAfter: boolean): void {
     const pending: PendingSync = { handle, version, closeAfter, isDone: false };
     this.#pending.push(pending);
@@ -78,20 +79,20 @@ export class SyncQueue {
     });
   }
 
-  /** After the versions above `version` were cut off. */
+  /** Called when the versions above `version` are truncated. */
   forget(version: number): void {
     this.#syncedVersion = Math.min(this.#syncedVersion, version);
     for (const pending of this.#pending) pending.version = Math.min(pending.version, version);
   }
 
-  /** Closes a handle whose file is to be removed; nobody waits for its syncs any more. */
+  /** Closes a handle whose file is about to be removed, and abandons its syncs. */
   drop(handle: FileHandle): void {
     this.#pending = this.#pending.filter((pending) => pending.handle !== handle);
     handle.close();
     this.onEnded();
   }
 
-  /** Closes `handle` and all that were to be closed after their sync. */
+  /** Closes `handle` and all handles that were to be closed after their sync. */
   close(handle: FileHandle): void {
     handle.close();
     for (const pending of this.#pending) if (pending.closeAfter) pending.handle.close();
@@ -104,7 +105,10 @@ export class SyncQueue {
     }
   }
 
-  /** A handle with two syncs under way is closed after the later one to end: a closed one gives no answer. */
+  /**
+   * Marks a sync as done. A handle is closed only after all its syncs have ended, because a closed
+   * handle never calls back.
+   */
   #end(pending: PendingSync): void {
     pending.isDone = true;
     const { handle } = pending;
@@ -113,7 +117,10 @@ export class SyncQueue {
       handle.close();
   }
 
-  /** Nobody knows any more what the disk has: from here on this is the answer to everything. */
+  /**
+   * Records a permanent failure, after which the contents on disk are unknown. Returns the error
+   * that all later writes throw.
+   */
   fail(cause: unknown): TaosError {
     this.#failure ??= new TaosError(ErrorCode.WAL_APP_ERROR, undefined, {
       detail: `the WAL could not be synced and must be reopened: ${cause instanceof Error ? cause.message : String(cause)}`,

@@ -1,4 +1,6 @@
-/** A segment that is there with all its records or not at all: written under another name, synced, renamed. */
+/**
+ * Creates a segment atomically, by writing it under a temporary name, syncing it and renaming it.
+ */
 import type { FileHandle, FileSystem } from '@tdnode/common';
 import {
   RECORD_HEADER_BYTES,
@@ -11,7 +13,9 @@ import {
 import type { IndexedSegment } from './recover.ts';
 import { SegmentIndex } from './segment-index.ts';
 
-/** Ending of the name of a segment that is being written; what a crash left of it may be removed. */
+/**
+ * The file name suffix of a segment that is being written. Such files may be removed after a crash.
+ */
 export const UNFINISHED = '.new';
 
 /** A record to be written. */
@@ -20,14 +24,14 @@ export interface NewRecord {
   readonly payload: Uint8Array;
 }
 
-/** The segment, and its file, open for more; the folder is still to be synced. */
+/** The new segment and its open handle. The caller must still sync the folder. */
 interface WholeSegment {
   readonly segment: IndexedSegment;
   readonly handle: FileHandle;
   readonly bytes: number;
 }
 
-/** Throws what the disk throws, and has left nothing then. */
+/** Writes `records` as a new segment. On an I/O error, removes the temporary file and rethrows. */
 export function writeWholeSegment(
   fs: FileSystem,
   folder: string,
